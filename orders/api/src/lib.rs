@@ -23,6 +23,7 @@ mod payment;
 mod pick_up;
 mod price_rules;
 mod quote;
+mod visits;
 mod way_to_pay;
 mod withdrawal;
 
@@ -66,6 +67,9 @@ pub use quote::{
     CheckoutQuote, Cost, CouponRequest, Deduction, Delivery, DeliveryDays, DeliveryMethod,
     Destination, NO_SHIPPING, QuoteRequest, QuotedLine, ShippingOffer,
 };
+pub use visits::{
+    MAX_REPORTED_QUARTERS, QUARTER_SECONDS, VisitCounts, VisitReport, VisitsOfQuarter,
+};
 pub use way_to_pay::{
     AwaitedPayment, OrderPayment, PayBackCommand, PaymentFee, PaymentOffer, WayToPay,
 };
@@ -95,6 +99,8 @@ pub mod paths {
     pub const CONTRACT_TEXTS: &str = "/internal/v1/contract-texts/{language}";
     /// `POST` [`crate::JoinRequest`] with the token of an account, from an edge.
     pub const JOIN: &str = "/internal/v1/guests/join";
+    /// `POST` [`crate::VisitReport`], from an edge.
+    pub const VISITS: &str = "/internal/v1/visits";
     pub const CART: &str = "/v1/cart";
     pub const CART_ADD: &str = "/v1/cart/add";
     pub const CART_UPDATE: &str = "/v1/cart/update";
@@ -175,6 +181,8 @@ pub mod paths {
         pub const SOLD_PRODUCTS: &str = "/admin/v1/sales/products";
         /// `GET` [`crate::SoldToCountry`].
         pub const SOLD_TO_COUNTRIES: &str = "/admin/v1/sales/countries";
+        /// `GET` [`crate::VisitCounts`].
+        pub const VISITS: &str = "/admin/v1/sales/visits";
         /// `GET` [`crate::AccountingMonth`].
         pub const ACCOUNTING: &str = "/admin/v1/accounting";
         /// `GET`: the month as a CSV file.
