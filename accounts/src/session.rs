@@ -26,7 +26,7 @@ use begin::set_token;
 use crate::state::{Accounts, Answer, unavailable};
 
 /// Ends the session of the request. Its token stops working at every edge within seconds.
-#[utoipa::path(post, path = accounts_api::paths::SIGN_OUT, responses((status = 204), (status = 401, body = Problem)))]
+#[utoipa::path(post, path = accounts_api::paths::SIGN_OUT, extensions(("x-session" = json!("optional"))), responses((status = 204), (status = 401, body = Problem)))]
 pub(crate) async fn sign_out(State(accounts): State<Arc<Accounts>>, headers: HeaderMap) -> Answer {
     let claims = accounts.shopper(&headers)?;
     store::end(&accounts.sql, claims.sub, claims.sid)

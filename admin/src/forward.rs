@@ -20,7 +20,12 @@ use storefront_service::{Context, ProblemResponse};
 use storefront_tls::{PeerError, Peers};
 use storefront_types::{CallContext, Problem, ProblemType};
 
-use crate::{config::Config, cookie, operations::Sources};
+use crate::{
+    config::Config,
+    cookie,
+    operations::Sources,
+    owners::{self, Owner},
+};
 
 /// Longest wait for a service.
 const TIMEOUT: Duration = Duration::from_secs(15);
@@ -60,25 +65,6 @@ const FORWARDED: [HeaderName; 9] = [
     header::LOCATION,
     header::CACHE_CONTROL,
     header::RETRY_AFTER,
-];
-
-/// The first part of a path belongs to one service, see `docs/merchants/staff.md`.
-const OF_CATALOG: [&str; 7] = [
-    "shop",
-    "products",
-    "categories",
-    "sellers",
-    "reviews",
-    "synonyms",
-    "boosts",
-];
-const OF_ACCOUNTS: [&str; 6] = [
-    "staff",
-    "roles",
-    "api-keys",
-    "customers",
-    "views",
-    "sign-ins",
 ];
 
 pub(crate) struct Services {
@@ -313,19 +299,12 @@ impl Services {
     }
 
     pub(crate) fn owner_of(&self, path: &str) -> &Peers {
-        let name = path
-            .trim_start_matches("/admin/v1/")
-            .split(['/', '?'])
-            .next()
-            .unwrap_or_default();
-        match name {
-            _ if OF_CATALOG.contains(&name) => &self.catalog,
-            _ if OF_ACCOUNTS.contains(&name) => &self.accounts,
-            // Each service has the log of its own objects.
-            "audit" if path.contains("object=product") => &self.catalog,
-            "purge" => &self.edges,
-            "messages" | "newsletter" | "templates" | "webhooks" => &self.notifications,
-            _ => &self.orders,
+        match owners::of(path) {
+            Owner::Accounts => &self.accounts,
+            Owner::Catalog => &self.catalog,
+            Owner::Edges => &self.edges,
+            Owner::Notifications => &self.notifications,
+            Owner::Orders => &self.orders,
         }
     }
 }

@@ -24,6 +24,7 @@ mod names;
 mod newsletter;
 mod operations;
 mod origin;
+mod owners;
 mod pages;
 mod period;
 mod picking;

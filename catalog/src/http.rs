@@ -188,7 +188,7 @@ pub(crate) async fn shop(
 }
 
 /// Returns the current prices of SKUs. Internal.
-#[utoipa::path(post, path = paths::PRICES, request_body = PricesRequest, responses((status = 200, body = PriceQuotes),
+#[utoipa::path(post, path = paths::PRICES, extensions(("x-audience" = json!("services"))), request_body = PricesRequest, responses((status = 200, body = PriceQuotes),
     (status = 413, content_type = "application/problem+json", body = Problem),
     (status = 415, content_type = "application/problem+json", body = Problem), Refusal))]
 pub(crate) async fn prices(
@@ -263,7 +263,7 @@ pub(crate) struct ChangesQuery {
 }
 
 /// Purges by tag as newline-delimited JSON. Internal.
-#[utoipa::path(get, path = paths::CHANGES, params(ChangesQuery), responses((status = 200, body = CatalogChange), Refusal))]
+#[utoipa::path(get, path = paths::CHANGES, extensions(("x-audience" = json!("services"))), params(ChangesQuery), responses((status = 200, body = CatalogChange), Refusal))]
 pub(crate) async fn changes(
     State(catalog): State<Catalog>,
     StrictQuery(query): StrictQuery<ChangesQuery>,

@@ -87,19 +87,21 @@ impl FromRef<Shop> for Arc<Storefront> {
     }
 }
 
+/// Serves a public route of the catalog from the cache. A product also gets its current stock.
+pub(crate) fn catalog_data(path: &str) -> MethodRouter<Shop> {
+    match path {
+        paths::PRODUCT => get(catalog_pages::page),
+        _ => get(catalog_pages::data),
+    }
+}
+
 /// Data and pages that are the same for all shoppers.
 pub(crate) fn public() -> Router<Shop> {
     Router::new()
         .route("/", get(catalog_pages::page))
         .route("/products", get(catalog_pages::page))
         .route("/products/{handle}", get(catalog_pages::page))
-        .route(paths::PRODUCT, get(catalog_pages::page))
-        .route(paths::PRODUCTS, get(catalog_pages::data))
-        .route(paths::CATEGORIES, get(catalog_pages::data))
-        .route(paths::SHOP, get(catalog_pages::data))
         .route(paths::IMAGE, get(catalog_pages::data))
-        .route(paths::RELATED, get(catalog_pages::data))
-        .route(paths::REVIEWS, get(catalog_pages::data))
         .route(stock_stream::PATH, get(stock_stream::stream))
         .route("/products/{handle}/reviews", get(catalog_pages::page))
         .route("/pages/{name}", get(catalog_pages::page))

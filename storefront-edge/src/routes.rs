@@ -1,6 +1,7 @@
 //! Answers requests from the caches, and routes all others.
 
 mod api_routes;
+mod documented;
 mod openapi;
 
 use std::time::Instant;
@@ -10,7 +11,7 @@ use axum::{
     Json, Router,
     body::Body,
     middleware::{self, Next},
-    routing::{delete, get, post},
+    routing::{MethodRouter, get, on},
 };
 use bytes::Bytes;
 use catalog_api::paths as catalog_paths;
@@ -22,9 +23,10 @@ pub use openapi::openapi;
 use orders_api::paths;
 use storefront_service::with_request_context;
 use storefront_types::RequestId;
-use tower::Service;
+use tower::Service as _;
 use uuid::Uuid;
 
+use self::documented::{Route, Service};
 use crate::{
     gateway::{AdmissionControl, admit},
     limits::Client,
@@ -194,73 +196,39 @@ fn about_server(method: &Method, uri: &Uri) -> Option<Response<ResponseBody>> {
     Some(response)
 }
 
+/// Chooses the handler for a route of a service. Most only forward the request.
+fn handler(route: &Route) -> MethodRouter<Shop> {
+    let method = route.method;
+    match (route.service, route.path.as_str()) {
+        (Service::Catalog, path) if route.is_shared => pages::catalog_data(path),
+        (Service::Catalog, catalog_paths::REVIEW_PICTURES) => on(method, api_routes::upload),
+        (Service::Catalog, _) => on(method, api_routes::personal_catalog),
+        (Service::Orders, paths::REGISTER) => on(method, api_routes::register),
+        (Service::Orders, paths::CHECKOUT) => on(method, api_routes::checkout),
+        (Service::Orders, _) => on(method, api_routes::orders),
+        (
+            Service::Accounts,
+            account_paths::SIGN_IN_VERIFY
+            | account_paths::PROVIDER_FINISH
+            | account_paths::PASSKEY_FINISH,
+        ) => on(method, api_routes::sign_in),
+        (Service::Accounts, account_paths::SIGN_OUT) => on(method, api_routes::sign_out),
+        (Service::Accounts, _) => on(method, api_routes::accounts),
+    }
+}
+
 fn router(shop: Shop, admission: AdmissionControl) -> Router {
-    let public = pages::public().route("/openapi.json", get(|| async { Json(openapi()) }));
-    let own = api_routes::personal_catalog;
-    let personal = Router::new()
-        .route(paths::REGISTER, post(api_routes::register))
-        .route(account_paths::SIGN_IN_START, post(api_routes::accounts))
-        .route(account_paths::SIGN_IN_VERIFY, post(api_routes::sign_in))
-        .route(account_paths::PROVIDERS, get(api_routes::accounts))
-        .route(account_paths::PROVIDER_START, post(api_routes::accounts))
-        .route(account_paths::PROVIDER_FINISH, post(api_routes::sign_in))
-        .route(account_paths::PASSKEY_START, post(api_routes::accounts))
-        .route(account_paths::PASSKEY_FINISH, post(api_routes::sign_in))
-        .route(account_paths::PASSKEYS, get(api_routes::accounts))
-        .route(account_paths::PASSKEY, delete(api_routes::accounts))
-        .route(
-            account_paths::SIGN_IN_WAYS,
-            get(api_routes::accounts).post(api_routes::accounts),
-        )
-        .route(account_paths::SIGN_IN_WAY, delete(api_routes::accounts))
-        .route(account_paths::ADD_PASSKEY_START, post(api_routes::accounts))
-        .route(
-            account_paths::ADD_PASSKEY_FINISH,
-            post(api_routes::accounts),
-        )
-        .route(account_paths::SIGN_OUT, post(api_routes::sign_out))
-        .route(account_paths::SESSIONS, get(api_routes::accounts))
-        .route(account_paths::SESSION, delete(api_routes::accounts))
-        .route(
-            account_paths::ME,
-            get(api_routes::accounts)
-                .patch(api_routes::accounts)
-                .delete(api_routes::accounts),
-        )
-        .route(
-            account_paths::ADDRESSES,
-            get(api_routes::accounts).put(api_routes::accounts),
-        )
-        .route(
-            account_paths::WISH_LIST,
-            get(api_routes::accounts).put(api_routes::accounts),
-        )
-        .route(account_paths::EXPORT, get(api_routes::accounts))
-        .route(account_paths::PUSH_KEY, get(api_routes::accounts))
-        .route(account_paths::STOCK_ALERTS, post(api_routes::accounts))
-        .route(catalog_paths::OWN_REVIEW, get(own).put(own).delete(own))
-        .route(catalog_paths::REVIEW_HELPFUL, post(own).delete(own))
-        .route(catalog_paths::REVIEW_REPORT, post(own))
-        .route(catalog_paths::REVIEW_PICTURES, post(api_routes::upload))
-        .route(catalog_paths::BUY_AGAIN, get(own))
-        .route(paths::CART, get(api_routes::orders))
-        .route(paths::CART_ADD, post(api_routes::orders))
-        .route(paths::CART_UPDATE, post(api_routes::orders))
-        .route(paths::CART_REMOVE, post(api_routes::orders))
-        .route(paths::COUPONS, post(api_routes::orders))
-        .route(paths::COUPON, delete(api_routes::orders))
-        .route(paths::QUOTE, post(api_routes::orders))
-        .route(paths::DELIVERY, get(api_routes::orders))
-        .route(paths::CHECKOUT, post(api_routes::checkout))
-        .route(paths::CHECKOUT_STATE, get(api_routes::orders))
-        .route(paths::ORDERS, get(api_routes::orders))
-        .route(paths::ORDER, get(api_routes::orders))
-        .route(paths::CANCEL, post(api_routes::orders))
-        .route(paths::RETURNS, post(api_routes::orders))
-        .route(paths::WITHDRAWALS, post(api_routes::orders))
-        .route(paths::FIND_ORDER, post(api_routes::orders))
-        // The payment provider signs its webhooks.
-        .route(paths::PAYMENT_WEBHOOKS, post(api_routes::orders))
+    let mut public = pages::public().route("/openapi.json", get(|| async { Json(openapi()) }));
+    let mut personal = pages::personal();
+    for route in documented::forwarded() {
+        if route.is_shared {
+            public = public.route(&route.path, handler(&route));
+        } else {
+            personal = personal.route(&route.path, handler(&route));
+        }
+    }
+    // Pages behind the links in messages. `notifications` has no other route for shoppers.
+    let personal = personal
         .route(
             notifications_api::paths::STOP,
             get(api_routes::notifications).post(api_routes::notifications),
@@ -269,10 +237,6 @@ fn router(shop: Shop, admission: AdmissionControl) -> Router {
             notifications_api::paths::CONFIRM_NEWSLETTER,
             get(api_routes::notifications).post(api_routes::notifications),
         )
-        .route(paths::PUSH, post(api_routes::orders))
-        .route(paths::TRACK, get(api_routes::orders))
-        .route(paths::INVOICE, get(api_routes::orders))
-        .merge(pages::personal())
         .layer(middleware::from_fn_with_state(
             shop.sessions.clone(),
             with_session,

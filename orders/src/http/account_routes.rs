@@ -22,7 +22,7 @@ use crate::{
 /// Nobody has proved the address, so it opens no existing account, and several accounts can have
 /// the same one. The session keeps its cart and orders. If the session already belongs to another
 /// address, the response has a new session with an empty cart.
-#[utoipa::path(post, tag = "account_routes", path = orders_api::paths::REGISTER, request_body = RegisterRequest,
+#[utoipa::path(post, tag = "account_routes", path = orders_api::paths::REGISTER, extensions(("x-session" = json!("optional"))), request_body = RegisterRequest,
     responses((status = 201, body = RegisterResponse), (status = 400, body = Problem), (status = 401, body = Problem), (status = 503, body = Problem)))]
 pub(super) async fn register(
     State(shop): State<Arc<Shop>>,

@@ -160,7 +160,7 @@ impl CartQuery {
 
 /// Returns the cart, with notes about changed prices and missing stock. A client without a session
 /// gets an empty cart.
-#[utoipa::path(get, tag = "cart_routes", path = orders_api::paths::CART, params(CartQuery),
+#[utoipa::path(get, tag = "cart_routes", path = orders_api::paths::CART, extensions(("x-session" = json!("optional"))), params(CartQuery),
     responses((status = 200, body = Cart), (status = 400, body = Problem), (status = 401, body = Problem), (status = 503, body = Problem)))]
 pub(super) async fn show(
     State(shop): State<Arc<Shop>>,
@@ -188,7 +188,7 @@ pub(super) async fn show(
 }
 
 /// Adds units to the cart.
-#[utoipa::path(post, tag = "cart_routes", path = orders_api::paths::CART_ADD, request_body = CartRequest,
+#[utoipa::path(post, tag = "cart_routes", path = orders_api::paths::CART_ADD, extensions(("x-session" = json!("optional"))), request_body = CartRequest,
     responses((status = 200, body = Cart), (status = 400, body = Problem), (status = 401, body = Problem), (status = 404, body = Problem), (status = 503, body = Problem)))]
 pub(super) async fn add(
     State(shop): State<Arc<Shop>>,

@@ -33,7 +33,7 @@ fn refused(error: EventError) -> ProblemResponse {
 
 /// Handles a signed event once. The event names an order, and the shop asks the provider for the
 /// state of its payment.
-#[utoipa::path(post, tag = "payment_routes", path = orders_api::paths::PAYMENT_WEBHOOKS,
+#[utoipa::path(post, tag = "payment_routes", path = orders_api::paths::PAYMENT_WEBHOOKS, extensions(("x-audience" = json!("provider"))),
     request_body(content = String, content_type = "application/json"),
     responses((status = 200), (status = 403, body = Problem), (status = 503, body = Problem)))]
 pub(super) async fn webhook(

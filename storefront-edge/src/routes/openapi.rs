@@ -1,28 +1,12 @@
 //! The OpenAPI document of the public API.
 
-use catalog_api::paths as catalog_paths;
 use orders_api::{SESSION_COOKIE, paths};
 use serde_json::{Value, json};
 use storefront_service::CompleteDocument;
 use utoipa::OpenApi;
 
+use super::documented::Service;
 use crate::{pages, stock::ProductStock};
-
-/// Routes of the services that are not reachable through an edge.
-const INTERNAL: [&str; 3] = [
-    catalog_paths::PRICES,
-    catalog_paths::CHANGES,
-    paths::PAYMENT_WEBHOOKS,
-];
-
-/// Routes that also serve shoppers without a session. The edge starts one if the request changes
-/// something.
-const SESSION_IS_OPTIONAL: [&str; 4] = [
-    paths::CART,
-    paths::CART_ADD,
-    paths::REGISTER,
-    accounts_api::paths::SIGN_OUT,
-];
 
 /// The OpenAPI 3.1 document of the public API: what the catalog and `orders` document, without
 /// internal routes, and with the responses of the edge itself.
@@ -39,11 +23,7 @@ pub fn openapi() -> Value {
             "cookie": {"type": "apiKey", "in": "cookie", "name": SESSION_COOKIE, "description": "The same token, as browsers send it."},
         }}
     });
-    let services = [
-        include_str!("../../../catalog/openapi.json"),
-        include_str!("../../../orders/openapi.json"),
-        include_str!("../../../accounts/openapi.json"),
-    ];
+    let services = Service::ALL.map(Service::document);
     for part in services.into_iter().chain([own.as_str()]) {
         let Ok(part) = serde_json::from_str::<Value>(part) else {
             continue;
@@ -55,25 +35,25 @@ pub fn openapi() -> Value {
             ) else {
                 continue;
             };
-            let public = from
-                .iter()
-                .filter(|(name, _)| !INTERNAL.contains(&name.as_str()));
-            into.extend(public.map(|(name, value)| (name.clone(), value.clone())));
+            into.extend(from.clone());
         }
     }
-    for (path, methods) in merged["paths"].as_object_mut().into_iter().flatten() {
-        methods
-            .as_object_mut()
-            .into_iter()
-            .flatten()
-            .for_each(|(_, operation)| add_edge(path, operation));
+    if let Some(paths) = merged["paths"].as_object_mut() {
+        paths.retain(|_, methods| {
+            let Some(methods) = methods.as_object_mut() else {
+                return false;
+            };
+            methods.retain(|_, operation| operation.get("x-audience").is_none());
+            methods.values_mut().for_each(add_edge);
+            !methods.is_empty()
+        });
     }
     document_waiting_line(&mut merged);
     merged
 }
 
 /// Adds the responses that the edge gives before it asks a service.
-fn add_edge(path: &str, operation: &mut Value) {
+fn add_edge(operation: &mut Value) {
     let problem = |description: &str| {
         json!({
             "description": description,
@@ -98,7 +78,9 @@ fn add_edge(path: &str, operation: &mut Value) {
     responses.entry("504").or_insert_with(|| {
         problem("The service did not answer in time. It may have executed the request")
     });
-    operation["security"] = match SESSION_IS_OPTIONAL.contains(&path) {
+    let fields = operation.as_object_mut();
+    let session = fields.and_then(|fields| fields.remove("x-session"));
+    operation["security"] = match session.is_some_and(|session| session == "optional") {
         true => json!([{}, {"token": []}, {"cookie": []}]),
         false => json!([{"token": []}, {"cookie": []}]),
     };
