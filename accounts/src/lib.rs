@@ -12,6 +12,7 @@ mod identity;
 mod keys;
 mod passkey;
 mod profile;
+pub mod program;
 mod provider;
 mod serve;
 mod session;

@@ -28,6 +28,7 @@ mod owners;
 mod pages;
 mod period;
 mod picking;
+pub mod program;
 mod quote;
 mod reason;
 mod refusal;

@@ -20,6 +20,7 @@ mod option_words;
 mod picture;
 mod price_history;
 mod price_rules;
+pub mod program;
 mod purchases;
 mod recommendation;
 mod review;

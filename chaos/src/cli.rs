@@ -87,7 +87,7 @@ impl Where {
 
     fn file(&self) -> PathBuf {
         self.topology.clone().unwrap_or_else(|| {
-            chaos::audit::topology_file(self.name.as_deref().unwrap_or("default"))
+            crate::audit::topology_file(self.name.as_deref().unwrap_or("default"))
         })
     }
 

@@ -3,10 +3,12 @@
 
 pub mod audit;
 pub mod check;
+mod cli;
 pub mod drill;
 pub mod experiment;
 pub mod fault;
 pub mod history;
+pub mod program;
 pub mod prove;
 pub mod report;
 pub mod run;

@@ -7,6 +7,7 @@
 mod background;
 mod clock;
 pub mod ledger;
+pub mod program;
 mod raft;
 mod server;
 #[cfg(feature = "simulation")]

@@ -14,6 +14,7 @@ mod kind;
 mod letter;
 mod newsletter;
 mod orders;
+pub mod program;
 mod provider;
 mod queue;
 mod receipt;

@@ -18,6 +18,7 @@ mod outbox;
 mod payment;
 mod prices;
 pub mod pricing;
+pub mod program;
 mod recovery;
 mod serve;
 mod session;

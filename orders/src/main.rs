@@ -2,40 +2,10 @@
 
 use std::process::ExitCode;
 
-use clap::Parser;
-use orders::{Command, Config, archive, outbox_tool, run_once, serve, serve_sandbox};
-use storefront_service::{Instance, end_with_closed_output};
-
 /// Checkouts allocate and free many small values on every core. mimalloc is designed for this.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-#[tokio::main]
-async fn main() -> anyhow::Result<ExitCode> {
-    end_with_closed_output();
-    match Config::parse().command {
-        Command::Serve(args) => {
-            let instance = Instance {
-                service: "orders",
-                name: args.region.as_str(),
-                region: args.region.as_str(),
-            };
-            let (listeners, shutdown) = args.service.listen.start(instance).await?;
-            serve(*args, listeners, shutdown).await?;
-            Ok(ExitCode::SUCCESS)
-        }
-        Command::PaymentSandbox(args) => {
-            let instance = Instance {
-                service: "payment-sandbox",
-                name: "sandbox",
-                region: "sandbox",
-            };
-            let (listeners, shutdown) = args.listen.start(instance).await?;
-            serve_sandbox(args, listeners, shutdown).await?;
-            Ok(ExitCode::SUCCESS)
-        }
-        Command::Reconcile(args) => run_once(args).await,
-        Command::Archive(args) => archive(args).await,
-        Command::Outbox(args) => outbox_tool(args).await.map(|()| ExitCode::SUCCESS),
-    }
+fn main() -> anyhow::Result<ExitCode> {
+    orders::program::main()
 }

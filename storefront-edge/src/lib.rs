@@ -15,6 +15,7 @@ mod limits;
 mod line;
 mod origin;
 mod pages;
+pub mod program;
 mod proxy;
 mod purge;
 mod region_address;

@@ -8,6 +8,7 @@ mod connection;
 mod control;
 mod link;
 mod links;
+pub mod program;
 mod pump;
 mod schedule;
 

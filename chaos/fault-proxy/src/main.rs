@@ -1,32 +1,5 @@
 //! `fault-proxy`: forwards connections between processes, and injects network faults.
 
-use clap::Parser;
-use fault_proxy::{Args, run};
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-use storefront_service::{Instance, TraceArgs, init_logging, shutdown_on_signal};
-
 fn main() -> anyhow::Result<()> {
-    let args = Args::parse();
-    let instance = Instance {
-        service: "fault-proxy",
-        name: "links",
-        region: "local",
-    };
-    init_logging(instance, &TraceArgs::default());
-    // Each connection needs two file descriptors, and the usual soft limit is 1,024.
-    let limit = getrlimit(Resource::Nofile);
-    setrlimit(
-        Resource::Nofile,
-        Rlimit {
-            current: limit.maximum,
-            ..limit
-        },
-    )?;
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .enable_all()
-        .build()?;
-    runtime.block_on(async {
-        let stop = shutdown_on_signal();
-        run(args, async move { stop.cancelled().await }).await
-    })
+    fault_proxy::program::main()
 }

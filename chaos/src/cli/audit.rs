@@ -2,12 +2,12 @@
 
 use std::{collections::BTreeMap, process::ExitCode, time::Duration, time::Instant};
 
-use anyhow::Context;
-use chaos::{
+use crate::{
     audit,
     check::{Difference, StoreTotals},
     experiment::time,
 };
+use anyhow::Context;
 use clap::Args;
 use comfy_table::Table;
 use deploy_api::ProcessKind;
@@ -61,7 +61,7 @@ pub(crate) async fn run(args: AuditArgs) -> anyhow::Result<ExitCode> {
     )
     .await?;
     progress.finish_and_clear();
-    let differences = chaos::check::conservation(&totals);
+    let differences = crate::check::conservation(&totals);
     match args.output {
         Output::Json => print_json(&totals, &differences, began.elapsed()),
         Output::Table => print_table(&totals, &differences, began.elapsed()),

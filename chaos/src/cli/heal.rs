@@ -6,8 +6,8 @@ use std::{
     time::{Duration, Instant},
 };
 
+use crate::{drill::RunLock, fault::Injector};
 use anyhow::{Context, ensure};
-use chaos::{drill::RunLock, fault::Injector};
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::Where;

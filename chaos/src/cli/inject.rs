@@ -2,11 +2,11 @@
 
 use std::{process::ExitCode, time::Duration};
 
-use anyhow::Context;
-use chaos::{
+use crate::{
     experiment::length,
     fault::{CATALOG, Fault, Injector, Parameter, Proof, Target, plan},
 };
+use anyhow::Context;
 use clap::Args;
 use comfy_table::{ContentArrangement, Table};
 use serde_json::json;
@@ -65,7 +65,7 @@ fn list(output: Output) {
     }
     println!(
         "{table}\n{} inject process.kill --target leader --for 10s",
-        chaos::program()
+        crate::program()
     );
 }
 

@@ -5,7 +5,7 @@ use std::{
     process::ExitCode,
 };
 
-use chaos::{
+use crate::{
     check::{CONSERVATION, Outcome, Verdict},
     experiment::parse,
     history::{read_operations, read_shop},

@@ -7,8 +7,7 @@ use std::{
     time::Instant,
 };
 
-use anyhow::{Context, bail, ensure};
-use chaos::{
+use crate::{
     audit::topology_file,
     drill::{DRILLS, Drill, Event, Folder, Pace, Setting, run as run_experiment, summary},
     experiment::{Experiment, ExperimentError, MAX_SEED, Step, parse, read, show},
@@ -16,6 +15,7 @@ use chaos::{
     report::{sentences, verdict, word},
     run::{Grade, Run},
 };
+use anyhow::{Context, bail, ensure};
 use clap::Args;
 use comfy_table::{ContentArrangement, Table};
 use serde::Serialize;
@@ -171,7 +171,7 @@ fn list(output: Output) {
     for (drill, expects) in rows {
         table.add_row([drill.name, &expects]);
     }
-    println!("{table}\n{} run leader-loss", chaos::program());
+    println!("{table}\n{} run leader-loss", crate::program());
 }
 
 /// Reads a drill, a file, or the experiment of an earlier run.
@@ -378,7 +378,7 @@ async fn one(
     let is_json = args.output == Output::Json;
     let command = format!(
         "{} run {}{}",
-        chaos::program(),
+        crate::program(),
         folder.path().join("run.json").display(),
         args.topology_flags()
     );

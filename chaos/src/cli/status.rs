@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use chaos::{drill::RunLock, fault::Injector};
+use crate::{drill::RunLock, fault::Injector};
 use clap::Args;
 use serde_json::json;
 

@@ -7,6 +7,7 @@
 
 mod http;
 mod messages;
+pub mod program;
 mod refusals;
 mod smtp;
 

@@ -5,6 +5,7 @@
 mod admin;
 #[cfg(feature = "audit")]
 pub mod audit;
+pub mod check_ready;
 pub mod client_address;
 mod closed_output;
 mod connections;

@@ -1,0 +1,18 @@
+//! Reads the command line and runs it, alone or as a part of the program `storefront`.
+
+use clap::Parser;
+use storefront_service::Instance;
+
+use crate::{Config, run};
+
+#[tokio::main]
+pub async fn main() -> anyhow::Result<()> {
+    let config = Config::parse();
+    let instance = Instance {
+        service: "admin",
+        name: "admin",
+        region: &config.region,
+    };
+    let (listeners, shutdown) = config.service.listen.start(instance).await?;
+    run(config, listeners, shutdown).await
+}

@@ -1,0 +1,38 @@
+//! Reads the command line and runs it, alone or as a part of the program `storefront`.
+
+use std::process::ExitCode;
+
+use clap::Parser;
+use storefront_service::{Instance, end_with_closed_output};
+
+use crate::{Command, Config, archive, outbox_tool, run_once, serve, serve_sandbox};
+
+#[tokio::main]
+pub async fn main() -> anyhow::Result<ExitCode> {
+    end_with_closed_output();
+    match Config::parse().command {
+        Command::Serve(args) => {
+            let instance = Instance {
+                service: "orders",
+                name: args.region.as_str(),
+                region: args.region.as_str(),
+            };
+            let (listeners, shutdown) = args.service.listen.start(instance).await?;
+            serve(*args, listeners, shutdown).await?;
+            Ok(ExitCode::SUCCESS)
+        }
+        Command::PaymentSandbox(args) => {
+            let instance = Instance {
+                service: "payment-sandbox",
+                name: "sandbox",
+                region: "sandbox",
+            };
+            let (listeners, shutdown) = args.listen.start(instance).await?;
+            serve_sandbox(args, listeners, shutdown).await?;
+            Ok(ExitCode::SUCCESS)
+        }
+        Command::Reconcile(args) => run_once(args).await,
+        Command::Archive(args) => archive(args).await,
+        Command::Outbox(args) => outbox_tool(args).await.map(|()| ExitCode::SUCCESS),
+    }
+}
