@@ -5,12 +5,7 @@ mod orders;
 mod reservations;
 mod restocks;
 
-use std::{
-    collections::BTreeMap,
-    path::{Path, PathBuf},
-    pin::pin,
-    time::Duration,
-};
+use std::{collections::BTreeMap, path::PathBuf, pin::pin, time::Duration};
 
 use anyhow::Context;
 use deploy_api::Topology;
@@ -45,13 +40,9 @@ const REREAD_BATCH: usize = 1_000;
 /// The progress bar moves after this many orders.
 const STEP: u64 = 1_000;
 
-/// `deploy/<name>/topology.json` in cargo's target directory.
+/// The file that describes a shop of the launcher.
 pub fn topology_file(name: &str) -> PathBuf {
-    let target = std::env::var_os("CARGO_TARGET_DIR").map_or_else(
-        || Path::new(env!("CARGO_MANIFEST_DIR")).join("../target"),
-        PathBuf::from,
-    );
-    target.join("deploy").join(name).join("topology.json")
+    deploy_api::installation::folder_of_shop(name).join("topology.json")
 }
 
 pub fn inventory(topology: &Topology) -> anyhow::Result<InventoryClient> {

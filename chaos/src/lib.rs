@@ -17,7 +17,9 @@ pub mod workload;
 
 /// The command that starts this program, for messages. `cargo run` sets the variable.
 pub fn program() -> &'static str {
-    if std::env::var_os("CARGO").is_some() {
+    if deploy_api::installation::installed().is_some() {
+        "storefront chaos"
+    } else if std::env::var_os("CARGO").is_some() {
         "cargo chaos"
     } else {
         "chaos"

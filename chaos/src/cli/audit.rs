@@ -2,11 +2,6 @@
 
 use std::{collections::BTreeMap, process::ExitCode, time::Duration, time::Instant};
 
-use crate::{
-    audit,
-    check::{Difference, StoreTotals},
-    experiment::time,
-};
 use anyhow::Context;
 use clap::Args;
 use comfy_table::Table;
@@ -16,6 +11,11 @@ use inventory_api::InventoryClient;
 use storefront_tls::InventoryTlsArgs;
 
 use super::{Output, VIOLATION, Where};
+use crate::{
+    audit,
+    check::{Difference, StoreTotals},
+    experiment::time,
+};
 
 #[derive(Args)]
 pub(crate) struct AuditArgs {

@@ -6,11 +6,11 @@ use std::{
     time::{Duration, Instant},
 };
 
-use crate::{drill::RunLock, fault::Injector};
 use anyhow::{Context, ensure};
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::Where;
+use crate::{drill::RunLock, fault::Injector};
 
 /// Longest wait for a run to end. It restarts processes (up to 1 min), waits until the shop settles
 /// (up to 2 min), and compares both stores.

@@ -2,10 +2,6 @@
 
 use std::{process::ExitCode, time::Duration};
 
-use crate::{
-    experiment::length,
-    fault::{CATALOG, Fault, Injector, Parameter, Proof, Target, plan},
-};
 use anyhow::Context;
 use clap::Args;
 use comfy_table::{ContentArrangement, Table};
@@ -14,6 +10,10 @@ use storefront_service::shutdown_on_signal;
 use uuid::Uuid;
 
 use super::{INCONCLUSIVE, Output, Where};
+use crate::{
+    experiment::length,
+    fault::{CATALOG, Fault, Injector, Parameter, Proof, Target, plan},
+};
 
 #[derive(Args)]
 pub(crate) struct InjectArgs {

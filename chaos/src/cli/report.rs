@@ -5,6 +5,11 @@ use std::{
     process::ExitCode,
 };
 
+use clap::Args;
+use comfy_table::{ContentArrangement, Table};
+use serde_json::json;
+
+use super::{ABORTED, INCONCLUSIVE, Output, VIOLATION};
 use crate::{
     check::{CONSERVATION, Outcome, Verdict},
     experiment::parse,
@@ -13,11 +18,6 @@ use crate::{
     report::{diff, sentences, verdict, word},
     run::{Grade, Run},
 };
-use clap::Args;
-use comfy_table::{ContentArrangement, Table};
-use serde_json::json;
-
-use super::{ABORTED, INCONCLUSIVE, Output, VIOLATION};
 
 #[derive(Args)]
 pub(crate) struct ReportArgs {

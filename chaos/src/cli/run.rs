@@ -7,17 +7,10 @@ use std::{
     time::Instant,
 };
 
-use crate::{
-    audit::topology_file,
-    drill::{DRILLS, Drill, Event, Folder, Pace, Setting, run as run_experiment, summary},
-    experiment::{Experiment, ExperimentError, MAX_SEED, Step, parse, read, show},
-    fault::{Injector, Snapshot, plan},
-    report::{sentences, verdict, word},
-    run::{Grade, Run},
-};
 use anyhow::{Context, bail, ensure};
 use clap::Args;
 use comfy_table::{ContentArrangement, Table};
+use deploy_api::installation;
 use serde::Serialize;
 use serde_json::json;
 use tokio::process::Command;
@@ -27,6 +20,14 @@ use super::{
     Output,
     interrupts::Interrupts,
     report::{checks, exit_code},
+};
+use crate::{
+    audit::topology_file,
+    drill::{DRILLS, Drill, Event, Folder, Pace, Setting, run as run_experiment, summary},
+    experiment::{Experiment, ExperimentError, MAX_SEED, Step, parse, read, show},
+    fault::{Injector, Snapshot, plan},
+    report::{sentences, verdict, word},
+    run::{Grade, Run},
 };
 
 /// Default name of a topology that this command starts. The next run uses its data again.
@@ -211,7 +212,11 @@ async fn open(args: &RunArgs) -> anyhow::Result<RunningTopology> {
         });
     };
     let name = args.name.clone().unwrap_or_else(|| OWN_TOPOLOGY.to_owned());
-    let deploy = std::env::current_exe()?.with_file_name("deploy");
+    let mut deploy = std::env::current_exe()?;
+    if installation::installed().is_none() {
+        deploy.set_file_name("deploy");
+    }
+    let launcher = installation::launcher();
     ensure!(
         deploy.exists(),
         "{} is missing; build it with `cargo build --bins`",
@@ -223,7 +228,7 @@ async fn open(args: &RunArgs) -> anyhow::Result<RunningTopology> {
         .stdin(Stdio::null())
         .stdout(Stdio::null());
     eprintln!(
-        "Starting {} as {name:?}. If this command is killed, run `cargo deploy down --name {name}`",
+        "Starting {} as {name:?}. If this command is killed, run `{launcher} down --name {name}`",
         topology.display()
     );
     let status = up
@@ -251,24 +256,16 @@ impl RunningTopology {
             .await?;
         ensure!(
             status.success(),
-            "{name:?} did not stop; `cargo deploy down --name {name}` tries again"
+            "{name:?} did not stop; `{} down --name {name}` tries again",
+            installation::launcher()
         );
         Ok(())
     }
 }
 
-/// `--out`, or `target/chaos` beside the topologies.
+/// `--out`, or the folder beside the topologies.
 fn folder_of_runs(out: Option<&PathBuf>) -> PathBuf {
-    // target/deploy/NAME/topology.json
-    let beside = || {
-        topology_file("")
-            .ancestors()
-            .nth(2)
-            .map(|target| target.join("chaos"))
-    };
-    out.cloned()
-        .or_else(beside)
-        .unwrap_or_else(|| PathBuf::from("chaos-runs"))
+    out.cloned().unwrap_or_else(installation::folder_of_drills)
 }
 
 /// A step with its current targets.

@@ -2,11 +2,11 @@
 
 use std::process::ExitCode;
 
-use crate::{drill::RunLock, fault::Injector};
 use clap::Args;
 use serde_json::json;
 
 use super::{Output, UNHEALTHY, Where};
+use crate::{drill::RunLock, fault::Injector};
 
 #[derive(Args)]
 pub(crate) struct StatusArgs {

@@ -241,7 +241,7 @@ async fn open_shop(
     let offers = stocking::stock(&audit::inventory(topology)?, offers).await?;
     ensure!(
         !offers.is_empty(),
-        "the shop has no products with stock; import some with `cargo deploy up --seed-catalog FILE`"
+        "the shop has no products with stock; import some with the flag --seed-catalog of the command `up`"
     );
     let (writer, written) = Writer::create(&plan.shop)?;
     let began_at = OffsetDateTime::now_utc() - Duration::from_nanos(meter.now());

@@ -34,7 +34,7 @@ impl Sale {
             .context("the topology has no edge")?;
         let offers = offers(&reqwest::Client::new(), &edge).await?;
         let offer = offers.into_iter().next().context(
-            "the shop has no products; import some with `cargo deploy up --seed-catalog FILE`",
+            "the shop has no products; import some with the flag --seed-catalog of the command `up`",
         )?;
         Ok(Self {
             offer,

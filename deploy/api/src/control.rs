@@ -63,7 +63,10 @@ pub enum Reply {
 
 #[derive(Debug, thiserror::Error)]
 pub enum ControlError {
-    #[error("the topology {name:?} does not run; start it with `cargo deploy up --name {name}`")]
+    #[error(
+        "the topology {name:?} does not run; start it with `{} up --name {name}`",
+        crate::installation::launcher()
+    )]
     NotRunning { name: String },
     #[error("the supervisor does not respond: {0}")]
     Unreachable(#[from] std::io::Error),

@@ -3,6 +3,7 @@
 
 mod control;
 mod fault;
+pub mod installation;
 mod inventory;
 mod lease;
 pub mod links;
@@ -110,7 +111,10 @@ pub struct Link {
 
 #[derive(Debug, thiserror::Error)]
 pub enum TopologyError {
-    #[error("no topology file at {path}: start one with `cargo deploy up`")]
+    #[error(
+        "no topology file at {path}: start one with `{} up`",
+        installation::launcher()
+    )]
     Missing { path: PathBuf },
     #[error("{path} is not a topology file: {source}")]
     Malformed {

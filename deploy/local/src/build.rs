@@ -1,14 +1,23 @@
-//! Builds the programs that the launcher starts.
+//! Provides the programs that the launcher starts. A checkout builds them, and the installed
+//! program contains them.
 
 use std::{
-    path::PathBuf,
+    fs,
+    path::{Path, PathBuf},
     process::Command,
     sync::{Mutex, PoisonError},
 };
 
 use anyhow::{Context, ensure};
+use deploy_api::installation::{home, installed};
 
-use crate::{cargo::cargo, topology::LATE, topology_dir::target_directory};
+use crate::{
+    cargo::{WORKSPACE, cargo},
+    own_program::{link_to_own_program, replace},
+    topology::LATE,
+};
+
+const DISK_FAULTS_LIBRARY: &str = "libdisk_faults_preload.so";
 
 /// The directory of built programs.
 #[derive(Clone, Debug)]
@@ -19,23 +28,26 @@ pub struct Programs {
 impl Programs {
     /// Uses programs that were built before.
     pub fn built(release: bool) -> Self {
+        let folder = match installed() {
+            Some(_) => "programs",
+            None if release => "release",
+            None => "debug",
+        };
         Self {
-            directory: target_directory().join(if release { "release" } else { "debug" }),
+            directory: home().join(folder),
         }
     }
 
     /// Builds these programs. Cargo unifies the features of all default members, also for a few
     /// programs. So a later build of the whole workspace compiles no dependency again.
     pub fn build(names: &[&str], release: bool) -> anyhow::Result<Self> {
-        let selection: Vec<&str> = names.iter().flat_map(|name| ["--bin", name]).collect();
-        build(&selection, release)
+        provide(names, &[], release)
     }
 
     /// Builds the programs that the first order does not need. Prints only errors, so that the
     /// address of the open shop stays on the screen.
     pub(crate) fn build_late(release: bool) -> anyhow::Result<Self> {
-        let selection = LATE.iter().flat_map(|(_, program)| ["--bin", program]);
-        build(&selection.chain(["--quiet"]).collect::<Vec<_>>(), release)
+        provide(&LATE.map(|(_, program)| program), &["--quiet"], release)
     }
 
     /// Builds a package, for those that are not default members.
@@ -45,11 +57,10 @@ impl Programs {
 
     /// Builds these programs as they were at a commit. Keeps them for the next time.
     pub fn build_commit(commit: &str, names: &[&str], release: bool) -> anyhow::Result<Self> {
-        let repository = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
         let git = |arguments: &[&str]| -> anyhow::Result<String> {
             let output = Command::new("git")
                 .arg("-C")
-                .arg(repository)
+                .arg(WORKSPACE)
                 .args(arguments)
                 .output()
                 .context("cannot run git")?;
@@ -58,7 +69,7 @@ impl Programs {
             Ok(String::from_utf8_lossy(&output.stdout).trim().to_owned())
         };
         let commit = git(&["rev-parse", "--verify", &format!("{commit}^{{commit}}")])?;
-        let folder = target_directory().join("compare").join(&commit);
+        let folder = home().join("compare").join(&commit);
         let programs = Self {
             directory: folder.join(if release { "release" } else { "debug" }),
         };
@@ -89,10 +100,22 @@ impl Programs {
     }
 }
 
+fn provide(names: &[&str], flags: &[&str], release: bool) -> anyhow::Result<Programs> {
+    if installed().is_some() {
+        let programs = Programs::built(release);
+        for name in names {
+            link_to_own_program(&programs.path(name))?;
+        }
+        return Ok(programs);
+    }
+    let selection: Vec<&str> = names.iter().flat_map(|name| ["--bin", name]).collect();
+    build(&[&selection, flags].concat(), release)
+}
+
 fn build(selection: &[&str], release: bool) -> anyhow::Result<Programs> {
     let mut cargo = cargo();
     cargo.arg("build").args(selection).arg("--manifest-path");
-    cargo.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/../../Cargo.toml"));
+    cargo.arg(Path::new(WORKSPACE).join("Cargo.toml"));
     if release {
         cargo.arg("--release");
     }
@@ -101,15 +124,19 @@ fn build(selection: &[&str], release: bool) -> anyhow::Result<Programs> {
     Ok(Programs::built(release))
 }
 
-/// Builds the library that gives a process a faulty disk, once per process.
+/// Provides the library that gives a process a faulty disk, once per process.
 pub(crate) fn disk_faults_library() -> anyhow::Result<PathBuf> {
     static BUILT: Mutex<Option<PathBuf>> = Mutex::new(None);
     let mut built = BUILT.lock().unwrap_or_else(PoisonError::into_inner);
     if let Some(library) = &*built {
         return Ok(library.clone());
     }
-    let programs = Programs::build_package("disk-faults-preload", false)?;
-    Ok(built
-        .insert(programs.path("libdisk_faults_preload.so"))
-        .clone())
+    let library = Programs::built(false).path(DISK_FAULTS_LIBRARY);
+    match installed() {
+        Some(installed) => replace(&library, |new| {
+            fs::write(new, installed.disk_faults_library)
+        })?,
+        None => drop(Programs::build_package("disk-faults-preload", false)?),
+    }
+    Ok(built.insert(library).clone())
 }

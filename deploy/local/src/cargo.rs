@@ -2,6 +2,9 @@
 
 use std::{env, process::Command};
 
+/// The checkout from which this program was built.
+pub(crate) const WORKSPACE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
+
 /// Variables that `cargo run` sets for the program that it runs. Some build scripts depend on them
 /// (ring's). If another cargo inherited them, it would compile TLS and all database clients again.
 const PACKAGE_VARIABLES: [&str; 4] = [

@@ -7,19 +7,18 @@ use std::{
     time::{Duration, Instant},
 };
 
+use deploy_api::installation;
 use test_servers::{Postgres, Redis, ensure_installed, free_port};
 
 use crate::{
     build::Programs,
-    cargo::cargo,
+    cargo::{WORKSPACE, cargo},
     supervisor::Supervisor,
     topology::Spec,
-    topology_dir::{TopologyDir, target_directory},
+    topology_dir::TopologyDir,
 };
 
 const PASSWORD: &str = "test";
-
-const WORKSPACE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
 /// nextest's report about its last run, see `.config/nextest.toml`.
 const REPORT: &str = "target/nextest/running-shop/junit.xml";
@@ -62,7 +61,7 @@ impl Check {
                 .iter()
                 .map(|(name, address)| (name, address)),
         );
-        command.env("CARGO_TARGET_DIR", target_directory());
+        command.env("CARGO_TARGET_DIR", installation::home());
         // Backtraces of async code have a hundred lines and hide the error message.
         command.env("RUST_BACKTRACE", "0");
         let passed = command.status()?.success();

@@ -4,12 +4,17 @@ use std::{collections::BTreeSet, ffi::OsString, path::PathBuf, process, thread};
 
 use anyhow::{Context, ensure};
 use clap::{Args, Parser, Subcommand};
-use deploy_api::{Control, ControlError};
+use deploy_api::{
+    Control, ControlError,
+    installation::{installed, launcher},
+};
 use rustix::process::nice;
 
 use crate::{
     build::Programs,
-    check, container_secrets, control, demo_orders, detached, logs, seed,
+    check, container_secrets, control, demo_orders, detached, logs,
+    package::Package,
+    seed,
     show::{self, Output, say},
     sqlx_prepare,
     supervisor::{self, Supervisor},
@@ -19,6 +24,9 @@ use crate::{
 
 /// The services of the shop have a niceness of 5 at most.
 const BUILD_NICENESS: i32 = 10;
+
+/// The commands that work only in a checkout.
+pub const NEED_SOURCES: [&str; 4] = ["test", "sqlx-prepare", "bench", "package"];
 
 /// Run, break and test the whole storefront on this machine.
 #[derive(Debug, Parser)]
@@ -30,7 +38,7 @@ pub struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Build and start a shop with three regions, a demo catalog and stock
+    /// Start a shop with three regions, a demo catalog and stock
     Up(Up),
     /// Stop all processes and keep the data
     Down(Named),
@@ -79,6 +87,8 @@ enum Command {
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<OsString>,
     },
+    /// Build the archive, the Debian package and the image of a release
+    Package(Package),
     /// Create the passwords, keys and certificates of a shop in containers, see
     /// docs/operate/compose.md
     Secrets { directory: PathBuf },
@@ -147,13 +157,14 @@ pub(crate) struct Up {
     /// topology file; default: three-regions
     #[arg(long)]
     topology: Option<PathBuf>,
-    /// Run in the background, and return when everything is ready. `cargo deploy down` stops it
+    /// Run in the background, and return when everything is ready. The command `down` stops it
     #[arg(long)]
     detach: bool,
     /// Delete the data of an earlier run first
     #[arg(long, conflicts_with = "data")]
     fresh: bool,
-    /// Data directory; default: below target/deploy/<name>
+    /// Data directory; default: below deploy/<name> in the folder for shops, which is target/ in a
+    /// checkout
     #[arg(long)]
     data: Option<PathBuf>,
     /// Product exports (Shopify CSV) to import first; default: a demo catalog
@@ -169,7 +180,7 @@ pub(crate) struct Up {
     /// ms
     #[arg(long)]
     wan: bool,
-    /// Build with optimizations
+    /// Build with optimizations, in a checkout
     #[arg(long)]
     release: bool,
 }
@@ -273,6 +284,7 @@ pub fn run(cli: Cli) -> anyhow::Result<u8> {
         Command::Test { nightly } => check::run(nightly),
         Command::SqlxPrepare => sqlx_prepare::run(),
         Command::Bench { arguments } => bench(&arguments),
+        Command::Package(package) => package.run(),
         Command::Secrets { directory } => container_secrets::create(&directory).map(|()| 0),
     }
 }
@@ -335,9 +347,15 @@ fn detach(up: &Up) -> anyhow::Result<u8> {
         &dir,
         &topology,
         &programs,
-        &format!("`cargo deploy down{name}` stops everything."),
+        &format!("`{} down{name}` stops everything.", launcher()),
     );
     Ok(0)
+}
+
+fn building(what: &str) {
+    if installed().is_none() {
+        show::step("Building", what);
+    }
 }
 
 /// Installs the servers and builds the programs that the first order needs.
@@ -350,7 +368,7 @@ fn prepare(up: &Up) -> anyhow::Result<Programs> {
     }
     // A missing package is reported before minutes of compiling.
     supervisor::install_servers(&spec)?;
-    show::step("Building", "the shop");
+    building("the shop");
     let programs = Programs::build(&spec.first_programs(), up.release)?;
     // Last, so that no mistake in the arguments and no failed build costs the old shop.
     if up.fresh {
@@ -397,7 +415,7 @@ fn start_late(
     // The shop needs the processors more than the compiler. On Linux, this changes only this thread
     // and the programs that it starts.
     nice(BUILD_NICENESS)?;
-    show::step("Building", "the services for accounts, messages and staff");
+    building("the services for accounts, messages and staff");
     Programs::build_late(up.release)?;
     supervisor.start_late()?;
     ready(supervisor);

@@ -2,7 +2,6 @@
 
 use std::{
     fs, io,
-    path::PathBuf,
     process::{Command, Stdio},
     time::{Duration, Instant},
 };
@@ -11,7 +10,7 @@ use anyhow::{Context, bail};
 use deploy_api::{Control, Topology};
 use tokio::signal::unix::{SignalKind, signal};
 
-use crate::topology_dir::TopologyDir;
+use crate::{own_program::own_program, topology_dir::TopologyDir};
 
 /// Longest wait for the topology. The first start builds some of the services, and imports the
 /// catalog, which takes minutes for a large export.
@@ -72,14 +71,4 @@ pub(crate) fn spawn(dir: &TopologyDir, arguments: &[String]) -> anyhow::Result<T
             );
         }
     }
-}
-
-/// This program's file. After a rebuild, Linux marks the path of the running program as deleted;
-/// the new file is in its place.
-fn own_program() -> io::Result<PathBuf> {
-    let path = std::env::current_exe()?;
-    Ok(path
-        .to_string_lossy()
-        .strip_suffix(" (deleted)")
-        .map_or_else(|| path.clone(), PathBuf::from))
 }

@@ -8,7 +8,10 @@ use std::{
 };
 
 use clap::ValueEnum;
-use deploy_api::{ProcessKind, Topology};
+use deploy_api::{
+    ProcessKind, Topology,
+    installation::{launcher, tool},
+};
 
 use crate::{build::Programs, topology_dir::TopologyDir};
 
@@ -135,20 +138,22 @@ pub(crate) fn print_ready(dir: &TopologyDir, topology: &Topology, programs: &Pro
     say(format_args!("\nTry next:"));
     print_rows(&[
         [
-            format!("  cargo deploy status{name}"),
+            format!("  {} status{name}", launcher()),
             "list the processes and the inventory's leader".to_owned(),
         ],
         [
             format!(
-                "  cargo deploy kill inventory-{}{name}",
+                "  {} kill inventory-{}{name}",
+                launcher(),
                 topology.processes[0].region
             ),
             "crash one of them".to_owned(),
         ],
         [
             format!(
-                "  . {} && cargo inventoryctl status",
-                dir.environment_file().display()
+                "  . {} && {} status",
+                dir.environment_file().display(),
+                tool("inventoryctl")
             ),
             "inspect the inventory".to_owned(),
         ],

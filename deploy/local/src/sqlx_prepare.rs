@@ -11,15 +11,16 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
+use deploy_api::installation;
 use test_servers::{Postgres, ensure_installed, free_port};
 
-use crate::{cargo::cargo, topology_dir::target_directory};
+use crate::cargo::{WORKSPACE, cargo};
 
 const PASSWORD: &str = "prepare";
 
 pub(crate) fn run() -> anyhow::Result<u8> {
     ensure_installed(|text| eprintln!("{text}"))?;
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+
     let folder = std::env::temp_dir().join(format!("storefront-sqlx-{}", std::process::id()));
     let mut postgres = Postgres::start(
         &folder.join("postgres"),
@@ -27,7 +28,7 @@ pub(crate) fn run() -> anyhow::Result<u8> {
         PASSWORD,
         &folder.with_extension("log"),
     )?;
-    let prepared = prepare(&root, &postgres);
+    let prepared = prepare(Path::new(WORKSPACE), &postgres);
     postgres.child.kill()?;
     postgres.child.wait()?;
     // Ignore errors: the folder is among the temporary files.
@@ -48,7 +49,7 @@ fn prepare(root: &Path, postgres: &Postgres) -> anyhow::Result<usize> {
     for migration in migrations {
         Postgres::query(postgres.port, PASSWORD, &fs::read_to_string(migration)?)?;
     }
-    let heard = target_directory().join("sqlx-prepare");
+    let heard = installation::home().join("sqlx-prepare");
     // An interrupted run may have left queries that no longer exist.
     let _ = fs::remove_dir_all(&heard);
     fs::create_dir_all(&heard)?;

@@ -13,7 +13,7 @@ use std::{
 };
 
 use anyhow::{Context, bail};
-use deploy_api::{Link, Process, ProcessKind, TlsFiles, Topology};
+use deploy_api::{Link, Process, ProcessKind, TlsFiles, Topology, installation::launcher};
 use test_servers::{ensure_installed, ensure_replication_installed};
 
 use crate::{
@@ -110,8 +110,9 @@ impl Supervisor {
         dir.make()?;
         if dir.control().is_ok() {
             bail!(
-                "{0:?} already runs; stop it with `cargo deploy down --name {0}`",
-                dir.name
+                "{0:?} already runs; stop it with `{1} down --name {0}`",
+                dir.name,
+                launcher()
             );
         }
         let secrets = Secrets::load_or_make(&dir.data_of(""))?;

@@ -9,7 +9,10 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use deploy_api::{Control, ControlError, ProcessKind, TlsFiles, Topology};
+use deploy_api::{
+    Control, ControlError, ProcessKind, TlsFiles, Topology,
+    installation::{folder_of_shop, launcher},
+};
 use test_servers::free_listener;
 
 /// The port that the first edge prefers. The edges of the other regions prefer the next ones.
@@ -25,18 +28,8 @@ pub struct TopologyDir {
     any_ports: bool,
 }
 
-/// The workspace's target directory.
-pub fn target_directory() -> PathBuf {
-    let default = || Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target");
-    let path = std::env::var_os("CARGO_TARGET_DIR").map_or_else(default, PathBuf::from);
-    // Absolute and without `..`, because processes of other users read it.
-    fs::create_dir_all(&path)
-        .and_then(|()| path.canonicalize())
-        .unwrap_or(path)
-}
-
 impl TopologyDir {
-    /// `target/deploy/<name>`.
+    /// In a checkout, this is `target/deploy/<name>`.
     pub fn of(name: &str) -> anyhow::Result<Self> {
         let plain = !name.is_empty()
             && name.len() <= 40
@@ -47,7 +40,7 @@ impl TopologyDir {
             plain,
             "invalid name {name:?}: use up to 40 letters, digits, '-' and '_'"
         );
-        let root = target_directory().join("deploy").join(name);
+        let root = folder_of_shop(name);
         Ok(Self {
             name: name.to_owned(),
             data: root.join("data"),
@@ -98,8 +91,9 @@ impl TopologyDir {
         let path = self.log_of(process);
         File::open(&path).with_context(|| {
             format!(
-                "no log at {}; `cargo deploy status` lists the processes",
-                path.display()
+                "no log at {}; `{} status` lists the processes",
+                path.display(),
+                launcher()
             )
         })
     }
@@ -130,8 +124,9 @@ impl TopologyDir {
     pub(crate) fn ensure_stopped(&self) -> anyhow::Result<()> {
         ensure!(
             self.control().is_err(),
-            "{0:?} runs; stop it first with `cargo deploy down --name {0}`",
-            self.name
+            "{0:?} runs; stop it first with `{1} down --name {0}`",
+            self.name,
+            launcher()
         );
         Ok(())
     }

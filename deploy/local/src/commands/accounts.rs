@@ -3,7 +3,7 @@
 use deploy_api::ProcessKind;
 
 use super::{Nodes, Service, at, texts};
-use crate::{links::End, secrets::Secrets, topology_dir::target_directory};
+use crate::{links::End, secrets::Secrets};
 
 impl Nodes<'_> {
     pub(super) fn accounts(&self, nth: usize) -> anyhow::Result<Service> {
@@ -106,7 +106,7 @@ impl Nodes<'_> {
             &notifications,
         ]));
         // `cargo chaos run` creates its reports there.
-        let drills = target_directory().join("chaos");
+        let drills = deploy_api::installation::folder_of_drills();
         service
             .arguments
             .extend(texts(["--drills", &drills.to_string_lossy()]));

@@ -7,7 +7,7 @@ use std::{
 };
 
 use anyhow::bail;
-use deploy_api::Process;
+use deploy_api::{Process, installation::launcher};
 use test_servers::{
     Postgres, password_hash,
     readiness::{self, LIMIT},
@@ -74,8 +74,9 @@ fn wait<T>(
         if began.elapsed() > LIMIT {
             let names: Vec<&str> = members.iter().map(|member| member.name.as_str()).collect();
             bail!(
-                "{what} after {LIMIT:?}; see `cargo deploy logs {}`",
-                names.join("` and `cargo deploy logs ")
+                "{what} after {LIMIT:?}; see `{} logs {}`",
+                launcher(),
+                names.join(&format!("` and `{} logs ", launcher()))
             );
         }
         thread::sleep(POLL);
