@@ -901,7 +901,7 @@ pub(crate) async fn show(
         .find(|(name, _)| *name == "id")
         .map(|(_, id)| id.to_owned());
     let content = context! {
-        id, zone => zone.to_string(), staff => Serde(&*reader.staff), may => Serde(&reader.staff.permissions), path => page.path, own_path => uri.path(), main => Serde(main), shop => Serde(shop),
+        id, zone => zone.to_string(), staff => Serde(&*reader.staff), may => Serde(reader.staff.all_permissions()), path => page.path, own_path => uri.path(), main => Serde(main), shop => Serde(shop),
         selects_all, picking => Serde(picking), rules => Serde(rules),
         sales => Serde(sales), chart => Serde(chart), visits => Serde(visits), operations => Serde(operations), done => done.first().map(|(_, value)| value), undo => undo.iter().map(|(_, value)| value).collect::<Value>(), query => Serde(query), given => Serde(given),
         ..Value::from_pairs(parts.into_iter().map(|(name, part)| (name, Value::from(Serde(part)))))

@@ -503,6 +503,7 @@ fn list_item(row: &PgRow) -> Result<AdminListItem, sqlx::Error> {
             .try_get::<Option<Json<Image>>, _>("image")?
             .and_then(|image| rules::repair_image(image.0)),
         variants: row.try_get("variants")?,
+        owner: None,
     })
 }
 

@@ -168,6 +168,9 @@ pub(crate) fn product(
             .collect(),
         rating,
         seller: content.seller,
+        owner: None,
+        manufacturer: None,
+        warnings: None,
         no_withdrawal: content.no_withdrawal,
     }
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use storefront_token::Permission;
+use storefront_types::SellerId;
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 use uuid::Uuid;
@@ -48,6 +49,21 @@ pub struct StaffToken {
     pub own_role: Option<String>,
     #[schema(value_type = Vec<String>)]
     pub permissions: BTreeSet<Permission>,
+    /// The token also has these. Older dashboards cannot read their names in `permissions`.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub more_permissions: BTreeSet<String>,
+    /// The token reaches only the objects of this seller.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seller: Option<SellerId>,
+}
+
+impl StaffToken {
+    /// The permissions of both lists.
+    pub fn all_permissions(&self) -> BTreeSet<Permission> {
+        let more = self.more_permissions.iter();
+        let more = more.filter_map(|name| name.parse().ok());
+        self.permissions.iter().copied().chain(more).collect()
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -55,6 +71,9 @@ pub struct Colleague {
     pub id: Uuid,
     pub name: String,
     pub role: String,
+    /// The seller for whom the colleague works.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seller: Option<SellerId>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -70,8 +89,12 @@ pub struct ColleagueRequest {
     pub name: String,
     #[schema(format = Email)]
     pub email: String,
-    /// `owner`, `manager`, `support`, `packer`, `marketing`, or a role of the merchant.
+    /// `owner`, `manager`, `support`, `packer`, `marketing`, or a role of the merchant. The
+    /// colleagues of sellers have the role `seller`.
     pub role: String,
+    /// The seller for whom the colleague works. A seller invites only its own colleagues.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seller: Option<SellerId>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -150,6 +173,9 @@ pub struct ApiKey {
     )]
     #[schema(value_type = Option<String>, format = DateTime)]
     pub last_used_at: Option<OffsetDateTime>,
+    /// The key reaches only the objects of this seller.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seller: Option<SellerId>,
 }
 
 /// What happens to the API keys of a colleague who is removed.

@@ -82,7 +82,12 @@ pub(crate) async fn list(State(accounts): State<Arc<Accounts>>) -> Answer {
         .map_err(|error| unavailable(&error))?;
     let items = all
         .into_iter()
-        .map(|(id, name, role)| Colleague { id, name, role })
+        .map(|(id, name, role)| Colleague {
+            id,
+            name,
+            role,
+            seller: None,
+        })
         .collect();
     Ok(private(StatusCode::OK, &Colleagues { items }))
 }
@@ -94,7 +99,9 @@ pub(crate) async fn list(State(accounts): State<Arc<Accounts>>) -> Answer {
 pub(crate) async fn invite(
     State(accounts): State<Arc<Accounts>>,
     staff: Staff,
-    StrictJson(ColleagueRequest { name, email, role }): StrictJson<ColleagueRequest>,
+    StrictJson(ColleagueRequest {
+        name, email, role, ..
+    }): StrictJson<ColleagueRequest>,
 ) -> Answer {
     let name = checked_name(&name)?;
     let email = Email::parse(&email).map_err(|reason| invalid("email", reason))?;
@@ -133,7 +140,12 @@ pub(crate) async fn invite(
             false => unavailable(&error),
         }
     })?;
-    let colleague = Colleague { id, name, role };
+    let colleague = Colleague {
+        id,
+        name,
+        role,
+        seller: None,
+    };
     Ok(private(
         StatusCode::CREATED,
         &Invited {
@@ -333,6 +345,7 @@ pub(crate) async fn keys(State(accounts): State<Arc<Accounts>>) -> Answer {
         created_by: row.created_by,
         creator: row.creator,
         last_used_at: row.last_used_at,
+        seller: None,
     };
     Ok(private(
         StatusCode::OK,
@@ -413,6 +426,7 @@ pub(crate) async fn create_key(
         created_by,
         creator,
         last_used_at: None,
+        seller: None,
     };
     Ok(private(StatusCode::CREATED, &NewApiKey { key, secret }))
 }

@@ -1,6 +1,6 @@
 //! Staff sign in with passkeys. An invitation lets a colleague add the first one.
 
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
 use accounts_api::{
     AccessOutcome, InvitationRequest, InvitationResponse, PasskeyChallenge, PasskeyResponse,
@@ -11,7 +11,7 @@ use http::{HeaderMap, StatusCode};
 use serde::Deserialize;
 use sqlx::{PgConnection, PgExecutor, types::Json};
 use storefront_service::{ProblemResponse, StrictJson, StrictQuery, private};
-use storefront_token::{Claims, Kind, Permission, bearer};
+use storefront_token::{Claims, Kind, Permission, bearer, permission_lists::is_in_first_list};
 use storefront_types::{Problem, ProblemType};
 use time::OffsetDateTime;
 use utoipa::IntoParams;
@@ -205,7 +205,7 @@ struct Holder {
     id: Uuid,
     name: String,
     role: String,
-    permissions: std::collections::BTreeSet<Permission>,
+    permissions: BTreeSet<Permission>,
 }
 
 impl Accounts {
@@ -366,6 +366,9 @@ pub(crate) async fn token(
         OffsetDateTime::now_utc(),
     );
     let token = accounts.staff_keys.sign(&claims);
+    let (permissions, more): (BTreeSet<_>, BTreeSet<_>) = permissions
+        .into_iter()
+        .partition(|permission| is_in_first_list(*permission));
     Ok(private(
         StatusCode::OK,
         &StaffToken {
@@ -375,6 +378,8 @@ pub(crate) async fn token(
             role,
             own_role,
             permissions,
+            more_permissions: more.iter().map(Permission::to_string).collect(),
+            seller: None,
         },
     ))
 }

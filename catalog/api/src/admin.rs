@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use storefront_types::{Currency, Money, ProductId, Sku, enum_names};
+use storefront_types::{Currency, Money, ProductId, SellerId, Sku, enum_names};
 use time::OffsetDateTime;
 use utoipa::{
     PartialSchema, ToSchema,
@@ -72,6 +72,19 @@ pub struct ProductFields {
     /// The seller, if it is not the shop itself. Each line of an order names it.
     #[schema(min_length = 1, max_length = 500)]
     pub seller: Option<String>,
+    /// The seller who offers and delivers the product. It never changes, each SKU begins with
+    /// `seller:OWNER:`, and the catalog writes the seller's name into `seller`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub owner: Option<SellerId>,
+    /// Name, postal address and e-mail address of the manufacturer. Goods of sellers need it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(min_length = 1, max_length = 1_000)]
+    pub manufacturer: Option<String>,
+    /// Warnings and safety information, or a statement that there are none. Goods of sellers need
+    /// it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(min_length = 1, max_length = 5_000)]
+    pub warnings: Option<String>,
     /// Texts by language, such as `de`. A missing text falls back to the product's own.
     pub translations: BTreeMap<String, TranslationFields>,
     /// The first image is the cover.
@@ -99,6 +112,9 @@ impl Default for ProductFields {
             discountable: true,
             no_withdrawal: false,
             seller: None,
+            owner: None,
+            manufacturer: None,
+            warnings: None,
             translations: BTreeMap::new(),
             images: Vec::new(),
             options: Vec::new(),
@@ -176,6 +192,9 @@ pub struct TranslationFields {
     /// The product's name in URLs of this language.
     #[schema(min_length = 1, max_length = 255)]
     pub handle: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(min_length = 1, max_length = 5_000)]
+    pub warnings: Option<String>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
@@ -254,6 +273,9 @@ pub struct AdminListItem {
     pub image: Option<Image>,
     /// Number of variants.
     pub variants: i64,
+    /// The seller, if it is not the shop itself.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub owner: Option<SellerId>,
 }
 
 /// The synonyms of one language.

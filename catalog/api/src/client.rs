@@ -5,11 +5,11 @@ use std::time::Duration;
 use futures_util::{Stream, StreamExt, TryStreamExt};
 use http_body_util::BodyExt;
 use storefront_tls::Peers;
-use storefront_types::{CallContext, Problem, Sku};
+use storefront_types::{CallContext, Problem, ProblemType, SellerId, Sku};
 
 use crate::{
-    CatalogChange, Goods, GoodsRequest, PriceQuotes, PricesRequest, ProductNames, ShopProfile,
-    paths,
+    CatalogChange, Goods, GoodsRequest, PriceQuotes, PricesRequest, ProductNames, SellerNotice,
+    SellerRecord, ShopProfile, paths,
 };
 
 /// Longest wait for prices. Each catalog gets an equal share of it.
@@ -64,12 +64,43 @@ impl CatalogClient {
 
     /// Returns the merchant's own pages, with the name and look of the shop.
     pub async fn shop(&self, context: &CallContext) -> Result<ShopProfile, ClientError> {
-        let answer = self.0.get(context, paths::SHOP).await.map_err(away)?;
+        self.get(context, paths::SHOP).await
+    }
+
+    async fn get<T: serde::de::DeserializeOwned>(
+        &self,
+        context: &CallContext,
+        path: &str,
+    ) -> Result<T, ClientError> {
+        let answer = self.0.get(context, path).await.map_err(away)?;
         if answer.status().is_success() {
             return serde_json::from_slice(answer.body()).map_err(away);
         }
         let problem = serde_json::from_slice(answer.body()).map_err(away)?;
         Err(ClientError::Refused(Box::new(problem)))
+    }
+
+    /// Returns a seller in any state, or `None` if the shop has no such seller.
+    pub async fn seller(
+        &self,
+        context: &CallContext,
+        id: &SellerId,
+    ) -> Result<Option<SellerRecord>, ClientError> {
+        let path = paths::SELLER_RECORD.replace("{id}", id.as_str());
+        match self.get(context, &path).await {
+            Err(ClientError::Refused(problem)) if problem.kind() == Some(ProblemType::NotFound) => {
+                Ok(None)
+            }
+            answer => answer.map(Some),
+        }
+    }
+
+    /// Returns the recent decisions about sellers.
+    pub async fn seller_notices(
+        &self,
+        context: &CallContext,
+    ) -> Result<Vec<SellerNotice>, ClientError> {
+        self.get(context, paths::SELLER_NOTICES).await
     }
 
     /// Returns the titles and links of goods in a language, without unknown SKUs.

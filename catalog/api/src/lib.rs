@@ -6,6 +6,7 @@ mod block;
 mod client;
 mod product;
 mod review;
+mod seller;
 mod shop;
 mod supply;
 
@@ -25,6 +26,9 @@ pub use product::{
 pub use review::{
     AdminReview, BuyAgain, OwnReview, Related, Review, ReviewDecision, ReviewFields, ReviewPage,
     ReviewReport, ReviewState, UploadedPicture,
+};
+pub use seller::{
+    IdentityCheck, Seller, SellerDecision, SellerDetails, SellerNotice, SellerRecord, SellerState,
 };
 pub use shop::{MenuLink, OwnPage, ShopProfile, SitemapPart, SitemapProduct, Texts};
 pub use supply::Supply;
@@ -47,6 +51,11 @@ pub mod paths {
     pub const BUY_AGAIN: &str = "/v1/me/buy-again";
     /// Name, look and own pages of the shop.
     pub const SHOP: &str = "/v1/shop";
+    pub const SELLER: &str = "/v1/sellers/{id}";
+    /// [`crate::SellerRecord`] in every state. It needs no PostgreSQL. Internal.
+    pub const SELLER_RECORD: &str = "/internal/v1/sellers/{id}";
+    /// A list of [`crate::SellerNotice`]. Internal.
+    pub const SELLER_NOTICES: &str = "/internal/v1/seller-notices";
     /// Products for search engines, 20,000 numbers in each part. Internal.
     pub const SITEMAP: &str = "/internal/v1/sitemaps/{number}";
     /// Pictures of products and reviews.
@@ -86,6 +95,12 @@ pub mod paths {
         pub const BOOSTS: &str = "/admin/v1/boosts";
         pub const SHOP: &str = "/admin/v1/shop";
         pub const SHOP_PICTURES: &str = "/admin/v1/shop/pictures";
+        pub const PRODUCT_COPIES: &str = "/admin/v1/products/{id}/copies";
+        pub const SELLERS: &str = "/admin/v1/sellers";
+        pub const SELLER: &str = "/admin/v1/sellers/{id}";
+        pub const SELLER_DECISIONS: &str = "/admin/v1/sellers/{id}/decisions";
+        pub const SELLER_CHECK: &str = "/admin/v1/sellers/{id}/identity-check";
+        pub const SELLER_RULES: &str = "/admin/v1/seller-rules";
         pub const AUDIT: &str = "/admin/v1/audit";
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
-use storefront_types::{Currency, Money, ProductId, Sku};
+use storefront_types::{Currency, Money, ProductId, SellerId, Sku};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
@@ -119,6 +119,12 @@ pub struct Facets {
     pub price: Option<PriceFacet>,
     #[serde(default)]
     pub brands: Vec<ValueFacet>,
+    /// `value` is a short name for `?seller=`, and `label` the seller's name.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub sellers: Vec<ValueFacet>,
+    /// Other companies sell in this shop, so a list must explain its order.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_sellers: bool,
     #[serde(default)]
     pub options: Vec<OptionFacet>,
     /// Products with at least this number of stars, from 4 to 1.
@@ -293,6 +299,15 @@ pub struct Product {
     /// The seller, if it is not the shop itself.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seller: Option<String>,
+    /// The short name for `/v1/sellers/{id}`, if the shopper's contract is with this seller.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub owner: Option<SellerId>,
+    /// Name and addresses of the manufacturer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub manufacturer: Option<String>,
+    /// Warnings and safety information.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub warnings: Option<String>,
     /// Shoppers have no right to withdraw from the purchase.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub no_withdrawal: bool,

@@ -147,6 +147,8 @@ pub(super) fn facets(
         subcategories,
         price,
         brands: most_frequent(brands),
+        sellers: Vec::new(),
+        has_sellers: false,
         options,
         ratings: ratings
             .into_iter()

@@ -1,4 +1,7 @@
 //! Checks that staff have the permission which a route declares in its OpenAPI document.
+//!
+//! Sellers may call only the routes that also declare `x-seller`. The handler of such a route
+//! limits its work to [`Staff::scope`].
 
 use std::{collections::BTreeMap, fmt, sync::Arc};
 
@@ -8,7 +11,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use http::{HeaderValue, StatusCode, header, request::Parts};
-use storefront_token::{Claims, Kind, Permission, Verifier, bearer};
+use storefront_token::{Claims, Kind, Permission, Scope, Verifier, bearer};
 use storefront_types::{Problem, ProblemType};
 use time::OffsetDateTime;
 use utoipa::openapi::OpenApi;
@@ -35,7 +38,11 @@ impl Staff {
     }
 
     pub fn is_key(&self) -> bool {
-        self.0.kind == Kind::Key
+        matches!(self.0.kind, Kind::Key | Kind::SellerKey)
+    }
+
+    pub fn scope(&self) -> Scope {
+        self.0.scope()
     }
 
     pub fn has(&self, permission: Permission) -> bool {
@@ -85,16 +92,24 @@ impl<S: Send + Sync> FromRequestParts<S> for Staff {
     }
 }
 
+/// What a route declares about its callers.
+#[derive(Clone, Copy)]
+struct Rule {
+    /// `None` allows every colleague.
+    permission: Option<Permission>,
+    is_open_to_sellers: bool,
+}
+
 /// Knows the permission of each route. Cheap to clone.
 #[derive(Clone)]
 pub struct StaffGuard {
     verifier: Verifier,
-    /// By method and path. `None` allows every colleague.
-    needed: Arc<BTreeMap<(String, String), Option<Permission>>>,
+    /// By method and path.
+    needed: Arc<BTreeMap<(String, String), Rule>>,
 }
 
 impl StaffGuard {
-    /// Reads the permissions from `x-permission` in the document of the admin API.
+    /// Reads the permissions from `x-permission` and `x-seller` in the document of the admin API.
     pub fn new(verifier: Verifier, document: &OpenApi) -> Self {
         let document = serde_json::to_value(document).unwrap_or_default();
         let paths = document["paths"].as_object().into_iter().flatten();
@@ -105,7 +120,11 @@ impl StaffGuard {
                     "any" => None,
                     name => Some(name.parse().ok()?),
                 };
-                Some(((method.to_ascii_uppercase(), path.clone()), permission))
+                let rule = Rule {
+                    permission,
+                    is_open_to_sellers: operation["x-seller"] == true,
+                };
+                Some(((method.to_ascii_uppercase(), path.clone()), rule))
             })
         });
         Self {
@@ -116,9 +135,13 @@ impl StaffGuard {
 
     /// Guards a single route.
     pub fn for_route(verifier: Verifier, method: &str, path: &str, permission: Permission) -> Self {
+        let rule = Rule {
+            permission: Some(permission),
+            is_open_to_sellers: false,
+        };
         Self {
             verifier,
-            needed: Arc::new([((method.to_owned(), path.to_owned()), Some(permission))].into()),
+            needed: Arc::new([((method.to_owned(), path.to_owned()), rule)].into()),
         }
     }
 
@@ -142,7 +165,13 @@ impl StaffGuard {
         })?;
         let staff = Staff(claims);
         tracing::info!(%staff, method = %request.method(), path = request.uri().path(), "staff request");
-        needed.map_or(Ok(()), |permission| staff.require(permission))?;
+        if staff.scope() != Scope::Shop && !needed.is_open_to_sellers {
+            let detail = "sellers cannot do this; ask the shop's owner";
+            return Err(Problem::new(ProblemType::Forbidden).detail(detail).into());
+        }
+        if let Some(permission) = needed.permission {
+            staff.require(permission)?;
+        }
         Ok(staff)
     }
 }

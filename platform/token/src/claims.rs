@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
-use storefront_types::{Region, ShopperId};
+use storefront_types::{Region, SellerId, ShopperId};
 use time::{Duration, OffsetDateTime};
 use uuid::Uuid;
 
-use crate::Permission;
+use crate::{Permission, Scope, permission_lists};
 
 /// Lifetime of a guest's token. The edge renews a token that is older than a day, so an active
 /// guest is never signed out.
@@ -36,6 +36,23 @@ pub enum Kind {
     Staff,
     /// An API key of the merchant.
     Key,
+    /// A seller's colleague, or one of the shop who acts for a seller. Services that know no
+    /// sellers refuse this kind, instead of giving it the rights of the shop's staff.
+    Seller,
+    /// An API key of a seller.
+    SellerKey,
+}
+
+impl Kind {
+    /// The kind for which the signing key must be listed. Lists of keys never name the kinds of
+    /// sellers, so every version can read them.
+    pub(crate) fn signed_as(self) -> Self {
+        match self {
+            Self::Seller => Self::Staff,
+            Self::SellerKey => Self::Key,
+            Self::Guest | Self::Shopper | Self::Staff | Self::Key => self,
+        }
+    }
 }
 
 /// The part of the product that accepts the token.
@@ -61,8 +78,11 @@ pub struct Claims {
     /// End of validity, in seconds since the Unix epoch.
     pub exp: i64,
     /// Only staff and API keys have permissions.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    #[serde(flatten, with = "permission_lists")]
     pub permissions: BTreeSet<Permission>,
+    /// Only the kinds `Seller` and `SellerKey` name one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seller: Option<SellerId>,
 }
 
 /// A new session id. Fails only if the operating system has no randomness.
@@ -89,6 +109,7 @@ impl Claims {
             iat,
             exp,
             permissions,
+            seller: None,
         })
     }
 
@@ -106,6 +127,7 @@ impl Claims {
             iat,
             exp,
             permissions,
+            seller: None,
         }
     }
 
@@ -129,7 +151,25 @@ impl Claims {
             iat,
             exp,
             permissions,
+            seller: None,
         }
+    }
+
+    /// Limits a token of the admin APIs to the objects of one seller.
+    #[must_use]
+    pub fn for_seller(mut self, seller: SellerId) -> Self {
+        self.kind = match self.kind.signed_as() {
+            Kind::Key => Kind::SellerKey,
+            _ => Kind::Seller,
+        };
+        self.permissions
+            .retain(|permission| Permission::OF_SELLERS.contains(permission));
+        self.seller = Some(seller);
+        self
+    }
+
+    pub fn scope(&self) -> Scope {
+        self.seller.clone().into()
     }
 
     /// Returns whether the edge should ask `accounts` for a new token.

@@ -8,12 +8,14 @@
 mod claims;
 mod keys;
 mod permission;
+mod scope;
 pub mod testing;
 mod verifier;
 
 pub use claims::{Audience, Claims, Kind, new_session_id};
 pub use keys::{KeyError, KeyFiles, SigningKeys, add_key};
-pub use permission::{Permission, UnknownPermission};
+pub use permission::{Permission, UnknownPermission, permission_lists};
+pub use scope::Scope;
 pub use verifier::{TokenError, Verifier};
 
 use http::{HeaderMap, header};

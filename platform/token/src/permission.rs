@@ -45,6 +45,81 @@ permissions! {
     ApiKeys = "api-keys",
     Webhooks = "webhooks",
     Purge = "purge",
+    Sellers = "sellers",
+    Payouts = "payouts",
+}
+
+impl Permission {
+    /// The most that a seller's colleague may do. Each applies only to the seller's own objects.
+    pub const OF_SELLERS: &'static [Self] = &[
+        Self::Orders,
+        Self::Sales,
+        Self::Ship,
+        Self::Refunds,
+        Self::Stock,
+        Self::Products,
+        Self::Prices,
+        Self::Reviews,
+        Self::Discounts,
+        Self::Settings,
+        Self::Import,
+        Self::Export,
+        Self::Staff,
+        Self::ApiKeys,
+        Self::Sellers,
+        Self::Payouts,
+    ];
+}
+
+/// Writes permissions as two lists, for `#[serde(flatten, with = "permission_lists")]`.
+///
+/// The first release refuses a token whose `permissions` has a name that it does not know. So later
+/// permissions are in `more_permissions`, and the dashboard keeps working during an upgrade.
+pub mod permission_lists {
+    use std::collections::BTreeSet;
+
+    use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+    use super::Permission;
+
+    #[derive(Default, Serialize, Deserialize)]
+    #[serde(default)]
+    struct Lists {
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        permissions: Vec<String>,
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        more_permissions: Vec<String>,
+    }
+
+    /// Returns whether the permission belongs in the list `permissions`.
+    pub fn is_in_first_list(permission: Permission) -> bool {
+        permission <= Permission::Purge
+    }
+
+    pub fn serialize<S: Serializer>(
+        permissions: &BTreeSet<Permission>,
+        serializer: S,
+    ) -> Result<S::Ok, S::Error> {
+        let mut lists = Lists::default();
+        for permission in permissions {
+            let list = if is_in_first_list(*permission) {
+                &mut lists.permissions
+            } else {
+                &mut lists.more_permissions
+            };
+            list.push(permission.name().to_owned());
+        }
+        lists.serialize(serializer)
+    }
+
+    /// A permission that this version does not know gives no rights.
+    pub fn deserialize<'de, D: Deserializer<'de>>(
+        deserializer: D,
+    ) -> Result<BTreeSet<Permission>, D::Error> {
+        let lists = Lists::deserialize(deserializer)?;
+        let names = lists.permissions.iter().chain(&lists.more_permissions);
+        Ok(names.filter_map(|name| name.parse().ok()).collect())
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]

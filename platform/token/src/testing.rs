@@ -56,6 +56,11 @@ impl TestKeys {
     pub fn staff_token(&self, permissions: &[Permission]) -> String {
         staff_token(&self.staff, permissions)
     }
+
+    /// The token of a seller's colleague, with all permissions that sellers can have.
+    pub fn seller_token(&self, seller: &str) -> String {
+        seller_token(&self.staff, seller)
+    }
 }
 
 impl Default for TestKeys {
@@ -78,4 +83,22 @@ pub fn staff_token(keys: &SigningKeys, permissions: &[Permission]) -> String {
         &home,
         OffsetDateTime::now_utc(),
     ))
+}
+
+/// The token of a seller's colleague, with all permissions that sellers can have.
+///
+/// # Panics
+/// If `seller` is not a short name.
+pub fn seller_token(keys: &SigningKeys, seller: &str) -> String {
+    let id = Uuid::from_u128(70);
+    let home = "eu".parse().unwrap();
+    let permissions = Permission::OF_SELLERS.iter().copied().collect();
+    let claims = Claims::of_staff(
+        Kind::Staff,
+        id,
+        permissions,
+        &home,
+        OffsetDateTime::now_utc(),
+    );
+    keys.sign(&claims.for_seller(seller.parse().unwrap()))
 }

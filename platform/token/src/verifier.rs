@@ -156,8 +156,11 @@ impl Verifier {
             .verify(signed.as_bytes(), &signature)
             .map_err(|_| TokenError::Invalid)?;
         let claims: Claims = decode(claims)?;
-        let for_staff = matches!(claims.kind, Kind::Staff | Kind::Key);
-        let is_allowed = key.kinds.contains(&claims.kind)
+        let signed_as = claims.kind.signed_as();
+        let for_staff = matches!(signed_as, Kind::Staff | Kind::Key);
+        let for_seller = matches!(claims.kind, Kind::Seller | Kind::SellerKey);
+        let is_allowed = key.kinds.contains(&signed_as)
+            && claims.seller.is_some() == for_seller
             && (claims.aud == Audience::Admin) == for_staff
             && now < key.expires_at;
         if is_allowed {
@@ -265,6 +268,35 @@ mod tests {
         );
         let guest = key.sign(&Claims::new_guest(&home, now).unwrap());
         assert_eq!(verifier.verify_staff(&guest, now), Err(TokenError::Invalid));
+    }
+
+    #[test]
+    fn the_first_release_reads_tokens_of_owners_and_refuses_those_of_sellers() {
+        let keys = TestKeys::new();
+        let content = |token: &str| -> serde_json::Value {
+            decode(token.split('.').nth(1).unwrap()).unwrap()
+        };
+        let owner = keys.staff_token(&[crate::Permission::Purge, crate::Permission::Sellers]);
+        assert_eq!(content(&owner)["permissions"], serde_json::json!(["purge"]));
+        let seller = keys.seller_token("oilmill");
+        assert_eq!(content(&seller)["kind"], "seller");
+
+        let folder = tempfile::tempdir().unwrap();
+        keys.write(folder.path());
+        let verifier = Verifier::open(&folder.path().join("token-keys")).unwrap();
+        let now = OffsetDateTime::now_utc();
+        let owner = verifier.verify_staff(&owner, now).unwrap();
+        assert_eq!(owner.permissions.len(), 2);
+        let seller = verifier.verify_staff(&seller, now).unwrap();
+        assert_eq!(seller.scope().as_argument(), Some("oilmill"));
+        let nameless = keys.staff.sign(&Claims {
+            seller: None,
+            ..(*seller).clone()
+        });
+        assert_eq!(
+            verifier.verify_staff(&nameless, now),
+            Err(TokenError::Invalid)
+        );
     }
 
     #[test]

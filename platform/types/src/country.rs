@@ -17,6 +17,9 @@ const CODES: &str = "AD AE AF AG AI AL AM AO AQ AR AS AT AU AW AX AZ BA BB BD BE
     PA PE PF PG PH PK PL PM PN PR PS PT PW PY QA RE RO RS RU RW SA SB SC SD SE SG SH SI SJ SK SL SM SN SO SR SS ST SV SX SY SZ TC TD TF TG \
     TH TJ TK TL TM TN TO TR TT TV TW TZ UA UG UM US UY UZ VA VC VE VG VI VN VU WF WS YE YT ZA ZM ZW";
 
+/// The member states of the European Union.
+const EU: &str = "AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL PL PT RO SE SI SK";
+
 /// An officially assigned ISO 3166-1 alpha-2 code, such as `DE`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Country([u8; 2]);
@@ -39,6 +42,15 @@ impl PartialSchema for Country {
 impl ToSchema for Country {}
 
 impl Country {
+    /// The member states of the European Union.
+    pub fn of_eu() -> impl Iterator<Item = Self> {
+        EU.split(' ').filter_map(|code| code.parse().ok())
+    }
+
+    pub fn is_in_eu(&self) -> bool {
+        EU.split(' ').any(|code| code == self.as_str())
+    }
+
     pub fn as_str(&self) -> &str {
         // The parser accepts only ASCII letters, so the fallback is unreachable.
         str::from_utf8(&self.0).unwrap_or("ZZ")

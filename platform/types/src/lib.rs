@@ -13,6 +13,7 @@ mod page;
 mod problem;
 mod quantity;
 mod region;
+mod seller;
 mod sku;
 mod text;
 
@@ -25,4 +26,5 @@ pub use page::{DEFAULT_PAGE_LIMIT, MAX_PAGE_LIMIT, Page};
 pub use problem::{InvalidParam, Problem, ProblemType};
 pub use quantity::{MAX_QUANTITY, Quantity, QuantityError};
 pub use region::{InvalidName, LocationId, Region};
+pub use seller::{InvalidSellerId, SELLER_PREFIX, SellerId};
 pub use sku::{COUPON_PREFIX, GIFT_CARD_PREFIX, InvalidSku, MAX_SKU_BYTES, Sku};

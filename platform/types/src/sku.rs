@@ -5,7 +5,7 @@ use std::{fmt, str::FromStr};
 use smol_str::SmolStr;
 use utoipa::ToSchema;
 
-use crate::text::serde_as_text;
+use crate::{SellerId, text::serde_as_text};
 
 /// Size limit of a SKU in bytes. It keeps log entries and keys small.
 pub const MAX_SKU_BYTES: usize = 128;
@@ -60,6 +60,16 @@ impl Sku {
         &self.0
     }
 
+    /// Who sells this: `oilmill` for `seller:oilmill:CUP-1`, and `None` for goods of the shop.
+    pub fn seller(&self) -> Option<SellerId> {
+        SellerId::split_sku(&self.0).map(|(seller, _)| seller)
+    }
+
+    /// The SKU as its seller knows it: `CUP-1` for `seller:oilmill:CUP-1`.
+    pub fn without_seller(&self) -> &str {
+        SellerId::split_sku(&self.0).map_or(self.as_str(), |(_, rest)| rest)
+    }
+
     /// Returns whether this is a coupon or gift card instead of goods.
     pub fn is_redemption(&self) -> bool {
         self.0.starts_with(COUPON_PREFIX) || self.0.starts_with(GIFT_CARD_PREFIX)
@@ -94,6 +104,23 @@ mod tests {
             "classic-varsity-top:small",
         ] {
             assert_eq!(Sku::parse(text).unwrap().as_str(), text);
+        }
+    }
+
+    #[test]
+    fn only_the_reserved_beginning_names_a_seller() {
+        let sku = Sku::parse("seller:oilmill:top:small").unwrap();
+        assert_eq!(sku.seller().unwrap().as_str(), "oilmill");
+        assert_eq!(sku.without_seller(), "top:small");
+        for text in [
+            "top:small",
+            "seller:oilmill",
+            "seller:Oil Mill:1",
+            "seller::1",
+        ] {
+            let sku = Sku::parse(text).unwrap();
+            assert_eq!(sku.seller(), None);
+            assert_eq!(sku.without_seller(), text);
         }
     }
 

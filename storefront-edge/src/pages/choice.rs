@@ -301,6 +301,9 @@ mod tests {
             variants,
             rating: None,
             seller: None,
+            owner: None,
+            manufacturer: None,
+            warnings: None,
             no_withdrawal: false,
         }
     }
