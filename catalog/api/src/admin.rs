@@ -73,7 +73,7 @@ pub struct ProductFields {
     #[schema(min_length = 1, max_length = 500)]
     pub seller: Option<String>,
     /// The seller who offers and delivers the product. It never changes, each SKU begins with
-    /// `seller:OWNER:`, and the catalog writes the seller's name into `seller`.
+    /// `seller:OWNER:`, and shoppers get the seller's name as `seller`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub owner: Option<SellerId>,
     /// Name, postal address and e-mail address of the manufacturer. Goods of sellers need it.

@@ -9,7 +9,7 @@ use storefront_types::{CallContext, Problem, ProblemType, SellerId, Sku};
 
 use crate::{
     CatalogChange, Goods, GoodsRequest, PriceQuotes, PricesRequest, ProductNames, SellerNotice,
-    SellerRecord, ShopProfile, paths,
+    SellerPause, SellerRecord, ShopProfile, paths,
 };
 
 /// Longest wait for prices. Each catalog gets an equal share of it.
@@ -93,6 +93,26 @@ impl CatalogClient {
             }
             answer => answer.map(Some),
         }
+    }
+
+    /// Pauses a seller in the name of the shop, unless the shop has stopped it already. The seller
+    /// receives the reason.
+    pub async fn pause_seller(
+        &self,
+        context: &CallContext,
+        id: &SellerId,
+        reason: &str,
+    ) -> Result<(), ClientError> {
+        let path = paths::SELLER_PAUSE.replace("{id}", id.as_str());
+        let request = SellerPause {
+            reason: reason.to_owned(),
+        };
+        let answer = self.0.post(context, &path, &request).await.map_err(away)?;
+        if answer.status().is_success() {
+            return Ok(());
+        }
+        let problem = serde_json::from_slice(answer.body()).map_err(away)?;
+        Err(ClientError::Refused(Box::new(problem)))
     }
 
     /// Returns the recent decisions about sellers.

@@ -126,6 +126,13 @@ pub struct SellerRecord {
     pub identity_check: Option<IdentityCheck>,
     /// The latest change of the state.
     pub decision: Option<SellerDecision>,
+    /// The last day of the contract, in UTC, if somebody has ended it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(format = Date)]
+    pub ends_on: Option<String>,
+    /// The seller has paused by itself, and can continue by itself.
+    #[serde(default)]
+    pub is_own_pause: bool,
     /// Names of the details that the seller needs before selling, and `identity_check`.
     pub missing: Vec<String>,
     /// The seller is active, and nothing is missing.
@@ -151,4 +158,10 @@ pub struct SellerNotice {
     pub email: String,
     pub language: String,
     pub decision: SellerDecision,
+}
+
+/// `POST /internal/v1/sellers/{id}/pause`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SellerPause {
+    pub reason: String,
 }
