@@ -3,6 +3,8 @@
 //! Every decision about stock is here. All nodes must decide alike, so this code uses no clock,
 //! randomness, hash order or I/O. Times and ids come with the commands.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods, clippy::disallowed_types))]
+
 mod allocate;
 mod apply;
 mod codec;

@@ -3,6 +3,8 @@
 //! Pure: the same cart always gives the same quote, in any order of its lines, discounts and codes.
 //! All amounts are in minor units of the market's currency, and every rounding is half up.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods, clippy::disallowed_types))]
+
 mod area;
 mod cart;
 mod check;

@@ -1,5 +1,7 @@
 //! Interns the names in loaded records, so that millions of records share one copy of each.
 
+#![allow(clippy::disallowed_types, reason = "nothing iterates the map")]
+
 use std::collections::{BTreeSet, HashMap};
 
 use storefront_types::{LocationId, Sku};

@@ -1,4 +1,4 @@
-//! Checks which modules may import each other, and that the ledger is pure.
+//! Checks which modules may import each other.
 
 use std::{fs, path::Path};
 
@@ -48,31 +48,5 @@ fn each_module_imports_only_those_below_it() {
                 "{path} uses openraft"
             );
         }
-    }
-}
-
-#[test]
-fn the_ledger_has_no_clock_randomness_hash_order_or_io() {
-    let banned = [
-        "std::time",
-        "SystemTime",
-        "Instant",
-        "async ",
-        "tokio",
-        "rand::",
-        "HashMap",
-        "HashSet",
-        "std::fs",
-        "std::net",
-        "now_",
-    ];
-    for (path, text) in module("ledger") {
-        // `names.rs` never iterates its map, so hash order cannot matter.
-        let may_hash = path.ends_with("names.rs");
-        let found: Vec<_> = banned
-            .iter()
-            .filter(|word| text.contains(**word) && !(may_hash && **word == "HashMap"))
-            .collect();
-        assert!(found.is_empty(), "{path} contains {found:?}");
     }
 }

@@ -1,6 +1,8 @@
 //! Ids of carts. A cart's id is also the id of its order and of its reservation, so a cart is
 //! bought at most once. Pure.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods, clippy::disallowed_types))]
+
 use sha2::{Digest, Sha256};
 use storefront_types::OrderId;
 use uuid::{Builder, Uuid, Variant, Version};
@@ -20,6 +22,7 @@ fn version_8(bytes: [u8; 16]) -> OrderId {
 
 /// The id of a new cart: a UUIDv7 with the version 8, because the inventory refuses UUIDv7 ids that
 /// are older than two days.
+#[allow(clippy::disallowed_methods, reason = "the only random id")]
 pub(super) fn new_id() -> OrderId {
     version_8(Uuid::now_v7().into_bytes())
 }

@@ -1,5 +1,7 @@
 //! The lines of a cart. Pure.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods, clippy::disallowed_types))]
+
 use catalog_api::{PriceQuote, PricingAttributes, Supply};
 use orders_api::{CartRefusal, MAX_CART_LINES, MAX_LINE_QUANTITY};
 use serde::{Deserialize, Serialize};

@@ -1,5 +1,7 @@
 //! A shopper's cart, and the rules by which it becomes at most one order. Pure.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods, clippy::disallowed_types))]
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog_api::PriceQuote;

@@ -1,5 +1,7 @@
 //! The content of an order, as the inventory stores it until PostgreSQL has the order. Pure.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods, clippy::disallowed_types))]
+
 use std::cell::RefCell;
 
 use inventory_api::{MAX_MEMO_BYTES, Memo, Reservation};

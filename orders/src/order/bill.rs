@@ -1,5 +1,7 @@
 //! The money of an order that is paid without the payment provider. Pure.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods, clippy::disallowed_types))]
+
 use orders_api::{OrderPayment, WayToPay, order_number};
 use storefront_types::{Currency, Money, OrderId};
 use time::{Duration, OffsetDateTime};

@@ -1,6 +1,8 @@
 //! The effects of a change on the inventory and the payment, and the locations of returned units.
 //! Pure.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods, clippy::disallowed_types))]
+
 use catalog_api::Supply;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};

@@ -9,6 +9,8 @@
 //!
 //! An order can be allocated and shipped before its money arrives, except for a bank transfer.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods, clippy::disallowed_types))]
+
 use catalog_api::Supply;
 use orders_api::OrderStatus;
 use storefront_types::{Money, Sku};

@@ -1,5 +1,7 @@
 //! Converts changes of an order into events. Pure.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods, clippy::disallowed_types))]
+
 use orders_api::OrderStatus;
 use storefront_types::{Money, OrderId};
 

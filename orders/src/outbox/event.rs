@@ -6,6 +6,8 @@
 //! Events contain no personal data except the shopper's id. Consumers that need an address read
 //! `/admin/v1/orders/{id}`.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods, clippy::disallowed_types))]
+
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use storefront_types::{LocationId, Money, OrderId, ShopperId, Sku};

@@ -43,7 +43,6 @@ mod silence;
 mod stock_list;
 mod stripe;
 mod stripe_library;
-mod tidy;
 mod till;
 mod undo;
 mod unpaid;

@@ -1,5 +1,8 @@
-//! Sends a request to one instance after the other until one answers. The only place that decides
-//! whether a request may be repeated, for the edge and for all services.
+//! Sends a request to one instance after the other until one answers. It decides whether a request
+//! may be repeated, for the edge and for all services whose instances are equal.
+//!
+//! The nodes of the inventory are not equal: only the leader takes commands, and during an election
+//! none does. So its client waits for the next leader instead (`inventory-raft/api`).
 
 mod breaker;
 mod health;

@@ -9,6 +9,8 @@
 //! another region. So each response is compared with the usual time of its kind. An overload delays
 //! all kinds. If one of them is as quick as usual, the service has no queue.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
+
 use std::{collections::BTreeMap, time::Duration};
 
 /// Interval between two decisions.

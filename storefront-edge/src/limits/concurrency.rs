@@ -1,5 +1,7 @@
 //! Classes of requests, and how they share a limited number of concurrent requests.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
+
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use http::Method;

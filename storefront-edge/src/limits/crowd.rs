@@ -9,6 +9,8 @@
 //! session, and these have a limit too. Together, the sessions get no more than the address does.
 //! Shoppers at other addresses notice nothing.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
+
 use std::time::Duration;
 
 use super::{

@@ -1,5 +1,7 @@
 //! Token buckets, which limit how often something may happen. Pure: callers pass the time.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
+
 use std::{
     hash::Hash,
     str::FromStr,

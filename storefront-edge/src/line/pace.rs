@@ -1,5 +1,7 @@
 //! Measures the speed of the waiting line, and calculates a shopper's position in it. Pure.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
+
 use std::collections::VecDeque;
 
 /// Checkouts a second before the first measurement: what a shop on a small machine can do. If it is

@@ -1,6 +1,8 @@
 //! The order of the line: shoppers are served by their arrival time, also if they left and came
 //! back. Pure.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
+
 use std::collections::{BTreeMap, HashMap};
 
 use uuid::Uuid;

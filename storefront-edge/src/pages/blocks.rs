@@ -1,5 +1,7 @@
 //! The merchant's blocks on the home page, in the language of the page. Pure.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
+
 use catalog_api::{Block, BlockKind, BlockPart, Texts};
 use serde::Serialize;
 

@@ -1,5 +1,7 @@
 //! The merchant's categories, for the header of every page and the path to a product.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
+
 use std::sync::{Arc, PoisonError, RwLock};
 
 use bytes::Bytes;

@@ -4,6 +4,8 @@
 //! the color, becomes a row of links with pictures; the variants that share its chosen value become
 //! radio buttons.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
+
 use catalog_api::{Image, Product, Variant, pictured_option};
 use serde::Serialize;
 

@@ -1,6 +1,8 @@
 //! Adapts the merchant's color to light and dark pages, so that everybody can read what has it.
 //! Pure.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
+
 /// The ratio that WCAG 2.2 requires between text and its background.
 const READABLE: f64 = 4.5;
 

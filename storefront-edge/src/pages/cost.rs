@@ -1,5 +1,7 @@
 //! The parts of a price, and which of them changed since the shopper saw it. Pure.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
+
 use minijinja::value::Serde;
 use orders_api::{CheckoutQuote, Deduction};
 use serde::{Deserialize, Serialize};

@@ -1,5 +1,7 @@
 //! Selects the message for a checkout that ended without an order. Pure.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
+
 use storefront_types::{Problem, ProblemType};
 
 use super::texts::Text;

@@ -1,5 +1,7 @@
 //! Divides a product's description at its headings, so that the page can fold the parts. Pure.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
+
 use serde::Serialize;
 
 /// Elements without an end tag, as far as descriptions have them.

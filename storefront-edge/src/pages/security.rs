@@ -4,6 +4,8 @@
 //! site cannot forge. So a page is the same for all shoppers, and the edge can cache it. Every
 //! browser since 2020 sends `Origin` with forms of other sites.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
+
 use axum::extract::Request;
 use http::{HeaderMap, HeaderName, HeaderValue, header};
 use orders_api::SESSION_COOKIE;

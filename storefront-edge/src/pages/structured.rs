@@ -1,5 +1,7 @@
 //! A product for search engines, in the vocabulary of schema.org. Pure.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
+
 use catalog_api::{Category, Image, Product};
 use minijinja_contrib::filters::striptags;
 use serde_json::{Value, json};

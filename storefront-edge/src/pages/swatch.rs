@@ -1,5 +1,7 @@
 //! The colors that cards show as dots. Merchants name colors in words. Pure.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
+
 /// Each color with its English and German names, in lower case.
 const COLORS: [(&str, &[&str]); 32] = [
     ("#1a1a1a", &["black", "schwarz"]),

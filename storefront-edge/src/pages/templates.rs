@@ -1,5 +1,7 @@
 //! Functions and filters of the templates.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
+
 use std::{collections::BTreeMap, sync::Arc};
 
 use anyhow::Context;

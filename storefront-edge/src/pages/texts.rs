@@ -1,5 +1,7 @@
 //! Every text that a shopper reads, from the Fluent files in `theme/locales/`.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
+
 use std::sync::{Arc, PoisonError, RwLock};
 
 use anyhow::anyhow;
@@ -172,6 +174,7 @@ impl Phrases {
         args.set("month", u8::from(at.month()));
         args.set("day", at.day());
         args.set("year", at.year().to_string());
+        // Themes write their own words around these numbers, and rely on a clock of 24 hours.
         args.set("time", format!("{:02}:{:02}", at.hour(), at.minute()));
         self.format(key, &args)
     }

@@ -1,5 +1,7 @@
 //! Parses the address of a page, and derives its cache key. Pure.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
+
 use std::borrow::Cow;
 
 use orders_api::MAX_LINE_QUANTITY;

@@ -1,48 +1,6 @@
-//! Checks that the modules with decisions are pure, and that the way of a page view leads through
-//! few files.
+//! Checks that the way of a page view leads through few files.
 
 use std::{fs::read_to_string, path::Path};
-
-/// They have no clock, no randomness and no I/O.
-#[test]
-fn decisions_are_pure() {
-    let pure = [
-        "limits/adaptive_limit.rs",
-        "limits/concurrency.rs",
-        "limits/crowd.rs",
-        "limits/rate_limit.rs",
-        "line/pace.rs",
-        "line/queue.rs",
-        "pages/blocks.rs",
-        "pages/categories.rs",
-        "pages/choice.rs",
-        "pages/color.rs",
-        "pages/cost.rs",
-        "pages/outage.rs",
-        "pages/sections.rs",
-        "pages/security.rs",
-        "pages/structured.rs",
-        "pages/swatch.rs",
-        "pages/templates.rs",
-        "pages/texts.rs",
-        "pages/view.rs",
-        "../../platform/tls/src/failover/breaker.rs",
-    ];
-    for path in pure {
-        let text = read_to_string(format!("{}/src/{path}", env!("CARGO_MANIFEST_DIR"))).unwrap();
-        for banned in [
-            "Instant",
-            "SystemTime",
-            "tokio",
-            "async ",
-            "Uuid::new",
-            "Uuid::now",
-            "rand::",
-        ] {
-            assert!(!text.contains(banned), "{path} has {banned:?}");
-        }
-    }
-}
 
 /// `ARCHITECTURE.md` lists the files from `accept()` to the response.
 #[test]

@@ -182,6 +182,28 @@ fn modules_of_a_folder_need_each_other_in_one_direction() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
+/// Clippy keeps clocks, randomness and I/O out of pure modules, but it cannot forbid `async`.
+#[test]
+fn pure_modules_never_wait() {
+    let mut found = Vec::new();
+    crates(Path::new(REPOSITORY), &mut found);
+    let mut checked = 0;
+    for folder in found {
+        let texts = Source::read(&folder).texts;
+        let is_marked = |module: &[String]| {
+            let text = texts.get(module);
+            text.is_some_and(|text| text.contains("deny(clippy::disallowed_methods"))
+        };
+        for (module, text) in &texts {
+            if (0..=module.len()).any(|length| is_marked(&module[..length])) {
+                assert!(!text.contains("async "), "{folder:?}: {module:?}");
+                checked += 1;
+            }
+        }
+    }
+    assert!(checked > 50, "found only {checked} pure modules");
+}
+
 #[test]
 fn a_circle_is_found() {
     let source = Source {

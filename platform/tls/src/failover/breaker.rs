@@ -1,6 +1,8 @@
 //! The circuit breaker of one instance: closed, open for a while, then half open with a single
 //! probe. Pure: callers pass the time.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
+
 use std::time::Duration;
 
 /// Parts of the window. The oldest part expires as a whole.

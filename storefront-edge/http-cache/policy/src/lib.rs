@@ -3,6 +3,8 @@
 //! This crate decides which responses a cache may store and reuse, and gives a reason for each
 //! decision. It is pure: callers pass the time in milliseconds since 1970.
 
+#![cfg_attr(not(test), deny(clippy::disallowed_methods, clippy::disallowed_types))]
+
 mod cache_status;
 mod conditional;
 mod date;

@@ -9,4 +9,3 @@ mod corpus;
 )]
 #[path = "../../../../fuzz/src/heads.rs"]
 mod heads;
-mod tidy;
