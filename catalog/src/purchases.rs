@@ -4,14 +4,12 @@ use std::{sync::Arc, time::Duration};
 
 use serde::Deserialize;
 use sqlx::{PgPool, Row};
-use storefront_service::events::{Event, EventStream, Position};
+use storefront_service::events::{Event, EventStream, Place, Position};
 use storefront_types::{OrderId, ShopperId, Sku};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
 use crate::index::CurrentIndex;
-
-const STREAM: &str = "events:orders";
 
 /// Pause after an error, and while another catalog does this work.
 const PAUSE: Duration = Duration::from_secs(2);
@@ -98,18 +96,24 @@ pub(crate) async fn follow(
 }
 
 async fn step(pool: &PgPool, events: &mut EventStream, region: &str) -> anyhow::Result<()> {
-    let row = sqlx::query("select millis, number from event_position where region = $1")
-        .bind(region)
-        .fetch_optional(pool)
-        .await?;
+    let row = sqlx::query(
+        "select millis, number, transaction_id, row_id from event_position where region = $1",
+    )
+    .bind(region)
+    .fetch_optional(pool)
+    .await?;
     let position = match row {
         Some(row) => Position {
             millis: row.try_get("millis")?,
             number: row.try_get("number")?,
+            place: Place {
+                transaction_id: row.try_get("transaction_id")?,
+                row_id: row.try_get("row_id")?,
+            },
         },
         None => Position::default(),
     };
-    let Some(batch) = events.after(STREAM, position).await? else {
+    let Some(batch) = events.after(position).await? else {
         return Ok(());
     };
     let mut purchases = Purchases::default();
@@ -141,12 +145,14 @@ async fn step(pool: &PgPool, events: &mut EventStream, region: &str) -> anyhow::
         .bind(undone)
         .execute(&mut *sql)
         .await?;
-    let moved = "insert into event_position (region, millis, number) values ($1, $2, $3)
-         on conflict (region) do update set millis = $2, number = $3";
+    let moved = "insert into event_position (region, millis, number, transaction_id, row_id) values ($1, $2, $3, $4, $5)
+         on conflict (region) do update set millis = $2, number = $3, transaction_id = $4, row_id = $5";
     sqlx::query(moved)
         .bind(region)
         .bind(batch.last.millis)
         .bind(batch.last.number)
+        .bind(batch.last.place.transaction_id)
+        .bind(batch.last.place.row_id)
         .execute(&mut *sql)
         .await?;
     Ok(sql.commit().await?)

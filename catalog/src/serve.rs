@@ -85,7 +85,7 @@ pub async fn serve(
     if let Some(url) = &args.redis_url {
         let follow = purchases::follow(
             pool.clone(),
-            EventStream::new(url)?,
+            EventStream::new(url, &args.region, &args.orders)?,
             args.region.clone(),
             Arc::clone(&index),
         );

@@ -1,4 +1,4 @@
-//! Delivers the messages in PostgreSQL, and repeats failed deliveries.
+//! Writes one message, and sends it.
 
 use std::time::Duration;
 
@@ -8,29 +8,15 @@ use serde::Deserialize;
 
 use crate::{
     alert::ProductData,
+    batch::Batch,
     kind::{BACK_IN_STOCK, CODE, Kind, MESSAGE, NEWSLETTER},
     letter::{Facts, Letter, OrderSummary, withdrawal_of},
     orders::Orders,
     provider::{Providers, SendError},
-    queue::{Claimed, CodeData, Queue, count_delivery},
+    queue::{Claimed, CodeData, Queue},
     recipient::Target,
     stop::{StopList, Topic},
-    template,
 };
-
-/// Messages that this process delivers at the same time. With 100 ms for each, it delivers 3
-/// million a day.
-pub(crate) const WORKERS: usize = 4;
-
-/// Interval at which an idle worker looks for messages whose retry is due. New messages wake it.
-const POLL: Duration = Duration::from_secs(2);
-
-/// Pause after an error of PostgreSQL.
-const DATABASE_PAUSE: Duration = Duration::from_secs(1);
-
-/// Pause before the first retry. It doubles with each retry, up to `LONGEST_PAUSE`.
-const FIRST_PAUSE: Duration = Duration::from_secs(2);
-const LONGEST_PAUSE: Duration = Duration::from_secs(3600);
 
 /// Delivers messages. All workers share it.
 pub(crate) struct Delivery {
@@ -44,7 +30,7 @@ pub(crate) struct Delivery {
 
 /// Why a delivery must be repeated.
 #[derive(Debug, thiserror::Error)]
-enum Failure {
+pub(crate) enum Failure {
     #[error("{0}")]
     Later(String),
     #[error("PostgreSQL did not respond: {0}")]
@@ -53,63 +39,21 @@ enum Failure {
     Unreadable(#[from] serde_json::Error),
 }
 
-/// A random part keeps messages that failed together from coming back together.
-fn pause_after(attempts: i32) -> Duration {
-    let doublings = u32::try_from(attempts.clamp(1, 16)).unwrap_or(1) - 1;
-    (FIRST_PAUSE * 2_u32.pow(doublings))
-        .min(LONGEST_PAUSE)
-        .mul_f64(rand::random_range(0.5..1.0))
-}
-
 impl Delivery {
-    /// Delivers one message after the other. Never returns.
-    pub(crate) async fn work(&self) {
-        loop {
-            let mut woken = std::pin::pin!(self.queue.bell.notified());
-            // A message that arrives after the next query wakes this worker too.
-            woken.as_mut().enable();
-            match self.queue.claim(self.lease).await {
-                Ok(Some(message)) => self.deliver(&message).await,
-                Ok(None) => {
-                    let _ = tokio::time::timeout(POLL, woken).await;
-                }
-                Err(error) => {
-                    tracing::warn!(%error, "cannot read messages; they are late");
-                    tokio::time::sleep(DATABASE_PAUSE).await;
-                }
-            }
-        }
-    }
-
-    async fn deliver(&self, message: &Claimed) {
-        let outcome = self.attempt(message).await;
-        let name = outcome.as_ref().map_or("later", |outcome| *outcome);
-        count_delivery(message.kind.clone(), name);
-        let noted = match outcome {
-            Ok(outcome) => self.queue.finish(message, outcome).await,
-            Err(failure) => {
-                tracing::info!(%failure, id = %message.id, attempts = message.attempts, "a message is delivered later");
-                self.queue
-                    .retry(message, pause_after(message.attempts), &failure.to_string())
-                    .await
-            }
-        };
-        if let Err(error) = noted {
-            // The message becomes due again when the lease ends.
-            tracing::warn!(%error, id = %message.id, outcome = name, "cannot store the outcome of a delivery");
-        }
-    }
-
     /// Returns how the delivery ended.
-    async fn attempt(&self, message: &Claimed) -> Result<&'static str, Failure> {
+    pub(crate) async fn attempt(
+        &self,
+        batch: &Batch<'_>,
+        message: &Claimed,
+    ) -> Result<&'static str, Failure> {
         if message.is_expired {
             return Ok("expired");
         }
         let kind = Kind::parse(&message.kind);
         if kind.is_some() || !message.data["order_id"].is_null() {
-            return self.attempt_order(message, kind).await;
+            return self.attempt_order(batch, message, kind).await;
         }
-        let texts = &template::texts_of(&self.queue.sql, &message.kind, &message.language).await;
+        let texts = &*batch.texts(&message.kind, &message.language).await;
         let Some(to) = message.recipient.as_deref().and_then(Target::stored) else {
             return Ok("unknown");
         };
@@ -156,15 +100,15 @@ impl Delivery {
     /// Without a `kind`, a colleague wrote the text.
     async fn attempt_order(
         &self,
+        batch: &Batch<'_>,
         message: &Claimed,
         kind: Option<Kind>,
     ) -> Result<&'static str, Failure> {
         let facts = Facts::deserialize(&message.data)?;
-        let found = self
-            .orders
-            .order(facts.order_id)
-            .await
-            .map_err(Failure::Later)?;
+        if message.is_push && batch.has_no_browser(facts.order_id) {
+            return Ok("no-browser");
+        }
+        let found = batch.order(facts.order_id).await.map_err(Failure::Later)?;
         let Some(OrderWithBrowsers {
             detail,
             browsers,
@@ -183,7 +127,7 @@ impl Delivery {
         // Colleagues choose the language of what they write.
         let language = language.filter(|_| kind.is_some());
         let language = language.as_deref().unwrap_or(&message.language);
-        let texts = &template::texts_of(&self.queue.sql, &message.kind, language).await;
+        let texts = &*batch.texts(&message.kind, language).await;
         let order = OrderSummary::new(&detail, &facts, time_zone.as_deref(), &return_address);
         if let Some(kind) = kind.filter(|_| message.is_push) {
             return self
@@ -216,7 +160,7 @@ impl Delivery {
         let stop = self.stop_list.link(&to, Topic::Orders, language);
         let letter = match kind {
             Some(Kind::Placed) if consumer_rules == ConsumerRules::Eu => {
-                let contract = self.orders.contract_texts(texts.language).await;
+                let contract = batch.contract_texts(texts.language).await;
                 Letter::order(texts, &self.shop, Kind::Placed, order, stop)
                     .with_contract(contract.map_err(Failure::Later)?)
             }
@@ -283,17 +227,5 @@ impl Delivery {
             }
             Err(SendError::Later(error)) => Err(Failure::Later(error)),
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn pauses_grow_up_to_an_hour() {
-        let seconds = |attempts| pause_after(attempts).as_secs_f64();
-        assert!((1.0..2.0).contains(&seconds(1)) && (8.0..16.0).contains(&seconds(4)));
-        assert!((1_800.0..3_600.0).contains(&seconds(i32::MAX)));
     }
 }

@@ -5,11 +5,10 @@
 
 use std::time::Duration;
 
-use redis::RedisError;
 use serde::Deserialize;
 use storefront_service::{
     Readiness,
-    events::{Event, EventStream},
+    events::{Event, EventStream, ReadError},
 };
 use time::OffsetDateTime;
 
@@ -18,8 +17,6 @@ use crate::{
     letter::Facts,
     queue::{EventMessage, Queue},
 };
-
-const STREAM: &str = "events:orders";
 
 /// Pause after an error, and while too many messages wait.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -59,8 +56,8 @@ pub(crate) struct Events {
 
 #[derive(Debug, thiserror::Error)]
 enum EventError {
-    #[error("cannot read events from Redis: {0}")]
-    Redis(#[from] RedisError),
+    #[error(transparent)]
+    Read(#[from] ReadError),
     #[error("cannot store messages in PostgreSQL: {0}")]
     Database(#[from] sqlx::Error),
     #[error("too many messages wait; check the mail server and the SMS gateway")]
@@ -86,7 +83,7 @@ impl Events {
             return Err(EventError::Full);
         }
         let position = self.queue.position(&self.region).await?;
-        let Some(batch) = self.stream.after(STREAM, position).await? else {
+        let Some(batch) = self.stream.after(position).await? else {
             return Ok(());
         };
         let mut messages = Vec::new();

@@ -5,6 +5,7 @@
 
 mod advice;
 mod alert;
+mod batch;
 mod config;
 mod database;
 mod delivery;
@@ -27,6 +28,7 @@ mod template;
 mod texts;
 mod webhook;
 mod webhook_store;
+mod worker;
 
 pub use config::{Command, Config, ServeArgs};
 pub use http::openapi;

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use http::StatusCode;
 use orders_api::{
-    ContractText, ContractTexts, OrderWithBrowsers, SkuOnSale, SkusOnSale, StockRequest, paths,
+    ContractText, ContractTexts, OrderWithBrowsers, OrdersToTell, OrdersToTellRequest, SkuOnSale,
+    SkusOnSale, StockRequest, paths,
 };
 use storefront_service::background_context;
 use storefront_tls::Peers;
@@ -49,6 +50,14 @@ impl Orders {
                 .map_err(|error| error.to_string()),
             status => Err(format!("`orders` returned {status}")),
         }
+    }
+
+    /// Returns `None` after any failure, and from an older version without this route.
+    pub(crate) async fn orders(&self, request: &OrdersToTellRequest) -> Option<OrdersToTell> {
+        let context = background_context();
+        let response = self.0.post(&context, paths::ORDERS_TO_TELL, request).await;
+        let response = response.ok().filter(|found| found.status().is_success())?;
+        serde_json::from_slice(response.body()).ok()
     }
 
     /// Returns the merchant's terms and the information about withdrawal.

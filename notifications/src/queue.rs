@@ -10,7 +10,7 @@ use std::{
 
 use serde::{Deserialize, Serialize};
 use sqlx::{PgConnection, PgPool, Row, types::Json};
-use storefront_service::events::{Events, Position};
+use storefront_service::events::{Events, Place, Position};
 use time::OffsetDateTime;
 use tokio::sync::Notify;
 use uuid::Uuid;
@@ -76,6 +76,26 @@ pub(crate) struct Claimed {
     pub(crate) is_expired: bool,
     /// A colleague has just asked for it.
     pub(crate) is_requested: bool,
+}
+
+/// Messages that share their workers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Lane {
+    /// Messages that name their recipient, such as codes.
+    Direct,
+    /// Messages to the contact or the browsers of an order.
+    Orders,
+}
+
+/// What became of a claimed message.
+pub(crate) enum Ending {
+    Done(&'static str),
+    Retry {
+        pause: Duration,
+        error: String,
+    },
+    /// The other messages of its batch took too long. It is due again at once.
+    NotTried,
 }
 
 /// Counts an attempt to deliver a message.
@@ -163,13 +183,19 @@ impl Queue {
 
     /// Returns where to continue in the stream of a region.
     pub(crate) async fn position(&self, region: &str) -> Result<Position, sqlx::Error> {
-        let row = sqlx::query("select millis, number from stream_position where region = $1")
-            .bind(region);
+        let row = sqlx::query(
+            "select millis, number, transaction_id, row_id from stream_position where region = $1",
+        )
+        .bind(region);
         let row = row.fetch_optional(&self.sql).await?;
         row.map_or(Ok(Position::default()), |row| {
             Ok(Position {
                 millis: row.try_get("millis")?,
                 number: row.try_get("number")?,
+                place: Place {
+                    transaction_id: row.try_get("transaction_id")?,
+                    row_id: row.try_get("row_id")?,
+                },
             })
         })
     }
@@ -188,14 +214,16 @@ impl Queue {
         webhook_store::add(&mut transaction, &events.events).await?;
         // Another instance of the region may be ahead.
         let advance = sqlx::query(
-            "insert into stream_position as known (region, millis, number) values ($1, $2, $3)
-             on conflict (region) do update set millis = excluded.millis, number = excluded.number
-             where (known.millis, known.number) < (excluded.millis, excluded.number)",
+            "insert into stream_position as known (region, millis, number, transaction_id, row_id) values ($1, $2, $3, $4, $5)
+             on conflict (region) do update set millis = $2, number = $3, transaction_id = $4, row_id = $5
+             where (known.millis, known.number) <= ($2, $3)",
         );
         advance
             .bind(region)
             .bind(events.last.millis)
             .bind(events.last.number)
+            .bind(events.last.place.transaction_id)
+            .bind(events.last.place.row_id)
             .execute(&mut *transaction)
             .await?;
         transaction.commit().await?;
@@ -208,22 +236,32 @@ impl Queue {
         Ok(())
     }
 
-    /// Takes a message that is due. If this process crashes, another worker takes the message after
-    /// `lease`.
+    /// Takes up to `limit` messages that are due, the oldest first. If this process crashes, another
+    /// worker takes them after `lease`.
     ///
     /// The transaction ends before the delivery begins: a long one would hold back the events of
     /// `orders`.
-    pub(crate) async fn claim(&self, lease: Duration) -> Result<Option<Claimed>, sqlx::Error> {
+    pub(crate) async fn claim(
+        &self,
+        lane: Lane,
+        limit: u32,
+        lease: Duration,
+    ) -> Result<Vec<Claimed>, sqlx::Error> {
         let claim = sqlx::query(
-            "update message set attempts = attempts + 1, next_at = now() + make_interval(secs => $1)
-             where id = (select id from message where done_at is null and next_at <= now()
-                         order by (channel in ('contact', 'push')), next_at limit 1 for update skip locked)
-             returning id, kind, channel, recipient, language, data, attempts, expires_at <= now() as is_expired,
-                       is_requested",
+            "with claimed as (
+                 update message set attempts = attempts + 1, next_at = now() + make_interval(secs => $1)
+                 where id = any(array(
+                     select id from message where done_at is null and (channel in ('contact', 'push')) = $2 and next_at <= now()
+                     order by next_at limit $3 for update skip locked))
+                 returning *)
+             select id, kind, channel, recipient, language, data, attempts, expires_at <= now() as is_expired, is_requested
+             from claimed order by created_at, expires_at",
         );
-        let row = claim
+        let rows = claim
             .bind(lease.as_secs_f64())
-            .fetch_optional(&self.sql)
+            .bind(lane == Lane::Orders)
+            .bind(i64::from(limit))
+            .fetch_all(&self.sql)
             .await?;
         let claimed = |row: sqlx::postgres::PgRow| {
             Ok(Claimed {
@@ -238,34 +276,50 @@ impl Queue {
                 is_requested: row.try_get("is_requested")?,
             })
         };
-        row.map(claimed).transpose()
+        rows.into_iter().map(claimed).collect()
     }
 
-    /// Ends the delivery.
-    pub(crate) async fn finish(&self, message: &Claimed, outcome: &str) -> Result<(), sqlx::Error> {
-        let query = if kind::private().any(|kind| kind == message.kind) {
-            sqlx::query("delete from message where id = $1").bind(message.id)
-        } else {
-            let done =
-                "update message set done_at = now(), outcome = $2, last_error = null where id = $1";
-            sqlx::query(done).bind(message.id).bind(outcome)
-        };
-        query.execute(&self.sql).await.map(drop)
-    }
-
-    pub(crate) async fn retry(
-        &self,
-        message: &Claimed,
-        pause: Duration,
-        error: &str,
-    ) -> Result<(), sqlx::Error> {
-        let retry = sqlx::query(
-            "update message set next_at = now() + make_interval(secs => $2), last_error = $3 where id = $1",
+    /// Stores what became of messages, with one statement. Private ones are deleted when they are
+    /// done.
+    pub(crate) async fn finish(&self, endings: &[(Claimed, Ending)]) -> Result<(), sqlx::Error> {
+        let mut deleted = Vec::new();
+        let mut ids = Vec::new();
+        let mut outcomes = Vec::new();
+        let mut pauses = Vec::new();
+        let mut errors = Vec::new();
+        for (message, ending) in endings {
+            let (outcome, pause, error) = match ending {
+                Ending::Done(_) if kind::private().any(|kind| kind == message.kind) => {
+                    deleted.push(message.id);
+                    continue;
+                }
+                Ending::Done(outcome) => (Some(*outcome), Duration::ZERO, None),
+                // PostgreSQL stores no such character, and would refuse the whole batch.
+                Ending::Retry { pause, error } => (None, *pause, Some(error.replace('\0', ""))),
+                Ending::NotTried => (None, Duration::ZERO, None),
+            };
+            ids.push(message.id);
+            outcomes.push(outcome);
+            pauses.push(pause.as_secs_f64());
+            errors.push(error);
+        }
+        let finish = sqlx::query(
+            "with deleted as (delete from message where id = any($1))
+             update message set
+                 outcome = ended.outcome,
+                 done_at = case when ended.outcome is not null then now() end,
+                 next_at = now() + make_interval(secs => ended.pause),
+                 last_error = case when ended.outcome is null then coalesce(ended.error, last_error) end,
+                 attempts = attempts - (ended.outcome is null and ended.error is null)::int
+             from unnest($2::uuid[], $3::text[], $4::float8[], $5::text[]) as ended (id, outcome, pause, error)
+             where message.id = any($2) and message.id = ended.id and done_at is null",
         );
-        retry
-            .bind(message.id)
-            .bind(pause.as_secs_f64())
-            .bind(error)
+        finish
+            .bind(deleted)
+            .bind(ids)
+            .bind(outcomes)
+            .bind(pauses)
+            .bind(errors)
             .execute(&self.sql)
             .await
             .map(drop)

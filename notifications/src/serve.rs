@@ -3,7 +3,6 @@
 use std::{sync::Arc, time::Duration};
 
 use anyhow::{Context, bail};
-use futures_util::future::join_all;
 use storefront_service::{
     Listeners, PortAccess, Readiness, database::until_prepared, events::EventStream,
 };
@@ -14,7 +13,7 @@ use crate::{
     alert::watch_stock,
     config::{ServeArgs, secret},
     database,
-    delivery::{Delivery, WORKERS},
+    delivery::Delivery,
     events::Events,
     http,
     newsletter::Subscribers,
@@ -26,6 +25,7 @@ use crate::{
     stop::StopList,
     template::Templates,
     webhook::Webhooks,
+    worker::run_workers,
 };
 
 /// Interval between two counts of the waiting messages.
@@ -63,7 +63,7 @@ pub async fn serve(
     };
     let webhooks = Webhooks::new(queue.sql.clone(), args.allow_private_webhooks)?;
     let events = Events {
-        stream: EventStream::new(&args.redis_url)?,
+        stream: EventStream::new(&args.redis_url, args.region.as_str(), &args.orders)?,
         queue: queue.clone(),
         region: args.region.to_string(),
         language: args.order_language.clone(),
@@ -137,7 +137,7 @@ async fn work(delivery: Arc<Delivery>, events: Events, webhooks: Webhooks, readi
         webhooks.work(),
         tidy(&delivery.queue),
         watch_stock(&delivery.queue, &delivery.orders),
-        join_all((0..WORKERS).map(|_| delivery.work()))
+        run_workers(&delivery)
     );
 }
 

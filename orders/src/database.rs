@@ -6,6 +6,7 @@ mod circuit_breaker;
 mod connections;
 mod error;
 mod months;
+mod priority;
 
 use std::{
     future::Future,
@@ -21,6 +22,7 @@ use circuit_breaker::{CircuitBreaker, PROBE_EVERY};
 pub(crate) use connections::Connections;
 pub(crate) use error::DatabaseError;
 pub(crate) use months::{keep_months_ahead, make_months};
+pub(crate) use priority::{RunningCheckout, after_sale, give_way};
 
 /// Longest time for a call, including the wait for a connection.
 const DEADLINE: Duration = Duration::from_millis(1_500);

@@ -21,7 +21,7 @@ use time::OffsetDateTime;
 
 use crate::{
     business::BusinessStore,
-    database::{Connections, DatabaseError},
+    database::{Connections, DatabaseError, give_way},
     order::{Dossier, LifeStore, provision},
     settings::CurrentSettings,
 };
@@ -176,6 +176,7 @@ impl Documents {
     /// Numbers the documents in the queue. Never ends.
     pub(crate) async fn run(self) {
         loop {
+            give_way().await;
             match numbers::number_old(&self.sql, &self.seller().in_lines()).await {
                 Ok(1..) => continue,
                 Ok(_) => {}

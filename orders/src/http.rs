@@ -2,6 +2,7 @@
 
 mod account_routes;
 mod accounting_routes;
+mod after_sale_routes;
 mod allocation;
 mod audit_route;
 mod awaited_routes;
@@ -49,7 +50,7 @@ use axum::{
 };
 use orders_api::paths;
 use storefront_service::{
-    CompleteDocument, StaffGuard, audit::VersionConflict, require_permission,
+    CompleteDocument, StaffGuard, audit::VersionConflict, events::MISSED_EVENTS, require_permission,
 };
 use storefront_types::Problem;
 use utoipa::{Modify, OpenApi};
@@ -98,7 +99,9 @@ fn public_routes() -> OpenApiRouter<Arc<Shop>> {
 /// Routes for other services. No edge forwards them, so the public document lacks them.
 fn service_routes() -> Router<Arc<Shop>> {
     Router::new()
-        .route(paths::INTERNAL_ORDER, get(internal_routes::order))
+        .route(paths::INTERNAL_ORDER, get(after_sale_routes::order))
+        .route(paths::ORDERS_TO_TELL, post(after_sale_routes::orders))
+        .route(MISSED_EVENTS, post(after_sale_routes::missed_events))
         .route(paths::DOWNLOAD, get(digital_routes::part))
         .route(paths::JOIN, post(sign_in_route::join))
         .route(paths::STOCK, post(internal_routes::stock))

@@ -9,6 +9,7 @@
 
 mod args;
 mod capacity;
+mod delivered;
 mod envelope;
 mod event;
 mod oldest_transaction;
@@ -19,6 +20,7 @@ mod sink;
 mod tool;
 
 pub use args::{EventArgs, KafkaSecurityArgs, OutboxArgs};
+pub(crate) use delivered::missed_events;
 pub use event::event_schemas;
 pub(crate) use event::{
     Line, ORDER_PLACED, OrderAllocated, OrderCancelled, OrderDelivered, OrderEvent, OrderPaid,
@@ -89,7 +91,7 @@ pub(crate) fn relays(
     database_url: &str,
     redis_url: &str,
 ) -> anyhow::Result<Vec<Relay>> {
-    let stream = format!("redis:{region}");
+    let stream = sink::stream_name(region.as_str());
     let mut sinks = vec![(
         stream,
         Sink::Redis(RedisStream::new(redis_url, args.events_keep)?),

@@ -145,7 +145,7 @@ pub async fn serve(
     };
     background.start("database-watch", sql.clone(), database::watch);
     background.start("business", business, BusinessStore::follow);
-    background.start("documents", documents, Documents::run);
+    background.start_after_sale("documents", documents, Documents::run);
     let keeper = SchemaKeeper {
         url,
         sql: sql.clone(),
@@ -159,23 +159,23 @@ pub async fn serve(
         recovery.run(older_than_ms)
     });
     background.start("effects", effects, Effects::run);
-    background.start("digital-goods", provider, Provider::run);
+    background.start_after_sale("digital-goods", provider, Provider::run);
     background.start("carts", checkouts.carts.clone(), Carts::write_behind);
     background.start(
         "coupons",
         (sql.clone(), inventory_for_coupons),
         run_coupon_stock,
     );
-    background.start("order-batches", desk.clone(), http::run_batches);
-    background.start("stock-history", desk.stock.clone(), StockHistory::follow);
+    background.start_after_sale("order-batches", desk.clone(), http::run_batches);
+    background.start_after_sale("stock-history", desk.stock.clone(), StockHistory::follow);
     background.start("deliveries", desk.receipts.clone(), Receipts::run);
     background.start(
         "settings",
         checkouts.quotes.settings.clone(),
         CurrentSettings::follow,
     );
-    background.start("order-words", sql.clone(), order::index_new_words);
-    background.start("sweep", sql, sweep);
+    background.start_after_sale("order-words", sql.clone(), order::index_new_words);
+    background.start_after_sale("sweep", sql, sweep);
     if checkouts.till.payments.are_taken() {
         background.start("payments", payments.clone(), run_payment_recovery);
     }

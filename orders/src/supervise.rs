@@ -9,6 +9,8 @@ use storefront_service::Readiness;
 use tokio::time::{Instant, sleep};
 use tokio_util::task::AbortOnDropHandle;
 
+use crate::database::after_sale;
+
 /// Pause before a restart. It doubles with each restart, up to `LONGEST_PAUSE`.
 const FIRST_PAUSE: Duration = Duration::from_millis(500);
 const LONGEST_PAUSE: Duration = Duration::from_secs(30);
@@ -50,6 +52,19 @@ impl Background {
         );
         self.tasks
             .push(AbortOnDropHandle::new(tokio::spawn(supervised)));
+    }
+
+    /// Starts a task for which no checkout waits. It uses other connections than they do.
+    pub(crate) fn start_after_sale<S, W>(
+        &mut self,
+        name: &str,
+        state: S,
+        work: impl Fn(S) -> W + Send + 'static,
+    ) where
+        S: Clone + Send + 'static,
+        W: Future<Output = ()> + Send + 'static,
+    {
+        self.start(name, state, move |state| after_sale(work(state)));
     }
 }
 

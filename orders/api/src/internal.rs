@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use storefront_types::{Region, ShopperId, Sku};
+use storefront_types::{OrderId, Region, ShopperId, Sku};
 use utoipa::ToSchema;
 
 use crate::{ConsumerRules, OrderDetail};
@@ -68,6 +68,25 @@ pub struct OrderWithBrowsers {
     /// merchant has not entered them.
     #[serde(default)]
     pub return_address: String,
+}
+
+/// Ids in one [`OrdersToTellRequest`].
+pub const MAX_ORDERS_TO_TELL: usize = 100;
+
+/// `POST /internal/v1/orders-to-tell`: the orders of a batch of messages.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct OrdersToTellRequest {
+    pub ids: Vec<OrderId>,
+    /// Orders that the caller needs only if a browser shows messages about them.
+    pub if_with_browsers: Vec<OrderId>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct OrdersToTell {
+    /// Lacks orders that do not exist, and those that could not be read in time.
+    pub orders: Vec<OrderWithBrowsers>,
+    pub without_browsers: Vec<OrderId>,
 }
 
 /// `POST /internal/v1/purchases`: asks whether a shopper bought one of these SKUs.

@@ -51,8 +51,9 @@ pub use digital::{DigitalGood, Download, FILE_BYTES_HEADER, FILE_ID_HEADER, FILE
 pub use discount::{DiscountReason, Id, InvalidId};
 pub use found_order::{FindOrderRequest, FoundOrder};
 pub use internal::{
-    DeliveryAnswer, EraseRequest, MAX_STOCK_SKUS, OrderWithBrowsers, PurchaseAnswer,
-    PurchaseRequest, PushSubscription, SkuOnSale, SkusOnSale, StockRequest,
+    DeliveryAnswer, EraseRequest, MAX_ORDERS_TO_TELL, MAX_STOCK_SKUS, OrderWithBrowsers,
+    OrdersToTell, OrdersToTellRequest, PurchaseAnswer, PurchaseRequest, PushSubscription,
+    SkuOnSale, SkusOnSale, StockRequest,
 };
 pub use life::{
     AllocateCommand, CancelRequest, EffectState, HistoryEntry, OrderDetail, PayCommand,
@@ -80,6 +81,8 @@ pub mod paths {
     pub const REGISTER: &str = "/v1/users/register";
     /// `GET`: an order with its contact, for `notifications`.
     pub const INTERNAL_ORDER: &str = "/internal/v1/orders/{id}";
+    /// `POST` [`crate::OrdersToTellRequest`].
+    pub const ORDERS_TO_TELL: &str = "/internal/v1/orders-to-tell";
     /// `GET` with the query of a [`crate::Download`] and the number of a part of the file.
     pub const DOWNLOAD: &str = "/internal/v1/orders/{id}/download";
     /// `POST` [`crate::StockRequest`].

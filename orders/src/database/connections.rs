@@ -25,12 +25,15 @@ use sqlx::{
 use storefront_service::database::refuse_standby;
 use tokio::{runtime::Handle, time::timeout};
 
-use super::DEADLINE;
+use super::{DEADLINE, priority::is_after_sale};
 
 /// Connections of one instance. Few are enough, because the batcher combines concurrent requests.
 /// With one instance in each of three regions, most of PostgreSQL's 200 connections remain free for
 /// other clients.
 pub(super) const MAX_CONNECTIONS: u32 = 16;
+
+/// Further connections for the work after a sale, so that it never takes one from a checkout.
+const AFTER_SALE_CONNECTIONS: u32 = 8;
 
 /// A connection that was idle for less than this needs no question before its next use. Otherwise,
 /// these questions would be a third of all round trips.
@@ -50,7 +53,10 @@ const RETURN_TIMEOUT: Duration = DEADLINE;
 
 /// Cheap to clone. Clones share the connections.
 #[derive(Clone, Debug)]
-pub(crate) struct Connections(PgPool);
+pub(crate) struct Connections {
+    sale: PgPool,
+    after_sale: PgPool,
+}
 
 /// A connection that returns to the pool when this value is dropped.
 #[derive(Debug)]
@@ -60,12 +66,16 @@ impl Connections {
     /// Creates a pool that connects at its first use.
     pub(super) fn new(options: PgConnectOptions) -> Self {
         let pool = PgPoolOptions::new()
-            .max_connections(MAX_CONNECTIONS)
             .acquire_timeout(ACQUIRE_TIMEOUT)
             .test_before_acquire(false)
             .after_connect(|connection, _| Box::pin(refuse_standby(connection)))
             .before_acquire(|connection, metadata| Box::pin(is_usable(connection, metadata)));
-        Self(pool.connect_lazy_with(options))
+        let sale = pool.clone().max_connections(MAX_CONNECTIONS);
+        let after_sale = pool.max_connections(AFTER_SALE_CONNECTIONS);
+        Self {
+            sale: sale.connect_lazy_with(options.clone()),
+            after_sale: after_sale.connect_lazy_with(options),
+        }
     }
 
     /// Takes a connection for several statements, such as a transaction.
@@ -73,17 +83,21 @@ impl Connections {
     /// A new connection is completed even if the caller gives up. Otherwise, a busy service could
     /// never fill its pool again after an outage.
     pub(crate) async fn acquire(&self) -> Result<Held, Error> {
-        let pool = self.0.clone();
+        let pool = if is_after_sale() {
+            self.after_sale.clone()
+        } else {
+            self.sale.clone()
+        };
         let held = tokio::spawn(async move { pool.acquire().await.map(Held) });
         held.await
             .map_err(|error| Error::Io(std::io::Error::other(error)))?
     }
 
-    /// Returns the number of connections that are in use or still returning to the pool.
+    /// Returns the number of the sale's connections that are in use or still returning to the pool.
     pub(super) fn busy(&self) -> usize {
-        usize::try_from(self.0.size())
+        usize::try_from(self.sale.size())
             .unwrap_or(usize::MAX)
-            .saturating_sub(self.0.num_idle())
+            .saturating_sub(self.sale.num_idle())
     }
 }
 
@@ -193,10 +207,24 @@ impl<'p> Executor<'p> for &'_ Connections {
 mod tests {
     use sqlx::Connection;
 
-    use super::*;
+    use super::{super::after_sale, *};
 
     /// Longer than a connection needs, and shorter than the pool searches for a primary.
     const MOMENT: Duration = Duration::from_secs(1);
+
+    #[tokio::test]
+    async fn work_after_a_sale_leaves_connections_for_checkouts() {
+        let url = test_servers::database("after_sale").await;
+        let connections = Connections::new(url.parse().unwrap());
+        let mut held = Vec::new();
+        for _ in 0..AFTER_SALE_CONNECTIONS {
+            held.push(after_sale(connections.acquire()).await.unwrap());
+        }
+        let another = timeout(MOMENT, after_sale(connections.acquire())).await;
+        assert!(another.is_err(), "{another:?}");
+        assert_eq!(connections.busy(), 0);
+        connections.acquire().await.unwrap();
+    }
 
     /// After a failover, the address of the primary can lead to a server that only reads.
     #[tokio::test]

@@ -16,6 +16,7 @@ use time::format_description::well_known::Rfc3339;
 use crate::{
     cart::{CartLine, Owner, Shortage, TooMuchHeld},
     checkout::{Bought, NotBought, Service},
+    database::RunningCheckout,
     state::{Shop, client, unavailable},
 };
 
@@ -78,6 +79,7 @@ pub(super) async fn checkout(
     checkouts.services.network = client(&headers);
     checkouts.language = language(&headers);
     let running = tokio::spawn(in_current_context(async move {
+        let _running = RunningCheckout::begin();
         checkouts.run(&owner, key, body).await
     }));
     let mut result = running

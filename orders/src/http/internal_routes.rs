@@ -11,11 +11,11 @@ use futures_util::{StreamExt, stream};
 use http::StatusCode;
 use inventory_api::Consistency;
 use orders_api::{
-    DeliveryAnswer, DigitalGood, EraseRequest, MAX_STOCK_SKUS, NO_SHIPPING, OrderWithBrowsers,
-    PriceRules, PurchaseAnswer, PurchaseRequest, SkuOnSale, SkusOnSale, StockRequest,
+    DeliveryAnswer, EraseRequest, MAX_STOCK_SKUS, NO_SHIPPING, OrderWithBrowsers, PriceRules,
+    PurchaseAnswer, PurchaseRequest, SkuOnSale, SkusOnSale, StockRequest,
 };
 use storefront_service::{Context, ProblemResponse, StrictJson, invalid, private};
-use storefront_types::{CallContext, Country, OrderId, ShopperId, Sku};
+use storefront_types::{CallContext, Country, ShopperId, Sku};
 
 use crate::{
     cart::{CartRecord, Owner},
@@ -177,52 +177,33 @@ impl Shop {
         }
     }
 
-    /// The message about digital goods contains them.
-    async fn digital_goods(&self, order: OrderId) -> Result<Vec<DigitalGood>, ProblemResponse> {
-        let found = self.desk.life.read(order).await;
-        let Some(dossier) = found.map_err(database_unavailable)? else {
-            return Ok(Vec::new());
-        };
-        let goods = self.desk.digital.goods(&dossier).await;
-        goods.map_err(database_unavailable)
-    }
-}
-
-/// An order with its history for `notifications`, which has no staff token.
-pub(super) async fn order(State(shop): State<Arc<Shop>>, Path(id): Path<String>) -> Answer {
-    let mut detail = shop.desk.detail(&id).await?;
-    let is_digital = |parcel: &orders_api::Parcel| parcel.carrier == NO_SHIPPING;
-    if detail.order.parcels.iter().any(is_digital) {
-        detail.order.digital = shop.digital_goods(detail.order.id).await?;
-    }
-    let browsers = shop
-        .checkouts
-        .orders
-        .browsers(detail.order.id)
-        .await
-        .map_err(database_unavailable)?;
-    let desk = &shop.desk;
-    let dossier = desk.life.read(detail.order.id).await;
-    let mut language = None;
-    if let Some(dossier) = dossier.map_err(database_unavailable)? {
-        let spoken = desk.documents.language(&dossier).await;
-        let titles = desk.documents.titles(&dossier, &spoken).await;
+    /// An order with all that a message says about it.
+    pub(super) async fn order_to_tell(
+        &self,
+        id: &str,
+    ) -> Result<OrderWithBrowsers, ProblemResponse> {
+        let desk = &self.desk;
+        let (dossier, mut detail) = desk.dossier_and_detail(id).await?;
+        let is_digital = |parcel: &orders_api::Parcel| parcel.carrier == NO_SHIPPING;
+        if detail.order.parcels.iter().any(is_digital) {
+            let goods = desk.digital.goods(&dossier).await;
+            detail.order.digital = goods.map_err(database_unavailable)?;
+        }
+        let browsers = self.checkouts.orders.browsers(detail.order.id).await;
+        let language = desk.documents.language(&dossier).await;
+        let titles = desk.documents.titles(&dossier, &language).await;
         for (line, title) in detail.order.lines.iter_mut().zip(titles) {
             line.title = title;
         }
-        language = Some(spoken);
-    }
-    Ok(private(
-        StatusCode::OK,
-        &OrderWithBrowsers {
+        Ok(OrderWithBrowsers {
             consumer_rules: desk.rules_of(&detail.order).await,
-            language,
+            language: Some(language),
             time_zone: Some(desk.business.zone().to_string()),
             return_address: desk.business.return_address(),
             detail,
-            browsers,
-        },
-    ))
+            browsers: browsers.map_err(database_unavailable)?,
+        })
+    }
 }
 
 /// Says how the shop shows prices and dates before it knows the shopper's country.

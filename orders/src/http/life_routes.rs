@@ -21,7 +21,7 @@ use super::{
     life_commands::{self, MAX_REFERENCE, carry_out, optional, recorded, wish},
 };
 use crate::{
-    order::{LifeCommand, Wish},
+    order::{Dossier, LifeCommand, Wish},
     state::{Answer, Desk, database_unavailable, no_such_order, unavailable},
 };
 
@@ -31,6 +31,13 @@ impl Desk {
     }
 
     pub(super) async fn detail(&self, id: &str) -> Result<OrderDetail, ProblemResponse> {
+        Ok(self.dossier_and_detail(id).await?.1)
+    }
+
+    pub(super) async fn dossier_and_detail(
+        &self,
+        id: &str,
+    ) -> Result<(Dossier, OrderDetail), ProblemResponse> {
         let id: OrderId = id
             .parse()
             .map_err(|_| invalid("id", "an order id is a UUID"))?;
@@ -45,7 +52,7 @@ impl Desk {
             .await
             .map_err(database_unavailable)?;
         detail.notes = self.life.notes(id).await.map_err(database_unavailable)?;
-        Ok(detail)
+        Ok((dossier, detail))
     }
 
     async fn done(&self, wish: &Wish) -> Answer {

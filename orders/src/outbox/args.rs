@@ -11,7 +11,8 @@ pub struct EventArgs {
     #[arg(long, env = "EVENTS_KEEP", default_value_t = 50_000, value_parser = clap::value_parser!(u64).range(1_000..=10_000_000))]
     pub events_keep: u64,
     /// Maximum number of events to keep in PostgreSQL while a sink is down. Above it, the service
-    /// drops the oldest events, and `orders outbox list` shows how many each sink missed
+    /// drops the oldest events, and `orders outbox list` shows how many each sink missed. It keeps
+    /// at most as many delivered events, for seven days
     #[arg(long, env = "EVENTS_OUTBOX_MAX", default_value_t = 5_000_000, value_parser = clap::value_parser!(i64).range(1_000..=1_000_000_000))]
     pub events_outbox_max: i64,
     /// host:port of Kafka-compatible brokers that also receive the events, separated by commas;

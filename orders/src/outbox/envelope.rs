@@ -4,6 +4,7 @@
 
 use serde::Serialize;
 use serde_json::value::RawValue;
+use storefront_service::events::Place;
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 
 use super::event::KINDS;
@@ -30,6 +31,15 @@ pub(crate) struct PendingEvent {
     /// JSON text.
     pub(crate) payload: String,
     pub(crate) created_at: OffsetDateTime,
+}
+
+impl PendingEvent {
+    pub(crate) fn place(&self) -> Place {
+        Place {
+            transaction_id: self.transaction_id,
+            row_id: self.row_id,
+        }
+    }
 }
 
 /// An encoded event.

@@ -10,13 +10,14 @@
 use std::{collections::HashSet, time::Duration};
 
 use sqlx::{Connection, PgConnection, postgres::PgConnectOptions};
+use storefront_service::events::Place;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{
-    capacity,
+    capacity, delivered,
     envelope::{Message, PendingEvent, message},
     oldest_transaction::{OpenTransaction, oldest_transaction},
-    rows::{self, Cursor},
+    rows,
     sink::{Published, Refusal, Sink},
 };
 use crate::database::NOTICED_WHEN_GONE;
@@ -174,7 +175,7 @@ impl Relay {
         &mut self,
         sql: &mut PgConnection,
         rows: &[PendingEvent],
-        cursor: &mut Cursor,
+        cursor: &mut Place,
     ) -> Result<(), RelayError> {
         if rows.is_empty() {
             return Ok(());
@@ -188,20 +189,22 @@ impl Relay {
             if parked.contains(&row.key) {
                 self.park(sql, row, "an earlier event of the same order is parked")
                     .await?;
-                (*cursor, at) = (Cursor::at(row), at + 1);
+                (*cursor, at) = (row.place(), at + 1);
                 continue;
             }
             let (messages, invalid) = sendable(&rows[at..], &parked);
             let (taken, refusal) = match messages.is_empty() {
                 true => (0, invalid),
                 false => {
-                    let Published { taken, refusal } = self.sink.publish(&messages).await;
+                    let mut places = vec![*cursor];
+                    places.extend(rows[at..].iter().map(PendingEvent::place));
+                    let Published { taken, refusal } = self.sink.publish(&messages, &places).await;
                     crate::fault::after("publish");
                     (taken, refusal.map(|refusal| (refusal, &rows[at + taken])))
                 }
             };
             if taken > 0 {
-                *cursor = Cursor::at(&rows[at + taken - 1]);
+                *cursor = rows[at + taken - 1].place();
                 bounded(rows::advance(sql, &self.name, *cursor)).await?;
                 metrics::counter!("orders_events_published_total", "sink" => self.name.clone())
                     .increment(taken as u64);
@@ -213,7 +216,7 @@ impl Relay {
                 Some((Refusal::Message(reason), row)) if self.is_last_attempt(row) => {
                     self.park(sql, row, &reason).await?;
                     parked.insert(row.key.clone());
-                    (*cursor, at) = (Cursor::at(row), at + 1);
+                    (*cursor, at) = (row.place(), at + 1);
                 }
                 Some((Refusal::Message(_), _)) => sleep(RETRY).await,
             }
@@ -257,7 +260,7 @@ impl Relay {
         let (taken, refusal) = match messages.is_empty() {
             true => (0, invalid),
             false => {
-                let Published { taken, refusal } = self.sink.publish(&messages).await;
+                let Published { taken, refusal } = self.sink.publish(&messages, &[]).await;
                 (taken, refusal.map(|refusal| (refusal, &rows[taken])))
             }
         };
@@ -275,10 +278,11 @@ impl Relay {
         Ok(!rows.is_empty())
     }
 
-    /// Deletes events that all sinks have received, drops the oldest ones if the outbox is full,
+    /// Puts aside events that all sinks have received, drops the oldest ones if the outbox is full,
     /// and updates the metrics.
-    async fn clean_up(&mut self, sql: &mut PgConnection, cursor: Cursor) -> Result<(), RelayError> {
-        bounded(rows::delete_delivered(sql)).await?;
+    async fn clean_up(&mut self, sql: &mut PgConnection, cursor: Place) -> Result<(), RelayError> {
+        bounded(delivered::keep(sql)).await?;
+        bounded(delivered::forget(sql, self.max_rows)).await?;
         let dropped = bounded(capacity::drop_excess(sql, self.max_rows)).await?;
         if dropped > 0 {
             tracing::error!(

@@ -4,27 +4,9 @@
 //! lost the connection too and cannot write any more.
 
 use sqlx::{Connection, PgConnection};
+use storefront_service::events::Place;
 
-use super::envelope::PendingEvent;
-
-/// Maximum number of rows that one statement deletes.
-const DELETE_LIMIT: i64 = 5_000;
-
-/// The position of a sink in the outbox. The sink has received all rows up to this one.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Cursor {
-    pub(super) transaction_id: i64,
-    pub(super) row_id: i64,
-}
-
-impl Cursor {
-    pub(super) fn at(row: &PendingEvent) -> Self {
-        Self {
-            transaction_id: row.transaction_id,
-            row_id: row.row_id,
-        }
-    }
-}
+use super::{delivered, envelope::PendingEvent};
 
 /// Tries to lock a sink. PostgreSQL releases the lock when the connection closes.
 pub(super) async fn lock(sql: &mut PgConnection, sink: &str) -> Result<bool, sqlx::Error> {
@@ -58,6 +40,7 @@ pub(super) async fn adopt_new_server(sql: &mut PgConnection) -> Result<bool, sql
         sqlx::query!("update outbox_sink set transaction_id = 0, row_id = 0, updated_at = now()")
             .execute(&mut *transaction)
             .await?;
+        delivered::adopt_new_server(&mut transaction).await?;
     }
     transaction.commit().await?;
     Ok(is_needed)
@@ -82,14 +65,14 @@ pub(super) async fn cursor(
     sql: &mut PgConnection,
     sink: &str,
     all: &[String],
-) -> Result<Cursor, sqlx::Error> {
+) -> Result<Place, sqlx::Error> {
     let register = sqlx::query!(
         "insert into outbox_sink (name) select unnest($1::text[]) on conflict (name) do nothing",
         all
     );
     register.execute(&mut *sql).await?;
     let found = sqlx::query_as!(
-        Cursor,
+        Place,
         "select transaction_id, row_id from outbox_sink where name = $1",
         sink
     );
@@ -100,7 +83,7 @@ pub(super) async fn cursor(
 /// cursor could pass rows that commit late.
 pub(super) async fn waiting(
     sql: &mut PgConnection,
-    after: Cursor,
+    after: Place,
     limit: i64,
 ) -> Result<Vec<PendingEvent>, sqlx::Error> {
     let rows = sqlx::query_as!(
@@ -118,7 +101,7 @@ pub(super) async fn waiting(
 pub(super) async fn advance(
     sql: &mut PgConnection,
     sink: &str,
-    to: Cursor,
+    to: Place,
 ) -> Result<(), sqlx::Error> {
     let update = sqlx::query!(
         "update outbox_sink set transaction_id = $2, row_id = $3, updated_at = now() where name = $1",
@@ -176,7 +159,7 @@ pub(super) async fn park(
     )
     .execute(&mut *transaction)
     .await?;
-    advance(&mut transaction, sink, Cursor::at(row)).await?;
+    advance(&mut transaction, sink, row.place()).await?;
     transaction.commit().await
 }
 
@@ -229,28 +212,9 @@ pub(super) async fn refused_again(
     update.execute(sql).await.map(drop)
 }
 
-/// Deletes rows that every sink has received, and returns their number.
-pub(super) async fn delete_delivered(sql: &mut PgConnection) -> Result<u64, sqlx::Error> {
-    let least = sqlx::query_as!(
-        Cursor,
-        "select transaction_id, row_id from outbox_sink order by transaction_id, row_id limit 1"
-    );
-    let Some(least) = least.fetch_optional(&mut *sql).await? else {
-        return Ok(0);
-    };
-    let delete = sqlx::query!(
-        "delete from outbox where id in (select id from outbox where (transaction_id, id) <= ($1, $2)
-                                         order by transaction_id, id limit $3)",
-        least.transaction_id,
-        least.row_id,
-        DELETE_LIMIT,
-    );
-    Ok(delete.execute(sql).await?.rows_affected())
-}
-
 /// Returns the age in seconds of the oldest row that the sink has not received, or 0 if it has
 /// received all.
-pub(super) async fn lag_s(sql: &mut PgConnection, after: Cursor) -> Result<f64, sqlx::Error> {
+pub(super) async fn lag_s(sql: &mut PgConnection, after: Place) -> Result<f64, sqlx::Error> {
     let oldest = sqlx::query_scalar!(
         r#"select extract(epoch from now() - created_at)::float8 as "age!" from outbox
            where (transaction_id, id) > ($1, $2) order by transaction_id, id limit 1"#,

@@ -8,7 +8,14 @@ mod redis;
 pub(crate) use kafka::Kafka;
 pub(crate) use redis::RedisStream;
 
+use storefront_service::events::Place;
+
 use super::envelope::Message;
+
+/// The name of the sink that is the Redis of a region.
+pub(super) fn stream_name(region: &str) -> String {
+    format!("redis:{region}")
+}
 
 /// Why a sink did not accept a whole batch.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,9 +42,12 @@ pub(crate) enum Sink {
 
 impl Sink {
     /// Sends messages. Those with the same key arrive in order.
-    pub(crate) async fn publish(&mut self, messages: &[Message]) -> Published {
+    ///
+    /// `places` has the place before the first message, and then that of each message. It is empty
+    /// for messages that are replayed out of turn.
+    pub(crate) async fn publish(&mut self, messages: &[Message], places: &[Place]) -> Published {
         match self {
-            Self::Redis(redis) => redis.publish(messages).await,
+            Self::Redis(redis) => redis.publish(messages, places).await,
             #[cfg(feature = "kafka")]
             Self::Kafka(kafka) => kafka.publish(messages).await,
         }
