@@ -16,6 +16,7 @@ mod redis;
 mod service;
 mod spawn;
 mod testing;
+pub mod tools;
 
 pub use chromium::Page;
 pub use etcd::Etcd;
@@ -30,6 +31,6 @@ pub use postgres::{
 };
 pub use programs::is_reachable_for_all;
 pub use redis::Redis;
-pub use service::{ServiceProcess, TestRedis, database, free_address};
+pub use service::{ServiceProcess, TestRedis, TestServer, database, free_address};
 pub use spawn::{ServerError, free_listener, free_port, guarded, serve, write_private};
 pub use testing::{new_database, postgres_url, redis_url};

@@ -22,12 +22,13 @@ use std::{
     time::Duration,
 };
 
+use rustix::process::{Pid, Signal, kill_process_group};
 use tokio::{
     task::spawn_blocking,
     time::{sleep, timeout},
 };
 
-use crate::{Redis, free_listener, free_port, new_database, readiness};
+use crate::{Redis, free_listener, free_port, new_database, readiness, serve};
 
 /// How often a test looks whether a process has ended.
 const POLL: Duration = Duration::from_millis(20);
@@ -77,6 +78,34 @@ impl Deref for TestRedis {
 impl Drop for TestRedis {
     fn drop(&mut self) {
         self.kill();
+    }
+}
+
+/// Any other server. It ends with this value.
+#[derive(Debug)]
+pub struct TestServer(Child);
+
+impl TestServer {
+    /// Runs a [`crate::guarded`] command, and waits until `port` accepts connections.
+    ///
+    /// # Panics
+    /// If the server does not start.
+    pub fn start(command: Command, port: u16, log: &Path) -> Self {
+        let name = format!("{command:?}");
+        Self(serve(command, &name, port, log).unwrap_or_else(|error| {
+            let said = std::fs::read_to_string(log).unwrap_or_default();
+            panic!("{error}\n{said}")
+        }))
+    }
+}
+
+impl Drop for TestServer {
+    fn drop(&mut self) {
+        // With its own process group, a guarded server takes its children along.
+        let pid = i32::try_from(self.0.id()).ok().and_then(Pid::from_raw);
+        let _ = pid.map(|pid| kill_process_group(pid, Signal::KILL));
+        let _ = self.0.kill();
+        let _ = self.0.wait();
     }
 }
 

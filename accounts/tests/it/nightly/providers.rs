@@ -9,22 +9,9 @@ use std::{
 
 use reqwest::{Client, Method, Response, Url, header, redirect::Policy};
 use serde_json::{Value, json};
-use test_servers::{Packaged, ensure_packages, free_port};
+use test_servers::{free_port, tools::from_npm};
 
 use crate::running::{Running, eventually};
-
-const NODE: [Packaged; 2] = [
-    Packaged {
-        program: "/usr/bin/node",
-        name: "Node.js",
-        package: "nodejs",
-    },
-    Packaged {
-        program: "/usr/bin/npm",
-        name: "npm",
-        package: "npm",
-    },
-];
 
 const REDIRECT: &str = "http://localhost/sign-in/with/local/return";
 
@@ -38,12 +25,6 @@ impl Drop for Node {
 }
 
 fn start_provider(folder: &Path, port: u16) -> Node {
-    ensure_packages(&NODE, |text| eprintln!("{text}")).unwrap();
-    let install = Command::new("npm")
-        .args(["install", "--no-audit", "--no-fund", "oidc-provider@9.16.1"])
-        .current_dir(folder)
-        .status();
-    assert!(install.unwrap().success());
     let script = folder.join("server.mjs");
     fs::copy(
         concat!(
@@ -142,7 +123,7 @@ impl Browser {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_code_links_an_identity_unless_the_provider_runs_the_domain() {
-    let folder = tempfile::tempdir().unwrap();
+    let folder = from_npm("oidc-provider@9.16.1");
     let port = free_port().unwrap();
     let _node = start_provider(folder.path(), port);
     let issuer = format!("http://localhost:{port}");

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use serde_json::json;
 use test_servers::Page;
 
-use crate::tools;
+use test_servers::tools;
 
 /// The script of axe-core, which finds pages that some people cannot use.
 static AXE: LazyLock<String> = LazyLock::new(|| {

@@ -15,6 +15,5 @@ mod scripts;
 mod seed_script;
 mod shop;
 mod stores;
-mod tools;
 mod topologies;
 mod usage;

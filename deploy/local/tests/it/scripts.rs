@@ -2,7 +2,7 @@
 
 use std::{ffi::OsStr, process::Command};
 
-use crate::tools::{from_npm, from_pypi, succeed};
+use test_servers::tools::{from_npm, from_pypi, succeed};
 
 const WORKSPACE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 

@@ -12,6 +12,9 @@ use crate::programs::{folders, is_reachable_for_all};
 /// The migrations of the shop need functions in standard SQL, which version 13 lacks.
 const OLDEST: u32 = 14;
 
+/// This variable names the folder with the programs. No other version is used then.
+const CHOSEN: &str = "STOREFRONT_POSTGRES_BIN";
+
 /// A server needs all of them, and some systems package them separately.
 const PROGRAMS: [&str; 5] = ["postgres", "initdb", "psql", "pg_dump", "pg_dumpall"];
 
@@ -86,6 +89,9 @@ pub fn postgres_client(program: &str) -> PathBuf {
 }
 
 fn candidates() -> Vec<PathBuf> {
+    if let Some(chosen) = env::var_os(CHOSEN) {
+        return vec![PathBuf::from(chosen)];
+    }
     let mut candidates = Vec::new();
     let configured = Command::new("pg_config")
         .arg("--bindir")

@@ -1,0 +1,122 @@
+//! Installs programs and libraries that only tests need, each into a temporary folder.
+//!
+//! All functions panic if the installation fails, with the output of the package manager.
+
+use std::{
+    fs::{self, Permissions},
+    os::unix::fs::PermissionsExt,
+    process::Command,
+};
+
+use tempfile::TempDir;
+
+use crate::install::{Packaged, ensure_packages};
+
+const NPM: [Packaged; 2] = [
+    Packaged {
+        program: "/usr/bin/node",
+        name: "Node.js",
+        package: "nodejs",
+    },
+    Packaged {
+        program: "/usr/bin/npm",
+        name: "npm",
+        package: "npm",
+    },
+];
+
+const PIP: Packaged = Packaged {
+    program: "/usr/bin/pip3",
+    name: "pip",
+    package: "python3-pip",
+};
+
+/// Runs a command, and panics with its output unless it succeeds.
+pub fn succeed(command: &mut Command) {
+    let output = command.output();
+    let output = output.unwrap_or_else(|error| panic!("{command:?}: {error}"));
+    assert!(
+        output.status.success(),
+        "{command:?}: {}{}",
+        String::from_utf8_lossy(&output.stdout),
+        String::from_utf8_lossy(&output.stderr)
+    );
+}
+
+fn works(command: &mut Command) -> bool {
+    command.output().is_ok_and(|output| output.status.success())
+}
+
+/// Installs Debian's packages, unless the command works without them.
+fn ensure(command: &mut Command, packages: &[Packaged]) {
+    if !works(command) {
+        let installed = ensure_packages(packages, |text| eprintln!("{text}"));
+        installed.unwrap_or_else(|error| panic!("{error}"));
+    }
+}
+
+/// A temporary folder that all users can enter, because servers refuse to run as root.
+pub fn open_folder() -> TempDir {
+    let folder = tempfile::tempdir().and_then(|folder| {
+        fs::set_permissions(folder.path(), Permissions::from_mode(0o755)).map(|()| folder)
+    });
+    folder.unwrap_or_else(|error| panic!("no temporary folder: {error}"))
+}
+
+/// Returns a folder with `node_modules`.
+pub fn from_npm(package: &str) -> TempDir {
+    ensure(Command::new("npm").arg("--version"), &NPM);
+    let folder = open_folder();
+    let mut npm = Command::new("npm");
+    npm.args(["install", "--no-audit", "--no-fund", "--ignore-scripts"]);
+    succeed(npm.args(["--prefix", ".", package]).current_dir(&folder));
+    folder
+}
+
+/// Returns a folder for `PYTHONPATH`, with the programs in `bin`. Takes the arguments of `pip install`.
+pub fn from_pypi(packages: &[&str]) -> TempDir {
+    ensure(
+        Command::new("python3").args(["-m", "pip", "--version"]),
+        &[PIP],
+    );
+    let folder = open_folder();
+    let mut pip = Command::new("python3");
+    pip.args(["-m", "pip", "install", "--quiet", "--no-compile"]);
+    succeed(pip.arg("--target").arg(folder.path()).args(packages));
+    folder
+}
+
+/// Returns a folder with programs of conda-forge in `env/bin`. A package can have a version, as in
+/// `postgresql=14`.
+pub fn from_conda(packages: &[&str]) -> TempDir {
+    assert!(
+        works(Command::new("micromamba").arg("--version")),
+        "this test needs micromamba for {packages:?}; see docs/develop/tests.md"
+    );
+    let folder = open_folder();
+    let mut create = Command::new("micromamba");
+    create.args(["create", "--yes", "--quiet", "--override-channels"]);
+    create.args(["--channel", "conda-forge", "--prefix"]);
+    succeed(create.arg(folder.path().join("env")).args(packages));
+    folder
+}
+
+/// Returns a folder with the files of Debian's packages, such as `usr/sbin/postfix`. The system
+/// does not change, so a mail server does not replace that of the machine. Name the libraries too.
+pub fn from_debian(packages: &[&str]) -> TempDir {
+    let folder = open_folder();
+    let mut download = Command::new("apt-get");
+    download.arg("download").args(packages).current_dir(&folder);
+    if !works(&mut download) {
+        // The list of packages is missing or old.
+        succeed(Command::new("apt-get").arg("update"));
+        succeed(&mut download);
+    }
+    let files = fs::read_dir(folder.path()).unwrap_or_else(|error| panic!("{error}"));
+    let archives: Vec<_> = files.flatten().map(|file| file.path()).collect();
+    for archive in archives {
+        let mut unpack = Command::new("dpkg-deb");
+        succeed(unpack.arg("--extract").arg(archive).arg(folder.path()));
+    }
+    folder
+}
