@@ -194,7 +194,7 @@ pub struct InAdvanceRequest {
 }
 
 /// Calls a macro with all commands of a batch. Each line has the name of the command's own route in
-/// the server, the variant of [`CommandRequest`], and the content of the request.
+/// the server, the variant of [`CommandRequest`], the content of the request, and its path.
 ///
 /// A new line adds the command to the API. It then compiles only when the server has its route, and
 /// converts it to a command of the ledger.
@@ -202,21 +202,25 @@ pub struct InAdvanceRequest {
 macro_rules! for_all_commands {
     ($declare:ident) => {
         $declare! {
-            reserve: Reserve(ReserveRequest),
-            purchase: Purchase(PurchaseRequest),
-            confirm: Confirm(ReservationCommand),
-            release: Release(ReservationCommand),
-            receive: Receive(ReceiveRequest),
-            adjust: Adjust(AdjustRequest),
-            move_units: Move(MoveRequest),
-            count: Count(CountRequest),
-            in_advance: InAdvance(InAdvanceRequest),
+            reserve: Reserve(ReserveRequest) at RESERVATIONS = "/v1/reservations",
+            purchase: Purchase(PurchaseRequest) at PURCHASES = "/v1/purchases",
+            confirm: Confirm(ReservationCommand) at CONFIRM = "/v1/reservations/{id}/confirm",
+            release: Release(ReservationCommand) at RELEASE = "/v1/reservations/{id}/release",
+            receive: Receive(ReceiveRequest) at RECEIVE = "/v1/stock/receive",
+            adjust: Adjust(AdjustRequest) at ADJUST = "/v1/stock/adjust",
+            move_units: Move(MoveRequest) at MOVE = "/v1/stock/move",
+            count: Count(CountRequest) at COUNT = "/v1/stock/count",
+            in_advance: InAdvance(InAdvanceRequest) at IN_ADVANCE = "/v1/stock/in-advance",
         }
     };
 }
 
 macro_rules! declare {
-    ($($route:ident: $name:ident($request:ident),)*) => {
+    ($($route:ident: $name:ident($request:ident) at $constant:ident = $path:literal,)*) => {
+        pub(crate) mod command_paths {
+            $(pub const $constant: &str = $path;)*
+        }
+
         /// One command of a batch, for example `{"command": "purchase", "id": ..., "lines": [...]}`.
         #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
         #[serde(tag = "command", rename_all = "snake_case", remote = "Self")]

@@ -24,21 +24,14 @@ pub use query::{
 
 /// Paths of the public API, for the router.
 pub mod paths {
-    pub const RESERVATIONS: &str = "/v1/reservations";
+    pub use crate::command::command_paths::*;
+
     pub const RESERVATION: &str = "/v1/reservations/{id}";
-    pub const CONFIRM: &str = "/v1/reservations/{id}/confirm";
-    pub const RELEASE: &str = "/v1/reservations/{id}/release";
     pub const EXTEND: &str = "/v1/reservations/{id}/extend";
     pub const ACKNOWLEDGE: &str = "/v1/reservations/acknowledge";
-    pub const PURCHASES: &str = "/v1/purchases";
-    pub const RECEIVE: &str = "/v1/stock/receive";
-    pub const ADJUST: &str = "/v1/stock/adjust";
-    pub const MOVE: &str = "/v1/stock/move";
     pub const STOCK_LIST: &str = "/v1/stock";
     pub const STOCK: &str = "/v1/stock/{sku}";
     pub const LEDGER: &str = "/v1/ledger/{sku}";
-    pub const COUNT: &str = "/v1/stock/count";
-    pub const IN_ADVANCE: &str = "/v1/stock/in-advance";
     pub const BATCH: &str = "/v1/batch";
     pub const CHANGES: &str = "/v1/changes";
     pub const CLUSTER: &str = "/v1/cluster";

@@ -6,4 +6,4 @@ mod steps;
 mod stock_sums;
 
 pub(crate) use history::History;
-pub(crate) use steps::Steps;
+pub(crate) use steps::{CommandKey, Steps, key};

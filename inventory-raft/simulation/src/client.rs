@@ -10,6 +10,7 @@ use tokio::time::{sleep, timeout};
 use turmoil::net::UdpSocket;
 
 use crate::{
+    check::{CommandKey, key},
     protocol::{CLIENT_PORT, DATAGRAM_BYTES, Reply, Request, host},
     rng::Rng,
     workload::{Operation, Workload},
@@ -217,20 +218,13 @@ impl Client {
     }
 
     fn decided(&mut self, command: &Command, outcome: &Outcome) {
-        let again = match command {
-            Command::Reserve { id, .. } => {
-                if outcome.code == OutcomeCode::Ok && !outcome.replayed {
-                    self.workload.made(*id);
-                }
-                true
-            }
-            Command::Purchase { .. }
-            | Command::Receive { .. }
-            | Command::Adjust { .. }
-            | Command::Move { .. } => true,
-            Command::Count { .. } | Command::InAdvance { .. } => true,
-            _ => false,
-        };
+        if let Command::Reserve { id, .. } = command
+            && outcome.code == OutcomeCode::Ok
+            && !outcome.replayed
+        {
+            self.workload.made(*id);
+        }
+        let again = key(command).is_some_and(CommandKey::is_once);
         if again && !outcome.replayed && self.past.len() < MAX_PAST {
             self.past.push(command.clone());
         }

@@ -33,12 +33,12 @@ pub(crate) enum CommandKey {
 }
 
 impl CommandKey {
-    fn is_once(self) -> bool {
+    pub(crate) fn is_once(self) -> bool {
         matches!(self, Self::Once(_))
     }
 }
 
-pub(super) fn key(command: &Command) -> Option<CommandKey> {
+pub(crate) fn key(command: &Command) -> Option<CommandKey> {
     let of = match command {
         Command::Confirm { .. } => CommandKey::Confirm,
         Command::Release { .. } => CommandKey::Release,

@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use axum::response::{IntoResponse, Response};
 use http::StatusCode;
-use inventory_api::CommandRequest;
 use storefront_service::ProblemResponse;
 use storefront_types::{Problem, ProblemType};
 use tokio_util::sync::CancellationToken;
@@ -27,14 +26,6 @@ pub(crate) struct Api {
 }
 
 impl Api {
-    pub(super) async fn run(
-        &self,
-        status: StatusCode,
-        request: CommandRequest,
-    ) -> Result<Response, ProblemResponse> {
-        Ok(self.run_command(status, convert::command(request)?).await)
-    }
-
     pub(super) async fn run_command(&self, status: StatusCode, command: Command) -> Response {
         let id = command.id().unwrap_or_default();
         let view = self.node.view();

@@ -1,4 +1,4 @@
-//! Routes for commands.
+//! Turns the requests for commands into commands of the ledger, and runs them.
 
 use std::sync::Arc;
 
@@ -9,8 +9,9 @@ use axum::{
 use http::StatusCode;
 use inventory_api::{
     AcknowledgeRequest, AdjustRequest, BatchRequest, BatchResponse, CommandRequest, CountRequest,
-    ExtendRequest, InAdvanceRequest, MAX_BATCH_COMMANDS, MoveRequest, Outcome, PurchaseRequest,
-    ReceiveRequest, Refusal, ReservationCommand, ReserveRequest,
+    ExtendRequest, InAdvanceRequest, LineRequest, MAX_BATCH_COMMANDS, MAX_LINES, MAX_TTL_MS,
+    MIN_TTL_MS, MoveRequest, Outcome, PurchaseRequest, ReceiveRequest, Refusal, ReservationCommand,
+    ReserveRequest,
 };
 use storefront_service::{JsonText, ProblemResponse, StrictJson, parse_json};
 use storefront_types::{Problem, ProblemType, ReservationId};
@@ -20,15 +21,16 @@ use uuid::Uuid;
 
 use super::{api::Api, convert, error};
 use crate::{
-    ledger::Command,
+    ledger::{Command, Line},
     storage::limits::{MAX_BATCH_BODY_BYTES, MAX_COMMAND_BODY_BYTES},
 };
 
 type Body<T> = StrictJson<T, MAX_COMMAND_BODY_BYTES>;
+type Parsed<T> = Result<T, ProblemResponse>;
 type Answer = Result<Response, ProblemResponse>;
 
 macro_rules! own_routes {
-    ($($route:ident: $name:ident($request:ident),)*) => {
+    ($($route:ident: $name:ident($request:ident) at $constant:ident = $path:literal,)*) => {
         OpenApiRouter::new()$(.routes(routes!($route)))*
     };
 }
@@ -40,27 +42,130 @@ pub(super) fn routes() -> OpenApiRouter<Arc<Api>> {
         .routes(routes!(batch))
 }
 
+pub(super) async fn run(api: &Api, status: StatusCode, request: CommandRequest) -> Answer {
+    Ok(api.run_command(status, command(request)?).await)
+}
+
+fn invalid(name: &str, reason: String) -> ProblemResponse {
+    let detail = format!("{name}: {reason}");
+    Problem::new(ProblemType::InvalidRequest)
+        .detail(detail)
+        .invalid_param(name, reason)
+        .into()
+}
+
+fn lines(lines: Vec<LineRequest>) -> Parsed<Vec<Line>> {
+    if lines.is_empty() || lines.len() > MAX_LINES {
+        return Err(invalid(
+            "lines",
+            format!(
+                "must have between 1 and {MAX_LINES} lines, but has {}",
+                lines.len()
+            ),
+        ));
+    }
+    let line = |line: LineRequest| Line {
+        sku: line.sku,
+        quantity: line.quantity,
+        locations: line.locations,
+        may_split: line.may_split,
+    };
+    if let Some(at) = lines
+        .iter()
+        .position(|line| line.locations.len() > MAX_LINES)
+    {
+        return Err(invalid(
+            &format!("lines[{at}].locations"),
+            format!("must have at most {MAX_LINES} locations"),
+        ));
+    }
+    Ok(lines.into_iter().map(line).collect())
+}
+
+fn ttl(ttl_ms: u64) -> Parsed<u64> {
+    match (MIN_TTL_MS..=MAX_TTL_MS).contains(&ttl_ms) {
+        true => Ok(ttl_ms),
+        false => Err(invalid(
+            "ttl_ms",
+            format!("must be between {MIN_TTL_MS} and {MAX_TTL_MS}"),
+        )),
+    }
+}
+
+/// Checks a request, and converts it to the form that the log stores.
+fn command(request: CommandRequest) -> Parsed<Command> {
+    Ok(match request {
+        CommandRequest::Reserve(of) => Command::Reserve {
+            id: of.id,
+            lines: lines(of.lines)?,
+            ttl_ms: ttl(of.ttl_ms)?,
+            memo: of.memo.map(|memo| memo.0),
+        },
+        CommandRequest::Purchase(of) => Command::Purchase {
+            id: of.id,
+            lines: lines(of.lines)?,
+            memo: of.memo.map(|memo| memo.0),
+        },
+        CommandRequest::Confirm(of) => Command::Confirm { id: of.id },
+        CommandRequest::Release(of) => Command::Release { id: of.id },
+        CommandRequest::Receive(of) => Command::Receive {
+            id: of.id,
+            sku: of.sku,
+            location: of.location,
+            quantity: of.quantity,
+        },
+        CommandRequest::Adjust(of) if of.quantity == 0 => {
+            return Err(invalid("quantity", "must not be 0".to_owned()));
+        }
+        CommandRequest::Adjust(of) => Command::Adjust {
+            id: of.id,
+            sku: of.sku,
+            location: of.location,
+            delta: of.quantity,
+        },
+        CommandRequest::Move(of) => Command::Move {
+            id: of.id,
+            sku: of.sku,
+            from: of.location,
+            to: of.to,
+            quantity: of.quantity,
+        },
+        CommandRequest::InAdvance(of) => Command::InAdvance {
+            id: of.id,
+            sku: of.sku,
+            location: of.location,
+            units: of.units,
+        },
+        CommandRequest::Count(of) => Command::Count {
+            id: of.id,
+            sku: of.sku,
+            location: of.location,
+            expected: of.expected,
+            on_hand: of.on_hand,
+        },
+    })
+}
+
 /// Reserves stock for a limited time: all lines, or none.
 #[utoipa::path(post, path = inventory_api::paths::RESERVATIONS, request_body = ReserveRequest,
     responses((status = 201, body = Outcome), (status = 409, body = Refusal)))]
 async fn reserve(State(api): State<Arc<Api>>, StrictJson(body): Body<ReserveRequest>) -> Answer {
-    api.run(StatusCode::CREATED, CommandRequest::Reserve(body))
-        .await
+    run(&api, StatusCode::CREATED, CommandRequest::Reserve(body)).await
 }
 
 /// Reserves and confirms stock in one command.
 #[utoipa::path(post, path = inventory_api::paths::PURCHASES, request_body = PurchaseRequest,
     responses((status = 201, body = Outcome), (status = 409, body = Refusal)))]
 async fn purchase(State(api): State<Arc<Api>>, StrictJson(body): Body<PurchaseRequest>) -> Answer {
-    api.run(StatusCode::CREATED, CommandRequest::Purchase(body))
-        .await
+    run(&api, StatusCode::CREATED, CommandRequest::Purchase(body)).await
 }
 
 /// Confirms a reservation, so that it no longer expires.
 #[utoipa::path(post, path = inventory_api::paths::CONFIRM, params(("id" = ReservationId, Path)),
     responses((status = 200, body = Outcome), (status = 409, body = Refusal), (status = 404, body = Refusal)))]
 async fn confirm(State(api): State<Arc<Api>>, id: ReservationPath) -> Answer {
-    api.run(
+    run(
+        &api,
         StatusCode::OK,
         CommandRequest::Confirm(ReservationCommand { id: id.0 }),
     )
@@ -71,7 +176,8 @@ async fn confirm(State(api): State<Arc<Api>>, id: ReservationPath) -> Answer {
 #[utoipa::path(post, path = inventory_api::paths::RELEASE, params(("id" = ReservationId, Path)),
     responses((status = 200, body = Outcome), (status = 409, body = Refusal), (status = 404, body = Refusal)))]
 async fn release(State(api): State<Arc<Api>>, id: ReservationPath) -> Answer {
-    api.run(
+    run(
+        &api,
         StatusCode::OK,
         CommandRequest::Release(ReservationCommand { id: id.0 }),
     )
@@ -88,7 +194,7 @@ async fn extend(
 ) -> Answer {
     let command = Command::Extend {
         id: id.0,
-        ttl_ms: convert::ttl(body.ttl_ms)?,
+        ttl_ms: ttl(body.ttl_ms)?,
     };
     Ok(api.run_command(StatusCode::OK, command).await)
 }
@@ -112,28 +218,28 @@ async fn acknowledge(
 #[utoipa::path(post, path = inventory_api::paths::RECEIVE, request_body = ReceiveRequest,
     responses((status = 200, body = Outcome), (status = 422, body = Refusal)))]
 async fn receive(State(api): State<Arc<Api>>, StrictJson(body): Body<ReceiveRequest>) -> Answer {
-    api.run(StatusCode::OK, CommandRequest::Receive(body)).await
+    run(&api, StatusCode::OK, CommandRequest::Receive(body)).await
 }
 
 /// Adds or removes units after a count.
 #[utoipa::path(post, path = inventory_api::paths::ADJUST, request_body = AdjustRequest,
     responses((status = 200, body = Outcome), (status = 409, body = Refusal), (status = 404, body = Refusal)))]
 async fn adjust(State(api): State<Arc<Api>>, StrictJson(body): Body<AdjustRequest>) -> Answer {
-    api.run(StatusCode::OK, CommandRequest::Adjust(body)).await
+    run(&api, StatusCode::OK, CommandRequest::Adjust(body)).await
 }
 
 /// Moves units to another location.
 #[utoipa::path(post, path = inventory_api::paths::MOVE, request_body = MoveRequest,
     responses((status = 200, body = Outcome), (status = 409, body = Refusal), (status = 404, body = Refusal)))]
 async fn move_units(State(api): State<Arc<Api>>, StrictJson(body): Body<MoveRequest>) -> Answer {
-    api.run(StatusCode::OK, CommandRequest::Move(body)).await
+    run(&api, StatusCode::OK, CommandRequest::Move(body)).await
 }
 
 /// Sets the units of a location after a count.
 #[utoipa::path(post, path = inventory_api::paths::COUNT, request_body = CountRequest,
     responses((status = 200, body = Outcome), (status = 409, body = Refusal)))]
 async fn count(State(api): State<Arc<Api>>, StrictJson(body): Body<CountRequest>) -> Answer {
-    api.run(StatusCode::OK, CommandRequest::Count(body)).await
+    run(&api, StatusCode::OK, CommandRequest::Count(body)).await
 }
 
 /// Sets how many units the shop may sell before it has them. Received units first serve the orders
@@ -144,8 +250,7 @@ async fn in_advance(
     State(api): State<Arc<Api>>,
     StrictJson(body): Body<InAdvanceRequest>,
 ) -> Answer {
-    api.run(StatusCode::OK, CommandRequest::InAdvance(body))
-        .await
+    run(&api, StatusCode::OK, CommandRequest::InAdvance(body)).await
 }
 
 /// Runs many commands in order. Each has its own outcome.
@@ -192,18 +297,17 @@ fn commands_of(text: &[u8]) -> Result<(Vec<Uuid>, Vec<Command>), ProblemResponse
         return Err(too_many("commands"));
     }
     let with_id = |request| {
-        let command = convert::command(request)?;
+        let command = command(request)?;
         Ok((command.id().unwrap_or_default(), command))
     };
     commands.into_iter().map(with_id).collect()
 }
 
 fn too_many(name: &str) -> ProblemResponse {
-    let reason = format!("must have between 1 and {MAX_BATCH_COMMANDS} items");
-    Problem::new(ProblemType::InvalidRequest)
-        .detail(format!("{name}: {reason}"))
-        .invalid_param(name, reason)
-        .into()
+    invalid(
+        name,
+        format!("must have between 1 and {MAX_BATCH_COMMANDS} items"),
+    )
 }
 
 /// The id in the path.
@@ -220,12 +324,8 @@ impl<S: Send + Sync> axum::extract::FromRequestParts<S> for ReservationPath {
             .await
             .map(|Path(text)| text)
             .unwrap_or_default();
-        text.parse().map(Self).map_err(|_| {
-            let reason = "must be a UUID";
-            Problem::new(ProblemType::InvalidRequest)
-                .detail(format!("id: {reason}"))
-                .invalid_param("id", reason)
-                .into()
-        })
+        text.parse()
+            .map(Self)
+            .map_err(|_| invalid("id", "must be a UUID".to_owned()))
     }
 }

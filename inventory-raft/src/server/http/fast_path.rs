@@ -15,7 +15,7 @@ use serde::de::DeserializeOwned;
 use storefront_service::{HttpService, context_of, is_json, observed, parse_json};
 use storefront_types::{Problem, ProblemType, Sku};
 
-use super::{api::Api, query_routes};
+use super::{api::Api, command_routes, query_routes};
 use crate::storage::limits::MAX_COMMAND_BODY_BYTES;
 
 pub(super) fn service(api: Arc<Api>, router: impl HttpService) -> impl HttpService {
@@ -114,7 +114,7 @@ async fn command<T: DeserializeOwned>(
     // Do not keep the text while the command waits.
     let parsed = parse_json(&body.to_bytes());
     let answered = match parsed {
-        Ok(request) => api.run(http::StatusCode::CREATED, of(request)).await,
+        Ok(request) => command_routes::run(api, http::StatusCode::CREATED, of(request)).await,
         Err(refusal) => Err(refusal),
     };
     answered.unwrap_or_else(IntoResponse::into_response)
