@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use orders_api::{DiscountReason, Explanation, Subject};
 use serde::Serialize;
 use serde_json::{Value, json};
 use storefront_types::{Currency, Money};
@@ -72,6 +73,44 @@ fn sentence(discount: &Value, categories: &[Value], now: OffsetDateTime, zone: &
     }
     parts.extend(period(conditions, now, zone));
     parts.join(", ")
+}
+
+/// Says why a discount or a code applies to a test cart, or why not. `name_of` takes the id of a
+/// discount.
+pub(crate) fn reason(
+    why: &Explanation,
+    currency: Currency,
+    name_of: impl Fn(&str) -> String,
+) -> String {
+    let name = match &why.subject {
+        Subject::Discount(id) => name_of(id.as_str()),
+        Subject::Code(code) => code.clone(),
+    };
+    let money = |amount: &i64| formats().money(Money::new(*amount, currency));
+    match &why.result {
+        DiscountReason::Applied { saved: 0 } => t!("why-applies", name = name),
+        DiscountReason::Applied { saved } => t!("why-saves", name = name, amount = money(saved)),
+        DiscountReason::UsedUp => t!("why-used-up", name = name),
+        DiscountReason::NotStarted => t!("why-not-started", name = name),
+        DiscountReason::Ended => t!("why-ended", name = name),
+        DiscountReason::OtherMarket => t!("why-other-market", name = name),
+        DiscountReason::OtherCurrency => t!("why-other-currency", name = name),
+        DiscountReason::FirstOrderOnly => t!("why-first-order", name = name),
+        DiscountReason::CustomerLimit => t!("why-customer-limit", name = name),
+        DiscountReason::QuantityTooLow { missing } => {
+            t!("why-more-units", name = name, count = *missing)
+        }
+        DiscountReason::SubtotalTooLow { missing } => {
+            t!("why-more-goods", name = name, amount = money(missing))
+        }
+        DiscountReason::NothingToDiscount => t!("why-other-goods", name = name),
+        DiscountReason::NotCombined { with, .. } => {
+            let others: Vec<String> = with.iter().map(|id| name_of(id.as_str())).collect();
+            t!("why-not-combined", name = name, others = others.join(", "))
+        }
+        DiscountReason::AddsNothing { .. } => t!("why-adds-nothing", name = name),
+        DiscountReason::UnknownCode => t!("why-unknown-code", name = name),
+    }
 }
 
 fn effect(

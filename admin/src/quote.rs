@@ -1,12 +1,11 @@
 //! The price of a test cart, as the page shows it. Pure.
 
+use orders_api::Explanation;
+use serde::Deserialize;
 use serde_json::{Value, json};
 use storefront_types::{Currency, Money};
 
-use crate::{reason::translated, view::money, words::t};
-
-/// In a reason, the ids of other discounts follow these words.
-const NOT_COMBINED: &str = "does not combine with ";
+use crate::{discount, view::money, words::t};
 
 /// Returns the rows of the table for the answer of `/admin/v1/quotes`, and the reasons.
 /// `names` has the ids and the names of discounts, because the reasons name them by their ids.
@@ -37,19 +36,12 @@ pub(crate) fn table(answer: &Value, names: &[(&str, &str)]) -> Option<Value> {
         let found = names.iter().find(|(known, _)| *known == id);
         found.map_or(id, |(_, name)| *name).to_owned()
     };
-    let with_names = |reason: &str| {
-        let (id, rest) = reason.split_once(' ').unwrap_or((reason, ""));
-        let rest = match rest.strip_prefix(NOT_COMBINED) {
-            Some(others) => {
-                let others = others.trim_end_matches('.').split(", ").map(name);
-                format!("{NOT_COMBINED}{}.", others.collect::<Vec<_>>().join(", "))
-            }
-            None => rest.to_owned(),
-        };
-        translated(&format!("{} {rest}", name(id)))
-    };
-    let reasons = answer["reasons"].as_array().into_iter().flatten();
-    let reasons: Vec<String> = reasons.filter_map(Value::as_str).map(with_names).collect();
+    // A newer version of `orders` can know more reasons.
+    let reasons = quote["explain"].as_array().into_iter().flatten();
+    let reasons = reasons.filter_map(|why| Explanation::deserialize(why).ok());
+    let reasons: Vec<String> = reasons
+        .map(|why| discount::reason(&why, currency, name))
+        .collect();
     Some(json!({"rows": rows, "reasons": reasons}))
 }
 
@@ -68,14 +60,23 @@ mod tests {
     #[test]
     fn a_test_cart_has_a_row_for_each_amount() {
         let quote = json!({"currency": "JPY", "subtotal": 5_000, "discount": 500, "shipping": {"price": 800},
-            "total": 5_830, "to_pay": 5_830});
-        let answer = json!({"saved": quote, "reasons": ["new applies.", "newer does not combine with new, old."]});
+        "total": 5_830, "to_pay": 5_830, "explain": [
+            {"discount": "new", "result": {"kind": "applied", "saved": 0}},
+            {"discount": "newer", "result": {"kind": "not_combined", "would_save": 1, "with": ["new", "old"]}},
+            {"discount": "big", "result": {"kind": "subtotal_too_low", "missing": 1_250}},
+            {"discount": "pair", "result": {"kind": "quantity_too_low", "missing": 1}},
+            {"code": "NO SUCH", "result": {"kind": "unknown_code"}},
+        ]});
+        let answer = json!({"saved": quote});
         let told = table(&answer, &[("new", "Winter sale")]).unwrap();
         assert_eq!(
             told["reasons"],
             json!([
                 "Winter sale applies.",
-                "newer does not combine with Winter sale, old."
+                "newer does not combine with Winter sale, old.",
+                "big needs \u{a5}1,250 more.",
+                "pair needs 1 more item.",
+                "NO SUCH is no known code."
             ])
         );
         assert_eq!(told["rows"][1], json!(["Discount", "\u{2212}\u{a5}500"]));

@@ -123,3 +123,35 @@ quote-tax = Steuer
 quote-to-pay = Der Kunde zahlt
 quote-saved = Mit den gespeicherten Rabatten
 quote-by-phone = Der Kunde zahlt { $price }, inklusive Steuer und Versand mit { $method }.
+
+## Why a discount applies to a test cart, or why not
+
+why-applies = { $name } gilt.
+why-saves = { $name } gilt und spart { $amount }.
+why-used-up = { $name } ist aufgebraucht.
+why-not-started = { $name } hat noch nicht begonnen.
+why-ended = { $name } ist abgelaufen.
+why-other-market = { $name } gilt für einen anderen Markt.
+why-other-currency = { $name } gilt für eine andere Währung.
+why-first-order = { $name } gilt nur für die erste Bestellung.
+why-customer-limit = { $name } hat dieser Kunde schon so oft wie erlaubt eingelöst.
+why-more-units = { $count ->
+    [one] Für { $name } fehlt noch 1 Artikel.
+   *[other] Für { $name } fehlen noch { $count } Artikel.
+}
+why-more-goods = Für { $name } fehlen noch { $amount }.
+why-other-goods = { $name } passt auf keinen Artikel im Warenkorb.
+why-not-combined = { $name } lässt sich nicht mit { $others } kombinieren.
+why-adds-nothing = { $name } spart weniger als die anderen.
+why-unknown-code = { $name } ist kein bekannter Code.
+
+## The names of its fields, in refusals and in the history
+
+field-combines_with = Kombinierbar mit
+field-conditions = Bedingungen
+field-effect = Wirkung
+field-first_order = Nur erste Bestellung
+field-max_uses = Höchstens so oft pro Bestellung
+field-max_uses_per_customer = Einlösungen pro Kunde
+field-min_quantity = Mindeststückzahl
+field-min_subtotal = Mindestbestellwert

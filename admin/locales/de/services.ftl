@@ -138,25 +138,6 @@ service-no-product-on-sale-has = kein angebotenes Produkt hat die SKU „{ $name
 service-no-product-on-sale-has-tag = kein angebotenes Produkt hat den Tag „{ $name }“; prüfen Sie die Schreibweise
 service-no-product-on-sale-has-category = kein angebotenes Produkt ist in der Kategorie „{ $name }“; prüfen Sie die Schreibweise
 
-## Discounts in a test cart
-
-service-name-applies = { $name } gilt.
-service-name-applies-it-saves-amount = { $name } gilt und spart { $amount }.
-service-name-is-used-up = { $name } ist aufgebraucht.
-service-name-has-not-begun-yet = { $name } hat noch nicht begonnen.
-service-name-has-ended = { $name } ist abgelaufen.
-service-name-is-for-another-market = { $name } gilt für einen anderen Markt.
-service-name-is-for-another-currency = { $name } gilt für eine andere Währung.
-service-name-is-for-first-orders = { $name } gilt nur für die erste Bestellung.
-service-name-was-used-by-this = { $name } hat dieser Kunde schon so oft wie erlaubt eingelöst.
-service-name-needs-1-more-item = Für { $name } fehlt noch 1 Artikel.
-service-name-needs-count-more-items = Für { $name } fehlen noch { $count } Artikel.
-service-name-needs-amount-more = Für { $name } fehlen noch { $amount }.
-service-name-fits-no-item-of = { $name } passt auf keinen Artikel im Warenkorb.
-service-name-does-not-combine-with = { $name } lässt sich nicht mit { $others } kombinieren.
-service-name-saves-less-than-others = { $name } spart weniger als die anderen.
-service-name-is-no-known-code = { $name } ist kein bekannter Code.
-
 ## Products and the shop's pages
 
 service-another-product-has-same-sku = ein anderes Produkt hat dieselbe SKU oder Adresse

@@ -123,3 +123,35 @@ quote-tax = Tax
 quote-to-pay = Shopper pays
 quote-saved = With the saved discounts
 quote-by-phone = The customer pays { $price }, with tax and shipping by { $method }.
+
+## Why a discount applies to a test cart, or why not
+
+why-applies = { $name } applies.
+why-saves = { $name } applies. It saves { $amount }.
+why-used-up = { $name } is used up.
+why-not-started = { $name } has not begun yet.
+why-ended = { $name } has ended.
+why-other-market = { $name } is for another market.
+why-other-currency = { $name } is for another currency.
+why-first-order = { $name } is for first orders.
+why-customer-limit = { $name } was used by this customer as often as allowed.
+why-more-units = { $count ->
+    [one] { $name } needs 1 more item.
+   *[other] { $name } needs { $count } more items.
+}
+why-more-goods = { $name } needs { $amount } more.
+why-other-goods = { $name } fits no item of the cart.
+why-not-combined = { $name } does not combine with { $others }.
+why-adds-nothing = { $name } saves less than the others.
+why-unknown-code = { $name } is no known code.
+
+## The names of its fields, in refusals and in the history
+
+field-combines_with = Combines with
+field-conditions = Conditions
+field-effect = Effect
+field-first_order = First order
+field-max_uses = At most this often in one order
+field-max_uses_per_customer = Uses for each customer
+field-min_quantity = At least this many units
+field-min_subtotal = Order of at least

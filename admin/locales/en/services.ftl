@@ -142,25 +142,6 @@ service-no-product-on-sale-has = no product on sale has the SKU "{ $name }"; loo
 service-no-product-on-sale-has-tag = no product on sale has the tag "{ $name }"; look whether it is misspelt
 service-no-product-on-sale-has-category = no product on sale has the category "{ $name }"; look whether it is misspelt
 
-## Discounts in a test cart
-
-service-name-applies = { $name } applies.
-service-name-applies-it-saves-amount = { $name } applies. It saves { $amount }.
-service-name-is-used-up = { $name } is used up.
-service-name-has-not-begun-yet = { $name } has not begun yet.
-service-name-has-ended = { $name } has ended.
-service-name-is-for-another-market = { $name } is for another market.
-service-name-is-for-another-currency = { $name } is for another currency.
-service-name-is-for-first-orders = { $name } is for first orders.
-service-name-was-used-by-this = { $name } was used by this customer as often as allowed.
-service-name-needs-1-more-item = { $name } needs 1 more item.
-service-name-needs-count-more-items = { $name } needs { $count } more items.
-service-name-needs-amount-more = { $name } needs { $amount } more.
-service-name-fits-no-item-of = { $name } fits no item of the cart.
-service-name-does-not-combine-with = { $name } does not combine with { $others }.
-service-name-saves-less-than-others = { $name } saves less than the others.
-service-name-is-no-known-code = { $name } is no known code.
-
 ## Products and the shop's pages
 
 service-another-product-has-same-sku = another product has the same SKU or handle

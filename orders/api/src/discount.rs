@@ -1,7 +1,6 @@
 //! Why a discount or a code lowers a price, or does not.
 
 use serde::{Deserialize, Serialize};
-use storefront_types::{Currency, Money};
 use utoipa::ToSchema;
 
 /// Size limit of an id in bytes. A UUID has 36. The order's memo has room for the ids of the
@@ -81,55 +80,19 @@ pub enum DiscountReason {
     UnknownCode,
 }
 
-impl DiscountReason {
-    /// Explains the result for `name`, a discount or a code, to staff. `currency` is that of the
-    /// quote.
-    pub fn sentence(&self, name: &str, currency: Currency) -> String {
-        let money = |amount: i64| Money::new(amount, currency);
-        let words = match self {
-            Self::Applied { saved: 0 } => "applies.".to_owned(),
-            Self::Applied { saved } => format!("applies. It saves {}.", money(*saved)),
-            Self::UsedUp => "is used up.".to_owned(),
-            Self::NotStarted => "has not begun yet.".to_owned(),
-            Self::Ended => "has ended.".to_owned(),
-            Self::OtherMarket => "is for another market.".to_owned(),
-            Self::OtherCurrency => "is for another currency.".to_owned(),
-            Self::FirstOrderOnly => "is for first orders.".to_owned(),
-            Self::CustomerLimit => "was used by this customer as often as allowed.".to_owned(),
-            Self::QuantityTooLow { missing: 1 } => "needs 1 more item.".to_owned(),
-            Self::QuantityTooLow { missing } => format!("needs {missing} more items."),
-            Self::SubtotalTooLow { missing } => format!("needs {} more.", money(*missing)),
-            Self::NothingToDiscount => "fits no item of the cart.".to_owned(),
-            Self::NotCombined { with, .. } => {
-                let others: Vec<&str> = with.iter().map(Id::as_str).collect();
-                format!("does not combine with {}.", others.join(", "))
-            }
-            Self::AddsNothing { .. } => "saves less than the others.".to_owned(),
-            Self::UnknownCode => "is no known code.".to_owned(),
-        };
-        format!("{name} {words}")
-    }
+/// Why a discount or a code lowers the price or does not.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Explanation {
+    #[serde(flatten)]
+    pub subject: Subject,
+    pub result: DiscountReason,
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn staff_read_why_a_discount_does_not_apply() {
-        let sentence = |reason: serde_json::Value| {
-            let reason: DiscountReason = serde_json::from_value(reason).unwrap();
-            reason.sentence("spring", Currency::EUR)
-        };
-        assert_eq!(
-            sentence(serde_json::json!({"kind": "subtotal_too_low", "missing": 1250})),
-            "spring needs 12.50 EUR more."
-        );
-        assert_eq!(
-            sentence(
-                serde_json::json!({"kind": "not_combined", "would_save": 1, "with": ["a", "b"]})
-            ),
-            "spring does not combine with a, b."
-        );
-    }
+/// In the order of the list: discounts by id, then unknown codes.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Subject {
+    Discount(Id),
+    /// An entered code that no discount has.
+    Code(String),
 }

@@ -48,7 +48,7 @@ pub use dashboard::{
     RegionStatus, SalesOfHour, Status, Tasks, UnitsToFetch,
 };
 pub use digital::{DigitalGood, Download, FILE_BYTES_HEADER, FILE_ID_HEADER, FILE_NAME_HEADER};
-pub use discount::{DiscountReason, Id, InvalidId};
+pub use discount::{DiscountReason, Explanation, Id, InvalidId, Subject};
 pub use found_order::{FindOrderRequest, FoundOrder};
 pub use internal::{
     DeliveryAnswer, EraseRequest, MAX_ORDERS_TO_TELL, MAX_STOCK_SKUS, OrderWithBrowsers,

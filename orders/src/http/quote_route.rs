@@ -16,8 +16,8 @@ use crate::{
     checkout::lines,
     order::{OrderFilter, is_same_number},
     pricing::{
-        self, DeliveryPlace, Discount, Explanation, Id, Line, Place, PricingError, Quote, Setting,
-        Settings, Subject, Wanted,
+        self, DeliveryPlace, Discount, Id, Line, Place, PricingError, Quote, Setting, Settings,
+        Wanted,
     },
     state::{Desk, database_unavailable},
 };
@@ -53,8 +53,6 @@ pub(super) struct TestQuotes {
     /// The price with the draft.
     #[serde(skip_serializing_if = "Option::is_none")]
     draft: Option<Quote>,
-    /// Says for each discount and code why it applies or not, to the draft's price if there is one.
-    reasons: Vec<String>,
 }
 
 impl Desk {
@@ -143,24 +141,8 @@ pub(super) async fn quote(
         cart.discounts.push(discount);
         draft = Some(pricing::quote(&cart).map_err(refused)?);
     }
-    let reasons = reasons(draft.as_ref().unwrap_or(&saved));
-    let quotes = TestQuotes {
-        saved,
-        draft,
-        reasons,
-    };
+    let quotes = TestQuotes { saved, draft };
     Ok(private(StatusCode::OK, &quotes))
-}
-
-fn reasons(quote: &Quote) -> Vec<String> {
-    let sentence = |why: &Explanation| {
-        let name = match &why.subject {
-            Subject::Discount(id) => id.as_str(),
-            Subject::Code(code) => code,
-        };
-        why.result.sentence(name, quote.currency)
-    };
-    quote.explain.iter().map(sentence).collect()
 }
 
 fn refused(error: PricingError) -> ProblemResponse {

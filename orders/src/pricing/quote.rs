@@ -2,6 +2,7 @@
 
 use catalog_api::Supply;
 use orders_api::{DeliveryDays, DiscountReason, Id, PickUpPlace, WayToPay};
+pub use orders_api::{Explanation, Subject};
 use serde::{Deserialize, Serialize};
 use storefront_types::{Currency, Sku};
 use utoipa::ToSchema;
@@ -121,23 +122,6 @@ pub struct Tax {
     /// The amount that is taxed, after discounts.
     pub base: i64,
     pub tax: i64,
-}
-
-/// Why a discount or a code lowers the price or does not.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct Explanation {
-    #[serde(flatten)]
-    pub subject: Subject,
-    pub result: DiscountReason,
-}
-
-/// In the order of the list: discounts by id, then unknown codes.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum Subject {
-    Discount(Id),
-    /// An entered code that no discount has.
-    Code(String),
 }
 
 impl Quote {
