@@ -9,9 +9,11 @@ mod area;
 mod cart;
 mod check;
 mod combine;
+mod commission;
 mod conditions;
 mod discount;
 mod name;
+mod parts;
 mod priced;
 mod quote;
 mod refund;
@@ -30,21 +32,25 @@ pub use cart::{
     Cart, Customer, DeliveryPlace, GiftCard, Line, MAX_BALANCE, Market, Method, Place,
     ShippingRate, ShippingTax, TaxRate,
 };
+pub use commission::{Commission, SellerTerms};
 pub use conditions::same_code;
 pub use discount::{Buy, Class, Conditions, Discount, Effect, Get, Items, MAX_AMOUNT, Off, Per};
 pub use orders_api::{DiscountReason, Id, InvalidId};
+pub use parts::sellers_without_delivery;
 pub use priced::{
     Priced, coupon_sku, customer_sku, discount_of_customer_sku, gift_card_of, gift_card_sku,
     is_coupon, is_redemption, virtual_location,
 };
 pub use quote::{
-    Deduction, Explanation, Offer, PayLater, Quote, QuoteLine, Shipping, Subject, Tax, WayOffer,
+    Deduction, Explanation, Offer, Part, PayLater, Quote, QuoteLine, Shipping, Subject, Tax,
+    WayOffer,
 };
 pub use refund::refund;
 pub use settings::{MarketSettings, Setting, Settings, TaxZone};
 use way_to_pay::Handover;
 pub use way_to_pay::{Terms, Wanted, WaysToPay};
 
+use catalog_api::Supply;
 use orders_api::{PickUpPlace, WayToPay};
 use serde::{Deserialize, Serialize};
 
@@ -72,6 +78,64 @@ pub fn quote(cart: &Cart) -> Result<Quote, PricingError> {
     if !cart.is_valid() {
         return Err(PricingError::InvalidCart);
     }
+    if cart.sellers().is_empty() {
+        quote_one_part(cart)
+    } else {
+        quote_parts(cart)
+    }
+}
+
+/// Prices the goods of each seller alone. The shopper then pays once for the sum.
+fn quote_parts(cart: &Cart) -> Result<Quote, PricingError> {
+    let priced = |part: Cart| {
+        let quote = quote_one_part(&part)?;
+        Ok((part, quote))
+    };
+    let priced = parts::divide(cart).into_iter().map(priced);
+    let priced: Vec<_> = priced.collect::<Result<_, PricingError>>()?;
+    let mut quote = parts::add(cart, &priced).ok_or(PricingError::InvalidCart)?;
+
+    let choice = choose_payment(cart, quote.total, Handover::BySellers)?;
+    quote.ways_to_pay = way_offers(&choice);
+    if let Some((way, terms)) = choice.chosen {
+        let mut taxes = tax::Taxes::new(cart, &cart.delivery);
+        for line in &quote.lines {
+            if line.supply != Supply::GiftCard {
+                taxes.add(line.amount, line.tax_ppm);
+            }
+        }
+        let without_fee = taxes.clone().into_rows();
+        let later = pay_later(way, terms, cart, &mut taxes);
+        let with_fee = taxes.into_rows();
+        quote.taxes = parts::add_taxes(quote.taxes.iter().chain(&with_fee), without_fee.iter());
+        quote.tax += later.tax;
+        quote.total += later.total;
+        quote.pay_later = Some(later);
+    }
+    quote.gift_cards = pay_with_gift_cards(&cart.gift_cards, quote.total);
+    let by_cards: i64 = quote.gift_cards.iter().map(|card| card.amount).sum();
+    quote.to_pay = quote.total - by_cards;
+    let needs_provider =
+        quote.pay_later.is_none() && cart.payment.is_some_and(|wanted| wanted.has_provider);
+    // The shop cannot waive money that belongs to sellers.
+    if needs_provider && quote.total >= cart.smallest_payment {
+        rest::keep_payable(&mut quote, cart.smallest_payment);
+    }
+    Ok(quote)
+}
+
+fn way_offers(choice: &way_to_pay::Choice<'_>) -> Vec<WayOffer> {
+    let offers = choice.offers.iter();
+    offers
+        .map(|(way, terms)| WayOffer {
+            way: *way,
+            fee: terms.fee,
+            text: terms.text.clone(),
+        })
+        .collect()
+}
+
+fn quote_one_part(cart: &Cart) -> Result<Quote, PricingError> {
     let shipping_methods = shipping::offers(cart);
     let chosen = match &cart.shipping_method {
         Some(id) if cart.needs_shipping() => shipping_methods.iter().find(|offer| offer.id == *id),
@@ -126,15 +190,7 @@ pub fn quote(cart: &Cart) -> Result<Quote, PricingError> {
     let pay_later = choice
         .chosen
         .map(|(way, terms)| pay_later(way, terms, cart, &mut taxes));
-    let ways_to_pay = choice
-        .offers
-        .iter()
-        .map(|(way, terms)| WayOffer {
-            way: *way,
-            fee: terms.fee,
-            text: terms.text.clone(),
-        })
-        .collect();
+    let ways_to_pay = way_offers(&choice);
     let total = delivered + pay_later.as_ref().map_or(0, |later| later.total);
     let gift_cards = pay_with_gift_cards(&cart.gift_cards, total);
     let taxes = taxes.into_rows();
@@ -155,6 +211,7 @@ pub fn quote(cart: &Cart) -> Result<Quote, PricingError> {
         taxes,
         gift_cards,
         explain,
+        parts: Vec::new(),
     };
     if needs_provider {
         rest::keep_payable(&mut quote, cart.smallest_payment);

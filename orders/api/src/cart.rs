@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use storefront_types::{Currency, Money, OrderId, Quantity, Sku};
 use utoipa::ToSchema;
 
-use crate::Deduction;
+use crate::{Deduction, MAX_CART_SELLERS, PartGoods};
 
 /// Maximum number of lines in a cart.
 pub const MAX_CART_LINES: usize = 50;
@@ -57,6 +57,10 @@ pub enum CartRefusal {
     NotInCart,
     #[error("its price is in another currency than the cart; buy the cart first")]
     OtherCurrency,
+    #[error(
+        "a cart has goods of at most {MAX_CART_SELLERS} sellers; buy these first, or remove one"
+    )]
+    TooManySellers,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -105,6 +109,9 @@ pub struct Cart {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub id: Option<OrderId>,
     pub lines: Vec<CartLine>,
+    /// Who sells which lines. Absent if all goods are the shop's own.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub parts: Vec<PartGoods>,
     /// Discounts on the goods.
     #[serde(default)]
     #[schema(required = true)]

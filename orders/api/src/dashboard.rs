@@ -107,6 +107,9 @@ pub struct Tasks {
     /// SKUs with fewer available units than their reorder point.
     #[serde(default)]
     pub low_stock: u64,
+    /// Parts of orders that their sellers have not shipped in time. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub late_parts: Option<u64>,
 }
 
 /// `GET /admin/v1/status`. A part is absent if its service does not respond.

@@ -19,6 +19,7 @@ mod found_order;
 mod internal;
 mod life;
 mod order_batch;
+mod part;
 mod payment;
 mod pick_up;
 mod price_rules;
@@ -61,6 +62,7 @@ pub use life::{
     ShipCommand, TIME_LIMIT, TrackCommand, TrackedOrder, UnitsFrom,
 };
 pub use order_batch::{BatchedOrder, OrderBatch};
+pub use part::{CancelCommand, LatePart, MAX_CART_SELLERS, OrderPart, PartForSeller, PartGoods};
 pub use payment::{PaymentPhase, PaymentSummary};
 pub use pick_up::{PickUp, PickUpPlace};
 pub use price_rules::{PriceRule, PriceRules};
@@ -83,6 +85,8 @@ pub mod paths {
     pub const INTERNAL_ORDER: &str = "/internal/v1/orders/{id}";
     /// `POST` [`crate::OrdersToTellRequest`].
     pub const ORDERS_TO_TELL: &str = "/internal/v1/orders-to-tell";
+    /// `GET` [`crate::PartForSeller`], for `notifications`.
+    pub const INTERNAL_PART: &str = "/internal/v1/orders/{id}/parts/{seller}";
     /// `GET` with the query of a [`crate::Download`] and the number of a part of the file.
     pub const DOWNLOAD: &str = "/internal/v1/orders/{id}/download";
     /// `POST` [`crate::StockRequest`].
@@ -196,6 +200,8 @@ pub mod paths {
         pub const BUSINESS: &str = "/admin/v1/business";
         pub const STATUS: &str = "/admin/v1/status";
         pub const TASKS: &str = "/admin/v1/tasks";
+        /// `GET` [`crate::LatePart`].
+        pub const LATE_PARTS: &str = "/admin/v1/late-parts";
         pub const REFUND: &str = "/admin/v1/orders/{id}/refund";
         /// `GET` and `PUT` [`crate::OrderLimit`].
         pub const ORDER_LIMITS: &str = "/admin/v1/order-limits";

@@ -1,7 +1,7 @@
 //! The life of an order: its history, and the commands of shoppers and operators.
 
 use serde::{Deserialize, Serialize};
-use storefront_types::{LocationId, Money, Quantity, ShopperId, Sku};
+use storefront_types::{LocationId, Money, Quantity, SellerId, ShopperId, Sku};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
@@ -12,7 +12,7 @@ macro_rules! texts {
     ($($name:ident: $most:tt,)*) => {$(
         #[derive(ToSchema)]
         #[schema(max_length = $most, pattern = r"^[^\x00-\x1f\x7f-\x9f]*[^\s\x00-\x1f\x7f-\x9f][^\x00-\x1f\x7f-\x9f]*$")]
-        struct $name(#[expect(dead_code, reason = "only the document uses the type")] String);
+        pub(crate) struct $name(#[expect(dead_code, reason = "only the document uses the type")] String);
     )*};
 }
 
@@ -73,6 +73,10 @@ pub struct RefundCommand {
     /// In the order's currency.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub amount: Option<Money>,
+    /// The seller whose part pays the refund. By default, an `amount` comes from the only part, or
+    /// else from the shop's own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seller: Option<SellerId>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<CommandReason>)]
     pub reason: Option<String>,

@@ -1,11 +1,13 @@
 //! The price of a cart with discounts, shipping and tax.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
-use storefront_types::{Country, Money, OrderId, Sku};
+use storefront_types::{Country, Money, OrderId, SellerId, Sku};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
-use crate::{ConsumerRules, PaymentFee, PaymentOffer, PickUpPlace, WayToPay};
+use crate::{ConsumerRules, OrderPart, PaymentFee, PaymentOffer, PickUpPlace, WayToPay};
 
 /// The part of the price that a discount takes off or a gift card pays.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -34,6 +36,10 @@ pub struct Cost {
     /// Gift cards pay a part of `total`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub gift_cards: Vec<Deduction>,
+    /// Absent if all goods are the shop's own. Otherwise, `shipping` is the sum of all parts, and
+    /// `shipping_method` is that of the first one with a parcel.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub parts: Vec<OrderPart>,
 }
 
 /// Where a quote delivers to. `country` and `region` decide about tax and shipping. The other
@@ -64,6 +70,9 @@ pub struct QuoteRequest {
     /// One of `shipping_methods` of an earlier quote. By default, the cheapest one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shipping_method: Option<String>,
+    /// For each seller, one of the `shipping_methods` of its part. By default, the cheapest one.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub seller_methods: BTreeMap<SellerId, String>,
     /// One of `ways_to_pay` of an earlier quote. By default, the payment provider, or the first way
     /// if the shop has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -2,8 +2,10 @@
 
 #![cfg_attr(not(test), deny(clippy::disallowed_methods, clippy::disallowed_types))]
 
+use std::collections::BTreeSet;
+
 use catalog_api::{PriceQuote, PricingAttributes, Supply};
-use orders_api::{CartRefusal, MAX_CART_LINES, MAX_LINE_QUANTITY};
+use orders_api::{CartRefusal, MAX_CART_LINES, MAX_CART_SELLERS, MAX_LINE_QUANTITY};
 use serde::{Deserialize, Serialize};
 use storefront_types::{Money, OrderId, Sku};
 
@@ -59,6 +61,13 @@ pub(super) fn add(
         .filter_map(|line| line.unit_price);
     if others.any(|price| price.currency() != currency) {
         return Err(CartRefusal::OtherCurrency);
+    }
+    if let Some(seller) = quote.sku.seller() {
+        let known = lines.iter().filter_map(|line| line.sku.seller());
+        let known: BTreeSet<_> = known.collect();
+        if known.len() >= MAX_CART_SELLERS && !known.contains(&seller) {
+            return Err(CartRefusal::TooManySellers);
+        }
     }
     let is_full = lines.len() >= MAX_CART_LINES;
     match lines.iter_mut().find(|line| line.sku == quote.sku) {

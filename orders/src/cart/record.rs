@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog_api::PriceQuote;
-use orders_api::{Cart, CartChange, CartLine as ShownLine, CartRefusal};
+use orders_api::{Cart, CartChange, CartLine as ShownLine, CartRefusal, PartGoods};
 use serde::{Deserialize, Serialize};
 use storefront_types::{Currency, IdempotencyKey, Money, OrderId, Sku};
 use uuid::Uuid;
@@ -570,9 +570,12 @@ impl CartRecord {
             .iter()
             .map(|card| card.id.as_str().to_owned())
             .collect();
+        let on_sale = self.lines.iter().filter(|line| line.unit_price.is_some());
+        let sellers = on_sale.map(|line| (&line.sku, line.attributes.seller.as_ref()));
         Cart {
             id,
             lines,
+            parts: PartGoods::of(sellers),
             discounts: Vec::new(),
             codes: self.codes.clone(),
             gift_cards,

@@ -3,7 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use inventory_api::ReservationState;
-use orders_api::{CheckoutQuote, Order, OrderStatus};
+use orders_api::{CheckoutQuote, Order, OrderStatus, PartGoods};
 use storefront_token::{Claims, Kind};
 use storefront_types::{CallContext, OrderId};
 
@@ -74,6 +74,8 @@ pub(crate) enum NotBought {
     },
     /// No shipping method delivers the cart to this address.
     NotDelivered,
+    /// The sellers of these parts do not deliver to this address.
+    NotDeliveredBy(Vec<PartGoods>),
     /// The shop does not offer this way to pay for this delivery.
     NotPayable,
     /// The shop no longer sells these.

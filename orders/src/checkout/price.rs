@@ -16,7 +16,9 @@ use crate::{
     cart::{CartQuote, CartRecord, EnteredCard, Owner, Shortage, WantedCurrency, now},
     gift_cards,
     prices::PRICES_VALID_WITHOUT_CATALOG,
-    pricing::{DeliveryPlace, DiscountReason, Id, Place, Priced, Subject, Wanted, same_code},
+    pricing::{
+        DeliveryPlace, DiscountReason, Id, Place, Priced, Quote, Subject, Wanted, same_code,
+    },
 };
 
 /// Codes in one cart.
@@ -45,6 +47,7 @@ impl From<NoQuote> for NotBought {
             NoQuote::Unavailable => Self::Unavailable(Service::Database),
             NoQuote::EmptyCart => Self::EmptyCart,
             NoQuote::NotDelivered => Self::NotDelivered,
+            NoQuote::NotDeliveredBy(parts) => Self::NotDeliveredBy(parts),
             NoQuote::NotPayable => Self::NotPayable,
             NoQuote::Invalid => Self::TooLarge,
         }
@@ -96,6 +99,7 @@ impl Checkouts {
         Choice {
             delivery,
             method: quoted.map(|quote| quote.shipping.method.clone()),
+            seller_methods: quoted.map(Quote::seller_methods).unwrap_or_default(),
             payment: self.payment(way),
             refused: Vec::new(),
         }
@@ -140,12 +144,18 @@ impl Checkouts {
             .map(Id::try_from)
             .transpose()
             .map_err(|_| NotBought::NotDelivered)?;
+        let chosen = request.seller_methods.into_iter();
+        let seller_methods = chosen
+            .map(|(seller, method)| Id::try_from(method).map(|method| (seller, method)))
+            .collect::<Result<_, _>>()
+            .map_err(|_| NotBought::NotDelivered)?;
         self.new_quote(
             owner,
             &mut cart,
             Choice {
                 delivery,
                 method,
+                seller_methods,
                 payment: self.payment(request.way_to_pay),
                 refused: Vec::new(),
             },

@@ -7,9 +7,9 @@ use std::{
 };
 
 use inventory_api::{Consistency, InventoryClient};
-use orders_api::{CheckoutQuote, Deduction, PaymentOffer, QuotedLine, ShippingOffer};
+use orders_api::{CheckoutQuote, Deduction, PartGoods, PaymentOffer, QuotedLine, ShippingOffer};
 use sha2::{Digest, Sha256};
-use storefront_types::{CallContext, Money, ShopperId, Sku};
+use storefront_types::{CallContext, Money, SellerId, ShopperId, Sku};
 use time::OffsetDateTime;
 
 use crate::{
@@ -28,13 +28,15 @@ use crate::{
 pub(super) const PATIENCE: Duration = Duration::from_millis(300);
 
 /// Why a cart has no price.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum NoQuote {
     /// No store with the settings has answered yet.
     Unavailable,
     EmptyCart,
     /// No shipping method delivers this cart to this address.
     NotDelivered,
+    /// The sellers of these parts do not deliver to this address.
+    NotDeliveredBy(Vec<PartGoods>),
     /// The shopper cannot pay like this for this delivery.
     NotPayable,
     /// The cart or a setting is out of bounds.
@@ -58,6 +60,8 @@ pub(crate) struct Choice {
     pub(crate) delivery: Option<DeliveryPlace>,
     /// By default, the cheapest method.
     pub(crate) method: Option<Id>,
+    /// By default, the cheapest method of each seller.
+    pub(crate) seller_methods: BTreeMap<SellerId, Id>,
     /// `None`: the price does not depend on the payment.
     pub(crate) payment: Option<Wanted>,
     /// Coupons and gift cards that the inventory has just refused.
@@ -87,6 +91,7 @@ impl Quotes {
         let settings = self.settings.get().await.ok_or(NoQuote::Unavailable)?;
         let mut input = arrange(&settings, cart, choice.delivery)?;
         input.shipping_method = choice.method;
+        input.seller_methods = choice.seller_methods;
         input.payment = choice.payment;
         input.smallest_payment = self.payments.smallest(input.market.currency);
         // The units with which the inventory counts the uses of discounts.
@@ -123,7 +128,7 @@ impl Quotes {
                 balance: balance.unwrap_or(0),
             });
         }
-        let quote = pricing::quote(&input)?;
+        let quote = pricing::quote(&input).map_err(|error| no_quote(error, &input, cart))?;
         let is_applied = |id: &Id| {
             let used = |why: &pricing::Explanation| {
                 why.subject == Subject::Discount(id.clone())
@@ -209,6 +214,21 @@ impl Quotes {
     }
 }
 
+/// Names the sellers who do not deliver, so that the shopper can buy the rest.
+fn no_quote(error: PricingError, input: &Cart, cart: &CartRecord) -> NoQuote {
+    if error != PricingError::ShippingUnavailable {
+        return error.into();
+    }
+    let sellers = pricing::sellers_without_delivery(input);
+    let mut parts = cart.shown().parts;
+    parts.retain(|part| part.seller.as_ref().is_some_and(|id| sellers.contains(id)));
+    if parts.is_empty() {
+        NoQuote::NotDelivered
+    } else {
+        NoQuote::NotDeliveredBy(parts)
+    }
+}
+
 /// The lines with their prices and everything that discounts, taxes and shipping depend on.
 pub(crate) fn lines(cart: &CartRecord) -> Vec<Line> {
     let line = |line: &CartLine| {
@@ -284,13 +304,19 @@ pub(crate) fn discounts_on_goods(priced: &Priced) -> Vec<Deduction> {
 /// What the shopper can choose. Orders do not keep it.
 pub(crate) struct Offers {
     methods: Vec<Offer>,
+    /// The methods of each part.
+    by_part: Vec<Vec<Offer>>,
     ways_to_pay: Vec<WayOffer>,
 }
 
 impl Offers {
     /// Takes the offers out of a quote.
     pub(crate) fn of(priced: &mut Priced) -> Self {
+        let parts = priced.quote.parts.iter_mut();
         Self {
+            by_part: parts
+                .map(|part| std::mem::take(&mut part.shipping_methods))
+                .collect(),
             methods: std::mem::take(&mut priced.quote.shipping_methods),
             ways_to_pay: std::mem::take(&mut priced.quote.ways_to_pay),
         }
@@ -329,6 +355,10 @@ pub(crate) fn shown(
     };
     let ends_at =
         OffsetDateTime::from_unix_timestamp(quote.at).unwrap_or(OffsetDateTime::UNIX_EPOCH) + valid;
+    let mut cost = priced.cost();
+    for (part, methods) in cost.parts.iter_mut().zip(&offers.by_part) {
+        part.shipping_methods = methods.iter().map(offer).collect();
+    }
     CheckoutQuote {
         quote_id: quote.id.clone(),
         cart_id: cart.id,
@@ -336,7 +366,7 @@ pub(crate) fn shown(
         shipping_methods: offers.methods.iter().map(offer).collect(),
         ways_to_pay: offers.ways_to_pay.iter().map(way).collect(),
         way_to_pay: (!offers.ways_to_pay.is_empty()).then(|| priced.way_to_pay()),
-        cost: priced.cost(),
+        cost,
         to_pay: priced.to_pay(),
         valid_until: ends_at,
     }

@@ -432,7 +432,7 @@ mod tests {
             let mut life = Life::placed(&priced);
             let gross = |rows: &[Taxed]| rows.iter().map(|row| row.net + row.tax).sum::<i64>();
             for refund in amounts.into_iter().filter(|amount| amount * 4 < priced.quote.total) {
-                life.apply(&LifeChange::Refunded { lines: Vec::new(), refund }, OffsetDateTime::UNIX_EPOCH);
+                life.apply(&LifeChange::Refunded { lines: Vec::new(), refund, seller: None }, OffsetDateTime::UNIX_EPOCH);
                 let rows = credited(&priced, &life);
                 prop_assert_eq!(gross(&rows), life.refunded);
                 prop_assert!(rows.iter().all(|row| row.net >= 0 && row.tax >= 0));

@@ -5,7 +5,7 @@ use std::time::Duration;
 use axum::{extract::FromRequestParts, response::Response};
 use futures_util::future::join_all;
 use http::{HeaderMap, StatusCode, request::Parts as RequestParts};
-use orders_api::{OrderBatch, PlainCommand, RefundCommand, ShipCommand};
+use orders_api::{CancelCommand, OrderBatch, RefundCommand, ShipCommand};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use sha2::{Digest, Sha256};
@@ -84,7 +84,7 @@ pub(super) enum Action {
         remove: Vec<String>,
     },
     /// Needs the permission `refunds`.
-    Cancel(PlainCommand),
+    Cancel(CancelCommand),
     /// Needs the permission `ship`.
     Ship(ShipCommand),
     /// Needs the permission `refunds`.
@@ -148,7 +148,7 @@ impl Action {
                     remove: tags(remove)?,
                 },
             ),
-            Self::Cancel(said) => (said.reason.as_deref(), LifeCommand::Cancel),
+            Self::Cancel(said) => (said.reason.as_deref(), life_commands::cancel(said)?),
             Self::Refund(said) => (said.reason.as_deref(), life_commands::refund(said)?),
             Self::Ship(said) => {
                 let tracking = item.tracking.as_ref().or(said.tracking.as_ref());

@@ -29,6 +29,7 @@ impl From<CartError> for ProblemResponse {
                 let field = match refusal {
                     CartRefusal::TooManyUnits => "quantity",
                     CartRefusal::TooManyLines
+                    | CartRefusal::TooManySellers
                     | CartRefusal::NotInCart
                     | CartRefusal::OtherCurrency => "sku",
                 };

@@ -197,6 +197,7 @@ fn outcome(result: &Result<Bought, NotBought>) -> &'static str {
         | NotBought::TooLarge
         | NotBought::MixedCurrencies
         | NotBought::NotDelivered
+        | NotBought::NotDeliveredBy(_)
         | NotBought::NotPayable => "invalid",
         NotBought::Unavailable(_) => "unavailable",
         NotBought::Busy(_) => "busy",
@@ -307,6 +308,15 @@ pub(super) fn not_bought(reason: NotBought) -> ProblemResponse {
         NotBought::NotDelivered => {
             let reason = "no shipping method, or not the chosen one, delivers this cart to this address; choose another one";
             invalid("delivery_address", reason)
+        }
+        NotBought::NotDeliveredBy(parts) => {
+            let names: Vec<&str> = parts.iter().filter_map(|part| part.name.as_deref()).collect();
+            let reason = format!(
+                "no shipping method of {} delivers these goods to this address; remove them, or choose another address",
+                names.join(", ")
+            );
+            let problem = invalid("delivery_address", &reason).0;
+            problem.member("parts", &parts).into()
         }
         NotBought::NotPayable => {
             let reason = "the shop does not offer this way to pay for this delivery; choose another one, or another delivery";

@@ -45,6 +45,7 @@ impl Desk {
             let cart = settings.cart(now, quote.currency, Some(place), lines.clone(), Vec::new());
             let mut cart = cart.ok()?;
             cart.shipping_method = Some(quote.shipping.method.clone());
+            cart.seller_methods = quote.seller_methods();
             pricing::quote(&cart).ok()
         };
         let same = price(from).zip(price(to)).is_some_and(|(before, after)| {

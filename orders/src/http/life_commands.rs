@@ -2,7 +2,8 @@
 
 use http::HeaderMap;
 use orders_api::{
-    MAX_CART_LINES, RefundCommand, RefundedGoods, ReturnLine, ShipCommand, UnitsFrom, UnitsOf,
+    CancelCommand, MAX_CART_LINES, RefundCommand, RefundedGoods, ReturnLine, ShipCommand,
+    UnitsFrom, UnitsOf,
 };
 use serde_json::json;
 use storefront_service::{ProblemResponse, Staff, invalid};
@@ -122,7 +123,19 @@ pub(super) fn take_back(lines: Vec<ReturnLine>) -> Result<LifeCommand, ProblemRe
     })
 }
 
+pub(super) fn cancel(said: &CancelCommand) -> Result<LifeCommand, ProblemResponse> {
+    let command = match units(&said.lines)? {
+        lines if lines.is_empty() => LifeCommand::Cancel,
+        lines => LifeCommand::CancelUnits { lines },
+    };
+    Ok(command.for_seller(said.seller.as_ref()))
+}
+
 pub(super) fn refund(said: &RefundCommand) -> Result<LifeCommand, ProblemResponse> {
+    Ok(refund_of_any_part(said)?.for_seller(said.seller.as_ref()))
+}
+
+fn refund_of_any_part(said: &RefundCommand) -> Result<LifeCommand, ProblemResponse> {
     let (lines, restock) = match (said.lines.as_slice(), said.amount, said.goods) {
         (lines @ [_, ..], None, RefundedGoods::Keep) => {
             return Ok(LifeCommand::Refund(WantedRefund::Lines(units(lines)?)));
@@ -163,8 +176,9 @@ pub(super) fn wish(
         .parse()
         .map_err(|_| invalid("id", "an order id is a UUID"))?;
     let needs_key = matches!(
-        command,
+        command.plain(),
         LifeCommand::Ship { .. }
+            | LifeCommand::CancelUnits { .. }
             | LifeCommand::Return { .. }
             | LifeCommand::Refund(_)
             | LifeCommand::Receive {
@@ -338,6 +352,12 @@ fn problem(refused: &Refused) -> Problem {
                 &format!("{sku} is named twice; name it once with the sum"),
             )
             .0
+        }
+        Refused::NoSuchPart => no_such_order().0,
+        Refused::WhichPart => {
+            let reason =
+                "this order has goods of sellers; name the lines, or the seller of a refund";
+            invalid("lines", reason).0
         }
         Refused::Empty => invalid("lines", "name at least one").0,
     }

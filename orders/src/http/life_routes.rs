@@ -5,8 +5,8 @@ use std::sync::Arc;
 use axum::extract::{Path, State};
 use http::HeaderMap;
 use orders_api::{
-    AllocateCommand, Order, OrderBatch, OrderDetail, PayCommand, PlainCommand, RefundCommand,
-    ReturnCommand, ReturnLine, ReturnState, ShipCommand, TrackCommand, paths::admin,
+    AllocateCommand, CancelCommand, Order, OrderBatch, OrderDetail, PayCommand, PlainCommand,
+    RefundCommand, ReturnCommand, ReturnLine, ReturnState, ShipCommand, TrackCommand, paths::admin,
 };
 use storefront_service::{
     ProblemResponse, Staff, StrictJson, background_context, invalid, missing_permission,
@@ -209,15 +209,15 @@ pub(super) async fn deliver(
     .await
 }
 
-/// Cancels everything that was not shipped, and returns its units and money. Safe to repeat.
-#[utoipa::path(post, path = admin::CANCEL, extensions(("x-permission" = json!("refunds"))), request_body = PlainCommand, params(("id" = OrderId, Path), Delay),
+/// Cancels what was not shipped, and returns its units and money. Safe to repeat without `lines`.
+#[utoipa::path(post, path = admin::CANCEL, extensions(("x-permission" = json!("refunds"))), request_body = CancelCommand, params(("id" = OrderId, Path), Delay),
     responses((status = 200, body = OrderDetail), (status = 202, body = OrderBatch), (status = 409, body = Problem)))]
 pub(super) async fn cancel(
     State(desk): State<Arc<Desk>>,
     Path(id): Path<String>,
     headers: HeaderMap,
     Delay { delay_s }: Delay,
-    StrictJson(body): StrictJson<PlainCommand>,
+    StrictJson(body): StrictJson<CancelCommand>,
 ) -> Answer {
     if let Some(delay_s) = delay_s {
         return desk
@@ -228,7 +228,7 @@ pub(super) async fn cancel(
         &id,
         &headers,
         body.reason.as_deref(),
-        LifeCommand::Cancel,
+        life_commands::cancel(&body)?,
     )?)
     .await
 }

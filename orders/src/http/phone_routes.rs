@@ -1,6 +1,6 @@
 //! Staff take orders by phone, and correct the contact, address and tags of an order.
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 use axum::extract::{Path, State};
 use http::{HeaderMap, StatusCode};
@@ -212,6 +212,7 @@ pub(super) async fn create(
         let wanted = QuoteRequest {
             delivery_address: to,
             shipping_method: order.shipping_method,
+            seller_methods: BTreeMap::new(),
             way_to_pay: order.way_to_pay,
         };
         match checkouts.quote(&owner, cart, wanted).await {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use orders_api::{Address, Contact, OrderStatus};
 use serde::{Deserialize, Serialize};
-use storefront_types::{Currency, Money, Sku};
+use storefront_types::{Currency, Money, SellerId, Sku};
 
 use crate::outbox::{ReturnedUnits, Units, UnitsAt};
 
@@ -83,6 +83,11 @@ pub(crate) enum Command {
         contact: Option<Contact>,
         address: Address,
     },
+    /// A command that may see and change only the part of one seller.
+    ForSeller {
+        seller: SellerId,
+        command: Box<Command>,
+    },
 }
 
 /// An order has at most this many tags.
@@ -112,8 +117,28 @@ pub(crate) enum Refund {
 }
 
 impl Command {
-    pub(crate) const fn name(&self) -> &'static str {
+    /// Limits the command to the part of a seller, if there is one.
+    pub(crate) fn for_seller(self, seller: Option<&SellerId>) -> Self {
+        match seller {
+            Some(seller) => Self::ForSeller {
+                seller: seller.clone(),
+                command: Box::new(self),
+            },
+            None => self,
+        }
+    }
+
+    /// What the command does, for whichever part.
+    pub(crate) fn plain(&self) -> &Self {
         match self {
+            Self::ForSeller { command, .. } => command.plain(),
+            _ => self,
+        }
+    }
+
+    pub(crate) fn name(&self) -> &'static str {
+        match self {
+            Self::ForSeller { command, .. } => command.name(),
             Self::Pay { .. } | Self::Receive { .. } => "pay",
             Self::PayBack { .. } => "pay-back",
             Self::Expire => "expire",
@@ -201,6 +226,9 @@ pub(crate) enum Change {
     Refunded {
         lines: Vec<Units>,
         refund: i64,
+        /// Without lines: the seller whose part pays, if it is not the shop.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        seller: Option<SellerId>,
     },
     ReturnRequested {
         number: u32,
@@ -278,6 +306,10 @@ pub(crate) enum Refused {
         sku: Sku,
     },
     Empty,
+    /// The order has no goods of this seller.
+    NoSuchPart,
+    /// The order has parts of sellers, and the command does not say which one it means.
+    WhichPart,
     /// The payment provider has cancelled the payment, so the shop would give the goods away.
     PaymentLost,
     TooOften,

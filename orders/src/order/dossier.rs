@@ -6,7 +6,7 @@ use orders_api::{
     Parcel, Refund, RefundState, ReturnRequest, ReturnState, UnitsOf, order_number,
 };
 use sqlx::{PgConnection, types::Json};
-use storefront_types::{Money, OrderId, Quantity, ShopperId};
+use storefront_types::{Money, OrderId, Quantity, SellerId, ShopperId};
 use time::OffsetDateTime;
 
 use super::{
@@ -212,6 +212,30 @@ impl Dossier {
             });
         }
         Ok(())
+    }
+
+    /// The part of a seller, or that of the shop, as if it were a whole order: its price, its life, its
+    /// titles and its refunds. History and contact stay those of the whole order.
+    #[allow(dead_code, reason = "the documents of sellers read it")]
+    pub(crate) fn of_part(&self, seller: Option<&SellerId>) -> Option<Self> {
+        let lines = self.priced.quote.lines.iter().zip(&self.titles);
+        let own = lines.filter(|(line, _)| line.sku.seller().as_ref() == seller);
+        let credit = |credit: &Credit| {
+            let before = credit.before.of_part(seller)?;
+            let after = credit.after.of_part(seller)?;
+            (after.refunded > before.refunded).then_some(Credit {
+                version: credit.version,
+                before,
+                after,
+            })
+        };
+        Some(Self {
+            priced: self.priced.of_part(seller)?,
+            life: self.life.of_part(seller)?,
+            titles: own.map(|(_, title)| title.clone()).collect(),
+            credits: self.credits.iter().filter_map(credit).collect(),
+            ..self.clone()
+        })
     }
 
     /// The time of the last change.

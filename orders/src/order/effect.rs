@@ -336,6 +336,7 @@ mod tests {
             let change = Change::Refunded {
                 lines: Vec::new(),
                 refund,
+                seller: None,
             };
             let effects = effects(OrderId::new(Uuid::nil()), &priced, &life, &change);
             life.apply(&change, time::OffsetDateTime::UNIX_EPOCH);
@@ -401,6 +402,7 @@ mod tests {
             let change = Change::Refunded {
                 lines: Vec::new(),
                 refund,
+                seller: None,
             };
             let effects = effects(OrderId::new(Uuid::nil()), &priced, &life, &change);
             let expected = EffectBody::Refund {

@@ -119,6 +119,8 @@ pub(crate) struct Life {
     is_picked_up: bool,
     /// When the shop told the shopper that the order waits.
     pub(crate) ready_at: Option<OffsetDateTime>,
+    /// Empty if all goods are the shop's own. The shop's part comes first.
+    pub(crate) parts: Vec<parts::LifePart>,
 }
 
 impl Life {
@@ -152,6 +154,7 @@ impl Life {
             bill: Bill::of(priced),
             is_picked_up: quote.shipping.pick_up.is_some(),
             ready_at: None,
+            parts: parts::of(quote),
         }
     }
 
@@ -234,6 +237,7 @@ impl Life {
     /// Returns what a command changes. `None` means that it was done before.
     pub(crate) fn decide(&self, command: &Command) -> Result<Option<Change>, Refused> {
         let change = match command {
+            Command::ForSeller { seller, command } => return self.decide_for(seller, command),
             Command::Pay { .. } if self.is_paid => return Ok(None),
             Command::Allocate { .. } if self.allocated.is_some() => return Ok(None),
             Command::Cancel if self.is_cancelled || self.rest_is_cancelled() => return Ok(None),
@@ -301,7 +305,10 @@ impl Life {
                 self.check("ship")?;
                 let carrier = carrier.clone();
                 let tracking = tracking.clone();
-                let lines = self.to_pack(lines)?;
+                let lines = match lines.is_empty() {
+                    true => self.usual_parcel()?,
+                    false => self.to_pack(lines)?,
+                };
                 Change::Shipped {
                     parcel: self.next_parcel(),
                     carrier,
@@ -329,11 +336,17 @@ impl Life {
                 self.with_refund(Change::Refunded {
                     lines: lines.clone(),
                     refund: 0,
+                    seller: None,
                 })
             }
             Command::Refund(Refund::Amount(amount)) => {
                 self.check("refund")?;
-                let possible = self.total.amount() - self.refunded;
+                let part = self.usual_part();
+                let possible = match part {
+                    Some(part) => part.total - part.refunded,
+                    None if self.parts.is_empty() => self.total.amount() - self.refunded,
+                    None => return Err(Refused::WhichPart),
+                };
                 let currency = self.total.currency();
                 if amount.currency() != currency {
                     return Err(Refused::OtherCurrency { currency });
@@ -346,6 +359,7 @@ impl Life {
                 Change::Refunded {
                     lines: Vec::new(),
                     refund: amount.amount(),
+                    seller: part.and_then(|part| part.seller.clone()),
                 }
             }
             Command::RequestReturn {
@@ -512,7 +526,10 @@ impl Life {
             .zip(&after.lines)
             .map(|(before, after)| before.refund(after.refunded - before.refunded));
         let has_services = after.is_refunded_whole() && !self.is_refunded_whole();
-        let due = units.sum::<i64>() + if has_services { self.services } else { 0 };
+        let due = match self.parts.is_empty() {
+            true => units.sum::<i64>() + if has_services { self.services } else { 0 },
+            false => self.due_by_part(&after).into_iter().sum(),
+        };
         if let Change::Cancelled { refund }
         | Change::CancelledInPart { refund, .. }
         | Change::Returned { refund, .. }
@@ -525,6 +542,7 @@ impl Life {
 
     /// Applies a change. Changes come in the order in which they were decided.
     pub(crate) fn apply(&mut self, change: &Change, at: OffsetDateTime) {
+        let before = (change.refund() > 0 && !self.parts.is_empty()).then(|| self.clone());
         self.version += 1;
         self.refunded += change.refund();
         match change {
@@ -613,6 +631,9 @@ impl Life {
                     .for_each(|known| known.is_declined = true);
             }
         }
+        if let Some(before) = before {
+            self.count_refund(&before, change);
+        }
     }
 
     fn each(&mut self, units: &[Units], change: impl Fn(&mut LifeLine, u32)) {
@@ -660,6 +681,7 @@ impl Life {
 }
 
 mod digital;
+mod parts;
 mod payment;
 mod pick_up;
 mod tracking;

@@ -120,7 +120,7 @@ impl LifeStore {
                 return Ok(Err(TransitionError::NotFound));
             };
             // Whoever ships an order allocates it first.
-            let is_shipment = matches!(wish.command, Command::Ship { .. });
+            let is_shipment = matches!(wish.command.plain(), Command::Ship { .. });
             if is_shipment && dossier.life.allowed().contains(&"allocate") {
                 dossier.life.allocated = Some(Vec::new());
             }
@@ -233,12 +233,37 @@ async fn decide(sql: &mut PgConnection, wish: &Wish) -> Result<Decided<Dossier>,
         Err(refused) => Ok(Err(refused)),
         Ok(None) => Ok(Ok(dossier)),
         Ok(Some(change)) => {
-            record(sql, wish, &dossier, &change, &fingerprint(wish), None).await?;
-            Ok(dossier::read(sql, wish.order)
-                .await?
-                .ok_or(TransitionError::NotFound))
+            let after = record_by_part(sql, wish, dossier, change, &fingerprint(wish), None);
+            Ok(after.await?.ok_or(TransitionError::NotFound))
         }
     }
+}
+
+/// Records a change, or one for each part that it concerns. The last one has the key and completes
+/// the withdrawal. Returns the order afterwards.
+async fn record_by_part(
+    sql: &mut PgConnection,
+    wish: &Wish,
+    mut dossier: Dossier,
+    change: Change,
+    fingerprint: &[u8],
+    withdrawal: Option<(u32, &Statement)>,
+) -> Result<Option<Dossier>, sqlx::Error> {
+    let changes = dossier.life.by_part(change);
+    for (nth, change) in (1..).zip(&changes) {
+        let is_last = nth == changes.len();
+        let wish = Wish {
+            key: wish.key.clone().filter(|_| is_last),
+            ..wish.clone()
+        };
+        let completed = withdrawal.filter(|_| is_last);
+        record(sql, &wish, &dossier, change, fingerprint, completed).await?;
+        let Some(after) = dossier::read(sql, wish.order).await? else {
+            return Ok(None);
+        };
+        dossier = after;
+    }
+    Ok(Some(dossier))
 }
 
 /// Returns what a command changes. `None` means that it was done before.
@@ -256,7 +281,7 @@ async fn judge(
     if wish.seen.is_some_and(|seen| seen != dossier.life.version) {
         return Ok(Err(TransitionError::Changed(dossier.life.version)));
     }
-    let leaves = match wish.command {
+    let leaves = match wish.command.plain() {
         Command::Ship { .. } => true,
         // A repetition changes nothing.
         Command::HandOver => dossier.life.lines.iter().any(|line| line.left() > 0),
@@ -346,8 +371,8 @@ async fn withdraw(
             seen: None,
         };
         let completed = is_last.then_some((number, statement));
-        record(sql, &wish, &dossier, &change, &fingerprint, completed).await?;
-        let Some(after) = dossier::read(sql, order).await? else {
+        let after = record_by_part(sql, &wish, dossier, change, &fingerprint, completed);
+        let Some(after) = after.await? else {
             return Ok(Err(TransitionError::NotFound));
         };
         dossier = after;

@@ -237,6 +237,7 @@ impl LifeStore {
             failed_payments: count("payments")?,
             returns: count("returns")?,
             low_stock: count("low_stock")?,
+            late_parts: None,
             oldest_to_ship: row.try_get("oldest")?,
         })
     }

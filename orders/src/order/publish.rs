@@ -102,7 +102,7 @@ pub(crate) fn event_of(
             is_complete: life.status() == OrderStatus::Returned,
             reason: reason(),
         }),
-        Change::Refunded { lines, refund } => OrderEvent::Refunded(OrderRefunded {
+        Change::Refunded { lines, refund, .. } => OrderEvent::Refunded(OrderRefunded {
             order_id: id,
             lines: lines.clone(),
             refund: money(*refund),

@@ -3,14 +3,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog_api::Supply;
-use orders_api::{DeliveryDays, Id, MAX_CART_LINES, MAX_LINE_QUANTITY, PickUpPlace};
+use orders_api::{
+    DeliveryDays, Id, MAX_CART_LINES, MAX_CART_SELLERS, MAX_LINE_QUANTITY, PickUpPlace,
+};
 use serde::{Deserialize, Serialize};
-use storefront_types::{Country, Currency, MAX_QUANTITY, Sku};
+use storefront_types::{Country, Currency, MAX_QUANTITY, SellerId, Sku};
 use texts::region;
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
 use super::{
+    commission::Commission,
     discount::{Discount, is_amount},
     rounding::ONE,
     way_to_pay::{Wanted, WaysToPay},
@@ -47,6 +50,15 @@ pub struct Cart {
     pub shipping_methods: Vec<Method>,
     /// Without a choice, the quote uses the cheapest method.
     pub shipping_method: Option<Id>,
+    /// The chosen methods of sellers. `shipping_method` is for the first part with a parcel.
+    #[serde(default)]
+    pub seller_methods: BTreeMap<SellerId, Id>,
+    /// The terms of the cart's sellers. Without any, the shop keeps nothing.
+    #[serde(default)]
+    pub commissions: BTreeMap<SellerId, Commission>,
+    /// The shopper has not said where the goods go, so a seller need not deliver to `delivery`.
+    #[serde(default)]
+    pub is_estimate: bool,
     #[serde(default)]
     pub discounts: Vec<Discount>,
     /// As the shopper entered them.
@@ -146,6 +158,10 @@ pub struct TaxRate {
 #[serde(deny_unknown_fields)]
 pub struct Method {
     pub id: Id,
+    /// The method delivers only the goods of this seller. Sellers without methods use those of the
+    /// shop.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seller: Option<SellerId>,
     /// Required for a method with an amount. It is never offered in another currency.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub currency: Option<Currency>,
@@ -203,8 +219,10 @@ fn yes() -> bool {
 impl Cart {
     /// Checks that the cart and the settings are within their bounds, and that no id is repeated.
     pub(super) fn is_valid(&self) -> bool {
+        let sellers = self.sellers().len();
         (1..=MAX_CART_LINES).contains(&self.lines.len())
-            && self.discounts.len() <= MAX_DISCOUNTS
+            && sellers <= MAX_CART_SELLERS
+            && self.discounts.len() <= MAX_DISCOUNTS * (1 + sellers)
             && self.codes.len() <= MAX_CODES
             && self.gift_cards.len() <= MAX_GIFT_CARDS
             && are_unique(self.lines.iter().map(|line| &line.sku))
@@ -232,6 +250,17 @@ impl Cart {
                 .all(|(_, terms)| is_amount(terms.fee))
             && self.tax_rates.iter().all(|rate| rate.ppm <= ONE)
             && self.gift_cards.iter().all(|card| card.balance >= 0)
+    }
+
+    /// The sellers of the lines, without the shop.
+    pub(super) fn sellers(&self) -> BTreeSet<SellerId> {
+        let lines = self.lines.iter();
+        lines.filter_map(|line| line.sku.seller()).collect()
+    }
+
+    /// The seller of a cart with one part.
+    pub(super) fn seller(&self) -> Option<SellerId> {
+        self.lines.first()?.sku.seller()
     }
 
     /// Returns whether the shopper gets a parcel, or picks something up.

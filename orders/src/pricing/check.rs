@@ -39,7 +39,7 @@ impl Setting {
             Self::Tax(zone) => check.tax(zone),
             Self::Shipping(method) => check.shipping(method),
             Self::Discount(discount) => check.discount(discount),
-            Self::BlockedCard { .. } | Self::OrderLimit { .. } => {}
+            Self::BlockedCard { .. } | Self::OrderLimit { .. } | Self::SellerTerms(_) => {}
         }
         check.0
     }
@@ -154,6 +154,11 @@ impl Check {
         }
         if let Some(place) = &method.pick_up {
             self.place(place);
+            self.is(
+                method.seller.is_none(),
+                "pick_up",
+                "sellers send parcels; remove the place",
+            );
             self.is(
                 method.zones.is_empty(),
                 "zones",

@@ -70,6 +70,10 @@ fn unmet(discount: &Discount, cart: &Cart) -> Option<DiscountReason> {
         .copied()
         .unwrap_or(0);
     let failed = [
+        (
+            discount.seller != cart.seller(),
+            DiscountReason::NothingToDiscount,
+        ),
         (discount.used_up, DiscountReason::UsedUp),
         (
             conditions.from.is_some_and(|from| cart.now < from),

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Deserializer, Serialize};
-use storefront_types::{Currency, Sku};
+use storefront_types::{Currency, SellerId, Sku};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
@@ -22,6 +22,10 @@ const MAX_REDEMPTIONS: u32 = 1_000_000_000;
 #[serde(deny_unknown_fields)]
 pub struct Discount {
     pub id: Id,
+    /// The discount lowers only the goods and the delivery of this seller. A discount without a
+    /// seller lowers only those of the shop itself.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seller: Option<SellerId>,
     /// What staff call it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Name>)]

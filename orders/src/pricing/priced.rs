@@ -2,12 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use orders_api::{Cost, Deduction, DiscountReason, Id, PaymentFee, PickUp, WayToPay};
+use orders_api::{
+    Cost, Deduction, DiscountReason, Id, OrderPart, PartGoods, PaymentFee, PickUp, WayToPay,
+};
 use serde::{Deserialize, Serialize};
-use storefront_types::{COUPON_PREFIX, GIFT_CARD_PREFIX, LocationId, Money, ShopperId, Sku};
+use storefront_types::{
+    COUPON_PREFIX, GIFT_CARD_PREFIX, LocationId, Money, SellerId, ShopperId, Sku,
+};
 use time::OffsetDateTime;
 
-use super::quote::{Quote, Subject};
+use super::quote::{Part, Quote, Subject};
 
 /// Carts keep it for some minutes, and orders forever.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -112,6 +116,41 @@ impl Priced {
         self.money(self.quote.lines.iter().map(|line| line.amount).sum())
     }
 
+    /// The part of a seller, or that of the shop. See [`Quote::of_part`].
+    pub fn of_part(&self, seller: Option<&SellerId>) -> Option<Self> {
+        let mut part = Self {
+            quote: self.quote.of_part(seller)?,
+            redeemed: Vec::new(),
+            ..self.clone()
+        };
+        let is_own = |sku: &Sku| sku.seller().as_ref() == seller;
+        part.sellers.retain(|sku, _| is_own(sku));
+        part.no_withdrawal.retain(is_own);
+        Some(part)
+    }
+
+    /// The parts as the API shows them.
+    fn parts(&self) -> Vec<OrderPart> {
+        let lines = self.quote.lines.iter();
+        let goods = PartGoods::of(lines.map(|line| (&line.sku, self.sellers.get(&line.sku))));
+        let shown = |(goods, part): (PartGoods, &Part)| OrderPart {
+            goods,
+            shipping: self.money(part.shipping.price),
+            shipping_method: part.shipping.method.as_str().to_owned(),
+            days: part.days,
+            total: self.money(part.total),
+            shipping_methods: Vec::new(),
+            status: None,
+            due_at: None,
+            return_address: String::new(),
+        };
+        goods
+            .into_iter()
+            .zip(&self.quote.parts)
+            .map(shown)
+            .collect()
+    }
+
     pub fn cost(&self) -> Cost {
         let quote = &self.quote;
         let applied = quote.explain.iter().filter_map(|explanation| {
@@ -145,6 +184,7 @@ impl Priced {
                 .iter()
                 .map(|card| deduction((&card.id, card.amount)))
                 .collect(),
+            parts: self.parts(),
         }
     }
 }

@@ -4,8 +4,10 @@ use catalog_api::Supply;
 use orders_api::{DeliveryDays, DiscountReason, Id, PickUpPlace, WayToPay};
 pub use orders_api::{Explanation, Subject};
 use serde::{Deserialize, Serialize};
-use storefront_types::{Currency, Sku};
+use storefront_types::{Currency, SellerId, Sku};
 use utoipa::ToSchema;
+
+use super::commission::Commission;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Quote {
@@ -34,6 +36,35 @@ pub struct Quote {
     pub gift_cards: Vec<Deduction>,
     pub to_pay: i64,
     pub explain: Vec<Explanation>,
+    /// Missing if all goods are the shop's own. The shop's part comes first. Their totals and the fee
+    /// of the way to pay add up to `total`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub parts: Vec<Part>,
+}
+
+/// What one seller, or the shop itself, delivers. Its lines are those whose SKUs name this seller.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(as = QuotePart)]
+pub struct Part {
+    /// Missing for the shop.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seller: Option<SellerId>,
+    pub shipping: Shipping,
+    /// The promised time of delivery.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub days: Option<DeliveryDays>,
+    /// Every method that delivers this part. Missing in a stored order.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub shipping_methods: Vec<Offer>,
+    /// The saving of each applied discount.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub discounts: Vec<Deduction>,
+    pub taxes: Vec<Tax>,
+    /// Goods and delivery, with tax.
+    pub total: i64,
+    /// Missing for the shop.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub commission: Option<Commission>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -141,6 +172,9 @@ impl Quote {
     pub fn into_stored(mut self) -> Self {
         self.shipping_methods.clear();
         self.ways_to_pay.clear();
+        self.parts
+            .iter_mut()
+            .for_each(|part| part.shipping_methods.clear());
         self.lines
             .iter_mut()
             .for_each(|line| line.discounts.clear());

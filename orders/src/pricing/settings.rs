@@ -7,7 +7,7 @@ use orders_api::{
     ConsumerRules, Delivery, DeliveryMethod, Id, PriceRule, PriceRules, ShippingOffer,
 };
 use serde::{Deserialize, Serialize};
-use storefront_types::{Country, Currency, Money, Sku};
+use storefront_types::{Country, Currency, Money, SellerId, Sku};
 use texts::{
     clean,
     code::{self, fold},
@@ -19,6 +19,7 @@ use utoipa::ToSchema;
 use super::{
     PricingError, area,
     cart::{Cart, Customer, DeliveryPlace, Line, Market, Method, Place, ShippingTax, TaxRate},
+    commission::SellerTerms,
     discount::Discount,
     name::Name,
     way_to_pay::WaysToPay,
@@ -89,6 +90,14 @@ pub enum Setting {
         sku: Option<Sku>,
         units: u32,
     },
+    SellerTerms(SellerTerms),
+}
+
+/// What only quotes with goods of one seller need.
+#[derive(Clone, Debug, Default)]
+struct SellerSettings {
+    shipping: Vec<Method>,
+    automatic: Vec<Discount>,
 }
 
 /// All settings, arranged so that a quote reads only those that it needs.
@@ -105,6 +114,8 @@ pub struct Settings {
     by_joined_code: BTreeMap<String, Vec<String>>,
     blocked: BTreeSet<Id>,
     order_limits: BTreeMap<Option<Sku>, u32>,
+    by_seller: BTreeMap<SellerId, SellerSettings>,
+    terms: BTreeMap<Option<SellerId>, SellerTerms>,
 }
 
 /// Writes a region as addresses have it. An unknown one stays, and [`Setting::invalid_fields`]
@@ -147,7 +158,7 @@ impl Setting {
                     terms.text = clean::paragraphs(&terms.text);
                 }
             }
-            Self::BlockedCard { .. } | Self::OrderLimit { .. } => {}
+            Self::BlockedCard { .. } | Self::OrderLimit { .. } | Self::SellerTerms(_) => {}
         }
         self
     }
@@ -177,6 +188,8 @@ impl FromIterator<Setting> for Settings {
         let mut by_code = BTreeMap::<_, Vec<_>>::new();
         let mut blocked = BTreeSet::new();
         let mut order_limits = BTreeMap::new();
+        let mut by_seller = BTreeMap::<_, SellerSettings>::new();
+        let mut terms = BTreeMap::new();
         for setting in settings {
             match setting {
                 Setting::Market(market) => markets.push(market),
@@ -184,16 +197,26 @@ impl FromIterator<Setting> for Settings {
                     .entry(zone.country)
                     .or_default()
                     .extend(zone.into_rates()),
-                Setting::Shipping(method) => shipping.push(Method {
-                    zones: method.zones.into_iter().map(Place::with_code).collect(),
-                    ..method
-                }),
+                Setting::Shipping(method) => {
+                    let list = match method.seller.clone() {
+                        Some(seller) => &mut by_seller.entry(seller).or_default().shipping,
+                        None => &mut shipping,
+                    };
+                    list.push(Method {
+                        zones: method.zones.into_iter().map(Place::with_code).collect(),
+                        ..method
+                    });
+                }
                 Setting::Discount(discount) => match discount.code.as_deref().map(fold) {
                     Some(code) => by_code.entry(code).or_default().push(discount),
-                    None => automatic.push(discount),
+                    None => match discount.seller.clone() {
+                        Some(id) => by_seller.entry(id).or_default().automatic.push(discount),
+                        None => automatic.push(discount),
+                    },
                 },
                 Setting::BlockedCard { id } => drop(blocked.insert(id)),
                 Setting::OrderLimit { sku, units } => drop(order_limits.insert(sku, units)),
+                Setting::SellerTerms(agreed) => drop(terms.insert(agreed.seller.clone(), agreed)),
             }
         }
         let mut by_joined_code = BTreeMap::<_, Vec<_>>::new();
@@ -215,6 +238,8 @@ impl FromIterator<Setting> for Settings {
             by_joined_code,
             blocked,
             order_limits,
+            by_seller,
+            terms,
         }
     }
 }
@@ -238,6 +263,7 @@ impl Settings {
         let market = self
             .market(currency, country)
             .ok_or(PricingError::ShippingUnavailable)?;
+        let is_estimate = delivery.is_none();
         let by_default = Place {
             country: market.default_country,
             region: None,
@@ -261,7 +287,7 @@ impl Settings {
         for country in self.places().filter(|country| *country != delivery.country) {
             tax_rates.extend(self.taxes.get(&country).into_iter().flatten().cloned());
         }
-        Ok(Cart {
+        let mut cart = Cart {
             now,
             market: Market {
                 id: market.id.clone(),
@@ -275,6 +301,9 @@ impl Settings {
             lines,
             shipping_methods: self.shipping.clone(),
             shipping_method: None,
+            seller_methods: BTreeMap::new(),
+            commissions: BTreeMap::new(),
+            is_estimate,
             discounts: self
                 .automatic
                 .iter()
@@ -287,7 +316,24 @@ impl Settings {
             ways_to_pay: market.ways_to_pay.clone(),
             payment: None,
             smallest_payment: 0,
-        })
+        };
+        for seller in cart.sellers() {
+            if let Some(own) = self.by_seller.get(&seller) {
+                cart.shipping_methods.extend(own.shipping.iter().cloned());
+                cart.discounts.extend(own.automatic.iter().cloned());
+            }
+            let own = self.terms.get(&Some(seller.clone()));
+            if let Some(terms) = own.or_else(|| self.terms.get(&None)) {
+                cart.commissions.insert(seller, terms.commission(currency));
+            }
+        }
+        Ok(cart)
+    }
+
+    /// The shipping methods of the shop and of all sellers.
+    fn all_methods(&self) -> impl Iterator<Item = &Method> {
+        let of_sellers = self.by_seller.values().flat_map(|own| &own.shipping);
+        self.shipping.iter().chain(of_sellers)
     }
 
     /// The countries in which shoppers can pick up goods, each once.
@@ -310,7 +356,7 @@ impl Settings {
                 method.zones.is_empty() || method.zones.iter().any(|zone| zone.country == country)
             }
         };
-        self.shipping.iter().any(covers)
+        self.all_methods().any(covers)
     }
 
     /// The place of an address. Some parts of a country have taxes of their own, and only the postcode
@@ -339,7 +385,7 @@ impl Settings {
     /// Returns whether tax or shipping can differ within a country.
     pub fn has_regions(&self, country: Country) -> bool {
         let mut taxes = self.taxes.get(&country).into_iter().flatten();
-        let zones = self.shipping.iter().flat_map(|method| &method.zones);
+        let zones = self.all_methods().flat_map(|method| &method.zones);
         taxes.any(|rate| rate.region.is_some())
             || zones
                 .filter(|zone| zone.country == country)
@@ -349,6 +395,18 @@ impl Settings {
     /// Returns the price of each shipping method in a country, for a light parcel. By default, the
     /// country is that of the market.
     pub fn delivery(&self, currency: Currency, country: Option<Country>) -> Option<Delivery> {
+        self.delivery_by(None, currency, country)
+    }
+
+    /// Like [`Self::delivery`], for the goods of a seller.
+    pub fn delivery_by(
+        &self,
+        seller: Option<&SellerId>,
+        currency: Currency,
+        country: Option<Country>,
+    ) -> Option<Delivery> {
+        let own = seller.and_then(|seller| self.by_seller.get(seller));
+        let own = own.map(|own| &own.shipping).filter(|own| !own.is_empty());
         let country = country.or_else(|| Some(self.market(currency, None)?.default_country))?;
         let place = Place {
             country,
@@ -358,6 +416,7 @@ impl Settings {
         let delivers = |method: &&Method| {
             let has_currency = method.currency.is_none_or(|accepted| accepted == currency);
             has_currency
+                && (seller.is_none() || method.pick_up.is_none())
                 && (method.zones.is_empty() || method.zones.iter().any(|zone| zone.covers(&place)))
         };
         let shown = |method: &Method| {
@@ -384,8 +443,8 @@ impl Settings {
                 free_from: free.map(money),
             })
         };
-        let mut methods: Vec<DeliveryMethod> = self
-            .shipping
+        let mut methods: Vec<DeliveryMethod> = own
+            .unwrap_or(&self.shipping)
             .iter()
             .filter(delivers)
             .filter_map(shown)
@@ -420,7 +479,8 @@ impl Settings {
     /// The discount with this id.
     pub fn discount(&self, id: &str) -> Option<&Discount> {
         let with_code = self.by_code.values().flatten();
-        let mut discounts = self.automatic.iter().chain(with_code);
+        let of_sellers = self.by_seller.values().flat_map(|own| &own.automatic);
+        let mut discounts = self.automatic.iter().chain(with_code).chain(of_sellers);
         discounts.find(|discount| discount.id.as_str() == id)
     }
 

@@ -9,6 +9,7 @@ use super::{
 };
 
 /// The rates of one place, and the tax so far.
+#[derive(Clone)]
 pub(super) struct Taxes<'a> {
     included: bool,
     rates: Vec<&'a TaxRate>,

@@ -56,6 +56,8 @@ pub(super) enum Handover {
     PickUp,
     /// Digital goods have no parcel.
     Electronic,
+    /// Sellers send parcels of their own, so no carrier can collect the whole price.
+    BySellers,
 }
 
 /// The ways to pay that fit an order, and the one that the price is for.

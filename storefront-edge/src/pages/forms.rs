@@ -107,6 +107,7 @@ impl CheckoutForm {
         Some(QuoteRequest {
             delivery_address: destination,
             shipping_method: given(&self.shipping_method),
+            seller_methods: std::collections::BTreeMap::new(),
             way_to_pay: WayToPay::parse(&self.way_to_pay),
         })
     }
