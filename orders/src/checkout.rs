@@ -3,6 +3,8 @@
 mod acknowledger;
 mod checkouts;
 mod customers;
+mod estimate;
+mod fate;
 mod join;
 mod price;
 mod purchase;

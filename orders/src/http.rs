@@ -4,6 +4,7 @@ mod account_routes;
 mod accounting_routes;
 mod after_sale_routes;
 mod allocation;
+mod assistant_routes;
 mod audit_route;
 mod awaited_routes;
 mod batch_route;
@@ -32,6 +33,7 @@ mod payment_routes;
 mod phone_routes;
 mod pick_up_routes;
 mod places_route;
+mod prepared_cart_routes;
 mod push_route;
 mod quote_route;
 mod setting_document;
@@ -104,6 +106,15 @@ fn service_routes() -> Router<Arc<Shop>> {
         .route(MISSED_EVENTS, post(after_sale_routes::missed_events))
         .route(paths::DOWNLOAD, get(digital_routes::part))
         .route(paths::JOIN, post(sign_in_route::join))
+        .route(paths::ASSISTANTS, get(assistant_routes::for_edge))
+        .route(
+            paths::DRAFT,
+            get(prepared_cart_routes::read_draft).put(prepared_cart_routes::write_draft),
+        )
+        .route(paths::CHECK_CODE, post(prepared_cart_routes::check_code))
+        .route(paths::ESTIMATE, post(prepared_cart_routes::estimate))
+        .route(paths::FILL_CART, post(prepared_cart_routes::fill))
+        .route(paths::CART_FATE, get(prepared_cart_routes::fate))
         .route(paths::STOCK, post(internal_routes::stock))
         .route(paths::PURCHASES, post(internal_routes::purchases))
         .route(paths::ERASURES, post(internal_routes::erase))
@@ -157,6 +168,8 @@ fn staff_routes() -> OpenApiRouter<Arc<Desk>> {
         .routes(routes!(accounting_routes::table))
         .routes(routes!(accounting_routes::invoices))
         .routes(routes!(business_routes::show, business_routes::change))
+        .routes(routes!(assistant_routes::show, assistant_routes::change))
+        .routes(routes!(assistant_routes::new_key))
         .routes(routes!(dashboard_routes::tasks))
         .routes(routes!(dashboard_routes::status))
         .routes(routes!(life_routes::show, phone_routes::change))

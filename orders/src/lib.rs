@@ -2,6 +2,7 @@
 
 mod accounting;
 mod archive;
+mod assistants;
 mod business;
 mod cart;
 mod checkout;

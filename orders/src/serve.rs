@@ -14,6 +14,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     accounting::Sales,
+    assistants::AssistantStore,
     business::BusinessStore,
     cart::{self, Carts, Holds},
     checkout::{Acknowledger, Checkouts, LiveServices, Quotes},
@@ -94,6 +95,7 @@ pub async fn serve(
         settings: SettingStore::new(sql.clone()),
         documents: documents.clone(),
         sales: Sales { sql: sql.clone() },
+        assistants: AssistantStore::new(sql.clone(), &args.shop_url),
         business: business.clone(),
         links: links.clone(),
         digital: digital.clone(),
@@ -112,6 +114,11 @@ pub async fn serve(
     let verifier = Verifier::open(&args.token_keys_file)?;
     let guard = StaffGuard::new(verifier.clone(), &http::admin_openapi());
     let admin = admin_router(desk.clone(), guard);
+    background.start(
+        "assistants",
+        desk.assistants.clone(),
+        AssistantStore::follow,
+    );
 
     let (schema, is_migrated) = watch::channel(false);
     for relay in relays {

@@ -12,6 +12,7 @@ use storefront_types::{Problem, ProblemType};
 
 use crate::{
     accounting::Sales,
+    assistants::AssistantStore,
     business::BusinessStore,
     checkout::Checkouts,
     database::{Connections, DatabaseError},
@@ -51,6 +52,7 @@ pub(crate) struct Desk {
     pub(crate) documents: Documents,
     pub(crate) sales: Sales,
     pub(crate) business: BusinessStore,
+    pub(crate) assistants: AssistantStore,
     pub(crate) links: OrderLinks,
     pub(crate) digital: Digital,
     /// Has the gift cards.

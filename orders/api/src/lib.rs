@@ -6,6 +6,7 @@ mod account;
 mod accounting;
 mod address;
 mod after_sale;
+mod assistants;
 mod business;
 mod cart;
 mod checkout;
@@ -22,6 +23,7 @@ mod order_batch;
 mod part;
 mod payment;
 mod pick_up;
+mod prepared_cart;
 mod price_rules;
 mod quote;
 mod visits;
@@ -32,6 +34,7 @@ pub use account::{JoinRequest, RegisterRequest, RegisterResponse, User};
 pub use accounting::{AccountingMonth, AccountingSum, SoldProduct, SoldToCountry};
 pub use address::{Address, has_postcodes};
 pub use after_sale::{Parcel, Refund, RefundState, ReturnRequest, ReturnState, UnitsOf};
+pub use assistants::{AssistantPlatform, Assistants, PlatformKey, StoredAssistants};
 pub use business::{Business, StoredBusiness};
 pub use cart::{
     Cart, CartChange, CartLine, CartRefusal, CartRemoveRequest, CartRequest, CartUpdateRequest,
@@ -65,6 +68,10 @@ pub use order_batch::{BatchedOrder, OrderBatch};
 pub use part::{CancelCommand, LatePart, MAX_CART_SELLERS, OrderPart, PartForSeller, PartGoods};
 pub use payment::{PaymentPhase, PaymentSummary};
 pub use pick_up::{PickUp, PickUpPlace};
+pub use prepared_cart::{
+    BoughtCart, BoughtLine, CartFate, Draft, Estimate, EstimateRequest, FillRequest, Filled,
+    LeftOut, MAX_CART_CODES, Saving,
+};
 pub use price_rules::{PriceRule, PriceRules};
 pub use quote::{
     CheckoutQuote, Cost, CouponRequest, Deduction, Delivery, DeliveryDays, DeliveryMethod,
@@ -108,6 +115,20 @@ pub mod paths {
     pub const JOIN: &str = "/internal/v1/guests/join";
     /// `POST` [`crate::VisitReport`], from an edge.
     pub const VISITS: &str = "/internal/v1/visits";
+    /// `GET` [`crate::StoredAssistants`].
+    pub const ASSISTANTS: &str = "/internal/v1/assistants";
+    /// `GET` and `PUT` [`crate::Draft`] with the token of a guest.
+    pub const DRAFT: &str = "/internal/v1/draft";
+    /// `POST` [`crate::CouponRequest`]: returns the code as the merchant writes it, or `409`.
+    pub const CHECK_CODE: &str = "/internal/v1/code-checks";
+    /// `POST` [`crate::EstimateRequest`].
+    pub const ESTIMATE: &str = "/internal/v1/estimates";
+    /// `POST` [`crate::FillRequest`] with the token of a shopper.
+    pub const FILL_CART: &str = "/internal/v1/cart/fill";
+    /// `GET` [`crate::CartFate`].
+    pub const CART_FATE: &str = "/internal/v1/carts/{id}/fate";
+    /// The feed for Google Merchant Center, at an edge.
+    pub const GOOGLE_FEED: &str = "/feeds/{key}/google.xml";
     pub const CART: &str = "/v1/cart";
     pub const CART_ADD: &str = "/v1/cart/add";
     pub const CART_UPDATE: &str = "/v1/cart/update";
@@ -198,6 +219,10 @@ pub mod paths {
         pub const ACCOUNTING_INVOICES: &str = "/admin/v1/accounting/invoices";
         /// `GET` [`crate::StoredBusiness`], `PATCH` [`crate::Business`].
         pub const BUSINESS: &str = "/admin/v1/business";
+        /// `GET` [`crate::StoredAssistants`], `PATCH` [`crate::Assistants`].
+        pub const ASSISTANTS: &str = "/admin/v1/assistants";
+        /// `POST`: returns a [`crate::PlatformKey`].
+        pub const PLATFORM_KEY: &str = "/admin/v1/assistants/platforms/{name}/key";
         pub const STATUS: &str = "/admin/v1/status";
         pub const TASKS: &str = "/admin/v1/tasks";
         /// `GET` [`crate::LatePart`].

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog_api::PriceQuote;
-use orders_api::{Cart, CartChange, CartLine as ShownLine, CartRefusal, PartGoods};
+use orders_api::{Cart, CartChange, CartLine as ShownLine, CartRefusal, Draft, PartGoods};
 use serde::{Deserialize, Serialize};
 use storefront_types::{Currency, IdempotencyKey, Money, OrderId, Sku};
 use uuid::Uuid;
@@ -87,6 +87,12 @@ pub(crate) struct CartRecord {
     pub(crate) registered: Option<Registered>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) parked: Vec<ParkedCart>,
+    /// The platform that sent the shopper.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) via: Option<String>,
+    /// Only the guests of assistants have one, and they have no lines.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) draft: Option<Box<Draft>>,
 }
 
 /// The cart that a checkout names.
@@ -172,6 +178,8 @@ impl Default for CartRecord {
             quote: None,
             registered: None,
             parked: Vec::new(),
+            via: None,
+            draft: None,
         }
     }
 }
@@ -186,6 +194,7 @@ impl CartRecord {
     ) -> Result<(), CartRefusal> {
         if self.lines.is_empty() {
             (self.id, self.checked_at, self.priced_at) = (new_id(), now, now);
+            self.via = None;
         }
         line::add(&mut self.lines, quote, quantity)?;
         self.changed();
@@ -365,6 +374,7 @@ impl CartRecord {
                 line::subtract(&mut self.lines, sold);
                 self.codes.clear();
                 self.gift_cards.clear();
+                self.via = None;
             }
         }
         if decision.sold.is_some() {
@@ -393,6 +403,7 @@ impl CartRecord {
             self.lines.clone_from(&guest.lines);
             self.codes.clone_from(&guest.codes);
             self.gift_cards.clone_from(&guest.gift_cards);
+            self.via.clone_from(&guest.via);
         }
         self.checkouts.extend(guest.checkouts.iter().cloned());
         self.checkouts
@@ -459,6 +470,8 @@ impl CartRecord {
         }
         merged.refusal = self.refusal.clone().or(merged.refusal);
         merged.registered = self.registered.clone().or(merged.registered);
+        let drafts = [&self.draft, &row.draft].into_iter().flatten();
+        merged.draft = drafts.max_by_key(|draft| draft.version).cloned();
         for parked in &self.parked {
             if !merged.parked.contains(parked) {
                 merged.parked.push(parked.clone());

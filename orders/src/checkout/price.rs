@@ -3,7 +3,9 @@
 
 use std::time::Duration;
 
-use orders_api::{Address, Cart, CheckoutQuote, CheckoutRequest, QuoteRequest, WayToPay};
+use orders_api::{
+    Address, Cart, CheckoutQuote, CheckoutRequest, MAX_CART_CODES, QuoteRequest, WayToPay,
+};
 use storefront_types::{Country, Sku};
 use texts::clean;
 
@@ -20,9 +22,6 @@ use crate::{
         DeliveryPlace, DiscountReason, Id, Place, Priced, Quote, Subject, Wanted, same_code,
     },
 };
-
-/// Codes in one cart.
-const MAX_CODES: usize = 10;
 
 /// Why a code does not lower the price.
 #[derive(Debug)]
@@ -134,6 +133,11 @@ impl Checkouts {
         request: QuoteRequest,
     ) -> Result<CheckoutQuote, NotBought> {
         self.check_lines(&cart)?;
+        let choice = self.choice_of(request).await?;
+        self.new_quote(owner, &mut cart, choice).await
+    }
+
+    pub(super) async fn choice_of(&self, request: QuoteRequest) -> Result<Choice, NotBought> {
         let address = request.delivery_address;
         let postal_code = address.postal_code.as_deref().unwrap_or_default();
         let delivery = self
@@ -149,18 +153,13 @@ impl Checkouts {
             .map(|(seller, method)| Id::try_from(method).map(|method| (seller, method)))
             .collect::<Result<_, _>>()
             .map_err(|_| NotBought::NotDelivered)?;
-        self.new_quote(
-            owner,
-            &mut cart,
-            Choice {
-                delivery,
-                method,
-                seller_methods,
-                payment: self.payment(request.way_to_pay),
-                refused: Vec::new(),
-            },
-        )
-        .await
+        Ok(Choice {
+            delivery,
+            method,
+            seller_methods,
+            payment: self.payment(request.way_to_pay),
+            refused: Vec::new(),
+        })
     }
 
     async fn new_quote(
@@ -353,7 +352,7 @@ impl Checkouts {
         if cart.codes.iter().any(|known| same_code(known, code)) {
             return Ok(cart);
         }
-        if cart.codes.len() + cart.gift_cards.len() >= MAX_CODES {
+        if cart.codes.len() + cart.gift_cards.len() >= MAX_CART_CODES {
             return Err(Refused::TooMany);
         }
         cart.codes.push(clean::line(code));

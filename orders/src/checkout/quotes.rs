@@ -163,6 +163,7 @@ impl Quotes {
             sellers,
             no_withdrawal,
             language: None,
+            via: None,
             quote,
         })
     }

@@ -149,6 +149,7 @@ impl Checkouts {
                 .collect(),
             priced: Priced {
                 language: self.language.as_deref().map(str::to_owned),
+                via: cart.via.clone(),
                 ..priced
             },
             placed_at_ms,

@@ -100,7 +100,7 @@ impl Shop {
     /// Refuses the first line of a cart if this region reaches neither PostgreSQL nor the
     /// inventory's leader. Nobody could buy the cart here, and no other region could read it. After
     /// the refusal, the client can start a cart in another region.
-    async fn check_new_cart(
+    pub(super) async fn check_new_cart(
         &self,
         context: &CallContext,
         owner: &Owner,

@@ -187,6 +187,7 @@ pub(crate) mod tests {
             sellers: BTreeMap::new(),
             no_withdrawal: BTreeSet::new(),
             language: None,
+            via: None,
         }
     }
 

@@ -150,7 +150,7 @@ impl Life {
             services: quote.services(),
             is_settled: quote.to_pay == 0,
             refunded: 0,
-            tags: Vec::new(),
+            tags: priced.via.iter().cloned().collect(),
             bill: Bill::of(priced),
             is_picked_up: quote.shipping.pick_up.is_some(),
             ready_at: None,

@@ -34,6 +34,9 @@ pub struct Priced {
     /// lack it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub language: Option<String>,
+    /// The platform that sent the shopper. It is the first tag of the order.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub via: Option<String>,
 }
 
 /// The inventory counts the remaining uses of a limited discount as stock of this SKU.

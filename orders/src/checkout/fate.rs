@@ -1,0 +1,68 @@
+//! Finds out what became of a cart that an assistant handed to a shopper.
+
+use futures_util::future::join_all;
+use inventory_api::ReservationState;
+use orders_api::{BoughtCart, BoughtLine, CartFate};
+use sqlx::types::Json;
+use storefront_types::OrderId;
+use uuid::Uuid;
+
+use super::{
+    checkouts::{Checkouts, ids},
+    purchase::Services,
+};
+use crate::{
+    database::{Connections, DatabaseError, within},
+    order::AcceptedOrder,
+    pricing::{Priced, QuoteLine},
+};
+
+fn bought(order: OrderId, priced: &Priced) -> CartFate {
+    let line = |line: &QuoteLine| BoughtLine {
+        sku: line.sku.clone(),
+        quantity: line.quantity,
+        unit_price: line.unit_price,
+        amount: line.amount,
+    };
+    CartFate::Bought(Box::new(BoughtCart {
+        order,
+        lines: priced.quote.lines.iter().map(line).collect(),
+        cost: priced.cost(),
+    }))
+}
+
+/// The first of these orders, whoever bought it. The shopper may have signed in since.
+async fn recorded(sql: &Connections, ids: &[OrderId]) -> Result<Option<CartFate>, DatabaseError> {
+    let ids: Vec<Uuid> = ids.iter().map(|id| id.uuid()).collect();
+    let query = sqlx::query_as::<_, (Uuid, Json<Priced>)>(
+        "select id, price from shop_order where id = any($1) order by array_position($1, id) limit 1",
+    );
+    let found = within(query.bind(ids).fetch_optional(sql)).await?;
+    Ok(found.map(|(id, Json(priced))| bought(OrderId::new(id), &priced)))
+}
+
+impl Checkouts {
+    /// `None` if the services that would know do not answer.
+    pub(crate) async fn fate(&self, sql: &Connections, cart: OrderId) -> Option<CartFate> {
+        let ids = ids(cart);
+        if let Ok(Some(fate)) = recorded(sql, &ids).await {
+            return Some(fate);
+        }
+        let reservations = join_all(ids.iter().map(|id| self.services.reservation(*id))).await;
+        for (id, reservation) in ids.iter().zip(reservations) {
+            let Some(reservation) = reservation.ok()? else {
+                continue;
+            };
+            match reservation.state {
+                ReservationState::Reserved => return Some(CartFate::Paying),
+                ReservationState::Confirmed => {
+                    return Some(bought(*id, &AcceptedOrder::of(&reservation)?.priced));
+                }
+                // PostgreSQL got the order after the first look.
+                ReservationState::Acknowledged => return recorded(sql, &[*id]).await.ok()?,
+                ReservationState::Released | ReservationState::Expired => {}
+            }
+        }
+        Some(CartFate::Open)
+    }
+}

@@ -1,0 +1,138 @@
+//! Carts that a link or an assistant prepares. Only edges reach these routes.
+
+use std::sync::Arc;
+
+use axum::extract::{Path, State};
+use catalog_api::PriceQuote;
+use http::{HeaderMap, StatusCode};
+use orders_api::{
+    CartRefusal, CouponRequest, DiscountReason, Draft, EstimateRequest, FillRequest, Filled,
+    MAX_CART_LINES,
+};
+use storefront_service::{Context, ProblemResponse, StrictJson, invalid, private};
+use storefront_types::{CallContext, OrderId, Problem, ProblemType, Sku};
+
+use super::checkout_routes::not_bought;
+use crate::{
+    cart::{CartRecord, Owner, WantedCurrency, now},
+    state::{Answer, Shop, unavailable},
+};
+
+async fn prices(
+    shop: &Shop,
+    context: &CallContext,
+    lines: &[(Sku, u32)],
+) -> Result<Vec<PriceQuote>, ProblemResponse> {
+    if lines.len() > MAX_CART_LINES {
+        return Err(invalid("lines", &CartRefusal::TooManyLines.to_string()));
+    }
+    if lines.is_empty() {
+        return Ok(Vec::new());
+    }
+    let skus: Vec<Sku> = lines.iter().map(|(sku, _)| sku.clone()).collect();
+    let prices = shop.checkouts.catalog.prices(context, &skus).await;
+    prices.map(|prices| prices.quotes).map_err(|error| {
+        tracing::warn!(%error, "no catalog answers");
+        unavailable("the shop does not know its prices now; try again in a few seconds")
+    })
+}
+
+pub(super) async fn read_draft(State(shop): State<Arc<Shop>>, headers: HeaderMap) -> Answer {
+    let owner = Owner::from(&*shop.sessions.needed(&headers)?);
+    let draft = shop.checkouts.carts.load(&owner).await?.record.draft;
+    Ok(private(StatusCode::OK, &draft.unwrap_or_default()))
+}
+
+pub(super) async fn write_draft(
+    State(shop): State<Arc<Shop>>,
+    headers: HeaderMap,
+    StrictJson(draft): StrictJson<Draft>,
+) -> Answer {
+    let owner = Owner::from(&*shop.sessions.needed(&headers)?);
+    let carts = &shop.checkouts.carts;
+    let change = carts.change(&owner, |cart| Ok(cart.replace_draft(&draft)));
+    let (cart, is_replaced) = change.await?;
+    let status = match is_replaced {
+        true => StatusCode::OK,
+        false => StatusCode::PRECONDITION_FAILED,
+    };
+    Ok(private(status, &cart.draft.unwrap_or_default()))
+}
+
+/// Says whether a discount has this code. It does not know gift cards, because they are money.
+pub(super) async fn check_code(
+    State(shop): State<Arc<Shop>>,
+    StrictJson(CouponRequest { code }): StrictJson<CouponRequest>,
+) -> Answer {
+    let settings = shop.checkouts.quotes.settings.get().await.ok_or_else(|| {
+        unavailable("the shop cannot read its settings now; try again in a few seconds")
+    })?;
+    let code = settings.spelled(&code);
+    if settings.discount_of(&code).is_none() {
+        let problem = Problem::new(ProblemType::CouponRefused)
+            .detail("the shop does not know this code")
+            .member("reason", DiscountReason::UnknownCode);
+        return Err(problem.into());
+    }
+    Ok(private(StatusCode::OK, &CouponRequest { code }))
+}
+
+pub(super) async fn estimate(
+    State(shop): State<Arc<Shop>>,
+    Context(context): Context,
+    StrictJson(request): StrictJson<EstimateRequest>,
+) -> Answer {
+    let quotes = prices(&shop, &context, &request.lines).await?;
+    let wanted = FillRequest {
+        lines: request.lines,
+        codes: request.codes,
+        ..FillRequest::default()
+    };
+    let mut cart = CartRecord::default();
+    let left_out = cart.fill(&wanted, &quotes, now());
+    let currency = request
+        .currency
+        .map_or(WantedCurrency::OfMerchant, WantedCurrency::Given);
+    cart.reprice(&quotes, currency, now());
+    cart.changed();
+    let checkouts = shop.checkouts.with_context(context.clone());
+    let estimate = checkouts.estimate(&cart, request.delivery).await;
+    let mut estimate = estimate.map_err(not_bought)?;
+    estimate.left_out = left_out;
+    estimate.cart = shop.with_stock(&context, cart.shown()).await;
+    Ok(private(StatusCode::OK, &estimate))
+}
+
+pub(super) async fn fill(
+    State(shop): State<Arc<Shop>>,
+    Context(context): Context,
+    headers: HeaderMap,
+    StrictJson(request): StrictJson<FillRequest>,
+) -> Answer {
+    let owner = Owner::from(&*shop.sessions.needed(&headers)?);
+    // It takes out what an unfinished checkout has bought.
+    let (quotes, _) = tokio::try_join!(
+        prices(&shop, &context, &request.lines),
+        shop.current(&context, &owner, WantedCurrency::AsItIs),
+    )?;
+    if let Some(first) = quotes.first() {
+        shop.check_new_cart(&context, &owner, &first.sku).await?;
+    }
+    let carts = &shop.checkouts.carts;
+    let change = carts.change(&owner, |cart| Ok(cart.fill(&request, &quotes, now())));
+    let (cart, left_out) = change.await?;
+    let cart = shop.with_stock(&context, cart.shown()).await;
+    Ok(private(StatusCode::OK, &Filled { cart, left_out }))
+}
+
+pub(super) async fn fate(
+    State(shop): State<Arc<Shop>>,
+    Context(context): Context,
+    Path(cart): Path<OrderId>,
+) -> Answer {
+    let checkouts = shop.checkouts.with_context(context);
+    let fate = checkouts.fate(&shop.desk.sql, cart).await.ok_or_else(|| {
+        unavailable("the shop cannot look for the order now; try again in a few seconds")
+    })?;
+    Ok(private(StatusCode::OK, &fate))
+}
