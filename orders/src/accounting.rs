@@ -1,10 +1,14 @@
 //! The merchant's month: documents in a table and as one PDF, and the sales of any period.
 
+mod best_sellers;
 mod one_stop;
 mod period;
 mod sales;
+mod split;
 mod table;
+mod visits;
 
+pub(crate) use best_sellers::ProductSales;
 pub(crate) use period::{Month, Step, starts};
-pub(crate) use sales::{CountrySales, ProductSales, Sales, Totals};
+pub(crate) use sales::{CountrySales, Sales, Totals};
 pub(crate) use table::Table;

@@ -43,6 +43,7 @@ mod stock_routes;
 mod till_routes;
 mod track_routes;
 mod unknown_names;
+mod visit_route;
 
 use std::sync::Arc;
 
@@ -115,6 +116,7 @@ fn service_routes() -> Router<Arc<Shop>> {
         .route(paths::ESTIMATE, post(prepared_cart_routes::estimate))
         .route(paths::FILL_CART, post(prepared_cart_routes::fill))
         .route(paths::CART_FATE, get(prepared_cart_routes::fate))
+        .route(paths::VISITS, post(visit_route::report))
         .route(paths::STOCK, post(internal_routes::stock))
         .route(paths::PURCHASES, post(internal_routes::purchases))
         .route(paths::ERASURES, post(internal_routes::erase))
@@ -164,6 +166,7 @@ fn staff_routes() -> OpenApiRouter<Arc<Desk>> {
         .routes(routes!(dashboard_routes::sales))
         .routes(routes!(dashboard_routes::sold_products))
         .routes(routes!(dashboard_routes::sold_to_countries))
+        .routes(routes!(dashboard_routes::visits))
         .routes(routes!(accounting_routes::show))
         .routes(routes!(accounting_routes::table))
         .routes(routes!(accounting_routes::invoices))

@@ -73,7 +73,9 @@ pub(crate) fn starts(
     };
     let mut at = match step {
         Step::Hour => {
-            local - Duration::seconds(i64::from(local.minute()) * 60 + i64::from(local.second()))
+            local
+                - Duration::seconds(i64::from(local.minute()) * 60 + i64::from(local.second()))
+                - Duration::nanoseconds(local.nanosecond().into())
         }
         _ => zone.start_of(next_day),
     };

@@ -11,7 +11,7 @@ use http::{HeaderMap, StatusCode};
 use inventory_api::NodeState;
 use orders_api::{
     NoteRequest, OrderDetail, OrderStatus, OrderSummary, RegionStatus, SalesOfHour, SoldProduct,
-    SoldToCountry, Status, Tasks, paths::admin,
+    SoldToCountry, Status, Tasks, VisitCounts, paths::admin,
 };
 use serde::{
     Deserialize, Deserializer, Serialize,
@@ -330,6 +330,20 @@ pub(super) struct GroupQuery {
     before_to: Option<Bound>,
 }
 
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(super) struct PeriodQuery {
+    /// A time, or a day at the place of the shop, such as `2026-12-01`.
+    #[serde(deserialize_with = "bound_of_query")]
+    #[param(value_type = String)]
+    from: Bound,
+    /// A time, or the last day.
+    #[serde(deserialize_with = "bound_of_query")]
+    #[param(value_type = String)]
+    to: Bound,
+}
+
 /// What a [`GroupQuery`] asks for.
 struct Wanted {
     period: (OffsetDateTime, OffsetDateTime),
@@ -498,6 +512,22 @@ pub(super) async fn sold_to_countries(
     let sold = sold.await.map_err(database_unavailable)?;
     let sold: Vec<_> = sold.into_iter().map(country).collect();
     Ok(private(StatusCode::OK, &sold))
+}
+
+/// Returns the visits, page views and carts that all edges have counted in a period. They count by
+/// quarters of an hour.
+#[utoipa::path(get, path = admin::VISITS, extensions(("x-permission" = json!("sales"))), params(PeriodQuery),
+    responses((status = 200, body = VisitCounts)))]
+pub(super) async fn visits(
+    State(desk): State<Arc<Desk>>,
+    StrictQuery(PeriodQuery { from, to }): StrictQuery<PeriodQuery>,
+) -> Answer {
+    let period = period(from, to, &desk.business.zone());
+    let counts = desk.sales.visits(period).await;
+    Ok(private(
+        StatusCode::OK,
+        &counts.map_err(database_unavailable)?,
+    ))
 }
 
 /// Shows the inventory's leader and regions, and the work that waits for PostgreSQL or another

@@ -21,6 +21,7 @@ mod many_orders;
 #[cfg(feature = "kafka")]
 mod nightly;
 mod one_order;
+mod open_returns;
 mod openapi;
 mod outage;
 mod outbox_bounds;
@@ -43,6 +44,7 @@ mod silence;
 mod stock_list;
 mod stripe;
 mod stripe_library;
+mod sums;
 mod till;
 mod undo;
 mod unpaid;
