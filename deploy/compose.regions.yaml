@@ -60,6 +60,7 @@ x-edges: &edges
   INVENTORY: eu=inventory:7000,us=inventory-us:7000,ap=inventory-ap:7000
   ORDERS: eu=orders:8000,us=orders-us:8000,ap=orders-ap:8000
   DATABASE_REGION: eu
+  BESIDE_DATABASE: accounts:8000,catalog:8000,notifications:8000
   PURGE_REDIS: eu=redis://redis:6379,us=redis://redis-us:6379,ap=redis://redis-ap:6379
   GUEST_KEY_FILE: /secrets/guest-key.json
   TRUSTED_PROXIES: ${TRUSTED_PROXIES:-10.0.0.0/8,172.16.0.0/12,192.168.0.0/16}

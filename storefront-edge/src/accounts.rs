@@ -6,12 +6,12 @@ use std::{
     time::{Duration, Instant},
 };
 
-use accounts_api::{EndedSessions, paths};
+use accounts_api::{EndedSessions, REGION_HEADER, paths};
 use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use orders_api::SESSION_TOKEN_HEADER;
 use storefront_service::background_context;
-use storefront_types::{CallContext, Problem};
+use storefront_types::{CallContext, Problem, Region};
 use uuid::Uuid;
 
 use crate::{
@@ -49,6 +49,8 @@ pub(crate) enum Renewal {
 
 pub(crate) struct Accounts {
     service: Service,
+    /// The region of this edge.
+    region: Option<HeaderValue>,
     guesses: Arc<Guesses>,
     ended: RwLock<Ended>,
 }
@@ -65,8 +67,18 @@ impl Accounts {
         let advice = "Accounts are not available now. You can buy without one, or try again in a few seconds.";
         Self {
             service: Service::new(upstream, addresses, advice),
+            region: None,
             guesses,
             ended: RwLock::default(),
+        }
+    }
+
+    /// Prefers the instances at `beside_database`. New accounts still get their carts in `region`.
+    pub(crate) fn seen_from(self, region: &Region, beside_database: &[String]) -> Self {
+        Self {
+            service: self.service.with_database_at(beside_database),
+            region: HeaderValue::from_str(region.as_str()).ok(),
+            ..self
         }
     }
 
@@ -78,7 +90,11 @@ impl Accounts {
         body: Bytes,
     ) -> Result<Answer, Problem> {
         let asked = (&target.0.clone(), target.1);
-        let answer = self.service.ask(context, target, headers, body);
+        let mut sent = headers.clone();
+        if let Some(region) = &self.region {
+            sent.insert(REGION_HEADER, region.clone());
+        }
+        let answer = self.service.ask(context, target, &sent, body);
         self.guesses.limit(asked, headers, answer).await
     }
 

@@ -22,7 +22,7 @@ use crate::{
 };
 
 /// Flags that have no effect with `--origin`.
-const SHOP_FLAGS: [&str; 22] = [
+const SHOP_FLAGS: [&str; 23] = [
     "sessions_per_address",
     "max_guesses",
     "max_guesses_per_address",
@@ -36,6 +36,7 @@ const SHOP_FLAGS: [&str; 22] = [
     "catalog",
     "orders",
     "database_region",
+    "beside_database",
     "inventory",
     "inventory_tls_ca",
     "inventory_tls_cert",
@@ -92,6 +93,10 @@ pub struct Config {
     /// queries. Default: the region of the shopper's cart
     #[arg(long, env = "DATABASE_REGION")]
     pub database_region: Option<Region>,
+    /// Those addresses of --accounts, --catalog and --notifications that are in the region of
+    /// PostgreSQL, separated by commas. They get sign-ins, reviews and other requests with many queries
+    #[arg(long, env = "BESIDE_DATABASE", value_delimiter = ',')]
+    pub beside_database: Vec<String>,
     /// host:port of the instances of `accounts`, separated by commas, the region's own first.
     /// Without any, shoppers can only buy as guests
     #[arg(long, env = "ACCOUNTS", value_delimiter = ',')]

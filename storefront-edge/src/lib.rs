@@ -28,6 +28,7 @@ mod sign_in;
 mod stock;
 mod storefront;
 mod upstream;
+mod visit_report;
 mod visits;
 
 pub use acme::AcmeArgs;

@@ -34,7 +34,7 @@ use crate::{
     server::{Handler, Peer, SimpleRequest},
     session::with_session,
     upstream::Caller,
-    visits::Opened,
+    visits::{FETCH_SITE, Opened},
 };
 
 const X_REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
@@ -89,7 +89,8 @@ impl Handler for Front {
                 .pages
                 .get(request.target, &HeaderMap::new(), Instant::now())?;
             if let Some(opened) = Opened::at(request.target).filter(|_| !request.is_head) {
-                opened.count();
+                let site = request.header(FETCH_SITE).unwrap_or_default();
+                self.shop.visits.opened(opened, site);
             }
             page.write(
                 compress::accepted_by(request.texts("accept-encoding")),
@@ -128,7 +129,8 @@ impl Handler for Front {
         } else if matches!(*method, Method::GET | Method::HEAD) {
             let page = self.shop.pages.get(target, headers, Instant::now())?;
             if let Some(opened) = Opened::at(target).filter(|_| *method == Method::GET) {
-                opened.count();
+                let site = headers.get(FETCH_SITE).map(HeaderValue::as_bytes);
+                self.shop.visits.opened(opened, site.unwrap_or_default());
             }
             page.respond(method, headers)
         } else {
@@ -155,6 +157,7 @@ impl Handler for Front {
         let (mut request, visit) = pages::enter(&self.shop.pages.site, request);
         request.extensions_mut().insert(peer);
         let opened = Opened::at(request.uri().path()).filter(|_| *request.method() == Method::GET);
+        let site = opened.and_then(|_| request.headers().get(FETCH_SITE).cloned());
         // The API always answers with problem documents.
         let for_browser =
             !request.uri().path().starts_with("/v1/") && pages::prefers_page(request.headers());
@@ -169,7 +172,8 @@ impl Handler for Front {
         let mut response = visit.run(respond).await;
         let is_shown = matches!(response.status(), StatusCode::OK | StatusCode::NOT_MODIFIED);
         if let Some(opened) = opened.filter(|_| is_shown) {
-            opened.count();
+            let site = site.as_ref().map(HeaderValue::as_bytes);
+            self.shop.visits.opened(opened, site.unwrap_or_default());
         }
         if peer.is_https {
             pages::secure_cookies(response.headers_mut());

@@ -26,6 +26,8 @@ use crate::{
     stock::{self, LiveStock, StreamLimits},
     storefront::Storefront,
     upstream::{INTERNAL_HEADERS, Protection, Upstream},
+    visit_report::{self, LAST_REPORT},
+    visits::Visits,
 };
 
 /// Rendered pages get a quarter of the size of the cache, in addition to it.
@@ -72,11 +74,8 @@ pub async fn run(
     let regions: BTreeSet<&str> = config.orders.iter().map(|at| at.region.as_str()).collect();
     let verifier = Verifier::open(token_keys)?;
     let guesses = Arc::new(Guesses::new(&config.protect, regions.len(), verifier)?);
-    let accounts = Arc::new(Accounts::new(
-        upstream.clone(),
-        config.accounts.clone(),
-        guesses.clone(),
-    ));
+    let accounts = Accounts::new(upstream.clone(), config.accounts.clone(), guesses.clone());
+    let accounts = Arc::new(accounts.seen_from(&config.region, &config.beside_database));
     let sessions = Arc::new(Sessions::open(
         guest_key,
         token_keys,
@@ -87,12 +86,14 @@ pub async fn run(
         upstream.clone(),
         config.notifications.clone(),
         "Please open the link again in a few seconds.",
-    );
+    )
+    .with_database_at(&config.beside_database);
     let personal_catalog = Service::new(
         upstream.clone(),
         config.catalog.clone(),
         "Reviews are not available now. Try again in a minute.",
-    );
+    )
+    .with_database_at(&config.beside_database);
     let stream_limits = StreamLimits {
         max: config.max_stock_streams,
         per_client: config.max_stock_streams_per_client,
@@ -127,6 +128,7 @@ pub async fn run(
         work,
         line: line.clone(),
         stock: stock.clone(),
+        visits: Visits::default(),
     };
     let pages = PageCache::new(
         pages_bytes,
@@ -168,6 +170,8 @@ pub async fn run(
     }
     let (admin, following) = purge::start(&config, &cache)?;
     background.extend(following);
+    let is_drained = CancellationToken::new();
+    let mut reporter = tokio::spawn(visit_report::run(shop.services.clone(), is_drained.clone()));
     let front = Front::new(shop, admission.clone());
     // Each server thread calls this within its runtime.
     let make = move || {
@@ -195,6 +199,11 @@ pub async fn run(
         server,
     )
     .await;
+    is_drained.cancel();
+    let reported = tokio::time::timeout(LAST_REPORT, &mut reporter).await;
+    if reported.is_err() {
+        reporter.abort();
+    }
     background.iter().for_each(tokio::task::JoinHandle::abort);
     served
 }

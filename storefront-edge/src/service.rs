@@ -1,7 +1,11 @@
 //! Instances of a service that can replace each other.
+//!
+//! Most requests need several round trips to PostgreSQL. They go to the instance beside it, so that
+//! they cross the distance between regions only once.
 
 use std::time::Duration;
 
+use accounts_api::paths as account_paths;
 use bytes::Bytes;
 use http::{HeaderMap, Method};
 use storefront_tls::keep_resolved;
@@ -20,8 +24,22 @@ pub(crate) struct Service {
     upstream: Upstream,
     /// `host:port`, the region's own first.
     addresses: Vec<String>,
+    /// The same addresses, with those in the region of PostgreSQL first.
+    by_database: Vec<String>,
     /// Tells the shopper what to do while no instance responds.
     advice: &'static str,
+}
+
+/// These requests need at most one query, or the instance that knows the shop's address in this
+/// region: a provider of sign-ins leads the browser back to it.
+fn stays_in_region(target: &str) -> bool {
+    let path = target.split_once('?').map_or(target, |(path, _)| path);
+    let simple = [
+        account_paths::PUSH_KEY,
+        account_paths::ENDED_SESSIONS,
+        catalog_api::paths::PRODUCTS,
+    ];
+    simple.contains(&path) || path.starts_with(account_paths::PROVIDERS)
 }
 
 impl Service {
@@ -29,9 +47,17 @@ impl Service {
         keep_resolved(&addresses);
         Self {
             upstream,
+            by_database: addresses.clone(),
             addresses,
             advice,
         }
+    }
+
+    /// Takes the addresses of any services that run in the region of PostgreSQL.
+    pub(crate) fn with_database_at(mut self, addresses: &[String]) -> Self {
+        self.by_database
+            .sort_by_key(|address| !addresses.contains(address));
+        self
     }
 
     /// Sends a request to the first instance that answers.
@@ -58,7 +84,11 @@ impl Service {
         headers: &HeaderMap,
         body: Bytes,
     ) -> Result<Answer, Problem> {
-        let addresses: Vec<&str> = self.addresses.iter().map(String::as_str).collect();
+        let addresses = match stays_in_region(target.1) {
+            true => &self.addresses,
+            false => &self.by_database,
+        };
+        let addresses: Vec<&str> = addresses.iter().map(String::as_str).collect();
         // All instances use the same database, so another one would send the same error.
         let repeat = if target.0.is_safe() {
             Repeat::IfUnanswered

@@ -18,6 +18,7 @@ use crate::{
     session::Sessions,
     stock::LiveStock,
     upstream::{Answer, Repeat, Upstream, UpstreamError},
+    visits::Visits,
 };
 
 /// Longest wait for carts, accounts and history.
@@ -40,6 +41,7 @@ pub(crate) struct Storefront {
     pub(crate) work: TaskTracker,
     pub(crate) line: Arc<Line>,
     pub(crate) stock: Arc<LiveStock>,
+    pub(crate) visits: Visits,
 }
 
 impl Storefront {
@@ -47,6 +49,11 @@ impl Storefront {
     pub(crate) fn orders_for(&self, headers: &HeaderMap) -> Vec<&str> {
         let session = self.sessions.of(headers);
         self.orders_in(session.as_ref().map_or(&self.region, |claims| &claims.home))
+    }
+
+    /// Instances of `orders`, with the region of PostgreSQL first.
+    pub(crate) fn orders_beside_database(&self) -> Vec<&str> {
+        self.orders_in(self.database_region.as_ref().unwrap_or(&self.region))
     }
 
     /// Instances of `orders`, sorted by preference: those of `first`, then this region, then the
@@ -66,8 +73,13 @@ impl Storefront {
         body: Bytes,
     ) -> Result<Answer, Problem> {
         let asked = (&target.0.clone(), target.1);
+        let added = (target.1 == paths::CART_ADD).then(|| body.clone());
         let answer = self.ask_any_orders(context, target, headers, body);
-        self.guesses.limit(asked, headers, answer).await
+        let answer = self.guesses.limit(asked, headers, answer).await?;
+        if let Some(added) = added.filter(|_| answer.status.is_success()) {
+            self.visits.added(&added, &answer.body);
+        }
+        Ok(answer)
     }
 
     /// Asks another region only if the preferred one does not answer.

@@ -1,9 +1,13 @@
-//! Counts the pages that shoppers open on the way to an order, by kind. The counters know nothing
-//! about a person.
+//! Counts visits, carts, and the pages that shoppers open on the way to an order. The counters know
+//! nothing about a person.
 
-use std::sync::LazyLock;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
-use metrics::Counter;
+use orders_api::VisitCounts;
+use serde::Deserialize;
+
+/// The header in which a browser says where it comes from. Most robots lack it.
+pub(crate) const FETCH_SITE: &str = "sec-fetch-site";
 
 /// A kind of page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -14,12 +18,6 @@ pub(crate) enum Opened {
     Cart,
     Checkout,
 }
-
-/// In the order of [`Opened`]. A cached page has no time to look up its counter.
-static COUNTERS: LazyLock<[Counter; 5]> = LazyLock::new(|| {
-    ["home", "list", "product", "cart", "checkout"]
-        .map(|page| metrics::counter!("edge_page_views_total", "page" => page))
-});
 
 impl Opened {
     /// Takes the target of a request, with or without a language such as `/de`.
@@ -45,9 +43,62 @@ impl Opened {
             }
         }
     }
+}
 
-    pub(crate) fn count(self) {
-        COUNTERS[self as usize].increment(1);
+/// What has happened since the last [`Visits::move_to`]. A cached page has no time for a lock or a
+/// clock.
+#[derive(Debug, Default)]
+pub(crate) struct Visits {
+    /// In the order of [`Opened`].
+    pages: [AtomicU64; 5],
+    arrivals: AtomicU64,
+    carts: AtomicU64,
+}
+
+#[derive(Deserialize, PartialEq)]
+struct Line {
+    quantity: u32,
+}
+
+/// A cart with exactly one line.
+#[derive(Deserialize)]
+struct SmallCart {
+    lines: [Line; 1],
+}
+
+impl Visits {
+    /// Counts a page. `site` is the value of [`FETCH_SITE`], or empty.
+    pub(crate) fn opened(&self, page: Opened, site: &[u8]) {
+        self.pages[page as usize].fetch_add(1, Relaxed);
+        if matches!(site, b"none" | b"cross-site" | b"same-site") {
+            self.arrivals.fetch_add(1, Relaxed);
+        }
+    }
+
+    /// Counts a cart if it has nothing but what a request has just added.
+    pub(crate) fn added(&self, request: &[u8], cart: &[u8]) {
+        if let Ok(SmallCart { lines: [line] }) = serde_json::from_slice(cart)
+            && serde_json::from_slice::<Line>(request).is_ok_and(|added| added == line)
+        {
+            self.carts.fetch_add(1, Relaxed);
+        }
+    }
+
+    /// Empties the counters into `counts` and the metrics.
+    pub(crate) fn move_to(&self, counts: &mut VisitCounts) {
+        for (page, name, count) in [
+            (Opened::Home, "home", &mut counts.home),
+            (Opened::List, "list", &mut counts.list),
+            (Opened::Product, "product", &mut counts.product),
+            (Opened::Cart, "cart", &mut counts.cart),
+            (Opened::Checkout, "checkout", &mut counts.checkout),
+        ] {
+            let views = self.pages[page as usize].swap(0, Relaxed);
+            metrics::counter!("edge_page_views_total", "page" => name).increment(views);
+            *count += views;
+        }
+        counts.visits += self.arrivals.swap(0, Relaxed);
+        counts.filled_carts += self.carts.swap(0, Relaxed);
     }
 }
 
@@ -72,5 +123,30 @@ mod tests {
         ] {
             assert_eq!(Opened::at(target), opened, "{target}");
         }
+    }
+
+    #[test]
+    fn a_visit_begins_with_a_page_that_a_browser_opens_from_outside() {
+        let visits = Visits::default();
+        for site in ["none", "cross-site", "same-origin", ""] {
+            visits.opened(Opened::Product, site.as_bytes());
+        }
+        let mut counts = VisitCounts::default();
+        visits.move_to(&mut counts);
+        visits.move_to(&mut counts);
+        assert_eq!(counts.visits, 2);
+        assert_eq!(counts.product, 4);
+    }
+
+    #[test]
+    fn a_cart_counts_with_its_first_product() {
+        let visits = Visits::default();
+        let request = br#"{"sku": "LAMP", "quantity": 2}"#;
+        visits.added(request, br#"{"lines": [{"quantity": 2}]}"#);
+        visits.added(request, br#"{"lines": [{"quantity": 4}]}"#);
+        visits.added(request, br#"{"lines": [{"quantity": 2}, {"quantity": 2}]}"#);
+        let mut counts = VisitCounts::default();
+        visits.move_to(&mut counts);
+        assert_eq!(counts.filled_carts, 1);
     }
 }

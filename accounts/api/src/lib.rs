@@ -119,6 +119,9 @@ pub const CLIENT_HEADER: &str = "client";
 /// From `admin`: the network address of a colleague or of a program with an API key.
 pub const ADDRESS_HEADER: &str = "client-address";
 
+/// On a request from an edge: its region, which can be another one than that of `accounts`.
+pub const REGION_HEADER: &str = "edge-region";
+
 /// `POST /v1/sign-in/start`: has either `email` or `phone_number`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]

@@ -1,6 +1,6 @@
 //! What the headers of a request say about the shopper.
 
-use accounts_api::CLIENT_HEADER;
+use accounts_api::{CLIENT_HEADER, REGION_HEADER};
 use http::{HeaderMap, header};
 use storefront_token::bearer;
 use storefront_types::Region;
@@ -43,11 +43,13 @@ pub(super) fn language(headers: &HeaderMap) -> String {
 }
 
 impl Accounts {
-    /// A new account has its cart in the guest's region.
+    /// A new account has its cart in the guest's region, or else in that of the edge.
     pub(super) fn home_of(&self, headers: &HeaderMap) -> Region {
         let guest = bearer(headers)
             .and_then(|token| self.verifier.verify(token, OffsetDateTime::now_utc()).ok());
-        guest.map_or_else(|| self.region.clone(), |guest| guest.home.clone())
+        let home = guest.map(|guest| guest.home.clone());
+        home.or_else(|| text(headers, REGION_HEADER).parse().ok())
+            .unwrap_or_else(|| self.region.clone())
     }
 
     pub(super) fn asker(&self, headers: &HeaderMap) -> Asker {

@@ -573,6 +573,10 @@ impl Nodes<'_> {
         service
             .environment
             .push(("DATABASE_REGION", self.spec.database_region().to_owned()));
+        let beside_database = self.reach_beside_database(&service)?;
+        service
+            .environment
+            .push(("BESIDE_DATABASE", beside_database));
         service
             .arguments
             .extend(texts(["--inventory", &self.inventory_list()]));

@@ -9,7 +9,7 @@ use axum::{
 };
 use serde_json::json;
 
-use super::shop::Shop;
+use super::{eventually, shop::Shop};
 
 const NOBODY: &str = "eu=127.0.0.1:9";
 
@@ -76,7 +76,8 @@ async fn opened_products_are_counted() {
         shop.text("/products/lamp").await;
     }
     // Other tests of this process open products, too.
-    assert!(count().await >= before + 5);
+    let is_counted = async || (count().await >= before + 5).then_some(());
+    eventually("five more views", is_counted).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

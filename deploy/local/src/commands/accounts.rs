@@ -117,6 +117,24 @@ impl Nodes<'_> {
         self.reach_each(from, "accounts", &self.accounts)
     }
 
+    /// The addresses of `accounts`, the catalog and `notifications` in the region of PostgreSQL.
+    pub(super) fn reach_beside_database(&self, from: &Service) -> anyhow::Result<String> {
+        let region = self.spec.database_region();
+        let mut addresses = Vec::new();
+        for (name, ports) in [
+            ("accounts", &self.accounts),
+            ("catalog", &self.catalogs),
+            ("notifications", &self.notifications),
+        ] {
+            for (nth, (port, _)) in ports.iter().enumerate() {
+                if self.region(nth) == region {
+                    addresses.push(self.reach(from, (&format!("{name}-{region}"), region), *port)?);
+                }
+            }
+        }
+        Ok(addresses.join(","))
+    }
+
     /// The addresses of a service's instances for a process, its own region first.
     pub(super) fn reach_each(
         &self,

@@ -26,4 +26,5 @@ mod released_answers;
 mod released_shop;
 mod reviews;
 mod sign_in;
+mod visits;
 mod ways_to_pay;

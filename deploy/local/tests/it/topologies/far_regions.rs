@@ -10,6 +10,7 @@ use serde_json::Value;
 use tokio::task::JoinSet;
 use uuid::Uuid;
 
+use super::{sign_in::code_for, ways_to_pay::sql};
 use crate::{
     running::{Running, eventually, lamps},
     shop::Api,
@@ -139,6 +140,39 @@ async fn cancel_from_afar(api: &Api) {
     let cancel = api.post(2, &path, &shopper, &serde_json::json!({}));
     let order: Value = cancel.send().await.unwrap().json().await.unwrap();
     assert_eq!(order["status"], "cancelled", "{order}");
+}
+
+/// A shopper of the most distant region signs in while its `accounts` cannot reach PostgreSQL, so
+/// the instance beside PostgreSQL does all the work.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn sign_ins_and_reviews_cross_the_distance_once() {
+    let running = Running::shared().await;
+    running.sell(&lamps("once")).await;
+    let topology = running.topology();
+    let api = Api::new(&running);
+    let proxy = ProxyClient::new(&topology.links[0].control, running.control.token()).unwrap();
+    let far = topology.links.iter().filter(|link| {
+        ["accounts-ap", "catalog-ap"].contains(&link.from.as_str()) && link.to.starts_with("postgres")
+    });
+    let far: Vec<String> = far.map(|link| link.name.clone()).collect();
+    assert!(far.len() >= 2, "{far:?}");
+    set(&proxy, "once", far, Condition::cut()).await;
+
+    let address = format!("{}@example.org", Uuid::new_v4().simple());
+    let start = serde_json::json!({"email": address});
+    let started = api.post(2, "/v1/sign-in/start", "", &start).send().await;
+    assert_eq!(started.unwrap().status(), StatusCode::ACCEPTED);
+    let proof = serde_json::json!({"email": address, "code": code_for(&running, &address).await});
+    let signed_in = api.post(2, "/v1/sign-in/verify", "", &proof).send().await;
+    let signed_in: Value = signed_in.unwrap().json().await.unwrap();
+    let token = signed_in["session_token"].as_str().unwrap();
+    assert_eq!(api.get(2, "/v1/me", token).await.status(), StatusCode::OK);
+    let review = api.get(2, "/v1/products/calm-once/review", token).await;
+    assert_eq!(review.status(), StatusCode::NOT_FOUND);
+    proxy.heal("once").await.unwrap();
+
+    let home = format!("select home from account join contact on account_id = account.id where address = '{address}'");
+    assert_eq!(sql(&running, "accounts", &home), "ap");
 }
 
 /// Sets a condition until the returned task ends.
