@@ -1,4 +1,4 @@
-//! What the edges counted, for the pages Operations and Sales, and the last drills.
+//! What the edges counted, for the page Operations, and the last drills.
 
 use std::{
     cmp::Reverse,
@@ -22,9 +22,6 @@ const TIMEOUT: Duration = Duration::from_secs(1);
 const CHECKOUTS_PER_FAILURE: u64 = 1_000;
 
 const MAX_DRILLS: usize = 5;
-
-/// Kinds of pages in the metrics of the edges.
-const PAGES: [&str; 5] = ["home", "list", "product", "cart", "checkout"];
 
 /// Where the page reads.
 pub(crate) struct Sources {
@@ -72,30 +69,6 @@ impl Sources {
         let budget =
             json!({"checkouts": all, "failed": failed, "allowed": all / CHECKOUTS_PER_FAILURE});
         json!({"edges": self.edges.len(), "answered": counts.len(), "budget": budget, "drills": drills.ok()})
-    }
-
-    /// Returns how many pages of each kind shoppers opened since the edges started, and how many
-    /// orders they made. `None` if no edge answers.
-    pub(crate) async fn visits(&self, context: &CallContext) -> Option<Value> {
-        let metrics = join_all(self.edges.iter().map(|edge| edge.get(context, "/metrics"))).await;
-        let texts: Vec<_> = metrics
-            .iter()
-            .flatten()
-            .map(|answer| String::from_utf8_lossy(answer.body()))
-            .collect();
-        let sum = |series: &str| -> u64 {
-            let lines = texts.iter().flat_map(|text| text.lines());
-            let counts = lines.filter_map(|line| line.strip_prefix(series)?.parse::<u64>().ok());
-            counts.sum()
-        };
-        let pages = PAGES.map(|page| {
-            let series = format!("edge_page_views_total{{page=\"{page}\"}} ");
-            json!({"name": page, "views": sum(&series)})
-        });
-        let orders = sum("edge_checkouts_total{status=\"201\"} ");
-        (!texts.is_empty()).then(|| {
-            json!({"pages": pages, "orders": orders, "edges": self.edges.len(), "answered": texts.len()})
-        })
     }
 
     /// Returns the page that `chaos` wrote about a drill.

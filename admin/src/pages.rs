@@ -158,7 +158,7 @@ pub(crate) const ALL: &[Page] = &[
         &[
             MARKETS,
             ("methods", "shipping?limit=200"),
-            ("stock", "stock?limit=200"),
+            ("newest", "products/variants?state=published&limit=50"),
         ],
     ),
     page(
@@ -333,6 +333,7 @@ pub(crate) const ALL: &[Page] = &[
                 "countries",
                 "sales/countries?from={from}&to={to}&limit=20{compared}",
             ),
+            ("visits", "sales/visits?from={from}&to={to}"),
         ],
     ),
     page("/messages", "undelivered.html", Some(UNDELIVERED.1), &[]),
@@ -815,19 +816,12 @@ pub(crate) async fn show(
             _ => None,
         }
     };
-    let visits = async {
-        match page.path {
-            SALES => services.operations.visits(&context).await,
-            _ => None,
-        }
-    };
-    let (main, parts, shop, business, operations, visits) = tokio::join!(
+    let (main, parts, shop, business, operations) = tokio::join!(
         main,
         parts,
         reader.part("shop"),
         reader.part("business"),
-        operations,
-        visits
+        operations
     );
     // Without an answer, the page shows UTC, and says so where staff enter times.
     let zone: Zone = business
@@ -903,7 +897,7 @@ pub(crate) async fn show(
     let content = context! {
         id, zone => zone.to_string(), staff => Serde(&*reader.staff), may => Serde(reader.staff.all_permissions()), path => page.path, own_path => uri.path(), main => Serde(main), shop => Serde(shop),
         selects_all, picking => Serde(picking), rules => Serde(rules),
-        sales => Serde(sales), chart => Serde(chart), visits => Serde(visits), operations => Serde(operations), done => done.first().map(|(_, value)| value), undo => undo.iter().map(|(_, value)| value).collect::<Value>(), query => Serde(query), given => Serde(given),
+        sales => Serde(sales), chart => Serde(chart), operations => Serde(operations), done => done.first().map(|(_, value)| value), undo => undo.iter().map(|(_, value)| value).collect::<Value>(), query => Serde(query), given => Serde(given),
         ..Value::from_pairs(parts.into_iter().map(|(name, part)| (name, Value::from(Serde(part)))))
     };
     view::in_zone(&zone, || render(page.template, content))
@@ -1004,6 +998,10 @@ pub(crate) async fn asset(Path(name): Path<String>) -> Response {
         "discount.js" => (
             "text/javascript; charset=utf-8",
             include_str!("../assets/discount.js"),
+        ),
+        "skus.js" => (
+            "text/javascript; charset=utf-8",
+            include_str!("../assets/skus.js"),
         ),
         "passkey.js" => (
             "text/javascript; charset=utf-8",

@@ -45,10 +45,10 @@ sales-sales-of-each-country = Die Umsätze pro Land sind gerade nicht verfügbar
 sales-visits = Besuche
 sales-page = Seite
 sales-opened = Aufrufe
-sales-for-100-opened-products = Auf 100 Produktaufrufe kommen { $share } Bestellungen.
-sales-shop-counts-pages-since = Der Shop zählt die Aufrufe seit dem Start seiner Server, nicht im gewählten Zeitraum.
-sales-of-servers-answered = Antworten kamen von { $answered } der { $edges } Server.
-sales-it-sets-no-cookie = Er setzt dafür kein Cookie. Die Zahlen sind also Seiten, nicht Personen: Jemand kann viele aufrufen, Bots zählen mit, und eine Seite aus dem Cache des Browsers zählt nicht erneut. Telefonbestellungen sind nicht enthalten.
+sales-carts = Warenkörbe
+sales-for-100-visits = { $share } auf 100 Besuche
+sales-visits-are-estimates = Der Shop zählt ohne Cookies. Besuche sind deshalb eine Schätzung und keine Personen. Ein Besuch ist eine Seite, die ein Browser von einer anderen Website, aus einem Lesezeichen oder über die Adresszeile öffnet. Wer wiederkommt oder diese Seite neu lädt, zählt erneut.
+sales-visits-count-robots = Ein Warenkorb zählt mit seinem ersten Produkt. Bei den Aufrufen zählen Bots mit, Seiten aus dem Cache des Browsers nicht. Als Bestellungen zählen die bezahlten, auch telefonische. Die letzten zehn Sekunden können fehlen.
 sales-visits-are-not-available = Die Besuche sind gerade nicht verfügbar.
 
 ## accounting.html

@@ -45,10 +45,10 @@ sales-sales-of-each-country = The sales of each country are not available now. C
 sales-visits = Visits
 sales-page = Page
 sales-opened = Opened
-sales-for-100-opened-products = For 100 opened products, there are { $share } orders.
-sales-shop-counts-pages-since = The shop counts pages since its servers started, not in the chosen period.
-sales-of-servers-answered = { $answered } of { $edges } servers answered.
-sales-it-sets-no-cookie = It sets no cookie for this, so the numbers are pages and not people: somebody can open many, robots count too, and a page that a browser has kept does not count again. Orders by phone are not included.
+sales-carts = Carts
+sales-for-100-visits = { $share } for 100 visits
+sales-visits-are-estimates = The shop counts without cookies, so visits are an estimate and not people. A visit is a page that a browser opens from another site, a bookmark or its address bar. Somebody who comes back or reloads that page counts again.
+sales-visits-count-robots = A cart counts with its first product. Opened pages include those of robots, and lack those that a browser has kept. Orders are the paid ones, also those by phone. The last ten seconds may be missing.
 sales-visits-are-not-available = The visits are not available now.
 
 ## accounting.html

@@ -126,7 +126,6 @@ async fn sales_have_a_period_of_any_length() {
         assert!(page.html.contains(part), "{part}: {}", page.html);
     }
     assert!(shop.open("/sales").await.html.contains("Week from"));
-    assert!(page.html.contains("Lists and searches"), "{}", page.html);
     let file = shop
         .open("/sales.csv?from=2026-12-01&to=2026-12-31&by=week")
         .await;
@@ -137,6 +136,30 @@ async fn sales_have_a_period_of_any_length() {
         "country,Austria,AT,2,,0.00,40.00,30.00,EUR",
     ] {
         assert!(file.html.contains(row), "{row}: {}", file.html);
+    }
+}
+
+#[tokio::test]
+async fn orders_are_compared_with_the_visits_of_their_period() {
+    let euros = json!({"amount": 500, "currency": "EUR"});
+    let day = |hour: &str, orders: u32| json!({"hour": hour, "orders": orders, "total": euros});
+    let days = json!([
+        day("2026-12-01T00:00:00Z", 20),
+        day("2026-12-02T00:00:00Z", 10)
+    ]);
+    let visits = json!({"visits": 1_200, "filled_carts": 90, "home": 1, "list": 2, "product": 4_321, "cart": 4, "checkout": 5});
+    let shop = Shop::start(&[("GET sales", 200, days), ("GET sales/visits", 200, visits)]).await;
+    let page = shop
+        .open("/sales?from=2026-12-01&to=2026-12-02&by=day")
+        .await;
+    for part in [
+        "1,200",
+        "7.5 for 100 visits",
+        "2.5 for 100 visits",
+        "4,321",
+        "an estimate",
+    ] {
+        assert!(page.html.contains(part), "{part}: {}", page.html);
     }
 }
 

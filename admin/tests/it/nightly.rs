@@ -86,6 +86,17 @@ async fn an_order_by_phone_shows_its_price() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_order_by_phone_suggests_any_product_by_its_name() {
+    let found = json!({"items": [{"sku": "OLD-7", "title": "Oak lamp", "variant": "S"}]});
+    let shop = Shop::start(&[("GET products/variants", 200, found)]).await;
+    let mut page = open(&shop, "/orders/new");
+    fill(&mut page, "#sku-1", "lamp oak");
+    let suggested =
+        "document.querySelector('#skus [value=OLD-7]')?.text == 'Oak lamp S (lamp oak)'";
+    page.wait("the suggestion", suggested);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_editor_makes_lists_and_links_that_lead_out_of_the_shop() {
     let shop = Shop::start(&[]).await;
     let mut page = open(&shop, "/products/new");

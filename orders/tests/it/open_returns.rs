@@ -66,7 +66,8 @@ async fn a_returned_unit_counts_for_one_request_of_its_sku() {
                 Request(sku, units) => ask("returns", json!({"lines": lines(sku, units)})).await,
                 Withdraw(sku, units) => {
                     let contact = json!({"email": "ada@example.org"});
-                    let body = json!({"lines": lines(sku, units), "name": "Ada", "contact": contact});
+                    let body =
+                        json!({"lines": lines(sku, units), "name": "Ada", "contact": contact});
                     ask("withdrawals", body).await
                 }
                 Decline(number) => {
@@ -75,7 +76,9 @@ async fn a_returned_unit_counts_for_one_request_of_its_sku() {
                 }
                 Arrive(sku, units) => {
                     let body = json!({"lines": [{"sku": sku, "quantity": units, "restock": true}]});
-                    operator.send(&format!("{id}/return"), Some(&key), body).await
+                    operator
+                        .send(&format!("{id}/return"), Some(&key), body)
+                        .await
                 }
             };
             assert_eq!(status, 200, "{step:?}: {told}");

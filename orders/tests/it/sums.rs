@@ -102,9 +102,19 @@ async fn products_and_countries_have_the_sums_of_their_documents() {
     for (from, to) in PERIODS {
         for limit in ["1", "5", "30"] {
             let path = format!("sales/products?from={from}&to={to}&limit={limit}&{earlier}");
-            let fields = ["/sku", "/total/currency", "/units", "/total/amount", "/before/amount"];
+            let fields = [
+                "/sku",
+                "/total/currency",
+                "/units",
+                "/total/amount",
+                "/before/amount",
+            ];
             let told = shop.rows(&path, &fields).await;
-            assert_eq!(told, shop.expected(products, &[from, to, limit]).await, "{path}");
+            assert_eq!(
+                told,
+                shop.expected(products, &[from, to, limit]).await,
+                "{path}"
+            );
         }
         let path = format!("sales/countries?from={from}&to={to}");
         let fields = ["/country", "/orders", "/refunds/amount", "/total/amount"];
@@ -127,8 +137,14 @@ async fn days_follow_a_change_of_the_time_zone() {
         assert_eq!(status, 200, "{told}");
         for (from, to) in PERIODS {
             let path = format!("sales?from={from}&to={to}&by=day");
-            let told = shop.rows(&path, &["/orders", "/refunds/amount", "/total/amount"]).await;
-            assert_eq!(told, shop.expected(days, &[from, to, zone]).await, "{zone}: {path}");
+            let told = shop
+                .rows(&path, &["/orders", "/refunds/amount", "/total/amount"])
+                .await;
+            assert_eq!(
+                told,
+                shop.expected(days, &[from, to, zone]).await,
+                "{zone}: {path}"
+            );
         }
     }
 }
@@ -139,8 +155,15 @@ async fn a_repeated_report_of_visits_counts_once() {
     // 2025-03-01 at noon in UTC.
     let noon = 1_740_830_400;
     let url = format!("{}/internal/v1/visits", shop.orders.url());
-    for (run, start, visits) in [(1, noon, 5), (1, noon, 5), (1, noon, 3), (2, noon, 10), (2, noon + 86_400, 100)] {
-        let report = json!({"run": run, "quarters": [{"start": start, "counts": {"visits": visits}}]});
+    for (run, start, visits) in [
+        (1, noon, 5),
+        (1, noon, 5),
+        (1, noon, 3),
+        (2, noon, 10),
+        (2, noon + 86_400, 100),
+    ] {
+        let report =
+            json!({"run": run, "quarters": [{"start": start, "counts": {"visits": visits}}]});
         let sent = shop.running.http.post(&url).json(&report).send().await;
         assert_eq!(sent.unwrap().status(), 204);
     }

@@ -128,7 +128,11 @@ impl Nodes<'_> {
         ] {
             for (nth, (port, _)) in ports.iter().enumerate() {
                 if self.region(nth) == region {
-                    addresses.push(self.reach(from, (&format!("{name}-{region}"), region), *port)?);
+                    addresses.push(self.reach(
+                        from,
+                        (&format!("{name}-{region}"), region),
+                        *port,
+                    )?);
                 }
             }
         }

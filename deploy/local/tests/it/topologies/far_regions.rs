@@ -152,7 +152,8 @@ async fn sign_ins_and_reviews_cross_the_distance_once() {
     let api = Api::new(&running);
     let proxy = ProxyClient::new(&topology.links[0].control, running.control.token()).unwrap();
     let far = topology.links.iter().filter(|link| {
-        ["accounts-ap", "catalog-ap"].contains(&link.from.as_str()) && link.to.starts_with("postgres")
+        ["accounts-ap", "catalog-ap"].contains(&link.from.as_str())
+            && link.to.starts_with("postgres")
     });
     let far: Vec<String> = far.map(|link| link.name.clone()).collect();
     assert!(far.len() >= 2, "{far:?}");
@@ -171,7 +172,9 @@ async fn sign_ins_and_reviews_cross_the_distance_once() {
     assert_eq!(review.status(), StatusCode::NOT_FOUND);
     proxy.heal("once").await.unwrap();
 
-    let home = format!("select home from account join contact on account_id = account.id where address = '{address}'");
+    let home = format!(
+        "select home from account join contact on account_id = account.id where address = '{address}'"
+    );
     assert_eq!(sql(&running, "accounts", &home), "ap");
 }
 

@@ -11,7 +11,9 @@ use crate::{
 const REGIONS: [&str; 2] = ["eu", "us"];
 
 async fn counted(dashboard: &Dashboard, period: &str, name: &str) -> u64 {
-    let counts = dashboard.page(&format!("/admin/v1/sales/visits?{period}")).await;
+    let counts = dashboard
+        .page(&format!("/admin/v1/sales/visits?{period}"))
+        .await;
     let counts: Value = serde_json::from_str(&counts).unwrap();
     counts[name].as_u64().unwrap()
 }
