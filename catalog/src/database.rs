@@ -16,12 +16,9 @@ const LIMITS: PoolLimits = PoolLimits {
 
 /// Creates a pool that connects at its first use.
 pub(crate) fn pool(url: &str) -> Result<PgPool, sqlx::Error> {
-    let pool = database::pool(url, "catalog", LIMITS)?;
     // PostgreSQL expects thousands of products for each SKU that it looks up. In a large shop, it
     // would compile such a query, which takes a hundred times as long as running it.
-    let options = pool.connect_options().as_ref().clone();
-    pool.set_connect_options(options.options([("jit", "off")]));
-    Ok(pool)
+    database::pool_with(url, "catalog", LIMITS, &[("jit", "off")])
 }
 
 pub(crate) async fn migrate(pool: &PgPool) -> Result<(), MigrateError> {

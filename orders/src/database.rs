@@ -15,7 +15,7 @@ use std::{
 };
 
 use sqlx::{ConnectOptions, migrate::MigrateError, postgres::PgConnectOptions};
-use storefront_service::in_database_span;
+use storefront_service::{database::Session, in_database_span};
 
 pub(crate) use batcher::{Batched, Batcher};
 use circuit_breaker::{CircuitBreaker, PROBE_EVERY};
@@ -41,7 +41,7 @@ const IDLE_MS: &str = "5000";
 
 /// PostgreSQL closes the connection of an unreachable client after 20 s, which releases its locks.
 /// By default, the operating system would take two hours.
-pub(crate) const NOTICED_WHEN_GONE: [(&str, &str); 4] = [
+const NOTICED_WHEN_GONE: [(&str, &str); 4] = [
     ("tcp_keepalives_idle", "5"),
     ("tcp_keepalives_interval", "5"),
     ("tcp_keepalives_count", "3"),
@@ -65,12 +65,14 @@ pub(crate) fn pool(url: &str) -> Result<Connections, sqlx::Error> {
     // the table grows. Every statement has an index. A query that has to read a whole small table
     // then seems so expensive that PostgreSQL would compile it, which takes up to a second.
     let plans = [("enable_seqscan", "off"), ("jit", "off")];
-    let options = url
-        .parse::<PgConnectOptions>()?
-        .options(bounds)
-        .options(plans)
-        .options(NOTICED_WHEN_GONE);
-    Ok(Connections::new(options.application_name("orders")))
+    let session = Session::new(bounds.into_iter().chain(plans).chain(NOTICED_WHEN_GONE));
+    let options = url.parse::<PgConnectOptions>()?.application_name("orders");
+    Ok(Connections::new(options, session))
+}
+
+/// The session of a connection outside of the pool, which holds locks for a long time.
+pub(crate) fn lasting_session() -> Session {
+    Session::new(NOTICED_WHEN_GONE)
 }
 
 /// Applies the missing migrations, one instance at a time. It opens its own connection, because a
@@ -78,9 +80,11 @@ pub(crate) fn pool(url: &str) -> Result<Connections, sqlx::Error> {
 pub(crate) async fn migrate(url: &str) -> Result<(), DatabaseError> {
     let options = url
         .parse::<PgConnectOptions>()?
-        .application_name("orders migration")
-        .options(NOTICED_WHEN_GONE);
+        .application_name("orders migration");
     let mut sql = tokio::time::timeout(DEADLINE, options.connect())
+        .await
+        .map_err(|_| DatabaseError::NoAnswer { after: DEADLINE })??;
+    tokio::time::timeout(DEADLINE, lasting_session().begin(&mut sql))
         .await
         .map_err(|_| DatabaseError::NoAnswer { after: DEADLINE })??;
     // During a rolling upgrade, an older instance may restart after a newer one has migrated the

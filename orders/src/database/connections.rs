@@ -22,7 +22,7 @@ use sqlx::{
     pool::{PoolConnection, PoolConnectionMetadata},
     postgres::{PgConnectOptions, PgPoolOptions, PgQueryResult, PgRow, PgStatement, PgTypeInfo},
 };
-use storefront_service::database::refuse_standby;
+use storefront_service::database::{Session, refuse_standby};
 use tokio::{runtime::Handle, time::timeout};
 
 use super::{DEADLINE, priority::is_after_sale};
@@ -64,11 +64,11 @@ pub(crate) struct Held(PoolConnection<Postgres>);
 
 impl Connections {
     /// Creates a pool that connects at its first use.
-    pub(super) fn new(options: PgConnectOptions) -> Self {
+    pub(super) fn new(options: PgConnectOptions, session: Session) -> Self {
         let pool = PgPoolOptions::new()
             .acquire_timeout(ACQUIRE_TIMEOUT)
             .test_before_acquire(false)
-            .after_connect(|connection, _| Box::pin(refuse_standby(connection)))
+            .after_connect(move |connection, _| Box::pin(session.clone().begin(connection)))
             .before_acquire(|connection, metadata| Box::pin(is_usable(connection, metadata)));
         let sale = pool.clone().max_connections(MAX_CONNECTIONS);
         let after_sale = pool.max_connections(AFTER_SALE_CONNECTIONS);
@@ -215,7 +215,7 @@ mod tests {
     #[tokio::test]
     async fn work_after_a_sale_leaves_connections_for_checkouts() {
         let url = test_servers::database("after_sale").await;
-        let connections = Connections::new(url.parse().unwrap());
+        let connections = Connections::new(url.parse().unwrap(), Session::new([]));
         let mut held = Vec::new();
         for _ in 0..AFTER_SALE_CONNECTIONS {
             held.push(after_sale(connections.acquire()).await.unwrap());
@@ -236,8 +236,10 @@ mod tests {
         let standby = "create schema failover;
              create function failover.pg_is_in_recovery() returns boolean language sql as 'select true'";
         sqlx::raw_sql(standby).execute(&mut admin).await.unwrap();
-        let connections =
-            Connections::new(options.options([("search_path", "failover,pg_catalog")]));
+        let connections = Connections::new(
+            options.options([("search_path", "failover,pg_catalog")]),
+            Session::new([]),
+        );
         let early = timeout(MOMENT, connections.acquire()).await;
         assert!(early.is_err(), "{early:?}");
 

@@ -20,7 +20,7 @@ use super::{
     rows,
     sink::{Published, Refusal, Sink},
 };
-use crate::database::NOTICED_WHEN_GONE;
+use crate::database::lasting_session;
 
 /// Rows of one batch. An event has about 1 KiB.
 const BATCH: i64 = 200;
@@ -134,10 +134,9 @@ impl Relay {
         is_healthy: &mut bool,
     ) -> Result<std::convert::Infallible, RelayError> {
         let options: PgConnectOptions = self.url.parse()?;
-        let options = options
-            .application_name(&format!("orders outbox {}", self.name))
-            .options(NOTICED_WHEN_GONE);
+        let options = options.application_name(&format!("orders outbox {}", self.name));
         let mut sql = bounded(PgConnection::connect_with(&options)).await?;
+        bounded(lasting_session().begin(&mut sql)).await?;
         while !bounded(rows::lock(&mut sql, &self.name)).await? {
             // The instance with the lock reports the current numbers. Old ones from here would keep
             // an alert active.

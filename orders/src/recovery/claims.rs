@@ -12,7 +12,7 @@ use storefront_types::ReservationId;
 use tokio::time::timeout;
 use uuid::Uuid;
 
-use crate::database::NOTICED_WHEN_GONE;
+use crate::database::lasting_session;
 
 /// Longest wait for PostgreSQL. Then this instance closes the connection, which releases its
 /// claims.
@@ -63,7 +63,7 @@ impl Claims {
     ) -> Result<Vec<bool>, ClaimError> {
         let mut sql = match self.sql.take() {
             Some(sql) => sql,
-            None => bounded(connect(&self.url)).await?,
+            None => connect(&self.url).await?,
         };
         let ids: Vec<Uuid> = orders.iter().map(|order| order.uuid()).collect();
         let claimed = sqlx::query_scalar!(
@@ -88,14 +88,12 @@ impl Claims {
     }
 }
 
-async fn connect(url: &str) -> Result<PgConnection, sqlx::Error> {
+async fn connect(url: &str) -> Result<PgConnection, ClaimError> {
     let options: PgConnectOptions = url.parse()?;
-    PgConnection::connect_with(
-        &options
-            .application_name("orders reconciler")
-            .options(NOTICED_WHEN_GONE),
-    )
-    .await
+    let options = options.application_name("orders reconciler");
+    let mut sql = bounded(PgConnection::connect_with(&options)).await?;
+    bounded(lasting_session().begin(&mut sql)).await?;
+    Ok(sql)
 }
 
 #[cfg(test)]

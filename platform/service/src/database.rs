@@ -1,9 +1,9 @@
 //! The PostgreSQL of a service: connections, and the migrations of the schema.
 
-use std::{fmt::Display, io, time::Duration};
+use std::{fmt::Display, io, sync::Once, time::Duration};
 
 use sqlx::{
-    Connection, PgConnection, PgPool,
+    AssertSqlSafe, Connection, Executor, PgConnection, PgPool, Row,
     migrate::{MigrateError, Migrator},
     postgres::{PgConnectOptions, PgPoolOptions},
 };
@@ -42,18 +42,63 @@ pub struct PoolLimits {
     pub statement: Option<Duration>,
 }
 
+/// The settings of a new connection. They are no parameters of its start, because a pooler such as
+/// PgBouncer refuses those or drops them.
+#[derive(Clone, Debug)]
+pub struct Session(String);
+
+impl Session {
+    /// Names and values become a part of a statement, so they must come from the program.
+    pub fn new<'a>(settings: impl IntoIterator<Item = (&'a str, &'a str)>) -> Self {
+        let mut statement = "select pg_is_in_recovery(), \
+            coalesce(current_setting('storefront.in_use', true) = 'yes', false), \
+            set_config('storefront.in_use', 'yes', false)"
+            .to_owned();
+        for (name, value) in settings {
+            statement.push_str(&format!(", set_config('{name}', '{value}', false)"));
+        }
+        Self(statement)
+    }
+
+    /// Applies the settings in one round trip. Like [`refuse_standby`], fails on a standby.
+    pub async fn begin(self, connection: &mut PgConnection) -> Result<(), sqlx::Error> {
+        static WARNED: Once = Once::new();
+        let row = connection.fetch_one(AssertSqlSafe(self.0)).await?;
+        let is_shared: bool = row.try_get(1)?;
+        if is_shared {
+            WARNED.call_once(|| {
+                tracing::error!(
+                    "a pooler shares the sessions of PostgreSQL, so locks and time limits do not \
+                     work; set pool_mode = session, or use the address of the server"
+                );
+            });
+        }
+        require_primary(row.try_get(0)?)
+    }
+}
+
 /// Creates a pool that connects at its first use. PostgreSQL shows the name of the service beside
 /// its connections.
 pub fn pool(url: &str, service: &str, limits: PoolLimits) -> Result<PgPool, sqlx::Error> {
-    let mut options = url.parse::<PgConnectOptions>()?.application_name(service);
-    if let Some(statement) = limits.statement {
-        options = options.options([("statement_timeout", statement.as_millis().to_string())]);
-    }
+    pool_with(url, service, limits, &[])
+}
+
+/// Like [`pool`], with more settings for each [`Session`].
+pub fn pool_with(
+    url: &str,
+    service: &str,
+    limits: PoolLimits,
+    settings: &[(&str, &str)],
+) -> Result<PgPool, sqlx::Error> {
+    let options = url.parse::<PgConnectOptions>()?.application_name(service);
+    let limit = limits.statement.map(|limit| limit.as_millis().to_string());
+    let limit = limit.as_deref().map(|limit| ("statement_timeout", limit));
+    let session = Session::new(settings.iter().copied().chain(limit));
     let pool = PgPoolOptions::new()
         .max_connections(limits.connections)
         .acquire_timeout(limits.patience)
         .test_before_acquire(false)
-        .after_connect(|connection, _| Box::pin(refuse_standby(connection)));
+        .after_connect(move |connection, _| Box::pin(session.clone().begin(connection)));
     // A question before each query would be a third of the work of a small request.
     let pool = pool.before_acquire(|connection, metadata| {
         Box::pin(async move {
@@ -82,6 +127,10 @@ pub async fn refuse_standby(connection: &mut PgConnection) -> Result<(), sqlx::E
     let is_standby: bool = sqlx::query_scalar("select pg_is_in_recovery()")
         .fetch_one(connection)
         .await?;
+    require_primary(is_standby)
+}
+
+fn require_primary(is_standby: bool) -> Result<(), sqlx::Error> {
     if is_standby {
         let reason = "this PostgreSQL is a standby, which only reads; looking for the primary";
         return Err(sqlx::Error::Io(io::Error::other(reason)));
