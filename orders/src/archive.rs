@@ -70,7 +70,7 @@ const LINES: &str = "
     from shop_order o where id = any($1) order by id";
 
 /// Documents stay, because their numbers must have no gaps.
-const TABLES: [&str; 7] = [
+const TABLES: [&str; 8] = [
     "order_transition",
     "order_effect",
     "payment",
@@ -78,6 +78,7 @@ const TABLES: [&str; 7] = [
     "order_browser",
     "postcode_guess",
     "link_guess",
+    "seller_part",
 ];
 
 const DELETE: &str = "

@@ -29,6 +29,7 @@ mod life_commands;
 mod life_routes;
 mod limit_routes;
 mod order_routes;
+mod part_routes;
 mod payment_routes;
 mod phone_routes;
 mod pick_up_routes;
@@ -36,6 +37,7 @@ mod places_route;
 mod prepared_cart_routes;
 mod push_route;
 mod quote_route;
+mod seller_stock;
 mod setting_document;
 mod setting_routes;
 mod sign_in_route;
@@ -105,6 +107,7 @@ fn service_routes() -> Router<Arc<Shop>> {
         .route(paths::INTERNAL_ORDER, get(after_sale_routes::order))
         .route(paths::ORDERS_TO_TELL, post(after_sale_routes::orders))
         .route(MISSED_EVENTS, post(after_sale_routes::missed_events))
+        .route(paths::INTERNAL_PART, get(part_routes::for_message))
         .route(paths::DOWNLOAD, get(digital_routes::part))
         .route(paths::JOIN, post(sign_in_route::join))
         .route(paths::ASSISTANTS, get(assistant_routes::for_edge))
@@ -174,6 +177,7 @@ fn staff_routes() -> OpenApiRouter<Arc<Desk>> {
         .routes(routes!(assistant_routes::show, assistant_routes::change))
         .routes(routes!(assistant_routes::new_key))
         .routes(routes!(dashboard_routes::tasks))
+        .routes(routes!(part_routes::late))
         .routes(routes!(dashboard_routes::status))
         .routes(routes!(life_routes::show, phone_routes::change))
         .routes(routes!(life_routes::pay))

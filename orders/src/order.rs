@@ -14,6 +14,7 @@ mod life_store;
 mod link;
 mod list;
 mod note;
+mod part_store;
 pub(crate) mod provision;
 mod publish;
 mod recorder;

@@ -8,7 +8,7 @@ use orders_api::OrderLimit;
 use serde_json::{Value, json};
 use sqlx::Connection;
 use storefront_service::audit::{self, VersionConflict};
-use storefront_types::{Page, Sku, enum_names};
+use storefront_types::{Page, SellerId, Sku, enum_names};
 
 use crate::{
     database::{Connections, DatabaseError, within},
@@ -20,8 +20,11 @@ pub(crate) use current::CurrentSettings;
 /// Objects of one kind. `orders` keeps all of them in memory: 10,000 discounts take about 10 MB.
 const MAX_OBJECTS: i64 = 10_000;
 
-/// Discounts without a code. A quote considers all of them, and has room for 10 more by code.
+/// Discounts without a code, of the shop and of each seller. A quote considers all of them, and has room for 10 more by code.
 const MAX_AUTOMATIC: i64 = 25;
+
+/// Objects of one kind that a seller can have, so that one seller cannot use up those of all.
+const MAX_OF_SELLER: i64 = 500;
 
 /// The kind of an object. It is also the column `kind`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -65,25 +68,35 @@ enum_names!(
     Discount = "discount"
 );
 
+impl Kind {
+    /// Returns whether sellers have objects of this kind.
+    pub(crate) const fn has_sellers(self) -> bool {
+        matches!(self, Self::Shipping | Self::Discount)
+    }
+}
+
 impl SettingStore {
     pub(crate) fn new(sql: Connections) -> Self {
         Self { sql }
     }
 
-    /// Returns up to `limit` objects after an id, by id.
+    /// Returns up to `limit` objects after an id, by id: those of one seller, or all.
     pub(crate) async fn list(
         &self,
         kind: Kind,
+        seller: Option<&SellerId>,
         after: &str,
         limit: u32,
     ) -> Result<Page<Stored>, DatabaseError> {
         let rows = within(async {
             let rows = sqlx::query_as!(
                 Stored,
-                "select id, version, value from setting where kind = $1 and id > $2 order by id limit $3",
+                "select id, version, value from setting where kind = $1 and id > $2
+                 and ($4::text is null or value ->> 'seller' = $4) order by id limit $3",
                 kind.as_str(),
                 after,
-                i64::from(limit) + 1
+                i64::from(limit) + 1,
+                seller.map(SellerId::as_str)
             );
             rows.fetch_all(&self.sql).await
         });
@@ -276,10 +289,12 @@ impl SettingStore {
     ) -> Result<Option<Changed>, DatabaseError> {
         let others = within(async {
             let others = sqlx::query!(
-                r#"select count(*) as "all!", count(*) filter (where value ->> 'code' is null) as "automatic!"
+                r#"select count(*) as "all!", count(*) filter (where value ->> 'seller' = $3) as "of_seller!",
+                       count(*) filter (where value ->> 'code' is null and value ->> 'seller' is not distinct from $3) as "automatic!"
                    from setting where kind = $1 and id <> $2"#,
                 kind.as_str(),
-                id
+                id,
+                value["seller"].as_str()
             );
             others.fetch_one(&self.sql).await
         });
@@ -289,6 +304,11 @@ impl SettingStore {
             Some(Changed::Full(
                 "id",
                 "a shop has at most 10,000 objects of a kind; delete one first",
+            ))
+        } else if others.of_seller >= MAX_OF_SELLER {
+            Some(Changed::Full(
+                "id",
+                "a seller has at most 500 objects of a kind; delete one first",
             ))
         } else if is_automatic && others.automatic >= MAX_AUTOMATIC {
             Some(Changed::Full(

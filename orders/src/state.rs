@@ -7,8 +7,8 @@ use catalog_api::CatalogClient;
 use http::HeaderMap;
 use inventory_api::{ClientError, InventoryClient};
 use orders_api::CLIENT_HEADER;
-use storefront_service::ProblemResponse;
-use storefront_types::{Problem, ProblemType};
+use storefront_service::{ProblemResponse, Staff};
+use storefront_types::{Problem, ProblemType, SellerId};
 
 use crate::{
     accounting::Sales,
@@ -72,6 +72,11 @@ pub(crate) fn client(headers: &HeaderMap) -> Option<Arc<str>> {
     let name = headers.get(CLIENT_HEADER)?.to_str().ok()?;
     let is_valid = !name.is_empty() && name.len() <= MAX_NETWORK_BYTES;
     is_valid.then(|| name.into())
+}
+
+/// The seller who sent the request that this task handles. `None` for the shop's staff.
+pub(crate) fn calling_seller() -> Option<SellerId> {
+    Staff::current()?.scope().seller().cloned()
 }
 
 pub(crate) fn unavailable(detail: &str) -> ProblemResponse {

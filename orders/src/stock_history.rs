@@ -216,12 +216,23 @@ impl StockHistory {
         })
     }
 
-    /// Returns SKUs with fewer available units than their reorder point, by name.
-    pub(crate) async fn low(&self, after: &str, limit: u32) -> Result<Vec<String>, DatabaseError> {
+    /// Returns SKUs with fewer available units than their reorder point, by name. All begin with `prefix`.
+    pub(crate) async fn low(
+        &self,
+        prefix: &str,
+        after: &str,
+        limit: u32,
+    ) -> Result<Vec<String>, DatabaseError> {
         let low = sqlx::query_scalar(
-            "select sku from reorder_point where available < units and sku > $1 order by sku limit $2",
+            "select sku from reorder_point where available < units and sku > $1 and starts_with(sku, $3) order by sku limit $2",
         );
-        within(low.bind(after).bind(i64::from(limit)).fetch_all(&self.sql)).await
+        within(
+            low.bind(after)
+                .bind(i64::from(limit))
+                .bind(prefix)
+                .fetch_all(&self.sql),
+        )
+        .await
     }
 
     /// Returns up to `most` of the SKUs that have a reorder point.

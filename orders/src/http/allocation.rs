@@ -1,10 +1,9 @@
 //! Chooses the locations whose units an order gets.
 
-use http::HeaderMap;
 use storefront_service::{ProblemResponse, background_context, invalid};
 use storefront_types::OrderId;
 
-use super::life_commands::{self, actor, carry_out, wish};
+use super::life_commands::{self, actor, carry_out};
 use crate::{
     order::Wish,
     pricing::is_redemption,
@@ -32,8 +31,13 @@ impl Desk {
         {
             let command = life_commands::allocate(self.as_taken(id).await?)?;
             let wish = Wish {
+                order,
+                command,
                 actor: actor.to_owned(),
-                ..wish(id, &HeaderMap::new(), None, command)?
+                reason: None,
+                key: None,
+                shopper: None,
+                seen: None,
             };
             carry_out(self, &background_context(), &wish).await?;
         }

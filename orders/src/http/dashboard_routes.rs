@@ -36,7 +36,7 @@ use crate::{
     accounting::{CountrySales, ProductSales, Step, Totals, starts},
     database::DatabaseError,
     order::OrderFilter,
-    state::{Answer, Desk, database_unavailable, no_such_order, unavailable},
+    state::{Answer, Desk, calling_seller, database_unavailable, no_such_order, unavailable},
 };
 
 /// Fields of an order that only colleagues with the permission `sales` see.
@@ -143,8 +143,9 @@ fn known_status(text: &str) -> Result<OrderStatus, ProblemResponse> {
         })
 }
 
-/// Lists orders, the oldest first. Without the permission `sales`, they have no amounts.
-#[utoipa::path(get, path = admin::ORDERS, extensions(("x-permission" = json!("orders"))), params(ListQuery), responses((status = 200, body = Page<OrderSummary>)))]
+/// Lists orders, the oldest first. Without the permission `sales`, they have no amounts. A seller
+/// gets its own parts.
+#[utoipa::path(get, path = admin::ORDERS, extensions(("x-permission" = json!("orders")), ("x-seller" = json!(true))), params(ListQuery), responses((status = 200, body = Page<OrderSummary>)))]
 pub(super) async fn list(
     State(desk): State<Arc<Desk>>,
     StrictQuery(query): StrictQuery<ListQuery>,
@@ -192,9 +193,10 @@ pub(super) async fn list(
             return Err(invalid(name, reason));
         }
     }
+    let caller = calling_seller();
     let mut after = cursor(query.cursor.as_deref())?;
     if let Some(order) = query.after {
-        let placed_at = desk.life.placed_at(order).await;
+        let placed_at = desk.life.placed_at(order, caller.as_ref()).await;
         let placed_at = placed_at.map_err(database_unavailable)?;
         after = Some((placed_at.ok_or_else(no_such_order)?, order));
     }
@@ -214,6 +216,10 @@ pub(super) async fn list(
         is_newest_first: query.sort.as_deref() == Some("-placed_at"),
         after,
     };
+    if let Some(seller) = &caller {
+        let page = desk.life.list_parts(seller, &filter, limit).await;
+        return Ok(for_staff(&page.map_err(database_unavailable)?));
+    }
     let is_search = filter.search.is_some();
     let page = desk
         .life
@@ -590,11 +596,15 @@ pub(super) async fn status(State(desk): State<Arc<Desk>>) -> Answer {
 }
 
 /// Counts the orders, payments and returns that wait for staff.
-#[utoipa::path(get, path = admin::TASKS, extensions(("x-permission" = json!("orders"))), responses((status = 200, body = Tasks)))]
+#[utoipa::path(get, path = admin::TASKS, extensions(("x-permission" = json!("orders")), ("x-seller" = json!(true))), responses((status = 200, body = Tasks)))]
 pub(super) async fn tasks(State(desk): State<Arc<Desk>>) -> Answer {
+    let tasks = match calling_seller() {
+        Some(seller) => desk.life.tasks_of(&seller).await,
+        None => desk.life.tasks().await,
+    };
     Ok(private(
         StatusCode::OK,
-        &desk.life.tasks().await.map_err(database_unavailable)?,
+        &tasks.map_err(database_unavailable)?,
     ))
 }
 

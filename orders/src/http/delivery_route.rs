@@ -7,7 +7,7 @@ use http::StatusCode;
 use orders_api::Delivery;
 use serde::Deserialize;
 use storefront_service::{ProblemResponse, StrictQuery, private};
-use storefront_types::{Country, Currency, Problem, ProblemType};
+use storefront_types::{Country, Currency, Problem, ProblemType, SellerId};
 use utoipa::IntoParams;
 
 use crate::state::{Shop, unavailable};
@@ -22,6 +22,9 @@ pub(super) struct DeliveryQuery {
     /// By default, the country that the merchant chose for this currency.
     #[param(value_type = Option<String>, pattern = "^[A-Z]{2}$")]
     country: Option<Country>,
+    /// The methods for the goods of this seller. By default, those for the shop's own goods.
+    #[param(value_type = Option<String>, pattern = "^[a-z0-9][a-z0-9-]{1,29}$")]
+    seller: Option<SellerId>,
 }
 
 /// Returns the shipping methods for a country.
@@ -34,7 +37,7 @@ pub(super) async fn show(
     let settings = shop.checkouts.quotes.settings.get().await.ok_or_else(|| {
         unavailable("the shop cannot read its settings now; try again in a few seconds")
     })?;
-    let delivery = settings.delivery(query.currency, query.country);
+    let delivery = settings.delivery_by(query.seller.as_ref(), query.currency, query.country);
     let delivery = delivery.ok_or_else(|| {
         Problem::new(ProblemType::NotFound).detail("the shop has no market with this currency")
     })?;

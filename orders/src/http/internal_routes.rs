@@ -189,6 +189,7 @@ impl Shop {
             let goods = desk.digital.goods(&dossier).await;
             detail.order.digital = goods.map_err(database_unavailable)?;
         }
+        desk.add_return_addresses(&mut detail.order).await?;
         let browsers = self.checkouts.orders.browsers(detail.order.id).await;
         let language = desk.documents.language(&dossier).await;
         let titles = desk.documents.titles(&dossier, &language).await;

@@ -5,7 +5,10 @@ use storefront_service::{ProblemResponse, background_context, invalid};
 use storefront_types::{LocationId, Sku};
 use texts::lookup::{self, Found};
 
-use crate::{pricing::is_redemption, state::Desk};
+use crate::{
+    pricing::is_redemption,
+    state::{Desk, calling_seller},
+};
 
 /// SKUs that show where a new shop has its stock.
 const FIRST: u32 = 50;
@@ -56,6 +59,9 @@ impl Desk {
         location: &LocationId,
         is_new: Option<bool>,
     ) -> Result<(), ProblemResponse> {
+        if let Some(seller) = calling_seller() {
+            return confirmed(field, location, &self.locations_of(&seller).await, is_new);
+        }
         let mut known = self.stock.locations().await.unwrap_or_default();
         if known.iter().any(|name| name == location.as_str()) || is_new == Some(true) {
             return Ok(());
@@ -80,15 +86,24 @@ impl Desk {
         }));
         known.sort_unstable();
         known.dedup();
-        let Some((reason, like)) = question(location.as_str(), &known, is_new) else {
-            return Ok(());
-        };
-        let ProblemResponse(problem) = invalid(field, &reason);
-        Err(problem
-            .member("like", like)
-            .member("confirm", "is_new")
-            .into())
+        confirmed(field, location, &known, is_new)
     }
+}
+
+fn confirmed(
+    field: &str,
+    location: &LocationId,
+    known: &[String],
+    is_new: Option<bool>,
+) -> Result<(), ProblemResponse> {
+    let Some((reason, like)) = question(location.as_str(), known, is_new) else {
+        return Ok(());
+    };
+    let ProblemResponse(problem) = invalid(field, &reason);
+    Err(problem
+        .member("like", like)
+        .member("confirm", "is_new")
+        .into())
 }
 
 #[cfg(test)]

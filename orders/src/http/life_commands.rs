@@ -15,7 +15,7 @@ use crate::{
     order::{Dossier, LifeCommand, Refused, TransitionError, WantedRefund, Wish},
     outbox::{ReturnedUnits, Units, UnitsAt},
     recovery::record_now,
-    state::{Desk, no_such_order, unavailable},
+    state::{Desk, calling_seller, no_such_order, unavailable},
 };
 
 /// Longest texts in characters.
@@ -165,7 +165,7 @@ pub(super) fn actor() -> String {
 }
 
 /// Builds the command of a member of staff. It needs an `Idempotency-Key` if its repetition would
-/// have another effect.
+/// have another effect. That of a seller reaches only the seller's part.
 pub(super) fn wish(
     id: &str,
     headers: &HeaderMap,
@@ -192,10 +192,15 @@ pub(super) fn wish(
     } else {
         idempotency_key(headers)?
     };
-    let key = key.map(|key| key.as_str().to_owned());
+    let seller = calling_seller();
+    // Two sellers may choose the same key for one order.
+    let key = key.map(|key| match &seller {
+        Some(seller) => format!("seller:{seller} {}", key.as_str()),
+        None => key.as_str().to_owned(),
+    });
     Ok(Wish {
         order,
-        command,
+        command: command.for_seller(seller.as_ref()),
         actor: actor(),
         reason: reason(why)?,
         key,

@@ -18,16 +18,28 @@ use super::{
     awaited_routes::positive,
     batch_work::{Action, Delay},
     dashboard_routes::for_staff,
-    life_commands::{self, MAX_REFERENCE, carry_out, optional, recorded, wish},
+    life_commands::{self, MAX_REFERENCE, carry_out, optional, recorded, refusal, wish},
 };
 use crate::{
     order::{Dossier, LifeCommand, Wish},
-    state::{Answer, Desk, database_unavailable, no_such_order, unavailable},
+    state::{Answer, Desk, calling_seller, database_unavailable, no_such_order, unavailable},
 };
 
 impl Desk {
     pub(super) async fn show(&self, id: &str) -> Answer {
-        Ok(for_staff(&self.detail(id).await?))
+        let (dossier, detail) = self.dossier_and_detail(id).await?;
+        let Some(seller) = calling_seller() else {
+            return Ok(for_staff(&detail));
+        };
+        let mut part = dossier.for_seller(&seller).ok_or_else(no_such_order)?;
+        // Who declines a return must know whether the shopper may withdraw.
+        part.order.withdrawal = detail.order.withdrawal.and_then(|mut right| {
+            right
+                .lines
+                .retain(|units| units.sku.seller().as_ref() == Some(&seller));
+            (!right.lines.is_empty()).then_some(right)
+        });
+        Ok(for_staff(&part))
     }
 
     pub(super) async fn detail(&self, id: &str) -> Result<OrderDetail, ProblemResponse> {
@@ -56,9 +68,12 @@ impl Desk {
     }
 
     async fn done(&self, wish: &Wish) -> Answer {
-        Ok(for_staff(
-            &carry_out(self, &background_context(), wish).await?.detail(),
-        ))
+        let order = carry_out(self, &background_context(), wish).await?;
+        let detail = match calling_seller() {
+            Some(seller) => order.for_seller(&seller).ok_or_else(no_such_order)?,
+            None => order.detail(),
+        };
+        Ok(for_staff(&detail))
     }
 
     /// Takes the card payment that the customer has authorised, before staff record another one. A
@@ -87,8 +102,14 @@ impl Desk {
     }
 }
 
-/// Returns an order with its history and the allowed commands.
-#[utoipa::path(get, path = admin::ORDER, extensions(("x-permission" = json!("orders"))), params(("id" = OrderId, Path)), responses((status = 200, body = OrderDetail), (status = 404, body = Problem)))]
+/// The commands of sellers do not wait, because sellers cannot reach the work of the shop's staff to
+/// stop it.
+fn own_delay(delay_s: Option<u32>) -> Option<u32> {
+    delay_s.filter(|_| calling_seller().is_none())
+}
+
+/// Returns an order with its history and the allowed commands. A seller sees only its own part.
+#[utoipa::path(get, path = admin::ORDER, extensions(("x-permission" = json!("orders")), ("x-seller" = json!(true))), params(("id" = OrderId, Path)), responses((status = 200, body = OrderDetail), (status = 404, body = Problem)))]
 pub(super) async fn show(State(desk): State<Arc<Desk>>, Path(id): Path<String>) -> Answer {
     desk.show(&id).await
 }
@@ -145,7 +166,7 @@ pub(super) async fn allocate(
 
 /// Records a parcel. Its units come from the locations that the inventory chose, unless `allocate`
 /// named others.
-#[utoipa::path(post, path = admin::SHIP, extensions(("x-permission" = json!("ship"))), request_body = ShipCommand,
+#[utoipa::path(post, path = admin::SHIP, extensions(("x-permission" = json!("ship")), ("x-seller" = json!(true))), request_body = ShipCommand,
     params(("id" = OrderId, Path), ("Idempotency-Key" = inline(IdempotencyKey), Header), Delay),
     responses((status = 200, body = OrderDetail), (status = 202, body = OrderBatch), (status = 409, body = Problem), (status = 422, body = Problem)))]
 pub(super) async fn ship(
@@ -155,7 +176,7 @@ pub(super) async fn ship(
     Delay { delay_s }: Delay,
     StrictJson(body): StrictJson<ShipCommand>,
 ) -> Answer {
-    if let Some(delay_s) = delay_s {
+    if let Some(delay_s) = own_delay(delay_s) {
         return desk.later(&id, &headers, Action::Ship(body), delay_s).await;
     }
     // An invalid command changes nothing.
@@ -165,12 +186,17 @@ pub(super) async fn ship(
         body.reason.as_deref(),
         life_commands::ship(&body)?,
     )?;
+    if calling_seller().is_some() {
+        // The allocation changes the whole order, so a refused parcel must not lead to one.
+        let tried = desk.life.rehearse(&wish).await;
+        tried.map_err(|error| refusal(wish.order, error))?;
+    }
     desk.allocate_first(&id).await?;
     desk.done(&wish).await
 }
 
 /// Corrects the tracking number of a parcel that has left, and tells the customer. Safe to repeat.
-#[utoipa::path(post, path = admin::TRACK, extensions(("x-permission" = json!("ship"))), request_body = TrackCommand,
+#[utoipa::path(post, path = admin::TRACK, extensions(("x-permission" = json!("ship")), ("x-seller" = json!(true))), request_body = TrackCommand,
     params(("id" = OrderId, Path), ("number" = u32, Path)),
     responses((status = 200, body = OrderDetail), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(super) async fn track(
@@ -188,7 +214,7 @@ pub(super) async fn track(
 }
 
 /// Records that a parcel arrived. Safe to repeat.
-#[utoipa::path(post, path = admin::DELIVER, extensions(("x-permission" = json!("ship"))), request_body = PlainCommand,
+#[utoipa::path(post, path = admin::DELIVER, extensions(("x-permission" = json!("ship")), ("x-seller" = json!(true))), request_body = PlainCommand,
     params(("id" = OrderId, Path), ("number" = u32, Path)),
     responses((status = 200, body = OrderDetail), (status = 404, body = Problem)))]
 pub(super) async fn deliver(
@@ -210,7 +236,7 @@ pub(super) async fn deliver(
 }
 
 /// Cancels what was not shipped, and returns its units and money. Safe to repeat without `lines`.
-#[utoipa::path(post, path = admin::CANCEL, extensions(("x-permission" = json!("refunds"))), request_body = CancelCommand, params(("id" = OrderId, Path), Delay),
+#[utoipa::path(post, path = admin::CANCEL, extensions(("x-permission" = json!("refunds")), ("x-seller" = json!(true))), request_body = CancelCommand, params(("id" = OrderId, Path), Delay),
     responses((status = 200, body = OrderDetail), (status = 202, body = OrderBatch), (status = 409, body = Problem)))]
 pub(super) async fn cancel(
     State(desk): State<Arc<Desk>>,
@@ -219,7 +245,7 @@ pub(super) async fn cancel(
     Delay { delay_s }: Delay,
     StrictJson(body): StrictJson<CancelCommand>,
 ) -> Answer {
-    if let Some(delay_s) = delay_s {
+    if let Some(delay_s) = own_delay(delay_s) {
         return desk
             .later(&id, &headers, Action::Cancel(body), delay_s)
             .await;
@@ -253,7 +279,7 @@ fn expects(order: &Order, lines: &[ReturnLine]) -> bool {
 
 /// Records that shipped units came back, refunds them, and returns them to stock if the shop can
 /// sell them again.
-#[utoipa::path(post, path = admin::RETURN, extensions(("x-permission" = json!("ship"))), request_body = ReturnCommand,
+#[utoipa::path(post, path = admin::RETURN, extensions(("x-permission" = json!("ship")), ("x-seller" = json!(true))), request_body = ReturnCommand,
     params(("id" = OrderId, Path), ("Idempotency-Key" = inline(IdempotencyKey), Header)),
     responses((status = 200, body = OrderDetail), (status = 409, body = Problem), (status = 422, body = Problem)))]
 pub(super) async fn take_back(
@@ -277,7 +303,7 @@ pub(super) async fn take_back(
 }
 
 /// Refunds a part of the order. `goods` says whether the goods came back.
-#[utoipa::path(post, path = admin::REFUND, extensions(("x-permission" = json!("refunds"))), request_body = RefundCommand,
+#[utoipa::path(post, path = admin::REFUND, extensions(("x-permission" = json!("refunds")), ("x-seller" = json!(true))), request_body = RefundCommand,
     params(("id" = OrderId, Path), ("Idempotency-Key" = inline(IdempotencyKey), Header), Delay),
     responses((status = 200, body = OrderDetail), (status = 202, body = OrderBatch), (status = 400, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
 pub(super) async fn refund(
@@ -287,7 +313,7 @@ pub(super) async fn refund(
     Delay { delay_s }: Delay,
     StrictJson(body): StrictJson<RefundCommand>,
 ) -> Answer {
-    if let Some(delay_s) = delay_s {
+    if let Some(delay_s) = own_delay(delay_s) {
         return desk
             .later(&id, &headers, Action::Refund(body), delay_s)
             .await;
@@ -302,7 +328,7 @@ pub(super) async fn refund(
 }
 
 /// Declines a return that the shopper requested. Safe to repeat.
-#[utoipa::path(post, path = admin::DECLINE_RETURN, extensions(("x-permission" = json!("refunds"))), request_body = PlainCommand,
+#[utoipa::path(post, path = admin::DECLINE_RETURN, extensions(("x-permission" = json!("refunds")), ("x-seller" = json!(true))), request_body = PlainCommand,
     params(("id" = OrderId, Path), ("number" = u32, Path)),
     responses((status = 200, body = OrderDetail), (status = 404, body = Problem)))]
 pub(super) async fn decline_return(

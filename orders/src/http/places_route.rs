@@ -11,7 +11,7 @@ use storefront_types::{LocationId, OrderId, Problem, Sku};
 
 use crate::{
     order::Part,
-    state::{Answer, Desk, database_unavailable, no_such_order},
+    state::{Answer, Desk, calling_seller, database_unavailable, no_such_order},
 };
 
 /// Divides the units that are left among the places that gave the line. What is gone came from the
@@ -51,7 +51,11 @@ impl Desk {
             .parse()
             .map_err(|_| invalid("id", "an order id is a UUID"))?;
         let found = self.life.read(order).await.map_err(database_unavailable)?;
-        let order = found.ok_or_else(no_such_order)?;
+        let mut order = found.ok_or_else(no_such_order)?;
+        let seller = calling_seller();
+        if seller.is_some() {
+            order = order.of_part(seller.as_ref()).ok_or_else(no_such_order)?;
+        }
         let mut units = Vec::new();
         // Nobody fetches goods that are cancelled, or wait for a bank transfer.
         let allowed = order.life.allowed();
@@ -74,7 +78,9 @@ impl Desk {
         }
         let lines = order.priced.quote.lines.iter().zip(&order.life.lines);
         for ((line, life), title) in lines.zip(&order.titles) {
-            if line.supply.is_digital() {
+            // Staff fetch no goods that sellers have.
+            let is_elsewhere = !order.life.parts.is_empty() && line.sku.seller() != seller;
+            if line.supply.is_digital() || is_elsewhere {
                 continue;
             }
             let parts = gave.iter().filter(|(sku, _)| *sku == line.sku);
@@ -97,7 +103,7 @@ impl Desk {
 }
 
 /// Returns the units that are still to be shipped, and where they are.
-#[utoipa::path(get, path = admin::PLACES, extensions(("x-permission" = json!("orders"))), params(("id" = OrderId, Path)),
+#[utoipa::path(get, path = admin::PLACES, extensions(("x-permission" = json!("orders")), ("x-seller" = json!(true))), params(("id" = OrderId, Path)),
     responses((status = 200, body = Vec<UnitsToFetch>), (status = 404, body = Problem)))]
 pub(super) async fn show(State(desk): State<Arc<Desk>>, Path(id): Path<String>) -> Answer {
     Ok(private(StatusCode::OK, &desk.to_fetch(&id).await?))

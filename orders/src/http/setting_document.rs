@@ -58,6 +58,17 @@ pub(super) fn with_settings(document: utoipa::openapi::OpenApi) -> utoipa::opena
         schemas[format!("New{schema}")] = new;
         settings["paths"][path(kind)] = list_operations(schema, permission);
         settings["paths"][format!("{}/{{id}}", path(kind))] = object_operations(schema, permission);
+        let paths = &mut settings["paths"];
+        // The forms of sellers need the currencies of the markets.
+        if kind.has_sellers() || kind == Kind::Market {
+            paths[path(kind)]["get"]["x-seller"] = json!(true);
+        }
+        if kind.has_sellers() {
+            paths[path(kind)]["post"]["x-seller"] = json!(true);
+            for method in ["get", "patch", "delete"] {
+                paths[format!("{}/{{id}}", path(kind))][method]["x-seller"] = json!(true);
+            }
+        }
     }
     // A test finds each route in the committed document, so the fallback is unreachable.
     let mut settings: utoipa::openapi::OpenApi =

@@ -14,7 +14,7 @@ use storefront_service::{
     ProblemResponse, StrictJson, StrictQuery, expected_version, invalid, merge_patch, page_limit,
     parse_fields, private, with_etag,
 };
-use storefront_types::{InvalidParam, Page, Problem, ProblemType};
+use storefront_types::{InvalidParam, Page, Problem, ProblemType, SellerId};
 use texts::code;
 use uuid::Uuid;
 
@@ -23,7 +23,7 @@ use crate::{
     database::DatabaseError,
     pricing::{Id, Setting},
     settings::{Changed, Kind, SettingStore, Stored},
-    state::database_unavailable,
+    state::{calling_seller, database_unavailable},
 };
 
 type Answer = axum::response::Result<Response>;
@@ -85,8 +85,9 @@ async fn list(
     if after.contains('\0') {
         return Err(invalid("cursor", "use the `next_cursor` of the previous page").into());
     }
+    let seller = calling_seller().filter(|_| kind.has_sellers());
     let Page { items, next_cursor } = store
-        .list(kind, &after, limit)
+        .list(kind, seller.as_ref(), &after, limit)
         .await
         .map_err(database_unavailable)?;
     let items = items
@@ -119,6 +120,27 @@ fn new_id(document: &Value) -> String {
         .unwrap_or_else(|| Uuid::now_v7().to_string())
 }
 
+/// Makes a new object that of a seller. Its id begins with the short name, so that each seller can
+/// have a method `express`.
+fn give_to(seller: &SellerId, document: &mut Value) -> Result<(), ProblemResponse> {
+    let Value::Object(fields) = document else {
+        return Ok(());
+    };
+    if *fields.entry("seller").or_insert_with(|| json!(seller)) != json!(seller) {
+        return Err(invalid("seller", "leave it out; the object is yours"));
+    }
+    let prefix = format!("{seller}_");
+    if let Some(Value::String(id)) = fields.get_mut("id")
+        && !id.is_empty()
+        && !id.starts_with(&prefix)
+    {
+        // A UUID with its hyphens does not fit behind the longest name.
+        let short = Uuid::parse_str(id).map(|id| id.simple().to_string());
+        *id = format!("{prefix}{}", short.as_deref().unwrap_or(id));
+    }
+    Ok(())
+}
+
 async fn create(
     State(store): State<SettingStore>,
     Extension(kind): Extension<Kind>,
@@ -129,6 +151,9 @@ async fn create(
     let new_id = new_id(&document);
     if let Value::Object(fields) = &mut document {
         fields.entry("id").or_insert_with(|| json!(new_id));
+    }
+    if let Some(seller) = calling_seller() {
+        give_to(&seller, &mut document)?;
     }
     let (id, value) = parse(kind, document)?;
     let created = match store.create(kind, &id, &value).await {
@@ -162,6 +187,9 @@ async fn change(
     if new_id != id {
         return Err(invalid("id", "an id never changes; create another object").into());
     }
+    if value["seller"] != stored.value["seller"] {
+        return Err(invalid("seller", "a seller never changes; create another object").into());
+    }
     let version = done(store.replace(kind, &stored, &value).await)?;
     let value = with_warnings(&catalog, kind, value).await;
     Ok(object(StatusCode::OK, value, version))
@@ -194,7 +222,11 @@ async fn read(store: &SettingStore, kind: Kind, id: &str) -> Result<Stored, Prob
     } else {
         store.read(kind, id).await.map_err(database_unavailable)?
     };
-    found.ok_or_else(|| ProblemType::NotFound.into())
+    let is_own =
+        |found: &Stored| calling_seller().is_none_or(|id| found.value["seller"] == id.as_str());
+    found
+        .filter(is_own)
+        .ok_or_else(|| ProblemType::NotFound.into())
 }
 
 /// Returns the object if it still has the version that the caller has seen.

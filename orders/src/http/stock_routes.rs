@@ -23,7 +23,7 @@ use storefront_service::{
 };
 use storefront_types::{
     COUPON_PREFIX, CommandId, GIFT_CARD_PREFIX, IdempotencyKey, LocationId, Page, Problem,
-    ProblemType, Quantity, Sku,
+    ProblemType, Quantity, SellerId, Sku,
 };
 use texts::clean;
 use utoipa::{IntoParams, ToSchema};
@@ -33,7 +33,7 @@ use super::{checkout_routes::required_key, unknown_names};
 use crate::{
     database::{DatabaseError, within},
     pricing::is_redemption,
-    state::{Answer, Desk, database_unavailable, inventory_refused, unavailable},
+    state::{Answer, Desk, calling_seller, database_unavailable, inventory_refused, unavailable},
     stock_history::{StockMovement, record_author},
 };
 
@@ -182,10 +182,27 @@ fn unrecorded(error: DatabaseError) -> ProblemResponse {
     )
 }
 
+/// Returns whether the caller may see and change the stock of a SKU.
+fn is_in_scope(sku: &Sku) -> bool {
+    calling_seller().is_none_or(|seller| sku.seller() == Some(seller))
+}
+
+fn check_scope(sku: &Sku) -> Result<(), ProblemResponse> {
+    if is_in_scope(sku) {
+        return Ok(());
+    }
+    let prefix = calling_seller().as_ref().map(SellerId::sku_prefix);
+    let detail = format!(
+        "you have no SKU {sku}; yours begin with {}",
+        prefix.unwrap_or_default()
+    );
+    Err(Problem::new(ProblemType::NotFound).detail(detail).into())
+}
+
 /// Lists the stock of all SKUs by name. A page of all SKUs also has the names of all locations.
 ///
 /// An SKU with deliveries on the way has `incoming`: their `quantity`, and the earliest `expected_on`.
-#[utoipa::path(get, path = "/admin/v1/stock", params(StockQuery), extensions(("x-permission" = json!("any"))),
+#[utoipa::path(get, path = "/admin/v1/stock", params(StockQuery), extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))),
     responses((status = 200, body = Object)))]
 pub(super) async fn list(
     State(desk): State<Arc<Desk>>,
@@ -195,11 +212,16 @@ pub(super) async fn list(
     if query.sku.len() > MAX_SKUS {
         return Err(invalid("sku", "name at most 100 SKUs"));
     }
+    let seller = calling_seller();
     let mut next_cursor = None;
     if query.low {
+        let prefix = seller
+            .as_ref()
+            .map(SellerId::sku_prefix)
+            .unwrap_or_default();
         let low = desk
             .stock
-            .low(query.cursor.as_deref().unwrap_or_default(), limit)
+            .low(&prefix, query.cursor.as_deref().unwrap_or_default(), limit)
             .await
             .map_err(database_unavailable)?;
         next_cursor = low.last().filter(|_| low.len() == limit as usize).cloned();
@@ -207,7 +229,9 @@ pub(super) async fn list(
     }
     if query.low || !query.sku.is_empty() {
         let context = background_context();
-        query.sku.retain(|sku| !is_redemption(sku));
+        query
+            .sku
+            .retain(|sku| !is_redemption(sku) && is_in_scope(sku));
         let skus = query.sku.iter();
         let found = skus.map(|sku| desk.inventory.stock(&context, sku, Consistency::Local));
         let found = try_join_all(found).await.map_err(inventory_refused)?;
@@ -217,13 +241,19 @@ pub(super) async fn list(
             &json!({"items": items.await, "next_cursor": next_cursor}),
         ));
     }
-    let (goods, next_cursor) = desk.goods_page(query.cursor, limit).await?;
+    let (goods, next_cursor) = match &seller {
+        Some(seller) => desk.page_of_seller(seller, query.cursor, limit).await?,
+        None => desk.goods_page(query.cursor, limit).await?,
+    };
     let goods = goods
         .into_iter()
         .map(|stock| (stock.sku.clone(), Some(stock)));
     let items = desk.listed(goods.collect()).await;
     // Forms suggest them. The list also helps without them.
-    let locations = desk.stock.locations().await.unwrap_or_default();
+    let locations = match &seller {
+        Some(seller) => desk.locations_of(seller).await,
+        None => desk.stock.locations().await.unwrap_or_default(),
+    };
     Ok(private(
         StatusCode::OK,
         &json!({"items": items, "next_cursor": next_cursor, "locations": locations}),
@@ -324,7 +354,7 @@ impl Desk {
     async fn goods_in_stock(&self, sku: &str) -> Result<Stock, ProblemResponse> {
         let sku = Sku::parse(sku)
             .ok()
-            .filter(|sku| !is_redemption(sku))
+            .filter(|sku| !is_redemption(sku) && is_in_scope(sku))
             .ok_or(ProblemType::NotFound)?;
         let stock = self
             .inventory
@@ -355,7 +385,7 @@ impl Desk {
 }
 
 /// Returns the stock of an SKU by location.
-#[utoipa::path(get, path = "/admin/v1/stock/{sku}", params(("sku" = Sku, Path)), extensions(("x-permission" = json!("any"))),
+#[utoipa::path(get, path = "/admin/v1/stock/{sku}", params(("sku" = Sku, Path)), extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))),
     responses((status = 200, body = StockDetail), (status = 404, body = Problem)))]
 pub(super) async fn show(State(desk): State<Arc<Desk>>, Path(sku): Path<String>) -> Answer {
     let stock = desk.goods_in_stock(&sku).await?;
@@ -378,7 +408,7 @@ pub(super) async fn show(State(desk): State<Arc<Desk>>, Path(sku): Path<String>)
 
 /// Returns every change of the stock, the newest first.
 #[utoipa::path(get, path = "/admin/v1/stock/{sku}/history", params(("sku" = Sku, Path), HistoryQuery),
-    extensions(("x-permission" = json!("any"))), responses((status = 200, body = Page<StockMovement>), (status = 404, body = Problem)))]
+    extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))), responses((status = 200, body = Page<StockMovement>), (status = 404, body = Problem)))]
 pub(super) async fn history(
     State(desk): State<Arc<Desk>>,
     Path(sku): Path<String>,
@@ -389,7 +419,7 @@ pub(super) async fn history(
 }
 
 /// Sets the reorder point.
-#[utoipa::path(patch, path = "/admin/v1/stock/{sku}", params(("sku" = Sku, Path)), extensions(("x-permission" = json!("stock"))),
+#[utoipa::path(patch, path = "/admin/v1/stock/{sku}", params(("sku" = Sku, Path)), extensions(("x-permission" = json!("stock")), ("x-seller" = json!(true))),
     request_body = ReorderPoint, responses((status = 200, body = StockDetail), (status = 404, body = Problem)))]
 pub(super) async fn set_reorder_point(
     State(desk): State<Arc<Desk>>,
@@ -465,7 +495,11 @@ async fn carry_out<T: Serialize>(
     }
     let mut content = serde_json::to_value(content).unwrap_or_default();
     check_reason(content["reason"].as_str())?;
-    let id = command_id(&key, name);
+    // Two sellers may choose the same key.
+    let id = match calling_seller() {
+        Some(seller) => command_id(&key, &format!("{name} of {seller}")),
+        None => command_id(&key, name),
+    };
     content["command"] = json!(id);
     content["kind"] = Value::from(name);
     let batch = BatchRequest {
@@ -538,13 +572,14 @@ async fn show_now(desk: &Desk, sku: &Sku, is_new: bool) -> Answer {
 /// Adds units that arrived.
 ///
 /// A new SKU can get its product later. `warnings` names it, because it may be misspelt.
-#[utoipa::path(post, path = "/admin/v1/stock/receive", extensions(("x-permission" = json!("stock"))), request_body = Receipt,
+#[utoipa::path(post, path = "/admin/v1/stock/receive", extensions(("x-permission" = json!("stock")), ("x-seller" = json!(true))), request_body = Receipt,
     params(("Idempotency-Key" = inline(IdempotencyKey), Header)), responses((status = 200, body = Object), (status = 409, body = Problem)))]
 pub(super) async fn receive(
     State(desk): State<Arc<Desk>>,
     headers: HeaderMap,
     StrictJson(body): StrictJson<Receipt>,
 ) -> Answer {
+    check_scope(&body.sku)?;
     desk.check_location("location", Some(&body.sku), &body.location, body.is_new)
         .await?;
     let Receipt {
@@ -565,13 +600,14 @@ pub(super) async fn receive(
 }
 
 /// Corrects the units on hand.
-#[utoipa::path(post, path = "/admin/v1/stock/count", extensions(("x-permission" = json!("stock"))), request_body = Count,
+#[utoipa::path(post, path = "/admin/v1/stock/count", extensions(("x-permission" = json!("stock")), ("x-seller" = json!(true))), request_body = Count,
     params(("Idempotency-Key" = inline(IdempotencyKey), Header)), responses((status = 200, body = Object), (status = 409, body = Problem)))]
 pub(super) async fn count(
     State(desk): State<Arc<Desk>>,
     headers: HeaderMap,
     StrictJson(body): StrictJson<Count>,
 ) -> Answer {
+    check_scope(&body.sku)?;
     desk.check_location("location", Some(&body.sku), &body.location, body.is_new)
         .await?;
     let Count {
@@ -594,7 +630,7 @@ pub(super) async fn count(
 }
 
 /// Sets the units on hand of up to 1,000 SKUs at one location, for example after an import.
-#[utoipa::path(post, path = "/admin/v1/stock/counts", extensions(("x-permission" = json!("stock"))), request_body = Counts,
+#[utoipa::path(post, path = "/admin/v1/stock/counts", extensions(("x-permission" = json!("stock")), ("x-seller" = json!(true))), request_body = Counts,
     params(("Idempotency-Key" = inline(IdempotencyKey), Header)), responses((status = 200, body = Object), (status = 422, body = Problem)))]
 pub(super) async fn count_many(
     State(desk): State<Arc<Desk>>,
@@ -615,6 +651,7 @@ pub(super) async fn count_many(
             "name at most 1,000 SKUs; coupons and gift cards have their own pages",
         ));
     }
+    on_hand.keys().try_for_each(check_scope)?;
     if on_hand.is_empty() {
         return Ok(private(StatusCode::OK, &json!({"counted": 0})));
     }
@@ -699,13 +736,14 @@ pub(super) async fn count_many(
 }
 
 /// Moves units to another location.
-#[utoipa::path(post, path = "/admin/v1/stock/move", extensions(("x-permission" = json!("stock"))), request_body = Transfer,
+#[utoipa::path(post, path = "/admin/v1/stock/move", extensions(("x-permission" = json!("stock")), ("x-seller" = json!(true))), request_body = Transfer,
     params(("Idempotency-Key" = inline(IdempotencyKey), Header)), responses((status = 200, body = Object), (status = 409, body = Problem)))]
 pub(super) async fn move_units(
     State(desk): State<Arc<Desk>>,
     headers: HeaderMap,
     StrictJson(body): StrictJson<Transfer>,
 ) -> Answer {
+    check_scope(&body.sku)?;
     desk.check_location("to", Some(&body.sku), &body.to, body.is_new)
         .await?;
     let Transfer {

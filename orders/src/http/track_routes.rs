@@ -235,9 +235,11 @@ impl Shop {
         let mut order = dossier.order();
         order.withdrawal = self.desk.withdrawal_right(dossier, &order).await;
         let is_open = |request: &ReturnRequest| request.state == ReturnState::Requested;
-        if order.returns.iter().any(is_open) {
+        if order.cost.parts.is_empty() && order.returns.iter().any(is_open) {
             order.return_address = self.desk.business.return_address();
         }
+        // The order also helps without the address of a seller.
+        self.desk.add_return_addresses(&mut order).await.ok();
         match self.desk.digital.goods(dossier).await {
             Ok(digital) => order.digital = digital,
             Err(error) => tracing::warn!(%error, "an order is shown without its digital goods"),

@@ -120,6 +120,9 @@ impl Command {
     /// Limits the command to the part of a seller, if there is one.
     pub(crate) fn for_seller(self, seller: Option<&SellerId>) -> Self {
         match seller {
+            Some(seller) if matches!(&self, Self::ForSeller { seller: named, .. } if named == seller) => {
+                self
+            }
             Some(seller) => Self::ForSeller {
                 seller: seller.clone(),
                 command: Box::new(self),

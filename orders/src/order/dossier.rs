@@ -1,5 +1,7 @@
 //! Reads everything that PostgreSQL has about an order.
 
+mod parts;
+
 use catalog_api::Supply;
 use orders_api::{
     Address, Contact, EffectState, HistoryEntry, Order, OrderDetail, OrderLine, OrderStatus,
@@ -10,6 +12,7 @@ use storefront_types::{Money, OrderId, Quantity, SellerId, ShopperId};
 use time::OffsetDateTime;
 
 use super::{
+    accepted::AcceptedOrder,
     command::Change,
     effect::EffectBody,
     life::{Life, LifeLine},
@@ -107,6 +110,26 @@ pub(crate) async fn read(
 }
 
 impl Dossier {
+    /// An order that nobody has changed.
+    pub(super) fn placed(id: OrderId, order: &AcceptedOrder) -> Self {
+        let mut dossier = Self {
+            id,
+            shopper: order.shopper,
+            priced: order.priced.clone(),
+            placed_at: order.placed_at(),
+            life: Life::placed(&order.priced),
+            address: order.address.clone(),
+            contact: order.contact.clone(),
+            titles: order.titles.clone(),
+            credits: Vec::new(),
+            history: Vec::new(),
+            effects: Vec::new(),
+            refunds: Vec::new(),
+        };
+        dossier.placed_entry();
+        dossier
+    }
+
     fn placed_entry(&mut self) {
         self.history.push(HistoryEntry {
             version: 1,
@@ -216,7 +239,6 @@ impl Dossier {
 
     /// The part of a seller, or that of the shop, as if it were a whole order: its price, its life, its
     /// titles and its refunds. History and contact stay those of the whole order.
-    #[allow(dead_code, reason = "the documents of sellers read it")]
     pub(crate) fn of_part(&self, seller: Option<&SellerId>) -> Option<Self> {
         let lines = self.priced.quote.lines.iter().zip(&self.titles);
         let own = lines.filter(|(line, _)| line.sku.seller().as_ref() == seller);
@@ -289,6 +311,8 @@ impl Dossier {
             },
             is_withdrawal: request.is_withdrawal,
         };
+        let mut cost = self.priced.cost();
+        self.describe(&mut cost.parts);
         Order {
             id: self.id,
             number: order_number(self.id),
@@ -302,7 +326,7 @@ impl Dossier {
                 .zip(&self.titles)
                 .map(line)
                 .collect(),
-            cost: self.priced.cost(),
+            cost,
             delivery_address: self.address.clone(),
             placed_at: self.placed_at,
             parcels: self.life.parcels.iter().map(parcel).collect(),

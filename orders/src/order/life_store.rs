@@ -21,7 +21,7 @@ use super::{
     dossier::{self, Dossier},
     effect::{Effect, effects},
     life::may_confirm_to,
-    provision,
+    part_store, provision,
     publish::event_of,
 };
 use crate::{
@@ -263,6 +263,7 @@ async fn record_by_part(
         };
         dossier = after;
     }
+    part_store::follow(sql, &dossier).await?;
     Ok(Some(dossier))
 }
 

@@ -2,7 +2,7 @@
 
 use orders_api::{Backlog, OrderStatus, OrderSummary, Tasks};
 use sqlx::{Postgres, QueryBuilder, Row, postgres::PgRow};
-use storefront_types::{Currency, Money, OrderId, Page, ShopperId};
+use storefront_types::{Currency, Money, OrderId, Page, SellerId, ShopperId};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
@@ -13,13 +13,13 @@ use super::{
 use crate::database::{DatabaseError, within};
 
 /// The dashboard shows a larger number as "1,000+".
-const MAX_COUNT: i64 = 1_001;
+pub(super) const MAX_COUNT: i64 = 1_001;
 
 /// Finds the return requests of the last 90 days that staff have not decided.
 const OPEN_RETURNS: &str = "select order_id from open_return where at > now() - interval '90 days'";
 
 /// Whether goods wait for a bank transfer. The column with the id of the order, and `)`, follow.
-const WAITS: &str = "exists (select from awaited_payment where way = 'bank_transfer' and missing > 0 and order_id = ";
+pub(super) const WAITS: &str = "exists (select from awaited_payment where way = 'bank_transfer' and missing > 0 and order_id = ";
 
 /// Which orders to list. An empty filter lists all of them.
 #[derive(Clone, Debug, Default)]
@@ -149,6 +149,14 @@ fn summary(row: &PgRow) -> Result<OrderSummary, sqlx::Error> {
     })
 }
 
+/// `rows` has one more than `limit` if another page follows.
+pub(super) fn page_of(rows: &[PgRow], limit: u32) -> Result<Page<OrderSummary>, sqlx::Error> {
+    let items = rows.iter().map(summary).collect::<Result<_, _>>()?;
+    let cursor =
+        |last: &OrderSummary| format!("{}.{}", last.placed_at.unix_timestamp_nanos(), last.id);
+    Ok(Page::first(items, limit, cursor))
+}
+
 impl LifeStore {
     pub(crate) async fn list(
         &self,
@@ -171,24 +179,21 @@ impl LifeStore {
             None => None,
         };
         let mut query = query(filter, sifted.as_deref(), limit);
-        within(async {
-            let rows = query.build().fetch_all(&self.sql).await?;
-            let items = rows.iter().map(summary).collect::<Result<_, _>>()?;
-            let cursor = |last: &OrderSummary| {
-                format!("{}.{}", last.placed_at.unix_timestamp_nanos(), last.id)
-            };
-            Ok(Page::first(items, limit, cursor))
-        })
-        .await
+        within(async { page_of(&query.build().fetch_all(&self.sql).await?, limit) }).await
     }
 
-    /// Returns when an order was placed. `None`: PostgreSQL does not have it.
+    /// Returns when an order was placed. `None`: PostgreSQL does not have it, or not for this seller.
     pub(crate) async fn placed_at(
         &self,
         order: Uuid,
+        seller: Option<&SellerId>,
     ) -> Result<Option<OffsetDateTime>, DatabaseError> {
-        let find = sqlx::query_scalar("select placed_at from shop_order where id = $1");
-        within(async { find.bind(order).fetch_optional(&self.sql).await }).await
+        let find = sqlx::query_scalar(
+            "select placed_at from shop_order where id = $1
+             and ($2::text is null or exists (select from seller_part where order_id = $1 and seller = $2))",
+        );
+        let find = find.bind(order).bind(seller.map(SellerId::as_str));
+        within(async { find.fetch_optional(&self.sql).await }).await
     }
 
     pub(crate) async fn backlog(&self) -> Result<Backlog, DatabaseError> {
@@ -229,7 +234,10 @@ impl LifeStore {
         counts
             .push("(select count(*) from (select from reorder_point where available < units limit ")
             .push_bind(MAX_COUNT);
-        counts.push(") x) as low_stock");
+        counts
+            .push(") x) as low_stock, (select count(*) from (select from seller_part where due_at < now() limit ")
+            .push_bind(MAX_COUNT);
+        counts.push(") x) as late");
         let row = within(async { counts.build().fetch_one(&self.sql).await }).await?;
         let count = |name: &str| row.try_get::<i64, _>(name).map(i64::unsigned_abs);
         Ok(Tasks {
@@ -237,7 +245,7 @@ impl LifeStore {
             failed_payments: count("payments")?,
             returns: count("returns")?,
             low_stock: count("low_stock")?,
-            late_parts: None,
+            late_parts: Some(count("late")?).filter(|late| *late > 0),
             oldest_to_ship: row.try_get("oldest")?,
         })
     }

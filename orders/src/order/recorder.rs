@@ -11,7 +11,7 @@ use super::{
     batch::{Columns, NewOrder, columns},
     effect::{SECOND_SALE, undo_sale},
     life_store::write_effects,
-    provision,
+    part_store, provision,
 };
 use crate::{
     database::{Batched, Connections, DatabaseError, within},
@@ -133,6 +133,13 @@ async fn insert(sql: &Connections, batch: &[NewOrder]) -> Result<(), sqlx::Error
     )
     .fetch_all(sql)
     .await?;
+    // The inventory keeps the memo until this is done, so a crash loses no part.
+    for order in batch {
+        let has_sellers = !order.content.priced.quote.parts.is_empty();
+        if has_sellers && others.iter().all(|other| other.id != order.id.uuid()) {
+            part_store::begin(&mut *sql.acquire().await?, order).await?;
+        }
+    }
     for first in others {
         let is_second = |sale: &&NewOrder| {
             sale.id.uuid() == first.id && sale.content.placed_at() != first.placed_at
