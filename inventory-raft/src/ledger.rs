@@ -16,6 +16,7 @@ mod keys;
 mod levels;
 mod names;
 mod outcome;
+mod packed_lines;
 mod pages;
 mod queries;
 mod records;

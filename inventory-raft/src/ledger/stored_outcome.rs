@@ -8,6 +8,7 @@ use storefront_types::{LocationId, Quantity, Sku};
 use super::{
     few::Few,
     outcome::{Outcome, OutcomeLine},
+    packed_lines::PackedLines,
 };
 
 /// How a stock command changed the stock. Never change the order of variants and fields.
@@ -82,7 +83,7 @@ pub(crate) struct AppliedCommand {
 pub(crate) enum StoredOutcome {
     Refused {
         code: OutcomeCode,
-        lines: Box<[OutcomeLine]>,
+        lines: PackedLines,
     },
     /// Not in a box, because most outcomes are of this kind.
     Applied(AppliedCommand),
@@ -92,7 +93,7 @@ impl StoredOutcome {
     pub(crate) fn refused(code: OutcomeCode) -> Self {
         Self::Refused {
             code,
-            lines: Box::default(),
+            lines: PackedLines::default(),
         }
     }
 
@@ -111,7 +112,7 @@ impl StoredOutcome {
         };
         Self::Refused {
             code,
-            lines: Box::new([line]),
+            lines: PackedLines::from_iter([line]),
         }
     }
 
@@ -122,7 +123,7 @@ impl StoredOutcome {
     pub(crate) fn outcome(&self) -> Outcome {
         match self {
             Self::Refused { code, lines } => {
-                Outcome::with_lines(*code, lines.iter().cloned().collect())
+                Outcome::with_lines(*code, lines.unpack().into_iter().collect())
             }
             Self::Applied(made) => {
                 let sku = made.sku.clone();
