@@ -6,6 +6,7 @@ mod caller;
 mod failover;
 mod instance;
 mod places;
+mod pulse;
 mod upload;
 
 use std::{sync::Arc, time::Duration};

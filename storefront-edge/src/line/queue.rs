@@ -22,8 +22,15 @@ const RETRIES_PER_SECOND: u64 = 500;
 
 /// A checkout takes longer than this only if the services behind this edge are overloaded, or
 /// during an outage. Then fewer run at once. Otherwise all of them would run into their timeouts,
-/// and the shop would sell nothing.
-const SLOW_MS: u64 = 2_000;
+/// and the shop would sell nothing. A slow PostgreSQL costs at most 2.5 s, and is no reason,
+/// because the inventory accepts orders without it.
+const SLOW_MS: u64 = 3_000;
+
+/// One in so many running checkouts must be slow. A single one may wait for its shopper's bank.
+const SLOW_SHARE: usize = 8;
+
+/// After a reduction, the results of this time still show the old limit.
+const REDUCE_EVERY_MS: u64 = 2_000;
 
 /// Enough checkouts at once to notice that the services are well again.
 const MIN_AT_ONCE: usize = 4;
@@ -58,6 +65,7 @@ pub(super) struct Queue<W> {
     /// The current limit. It follows the time that checkouts take.
     at_once: usize,
     quick: usize,
+    slow: usize,
     reduced_ms: u64,
     most: usize,
     running: usize,
@@ -76,6 +84,7 @@ impl<W> Queue<W> {
             max_at_once: at_once,
             at_once,
             quick: 0,
+            slow: 0,
             reduced_ms: 0,
             most,
             running: 0,
@@ -89,16 +98,30 @@ impl<W> Queue<W> {
 
     /// Changes the limit after a checkout.
     fn adapt(&mut self, now_ms: u64, took_ms: u64) {
-        if took_ms <= SLOW_MS {
-            self.quick += 1;
-            if self.quick >= self.at_once {
-                (self.at_once, self.quick) = ((self.at_once + 1).min(self.max_at_once), 0);
+        if took_ms > SLOW_MS {
+            self.slow += 1;
+            if self.slow >= self.at_once / SLOW_SHARE {
+                self.reduce(now_ms);
             }
-        } else if now_ms.saturating_sub(self.reduced_ms) >= SLOW_MS {
-            // The next results still show the old limit.
-            let reduced = (self.at_once / 2).max(MIN_AT_ONCE).min(self.max_at_once);
-            (self.at_once, self.quick, self.reduced_ms) = (reduced, 0, now_ms);
+            return;
         }
+        self.quick += 1;
+        if self.quick >= self.at_once {
+            self.set_limit(self.at_once + 1);
+        }
+    }
+
+    fn reduce(&mut self, now_ms: u64) {
+        if now_ms.saturating_sub(self.reduced_ms) >= REDUCE_EVERY_MS {
+            self.reduced_ms = now_ms;
+            self.set_limit((self.at_once / 2).max(MIN_AT_ONCE));
+        }
+    }
+
+    fn set_limit(&mut self, at_once: usize) {
+        self.at_once = at_once.min(self.max_at_once);
+        self.quick = 0;
+        self.slow = 0;
     }
 
     fn capacity(&self) -> usize {
@@ -169,7 +192,7 @@ impl<W> Queue<W> {
     /// The shop could not take a checkout, which therefore waits again. Fewer run at once from now
     /// on. Returns the next ones, which may start now.
     pub(super) fn refuse(&mut self, now_ms: u64) -> Vec<W> {
-        self.adapt(now_ms, u64::MAX);
+        self.reduce(now_ms);
         self.start_next()
     }
 
@@ -244,6 +267,17 @@ mod tests {
             "{}",
             queue.at_once
         );
+    }
+
+    #[test]
+    fn a_few_slow_checkouts_and_a_slow_database_leave_the_limit() {
+        let mut queue = Queue::new(64, 1_000);
+        for number in 0..1_000_u32 {
+            queue.enter(0, session(number.into()), None, number);
+            let took_ms = if number % 20 == 0 { 9_000 } else { 2_600 };
+            queue.finish(1_000 * u64::from(number), took_ms);
+            assert_eq!(queue.at_once, 64);
+        }
     }
 
     #[test]

@@ -80,7 +80,7 @@ impl Upstream {
         };
         let answered = tokio::select! {
             answered = tokio::time::timeout(timeout, exchange) => answered.ok(),
-            () = self.until_silent(address), if call.class == Class::Checkout => None,
+            () = instance.pulse.until_silent(SILENCE, || self.responds(address)), if call.class == Class::Checkout => None,
         };
         let Some(answered) = answered else {
             call.timed_out();
@@ -93,18 +93,13 @@ impl Upstream {
         answered
     }
 
-    /// Returns when the instance does not even respond to a request for an unknown path. A paused
-    /// process keeps its connections, because its kernel still acknowledges packets. A new
-    /// connection to another continent needs almost 1 s.
-    async fn until_silent(&self, address: &str) {
+    /// Returns whether the instance responds to a request for an unknown path. A paused process
+    /// keeps its connections, because its kernel still acknowledges packets. A new connection to
+    /// another continent needs almost 1 s.
+    async fn responds(&self, address: &str) -> bool {
         let uri = Uri::try_from(format!("http://{address}/")).unwrap_or_default();
-        tokio::time::sleep(SILENCE).await;
-        while matches!(
-            tokio::time::timeout(2 * SILENCE, self.client.get(uri.clone())).await,
-            Ok(Ok(_))
-        ) {
-            tokio::time::sleep(SILENCE).await;
-        }
+        let response = tokio::time::timeout(2 * SILENCE, self.client.get(uri)).await;
+        matches!(response, Ok(Ok(_)))
     }
 }
 

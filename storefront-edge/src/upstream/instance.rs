@@ -14,6 +14,7 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 use super::{
     Caller, Protection, Target, UpstreamError,
     places::{Patience, Place, Places},
+    pulse::Pulse,
 };
 use crate::limits::{
     adaptive_limit::{AdaptiveLimit, Kind, LimitSettings},
@@ -63,6 +64,7 @@ pub(super) struct Instance {
     address: String,
     created: Instant,
     pub(super) health: Arc<Health>,
+    pub(super) pulse: Pulse,
     counts_errors: bool,
     load: Load,
     parts: Semaphore,
@@ -130,6 +132,7 @@ impl Instance {
             address: address.to_owned(),
             created: Instant::now(),
             health: Arc::new(Health::new(protection.breaker.clone())),
+            pulse: Pulse::new(),
             counts_errors: protection.counts_errors,
             load,
             parts: Semaphore::new(PARTS_AT_ONCE),
@@ -251,6 +254,7 @@ impl Call<'_> {
     /// Records the status of the response. 503 and 504 mean that the instance works, and that
     /// something behind it does not.
     pub(super) fn answered(&mut self, status: StatusCode) {
+        self.instance.pulse.heard();
         if self.instance.counts_errors && matches!(status.as_u16(), 500 | 502) {
             self.finish(Outcome::Failed, "error", Some(true));
         } else {
