@@ -9,7 +9,7 @@
 mod arrivals;
 mod backlog;
 mod burst;
-mod processor;
+pub(super) mod processor;
 mod request;
 pub(super) mod shoppers;
 
@@ -52,6 +52,24 @@ const BACKLOG_PER_S: f64 = 100_000.0 / 60.0;
 const FULL: &str = "checkout/full";
 const DOWN: &str = "checkout/postgres-down";
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+pub(super) enum Part {
+    /// The most checkouts a second, and the processor time of each
+    Peak,
+    /// The latency at 500 checkouts a second
+    Latency,
+    /// Checkouts while PostgreSQL is stopped, and their backlog
+    PostgresDown,
+    /// 10,000 shoppers for 500 units
+    Burst,
+}
+
+impl Part {
+    fn is_chosen(self, bench: &Bench<'_>) -> bool {
+        bench.args.parts.is_empty() || bench.args.parts.contains(&self)
+    }
+}
+
 pub(super) fn run(
     programs: &Programs,
     runtime: &tokio::runtime::Runtime,
@@ -62,8 +80,14 @@ pub(super) fn run(
     let bench_topology =
         BenchTopology::start("checkout", &Spec::one_store()?.in_plaintext(), programs)?;
     runtime.block_on(async {
-        measure(&bench_topology.supervisor, bench).await?;
-        burst::run(&bench_topology.supervisor.topology(), connections, bench).await
+        let steady = [Part::Peak, Part::Latency, Part::PostgresDown];
+        if steady.iter().any(|part| part.is_chosen(bench)) {
+            measure(&bench_topology.supervisor, bench).await?;
+        }
+        if Part::Burst.is_chosen(bench) {
+            burst::run(&bench_topology.supervisor.topology(), connections, bench).await?;
+        }
+        Ok(())
     })
 }
 
@@ -75,10 +99,23 @@ async fn measure(supervisor: &Supervisor, bench: &mut Bench<'_>) -> anyhow::Resu
         .set_message(format!("{FULL}: {SESSIONS} sessions"));
     let shoppers = Rc::new(Shoppers::make(&edge, SESSIONS).await?);
     receive_skus(&topology.http_of(ProcessKind::Inventory), shoppers.skus()).await?;
+    if Part::Peak.is_chosen(bench) {
+        at_the_peak(supervisor, &shoppers, bench).await?;
+    }
+    if Part::Latency.is_chosen(bench) {
+        latency(&shoppers, bench).await?;
+    }
+    if Part::PostgresDown.is_chosen(bench) {
+        without_postgres(supervisor, &shoppers, bench).await?;
+    }
+    Ok(())
+}
 
+async fn at_the_peak(supervisor: &Supervisor, shoppers: &Rc<Shoppers>, bench: &mut Bench<'_>) -> anyhow::Result<()> {
+    let topology = supervisor.topology();
     shoppers.take_counts();
     let before = ProcessorTime::read(&topology);
-    let peak = closed(FULL, &shoppers, bench).await?;
+    let peak = closed(FULL, shoppers, bench).await?;
     let after = ProcessorTime::read(&topology);
     let recorded = shoppers.take_counts();
     let checkouts = recorded.recorded + recorded.accepted;
@@ -100,21 +137,28 @@ async fn measure(supervisor: &Supervisor, bench: &mut Bench<'_>) -> anyhow::Resu
         recorded.accepted as f64,
         "checkouts",
     ));
+    Ok(())
+}
 
+async fn latency(shoppers: &Rc<Shoppers>, bench: &mut Bench<'_>) -> anyhow::Result<()> {
     bench
         .progress
         .set_message(format!("{FULL}: {ARRIVALS_PER_S} arrivals a second"));
     let seen = arrivals::offer(
-        &shoppers,
+        shoppers,
         ARRIVALS_PER_S,
         Duration::from_secs(bench.args.seconds),
     )
     .await?;
     bench.figures.extend(seen.figures(FULL));
-    shoppers.take_counts();
+    Ok(())
+}
 
+async fn without_postgres(supervisor: &Supervisor, shoppers: &Rc<Shoppers>, bench: &mut Bench<'_>) -> anyhow::Result<()> {
+    let topology = supervisor.topology();
+    shoppers.take_counts();
     supervisor.kill("postgres")?;
-    let down = closed(DOWN, &shoppers, bench).await?;
+    let down = closed(DOWN, shoppers, bench).await?;
     let accepted = shoppers.take_counts();
     bench.figures.push(
         Figure::new(

@@ -3,11 +3,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use anyhow::{Context, ensure};
 use comfy_table::Table;
 use deploy::Programs;
 use serde_json::json;
 
-use super::{Bench, BenchArgs, Output, measure, table::median};
+use super::{Bench, BenchArgs, Output, checkout::processor::OF_ALL_PROGRAMS, measure, table::median};
 
 pub(super) fn build(
     commit: &str,
@@ -81,6 +82,21 @@ pub(super) fn run(args: &BenchArgs, older: &Programs, today: &Programs) -> anyho
         Output::Json => println!("{}", document(&pairs)?),
         Output::Table => print(&pairs),
     }
+    args.fail_at.map_or(Ok(()), |percent| judge(&pairs, percent))
+}
+
+/// Fails if the median turn needed `percent` more processor time for a checkout.
+fn judge(pairs: &BTreeMap<Name, Pair>, percent: u16) -> anyhow::Result<()> {
+    let found = pairs.iter().find(|((_, figure, _), _)| figure == OF_ALL_PROGRAMS);
+    let ratios = found.map(|(_, pair)| pair.ratios());
+    let ratios = ratios
+        .filter(|ratios| !ratios.is_empty())
+        .context("--fail-at needs the processor time of checkouts; run `checkout` with its part `peak`")?;
+    let more = (median(ratios) - 1.0) * 100.0;
+    ensure!(
+        more < f64::from(percent),
+        "a checkout needs {more:.0} % more processor time than before; the figures of each program show where"
+    );
     Ok(())
 }
 
@@ -131,6 +147,19 @@ fn print(pairs: &BTreeMap<Name, Pair>) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_tenth_more_processor_time_in_most_turns_fails() {
+        let judged = |today: [f64; 3]| {
+            let name = (String::new(), OF_ALL_PROGRAMS.to_owned(), "us");
+            let older = vec![100.0; 3];
+            let today = today.to_vec();
+            judge(&BTreeMap::from([(name, Pair { older, today })]), 10)
+        };
+        assert!(judged([109.0, 150.0, 90.0]).is_ok());
+        assert!(judged([111.0, 112.0, 90.0]).is_err());
+        assert!(judge(&BTreeMap::new(), 10).is_err());
+    }
 
     #[test]
     fn compares_the_values_of_each_turn() {

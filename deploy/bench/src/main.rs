@@ -108,6 +108,12 @@ struct BenchArgs {
     /// Also measure the programs of this commit, in turn, and print the ratios
     #[arg(long, value_name = "COMMIT", conflicts_with = "against")]
     compare: Option<String>,
+    /// Fail if a checkout needs this many percent more processor time than in that commit
+    #[arg(long, value_name = "PERCENT", requires = "compare")]
+    fail_at: Option<u16>,
+    /// Parts of `checkout` to run, separated by commas; the default is all
+    #[arg(long, value_enum, value_delimiter = ',')]
+    parts: Vec<checkout::Part>,
     #[arg(long, value_enum, default_value_t = Output::Table)]
     output: Output,
     /// Use the programs of `cargo build`, to test the benchmark itself

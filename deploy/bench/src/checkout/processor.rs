@@ -7,6 +7,9 @@ use deploy_api::{Topology, cpu_time};
 
 use crate::figures::Figure;
 
+/// The figure with the sum.
+pub(crate) const OF_ALL_PROGRAMS: &str = "processor time of a checkout: all programs";
+
 /// The processor time of each kind of process so far.
 pub(super) struct ProcessorTime(BTreeMap<String, Duration>);
 
@@ -43,7 +46,7 @@ impl ProcessorTime {
             )
         };
         let mut figures: Vec<Figure> = spent.iter().map(|(name, us)| figure(name, *us)).collect();
-        figures.push(figure("all programs", sum));
+        figures.push(Figure::new(bench, OF_ALL_PROGRAMS, sum, "us"));
         figures
     }
 }
