@@ -4,7 +4,7 @@ use std::{
     collections::BTreeMap,
     net::SocketAddr,
     process::Command,
-    sync::{Arc, Mutex},
+    sync::{Arc, Mutex, atomic::{AtomicUsize, Ordering}},
 };
 
 use axum::{
@@ -13,13 +13,13 @@ use axum::{
     routing::{get, post},
 };
 use mailbox::Message;
-use orders_api::StockRequest;
+use orders_api::{OrdersToTellRequest, StockRequest, paths};
 use redis::aio::MultiplexedConnection;
 use reqwest::{Client, Method, StatusCode};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use sqlx::{Connection, PgConnection};
-use storefront_service::Listeners;
+use storefront_service::{Listeners, events::{MISSED_EVENTS, MissedEvents, MissedRequest, Place}};
 pub(crate) use storefront_service::testing::eventually;
 use storefront_token::{Permission, testing::TestKeys};
 use test_servers::{ServiceProcess, TestRedis, database, free_address};
@@ -30,12 +30,17 @@ use uuid::Uuid;
 /// Orders by id and stock by SKU, as `orders` returns them.
 type Orders = Arc<Mutex<BTreeMap<String, Value>>>;
 
+/// The events with a place. The first one has the row 1.
+type Outbox = Arc<Mutex<Vec<String>>>;
+
 pub(crate) struct Running {
     pub(crate) http: Client,
     database_url: String,
     redis: TestRedis,
     orders: Orders,
     orders_address: String,
+    outbox: Outbox,
+    requests_for_orders: Arc<AtomicUsize>,
     mailbox_http: SocketAddr,
     pub(crate) smtp: SocketAddr,
     stop_mailbox: Mutex<CancellationToken>,
@@ -65,6 +70,49 @@ async fn order(
         .cloned()
         .map(Json)
         .ok_or(StatusCode::NOT_FOUND)
+}
+
+async fn orders_to_tell(State(orders): State<Orders>, Json(request): Json<OrdersToTellRequest>) -> Json<Value> {
+    let orders = orders.lock().unwrap();
+    let mut ids = request.ids;
+    let mut without_browsers = Vec::new();
+    for id in request.if_with_browsers {
+        match orders.get(&id.to_string()) {
+            Some(order) if !order["browsers"][0].is_null() => ids.push(id),
+            _ => without_browsers.push(id),
+        }
+    }
+    let found: Vec<_> = ids.iter().filter_map(|id| orders.get(&id.to_string())).collect();
+    Json(json!({"orders": found, "without_browsers": without_browsers}))
+}
+
+fn place(row: usize) -> Place {
+    Place {
+        transaction_id: 0,
+        row_id: i64::try_from(row).unwrap(),
+    }
+}
+
+/// Returns pages of 20 events.
+async fn missed_events(State(outbox): State<Outbox>, Json(request): Json<MissedRequest>) -> Json<MissedEvents> {
+    let mut missed = MissedEvents::default();
+    for (row, event) in (1..).zip(outbox.lock().unwrap().iter()) {
+        let at = place(row);
+        let is_wanted = at > request.after && request.until.is_none_or(|until| at <= until);
+        if is_wanted && missed.events.len() < 20 {
+            missed.events.push(event.clone());
+            missed.last = Some(at);
+        }
+    }
+    Json(missed)
+}
+
+/// The envelope of an event that happens now.
+fn envelope(kind: &str, order: &str, sequence: u32, data: &Value) -> String {
+    let now = time::OffsetDateTime::now_utc()
+        .format(&time::format_description::well_known::Rfc3339)
+        .unwrap();
+    json!({"id": format!("{order}:{sequence}"), "type": format!("orders.{kind}.v1"), "time": now, "data": data}).to_string()
 }
 
 async fn stock(State(orders): State<Orders>, Json(request): Json<StockRequest>) -> Json<Value> {
@@ -97,8 +145,18 @@ impl Running {
         let orders = Orders::default();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let orders_address = listener.local_addr().unwrap().to_string();
+        let outbox = Outbox::default();
+        let requests_for_orders = Arc::new(AtomicUsize::new(0));
+        let requests = requests_for_orders.clone();
+        let count = move |request: axum::extract::Request| {
+            requests.fetch_add(1, Ordering::Relaxed);
+            std::future::ready(request)
+        };
         let app = Router::new()
             .route("/internal/v1/orders/{id}", get(order))
+            .route(paths::ORDERS_TO_TELL, post(orders_to_tell))
+            .route_layer(axum::middleware::map_request(count))
+            .route(MISSED_EVENTS, post(missed_events).with_state(outbox.clone()))
             .route("/internal/v1/stock", post(stock))
             .route("/internal/v1/contract-texts/{language}", get(texts))
             .with_state(orders.clone());
@@ -109,6 +167,8 @@ impl Running {
             redis,
             orders,
             orders_address,
+            outbox,
+            requests_for_orders,
             mailbox_http: free_address(),
             smtp: free_address(),
             stop_mailbox: Mutex::default(),
@@ -232,17 +292,34 @@ impl Running {
         sequence: u32,
         data: Value,
     ) -> String {
-        let now = time::OffsetDateTime::now_utc()
-            .format(&time::format_description::well_known::Rfc3339)
-            .unwrap();
-        let event = json!({"id": format!("{order}:{sequence}"), "type": format!("orders.{kind}.v1"), "time": now, "data": data});
-        let event = event.to_string();
+        let event = envelope(kind, order, sequence, &data);
         let mut add = redis::cmd("XADD");
         add.arg("events:orders").arg("*").arg("event").arg(&event);
         add.query_async::<String>(&mut self.redis().await)
             .await
             .unwrap();
         event
+    }
+
+    /// Writes the event of a new order to the outbox, and perhaps to Redis.
+    pub(crate) async fn publish_with_place(&self, order: &str, data: Value, is_in_redis: bool) {
+        let event = envelope("order-placed", order, 1, &data);
+        let row = {
+            let mut outbox = self.outbox.lock().unwrap();
+            outbox.push(event.clone());
+            outbox.len()
+        };
+        if is_in_redis {
+            let mut add = redis::cmd("XADD");
+            add.arg("events:orders").arg("*").arg("event").arg(event);
+            add.arg("previous").arg(place(row - 1).to_string());
+            add.arg("place").arg(place(row).to_string());
+            add.exec_async(&mut self.redis().await).await.unwrap();
+        }
+    }
+
+    pub(crate) fn requests_for_orders(&self) -> usize {
+        self.requests_for_orders.load(Ordering::Relaxed)
     }
 
     pub(crate) async fn received(&self, to: &str) -> Vec<Message> {
