@@ -29,5 +29,5 @@ pub(crate) use record::ids_to_check;
 pub(crate) use record::{
     CartQuote, CartRecord, Decision, EnteredCard, Named, Registered, Shortage, WantedCurrency,
 };
-pub(crate) use store::{Carts, Owner};
+pub(crate) use store::{Carts, Known, Owner};
 pub(crate) use table::delete_idle;

@@ -2,6 +2,7 @@
 
 mod acknowledger;
 mod checkouts;
+mod commands;
 mod customers;
 mod estimate;
 mod fate;
@@ -17,6 +18,7 @@ mod unpaid;
 
 pub(crate) use acknowledger::Acknowledger;
 pub(crate) use checkouts::{Bought, Checkouts, Found, NotBought};
+pub(crate) use commands::Commands;
 pub(crate) use price::Refused;
 pub(crate) use purchase::{Finished, Service, finish_paid};
 pub(crate) use quotes::{Quotes, lines};

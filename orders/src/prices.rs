@@ -1,9 +1,11 @@
 //! Current prices from the catalog. Concurrent calls share a request.
 
+mod recent;
+
 use std::{
     collections::{BTreeSet, HashMap},
-    sync::Arc,
-    time::Duration,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::{Duration, Instant},
 };
 
 use catalog_api::{CatalogClient, ClientError, MAX_PRICE_SKUS, PriceQuote, PriceQuotes};
@@ -11,10 +13,17 @@ use storefront_types::{CallContext, Sku};
 use time::OffsetDateTime;
 
 use crate::database::Batcher;
+use recent::RecentPrices;
 
 /// Calls that share a request. If they name more SKUs than one request may have, they need several
 /// requests.
 const MAX_BATCH: usize = 128;
+
+/// A request that takes longer holds up no further calls.
+const OVERLAP_AFTER: Duration = Duration::from_millis(100);
+
+/// Enough requests at once for the 2 s in which the client gives up a catalog.
+const LANES: usize = 24;
 
 /// If no catalog answers, shoppers can buy at the prices in their carts for this time.
 pub(crate) const PRICES_VALID_WITHOUT_CATALOG: Duration = Duration::from_secs(24 * 60 * 60);
@@ -27,7 +36,10 @@ struct Call {
 
 /// Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct Catalog(Batcher<Call, Result<PriceQuotes, String>>);
+pub(crate) struct Catalog {
+    calls: Batcher<Call, Result<PriceQuotes, String>>,
+    recent: Arc<Mutex<RecentPrices>>,
+}
 
 impl Catalog {
     pub(crate) fn new(client: CatalogClient) -> Self {
@@ -47,7 +59,31 @@ impl Catalog {
                 asked.iter().map(each).collect()
             }
         };
-        Self(Batcher::start("prices", MAX_BATCH, 1, ask))
+        Self {
+            calls: Batcher::overlapping("prices", MAX_BATCH, LANES, OVERLAP_AFTER, ask),
+            recent: Arc::new(Mutex::new(RecentPrices::new(Instant::now()))),
+        }
+    }
+
+    fn recent(&self) -> MutexGuard<'_, RecentPrices> {
+        self.recent.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The price for a new line of a cart, or `None` if the shop does not sell the SKU. During a
+    /// rush, it can be a second old.
+    pub(crate) async fn recent_price(
+        &self,
+        context: &CallContext,
+        sku: &Sku,
+    ) -> Result<Option<PriceQuote>, ClientError> {
+        let asked = Instant::now();
+        let known = self.recent().find(sku, asked);
+        if known.is_some() {
+            return Ok(known);
+        }
+        let mut prices = self.prices(context, std::slice::from_ref(sku)).await?;
+        let quote = prices.quotes.pop();
+        Ok(quote.inspect(|quote| self.recent().keep(quote, asked)))
     }
 
     /// The prices of these SKUs. The result lacks SKUs that the shop does not sell.
@@ -60,7 +96,7 @@ impl Catalog {
             context: context.clone(),
             skus: skus.to_vec(),
         };
-        let prices = self.0.load(call).await.map_err(|_| {
+        let prices = self.calls.load(call).await.map_err(|_| {
             ClientError::Unavailable("too many calls wait for the catalog".to_owned())
         })?;
         prices.map_err(ClientError::Unavailable)

@@ -17,7 +17,7 @@ use crate::{
     assistants::AssistantStore,
     business::BusinessStore,
     cart::{self, Carts, Holds},
-    checkout::{Acknowledger, Checkouts, LiveServices, Quotes},
+    checkout::{Acknowledger, Checkouts, Commands, LiveServices, Quotes},
     config::ServeArgs,
     database::{self, Connections, DatabaseError},
     digital::{Digital, Provider},
@@ -249,6 +249,7 @@ fn checkouts(
             life: life.clone(),
         },
         services: LiveServices {
+            commands: Commands::new(inventory.clone()),
             inventory,
             payments,
             hold: args.payment.hold(),

@@ -111,7 +111,11 @@ async fn measure(supervisor: &Supervisor, bench: &mut Bench<'_>) -> anyhow::Resu
     Ok(())
 }
 
-async fn at_the_peak(supervisor: &Supervisor, shoppers: &Rc<Shoppers>, bench: &mut Bench<'_>) -> anyhow::Result<()> {
+async fn at_the_peak(
+    supervisor: &Supervisor,
+    shoppers: &Rc<Shoppers>,
+    bench: &mut Bench<'_>,
+) -> anyhow::Result<()> {
     let topology = supervisor.topology();
     shoppers.take_counts();
     let before = ProcessorTime::read(&topology);
@@ -154,7 +158,11 @@ async fn latency(shoppers: &Rc<Shoppers>, bench: &mut Bench<'_>) -> anyhow::Resu
     Ok(())
 }
 
-async fn without_postgres(supervisor: &Supervisor, shoppers: &Rc<Shoppers>, bench: &mut Bench<'_>) -> anyhow::Result<()> {
+async fn without_postgres(
+    supervisor: &Supervisor,
+    shoppers: &Rc<Shoppers>,
+    bench: &mut Bench<'_>,
+) -> anyhow::Result<()> {
     let topology = supervisor.topology();
     shoppers.take_counts();
     supervisor.kill("postgres")?;

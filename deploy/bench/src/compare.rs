@@ -8,7 +8,9 @@ use comfy_table::Table;
 use deploy::Programs;
 use serde_json::json;
 
-use super::{Bench, BenchArgs, Output, checkout::processor::OF_ALL_PROGRAMS, measure, table::median};
+use super::{
+    Bench, BenchArgs, Output, checkout::processor::OF_ALL_PROGRAMS, measure, table::median,
+};
 
 pub(super) fn build(
     commit: &str,
@@ -82,16 +84,19 @@ pub(super) fn run(args: &BenchArgs, older: &Programs, today: &Programs) -> anyho
         Output::Json => println!("{}", document(&pairs)?),
         Output::Table => print(&pairs),
     }
-    args.fail_at.map_or(Ok(()), |percent| judge(&pairs, percent))
+    args.fail_at
+        .map_or(Ok(()), |percent| judge(&pairs, percent))
 }
 
 /// Fails if the median turn needed `percent` more processor time for a checkout.
 fn judge(pairs: &BTreeMap<Name, Pair>, percent: u16) -> anyhow::Result<()> {
-    let found = pairs.iter().find(|((_, figure, _), _)| figure == OF_ALL_PROGRAMS);
+    let found = pairs
+        .iter()
+        .find(|((_, figure, _), _)| figure == OF_ALL_PROGRAMS);
     let ratios = found.map(|(_, pair)| pair.ratios());
-    let ratios = ratios
-        .filter(|ratios| !ratios.is_empty())
-        .context("--fail-at needs the processor time of checkouts; run `checkout` with its part `peak`")?;
+    let ratios = ratios.filter(|ratios| !ratios.is_empty()).context(
+        "--fail-at needs the processor time of checkouts; run `checkout` with its part `peak`",
+    )?;
     let more = (median(ratios) - 1.0) * 100.0;
     ensure!(
         more < f64::from(percent),

@@ -4,7 +4,10 @@ use std::{
     collections::BTreeMap,
     net::SocketAddr,
     process::Command,
-    sync::{Arc, Mutex, atomic::{AtomicUsize, Ordering}},
+    sync::{
+        Arc, Mutex,
+        atomic::{AtomicUsize, Ordering},
+    },
 };
 
 use axum::{
@@ -19,8 +22,11 @@ use reqwest::{Client, Method, StatusCode};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use sqlx::{Connection, PgConnection};
-use storefront_service::{Listeners, events::{MISSED_EVENTS, MissedEvents, MissedRequest, Place}};
 pub(crate) use storefront_service::testing::eventually;
+use storefront_service::{
+    Listeners,
+    events::{MISSED_EVENTS, MissedEvents, MissedRequest, Place},
+};
 use storefront_token::{Permission, testing::TestKeys};
 use test_servers::{ServiceProcess, TestRedis, database, free_address};
 use tokio::net::TcpListener;
@@ -72,7 +78,10 @@ async fn order(
         .ok_or(StatusCode::NOT_FOUND)
 }
 
-async fn orders_to_tell(State(orders): State<Orders>, Json(request): Json<OrdersToTellRequest>) -> Json<Value> {
+async fn orders_to_tell(
+    State(orders): State<Orders>,
+    Json(request): Json<OrdersToTellRequest>,
+) -> Json<Value> {
     let orders = orders.lock().unwrap();
     let mut ids = request.ids;
     let mut without_browsers = Vec::new();
@@ -82,7 +91,10 @@ async fn orders_to_tell(State(orders): State<Orders>, Json(request): Json<Orders
             _ => without_browsers.push(id),
         }
     }
-    let found: Vec<_> = ids.iter().filter_map(|id| orders.get(&id.to_string())).collect();
+    let found: Vec<_> = ids
+        .iter()
+        .filter_map(|id| orders.get(&id.to_string()))
+        .collect();
     Json(json!({"orders": found, "without_browsers": without_browsers}))
 }
 
@@ -94,7 +106,10 @@ fn place(row: usize) -> Place {
 }
 
 /// Returns pages of 20 events.
-async fn missed_events(State(outbox): State<Outbox>, Json(request): Json<MissedRequest>) -> Json<MissedEvents> {
+async fn missed_events(
+    State(outbox): State<Outbox>,
+    Json(request): Json<MissedRequest>,
+) -> Json<MissedEvents> {
     let mut missed = MissedEvents::default();
     for (row, event) in (1..).zip(outbox.lock().unwrap().iter()) {
         let at = place(row);
@@ -156,7 +171,10 @@ impl Running {
             .route("/internal/v1/orders/{id}", get(order))
             .route(paths::ORDERS_TO_TELL, post(orders_to_tell))
             .route_layer(axum::middleware::map_request(count))
-            .route(MISSED_EVENTS, post(missed_events).with_state(outbox.clone()))
+            .route(
+                MISSED_EVENTS,
+                post(missed_events).with_state(outbox.clone()),
+            )
             .route("/internal/v1/stock", post(stock))
             .route("/internal/v1/contract-texts/{language}", get(texts))
             .with_state(orders.clone());

@@ -71,6 +71,13 @@ pub(crate) struct Loaded {
     place: Place,
 }
 
+/// A cart as a request has read or written it a moment ago.
+pub(crate) struct Known {
+    pub(crate) record: CartRecord,
+    /// A time before that, in seconds since the Unix epoch.
+    pub(crate) since: i64,
+}
+
 /// Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Carts {
@@ -256,6 +263,31 @@ impl Carts {
         Err(CartError::Unavailable(
             "the cart changes all the time".to_owned(),
         ))
+    }
+
+    /// Changes a cart without reading it again. Returns false if it may have another version now,
+    /// and the caller has to use [`Self::change`].
+    pub(crate) async fn change_known(
+        &self,
+        owner: &Owner,
+        known: Known,
+        change: impl FnOnce(&mut CartRecord),
+    ) -> bool {
+        // After a failure of Redis, the same version can stand for other content.
+        if self.may_lack_changes(owner) || self.redis.failed_at() + AFTER_FAILURE_S >= known.since {
+            return false;
+        }
+        let mut record = known.record.clone();
+        change(&mut record);
+        if record == known.record {
+            return false;
+        }
+        let expected = known.record.version;
+        record.version = expected + 1;
+        self.redis
+            .write(owner.shopper, expected, &record, None)
+            .await
+            == Ok(true)
     }
 
     /// Returns whether this instance reads the cart from PostgreSQL, which gets changes half a

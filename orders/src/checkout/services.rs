@@ -10,7 +10,10 @@ use orders_api::MAX_CART_LINES;
 use storefront_types::{CallContext, OrderId, Quantity, Sku};
 use time::OffsetDateTime;
 
-use super::purchase::Services;
+use super::{
+    commands::{Command, Commands},
+    purchase::Services,
+};
 use crate::{
     cart::{Holder, Holds, TooMuchHeld},
     order::AcceptedOrder,
@@ -31,6 +34,7 @@ const LONGEST_PAGE: Duration = Duration::from_secs(24 * 60 * 60);
 #[derive(Clone)]
 pub(crate) struct LiveServices {
     pub(crate) inventory: InventoryClient,
+    pub(crate) commands: Commands,
     pub(crate) payments: Payments,
     /// The inventory holds units for this time while the shopper pays.
     pub(crate) hold: Duration,
@@ -60,6 +64,10 @@ pub(crate) fn purchase_lines(units: impl IntoIterator<Item = (Sku, u32)>) -> Vec
 }
 
 impl LiveServices {
+    async fn send(&self, command: Command) -> Result<Outcome, ClientError> {
+        self.commands.send(&self.context, command).await
+    }
+
     /// The page that finishes the checkout after the shopper paid.
     fn return_url(&self, id: OrderId) -> String {
         format!("{}/checkout/return?cart={id}", self.shop_url)
@@ -85,7 +93,7 @@ impl Services for LiveServices {
             lines: purchase_lines(order.taken()),
             memo: order.encode(),
         };
-        let outcome = self.inventory.purchase(&self.context, &request).await;
+        let outcome = self.send(Command::Purchase(request)).await;
         crate::fault::after("purchase");
         outcome
     }
@@ -109,7 +117,7 @@ impl Services for LiveServices {
             ttl_ms,
             memo,
         };
-        let outcome = self.inventory.reserve(&self.context, &request).await;
+        let outcome = self.send(Command::Reserve(request)).await;
         crate::fault::after("reserve");
         let is_refused =
             |outcome: &Outcome| !outcome.replayed && outcome.outcome != OutcomeCode::Ok;
@@ -120,7 +128,7 @@ impl Services for LiveServices {
     }
 
     async fn confirm(&self, id: OrderId) -> Result<Outcome, ClientError> {
-        let outcome = self.inventory.confirm(&self.context, id.into()).await;
+        let outcome = self.send(Command::Confirm(id.into())).await;
         crate::fault::after("confirm");
         if outcome
             .as_ref()

@@ -41,24 +41,44 @@ impl<Q: Send + Sync + 'static, A: Send + 'static> Batcher<Q, A> {
         F: Fn(Arc<Vec<Q>>) -> W + Clone + Send + 'static,
         W: Future<Output = Batched<A>> + Send + 'static,
     {
+        Self::overlapping(name, max, lanes, Duration::ZERO, run)
+    }
+
+    /// Like [`Self::start`], but the next batch gathers its calls until the last one has ended, or
+    /// has run for `after`. So batches are large, and one that hangs holds up nobody else.
+    pub(crate) fn overlapping<F, W>(
+        name: &'static str,
+        max: usize,
+        lanes: usize,
+        after: Duration,
+        run: F,
+    ) -> Self
+    where
+        F: Fn(Arc<Vec<Q>>) -> W + Clone + Send + 'static,
+        W: Future<Output = Batched<A>> + Send + 'static,
+    {
         let (queue, waiting) = mpsc::channel(QUEUE);
         let waiting = Arc::new(tokio::sync::Mutex::new(waiting));
         for _ in 0..lanes {
-            tokio::spawn(lane(name, max, waiting.clone(), run.clone()));
+            tokio::spawn(lane(name, max, after, waiting.clone(), run.clone()));
         }
         Self { queue }
     }
 
     pub(crate) async fn load(&self, call: Q) -> Result<A, DatabaseError> {
-        self.load_within(call, PATIENCE).await
+        in_database_span(self.load_within(call, PATIENCE)).await
     }
 
-    async fn load_within(&self, call: Q, patience: Duration) -> Result<A, DatabaseError> {
+    pub(crate) async fn load_within(
+        &self,
+        call: Q,
+        patience: Duration,
+    ) -> Result<A, DatabaseError> {
         let (answer, answered) = oneshot::channel();
         self.queue
             .try_send((call, answer))
             .map_err(|_| DatabaseError::Full)?;
-        match tokio::time::timeout(patience, in_database_span(answered)).await {
+        match tokio::time::timeout(patience, answered).await {
             Ok(Ok(answer)) => answer,
             // The process is shutting down.
             Ok(Err(_)) => Err(DatabaseError::Unavailable),
@@ -70,6 +90,7 @@ impl<Q: Send + Sync + 'static, A: Send + 'static> Batcher<Q, A> {
 async fn lane<Q, A, F, W>(
     name: &'static str,
     max: usize,
+    overlap_after: Duration,
     waiting: Arc<tokio::sync::Mutex<mpsc::Receiver<Waiting<Q, A>>>>,
     run: F,
 ) where
@@ -77,21 +98,29 @@ async fn lane<Q, A, F, W>(
     F: Fn(Arc<Vec<Q>>) -> W,
     W: Future<Output = Batched<A>>,
 {
-    let mut batch = Vec::with_capacity(max);
-    while waiting.lock().await.recv_many(&mut batch, max).await > 0 {
+    let mut batch = Vec::new();
+    loop {
+        let mut turn = waiting.lock().await;
+        if turn.recv_many(&mut batch, max).await == 0 {
+            return;
+        }
         metrics::histogram!("orders_batched_calls", "call" => name).record(batch.len() as f64);
         let (calls, answers): (Vec<Q>, Vec<_>) = batch.drain(..).unzip();
         let count = calls.len();
-        // After a panic, the next batches still run.
-        let results = AssertUnwindSafe(run(Arc::new(calls)))
-            .catch_unwind()
-            .await
-            .unwrap_or_else(|_| {
-                metrics::counter!("orders_batch_panics_total", "call" => name).increment(1);
-                (0..count)
-                    .map(|_| Err(DatabaseError::Unavailable))
-                    .collect()
-            });
+        // After a panic, the next batches still run. The box keeps idle lanes small.
+        let mut running = Box::pin(AssertUnwindSafe(run(Arc::new(calls))).catch_unwind());
+        let early = tokio::time::timeout(overlap_after, &mut running).await;
+        drop(turn);
+        let ended = match early {
+            Ok(ended) => ended,
+            Err(_) => running.await,
+        };
+        let results = ended.unwrap_or_else(|_| {
+            metrics::counter!("orders_batch_panics_total", "call" => name).increment(1);
+            (0..count)
+                .map(|_| Err(DatabaseError::Unavailable))
+                .collect()
+        });
         for (answer, result) in answers.into_iter().zip(results) {
             // Some callers may have given up.
             let _ = answer.send(result);
@@ -151,6 +180,20 @@ mod tests {
             [1, 3, 1],
             "no batch exceeds the maximum"
         );
+    }
+
+    #[tokio::test]
+    async fn a_batch_that_hangs_holds_up_no_other() {
+        let hangs_at_13 = |numbers: Arc<Vec<u32>>| async move {
+            if numbers.contains(&13) {
+                std::future::pending::<()>().await;
+            }
+            numbers.iter().map(|number| Ok(*number)).collect()
+        };
+        let moment = Duration::from_millis(10);
+        let batcher = Batcher::overlapping("hanging", 1, 2, moment, hangs_at_13);
+        assert!(batcher.load_within(13, moment).await.is_err());
+        assert_eq!(batcher.load(14).await.unwrap(), 14);
     }
 
     #[tokio::test]

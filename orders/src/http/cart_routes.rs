@@ -1,6 +1,12 @@
 //! Carts.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicI64, Ordering},
+    },
+    time::Duration,
+};
 
 use axum::extract::State;
 use http::{HeaderMap, StatusCode};
@@ -21,6 +27,9 @@ use crate::{
 /// Longest wait for the inventory's leader. A new connection to another continent takes half a
 /// second.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The second in which the leader last answered. Further new carts of that second do not ask it.
+static LEADER_ANSWERED_AT: AtomicI64 = AtomicI64::new(0);
 
 impl From<CartError> for ProblemResponse {
     fn from(error: CartError) -> Self {
@@ -107,6 +116,7 @@ impl Shop {
         sku: &Sku,
     ) -> Result<(), ProblemResponse> {
         if !database::is_unavailable()
+            || LEADER_ANSWERED_AT.load(Ordering::Relaxed) == now()
             || !self
                 .checkouts
                 .carts
@@ -127,6 +137,9 @@ impl Shop {
         let stock = inventory
             .stock(context, sku, Consistency::Linearizable)
             .await;
+        if stock.is_ok() {
+            LEADER_ANSWERED_AT.store(now(), Ordering::Relaxed);
+        }
         stock.map(drop).map_err(|error| {
             tracing::warn!(%error, "refusing a new cart, because neither PostgreSQL nor the inventory answers");
             unavailable("this region can sell nothing now; use another region, or try again in a few seconds")
@@ -203,16 +216,16 @@ pub(super) async fn add(
 ) -> Answer {
     let claims = shop.sessions.needed(&headers)?;
     let owner = Owner::from(&*claims);
-    let prices = shop
+    let quote = shop
         .checkouts
         .catalog
-        .prices(&context, std::slice::from_ref(&sku))
+        .recent_price(&context, &sku)
         .await
         .map_err(|error| {
             tracing::warn!(%error, "no catalog answers");
             unavailable("the shop does not know its prices now; try again in a few seconds")
         })?;
-    let Some(quote) = prices.quotes.first() else {
+    let Some(quote) = quote else {
         let detail = format!("this shop does not sell {sku}");
         return Err(Problem::new(ProblemType::UnknownSku)
             .detail(detail)

@@ -35,8 +35,9 @@ const ORDERS_OF_SKU: &str = "
         where upper(sku) = any(upper($1) || $2) and order_id < first_id(now() - interval '30 days') offset 0) item order by order_id desc limit $3)
     limit $3";
 
-/// Pause between two runs of [`index_new_words`].
-const INDEX_EVERY: Duration = Duration::from_secs(60);
+/// Pause between two runs of [`index_new_words`]. It must come before 4 MB of words wait, because
+/// the statement that records orders would otherwise index them, while its checkouts wait.
+const INDEX_EVERY: Duration = Duration::from_secs(5);
 
 /// PostgreSQL keeps the words of new orders in an unsorted list of up to 4 MB, which each search
 /// reads. For a phone number without a country, 10,000 such orders take half a second. So this task
