@@ -1,4 +1,4 @@
-# A tag such as v1.2.0 publishes programs, a chart, an SBOM, and images.
+# A tag such as v1.2.0 publishes archives, Debian packages, a chart, an SBOM, and images.
 # Set the repository's variable IMAGE_REGISTRY to the host of a registry. For another one than GitHub's, also set IMAGE_REGISTRY_USER and the secret
 # IMAGE_REGISTRY_TOKEN.
 name: Release
@@ -64,13 +64,26 @@ jobs:
           provenance: mode=max
           push: true
           tags: ${{ steps.image.outputs.tags }}
-      - run: tar -C programs -czf "storefront-$TAG-linux-$ARCH.tar.gz" .
-        env: {TAG: "${{ github.ref_name }}", ARCH: "${{ matrix.arch }}"}
+
+  # On Debian 12, because the program needs at least the C library of the machine that built it.
+  packages:
+    strategy:
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    container: rust:1.95-bookworm
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v7
+        with: {persist-credentials: false}
+      - name: The tag is the version in Cargo.toml
+        run: grep -qxF "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
+      - run: cargo deploy package archive deb
       - uses: actions/upload-artifact@v7
-        with: {name: "programs-${{ matrix.arch }}", path: "storefront-*.tar.gz"}
+        with: {name: "programs-${{ matrix.runner }}", path: target/packages}
 
   publish:
-    needs: build
+    needs: [build, packages]
     runs-on: ubuntu-latest
     timeout-minutes: 20
     permissions: {contents: write, packages: write, id-token: write, attestations: write}

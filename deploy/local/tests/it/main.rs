@@ -4,6 +4,7 @@
 
 mod accessibility;
 mod backup_script;
+mod buyer;
 mod chart;
 mod contract;
 mod features;

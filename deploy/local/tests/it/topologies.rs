@@ -13,6 +13,7 @@ mod far_regions;
 pub(crate) mod faults;
 mod flash_sale;
 mod forms;
+pub(crate) mod installed;
 mod launcher;
 mod links;
 mod messages;

@@ -1,0 +1,112 @@
+//! The program `storefront`, alone in a folder, with neither sources nor a compiler.
+
+use std::{
+    fs,
+    path::{Path, PathBuf},
+    process::{Command, Output},
+};
+
+use deploy_api::Topology;
+use tempfile::TempDir;
+
+use crate::{
+    buyer::Buyer,
+    running::{program, text},
+};
+
+/// A user whose shop stops even if the test fails.
+struct User {
+    program: PathBuf,
+    home: TempDir,
+}
+
+impl User {
+    fn run(&self, line: &str) -> Output {
+        Command::new(&self.program)
+            .args(line.split(' '))
+            .env_clear()
+            .env("PATH", "/usr/sbin:/usr/bin:/sbin:/bin")
+            .env("HOME", self.home.path())
+            .current_dir(self.home.path())
+            .output()
+            .unwrap()
+    }
+
+    fn succeeds(&self, line: &str) -> String {
+        let output = self.run(line);
+        assert!(output.status.success(), "{line}: {}", text(&output));
+        text(&output)
+    }
+}
+
+impl Drop for User {
+    fn drop(&mut self) {
+        self.run("down");
+    }
+}
+
+pub(crate) async fn runs_a_whole_shop(program: &Path) {
+    let user = User {
+        program: program.to_owned(),
+        home: tempfile::tempdir().unwrap(),
+    };
+    let stopped = text(&user.run("status"));
+    assert!(stopped.contains("`storefront up"), "{stopped}");
+
+    let started = user.succeeds("up --detach --topology one-region");
+    assert!(started.contains("`storefront down`"), "{started}");
+    assert!(!started.contains("cargo"), "{started}");
+    assert!(started.contains("become its owner"), "{started}");
+    let shop = user
+        .home
+        .path()
+        .join(".local/share/storefront/deploy/default");
+    let topology = Topology::read(&shop.join("topology.json")).unwrap();
+    Buyer::at(&topology).buy_once().await;
+    user.succeeds("chaos audit");
+
+    let node = topology.process("inventory-eu").unwrap().pid.unwrap();
+    let loaded = fs::read_to_string(format!("/proc/{node}/maps")).unwrap();
+    assert!(
+        loaded.contains("disk_faults"),
+        "drills cannot break the disk"
+    );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn one_file_runs_a_whole_shop() {
+    let built = PathBuf::from(program("storefront").get_program());
+    // A hard link needs the same file system.
+    let folder = tempfile::tempdir_in(deploy::target_directory()).unwrap();
+    let alone = folder.path().join("downloaded");
+    fs::hard_link(built, &alone).unwrap();
+    runs_a_whole_shop(&alone).await;
+}
+
+#[test]
+fn links_and_commands_reach_the_same_programs() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut storefront = program("storefront");
+    let written = storefront.arg("package-files").arg(folder.path()).output();
+    let written = written.unwrap();
+    assert!(written.status.success(), "{}", text(&written));
+    let links = folder.path().join("programs");
+    std::os::unix::fs::symlink(storefront.get_program(), links.join("storefront")).unwrap();
+    let help = |mut command: Command| text(&command.arg("--help").output().unwrap());
+    for name in [
+        "orders",
+        "catalog",
+        "chaos",
+        "inventoryctl",
+        "storefront-edge",
+    ] {
+        let alone = help(program(name));
+        assert_eq!(help(Command::new(links.join(name))), alone);
+        let mut command = program("storefront");
+        command.arg(name);
+        assert_eq!(help(command), alone);
+    }
+    assert!(!help(program("storefront")).contains("sqlx-prepare"));
+    let manual = folder.path().join("share/man/man1/storefront-up.1.gz");
+    assert!(manual.exists());
+}
