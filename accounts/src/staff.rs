@@ -6,6 +6,7 @@ mod customers;
 mod people;
 mod role;
 mod secret;
+mod sellers;
 mod sessions;
 mod sign_in;
 mod views;

@@ -7,7 +7,7 @@ use accounts_api::{
     KeysOfColleague, NewApiKey, RoleChange,
 };
 use axum::{
-    extract::{Path, State},
+    extract::{Path, Query, State, rejection::QueryRejection},
     response::IntoResponse,
 };
 use http::StatusCode;
@@ -18,7 +18,7 @@ use storefront_service::{
     ProblemResponse, Staff, StrictJson, StrictQuery, audit, invalid, private,
 };
 use storefront_token::Permission;
-use storefront_types::{Problem, ProblemType};
+use storefront_types::{Problem, ProblemType, SellerId};
 use texts::{Email, clean};
 use time::{Duration, OffsetDateTime};
 use utoipa::IntoParams;
@@ -26,8 +26,8 @@ use uuid::Uuid;
 
 use super::{
     role::{self, OWNER, require_now},
-    secret,
-    sign_in::{KEY_PREFIX, add},
+    secret, sellers,
+    sign_in::{self, KEY_PREFIX, add},
 };
 use crate::state::{Accounts, Answer, unavailable};
 
@@ -68,63 +68,94 @@ pub(super) fn parsed_id(id: &str) -> Result<Uuid, ProblemResponse> {
     id.parse().map_err(|_| invalid("id", "an id is a UUID"))
 }
 
-/// Lists the colleagues.
-#[utoipa::path(get, path = accounts_api::paths::admin::STAFF, extensions(("x-permission" = json!("any"))),
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct ListQuery {
+    /// Only the colleagues of this seller. A seller always gets its own ones.
+    seller: Option<String>,
+}
+
+/// Lists the colleagues, those of the shop first.
+#[utoipa::path(get, path = accounts_api::paths::admin::STAFF, params(ListQuery), extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))),
     responses((status = 200, body = Colleagues)))]
-pub(crate) async fn list(State(accounts): State<Arc<Accounts>>) -> Answer {
-    let all = sqlx::query_as::<_, (Uuid, String, String)>(
-        "select id, name, role from staff order by name, id limit $1",
+pub(crate) async fn list(
+    State(accounts): State<Arc<Accounts>>,
+    staff: Staff,
+    query: Result<Query<ListQuery>, QueryRejection>,
+) -> Answer {
+    // This route has always ignored parameters that it does not know.
+    let Query(query) = query.map_err(|_| invalid("seller", "name one seller"))?;
+    let scope = staff.scope();
+    let wanted = query.seller.map(|seller| seller.replace('\0', ""));
+    let all = sqlx::query_as::<_, (Uuid, String, String, Option<String>)>(
+        "select id, name, role, seller from staff where $2::text is null or seller = $2 order by seller nulls first, name, id limit $1",
     );
     let all = all
         .bind(MAX_ROWS)
+        .bind(scope.as_argument().or(wanted.as_deref()))
         .fetch_all(&accounts.sql)
         .await
         .map_err(|error| unavailable(&error))?;
     let items = all
         .into_iter()
-        .map(|(id, name, role)| Colleague {
-            id,
-            name,
-            role,
-            seller: None,
-        })
+        .map(|(id, name, role, seller)| Colleague { id, name, role, seller: sellers::parsed(seller) })
         .collect();
     Ok(private(StatusCode::OK, &Colleagues { items }))
 }
 
-/// Invites a colleague, who then adds a passkey.
+/// Invites a colleague, who then adds a passkey. A seller's colleague who has none yet gets a new
+/// link, so the request can be repeated.
 #[utoipa::path(post, path = accounts_api::paths::admin::STAFF, request_body = ColleagueRequest,
-    extensions(("x-permission" = json!("staff"))),
+    extensions(("x-permission" = json!("staff")), ("x-seller" = json!(true))),
     responses((status = 201, body = Invited), (status = 409, body = Problem)))]
 pub(crate) async fn invite(
     State(accounts): State<Arc<Accounts>>,
     staff: Staff,
     StrictJson(ColleagueRequest {
-        name, email, role, ..
+        name, email, role, seller
     }): StrictJson<ColleagueRequest>,
 ) -> Answer {
     let name = checked_name(&name)?;
     let email = Email::parse(&email).map_err(|reason| invalid("email", reason))?;
-    let id = Uuid::now_v7();
+    let seller = sellers::employer(&staff, seller, &role)?;
+    let employer = seller.as_ref().map(SellerId::as_str);
     let mut sql = accounts
         .sql
         .begin()
         .await
         .map_err(|error| unavailable(&error))?;
-    let granted = checked_role(&mut *sql, &role).await?;
+    let granted = match employer {
+        Some(_) => Permission::OF_SELLERS.iter().copied().collect(),
+        None => checked_role(&mut *sql, &role).await?,
+    };
     require_now(
         &mut sql,
         &staff,
         granted.into_iter().chain([Permission::Staff]),
     )
     .await?;
+    let waiting = match employer {
+        Some(employer) => sellers::invited_before(&mut sql, employer, &email).await?,
+        None => None,
+    };
+    if let (Some(employer), None) = (employer, waiting) {
+        sellers::require_room(&mut sql, employer).await?;
+    }
+    let id = waiting.unwrap_or_else(Uuid::now_v7);
+    let mut content = json!({"role": role});
+    if let Some(employer) = employer {
+        content["seller"] = employer.into();
+    }
     let invite = async {
-        let invitation = add(&mut sql, (id, &name, email.as_str(), &role)).await?;
+        let invitation = match waiting {
+            Some(id) => sign_in::invite(&mut sql, id).await?,
+            None => add(&mut sql, (id, &name, email.as_str(), &role), employer).await?,
+        };
         audit::record_change(
             &mut sql,
             ("staff", &id.to_string()),
             None,
-            Some((1, &json!({"role": role}))),
+            Some((1, &content)),
         )
         .await?;
         sql.commit().await.map(|()| invitation)
@@ -144,7 +175,7 @@ pub(crate) async fn invite(
         id,
         name,
         role,
-        seller: None,
+        seller,
     };
     Ok(private(
         StatusCode::CREATED,
@@ -156,13 +187,18 @@ pub(crate) async fn invite(
 }
 
 /// Locks the colleagues, so that two owners cannot remove each other at the same time. Returns the
-/// role of one.
-async fn locked_role(sql: &mut PgConnection, id: Uuid) -> Result<Option<String>, sqlx::Error> {
+/// role and the seller of one that the caller may see.
+async fn locked_role(
+    sql: &mut PgConnection,
+    staff: &Staff,
+    id: Uuid,
+) -> Result<Option<(String, Option<String>)>, sqlx::Error> {
     sqlx::query("lock table staff in share row exclusive mode")
         .execute(&mut *sql)
         .await?;
-    sqlx::query_scalar("select role from staff where id = $1")
+    sqlx::query_as("select role, seller from staff where id = $1 and ($2::text is null or seller = $2)")
         .bind(id)
+        .bind(staff.scope().as_argument())
         .fetch_optional(sql)
         .await
 }
@@ -207,7 +243,7 @@ pub(crate) struct RemoveQuery {
 
 /// Removes a colleague and ends the sessions. The last token expires within 10 minutes.
 #[utoipa::path(delete, path = accounts_api::paths::admin::COLLEAGUE, params(("id" = Uuid, Path), RemoveQuery),
-    extensions(("x-permission" = json!("staff"))), responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
+    extensions(("x-permission" = json!("staff")), ("x-seller" = json!(true))), responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
 pub(crate) async fn remove(
     State(accounts): State<Arc<Accounts>>,
     staff: Staff,
@@ -231,11 +267,14 @@ async fn replace(
         .begin()
         .await
         .map_err(|error| unavailable(&error))?;
-    let before = locked_role(&mut sql, id)
+    let (before, seller) = locked_role(&mut sql, staff, id)
         .await
         .map_err(|error| unavailable(&error))?
         .ok_or(ProblemType::NotFound)?;
-    let had = role::permissions(&mut *sql, &before)
+    if seller.is_some() && role.is_some() {
+        return Err(sellers::one_role());
+    }
+    let had = role::of_colleague(&mut *sql, &before, seller.as_deref())
         .await
         .map_err(|error| unavailable(&error))?
         .unwrap_or_default();
@@ -307,6 +346,7 @@ struct KeyRow {
     created_by: Option<Uuid>,
     creator: Option<String>,
     last_used_at: Option<OffsetDateTime>,
+    seller: Option<String>,
 }
 
 /// Returns the colleague who makes a key. If another key makes it, this is the colleague who made
@@ -325,14 +365,17 @@ async fn creator(
 }
 
 /// Lists the API keys without their secrets.
-#[utoipa::path(get, path = accounts_api::paths::admin::API_KEYS, extensions(("x-permission" = json!("api-keys"))),
+#[utoipa::path(get, path = accounts_api::paths::admin::API_KEYS, extensions(("x-permission" = json!("api-keys")), ("x-seller" = json!(true))),
     responses((status = 200, body = ApiKeys)))]
-pub(crate) async fn keys(State(accounts): State<Arc<Accounts>>) -> Answer {
+pub(crate) async fn keys(State(accounts): State<Arc<Accounts>>, staff: Staff) -> Answer {
+    let scope = staff.scope();
     let all = sqlx::query_as::<_, KeyRow>(
-        "select id, name, permissions, expires_at, created_by, creator, last_used_at from api_key order by name, id limit $1",
+        "select id, name, permissions, expires_at, created_by, creator, last_used_at, seller from api_key
+         where $2::text is null or seller = $2 order by seller nulls first, name, id limit $1",
     );
     let all = all
         .bind(MAX_ROWS)
+        .bind(scope.as_argument())
         .fetch_all(&accounts.sql)
         .await
         .map_err(|error| unavailable(&error))?
@@ -345,7 +388,7 @@ pub(crate) async fn keys(State(accounts): State<Arc<Accounts>>) -> Answer {
         created_by: row.created_by,
         creator: row.creator,
         last_used_at: row.last_used_at,
-        seller: None,
+        seller: sellers::parsed(row.seller),
     };
     Ok(private(
         StatusCode::OK,
@@ -355,9 +398,10 @@ pub(crate) async fn keys(State(accounts): State<Arc<Accounts>>) -> Answer {
     ))
 }
 
-/// Creates an API key. It can only have permissions that the caller has.
+/// Creates an API key. It can only have permissions that the caller has. The key of a seller reaches
+/// only the objects of this seller.
 #[utoipa::path(post, path = accounts_api::paths::admin::API_KEYS, request_body = ApiKeyRequest,
-    extensions(("x-permission" = json!("api-keys"))), responses((status = 201, body = NewApiKey), (status = 403, body = Problem)))]
+    extensions(("x-permission" = json!("api-keys")), ("x-seller" = json!(true))), responses((status = 201, body = NewApiKey), (status = 403, body = Problem)))]
 pub(crate) async fn create_key(
     State(accounts): State<Arc<Accounts>>,
     staff: Staff,
@@ -389,12 +433,16 @@ pub(crate) async fn create_key(
         permissions.iter().copied().chain([Permission::ApiKeys]),
     )
     .await?;
+    let scope = staff.scope();
+    if let Some(seller) = scope.as_argument() {
+        sellers::require_room(&mut sql, seller).await?;
+    }
     let (created_by, creator) = creator(&mut sql, &staff)
         .await
         .map_err(|error| unavailable(&error))?;
     let save = async {
         let save = sqlx::query(
-            "insert into api_key (id, hash, name, permissions, expires_at, created_by, creator) values ($1, $2, $3, $4, $5, $6, $7)",
+            "insert into api_key (id, hash, name, permissions, expires_at, created_by, creator, seller) values ($1, $2, $3, $4, $5, $6, $7, $8)",
         );
         let save = save
             .bind(id)
@@ -404,6 +452,7 @@ pub(crate) async fn create_key(
         save.bind(expires_at)
             .bind(created_by)
             .bind(&creator)
+            .bind(scope.as_argument())
             .execute(&mut *sql)
             .await?;
         let content = json!({"name": name, "permissions": names});
@@ -426,14 +475,14 @@ pub(crate) async fn create_key(
         created_by,
         creator,
         last_used_at: None,
-        seller: None,
+        seller: scope.seller().cloned(),
     };
     Ok(private(StatusCode::CREATED, &NewApiKey { key, secret }))
 }
 
 /// Removes an API key. Its last token expires within 10 minutes.
 #[utoipa::path(delete, path = accounts_api::paths::admin::API_KEY, params(("id" = Uuid, Path)),
-    extensions(("x-permission" = json!("api-keys"))), responses((status = 204), (status = 404, body = Problem)))]
+    extensions(("x-permission" = json!("api-keys")), ("x-seller" = json!(true))), responses((status = 204), (status = 404, body = Problem)))]
 pub(crate) async fn remove_key(
     State(accounts): State<Arc<Accounts>>,
     staff: Staff,
@@ -447,8 +496,9 @@ pub(crate) async fn remove_key(
         .map_err(|error| unavailable(&error))?;
     require_now(&mut sql, &staff, [Permission::ApiKeys]).await?;
     let remove = async {
-        let removed = sqlx::query("delete from api_key where id = $1")
+        let removed = sqlx::query("delete from api_key where id = $1 and ($2::text is null or seller = $2)")
             .bind(id)
+            .bind(staff.scope().as_argument())
             .execute(&mut *sql)
             .await?
             .rows_affected()

@@ -21,6 +21,9 @@ use crate::state::{Accounts, Answer, unavailable};
 
 pub(super) const OWNER: &str = "owner";
 
+/// The role of all colleagues of sellers. A merchant may have given a role of the shop this name.
+pub(super) const SELLER: &str = "seller";
+
 const ROLES: [(&str, &[Permission]); 5] = [
     (OWNER, Permission::ALL),
     (
@@ -92,6 +95,18 @@ pub(super) async fn permissions(
     Ok(own.fetch_optional(sql).await?.map(|names| parsed(&names)))
 }
 
+/// What a colleague may do. `None` for an unknown role.
+pub(super) async fn of_colleague(
+    sql: impl PgExecutor<'_>,
+    role: &str,
+    seller: Option<&str>,
+) -> Result<Option<BTreeSet<Permission>>, sqlx::Error> {
+    match seller {
+        Some(_) => Ok(Some(Permission::OF_SELLERS.iter().copied().collect())),
+        None => permissions(sql, role).await,
+    }
+}
+
 /// Fails unless the caller has these permissions now. Tokens are valid for 10 minutes, so a token
 /// may belong to a colleague who was removed since.
 pub(super) async fn require_now(
@@ -110,10 +125,10 @@ pub(super) async fn require_now(
                 .await?
                 .map(|names| parsed(&names)));
         }
-        let role = sqlx::query_scalar::<_, String>("select role from staff where id = $1")
+        let role = sqlx::query_as::<_, (String, Option<String>)>("select role, seller from staff where id = $1")
             .bind(staff.id());
         match role.fetch_optional(&mut *sql).await? {
-            Some(role) => permissions(&mut *sql, &role).await,
+            Some((role, seller)) => of_colleague(&mut *sql, &role, seller.as_deref()).await,
             None => Ok(None),
         }
     };
@@ -265,7 +280,7 @@ async fn replace(
         }
         (_, Some(_)) => "update role set permissions = $2, version = version + 1 where name = $1",
         (_, None) => {
-            "delete from role where name = $1 and $2 = '{}' and not exists (select from staff where role = $1)"
+            "delete from role where name = $1 and $2 = '{}' and not exists (select from staff where role = $1 and seller is null)"
         }
     };
     let names: Vec<_> = after

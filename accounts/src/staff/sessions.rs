@@ -15,23 +15,25 @@ use storefront_types::{Problem, ProblemType};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-use super::{people::parsed_id, role::require_now};
+use super::{people::parsed_id, role::require_now, sellers::require_own};
 use crate::state::{Accounts, Answer, unavailable};
 
 /// A session ends after 12 hours, so a colleague has few.
 const MAX_ROWS: i64 = 200;
 
 /// Lists the sessions of a colleague, the last used one first.
-#[utoipa::path(get, path = accounts_api::paths::admin::COLLEAGUE_SESSIONS, params(("id" = Uuid, Path)), extensions(("x-permission" = json!("staff"))),
+#[utoipa::path(get, path = accounts_api::paths::admin::COLLEAGUE_SESSIONS, params(("id" = Uuid, Path)), extensions(("x-permission" = json!("staff")), ("x-seller" = json!(true))),
     responses((status = 200, body = ColleagueSessions)))]
-pub(crate) async fn list(State(accounts): State<Arc<Accounts>>, Path(id): Path<String>) -> Answer {
+pub(crate) async fn list(State(accounts): State<Arc<Accounts>>, staff: Staff, Path(id): Path<String>) -> Answer {
+    let id = parsed_id(&id)?;
+    require_own(&accounts.sql, &staff, id).await?;
     let open = sqlx::query_as::<_, (Uuid, String, String, OffsetDateTime, OffsetDateTime)>(
         "select id, device, address, created_at, last_used_at from staff_session
          where staff_id = $1 and created_at > now() - interval '12 hours' and last_used_at > now() - interval '1 hour'
          order by last_used_at desc limit $2",
     );
     let open = open
-        .bind(parsed_id(&id)?)
+        .bind(id)
         .bind(MAX_ROWS)
         .fetch_all(&accounts.sql)
         .await
@@ -48,7 +50,7 @@ pub(crate) async fn list(State(accounts): State<Arc<Accounts>>, Path(id): Path<S
 }
 
 /// Signs a colleague out everywhere. The dashboard refuses the sessions after a few seconds.
-#[utoipa::path(delete, path = accounts_api::paths::admin::COLLEAGUE_SESSIONS, params(("id" = Uuid, Path)), extensions(("x-permission" = json!("staff"))),
+#[utoipa::path(delete, path = accounts_api::paths::admin::COLLEAGUE_SESSIONS, params(("id" = Uuid, Path)), extensions(("x-permission" = json!("staff")), ("x-seller" = json!(true))),
     responses((status = 204), (status = 403, body = Problem)))]
 pub(crate) async fn end_all(
     State(accounts): State<Arc<Accounts>>,
@@ -60,7 +62,7 @@ pub(crate) async fn end_all(
 
 /// Ends one session of a colleague.
 #[utoipa::path(delete, path = accounts_api::paths::admin::COLLEAGUE_SESSION, params(("id" = Uuid, Path), ("session" = Uuid, Path)),
-    extensions(("x-permission" = json!("staff"))), responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
+    extensions(("x-permission" = json!("staff")), ("x-seller" = json!(true))), responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
 pub(crate) async fn end_one(
     State(accounts): State<Arc<Accounts>>,
     staff: Staff,
@@ -82,6 +84,7 @@ async fn end(accounts: &Accounts, staff: &Staff, id: Uuid, session: Option<Uuid>
         .await
         .map_err(|error| unavailable(&error))?;
     require_now(&mut sql, staff, [Permission::Staff]).await?;
+    require_own(&mut *sql, staff, id).await?;
     let end = async {
         let end = sqlx::query(
             "delete from staff_session where staff_id = $1 and ($2::uuid is null or id = $2)",

@@ -10,9 +10,9 @@ use axum::{extract::State, response::IntoResponse};
 use http::{HeaderMap, StatusCode};
 use serde::Deserialize;
 use sqlx::{PgConnection, PgExecutor, types::Json};
-use storefront_service::{ProblemResponse, StrictJson, StrictQuery, private};
+use storefront_service::{ProblemResponse, StrictJson, StrictQuery, missing_permission, private};
 use storefront_token::{Claims, Kind, Permission, bearer, permission_lists::is_in_first_list};
-use storefront_types::{Problem, ProblemType};
+use storefront_types::{Problem, ProblemType, SellerId};
 use time::OffsetDateTime;
 use utoipa::IntoParams;
 use uuid::Uuid;
@@ -206,6 +206,7 @@ struct Holder {
     name: String,
     role: String,
     permissions: BTreeSet<Permission>,
+    seller: Option<String>,
 }
 
 impl Accounts {
@@ -275,11 +276,11 @@ impl Accounts {
     async fn holder(&self, secret: &str) -> Result<Option<Holder>, sqlx::Error> {
         let hash = secret::hash(secret);
         if secret.starts_with(KEY_PREFIX) {
-            let key = sqlx::query_as::<_, (Uuid, String, Vec<String>)>(
-                "update api_key set last_used_at = now() where hash = $1 and expires_at > now() returning id, name, permissions",
+            let key = sqlx::query_as::<_, (Uuid, String, Vec<String>, Option<String>)>(
+                "update api_key set last_used_at = now() where hash = $1 and expires_at > now() returning id, name, permissions, seller",
             );
             return Ok(key.bind(hash).fetch_optional(&self.sql).await?.map(
-                |(id, name, permissions)| Holder {
+                |(id, name, permissions, seller)| Holder { seller,
                     kind: Kind::Key,
                     id,
                     name,
@@ -289,16 +290,16 @@ impl Accounts {
             ));
         }
         // A session ends after 12 hours, or after an hour without use.
-        let person = sqlx::query_as::<_, (Uuid, String, String)>(
+        let person = sqlx::query_as::<_, (Uuid, String, String, Option<String>)>(
             "update staff_session set last_used_at = now() from staff
              where hash = $1 and staff.id = staff_id and staff_session.created_at > now() - interval '12 hours'
                and last_used_at > now() - interval '1 hour'
-             returning staff.id, name, role",
+             returning staff.id, name, role, seller",
         );
-        let Some((id, name, role)) = person.bind(hash).fetch_optional(&self.sql).await? else {
+        let Some((id, name, role, seller)) = person.bind(hash).fetch_optional(&self.sql).await? else {
             return Ok(None);
         };
-        let permissions = role::permissions(&self.sql, &role)
+        let permissions = role::of_colleague(&self.sql, &role, seller.as_deref())
             .await?
             .unwrap_or_default();
         Ok(Some(Holder {
@@ -307,6 +308,7 @@ impl Accounts {
             name,
             role,
             permissions,
+            seller,
         }))
     }
 }
@@ -318,14 +320,17 @@ pub(crate) struct TokenQuery {
     /// Leaves only the permissions that this role has too. An unknown role has none.
     #[param(max_length = 40)]
     as_role: Option<String>,
+    /// Acts for a seller: the token reaches only its objects. Needs the permission `sellers`.
+    #[param(value_type = Option<String>, pattern = "^[a-z0-9][a-z0-9-]{1,29}$")]
+    as_seller: Option<SellerId>,
 }
 
 /// Exchanges a session or an API key for a token that all services accept.
 #[utoipa::path(post, path = accounts_api::paths::admin::TOKEN, params(TokenQuery),
-    responses((status = 200, body = StaffToken), (status = 401, body = Problem)))]
+    responses((status = 200, body = StaffToken), (status = 401, body = Problem), (status = 403, body = Problem)))]
 pub(crate) async fn token(
     State(accounts): State<Arc<Accounts>>,
-    StrictQuery(TokenQuery { as_role }): StrictQuery<TokenQuery>,
+    StrictQuery(TokenQuery { as_role, as_seller }): StrictQuery<TokenQuery>,
     headers: HeaderMap,
 ) -> Answer {
     let secret = bearer(&headers).unwrap_or_default();
@@ -344,8 +349,23 @@ pub(crate) async fn token(
         name,
         role,
         permissions,
+        seller,
     } = holder;
-    let (role, own_role, permissions) = match as_role.filter(|other| *other != role) {
+    let own_seller = seller.map(|seller| seller.parse::<SellerId>()).transpose();
+    let own_seller = own_seller.map_err(|_| ProblemType::Internal)?;
+    if as_seller.is_some() && as_seller != own_seller {
+        if own_seller.is_some() {
+            let detail = "sellers cannot do this; ask the shop's owner";
+            return Err(Problem::new(ProblemType::Forbidden).detail(detail).into());
+        }
+        if !permissions.contains(&Permission::Sellers) {
+            return Err(missing_permission(Permission::Sellers));
+        }
+    }
+    let is_acting = as_seller.is_some() && own_seller.is_none();
+    let seller = own_seller.or(as_seller);
+    let as_role = as_role.filter(|other| *other != role && seller.is_none());
+    let (role, own_role, permissions) = match as_role {
         Some(other) => {
             let others = role::permissions(&accounts.sql, &other)
                 .await
@@ -356,17 +376,21 @@ pub(crate) async fn token(
                 &permissions & &others.unwrap_or_default(),
             )
         }
+        None if is_acting => (role::SELLER.to_owned(), Some(role), permissions),
         None => (role, None, permissions),
     };
-    let claims = Claims::of_staff(
+    let mut claims = Claims::of_staff(
         kind,
         id,
-        permissions.clone(),
+        permissions,
         &accounts.region,
         OffsetDateTime::now_utc(),
     );
+    if let Some(seller) = &seller {
+        claims = claims.for_seller(seller.clone());
+    }
     let token = accounts.staff_keys.sign(&claims);
-    let (permissions, more): (BTreeSet<_>, BTreeSet<_>) = permissions
+    let (permissions, more): (BTreeSet<_>, BTreeSet<_>) = claims.permissions
         .into_iter()
         .partition(|permission| is_in_first_list(*permission));
     Ok(private(
@@ -379,7 +403,7 @@ pub(crate) async fn token(
             own_role,
             permissions,
             more_permissions: more.iter().map(Permission::to_string).collect(),
-            seller: None,
+            seller,
         },
     ))
 }
@@ -399,31 +423,33 @@ pub(crate) async fn sign_out(State(accounts): State<Arc<Accounts>>, headers: Hea
 pub(super) async fn add(
     sql: &mut PgConnection,
     (id, name, email, role): (Uuid, &str, &str, &str),
+    seller: Option<&str>,
 ) -> Result<String, sqlx::Error> {
-    let invitation = secret::new("")
-        .map_err(|error| sqlx::Error::Io(std::io::Error::other(error.to_string())))?;
-    let add = sqlx::query("insert into staff (id, name, email, role) values ($1, $2, $3, $4)");
+    let add = sqlx::query("insert into staff (id, name, email, role, seller) values ($1, $2, $3, $4, $5)");
     add.bind(id)
         .bind(name)
         .bind(email)
         .bind(role)
+        .bind(seller)
         .execute(&mut *sql)
         .await?;
-    invite(sql, id, &invitation).await?;
-    Ok(invitation)
+    invite(sql, id).await
 }
 
-/// Lets a colleague add a passkey with this secret.
-async fn invite(sql: &mut PgConnection, id: Uuid, invitation: &str) -> Result<(), sqlx::Error> {
+/// Returns a secret with which a colleague adds a passkey. Earlier ones stop working.
+pub(super) async fn invite(sql: &mut PgConnection, id: Uuid) -> Result<String, sqlx::Error> {
+    let invitation = secret::new("")
+        .map_err(|error| sqlx::Error::Io(std::io::Error::other(error.to_string())))?;
     let invite = sqlx::query(
-        "insert into staff_invitation (hash, staff_id, expires_at) values ($1, $2, now() + interval '1 day')",
+        "with earlier as (delete from staff_invitation where staff_id = $2)
+         insert into staff_invitation (hash, staff_id, expires_at) values ($1, $2, now() + interval '1 day')",
     );
     invite
-        .bind(secret::hash(invitation))
+        .bind(secret::hash(&invitation))
         .bind(id)
         .execute(sql)
-        .await
-        .map(drop)
+        .await?;
+    Ok(invitation)
 }
 
 /// `accounts create-owner`: prints the link for the first owner, unless the shop has one.
@@ -452,6 +478,7 @@ pub async fn create_owner(args: &CreateOwnerArgs) -> anyhow::Result<()> {
         add(
             &mut sql,
             (Uuid::now_v7(), &args.name, &args.email, role::OWNER),
+            None,
         )
         .await?
     };
@@ -484,11 +511,8 @@ async fn invite_again(sql: &mut PgConnection, email: &str) -> anyhow::Result<Str
     for end in [
         "delete from staff_passkey where staff_id = $1",
         "delete from staff_session where staff_id = $1",
-        "delete from staff_invitation where staff_id = $1",
     ] {
         sqlx::query(end).bind(id).execute(&mut *sql).await?;
     }
-    let invitation = secret::new("").map_err(|error| anyhow::anyhow!("{error}"))?;
-    invite(sql, id, &invitation).await?;
-    Ok(invitation)
+    Ok(invite(sql, id).await?)
 }

@@ -6,6 +6,7 @@ mod nightly;
 mod openapi;
 mod profile;
 mod running;
+mod sellers;
 mod sessions;
 mod sign_in;
 mod staff;

@@ -7,7 +7,7 @@ use uuid::Uuid;
 
 use super::running::Running;
 
-async fn send(
+pub(crate) async fn send(
     running: &Running,
     token: &str,
     method: Method,
@@ -27,7 +27,7 @@ async fn send(
 }
 
 /// Makes the colleague of the test tokens an owner.
-async fn hire(running: &Running) {
+pub(crate) async fn hire(running: &Running) {
     let hire = "insert into staff (id, name, email, role) values ($1, 'Boss', 'boss@example.org', 'owner')";
     sqlx::query(hire)
         .bind(Uuid::from_u128(7))

@@ -1,0 +1,83 @@
+//! The rules for colleagues and API keys that work for a seller.
+
+use sqlx::PgConnection;
+use storefront_service::{ProblemResponse, Staff, invalid};
+use storefront_types::{ProblemType, SellerId};
+use texts::Email;
+use uuid::Uuid;
+
+use super::role::SELLER;
+use crate::state::unavailable;
+
+/// Colleagues and API keys of one seller, together. So no seller can fill the owner's lists.
+const MAX_OF_SELLER: i64 = 100;
+
+/// Reads the column `seller`.
+pub(super) fn parsed(seller: Option<String>) -> Option<SellerId> {
+    seller?.parse().ok()
+}
+
+pub(super) fn one_role() -> ProblemResponse {
+    invalid("role", "the colleagues of a seller have the role seller")
+}
+
+/// The seller for whom an invited colleague works. A seller invites only its own colleagues.
+pub(super) fn employer(
+    staff: &Staff,
+    named: Option<SellerId>,
+    role: &str,
+) -> Result<Option<SellerId>, ProblemResponse> {
+    let scope = staff.scope();
+    let employer = named.or_else(|| scope.seller().cloned());
+    if !scope.covers(employer.as_ref()) {
+        return Err(invalid("seller", "the shop has no such seller"));
+    }
+    if employer.is_some() && role != SELLER {
+        return Err(one_role());
+    }
+    Ok(employer)
+}
+
+/// Returns the seller's colleague with this address, unless they have a passkey.
+pub(super) async fn invited_before(
+    sql: &mut PgConnection,
+    seller: &str,
+    email: &Email,
+) -> Result<Option<Uuid>, ProblemResponse> {
+    let find = "select id from staff where seller = $1 and email = $2 and not exists (select from staff_passkey where staff_id = staff.id)";
+    let find = sqlx::query_scalar(find).bind(seller).bind(email.as_str());
+    let found = find.fetch_optional(sql).await;
+    found.map_err(|error| unavailable(&error))
+}
+
+pub(super) async fn require_room(
+    sql: &mut PgConnection,
+    seller: &str,
+) -> Result<(), ProblemResponse> {
+    let count = "select (select count(*) from staff where seller = $1) + (select count(*) from api_key where seller = $1)";
+    let count = sqlx::query_scalar::<_, i64>(count).bind(seller);
+    let count = count.fetch_one(sql).await;
+    if count.map_err(|error| unavailable(&error))? < MAX_OF_SELLER {
+        return Ok(());
+    }
+    let reason = "a seller has at most 100 colleagues and API keys; remove one first";
+    Err(invalid("name", reason))
+}
+
+/// For a seller, the colleagues of others do not exist.
+pub(super) async fn require_own(
+    sql: impl sqlx::PgExecutor<'_>,
+    staff: &Staff,
+    colleague: Uuid,
+) -> Result<(), ProblemResponse> {
+    let scope = staff.scope();
+    let Some(seller) = scope.as_argument() else {
+        return Ok(());
+    };
+    let find = sqlx::query("select from staff where id = $1 and seller = $2");
+    let found = find.bind(colleague).bind(seller).fetch_optional(sql).await;
+    match found.map_err(|error| unavailable(&error))? {
+        Some(_) => Ok(()),
+        None => Err(ProblemType::NotFound.into()),
+    }
+}
