@@ -3,11 +3,13 @@
 mod bulk;
 mod categories;
 mod change;
+mod copies;
 mod fields;
 mod names;
 mod picture_copies;
 mod routes;
 mod search_settings;
+mod sellers;
 mod shop;
 mod variants;
 

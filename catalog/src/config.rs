@@ -113,6 +113,10 @@ pub struct ExportArgs {
     pub inventory: Vec<String>,
     #[command(flatten)]
     pub inventory_tls: InventoryTlsArgs,
+    /// Only the products of this seller, as a file for the seller: its SKUs without their
+    /// beginning, and with manufacturer and warnings
+    #[arg(long)]
+    pub seller: Option<storefront_types::SellerId>,
     /// The shop's address for browsers, which Google needs
     #[arg(long, env = "SHOP_URL", default_value = "http://localhost")]
     pub shop_url: String,

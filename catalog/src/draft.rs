@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use catalog_api::{Contents, Image, ProductState, Supply, TranslationFields, VariantOption};
 use serde::{Deserialize, Serialize};
-use storefront_types::{Currency, Money, Sku};
+use storefront_types::{Currency, Money, SellerId, Sku};
 use time::OffsetDateTime;
 use unicode_normalization::char::is_combining_mark;
 
@@ -29,6 +29,13 @@ pub(crate) struct Draft {
     pub(crate) no_withdrawal: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) seller: Option<String>,
+    /// The seller with whom shoppers make their contract. `seller` is only a label.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) owner: Option<SellerId>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) manufacturer: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) warnings: Option<String>,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) translations: BTreeMap<String, TranslationFields>,
     pub(crate) images: Vec<Image>,

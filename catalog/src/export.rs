@@ -76,12 +76,23 @@ pub(crate) async fn run(args: ExportArgs) -> anyhow::Result<u8> {
     if args.excel {
         out.write_all(spreadsheet::MARK)?;
     }
-    let mut products = sqlx::query("select content from product order by number").fetch(&pool);
+    // Google must not offer what a stopped seller cannot sell.
+    let products = "select content from product where ($1::text is null or owner = $1)
+         and (not $2 or owner is null or owner in (select id from seller where is_listed)) order by number";
+    let mut products = sqlx::query(products)
+        .bind(args.seller.as_ref().map(|seller| seller.as_str()))
+        .bind(matches!(args.format, ExportFormat::Google))
+        .fetch(&pool);
     let mut writer: Box<dyn ProductWriter> = match args.format {
         ExportFormat::Shopify => {
             let usual = store::usual_currency(&pool).await;
             let usual = usual.context("PostgreSQL does not answer")?.parse()?;
-            Box::new(shopify::Writer::new(out, usual, args.excel)?)
+            Box::new(shopify::Writer::new(
+                out,
+                usual,
+                args.excel,
+                args.seller.is_some(),
+            )?)
         }
         ExportFormat::Google => {
             let rules = price_rules::read(&mut *pool.acquire().await?).await?;

@@ -103,6 +103,7 @@ pub(crate) async fn products(
     if let Some(name) = [
         ("category", &query.category),
         ("brand", &query.brand),
+        ("seller", &query.seller),
         ("option", &query.option),
     ]
     .into_iter()
@@ -147,6 +148,9 @@ pub(crate) async fn product(
         let Some(mut product) = snapshot.by_name(&name) else {
             return Err(snapshot.moved_to(&name));
         };
+        if !snapshot.state.sellers.may_sell(&product.content) {
+            return Err(None);
+        }
         let reader = Reader::new(&snapshot.state, query.language.as_deref());
         let shop = &snapshot.state.shop;
         let content = &mut product.content;
@@ -202,7 +206,8 @@ pub(crate) async fn prices(
     let as_of = catalog.index.as_of();
     let quotes = catalog.read(move |snapshot, _| {
         let values = &snapshot.values;
-        let quote = |sku: &Sku| view::quote(&snapshot.by_sku(sku.as_str())?, sku, values);
+        let sellers = &snapshot.state.sellers;
+        let quote = |sku: &Sku| view::quote(&snapshot.by_sku(sku.as_str())?, sku, values, sellers);
         body.skus.iter().filter_map(quote).collect()
     });
     let quotes = PriceQuotes {

@@ -11,6 +11,7 @@ mod owners;
 mod report;
 mod row;
 mod sale;
+mod seller;
 mod sku;
 mod source;
 mod spreadsheet;
@@ -34,7 +35,7 @@ use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::json;
 use sqlx::PgPool;
 use storefront_service::audit;
-use storefront_types::{Currency, Sku};
+use storefront_types::{Currency, SellerId, Sku};
 
 use crate::{
     config::{ImportArgs, Output},
@@ -78,6 +79,7 @@ pub(crate) async fn run(args: ImportArgs) -> anyhow::Result<u8> {
     };
     let mut writer = Writer::new(
         pool.clone(),
+        None,
         args.dry_run,
         args.archive_missing,
         args.uncount,
@@ -127,9 +129,10 @@ pub(crate) async fn run(args: ImportArgs) -> anyhow::Result<u8> {
 
 /// Imports a file that staff uploaded, or finds out what it would change. Also returns the units of
 /// each SKU. `may_uncount`: the merchant agreed to sell variants without a limit that the shop
-/// counts.
+/// counts. `owner`: the seller who uploaded the file.
 pub(crate) async fn upload(
     pool: PgPool,
+    owner: Option<SellerId>,
     file: impl Read + Seek,
     currency: Currency,
     columns: &HashMap<String, String>,
@@ -141,7 +144,7 @@ pub(crate) async fn upload(
         dry_run,
         ..Report::default()
     };
-    let mut writer = Writer::new(pool, dry_run, false, may_uncount);
+    let mut writer = Writer::new(pool, owner, dry_run, false, may_uncount);
     let mut products = Products::open(file, currency, columns)?;
     report.begin(&products, None);
     while let Some(listing) = products.next()? {

@@ -28,6 +28,7 @@ use crate::{
     database,
     documents::{CONTENT, Snapshot},
     feed::Feed,
+    seller,
     stock::Stock,
     store,
     store::SHOP,
@@ -226,8 +227,9 @@ impl IndexKeeper {
         if before.as_ref().is_some_and(|before| {
             before.state.shop != snapshot.state.shop
                 || before.state.price_rules != snapshot.state.price_rules
+                || before.state.sellers != snapshot.state.sellers
         }) {
-            // The languages, currencies and reductions of products can change too.
+            // The languages, currencies, sellers and reductions of products can change too.
             self.feed
                 .purge([SHOP, "listing", "product"].map(str::to_owned).to_vec());
         }
@@ -322,11 +324,13 @@ impl IndexKeeper {
             }
         };
         self.current.is_writer.store(true, Relaxed);
+        let mut watch = seller::Watch::default();
         let mut is_shown = false;
         let mut committed_at = Instant::now();
         while !lost.is_cancelled() {
             let as_of = OffsetDateTime::now_utc();
             store::publish_scheduled(&self.pool).await?;
+            let sellers = watch.current(&self.pool).await?;
             let settings = load::settings(&self.pool).await?;
             let changes = load::changes(&self.pool, &settings, sequence, CHANGES).await?;
             let is_current = changes.ids.is_empty();
@@ -335,6 +339,7 @@ impl IndexKeeper {
             let committed = self.with(&writer, move |writer| {
                 let new_settings =
                     writer.set(settings.synonyms, settings.shop, settings.price_rules);
+                let new_sellers = writer.set_sellers(sellers);
                 let on_sale: HashSet<Uuid> = changes
                     .on_sale
                     .iter()
@@ -351,6 +356,7 @@ impl IndexKeeper {
                     .try_for_each(|product| writer.add(product))?;
                 let is_bulk = writer.pending >= BULK && !is_current;
                 let is_due = new_settings
+                    || new_sellers
                     || (writer.pending > 0 && (!is_bulk || is_late))
                     || writer.pending >= MAX_PENDING;
                 if is_due {

@@ -27,6 +27,8 @@ mod review;
 mod routes;
 mod rules;
 mod search;
+mod seller;
+mod seller_routes;
 mod serve;
 mod shopper;
 mod sitemap;

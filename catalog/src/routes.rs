@@ -14,7 +14,7 @@ use utoipa_axum::{router::OpenApiRouter, routes};
 
 use crate::{
     extras::ReviewSort, http, image, index, price_rules, recommendation,
-    review::shopper_routes as reviews, search::Sort, sitemap, state::ShopperApi,
+    review::shopper_routes as reviews, search::Sort, seller_routes, sitemap, state::ShopperApi,
 };
 
 /// The routes, with their document. `routes!` registers no route without documenting it.
@@ -30,6 +30,7 @@ fn documented() -> OpenApiRouter<ShopperApi> {
         .routes(routes!(http::product))
         .routes(routes!(http::categories))
         .routes(routes!(http::shop))
+        .routes(routes!(seller_routes::show))
         .routes(routes!(http::prices))
         .routes(routes!(http::changes))
         .routes(routes!(recommendation::related))
@@ -47,6 +48,9 @@ fn undocumented() -> Router<ShopperApi> {
         .route(paths::IMAGE, get(image::serve))
         .route(paths::GOODS, post(http::goods))
         .route(paths::UNKNOWN_NAMES, post(http::unknown_names))
+        .route(paths::SELLER_RECORD, get(seller_routes::record))
+        .route(paths::SELLER_NOTICES, get(seller_routes::notices))
+        .route(paths::SELLER_PAUSE, post(seller_routes::pause))
         .route(paths::SITEMAP, get(sitemap::part))
         .route(paths::ERASURES, post(http::erase))
         .route(CUSTOMER_DATA, get(http::customer_data))

@@ -16,6 +16,12 @@ pub(crate) const MAX_TEXT: usize = 500;
 /// Longest description, in characters. A page of text has 3,000.
 pub(crate) const MAX_DESCRIPTION: usize = 100_000;
 
+/// Longest name and addresses of a manufacturer, in characters.
+const MAX_MANUFACTURER: usize = 1_000;
+
+/// Longest warnings of a product, in characters.
+const MAX_WARNINGS: usize = 5_000;
+
 /// Size limit of a handle, which is a part of URLs and keys.
 pub(crate) const MAX_HANDLE_BYTES: usize = 255;
 
@@ -64,6 +70,7 @@ impl fmt::Display for Place {
             Self::Tag(nth) => write!(f, "tags[{nth}]"),
             Self::Option(nth) => write!(f, "options[{nth}]"),
             Self::Image(nth, field) => write!(f, "images[{nth}].{field}"),
+            Self::Variant(_, sku, field) if field.is_empty() => write!(f, "variants.{sku}"),
             Self::Variant(_, sku, field) => write!(f, "variants.{sku}.{field}"),
             Self::Translation(language, "") => write!(f, "translations.{language}"),
             Self::Translation(language, field) => write!(f, "translations.{language}.{field}"),
@@ -98,6 +105,12 @@ impl Found {
         let is_good = html.chars().count() <= MAX_DESCRIPTION && !html.contains('\0');
         let reason = format!("use at most {MAX_DESCRIPTION} characters, without NUL");
         self.check(is_good, place, reason);
+    }
+
+    fn paragraphs(&mut self, place: Place, text: Option<&str>, most: usize) {
+        if text.is_some_and(|text| text.chars().count() > most) {
+            self.check(false, place, format!("use at most {most} characters"));
+        }
     }
 
     fn handle(&mut self, place: Place, handle: &str) {
@@ -181,11 +194,19 @@ pub(crate) fn mistakes(product: &Draft) -> Vec<Mistake> {
             found.line(Place::Field(name), text);
         }
     }
+    let manufacturer = product.manufacturer.as_deref();
+    found.paragraphs(Place::Field("manufacturer"), manufacturer, MAX_MANUFACTURER);
+    found.paragraphs(
+        Place::Field("warnings"),
+        product.warnings.as_deref(),
+        MAX_WARNINGS,
+    );
     for (language, texts) in &product.translations {
         let place = |field| Place::Translation(language.clone(), field);
         let is_code = language.len() == 2 && language.bytes().all(|byte| byte.is_ascii_lowercase());
         let reason = "use a language code with two letters, such as de";
         found.check(is_code, place(""), reason);
+        found.paragraphs(place("warnings"), texts.warnings.as_deref(), MAX_WARNINGS);
         if let Some(title) = &texts.title {
             found.line(place("title"), title);
         }

@@ -6,6 +6,7 @@
 
 use catalog_api::ProductState;
 use sqlx::{PgPool, Postgres, QueryBuilder};
+use storefront_types::SellerId;
 
 /// Products that are read in the order of the list. If they lack a page, about 5,000 of a million
 /// products have the words, and sorting those takes as long.
@@ -26,6 +27,7 @@ pub(crate) fn words(search: &str) -> String {
 pub(crate) struct Wanted<'a> {
     pub(crate) search: Option<&'a str>,
     pub(crate) state: Option<ProductState>,
+    pub(crate) owner: Option<&'a SellerId>,
     /// Only products with a lower number.
     pub(crate) before: Option<i64>,
     pub(crate) needs_variants: bool,
@@ -58,6 +60,9 @@ impl Wanted<'_> {
         }
         if let Some(state) = self.state {
             query.push(" and state = ").push_bind(state.as_str());
+        }
+        if let Some(owner) = self.owner {
+            query.push(" and owner = ").push_bind(owner.as_str());
         }
         match (self.search.map(words), way) {
             (None, _) => query.push(") product where true"),

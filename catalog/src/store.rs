@@ -1,12 +1,12 @@
 //! Whole products in PostgreSQL. Each change gets a sequence number and notifies the servers.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeSet, HashMap, HashSet};
 
 use catalog_api::{AdminListItem, Image, ProductState, Revision, ShopProfile};
 use serde_json::json;
 use sqlx::{PgConnection, PgPool, Row, postgres::PgRow, types::Json};
 use storefront_service::audit;
-use storefront_types::{Page, ProductId, Sku};
+use storefront_types::{Page, ProductId, SellerId, Sku};
 use uuid::Uuid;
 
 use crate::{
@@ -82,7 +82,9 @@ pub(crate) async fn create(
     draft: &Draft,
 ) -> Result<(Uuid, Conflict), sqlx::Error> {
     let id = Uuid::now_v7();
-    let insert = sqlx::query("insert into product (id, content_hash, content) values ($1, $2, $3)");
+    let insert = sqlx::query(
+        "insert into product (id, content_hash, content, owner) values ($1, $2, $3, $3::jsonb ->> 'owner')",
+    );
     insert
         .bind(id)
         .bind(draft.content_hash())
@@ -202,6 +204,20 @@ pub(crate) async fn moved_products(
          where former_handle.handle = any($1) and not exists (select from product as new where new.handle = former_handle.handle)";
     let moved: Vec<(String, String)> = sqlx::query_as(moved).bind(handles).fetch_all(sql).await?;
     Ok(moved.into_iter().collect())
+}
+
+/// Returns those of the handles that products of this seller have or had.
+pub(crate) async fn handles_of(
+    sql: &mut PgConnection,
+    owner: &SellerId,
+    handles: &[&str],
+) -> Result<HashSet<String>, sqlx::Error> {
+    let find = "select handle from product where handle = any($1) and owner = $2
+         union select former.handle from former_handle former join product on id = product_id where former.handle = any($1) and owner = $2";
+    let find = sqlx::query_scalar::<_, String>(find)
+        .bind(handles)
+        .bind(owner.as_str());
+    Ok(find.fetch_all(sql).await?.into_iter().collect())
 }
 
 /// Returns products by their handles. `locks`: nobody else changes them until the SQL transaction
@@ -338,10 +354,11 @@ async fn upsert(sql: &mut PgConnection, drafts: &[Draft]) -> Result<Vec<Uuid>, s
         .map(|draft| draft.content_hash().to_vec())
         .collect();
     let contents: Vec<Json<&Draft>> = drafts.iter().map(Json).collect();
-    let upsert = "insert into product (id, content_hash, content)
-         select * from unnest($1::uuid[], $2::bytea[], $3::jsonb[])
+    let upsert = "insert into product (id, content_hash, content, owner)
+         select *, content ->> 'owner' from unnest($1::uuid[], $2::bytea[], $3::jsonb[]) as listed (id, content_hash, content)
          on conflict (handle) do update set content_hash = excluded.content_hash, content = product.content || excluded.content,
              version = product.version + 1, updated_at = now()
+         where product.owner is not distinct from excluded.owner
          returning id, handle";
     let mut ids: HashMap<String, Uuid> = HashMap::new();
     for row in sqlx::query(upsert)
@@ -458,22 +475,13 @@ pub(crate) async fn read(
     }))
 }
 
-/// A page of products, the newest first. `before` is the cursor of the previous page.
+/// A page of products, the newest first. `wanted` asks for one more than `limit`.
 pub(crate) async fn list(
     pool: &PgPool,
-    search: Option<&str>,
-    state: Option<ProductState>,
-    before: Option<i64>,
+    wanted: &Wanted<'_>,
     limit: u32,
 ) -> Result<Page<AdminListItem>, sqlx::Error> {
-    let wanted = Wanted {
-        search,
-        state,
-        before,
-        needs_variants: false,
-        products: limit + 1,
-    };
-    let find = "select id, version, updated_at, number, state, handle, left(content ->> 'title', 500) as title, left(content ->> 'category', 500) as category,
+    let find = "select id, version, updated_at, number, state, owner, handle, left(content ->> 'title', 500) as title, left(content ->> 'category', 500) as category,
              content -> 'images' -> 0 as image, jsonb_array_length(content -> 'variants')::bigint as variants
          from product where number = any($1) order by number desc";
     let numbers = wanted.numbers(pool).await?;
@@ -493,6 +501,7 @@ pub(crate) async fn list(
 
 fn list_item(row: &PgRow) -> Result<AdminListItem, sqlx::Error> {
     let state: String = row.try_get("state")?;
+    let owner: Option<&str> = row.try_get("owner")?;
     Ok(AdminListItem {
         revision: revision(row)?,
         state: ProductState::parse(&state).unwrap_or_default(),
@@ -503,7 +512,7 @@ fn list_item(row: &PgRow) -> Result<AdminListItem, sqlx::Error> {
             .try_get::<Option<Json<Image>>, _>("image")?
             .and_then(|image| rules::repair_image(image.0)),
         variants: row.try_get("variants")?,
-        owner: None,
+        owner: owner.and_then(|owner| owner.parse().ok()),
     })
 }
 

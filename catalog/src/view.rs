@@ -15,6 +15,7 @@ use crate::{
     draft::{Draft, DraftVariant, category_path},
     option_words,
     price_history::Reduction,
+    seller::Sellers,
     stock::Stock,
 };
 
@@ -26,6 +27,7 @@ pub(crate) struct Reader<'a> {
     pub(crate) currency: Option<Currency>,
     price_rules: &'a PriceRules,
     shop: &'a ShopProfile,
+    sellers: &'a Sellers,
 }
 
 impl<'a> Reader<'a> {
@@ -40,6 +42,7 @@ impl<'a> Reader<'a> {
             currency,
             price_rules: &state.price_rules,
             shop: &state.shop,
+            sellers: &state.sellers,
         }
     }
 
@@ -98,7 +101,9 @@ pub(crate) fn list_item(
         content,
         ..
     } = product;
-    let cheapest = product.cheapest()?;
+    let cheapest = product
+        .cheapest()
+        .filter(|_| reader.sellers.may_sell(content))?;
     let reader = reader.of(content);
     let translation = translation(content, reader.language);
     let price = reader.price(cheapest)?;
@@ -150,6 +155,7 @@ pub(crate) fn product(
     let texts = translation(&content, reader.language)
         .cloned()
         .unwrap_or_default();
+    let seller = reader.sellers.name_for(&content);
     Product {
         id,
         handle: texts.handle.unwrap_or(content.handle),
@@ -167,10 +173,10 @@ pub(crate) fn product(
             .filter_map(|of| variant(of, stock, reader))
             .collect(),
         rating,
-        seller: content.seller,
-        owner: None,
-        manufacturer: None,
-        warnings: None,
+        seller,
+        owner: content.owner,
+        manufacturer: content.manufacturer,
+        warnings: texts.warnings.or(content.warnings),
         no_withdrawal: content.no_withdrawal,
     }
 }
@@ -234,8 +240,12 @@ pub(crate) fn quote(
     product: &IndexedProduct,
     sku: &Sku,
     values: &FacetValues,
+    sellers: &Sellers,
 ) -> Option<PriceQuote> {
     let content = &product.content;
+    if !sellers.may_sell(content) {
+        return None;
+    }
     let variant = content
         .variants
         .iter()
@@ -259,7 +269,7 @@ pub(crate) fn quote(
             .collect(),
         tags: content.tags.clone(),
         discountable: content.discountable.unwrap_or(true) && !is_money,
-        seller: content.seller.clone(),
+        seller: sellers.name_for(content),
         supply: variant.supply,
         no_withdrawal: content.no_withdrawal,
     };

@@ -98,7 +98,12 @@ pub(crate) async fn list(
         .map_err(|error| unavailable(&error))?;
     let items = all
         .into_iter()
-        .map(|(id, name, role, seller)| Colleague { id, name, role, seller: sellers::parsed(seller) })
+        .map(|(id, name, role, seller)| Colleague {
+            id,
+            name,
+            role,
+            seller: sellers::parsed(seller),
+        })
         .collect();
     Ok(private(StatusCode::OK, &Colleagues { items }))
 }
@@ -112,7 +117,10 @@ pub(crate) async fn invite(
     State(accounts): State<Arc<Accounts>>,
     staff: Staff,
     StrictJson(ColleagueRequest {
-        name, email, role, seller
+        name,
+        email,
+        role,
+        seller,
     }): StrictJson<ColleagueRequest>,
 ) -> Answer {
     let name = checked_name(&name)?;
@@ -196,11 +204,13 @@ async fn locked_role(
     sqlx::query("lock table staff in share row exclusive mode")
         .execute(&mut *sql)
         .await?;
-    sqlx::query_as("select role, seller from staff where id = $1 and ($2::text is null or seller = $2)")
-        .bind(id)
-        .bind(staff.scope().as_argument())
-        .fetch_optional(sql)
-        .await
+    sqlx::query_as(
+        "select role, seller from staff where id = $1 and ($2::text is null or seller = $2)",
+    )
+    .bind(id)
+    .bind(staff.scope().as_argument())
+    .fetch_optional(sql)
+    .await
 }
 
 /// Returns whether another owner can sign in.
@@ -496,13 +506,14 @@ pub(crate) async fn remove_key(
         .map_err(|error| unavailable(&error))?;
     require_now(&mut sql, &staff, [Permission::ApiKeys]).await?;
     let remove = async {
-        let removed = sqlx::query("delete from api_key where id = $1 and ($2::text is null or seller = $2)")
-            .bind(id)
-            .bind(staff.scope().as_argument())
-            .execute(&mut *sql)
-            .await?
-            .rows_affected()
-            > 0;
+        let removed =
+            sqlx::query("delete from api_key where id = $1 and ($2::text is null or seller = $2)")
+                .bind(id)
+                .bind(staff.scope().as_argument())
+                .execute(&mut *sql)
+                .await?
+                .rows_affected()
+                > 0;
         if removed {
             audit::record_change(
                 &mut sql,

@@ -125,8 +125,10 @@ pub(super) async fn require_now(
                 .await?
                 .map(|names| parsed(&names)));
         }
-        let role = sqlx::query_as::<_, (String, Option<String>)>("select role, seller from staff where id = $1")
-            .bind(staff.id());
+        let role = sqlx::query_as::<_, (String, Option<String>)>(
+            "select role, seller from staff where id = $1",
+        )
+        .bind(staff.id());
         match role.fetch_optional(&mut *sql).await? {
             Some((role, seller)) => of_colleague(&mut *sql, &role, seller.as_deref()).await,
             None => Ok(None),

@@ -24,7 +24,11 @@ const MAX_ROWS: i64 = 200;
 /// Lists the sessions of a colleague, the last used one first.
 #[utoipa::path(get, path = accounts_api::paths::admin::COLLEAGUE_SESSIONS, params(("id" = Uuid, Path)), extensions(("x-permission" = json!("staff")), ("x-seller" = json!(true))),
     responses((status = 200, body = ColleagueSessions)))]
-pub(crate) async fn list(State(accounts): State<Arc<Accounts>>, staff: Staff, Path(id): Path<String>) -> Answer {
+pub(crate) async fn list(
+    State(accounts): State<Arc<Accounts>>,
+    staff: Staff,
+    Path(id): Path<String>,
+) -> Answer {
     let id = parsed_id(&id)?;
     require_own(&accounts.sql, &staff, id).await?;
     let open = sqlx::query_as::<_, (Uuid, String, String, OffsetDateTime, OffsetDateTime)>(

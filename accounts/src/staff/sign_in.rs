@@ -280,7 +280,8 @@ impl Accounts {
                 "update api_key set last_used_at = now() where hash = $1 and expires_at > now() returning id, name, permissions, seller",
             );
             return Ok(key.bind(hash).fetch_optional(&self.sql).await?.map(
-                |(id, name, permissions, seller)| Holder { seller,
+                |(id, name, permissions, seller)| Holder {
+                    seller,
                     kind: Kind::Key,
                     id,
                     name,
@@ -296,7 +297,8 @@ impl Accounts {
                and last_used_at > now() - interval '1 hour'
              returning staff.id, name, role, seller",
         );
-        let Some((id, name, role, seller)) = person.bind(hash).fetch_optional(&self.sql).await? else {
+        let Some((id, name, role, seller)) = person.bind(hash).fetch_optional(&self.sql).await?
+        else {
             return Ok(None);
         };
         let permissions = role::of_colleague(&self.sql, &role, seller.as_deref())
@@ -390,7 +392,8 @@ pub(crate) async fn token(
         claims = claims.for_seller(seller.clone());
     }
     let token = accounts.staff_keys.sign(&claims);
-    let (permissions, more): (BTreeSet<_>, BTreeSet<_>) = claims.permissions
+    let (permissions, more): (BTreeSet<_>, BTreeSet<_>) = claims
+        .permissions
         .into_iter()
         .partition(|permission| is_in_first_list(*permission));
     Ok(private(
@@ -425,7 +428,9 @@ pub(super) async fn add(
     (id, name, email, role): (Uuid, &str, &str, &str),
     seller: Option<&str>,
 ) -> Result<String, sqlx::Error> {
-    let add = sqlx::query("insert into staff (id, name, email, role, seller) values ($1, $2, $3, $4, $5)");
+    let add = sqlx::query(
+        "insert into staff (id, name, email, role, seller) values ($1, $2, $3, $4, $5)",
+    );
     add.bind(id)
         .bind(name)
         .bind(email)

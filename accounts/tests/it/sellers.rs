@@ -25,9 +25,11 @@ fn text(value: &Value) -> &str {
 async fn a_seller_invites_and_removes_only_its_own_colleagues() {
     let running = Running::start().await;
     hire(&running).await;
-    let post = async |token: &str, path: &str, body| send(&running, token, Method::POST, path, body).await;
+    let post =
+        async |token: &str, path: &str, body| send(&running, token, Method::POST, path, body).await;
     let owner = running.keys.staff_token(Permission::ALL);
-    let ada = json!({"name": "Ada", "email": "ada@example.org", "role": "seller", "seller": "oilmill"});
+    let ada =
+        json!({"name": "Ada", "email": "ada@example.org", "role": "seller", "seller": "oilmill"});
     let (_, first) = post(&owner, "staff", ada.clone()).await;
     let (_, again) = post(&owner, "staff", ada).await;
     assert_eq!(again["colleague"], first["colleague"]);
@@ -53,7 +55,17 @@ async fn a_seller_invites_and_removes_only_its_own_colleagues() {
     assert_eq!(of_key["seller"], "oilmill");
 
     let boss = Uuid::from_u128(7).to_string();
-    let remove = async |token: &str, id: &str| send(&running, token, Method::DELETE, &format!("staff/{id}"), json!({})).await.0;
+    let remove = async |token: &str, id: &str| {
+        send(
+            &running,
+            token,
+            Method::DELETE,
+            &format!("staff/{id}"),
+            json!({}),
+        )
+        .await
+        .0
+    };
     assert_eq!(remove(token, &boss).await, 404);
     sign_in(&running, &boss).await;
     let (_, acting) = post(&boss, "token?as_seller=oilmill", json!({})).await;

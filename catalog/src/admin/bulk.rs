@@ -19,13 +19,13 @@ use storefront_service::{
     ProblemResponse, Staff, StrictJson, StrictQuery, audit, expected_version, invalid, private,
     with_etag,
 };
-use storefront_token::Permission;
+use storefront_token::{Permission, Scope};
 use storefront_types::{Currency, MAX_PAGE_LIMIT, Problem, ProblemType, ProductId, Sku};
 use tokio::time::{Instant, sleep, timeout};
 use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
-use super::change::patched;
+use super::change::{self, patched};
 use crate::{
     answer::{Answer, OutdatedVersion, unavailable},
     import::{self, FileError, IMPORT, Products, Report},
@@ -47,7 +47,7 @@ const MAX_ATTEMPTS: i32 = 3;
 /// Longest work on one file. 100,000 products need half a minute.
 const MAX_WORK: Duration = Duration::from_secs(10 * 60);
 
-/// The import that staff prepare. A shop has one at a time.
+/// The import that staff prepare. The shop and each seller have one at a time.
 #[derive(Default, FromRow, Serialize, ToSchema)]
 pub(super) struct ProductImport {
     version: i64,
@@ -109,13 +109,21 @@ pub(super) struct Confirmation {
     uncount: bool,
 }
 
+/// The key of the caller's import: the short name of a seller, or an empty text for the shop.
+fn importer(staff: &Staff) -> String {
+    staff.scope().as_argument().unwrap_or_default().to_owned()
+}
+
 /// Waits until the catalog that works on the import has a result. Fails if a colleague uploads
 /// another file than `upload` meanwhile.
 async fn result(pool: &PgPool, staff: &Staff, status: StatusCode, upload: Option<Uuid>) -> Answer {
     let until = Instant::now() + PATIENCE;
     loop {
-        let find = "select version, state, currency, report, file_name, uploaded_by, upload from product_import";
-        let found = sqlx::query_as(find).fetch_optional(pool).await;
+        let find = "select version, state, currency, report, file_name, uploaded_by, upload from product_import where seller = $1";
+        let found = sqlx::query_as(find)
+            .bind(importer(staff))
+            .fetch_optional(pool)
+            .await;
         let mut import: ProductImport = found.map_err(unavailable)?.unwrap_or_default();
         import.of_colleague = import.uploaded_by.is_some_and(|by| by != staff.id());
         if upload.is_some() && import.upload != upload {
@@ -133,14 +141,14 @@ async fn result(pool: &PgPool, staff: &Staff, status: StatusCode, upload: Option
 }
 
 /// Returns the current import.
-#[utoipa::path(get, path = paths::IMPORT, extensions(("x-permission" = json!("import"))), responses((status = 200, body = ProductImport)))]
+#[utoipa::path(get, path = paths::IMPORT, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 200, body = ProductImport)))]
 pub(super) async fn show_import(State(pool): State<PgPool>, staff: Staff) -> Answer {
     result(&pool, &staff, StatusCode::OK, None).await
 }
 
 /// Uploads a product file of at most 15 MiB, and returns what it would change. It can be a CSV, an
 /// xlsx or an ods, of Shopify, WooCommerce, Etsy, Square, PrestaShop, Magento or Google.
-#[utoipa::path(post, path = paths::IMPORT, params(UploadQuery), request_body(content = String, content_type = "text/csv"), extensions(("x-permission" = json!("import"))),
+#[utoipa::path(post, path = paths::IMPORT, params(UploadQuery), request_body(content = String, content_type = "text/csv"), extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))),
     responses((status = 202, body = ProductImport), (status = 409, body = Problem, description = "The shop applies another file now")))]
 pub(super) async fn upload(
     State(pool): State<PgPool>,
@@ -163,8 +171,9 @@ pub(super) async fn upload(
     if let Some(name) = &mut file_name {
         shorten(name, MAX_FILE_NAME, "file");
     }
-    let replace = "insert into product_import (state, file, currency, upload, uploaded_by, file_name) values ('checking', $1, $5, $2, $3, $4)
-         on conflict (only_row) do update set state = 'checking', file = $1, currency = excluded.currency, report = null, attempts = 0,
+    let replace = "insert into product_import (state, file, currency, upload, uploaded_by, file_name, seller, only_row)
+         values ('checking', $1, $5, $2, $3, $4, $6, nullif($6::text = '', false))
+         on conflict (seller) do update set state = 'checking', file = $1, currency = excluded.currency, report = null, attempts = 0,
              upload = $2, uploaded_by = $3, file_name = $4, columns = '{}', version = product_import.version + 1
          where product_import.state <> 'applying'";
     if sqlx::query(replace)
@@ -173,6 +182,7 @@ pub(super) async fn upload(
         .bind(staff.id())
         .bind(file_name)
         .bind(currency)
+        .bind(importer(&staff))
         .execute(&pool)
         .await
         .map_err(unavailable)?
@@ -188,7 +198,7 @@ pub(super) async fn upload(
 
 /// Says what the columns of the uploaded file mean, and returns what it would change then.
 #[utoipa::path(post, path = paths::IMPORT_COLUMNS, params(("If-Match" = String, Header, description = "The ETag of the import", pattern = r#"^"[0-9]{1,18}"$"#)),
-    request_body = Assignment, extensions(("x-permission" = json!("import"))), responses((status = 202, body = ProductImport), OutdatedVersion))]
+    request_body = Assignment, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 202, body = ProductImport), OutdatedVersion))]
 pub(super) async fn assign(
     State(pool): State<PgPool>,
     staff: Staff,
@@ -209,10 +219,11 @@ pub(super) async fn assign(
         ));
     }
     let assign = "update product_import set state = 'checking', columns = $2, report = null, version = version + 1
-         where version = $1 and state = 'preview' returning upload";
+         where version = $1 and state = 'preview' and seller = $3 returning upload";
     let upload: Option<Option<Uuid>> = sqlx::query_scalar(assign)
         .bind(version)
         .bind(Json(columns))
+        .bind(importer(&staff))
         .fetch_optional(&pool)
         .await
         .map_err(unavailable)?;
@@ -229,10 +240,12 @@ fn outdated() -> ProblemResponse {
 
 /// Returns the units on hand by SKU in the file of the last import. `/admin/v1/stock/counts`
 /// accepts 1,000 of them at once.
-#[utoipa::path(get, path = paths::IMPORTED_STOCK, extensions(("x-permission" = json!("import"))), responses((status = 200, body = Object)))]
-pub(super) async fn imported_stock(State(pool): State<PgPool>) -> Answer {
-    let stock =
-        sqlx::query_scalar("select coalesce(stock, '{}') from product_import where state = 'done'");
+#[utoipa::path(get, path = paths::IMPORTED_STOCK, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 200, body = Object)))]
+pub(super) async fn imported_stock(State(pool): State<PgPool>, staff: Staff) -> Answer {
+    let stock = sqlx::query_scalar(
+        "select coalesce(stock, '{}') from product_import where state = 'done' and seller = $1",
+    )
+    .bind(importer(&staff));
     let stock: Option<Value> = stock.fetch_optional(&pool).await.map_err(unavailable)?;
     Ok(private(StatusCode::OK, &stock.unwrap_or_else(|| json!({}))))
 }
@@ -240,7 +253,7 @@ pub(super) async fn imported_stock(State(pool): State<PgPool>) -> Answer {
 /// Applies the file whose preview `GET` returned. Also needs the permissions `products` and
 /// `prices`.
 #[utoipa::path(post, path = paths::APPLY_IMPORT, params(("If-Match" = String, Header, description = "The ETag of the import", pattern = r#"^"[0-9]{1,18}"$"#)),
-    request_body = Confirmation, extensions(("x-permission" = json!("import"))), responses((status = 202, body = ProductImport), OutdatedVersion))]
+    request_body = Confirmation, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 202, body = ProductImport), OutdatedVersion))]
 pub(super) async fn apply(
     State(pool): State<PgPool>,
     staff: Staff,
@@ -251,9 +264,10 @@ pub(super) async fn apply(
     staff.require(Permission::Prices)?;
     let version = expected_version(&headers)?;
     let mut sql = pool.begin().await.map_err(unavailable)?;
-    let find = "select uploaded_by, report from product_import where version = $1 and state = 'preview' for update";
+    let find = "select uploaded_by, report from product_import where version = $1 and state = 'preview' and seller = $2 for update";
     let seen: Option<(Option<Uuid>, Option<Value>)> = sqlx::query_as(find)
         .bind(version)
+        .bind(importer(&staff))
         .fetch_optional(&mut *sql)
         .await
         .map_err(unavailable)?;
@@ -272,11 +286,12 @@ pub(super) async fn apply(
         ));
     }
     let apply = "update product_import set state = 'applying', currency = $2, may_uncount = $3, version = version + 1
-         where version = $1 and state = 'preview' returning report";
+         where version = $1 and state = 'preview' and seller = $4 returning report";
     let apply = sqlx::query_scalar::<_, Value>(apply)
         .bind(version)
         .bind(with.currency.to_string())
-        .bind(with.uncount);
+        .bind(with.uncount)
+        .bind(importer(&staff));
     let report = apply.fetch_optional(&mut *sql).await.map_err(unavailable)?;
     let report = report.ok_or_else(outdated)?;
     let counts = json!({"new": report["new"], "changed": report["changed"]});
@@ -306,6 +321,8 @@ pub(crate) async fn run_imports(pool: PgPool, index: Arc<CurrentIndex>) {
 /// A file that waits for its preview, or for its import.
 #[derive(FromRow)]
 struct Waiting {
+    /// Empty for the shop.
+    seller: String,
     version: i64,
     is_preview: bool,
     currency: String,
@@ -318,7 +335,8 @@ struct Waiting {
 async fn work(pool: &PgPool) -> anyhow::Result<()> {
     let begin =
         "update product_import set attempts = attempts + 1 where state in ('checking', 'applying')
-         returning version, state = 'checking' as is_preview, currency, file, attempts, columns,
+             and seller = (select seller from product_import where state in ('checking', 'applying') order by upload limit 1)
+         returning seller, version, state = 'checking' as is_preview, currency, file, attempts, columns,
              state = 'applying' and may_uncount as may_uncount";
     let Some(waiting) = sqlx::query_as::<_, Waiting>(begin)
         .fetch_optional(pool)
@@ -326,6 +344,7 @@ async fn work(pool: &PgPool) -> anyhow::Result<()> {
     else {
         return Ok(());
     };
+    let seller = waiting.seller.clone();
     let version = waiting.version;
     let is_preview = waiting.is_preview;
     let attempts = waiting.attempts;
@@ -361,13 +380,14 @@ async fn work(pool: &PgPool) -> anyhow::Result<()> {
     report["stock_counts"] = json!(stock.len());
     let finish =
         "update product_import set report = $2, version = version + 1, state = case when $3 then 'preview' else 'done' end,
-             file = case when $3 then file else '' end, stock = $4, attempts = 0 where version = $1";
+             file = case when $3 then file else '' end, stock = $4, attempts = 0 where version = $1 and seller = $5";
     let stock = (!is_preview).then_some(sqlx::types::Json(stock));
     sqlx::query(finish)
         .bind(version)
         .bind(report)
         .bind(is_preview)
         .bind(stock)
+        .bind(seller)
         .execute(pool)
         .await?;
     Ok(())
@@ -381,6 +401,7 @@ async fn read(pool: PgPool, waiting: Waiting) -> anyhow::Result<(Report, BTreeMa
         let file = Cursor::new(waiting.file);
         let import = import::upload(
             pool,
+            waiting.seller.parse().ok(),
             file,
             currency,
             &waiting.columns,
@@ -427,10 +448,11 @@ struct BatchValues {
 
 /// Changes each product on its own. If some are refused, the others are changed, and `outcomes` of
 /// the problem says what happened to each.
-#[utoipa::path(post, path = paths::BATCH, request_body = Batch, extensions(("x-permission" = json!("products"))),
+#[utoipa::path(post, path = paths::BATCH, request_body = Batch, extensions(("x-permission" = json!("products")), ("x-seller" = json!(true))),
     responses((status = 200, description = "All products are changed"), (status = 409, body = Problem, description = "Some products are not changed. The first refusal decides the status")))]
 pub(super) async fn batch(
     State(pool): State<PgPool>,
+    staff: Staff,
     StrictJson(batch): StrictJson<Batch>,
 ) -> Answer {
     if batch.items.is_empty() || batch.items.len() > MAX_PAGE_LIMIT as usize {
@@ -439,7 +461,7 @@ pub(super) async fn batch(
     let mut outcomes = Vec::new();
     let mut refused = Vec::new();
     for BatchItem { id } in &batch.items {
-        let outcome = one(&pool, &batch, *id)
+        let outcome = one(&pool, &staff.scope(), &batch, *id)
             .await
             .err()
             .map(|ProblemResponse(problem)| problem);
@@ -458,12 +480,14 @@ pub(super) async fn batch(
     Err(first.detail(detail).member("outcomes", outcomes).into())
 }
 
-async fn one(pool: &PgPool, batch: &Batch, id: ProductId) -> Result<(), ProblemResponse> {
+async fn one(
+    pool: &PgPool,
+    scope: &Scope,
+    batch: &Batch,
+    id: ProductId,
+) -> Result<(), ProblemResponse> {
     let mut sql = pool.begin().await.map_err(unavailable)?;
-    let saved = store::read(&mut sql, id)
-        .await
-        .map_err(unavailable)?
-        .ok_or(ProblemType::NotFound)?;
+    let saved = change::find(&mut sql, scope, id).await?;
     let patch = match batch.action {
         BatchAction::Publish => json!({"state": "published"}),
         BatchAction::Archive => json!({"state": "archived"}),

@@ -1,8 +1,8 @@
 //! Changes one product, and records who did it.
 
 use axum::response::Response;
-use catalog_api::AdminProduct;
-use http::{HeaderMap, StatusCode};
+use catalog_api::{AdminProduct, paths::admin as paths};
+use http::{HeaderMap, HeaderValue, StatusCode, header};
 use serde_json::Value;
 use sqlx::{PgConnection, PgTransaction};
 use storefront_service::{
@@ -10,8 +10,8 @@ use storefront_service::{
     audit::{self, Version},
     expected_version, invalid, merge_patch, private, with_etag,
 };
-use storefront_token::Permission;
-use storefront_types::{Problem, ProblemType, ProductId};
+use storefront_token::{Permission, Scope};
+use storefront_types::{Problem, ProblemType, ProductId, SellerId};
 
 use super::{
     categories,
@@ -20,8 +20,50 @@ use super::{
 use crate::{
     answer::{Answer, unavailable},
     draft::Draft,
+    seller::goods,
     store::{self, Conflict, PRODUCT as KIND, Saved},
 };
+
+pub(super) fn product_id(text: &str) -> Result<ProductId, ProblemResponse> {
+    text.parse()
+        .map_err(|_| invalid("id", "a product id is a UUID"))
+}
+
+/// Locks a product. For a seller, the products of others do not exist.
+pub(super) async fn find(
+    sql: &mut PgConnection,
+    scope: &Scope,
+    id: ProductId,
+) -> Result<Saved, ProblemResponse> {
+    let saved = store::read(sql, id).await.map_err(unavailable)?;
+    let saved = saved.filter(|saved| scope.covers(saved.draft.owner.as_ref()));
+    Ok(saved.ok_or(ProblemType::NotFound)?)
+}
+
+/// Stores a new product, and commits the SQL transaction.
+pub(super) async fn created(mut sql: PgTransaction<'_>, mut product: Draft) -> Answer {
+    categories::write_as_known(&mut sql, &mut product.category)
+        .await
+        .map_err(unavailable)?;
+    let (id, conflict) = store::create(&mut sql, &product)
+        .await
+        .map_err(not_written)?;
+    refuse_conflict(&conflict)?;
+    let id = ProductId::new(id);
+    let mut response = published(StatusCode::CREATED, sql, id, None).await?;
+    if let Ok(location) = HeaderValue::from_str(&paths::PRODUCT.replace("{id}", &id.to_string())) {
+        response.headers_mut().insert(header::LOCATION, location);
+    }
+    Ok(response)
+}
+
+/// Lets a patch name the variants of a seller with or without the beginning of their SKUs.
+fn complete_skus(patch: &mut Value, owner: &SellerId) {
+    if let Some(variants) = patch.get_mut("variants").and_then(Value::as_object_mut) {
+        let typed = std::mem::take(variants).into_iter();
+        variants.extend(typed.map(|(sku, variant)| (goods::whole_sku(owner, &sku), variant)));
+    }
+}
 
 /// Applies a merge patch to a product that the SQL transaction has locked.
 pub(super) async fn patched(
@@ -29,8 +71,11 @@ pub(super) async fn patched(
     id: ProductId,
     version: i64,
     current: Draft,
-    patch: Value,
+    mut patch: Value,
 ) -> Answer {
+    if let Some(owner) = &current.owner {
+        complete_skus(&mut patch, owner);
+    }
     let before = content(current.clone())?;
     let mut product = draft(merged(before.clone(), patch)?, Some(&current))?;
     if product.category != current.category {
@@ -49,12 +94,12 @@ pub(super) async fn patched(
 /// Locks a product, and returns it if it still has the version that the caller has seen.
 pub(super) async fn seen(
     sql: &mut PgConnection,
+    scope: &Scope,
     id: ProductId,
     headers: &HeaderMap,
 ) -> axum::response::Result<(i64, Draft)> {
     let seen = expected_version(headers)?;
-    let saved = store::read(sql, id).await.map_err(unavailable)?;
-    let saved = saved.ok_or_else(|| ProblemResponse::from(ProblemType::NotFound))?;
+    let saved = find(sql, scope, id).await?;
     let version = saved.revision.version;
     if version != seen {
         let conflict = audit::version_conflict(sql, (KIND, &id.to_string()), seen, version).await;
@@ -126,7 +171,7 @@ pub(super) fn check_prices(staff: &Staff, fields: &Value) -> Result<(), ProblemR
     }
 }
 
-pub(super) fn refuse_conflict(conflict: &Conflict) -> Result<(), ProblemResponse> {
+fn refuse_conflict(conflict: &Conflict) -> Result<(), ProblemResponse> {
     if conflict.is_empty() {
         return Ok(());
     }
@@ -146,10 +191,11 @@ pub(super) fn refuse_conflict(conflict: &Conflict) -> Result<(), ProblemResponse
 }
 
 pub(super) fn not_written(error: sqlx::Error) -> ProblemResponse {
-    if !error
-        .as_database_error()
-        .is_some_and(sqlx::error::DatabaseError::is_unique_violation)
-    {
+    let refusal = error.as_database_error();
+    if refusal.is_some_and(sqlx::error::DatabaseError::is_foreign_key_violation) {
+        return invalid("owner", "the shop has no such seller");
+    }
+    if !refusal.is_some_and(sqlx::error::DatabaseError::is_unique_violation) {
         return unavailable(error);
     }
     let problem = Problem::new(ProblemType::AlreadyTaken).detail("another product has this handle");

@@ -11,6 +11,7 @@ use texts::clean;
 use crate::{
     draft::{Draft, DraftVariant, slug, variant_title},
     rules,
+    seller::goods,
 };
 
 /// Every wrong field, with its first reason.
@@ -35,7 +36,12 @@ pub(super) fn draft(document: Value, before: Option<&Draft>) -> Result<Draft, Pr
         product(fields, &mut wrong)
     });
     if let Some(product) = &product {
-        for mistake in rules::mistakes(product) {
+        if before.is_some_and(|before| before.owner != product.owner) {
+            let reason = "a product cannot change its seller; copy it to the other one";
+            wrong.refuse("owner".to_owned(), reason);
+        }
+        let of_sellers = goods::mistakes(product, before);
+        for mistake in rules::mistakes(product).into_iter().chain(of_sellers) {
             wrong.refuse(mistake.place.to_string(), mistake.reason);
         }
         if wrong.0.is_empty() {
@@ -67,6 +73,11 @@ fn check_state(product: &Draft, before: Option<&Draft>, wrong: &mut Wrong) {
     {
         let reason = "a published product needs a variant with a price";
         wrong.refuse("state".to_owned(), reason);
+    }
+    if is_public {
+        for (field, reason) in goods::missing_for_sale(product) {
+            wrong.refuse(field.to_owned(), reason);
+        }
     }
     if product.state == ProductState::Scheduled && product.publish_at.is_none() {
         let reason = "a scheduled product needs the time of its publication";
@@ -109,7 +120,11 @@ fn clean_codes(fields: &mut ProductFields, before: Option<&Draft>, wrong: &mut W
     let stored: HashSet<&str> = stored.map(|variant| variant.sku.as_str()).collect();
     for (typed, variant) in std::mem::take(&mut fields.variants) {
         let is_new = !stored.contains(typed.as_str());
-        let sku = if is_new { clean::line(&typed) } else { typed };
+        let sku = match &fields.owner {
+            _ if !is_new => typed,
+            Some(owner) => goods::whole_sku(owner, &clean::line(&typed)),
+            None => clean::line(&typed),
+        };
         if is_new && Sku::parse(&sku).is_ok_and(|sku| sku.is_redemption()) {
             let reason =
                 "only coupons and gift cards have SKUs that begin like this; choose another one";
@@ -125,6 +140,9 @@ fn product(mut fields: ProductFields, wrong: &mut Wrong) -> Draft {
     clean_names(&mut fields);
     if fields.handle.is_empty() {
         fields.handle = slug(&[&fields.title]);
+        if let Some(owner) = &fields.owner {
+            fields.handle = goods::own_handle(owner, &fields.handle);
+        }
     }
     let each = fields.variants.into_iter();
     let mut variants: Vec<_> = each
@@ -144,7 +162,10 @@ fn product(mut fields: ProductFields, wrong: &mut Wrong) -> Draft {
         tax_category: fields.tax_category,
         discountable: Some(fields.discountable),
         no_withdrawal: fields.no_withdrawal,
-        seller: fields.seller,
+        seller: fields.seller.filter(|_| fields.owner.is_none()),
+        owner: fields.owner,
+        manufacturer: paragraphs(fields.manufacturer),
+        warnings: paragraphs(fields.warnings),
         translations: fields
             .translations
             .into_iter()
@@ -160,9 +181,16 @@ fn product(mut fields: ProductFields, wrong: &mut Wrong) -> Draft {
     }
 }
 
+/// An empty text is a missing one.
+fn paragraphs(text: Option<String>) -> Option<String> {
+    let text = text.map(|text| clean::paragraphs(&text));
+    text.filter(|text| !text.is_empty())
+}
+
 fn without_scripts(texts: TranslationFields) -> TranslationFields {
     TranslationFields {
         description: texts.description.map(|html| ammonia::clean(&html)),
+        warnings: paragraphs(texts.warnings),
         ..texts
     }
 }
@@ -260,9 +288,9 @@ pub(super) fn fields(draft: Draft) -> ProductFields {
         discountable: draft.discountable.unwrap_or(true),
         no_withdrawal: draft.no_withdrawal,
         seller: draft.seller,
-        owner: None,
-        manufacturer: None,
-        warnings: None,
+        owner: draft.owner,
+        manufacturer: draft.manufacturer,
+        warnings: draft.warnings,
         translations: draft.translations,
         images: draft.images.into_iter().map(Into::into).collect(),
         options: draft.options,

@@ -7,7 +7,8 @@ use catalog_api::paths::admin as paths;
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
 use sqlx::{PgConnection, PgPool};
-use storefront_service::{StrictJson, invalid, private};
+use storefront_service::{Staff, StrictJson, invalid, private};
+use storefront_token::Scope;
 use texts::{
     code,
     lookup::{self, Found},
@@ -17,6 +18,7 @@ use utoipa::ToSchema;
 use super::categories;
 use crate::{
     answer::{Answer, unavailable},
+    seller::goods,
     staff_search,
 };
 
@@ -119,8 +121,12 @@ fn find_category(typed: &str, known: &[(String, Vec<String>)]) -> Named {
 }
 
 /// Returns the SKUs of products that share a word with one of the texts.
-async fn skus_like(sql: &mut PgConnection, typed: &str) -> Result<Vec<String>, sqlx::Error> {
-    let find = "select distinct variant ->> 'sku' from (select content from product where words @@ to_tsquery('simple', $1) limit $2) found,
+async fn skus_like(
+    sql: &mut PgConnection,
+    scope: &Scope,
+    typed: &str,
+) -> Result<Vec<String>, sqlx::Error> {
+    let find = "select distinct variant ->> 'sku' from (select content from product where words @@ to_tsquery('simple', $1) and ($3::text is null or owner = $3) limit $2) found,
         jsonb_array_elements(content -> 'variants') variant limit $2";
     let mut known = Vec::new();
     // All words first, and then any of them, because the typing error is in one.
@@ -133,6 +139,7 @@ async fn skus_like(sql: &mut PgConnection, typed: &str) -> Result<Vec<String>, s
         known = found
             .bind(query)
             .bind(MAX_SIMILAR)
+            .bind(scope.as_argument())
             .fetch_all(&mut *sql)
             .await?;
         let found = lookup::find(typed, known.iter().map(String::as_str));
@@ -147,27 +154,38 @@ async fn skus_like(sql: &mut PgConnection, typed: &str) -> Result<Vec<String>, s
 /// products, which takes seconds in a large shop.
 async fn tags_like(
     sql: &mut PgConnection,
+    scope: &Scope,
     typed: &BTreeSet<String>,
 ) -> Result<Vec<String>, sqlx::Error> {
     let newest = "select distinct jsonb_array_elements_text(content -> 'tags')
-        from (select content from product order by number desc limit $1) newest limit $2";
+        from (select content from product where $3::text is null or owner = $3 order by number desc limit $1) newest limit $2";
     let newest = sqlx::query_scalar(newest).bind(NEWEST_PRODUCTS);
-    let known: Vec<String> = newest.bind(MAX_TAGS).fetch_all(&mut *sql).await?;
+    let known: Vec<String> = newest
+        .bind(MAX_TAGS)
+        .bind(scope.as_argument())
+        .fetch_all(&mut *sql)
+        .await?;
     if typed.iter().all(|tag| known.contains(tag)) {
         return Ok(known);
     }
-    let all = "select distinct jsonb_array_elements_text(content -> 'tags') from product limit $1";
-    sqlx::query_scalar(all).bind(MAX_TAGS).fetch_all(sql).await
+    let all = "select distinct jsonb_array_elements_text(content -> 'tags') from product where $2::text is null or owner = $2 limit $1";
+    sqlx::query_scalar(all)
+        .bind(MAX_TAGS)
+        .bind(scope.as_argument())
+        .fetch_all(sql)
+        .await
 }
 
 /// Finds the SKUs, tags and categories that staff typed, in any case. Products that are not on sale
 /// count, too.
-#[utoipa::path(post, path = paths::NAMES, request_body = Typed, extensions(("x-permission" = json!("any"))),
+#[utoipa::path(post, path = paths::NAMES, request_body = Typed, extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))),
     responses((status = 200, body = Names)))]
 pub(super) async fn find_names(
     State(pool): State<PgPool>,
+    staff: Staff,
     StrictJson(typed): StrictJson<Typed>,
 ) -> Answer {
+    let scope = staff.scope();
     let count = typed.skus.len() + typed.tags.len() + typed.categories.len();
     if count > MAX_NAMES {
         return Err(invalid("skus", "send at most 1,000 names"));
@@ -175,12 +193,16 @@ pub(super) async fn find_names(
     let mut sql = pool.acquire().await.map_err(unavailable)?;
     let mut names = Names::default();
     for sku in typed.skus {
-        let known = skus_like(&mut sql, &sku).await.map_err(unavailable)?;
-        let named = find(&sku, known.iter().map(String::as_str));
+        let whole = scope.seller().map(|owner| goods::whole_sku(owner, &sku));
+        let whole = whole.as_ref().unwrap_or(&sku);
+        let known = skus_like(&mut sql, &scope, whole)
+            .await
+            .map_err(unavailable)?;
+        let named = find(whole, known.iter().map(String::as_str));
         names.skus.insert(sku, named);
     }
     if !typed.tags.is_empty() {
-        let known = tags_like(&mut sql, &typed.tags)
+        let known = tags_like(&mut sql, &scope, &typed.tags)
             .await
             .map_err(unavailable)?;
         for tag in typed.tags {
@@ -204,15 +226,17 @@ pub(super) struct Tags {
 }
 
 /// Returns the tags that most of the newest products have, by name.
-#[utoipa::path(get, path = paths::TAGS, extensions(("x-permission" = json!("any"))),
+#[utoipa::path(get, path = paths::TAGS, extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))),
     responses((status = 200, body = Tags)))]
-pub(super) async fn list_tags(State(pool): State<PgPool>) -> Answer {
-    let find = "select tag from (select content from product order by number desc limit $1) newest,
+pub(super) async fn list_tags(State(pool): State<PgPool>, staff: Staff) -> Answer {
+    let scope = staff.scope();
+    let find = "select tag from (select content from product where $3::text is null or owner = $3 order by number desc limit $1) newest,
             jsonb_array_elements_text(content -> 'tags') tag
         group by tag order by count(*) desc, tag limit $2";
     let found = sqlx::query_scalar(find)
         .bind(NEWEST_PRODUCTS)
-        .bind(MAX_LISTED);
+        .bind(MAX_LISTED)
+        .bind(scope.as_argument());
     let mut items: Vec<String> = found.fetch_all(&pool).await.map_err(unavailable)?;
     items.sort_unstable();
     Ok(private(StatusCode::OK, &Tags { items }))

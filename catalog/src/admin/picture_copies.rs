@@ -5,7 +5,8 @@ use catalog_api::paths::admin as paths;
 use http::StatusCode;
 use serde::Serialize;
 use sqlx::{FromRow, PgPool};
-use storefront_service::private;
+use storefront_service::{Staff, private};
+use storefront_token::Scope;
 use storefront_types::ProductId;
 use utoipa::ToSchema;
 use uuid::Uuid;
@@ -36,17 +37,20 @@ pub(super) struct PictureCopies {
     failures: Vec<FailedPicture>,
 }
 
-async fn progress(pool: &PgPool, status: StatusCode) -> Answer {
+async fn progress(pool: &PgPool, scope: &Scope, status: StatusCode) -> Answer {
     let counts = "select count(src), count(*) filter (where src is null and due_at is not null), count(*) filter (where src is null and due_at is null)
-         from picture_copy";
+         from picture_copy where $1::text is null or product_id in (select id from product where owner = $1)";
     let (copied, waiting, failed) = sqlx::query_as(counts)
+        .bind(scope.as_argument())
         .fetch_one(pool)
         .await
         .map_err(unavailable)?;
     let failures = "select product_id, left(content ->> 'title', 500) as title, source, coalesce(failure, '') as reason
-         from picture_copy join product on id = product_id where src is null and failure is not null order by number, source limit $1";
+         from picture_copy join product on id = product_id where src is null and failure is not null and ($2::text is null or owner = $2)
+         order by number, source limit $1";
     let failures = sqlx::query_as(failures)
         .bind(MAX_LISTED)
+        .bind(scope.as_argument())
         .fetch_all(pool)
         .await
         .map_err(unavailable)?;
@@ -60,15 +64,17 @@ async fn progress(pool: &PgPool, status: StatusCode) -> Answer {
 }
 
 /// Returns how many pictures of other shops are copied, and which failed.
-#[utoipa::path(get, path = paths::PICTURE_COPIES, extensions(("x-permission" = json!("import"))), responses((status = 200, body = PictureCopies)))]
-pub(super) async fn show(State(pool): State<PgPool>) -> Answer {
-    progress(&pool, StatusCode::OK).await
+#[utoipa::path(get, path = paths::PICTURE_COPIES, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 200, body = PictureCopies)))]
+pub(super) async fn show(State(pool): State<PgPool>, staff: Staff) -> Answer {
+    progress(&pool, &staff.scope(), StatusCode::OK).await
 }
 
 /// Copies all pictures that products show from other shops, in the background. Also tries those
 /// again that failed.
-#[utoipa::path(post, path = paths::PICTURE_COPIES, extensions(("x-permission" = json!("import"))), responses((status = 202, body = PictureCopies)))]
-pub(super) async fn start(State(pool): State<PgPool>) -> Answer {
-    crate::picture::copy_all(&pool).await.map_err(unavailable)?;
-    progress(&pool, StatusCode::ACCEPTED).await
+#[utoipa::path(post, path = paths::PICTURE_COPIES, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 202, body = PictureCopies)))]
+pub(super) async fn start(State(pool): State<PgPool>, staff: Staff) -> Answer {
+    crate::picture::copy_all(&pool, staff.scope().as_argument())
+        .await
+        .map_err(unavailable)?;
+    progress(&pool, &staff.scope(), StatusCode::ACCEPTED).await
 }

@@ -13,33 +13,36 @@ use axum::{
 use catalog_api::{
     AdminListItem, AdminProduct, Image, ProductFields, ProductState, paths::admin as paths,
 };
-use http::{HeaderMap, HeaderValue, StatusCode, header};
+use http::{HeaderMap, StatusCode};
 use serde::Deserialize;
-use serde_json::Value;
+use serde_json::{Value, json};
 use sqlx::PgPool;
 use storefront_service::{
-    CompleteDocument, ProblemResponse, Staff, StaffGuard, StrictJson, StrictQuery,
+    CompleteDocument, Staff, StaffGuard, StrictJson, StrictQuery,
     audit::{self, AuditEntry, AuditQuery, VersionConflict},
     invalid, page_limit, private, require_permission,
 };
 use storefront_token::Verifier;
-use storefront_types::{Page, Problem, ProblemType, ProductId};
+use storefront_types::{Page, Problem, ProductId, SellerId};
 use utoipa::{IntoParams, Modify, OpenApi};
 use utoipa_axum::{router::OpenApiRouter, routes};
 
 use super::{
     bulk, categories,
     change::{
-        answer, check_prices, content, not_written, patched, published, refuse_conflict, seen,
+        answer, check_prices, content, created, find, not_written, patched, product_id, published,
+        seen,
     },
+    copies,
     fields::draft,
-    names, picture_copies, search_settings, shop, variants,
+    names, picture_copies, search_settings, sellers, shop, variants,
 };
 use crate::{
     answer::{Answer, OutdatedVersion, unavailable},
     picture::MAX_UPLOAD_BYTES,
     review::staff_routes,
     rules::MAX_ITEMS,
+    staff_search::Wanted,
     state::StaffApi,
     store::{self, PRODUCT as KIND},
 };
@@ -54,6 +57,8 @@ struct ListQuery {
     /// Words, or their beginnings, of the title, handle, vendor or a SKU.
     q: Option<String>,
     state: Option<ProductState>,
+    /// Only the products of this seller. A seller always gets its own ones.
+    seller: Option<SellerId>,
     /// At most 200.
     #[param(minimum = 1, maximum = 200)]
     limit: Option<u32>,
@@ -99,6 +104,12 @@ fn documented() -> OpenApiRouter<StaffApi> {
         ))
         .routes(routes!(shop::show, shop::change))
         .routes(routes!(shop::add_shop_picture))
+        .routes(routes!(copies::copy))
+        .routes(routes!(sellers::list, sellers::create))
+        .routes(routes!(sellers::show, sellers::change))
+        .routes(routes!(sellers::decide))
+        .routes(routes!(sellers::confirm_identity))
+        .routes(routes!(sellers::rules, sellers::set_rules))
         .routes(routes!(audit_log))
 }
 
@@ -124,9 +135,13 @@ pub(crate) fn router(state: StaffApi, verifier: Verifier) -> Router {
 }
 
 /// Products, the newest first.
-#[utoipa::path(get, path = paths::PRODUCTS, params(ListQuery), extensions(("x-permission" = json!("any"))),
+#[utoipa::path(get, path = paths::PRODUCTS, params(ListQuery), extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))),
     responses((status = 200, body = Page<AdminListItem>)))]
-async fn list(State(pool): State<PgPool>, StrictQuery(query): StrictQuery<ListQuery>) -> Answer {
+async fn list(
+    State(pool): State<PgPool>,
+    staff: Staff,
+    StrictQuery(query): StrictQuery<ListQuery>,
+) -> Answer {
     let limit = page_limit(query.limit)?;
     let bad_cursor = || invalid("cursor", "use the `next_cursor` of the previous page");
     let before = query
@@ -134,49 +149,48 @@ async fn list(State(pool): State<PgPool>, StrictQuery(query): StrictQuery<ListQu
         .map(|cursor| cursor.parse().map_err(|_| bad_cursor()))
         .transpose()?;
     let search = variants::search(query.q)?;
-    let page = store::list(&pool, search.as_deref(), query.state, before, limit)
+    let scope = staff.scope();
+    let wanted = Wanted {
+        search: search.as_deref(),
+        state: query.state,
+        owner: scope.seller().or(query.seller.as_ref()),
+        before,
+        needs_variants: false,
+        products: limit + 1,
+    };
+    let page = store::list(&pool, &wanted, limit)
         .await
         .map_err(unavailable)?;
     Ok(private(StatusCode::OK, &page))
 }
 
 /// One product, also if it is not on sale.
-#[utoipa::path(get, path = paths::PRODUCT, params(("id" = ProductId, Path)), extensions(("x-permission" = json!("any"))),
+#[utoipa::path(get, path = paths::PRODUCT, params(("id" = ProductId, Path)), extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))),
     responses((status = 200, body = AdminProduct)))]
-async fn show(State(pool): State<PgPool>, Path(id): Path<String>) -> Answer {
+async fn show(State(pool): State<PgPool>, staff: Staff, Path(id): Path<String>) -> Answer {
     let id = product_id(&id)?;
     let mut sql = pool.begin().await.map_err(unavailable)?;
-    let saved = store::read(&mut sql, id)
-        .await
-        .map_err(unavailable)?
-        .ok_or(ProblemType::NotFound)?;
+    let saved = find(&mut sql, &staff.scope(), id).await?;
     Ok(answer(StatusCode::OK, saved))
 }
 
 /// Creates a product; by default as a draft. Prices also need the permission `prices`.
-#[utoipa::path(post, path = paths::PRODUCTS, request_body = ProductFields, extensions(("x-permission" = json!("products"))),
+#[utoipa::path(post, path = paths::PRODUCTS, request_body = ProductFields, extensions(("x-permission" = json!("products")), ("x-seller" = json!(true))),
     responses((status = 201, body = AdminProduct), (status = 409, body = Problem, description = "Another product has the handle or sells a SKU. `invalid_params` names the field")))]
 async fn create(
     State(pool): State<PgPool>,
     staff: Staff,
-    StrictJson(body): StrictJson<Value, MAX_BODY_BYTES>,
+    StrictJson(mut body): StrictJson<Value, MAX_BODY_BYTES>,
 ) -> Answer {
     check_prices(&staff, &body)?;
-    let mut product = draft(body, None)?;
-    let mut sql = pool.begin().await.map_err(unavailable)?;
-    categories::write_as_known(&mut sql, &mut product.category)
-        .await
-        .map_err(unavailable)?;
-    let (id, conflict) = store::create(&mut sql, &product)
-        .await
-        .map_err(not_written)?;
-    refuse_conflict(&conflict)?;
-    let id = ProductId::new(id);
-    let mut response = published(StatusCode::CREATED, sql, id, None).await?;
-    if let Ok(location) = HeaderValue::from_str(&paths::PRODUCT.replace("{id}", &id.to_string())) {
-        response.headers_mut().insert(header::LOCATION, location);
+    if let (Some(seller), Some(fields)) = (staff.scope().seller(), body.as_object_mut()) {
+        let owner = fields.insert("owner".to_owned(), json!(seller));
+        if owner.is_some_and(|owner| !owner.is_null() && owner != seller.as_str()) {
+            return Err(invalid("owner", "the shop has no such seller"));
+        }
     }
-    Ok(response)
+    let product = draft(body, None)?;
+    created(pool.begin().await.map_err(unavailable)?, product).await
 }
 
 /// Changes a product with a JSON merge patch. `{"state": "published"}` publishes it, and
@@ -184,7 +198,7 @@ async fn create(
 /// permission `prices`.
 #[utoipa::path(patch, path = paths::PRODUCT, params(("id" = ProductId, Path), ("If-Match" = String, Header, description = "The product's ETag", pattern = r#"^"[0-9]{1,18}"$"#)),
     request_body(content = ProductFields, content_type = "application/merge-patch+json"),
-    extensions(("x-permission" = json!("products"))),
+    extensions(("x-permission" = json!("products")), ("x-seller" = json!(true))),
     responses((status = 200, body = AdminProduct), OutdatedVersion, (status = 409, body = Problem, description = "Another product has the handle or sells a SKU. `invalid_params` names the field")))]
 async fn change(
     State(pool): State<PgPool>,
@@ -196,22 +210,23 @@ async fn change(
     check_prices(&staff, &patch)?;
     let id = product_id(&id)?;
     let mut sql = pool.begin().await.map_err(unavailable)?;
-    let (version, current) = seen(&mut sql, id, &headers).await?;
+    let (version, current) = seen(&mut sql, &staff.scope(), id, &headers).await?;
     Ok(patched(sql, id, version, current, patch).await?)
 }
 
 /// Deletes a product. To keep its history, archive it instead.
 #[utoipa::path(delete, path = paths::PRODUCT, params(("id" = ProductId, Path), ("If-Match" = String, Header, description = "The product's ETag", pattern = r#"^"[0-9]{1,18}"$"#)),
-    extensions(("x-permission" = json!("products"))),
+    extensions(("x-permission" = json!("products")), ("x-seller" = json!(true))),
     responses((status = 204), OutdatedVersion))]
 async fn delete(
     State(pool): State<PgPool>,
     Path(id): Path<String>,
+    staff: Staff,
     headers: HeaderMap,
 ) -> axum::response::Result<Response> {
     let id = product_id(&id)?;
     let mut sql = pool.begin().await.map_err(unavailable)?;
-    let (version, before) = seen(&mut sql, id, &headers).await?;
+    let (version, before) = seen(&mut sql, &staff.scope(), id, &headers).await?;
     let before = content(before)?;
     store::delete(&mut sql, id).await.map_err(unavailable)?;
     store::publish(&mut sql, &[id.uuid()])
@@ -232,15 +247,21 @@ async fn delete(
 /// Adds a picture to a product. The body is a JPEG, PNG or WebP image. A product that has the
 /// picture already stays as it is, so a client can repeat the request.
 #[utoipa::path(post, path = paths::PICTURES, params(("id" = ProductId, Path)), request_body(content = Vec<u8>, content_type = "image/*"),
-    extensions(("x-permission" = json!("products"))), responses((status = 201, body = AdminProduct)))]
-async fn add_picture(State(state): State<StaffApi>, Path(id): Path<String>, body: Bytes) -> Answer {
+    extensions(("x-permission" = json!("products")), ("x-seller" = json!(true))), responses((status = 201, body = AdminProduct)))]
+async fn add_picture(
+    State(state): State<StaffApi>,
+    staff: Staff,
+    Path(id): Path<String>,
+    body: Bytes,
+) -> Answer {
     let id = product_id(&id)?;
+    // Nobody may store a picture under the id of another's product.
+    let mut sql = state.pool.acquire().await.map_err(unavailable)?;
+    find(&mut sql, &staff.scope(), id).await?;
+    drop(sql);
     let src = state.pictures.add(body, id.uuid()).await?;
     let mut sql = state.pool.begin().await.map_err(unavailable)?;
-    let saved = store::read(&mut sql, id)
-        .await
-        .map_err(unavailable)?
-        .ok_or(ProblemType::NotFound)?;
+    let saved = find(&mut sql, &staff.scope(), id).await?;
     if saved.draft.images.iter().any(|image| image.src == src) {
         return Ok(answer(StatusCode::CREATED, saved));
     }
@@ -274,9 +295,4 @@ async fn audit_log(
         .await
         .map_err(unavailable)?;
     Ok(private(StatusCode::OK, &page))
-}
-
-fn product_id(text: &str) -> Result<ProductId, ProblemResponse> {
-    text.parse()
-        .map_err(|_| invalid("id", "a product id is a UUID"))
 }

@@ -44,7 +44,7 @@ const MAX_PARTS: usize = 6;
 const MAX_BLOCK_TEXT: usize = 2_000;
 
 /// Returns the shop's name, look, languages and own pages.
-#[utoipa::path(get, path = paths::SHOP, extensions(("x-permission" = json!("any"))), responses((status = 200, body = ShopProfile)))]
+#[utoipa::path(get, path = paths::SHOP, extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))), responses((status = 200, body = ShopProfile)))]
 pub(super) async fn show(State(pool): State<PgPool>) -> Answer {
     let mut sql = pool.acquire().await.map_err(unavailable)?;
     let (version, shop) = read::<ShopProfile>(&mut sql, SHOP)

@@ -5,7 +5,8 @@ use catalog_api::{Image, ProductState, Supply, paths::admin as paths};
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
 use sqlx::{PgPool, Row, postgres::PgRow, types::Json};
-use storefront_service::{ProblemResponse, StrictQuery, invalid, page_limit, private};
+use storefront_service::{ProblemResponse, Staff, StrictQuery, invalid, page_limit, private};
+use storefront_token::Scope;
 use storefront_types::{Money, Page, ProductId, Sku};
 use texts::clean;
 use utoipa::{IntoParams, ToSchema};
@@ -14,6 +15,7 @@ use crate::{
     answer::{Answer, unavailable},
     draft::DraftVariant,
     rules,
+    seller::goods,
     staff_search::{Wanted, words},
 };
 
@@ -97,31 +99,47 @@ fn listed(row: &PgRow) -> Result<ListedVariant, sqlx::Error> {
 
 /// Returns the variants with these SKUs. If several products have one, the one on sale counts, and
 /// then the newest.
-async fn named(pool: &PgPool, skus: &[Sku]) -> Result<Vec<ListedVariant>, sqlx::Error> {
+async fn named(
+    pool: &PgPool,
+    scope: &Scope,
+    skus: &[Sku],
+) -> Result<Vec<ListedVariant>, sqlx::Error> {
     let find = "select distinct on (wanted.sku) id, state, left(content ->> 'title', 500) as title, content -> 'images' -> 0 as image, variant
          from unnest($1::text[]) as wanted (sku) join product on product_skus(content) @> array[wanted.sku]
              cross join jsonb_array_elements(content -> 'variants') as of_product (variant)
-         where variant ->> 'sku' = wanted.sku
+         where variant ->> 'sku' = wanted.sku and ($2::text is null or owner = $2)
          order by wanted.sku, state in ('published', 'scheduled') desc, number desc";
-    let skus: Vec<&str> = skus.iter().map(Sku::as_str).collect();
-    let rows = sqlx::query(find).bind(skus).fetch_all(pool).await?;
+    let whole = |sku: &Sku| match scope.seller() {
+        Some(owner) => goods::whole_sku(owner, sku.as_str()),
+        None => sku.to_string(),
+    };
+    let skus: Vec<String> = skus.iter().map(whole).collect();
+    let rows = sqlx::query(find)
+        .bind(skus)
+        .bind(scope.as_argument())
+        .fetch_all(pool)
+        .await?;
     rows.iter().map(listed).collect()
 }
 
 /// Variants, those of the newest product first.
-#[utoipa::path(get, path = paths::VARIANTS, params(VariantQuery), extensions(("x-permission" = json!("any"))),
+#[utoipa::path(get, path = paths::VARIANTS, params(VariantQuery), extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))),
     responses((status = 200, body = Page<ListedVariant>)))]
 pub(super) async fn list_variants(
     State(pool): State<PgPool>,
+    staff: Staff,
     StrictQuery(query): StrictQuery<VariantQuery>,
 ) -> Answer {
+    let scope = staff.scope();
     let limit = page_limit(query.limit)?;
     if query.sku.len() > MAX_SKUS {
         return Err(invalid("sku", "name at most 100 SKUs"));
     }
     if !query.sku.is_empty() {
         let page = Page {
-            items: named(&pool, &query.sku).await.map_err(unavailable)?,
+            items: named(&pool, &scope, &query.sku)
+                .await
+                .map_err(unavailable)?,
             next_cursor: None,
         };
         return Ok(private(StatusCode::OK, &page));
@@ -137,6 +155,7 @@ pub(super) async fn list_variants(
     let wanted = Wanted {
         search: search.as_deref(),
         state: query.state,
+        owner: scope.seller(),
         before: after.map(|(number, _)| number.saturating_add(1)),
         needs_variants: true,
         products: limit + 2,

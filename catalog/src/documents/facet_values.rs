@@ -5,6 +5,7 @@
 use std::collections::HashMap;
 
 use serde::{Deserialize, Serialize};
+use storefront_types::SellerId;
 
 use crate::draft::{former_slug, slug};
 
@@ -15,6 +16,7 @@ pub(crate) enum FacetValue {
     Category(Vec<String>),
     Brand(String),
     Option(String, String),
+    Seller(SellerId),
 }
 
 impl FacetValue {
@@ -23,6 +25,7 @@ impl FacetValue {
             Self::Category(path) => format!("category\0{}", category_slug(path)),
             Self::Brand(name) => format!("brand\0{name}"),
             Self::Option(name, value) => format!("option\0{name}\0{value}"),
+            Self::Seller(id) => format!("seller\0{id}"),
         }
     }
 }
@@ -142,6 +145,10 @@ impl FacetValues {
 
     pub(crate) fn find_brand(&self, name: &str) -> Option<u32> {
         self.numbers.get(&format!("brand\0{name}")).copied()
+    }
+
+    pub(crate) fn find_seller(&self, id: &SellerId) -> Option<u32> {
+        self.numbers.get(&format!("seller\0{id}")).copied()
     }
 
     /// Finds `NAME:VALUE`. Both can contain colons.

@@ -15,7 +15,7 @@ use time::OffsetDateTime;
 
 use super::{
     analyzer::{Analyzer, Terms, fold},
-    facet_values::FacetValues,
+    facet_values::{FacetValue, FacetValues},
     foreign,
     prices::Currencies,
 };
@@ -252,12 +252,15 @@ pub(crate) fn document(
         .vendor
         .as_deref()
         .map_or(0, |brand| values.brand(brand));
-    let options: BTreeSet<u32> = content
+    let mut options: BTreeSet<u32> = content
         .variants
         .iter()
         .flat_map(|variant| &variant.options)
         .map(|option| values.option(&option.name, &option.value))
         .collect();
+    // The column of the options counts any facet value, so sellers need none of their own.
+    let seller = content.owner.clone().map(FacetValue::Seller);
+    options.extend(seller.map(|seller| values.add(seller)));
     let mut texts = vec![content.title.as_str()];
     texts.extend(content.vendor.as_deref());
     texts.extend(&path);
@@ -302,8 +305,11 @@ pub(crate) fn document(
     document.add_text(fields.title, title_key(&content.title));
 
     for variant in &content.variants {
+        let own = content.owner.as_ref().map(|_| variant.sku.without_seller());
         let numbers = [Some(variant.sku.as_str()), variant.barcode.as_deref()];
-        let numbers = numbers.into_iter().chain([variant.original_sku.as_deref()]);
+        let numbers = numbers
+            .into_iter()
+            .chain([variant.original_sku.as_deref(), own]);
         let keys = numbers.flatten().flat_map(sku_keys);
         keys.for_each(|key| document.add_text(fields.sku, key));
         document.add_u64(fields.stock_key, key(variant.sku.as_str()));

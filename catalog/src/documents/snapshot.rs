@@ -7,11 +7,11 @@ use std::{
     time::Instant,
 };
 
-use catalog_api::{ShopProfile, SitemapProduct};
+use catalog_api::{Rating, ShopProfile, SitemapProduct};
 use orders_api::PriceRules;
 use quick_cache::{Weighter, sync::Cache};
 use serde::{Deserialize, Serialize};
-use storefront_types::ProductId;
+use storefront_types::{ProductId, SellerId};
 use tantivy::{
     DocAddress, DocId, DocSet, Index, IndexMeta, IndexReader, Searcher, SegmentReader, TERMINATED,
     Term,
@@ -30,10 +30,13 @@ use super::{
     schema::{Fields, IndexedProduct, extras_key, key},
     synonyms::Synonyms,
 };
-use crate::extras::Extras;
+use crate::{extras::Extras, seller::Sellers};
 
 /// A merge can end between the reads of the segments and of their list.
 const MAX_ATTEMPTS: usize = 20;
+
+/// Products with reviews that count for the rating of a seller. Each one is read from the disk.
+const MAX_RATED: usize = 2_000;
 
 type Numbers = Arc<dyn ColumnValues<u64>>;
 
@@ -115,6 +118,8 @@ pub(crate) struct CommitState {
     pub(crate) shop: Arc<ShopProfile>,
     #[serde(default)]
     pub(crate) price_rules: Arc<PriceRules>,
+    #[serde(default)]
+    pub(crate) sellers: Arc<Sellers>,
     #[serde(default)]
     pub(crate) option_order: OptionOrder,
     #[serde(default)]
@@ -349,6 +354,27 @@ impl Snapshot {
             )
         });
         Some(extras.and_then(Result::ok).unwrap_or_default())
+    }
+
+    /// The average of all reviews of the goods that a seller has on sale.
+    pub(crate) fn rating_of(&self, seller: &SellerId) -> Option<Rating> {
+        let number = self.values.find_seller(seller)?;
+        let mut found = self.find(&Term::from_field_u64(self.fields.value, number.into()));
+        found.retain(|address| {
+            let columns = &self.columns[address.segment_ord as usize];
+            columns.rating.get_val(address.doc_id) > 0
+        });
+        let mut stars = 0.0;
+        let mut count: u32 = 0;
+        let rated = found.into_iter().take(MAX_RATED);
+        for rating in rated.filter_map(|address| self.product(address)?.rating) {
+            stars += rating.average * f64::from(rating.count);
+            count = count.saturating_add(rating.count);
+        }
+        (count > 0).then(|| Rating {
+            average: (stars * 10.0 / f64::from(count)).round() / 10.0,
+            count,
+        })
     }
 
     /// Number of products.

@@ -4,7 +4,7 @@ use std::io::Write;
 
 use catalog_api::{ContentsUnit, Image, ProductState, Supply, TAX_EXEMPT};
 
-use storefront_types::{Currency, Money};
+use storefront_types::{Currency, Money, SellerId};
 use texts::spreadsheet;
 
 use super::{ProductWriter, Stock, decimal};
@@ -51,22 +51,32 @@ const HEADER: [&str; 35] = [
     "Currency",
 ];
 
+const OF_SELLERS: [&str; 2] = ["Manufacturer Address", "Warnings"];
+
 pub(super) struct Writer<W: Write> {
     csv: csv::Writer<W>,
     /// An import takes it for prices without a currency, so the file names only the others.
     usual: Currency,
     /// The file is for a spreadsheet, which would run a text such as `=1+1`.
     guards_texts: bool,
+    is_for_seller: bool,
 }
 
 impl<W: Write> Writer<W> {
-    pub(super) fn new(out: W, usual: Currency, guards_texts: bool) -> anyhow::Result<Self> {
+    pub(super) fn new(
+        out: W,
+        usual: Currency,
+        guards_texts: bool,
+        is_for_seller: bool,
+    ) -> anyhow::Result<Self> {
         let mut csv = csv::Writer::from_writer(out);
-        csv.write_record(HEADER)?;
+        let more = OF_SELLERS.iter().filter(|_| is_for_seller);
+        csv.write_record(HEADER.iter().chain(more))?;
         Ok(Self {
             csv,
             usual,
             guards_texts,
+            is_for_seller,
         })
     }
 }
@@ -87,6 +97,17 @@ impl<W: Write> ProductWriter for Writer<W> {
             let price = product.variants.get(nth).and_then(|variant| variant.price);
             let other = price.map(Money::currency).filter(|own| *own != self.usual);
             row.push(other.map(|own| own.to_string()).unwrap_or_default());
+            if self.is_for_seller {
+                for (column, cell) in HEADER.iter().zip(&mut row) {
+                    if let Some((_, own)) =
+                        SellerId::split_sku(cell).filter(|_| *column == "Variant SKU")
+                    {
+                        *cell = own.to_owned();
+                    }
+                }
+                let texts = [&product.manufacturer, &product.warnings];
+                row.extend(texts.map(|text| text.clone().filter(|_| nth == 0).unwrap_or_default()));
+            }
             if self.guards_texts {
                 row = row.iter().map(|cell| spreadsheet::text(cell)).collect();
             }

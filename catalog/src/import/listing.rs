@@ -73,6 +73,8 @@ pub(crate) struct Listing {
     /// HTML without active content.
     pub(super) description: Option<String>,
     pub(super) vendor: Change<String>,
+    pub(super) manufacturer: Option<String>,
+    pub(super) warnings: Option<String>,
     pub(super) category: Change<String>,
     pub(super) tags: Option<Vec<String>>,
     pub(super) tax_category: Option<String>,
@@ -177,6 +179,8 @@ impl Listing {
             Change::Set(html) => Some(ammonia::clean(&html)),
         };
         listing.vendor = name(|row| &row.vendor);
+        listing.manufacturer = first(|row| &row.manufacturer);
+        listing.warnings = first(|row| &row.warnings);
         listing.category = name(|row| &row.category);
         listing.tags = match name(|row| &row.tags) {
             Change::Keep => None,

@@ -5,7 +5,7 @@ use std::collections::{HashMap, HashSet};
 
 use catalog_api::{Image, ProductState, STANDARD_TAX, ShopProfile, Supply, VariantOption};
 use serde::Serialize;
-use storefront_types::Sku;
+use storefront_types::{SellerId, Sku};
 use texts::clean;
 
 use super::{
@@ -17,6 +17,7 @@ use super::{
 use crate::{
     draft::{Draft, DraftVariant, category_path, slug, variant_title},
     rules::{self, MAX_ITEMS, Mistake, Place},
+    seller::goods,
 };
 
 /// What shoppers could no longer see or buy.
@@ -50,6 +51,8 @@ pub(super) struct Shop<'a> {
     /// The merchant agreed to sell variants without a limit that the shop counts and the file does
     /// not.
     pub(super) may_uncount: bool,
+    /// The seller who gets new products.
+    pub(super) owner: Option<&'a SellerId>,
     /// Pictures that the shop has copied: their paths by their old addresses.
     pub(super) copies: &'a HashMap<String, String>,
     pub(super) profile: &'a ShopProfile,
@@ -70,7 +73,7 @@ pub(super) struct Merged {
     pub(super) kept_counted: u64,
 }
 
-fn new_product(handle: &str) -> Draft {
+fn new_product(handle: &str, owner: Option<&SellerId>) -> Draft {
     Draft {
         handle: handle.to_owned(),
         former_handles: Vec::new(),
@@ -83,6 +86,9 @@ fn new_product(handle: &str) -> Draft {
         discountable: None,
         no_withdrawal: false,
         seller: None,
+        owner: owner.cloned(),
+        manufacturer: None,
+        warnings: None,
         translations: Default::default(),
         images: Vec::new(),
         state: ProductState::Published,
@@ -98,7 +104,9 @@ pub(super) fn merge(
     before: Option<&Draft>,
     shop: Shop<'_>,
 ) -> Merged {
-    let mut draft = before.cloned().unwrap_or_else(|| new_product(handle));
+    let mut draft = before
+        .cloned()
+        .unwrap_or_else(|| new_product(handle, shop.owner));
     rules::repair(&mut draft);
     let restored = spreadsheet::restored(listing, before);
     let listing = &*restored;
@@ -154,6 +162,12 @@ fn is_same(stored: &str, cleaned: &str) -> bool {
 fn set_text(field: &mut String, text: Option<&String>) {
     if let Some(text) = text.filter(|text| !is_same(field, text)) {
         field.clone_from(text);
+    }
+}
+
+fn set_text_if_listed(field: &mut Option<String>, text: Option<&String>) {
+    if let Some(text) = text {
+        *field = Some(text.clone());
     }
 }
 
@@ -246,6 +260,8 @@ impl Merging<'_> {
         set_text(&mut draft.title, listing.title.as_ref());
         set_text(&mut draft.description, listing.description.as_ref());
         set_optional(&mut draft.vendor, &listing.vendor);
+        set_text_if_listed(&mut draft.manufacturer, listing.manufacturer.as_ref());
+        set_text_if_listed(&mut draft.warnings, listing.warnings.as_ref());
         if !has_moved {
             set_optional(&mut draft.category, &listing.category);
         }
@@ -757,6 +773,13 @@ impl Merging<'_> {
                 let remark = "the product has no price, so it becomes a draft";
                 self.merged.remarks.push(row.remark(remark));
             }
+        } else if is_public && !goods::missing_for_sale(draft).is_empty() {
+            draft.state = ProductState::Draft;
+            let remark = "the product becomes a draft; to sell it, fill in the columns \"Manufacturer Address\" and \"Warnings\"";
+            let first = self.listing.rows.first();
+            self.merged
+                .remarks
+                .extend(first.map(|row| row.remark(remark)));
         }
     }
 
@@ -841,6 +864,8 @@ fn column(place: &Place) -> (&'static str, CellOf) {
         Place::Field("title") => ("Title", |row| row.title.as_ref()),
         Place::Field("description") => ("Description", |row| row.description.as_ref()),
         Place::Field("vendor") => ("Vendor", |row| row.vendor.as_ref()),
+        Place::Field("manufacturer") => ("Manufacturer Address", |row| row.manufacturer.as_ref()),
+        Place::Field("warnings") => ("Warnings", |row| row.warnings.as_ref()),
         Place::Field("category") => ("Category", |row| row.category.as_ref()),
         Place::Field("tags") | Place::Tag(_) => ("Tags", |row| row.tags.as_ref()),
         Place::Field("options") | Place::Option(_) => {

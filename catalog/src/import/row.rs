@@ -79,6 +79,9 @@ pub(crate) struct Row {
     /// HTML
     pub(crate) description: Option<Cell>,
     pub(crate) vendor: Option<Cell>,
+    /// Name and addresses.
+    pub(crate) manufacturer: Option<Cell>,
+    pub(crate) warnings: Option<Cell>,
     /// `Home > Lighting`
     pub(crate) category: Option<Cell>,
     /// Separated by commas.

@@ -1,7 +1,7 @@
 //! Creates SKUs for variants that have none, or one that the shop cannot store. The same handle and
 //! option values give the same SKU, unless another variant of the product has it.
 
-use storefront_types::{MAX_SKU_BYTES, Sku};
+use storefront_types::{MAX_SKU_BYTES, SELLER_PREFIX, Sku};
 
 /// Bytes of the hash that keeps similar SKUs apart, with its separator.
 const HASH: usize = 17;
@@ -18,8 +18,9 @@ pub(super) fn stable_sku(
         name.push(':');
         name.push_str(&plain(value));
     }
-    // The variants of a product `giftcard` are no gift cards of the inventory.
-    if Sku::parse(&name).is_ok_and(|sku| sku.is_redemption()) {
+    // The variants of a product `giftcard` are no gift cards of the inventory, and those of a
+    // product `seller` belong to no seller.
+    if name.starts_with(SELLER_PREFIX) || Sku::parse(&name).is_ok_and(|sku| sku.is_redemption()) {
         name.insert_str(0, "product-");
     }
     if name.len() <= MAX_SKU_BYTES

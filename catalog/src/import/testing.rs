@@ -24,6 +24,7 @@ pub(super) fn merged_as(file: impl AsRef<[u8]>, shop: &[Draft], may_uncount: boo
     let copies = HashMap::new();
     let profile = ShopProfile::default();
     let treatment = Shop {
+        owner: None,
         has_all_variants: false,
         may_uncount,
         copies: &copies,

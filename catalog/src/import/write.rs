@@ -10,7 +10,7 @@ use anyhow::Context;
 use catalog_api::ProductState;
 use futures_util::TryStreamExt;
 use sqlx::{PgConnection, PgPool, Row as _};
-use storefront_types::Sku;
+use storefront_types::{SellerId, Sku};
 use texts::code;
 use uuid::Uuid;
 
@@ -21,11 +21,13 @@ use super::{
     owners::{Conflict, Owners},
     report::Report,
     row::Row,
+    seller,
     stock::Stock,
 };
 use crate::{
     draft::{Draft, slug},
     rules::MAX_HANDLE_BYTES,
+    seller::goods,
     store::{self, Stored},
 };
 
@@ -41,6 +43,8 @@ const NUMBER_BYTES: usize = 12;
 
 pub(crate) struct Writer {
     pool: PgPool,
+    /// The seller who imports. It changes only its own products.
+    owner: Option<SellerId>,
     dry_run: bool,
     /// The files have the whole shop (`--archive-missing`).
     has_all: bool,
@@ -84,7 +88,15 @@ impl Product {
         for (file, listing) in &self.listings {
             let stored = self.stored.as_ref().map(|stored| &stored.draft);
             let before = outcome.as_ref().map(|outcome| &outcome.draft).or(stored);
-            let merged = merge(listing, &self.handle, before, shop);
+            let mut merged = match stored.map_or(shop.owner, |stored| stored.owner.as_ref()) {
+                Some(owner) => seller::merge_for(owner, listing, &self.handle, before, shop),
+                None => merge(listing, &self.handle, before, shop),
+            };
+            if let Some(row) = listing.rows.first() {
+                let mistakes = goods::mistakes(&merged.draft, before).into_iter();
+                let refused = mistakes.map(|mistake| row.refuse("SKU", mistake.reason));
+                merged.refused.extend(refused);
+            }
             let outcome = outcome.get_or_insert_with(|| Outcome {
                 draft: merged.draft.clone(),
                 refused: Vec::new(),
@@ -108,6 +120,16 @@ impl Product {
         outcome
     }
 
+    /// Refuses a seller's listings whose handle belongs to a product of somebody else.
+    fn refuse_foreign(&self, importer: Option<&SellerId>) -> Option<(PathBuf, Refused)> {
+        if self.stored.as_ref()?.draft.owner.as_ref() == Some(importer?) {
+            return None;
+        }
+        let (file, listing) = self.listings.first()?;
+        let reason = "choose a handle that no other product has";
+        Some((file.clone(), listing.rows.first()?.refuse("Handle", reason)))
+    }
+
     /// Names the row with a SKU, or the first one.
     fn refuse(&self, sku: &Sku, reason: String) -> Option<(PathBuf, Refused)> {
         let has_sku = |row: &&Row| {
@@ -123,9 +145,16 @@ impl Product {
 }
 
 impl Writer {
-    pub(crate) fn new(pool: PgPool, dry_run: bool, has_all: bool, may_uncount: bool) -> Self {
+    pub(crate) fn new(
+        pool: PgPool,
+        owner: Option<SellerId>,
+        dry_run: bool,
+        has_all: bool,
+        may_uncount: bool,
+    ) -> Self {
         Self {
             pool,
+            owner,
             dry_run,
             has_all,
             may_uncount,
@@ -140,10 +169,13 @@ impl Writer {
     pub(crate) async fn take(
         &mut self,
         file: PathBuf,
-        listing: Listing,
+        mut listing: Listing,
         report: &mut Report,
         stock: &mut Stock,
     ) -> anyhow::Result<()> {
+        if let Some(owner) = &self.owner {
+            seller::complete_skus(&mut listing, owner);
+        }
         self.waiting.push((file, listing));
         match self.waiting.len() {
             BUNCH => self.flush(false, report, stock).await,
@@ -151,7 +183,7 @@ impl Writer {
         }
     }
 
-    /// Writes the rest. If `archives`, takes every product off sale that no file has.
+    /// Writes the rest. If `archives`, takes every product of the shop off sale that no file has.
     pub(crate) async fn finish(
         mut self,
         archives: bool,
@@ -205,7 +237,16 @@ impl Writer {
             .execute(&mut *sql)
             .await?;
         self.name(&mut sql, &mut listings).await?;
-        let products = read(&mut sql, listings, !self.dry_run).await?;
+        let mut products = read(&mut sql, listings, !self.dry_run).await?;
+        products.retain(
+            |product| match product.refuse_foreign(self.owner.as_ref()) {
+                Some(refused) => {
+                    report.refuse([refused]);
+                    false
+                }
+                None => true,
+            },
+        );
         let sources = products.iter().flat_map(|product| &product.listings);
         let sources = sources.flat_map(|(_, listing)| listing.picture_sources());
         let copies = store::copied_pictures(&mut sql, &sources.collect::<Vec<_>>()).await?;
@@ -213,6 +254,7 @@ impl Writer {
         let shop = Shop {
             has_all_variants: self.has_all,
             may_uncount: self.may_uncount,
+            owner: self.owner.as_ref(),
             copies: &copies,
             profile: &profile,
         };
@@ -340,6 +382,9 @@ impl Writer {
                 listing.handle = Some(handle);
             }
         }
+        if let Some(owner) = &self.owner {
+            seller::own_handles(sql, listings, owner).await?;
+        }
         let handles = listings
             .iter()
             .filter_map(|(_, listing)| listing.handle.as_deref());
@@ -378,7 +423,7 @@ impl Writer {
     async fn archive_missing(&self, report: &mut Report) -> anyhow::Result<()> {
         let mut missing: Vec<Uuid> = Vec::new();
         let mut on_sale = sqlx::query(
-            "select id, handle from product where id in (select product_id from sku_for_sale)",
+            "select id, handle from product where owner is null and id in (select product_id from sku_for_sale)",
         )
         .fetch(&self.pool);
         while let Some(row) = on_sale.try_next().await? {

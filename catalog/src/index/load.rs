@@ -16,7 +16,8 @@ use crate::{
     store::{BOOSTS, PRICE_RULES, SHOP},
 };
 
-const COLUMNS: &str = "id, number, updated_at, content, popularity, stars, reviews";
+const COLUMNS: &str = "id, number, updated_at, content, popularity, stars, reviews,
+    owner is null or (select is_listed from seller where seller.id = owner) as is_listed";
 
 /// A product on sale with its popularity.
 pub(super) struct Loaded {
@@ -205,7 +206,8 @@ fn loaded(row: &PgRow, settings: &Settings) -> Result<Option<Loaded>, sqlx::Erro
     // One huge text would be a part of each list with the product.
     rules::repair(&mut content);
     content.variants.retain(|variant| variant.price.is_some());
-    if content.state != ProductState::Published || content.variants.is_empty() {
+    let is_listed: bool = row.try_get("is_listed")?;
+    if !is_listed || content.state != ProductState::Published || content.variants.is_empty() {
         return Ok(None);
     }
     let stars: i64 = row.try_get("stars")?;

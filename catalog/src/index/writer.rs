@@ -1,6 +1,6 @@
 //! Writes products into the search index.
 
-use std::collections::HashMap;
+use std::{collections::HashMap, sync::Arc};
 
 use catalog_api::ShopProfile;
 use orders_api::PriceRules;
@@ -13,6 +13,7 @@ use crate::documents::{
     self, Analyzer, Analyzers, CONTENT, CommitState, FacetValues, Fields, Snapshot, definition,
     document, extras_key, key,
 };
+use crate::seller::Sellers;
 
 /// Memory for new documents. A full buffer becomes a segment.
 const BUFFER_BYTES: usize = 100_000_000;
@@ -128,6 +129,13 @@ impl Writer {
             self.state.shop = shop.into();
             self.state.price_rules = price_rules.into();
         }
+        changed
+    }
+
+    /// Returns whether a seller changed.
+    pub(super) fn set_sellers(&mut self, sellers: Arc<Sellers>) -> bool {
+        let changed = self.state.sellers != sellers;
+        self.state.sellers = sellers;
         changed
     }
 

@@ -235,12 +235,17 @@ async fn show_copies(
     audit::record_change(&mut *sql, object, before, Some((version + 1, &after))).await
 }
 
-/// Makes the copies of all pictures due that products show from other shops.
-pub(crate) async fn copy_all(pool: &PgPool) -> Result<(), sqlx::Error> {
+/// Makes the copies of all pictures due that products show from other shops. `owner`: only for
+/// the products of this seller.
+pub(crate) async fn copy_all(pool: &PgPool, owner: Option<&str>) -> Result<(), sqlx::Error> {
     let enqueue = "insert into picture_copy (product_id, source)
          select distinct id, source #>> '{}' from product,
              lateral (select jsonb_path_query(content, '$.images[*].src') union select jsonb_path_query(content, '$.variants[*].image.src')) as pictures (source)
-         where source #>> '{}' like 'http%'
+         where source #>> '{}' like 'http%' and ($1::text is null or owner = $1)
          on conflict (product_id, source) do update set due_at = now(), attempts = 0, failure = null";
-    sqlx::query(enqueue).execute(pool).await.map(drop)
+    sqlx::query(enqueue)
+        .bind(owner)
+        .execute(pool)
+        .await
+        .map(drop)
 }

@@ -6,9 +6,10 @@ use http::{HeaderMap, StatusCode};
 use serde::Deserialize;
 use sqlx::PgPool;
 use storefront_service::{
-    StrictJson, StrictQuery, audit, expected_version, invalid, page_limit, private, with_etag,
+    ProblemResponse, Staff, StrictJson, StrictQuery, audit, expected_version, invalid, page_limit,
+    private, with_etag,
 };
-use storefront_types::{Page, ProblemType};
+use storefront_types::{Page, Problem, ProblemType};
 use texts::clean;
 use utoipa::IntoParams;
 use uuid::Uuid;
@@ -34,26 +35,35 @@ pub(crate) struct AdminReviewsQuery {
 }
 
 /// Reviews with what readers report, the oldest first.
-#[utoipa::path(get, path = paths::REVIEWS, params(AdminReviewsQuery), extensions(("x-permission" = json!("reviews"))),
+#[utoipa::path(get, path = paths::REVIEWS, params(AdminReviewsQuery), extensions(("x-permission" = json!("reviews")), ("x-seller" = json!(true))),
     responses((status = 200, body = Page<AdminReview>)))]
 pub(crate) async fn reviews(
     State(pool): State<PgPool>,
+    staff: Staff,
     StrictQuery(query): StrictQuery<AdminReviewsQuery>,
 ) -> Answer {
     let limit = page_limit(query.limit)?;
     let mut sql = pool.acquire().await.map_err(unavailable)?;
-    let page = store::for_staff(&mut sql, query.state, query.cursor, None, limit)
-        .await
-        .map_err(unavailable)?;
+    let page = store::for_staff(
+        &mut sql,
+        staff.scope().as_argument(),
+        query.state,
+        query.cursor,
+        None,
+        limit,
+    )
+    .await
+    .map_err(unavailable)?;
     Ok(private(StatusCode::OK, &page))
 }
 
-/// Publishes, rejects or answers a review.
+/// Publishes, rejects or answers a review. A seller can only answer.
 #[utoipa::path(patch, path = paths::REVIEW, params(("id" = Uuid, Path), ("If-Match" = String, Header, description = "The version of the review", pattern = r#"^"[0-9]{1,18}"$"#)),
-    request_body = ReviewDecision, extensions(("x-permission" = json!("reviews"))),
+    request_body = ReviewDecision, extensions(("x-permission" = json!("reviews")), ("x-seller" = json!(true))),
     responses((status = 200, body = AdminReview), OutdatedVersion))]
 pub(crate) async fn change(
     State(pool): State<PgPool>,
+    staff: Staff,
     axum::extract::Path(id): axum::extract::Path<String>,
     headers: HeaderMap,
     StrictJson(mut decision): StrictJson<ReviewDecision>,
@@ -71,6 +81,19 @@ pub(crate) async fn change(
         return Err(invalid("reply", "use at most 5,000 characters").into());
     }
     let mut sql = pool.begin().await.map_err(unavailable)?;
+    let scope = staff.scope();
+    let owner = scope.as_argument();
+    if owner.is_some() {
+        let own = store::for_staff(&mut sql, owner, None, None, Some(id), 1).await;
+        if own.map_err(unavailable)?.items.is_empty() {
+            return Err(ProblemResponse::from(ProblemType::NotFound).into());
+        }
+        if decision.state.is_some() {
+            let detail = "sellers cannot do this; ask the shop's owner";
+            let problem = Problem::new(ProblemType::Forbidden).detail(detail);
+            return Err(ProblemResponse::from(problem).into());
+        }
+    }
     let decided = store::decide(
         &mut sql,
         id,
@@ -80,14 +103,14 @@ pub(crate) async fn change(
     )
     .await
     .map_err(unavailable)?;
-    let page = store::for_staff(&mut sql, None, None, Some(id), 1)
+    let page = store::for_staff(&mut sql, owner, None, None, Some(id), 1)
         .await
         .map_err(unavailable)?;
     let review = page
         .items
         .into_iter()
         .next()
-        .ok_or_else(|| storefront_service::ProblemResponse::from(ProblemType::NotFound))?;
+        .ok_or_else(|| ProblemResponse::from(ProblemType::NotFound))?;
     let Some(version) = decided else {
         let conflict =
             audit::version_conflict(&mut sql, (KIND, &id.to_string()), seen, review.version).await;

@@ -275,24 +275,27 @@ pub(super) async fn vote(
     Ok(Vote::Counted)
 }
 
-/// Reviews for staff, the oldest first.
+/// Reviews for staff, the oldest first. A seller (`owner`) sees what shoppers see at its products.
 pub(super) async fn for_staff(
     sql: &mut PgConnection,
+    owner: Option<&str>,
     state_wanted: Option<ReviewState>,
     after: Option<Uuid>,
     only: Option<Uuid>,
     limit: u32,
 ) -> Result<Page<AdminReview>, sqlx::Error> {
     let list = "select review.*, product.content ->> 'title' as product_title,
-             array(select reason from review_vote where review_id = review.id and kind = 'report' order by reason limit 100) as reports
+             array(select reason from review_vote where review_id = review.id and kind = 'report' and $5::text is null order by reason limit 100) as reports
          from review join product on product.id = product_id
          where author <> '' and ($1::text is null or review.state = $1) and ($2::uuid is null or review.id > $2) and ($3::uuid is null or review.id = $3)
+             and ($5::text is null or product.owner = $5 and review.state = 'published')
          order by review.id limit $4 + 1";
     let rows = sqlx::query(list)
         .bind(state_wanted.map(ReviewState::as_str))
         .bind(after)
         .bind(only)
-        .bind(i64::from(limit));
+        .bind(i64::from(limit))
+        .bind(owner);
     let rows = rows.fetch_all(sql).await?;
     let item = |row: &PgRow| {
         Ok(AdminReview {

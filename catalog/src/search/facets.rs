@@ -55,6 +55,7 @@ pub(super) fn facets(
     let mut categories = Vec::new();
     let mut subcategories = Vec::new();
     let mut brands = Vec::new();
+    let mut sellers = Vec::new();
     let mut options: BTreeMap<&str, Vec<ValueFacet>> = BTreeMap::new();
     let by_category = of(&Facet::Category);
     for number in 1..=snapshot.values.count() {
@@ -81,6 +82,17 @@ pub(super) fn facets(
                     brands.push(ValueFacet {
                         value: name.clone(),
                         label: None,
+                        count,
+                    });
+                }
+            }
+            Some(FacetValue::Seller(id)) => {
+                let count = of(&Facet::Seller).value(number);
+                let seller = snapshot.state.sellers.get(id);
+                if let Some(seller) = seller.filter(|seller| seller.is_selling && count > 0) {
+                    sellers.push(ValueFacet {
+                        value: id.to_string(),
+                        label: Some(seller.details.name.clone()),
                         count,
                     });
                 }
@@ -147,8 +159,8 @@ pub(super) fn facets(
         subcategories,
         price,
         brands: most_frequent(brands),
-        sellers: Vec::new(),
-        has_sellers: false,
+        sellers: most_frequent(sellers),
+        has_sellers: snapshot.state.sellers.has_public(),
         options,
         ratings: ratings
             .into_iter()

@@ -19,6 +19,7 @@ use crate::{
 pub(crate) enum Facet {
     Category,
     Brand,
+    Seller,
     /// By the option's name.
     Option(String),
     Price,
@@ -71,6 +72,11 @@ impl Filter {
                     .map(|name| number(values.find_brand(name)))
                     .collect(),
             ));
+        }
+        if !query.seller.is_empty() {
+            let find = |id: &String| values.find_seller(&id.parse().ok()?);
+            let sellers = query.seller.iter().map(|id| number(find(id)));
+            groups.push((Facet::Seller, sellers.collect()));
         }
         for text in &query.option {
             let has_room = groups.len() < MAX_GROUPS;

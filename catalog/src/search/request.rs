@@ -29,6 +29,8 @@ pub(crate) struct ProductsQuery {
     /// Slugs of categories. Products below them count too.
     pub(crate) category: Vec<String>,
     pub(crate) brand: Vec<String>,
+    /// Short names of sellers.
+    pub(crate) seller: Vec<String>,
     /// Options as `NAME:VALUE`, such as `Color:Moss`.
     pub(crate) option: Vec<String>,
     /// Lowest price in minor units of the currency that the list shows.

@@ -13,6 +13,7 @@ mod recommendations;
 mod relevance;
 mod reviews;
 mod search;
+mod sellers;
 mod serving;
 mod setup;
 mod without_postgresql;

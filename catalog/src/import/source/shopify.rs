@@ -9,7 +9,7 @@ use crate::import::{
 };
 
 /// The English names are also those to which a merchant can assign columns.
-const COLUMNS: [(&str, &str); 41] = [
+const COLUMNS: [(&str, &str); 43] = [
     ("handle", "url handle|slug|permalink"),
     (
         "title",
@@ -117,6 +117,14 @@ const COLUMNS: [(&str, &str); 41] = [
     ("requires shipping", "variant requires shipping"),
     ("gift card", ""),
     ("variant supply", ""),
+    (
+        "manufacturer address",
+        "herstelleranschrift|herstellerangaben",
+    ),
+    (
+        "warnings",
+        "safety information|warnhinweise|sicherheitshinweise",
+    ),
 ];
 
 /// The report does not mention these columns.
@@ -298,6 +306,8 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
         title: cells.get("title"),
         description: description(cells),
         vendor: cells.get("vendor"),
+        manufacturer: cells.paragraphs("manufacturer address"),
+        warnings: cells.paragraphs("warnings"),
         category: cells
             .filled("category")
             .or_else(|| cells.filled("type"))
