@@ -8,40 +8,53 @@ use deploy::{Programs, Spec, Supervisor, TopologyDir, seed, target_directory};
 /// `--compare` starts can read.
 const PROFILE: &str = include_str!("shop-820097d2.json");
 
-/// Drop stops the topology, and deletes its data.
+/// Drop stops the topology, and deletes its data unless it is kept.
 pub(super) struct BenchTopology {
     pub(super) supervisor: Supervisor,
     name: String,
+    is_kept: bool,
 }
 
 impl Drop for BenchTopology {
     fn drop(&mut self) {
         self.supervisor.stop();
-        let _ = std::fs::remove_dir_all(target_directory().join("deploy").join(&self.name));
+        if !self.is_kept {
+            let _ = std::fs::remove_dir_all(folder(&self.name));
+        }
     }
+}
+
+/// Has the data and the logs of a topology.
+pub(super) fn folder(name: &str) -> PathBuf {
+    target_directory().join("deploy").join(name)
 }
 
 impl BenchTopology {
     /// `kind` distinguishes topologies that run at the same time.
     pub(super) fn start(kind: &str, spec: &Spec, programs: &Programs) -> anyhow::Result<Self> {
-        Self::with_products(kind, spec, programs, &[])
+        let name = format!("bench-{kind}-{}", std::process::id());
+        let topology = Self::open(name, false, spec, programs)?;
+        topology.import(&[])?;
+        Ok(topology)
     }
 
-    /// Imports product files. Without any, the shop has the demo products.
-    pub(super) fn with_products(
-        kind: &str,
+    /// Starts a topology with the data that it has, or without products.
+    pub(super) fn open(
+        name: String,
+        is_kept: bool,
         spec: &Spec,
         programs: &Programs,
-        files: &[PathBuf],
     ) -> anyhow::Result<Self> {
-        let name = format!("bench-{kind}-{}", std::process::id());
-        let supervisor = Supervisor::start(
-            TopologyDir::of(&name)?.with_any_ports(),
-            spec,
-            programs.clone(),
-        )?;
-        let bench_topology = Self { supervisor, name };
-        seed(&bench_topology.supervisor, files, PROFILE)?;
-        Ok(bench_topology)
+        let directory = TopologyDir::of(&name)?.with_any_ports();
+        Ok(Self {
+            supervisor: Supervisor::start(directory, spec, programs.clone())?,
+            name,
+            is_kept,
+        })
+    }
+
+    /// Imports product files. Without any, the shop gets the demo products.
+    pub(super) fn import(&self, files: &[PathBuf]) -> anyhow::Result<()> {
+        seed(&self.supervisor, files, PROFILE)
     }
 }

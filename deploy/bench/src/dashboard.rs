@@ -5,6 +5,7 @@ use std::time::Instant;
 
 use deploy::Programs;
 use deploy_api::Topology;
+use serde_json::json;
 use sqlx::Row;
 use storefront_types::OrderId;
 use time::{Duration, OffsetDateTime};
@@ -13,7 +14,7 @@ use super::{
     Bench,
     colleague::{Colleague, database},
     figures::Figure,
-    large_shop::{self, Size},
+    large_shop,
     table::median,
 };
 
@@ -71,6 +72,11 @@ async fn order_pages(topology: &Topology) -> anyhow::Result<Vec<Page>> {
     let placed_at: OffsetDateTime = by_email.try_get("placed_at")?;
     let half_a_year = (placed_at + Duration::days(200)).unix_timestamp_nanos();
     let late_page = format!("/orders?cursor={half_a_year}.{id}");
+    let today = OffsetDateTime::now_utc().date();
+    let year = format!(
+        "/sales?from={}&to={today}&by=month",
+        today - Duration::days(365)
+    );
     let to_ship =
         "/orders?status=paid&status=allocated&status=partly_shipped&status=placed&sort=placed_at";
     let search = |text: &str| format!("/orders?q={}", typed(text));
@@ -97,7 +103,9 @@ async fn order_pages(topology: &Topology) -> anyhow::Result<Vec<Page>> {
         page("orders: the best-selling SKU", search(&best), AN_ORDER),
         page("orders: no result", search(NOWHERE), ""),
         page("an order", format!("/orders/{id}"), &number),
-        page("payments", "/payments", ""),
+        page("an order by phone", "/orders/new", "<option value"),
+        page("payments", "/payments", AN_ORDER),
+        page("messages that did not arrive", "/messages", AN_ORDER),
         page("customers", "/customers", "@example.org"),
         page(
             "customers: an e-mail address",
@@ -109,7 +117,8 @@ async fn order_pages(topology: &Topology) -> anyhow::Result<Vec<Page>> {
         page("guests: a common name", guests("anna"), AN_ORDER),
         page("search: an order", everywhere(&number), &id.to_string()),
         page("search: no result", everywhere(NOWHERE), ""),
-        page("sales of four weeks", "/sales", &best),
+        page("sales of eight weeks", "/sales", &best),
+        page("sales of a year", year, &best),
         page("accounting of a month", "/accounting", ""),
     ])
 }
@@ -138,6 +147,12 @@ async fn product_pages(topology: &Topology) -> anyhow::Result<Vec<Page>> {
             search("products", &letter),
             A_PRODUCT,
         ),
+        page("products: two letters", search("products", "u y"), ""),
+        page(
+            "products: a word and a letter",
+            search("products", &format!("{word} q")),
+            "",
+        ),
         page("products: an SKU", search("products", &sku), &id),
         page("products: no result", search("products", NOWHERE), ""),
         page("products in a table", "/products/table", "_units/"),
@@ -148,10 +163,11 @@ async fn product_pages(topology: &Topology) -> anyhow::Result<Vec<Page>> {
         page("stock: an SKU", search("stock", &sku), &id),
         page("stock: to reorder", "/stock?low=true", ""),
         page("search: a product", search("search", word), A_PRODUCT),
-        page("reviews", "/reviews", ""),
+        page("reviews", "/reviews", "As described"),
+        page("reviews that wait", "/reviews?state=pending", ""),
         page("discounts", "/discounts", ""),
         page("a new discount", "/discounts/new", ""),
-        page("gift cards", "/gift-cards", ""),
+        page("gift cards", "/gift-cards", "/gift-cards/"),
         page("log of changes", "/settings/changes", ""),
     ])
 }
@@ -161,10 +177,16 @@ async fn measure(topology: &Topology, bench: &mut Bench<'_>) -> anyhow::Result<(
     pages.extend(product_pages(topology).await?);
     let owner = Colleague::sign_in(topology).await?;
     let mut times = vec![Vec::new(); pages.len()];
+    let mut checks = Vec::new();
     let mut failures = 0;
     for nth in 1..=bench.rounds {
         let message = format!("{NAME}, round {nth} of {}", bench.rounds);
         bench.progress.set_message(message);
+        // Before it saves a discount, the dashboard asks the catalog about its names.
+        let names = json!({"tags": [NOWHERE], "skus": [format!("oak-{NOWHERE}")]});
+        let began = Instant::now();
+        owner.send("products/names", &names).await?;
+        checks.push(began.elapsed().as_secs_f64() * 1e3);
         for (page, times) in pages.iter().zip(&mut times) {
             let began = Instant::now();
             let (status, html) = owner.open(&page.path).await?;
@@ -181,6 +203,8 @@ async fn measure(topology: &Topology, bench: &mut Bench<'_>) -> anyhow::Result<(
         let figure = Figure::new(NAME, page.name, median(times), "ms");
         bench.figures.push(figure.at_most(GOAL_MS));
     }
+    let checked = Figure::new(NAME, "a discount: unknown names", median(checks), "ms");
+    bench.figures.push(checked.at_most(GOAL_MS));
     let failed = Figure::new(NAME, "without their results", f64::from(failures), "pages");
     bench.figures.push(failed.exactly(0.0));
     Ok(())
@@ -191,17 +215,6 @@ pub(super) fn run(
     runtime: &tokio::runtime::Runtime,
     bench: &mut Bench<'_>,
 ) -> anyhow::Result<()> {
-    let size = Size {
-        products: bench.args.products,
-        orders: bench.args.orders,
-    };
-    anyhow::ensure!(size.orders >= 1_000, "{NAME} needs at least 1,000 orders");
-    let began = Instant::now();
-    let shop = large_shop::start(NAME, size, programs, runtime, &bench.progress)?;
-    bench.figures.extend([
-        Figure::new(NAME, "size", f64::from(size.products), "products"),
-        Figure::new(NAME, "size", size.orders as f64, "orders"),
-        Figure::new(NAME, "time to fill it", began.elapsed().as_secs_f64(), "s"),
-    ]);
+    let shop = large_shop::start(NAME, programs, runtime, bench)?;
     runtime.block_on(measure(&shop.supervisor.topology(), bench))
 }

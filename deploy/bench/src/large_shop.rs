@@ -1,122 +1,108 @@
 //! A running shop of any size, for benchmarks.
 //!
-//! Its products and their stock come from an import. Its orders, invoices and customers are written
-//! straight into PostgreSQL, because two million checkouts would take an hour. The inventory does
-//! not know these orders, so `chaos audit` finds differences.
+//! Its products and their stock come from an import. Its orders, customers and all the rest are
+//! written straight into PostgreSQL, because two million checkouts would take an hour. The inventory
+//! does not know these orders, so `chaos audit` finds differences.
 
+mod copies;
 mod samples;
 
-use std::{cell::Cell, process::Command, time::Duration};
+use std::{
+    fs,
+    process::Command,
+    time::{Duration, Instant},
+};
 
 use anyhow::{Context, ensure};
 use deploy::{Programs, Spec, target_directory};
 use deploy_api::{ProcessKind, Topology};
-use futures_util::future::try_join_all;
-use indicatif::ProgressBar;
-use sqlx::{Executor, PgConnection};
-use time::OffsetDateTime;
-use uuid::Uuid;
 
-use super::{bench_topology::BenchTopology, colleague::database};
-
-const PEOPLE: &str = include_str!("large_shop/people.sql");
-const ORDERS: &str = include_str!("large_shop/orders.sql");
-const ACCOUNTS: &str = include_str!("large_shop/accounts.sql");
-
-/// Orders of one transaction.
-const AT_ONCE: i64 = 10_000;
-
-/// Connections that copy orders at the same time. More would wait for the disk.
-const MAX_WRITERS: usize = 4;
-
-/// SKUs that the orders have. The best of 100,000 is in every tenth order.
-const MAX_SOLD_SKUS: i64 = 100_000;
-
-const ORDERS_PER_PERSON: i64 = 3;
+use super::{
+    Bench,
+    bench_topology::{BenchTopology, folder},
+    figures::Figure,
+};
+use copies::Copies;
 
 const PAUSE: Duration = Duration::from_millis(200);
 
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Size {
-    pub(super) products: u32,
-    pub(super) orders: u64,
-}
+/// They would work on half-filled tables, and without indexes.
+const SERVICES: [ProcessKind; 4] = [
+    ProcessKind::Catalog,
+    ProcessKind::Orders,
+    ProcessKind::Accounts,
+    ProcessKind::Notifications,
+];
 
-/// Starts a shop with one region, and fills it.
+/// Starts a shop with one region and the size that the arguments name. `kind` names its figures.
 pub(super) fn start(
-    kind: &str,
-    size: Size,
+    kind: &'static str,
     programs: &Programs,
     runtime: &tokio::runtime::Runtime,
-    progress: &ProgressBar,
+    bench: &mut Bench<'_>,
 ) -> anyhow::Result<BenchTopology> {
-    progress.set_message(format!("importing {} products", size.products));
-    let folder = tempfile::tempdir_in(target_directory())?;
-    let file = folder.path().join("products.csv");
-    let generated = Command::new(programs.path("catalog"))
-        .args([
-            "generate",
-            "--products",
-            &size.products.to_string(),
-            "--out",
-        ])
-        .arg(&file)
-        .status()?;
-    ensure!(generated.success(), "cannot generate the products");
-    let shop = BenchTopology::with_products(kind, &Spec::one_region()?, programs, &[file])?;
-    drop(folder);
-    runtime.block_on(fill(&shop.supervisor.topology(), size, progress))?;
+    let products = bench.args.products;
+    let orders = bench.args.orders;
+    let imported = bench.args.imported.unwrap_or(products).min(products);
+    ensure!(orders >= 1_000, "{kind} needs at least 1,000 orders");
+    bench.figures.extend([
+        Figure::new(kind, "size", f64::from(products), "products"),
+        Figure::new(kind, "size", f64::from(imported), "imported products"),
+        Figure::new(kind, "size", orders as f64, "orders"),
+    ]);
+    let name = match bench.args.keep {
+        true => format!("large-{imported}-{products}-{orders}"),
+        false => format!("bench-{kind}-{}", std::process::id()),
+    };
+    let is_filled = folder(&name).join("filled");
+    if !is_filled.exists() {
+        // An earlier run may have ended halfway.
+        let _ = fs::remove_dir_all(folder(&name));
+    }
+    let shop = BenchTopology::open(name, bench.args.keep, &Spec::one_region()?, programs)?;
+    if is_filled.exists() {
+        return Ok(shop);
+    }
+
+    let began = Instant::now();
+    bench
+        .progress
+        .set_message(format!("importing {imported} products"));
+    import(&shop, imported, programs)?;
+    let topology = shop.supervisor.topology();
+    runtime.block_on(wait_for_index(&topology, imported))?;
+    let seconds = began.elapsed().as_secs_f64();
+    let figure = Figure::new(kind, "time to import and index", seconds, "s");
+    bench.figures.push(figure);
+
+    let copies = runtime.block_on(Copies::plan(&topology, products, orders))?;
+    let services = services(&topology);
+    shop.supervisor.kill_all(&services)?;
+    for (part, time) in runtime.block_on(copies.write(&bench.progress))? {
+        let figure = Figure::new(kind, format!("time to add {part}"), time.as_secs_f64(), "s");
+        bench.figures.push(figure);
+    }
+    fs::write(is_filled, "")?;
+    shop.supervisor.start_all_of(&services)?;
     Ok(shop)
 }
 
-async fn fill(topology: &Topology, size: Size, progress: &ProgressBar) -> anyhow::Result<()> {
-    progress.set_message("indexing the products");
-    wait_for_index(topology, size.products).await?;
-    let mut catalog = database(topology, "catalog").await?;
-    let goods = "select sku, content ->> 'title' from (select * from sku_for_sale order by md5(sku) limit $1) sold
-         join product on id = product_id order by md5(sku)";
-    let goods = sqlx::query_as::<_, (String, String)>(goods).bind(MAX_SOLD_SKUS);
-    let mut goods = goods.fetch_all(&mut catalog).await?;
-    let mut take = || goods.pop().context("too few products are on sale");
-    let skus = [take()?.0, take()?.0];
-    let orders = i64::try_from(size.orders)?;
-    let copies = Copies {
-        samples: samples::make(topology, &skus).await?,
-        skus,
-        goods,
-        orders,
-        people: (orders / ORDERS_PER_PERSON).max(1),
-        until: OffsetDateTime::now_utc(),
-        begun: Cell::new(0),
-    };
+/// The names of the processes that use PostgreSQL.
+pub(super) fn services(topology: &Topology) -> Vec<String> {
+    let processes = topology.processes.iter();
+    let services = processes.filter(|process| SERVICES.contains(&process.kind));
+    services.map(|process| process.name.clone()).collect()
+}
 
-    let mut sql = database(topology, "orders").await?;
-    // The copies come with their invoices.
-    sql.execute(
-        "select make_months('shop_order', 'id', now() - interval '14 months', 16), make_months('order_item', 'order_id', now() - interval '14 months', 16);
-         alter table order_transition disable trigger note_due_document",
-    )
-    .await?;
-    let writers = std::thread::available_parallelism().map_or(1, usize::from);
-    let writers = (0..writers.min(MAX_WRITERS)).map(|_| copies.write(topology, progress));
-    try_join_all(writers).await?;
-    sql.execute(
-        "alter table order_transition enable trigger note_due_document;
-         update document_number set last = coalesce((select max(number) from document where kind = document_number.kind), 0)",
-    )
-    .await?;
-
-    progress.set_message("adding customers");
-    let mut accounts = database(topology, "accounts").await?;
-    accounts.execute(PEOPLE).await?;
-    let add = sqlx::query(ACCOUNTS).bind(copies.people);
-    add.execute(&mut accounts).await?;
-
-    // In a shop that grew slowly, PostgreSQL has done this by itself.
-    progress.set_message("gathering statistics");
-    let all = [&mut sql, &mut accounts, &mut catalog];
-    try_join_all(all.map(|sql| sql.execute("vacuum (analyze)"))).await?;
-    Ok(())
+fn import(shop: &BenchTopology, products: u32, programs: &Programs) -> anyhow::Result<()> {
+    let folder = tempfile::tempdir_in(target_directory())?;
+    let file = folder.path().join("products.csv");
+    let generated = Command::new(programs.path("catalog"))
+        .args(["generate", "--products", &products.to_string(), "--out"])
+        .arg(&file)
+        .status()?;
+    ensure!(generated.success(), "cannot generate the products");
+    shop.import(&[file])
 }
 
 /// The catalog would take a processor from the benchmark until its search index is complete.
@@ -132,58 +118,5 @@ async fn wait_for_index(topology: &Topology, products: u32) -> anyhow::Result<()
             return Ok(());
         }
         tokio::time::sleep(PAUSE).await;
-    }
-}
-
-/// The orders that several connections write.
-struct Copies {
-    samples: Vec<(&'static str, Uuid)>,
-    /// What the samples have bought.
-    skus: [String; 2],
-    /// The SKU and the title of what the copies buy.
-    goods: Vec<(String, String)>,
-    orders: i64,
-    people: i64,
-    until: OffsetDateTime,
-    /// Orders that a connection has begun to write.
-    begun: Cell<i64>,
-}
-
-impl Copies {
-    async fn prepare(&self, sql: &mut PgConnection) -> anyhow::Result<()> {
-        sql.execute(PEOPLE).await?;
-        sql.execute(ORDERS).await?;
-        for (story, id) in &self.samples {
-            // An order has its lines in its own order.
-            let add = "insert into sample select $1, $2, min(sku) filter (where position = 1), min(sku) filter (where position = 2)
-                 from order_item where order_id = $2 and sku = any($3)";
-            let add = sqlx::query(add).bind(*story).bind(*id).bind(&self.skus[..]);
-            add.execute(&mut *sql).await?;
-        }
-        let (skus, titles): (Vec<_>, Vec<_>) = self.goods.iter().cloned().unzip();
-        let add = "insert into goods select nth - 1, sku, title from unnest($1::text[], $2::text[]) with ordinality goods (sku, title, nth)";
-        let add = sqlx::query(add).bind(skus).bind(titles);
-        add.execute(&mut *sql).await?;
-        sql.execute("analyze sample, goods").await?;
-        Ok(())
-    }
-
-    async fn write(&self, topology: &Topology, progress: &ProgressBar) -> anyhow::Result<()> {
-        let mut sql = database(topology, "orders").await?;
-        self.prepare(&mut sql).await?;
-        while self.begun.get() < self.orders {
-            let before = self.begun.get();
-            self.begun.set(self.orders.min(before + AT_ONCE));
-            progress.set_message(format!("writing order {before} of {}", self.orders));
-            sqlx::query("select pg_temp.copy_orders($1, $2, $3, $4, $5)")
-                .bind(before + 1)
-                .bind(self.begun.get())
-                .bind(self.orders)
-                .bind(self.people)
-                .bind(self.until)
-                .execute(&mut sql)
-                .await?;
-        }
-        Ok(())
     }
 }

@@ -22,6 +22,7 @@ mod nodes;
 mod pace;
 mod pages;
 mod purchases;
+mod restart;
 mod scale;
 mod search;
 mod shared;
@@ -75,6 +76,8 @@ pub(crate) enum Group {
     Search,
     /// Lists and searches of the dashboard in a large shop; runs only by name
     Dashboard,
+    /// Start of each service, backup and restore of a large shop; runs only by name
+    Restart,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -96,12 +99,19 @@ struct BenchArgs {
     /// Duration of a round, such as 10s or 1m
     #[arg(long = "for", value_name = "TIME", default_value = "5s", value_parser = whole_seconds)]
     seconds: u64,
-    /// Number of orders for `audit`, and for `dashboard`, whose default is 2000000
+    /// Number of orders for `audit`, `restart`, and `dashboard`, whose default is 2000000
     #[arg(long, default_value_t = 1_000_000, default_value_if("only", "dashboard", "2000000"), value_parser = clap::value_parser!(u64).range(1..=100_000_000))]
     orders: u64,
-    /// Number of products for `search` and `dashboard`
+    /// Number of products for `search`, `dashboard` and `restart`
     #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u32).range(1_000..=20_000_000))]
     products: u32,
+    /// Import only this many products of a large shop, and copy the others in PostgreSQL, which is
+    /// faster. Only staff find the copies, and they have no stock
+    #[arg(long, value_parser = clap::value_parser!(u32).range(1_000..))]
+    imported: Option<u32>,
+    /// Keep the large shop in target/deploy, and use it again in the next run of the same size
+    #[arg(long)]
+    keep: bool,
     /// Also measure other systems, in alternation: etcd for the inventory, the others for the edge
     #[arg(long, value_enum, value_delimiter = ',')]
     against: Vec<Peer>,
@@ -203,6 +213,7 @@ fn measure<'a>(args: &'a BenchArgs, rounds: u32, programs: &Programs) -> anyhow:
             Group::Links => links::run(programs, &runtime, &mut bench)?,
             Group::Search => search::run(programs, &runtime, &mut bench)?,
             Group::Dashboard => dashboard::run(programs, &runtime, &mut bench)?,
+            Group::Restart => restart::run(programs, &runtime, &mut bench)?,
             companion => edge::companion(companion, programs, &runtime, &mut bench)?,
         }
     }
@@ -363,7 +374,7 @@ impl BenchArgs {
                     names.extend(["storefront-edge"])
                 }
                 Group::Search => names.extend(["catalog"]),
-                Group::Dashboard => names.extend(Spec::one_region()?.programs()),
+                Group::Dashboard | Group::Restart => names.extend(Spec::one_region()?.programs()),
             }
         }
         Ok(names)

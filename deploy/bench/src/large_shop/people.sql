@@ -20,3 +20,14 @@ create function pg_temp.person(nth bigint) returns table (id uuid, name text, wa
                               egg}', pg_temp.chance(nth, 3)) as family
         offset 0) names
 $$;
+
+-- An id that begins with its time, like those that the shop makes.
+create function pg_temp.id_at(at timestamptz, name text) returns uuid language sql immutable
+    return (lpad(to_hex((date_part('epoch', at at time zone 'UTC') * 1000)::bigint), 12, '0') || '7' || right(md5(name), 19))::uuid;
+
+-- The orders are spread over the 400 days before the shop was filled.
+create function pg_temp.age_of(nth bigint, total bigint) returns interval language sql immutable
+    return interval '9600 hours' * ((total - nth)::float8 / total);
+
+create function pg_temp.buyer_of(nth bigint, people bigint) returns bigint language sql immutable
+    return 1 + floor(people * pg_temp.chance(nth, 4))::bigint;
