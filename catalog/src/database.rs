@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use sqlx::{PgPool, migrate::MigrateError};
+use sqlx::{AssertSqlSafe, PgPool, SqlSafeStr, migrate::MigrateError};
 use storefront_service::database::{self, PoolLimits};
 
 use crate::category_addresses;
@@ -22,6 +22,18 @@ pub(crate) fn pool(url: &str) -> Result<PgPool, sqlx::Error> {
 }
 
 pub(crate) async fn migrate(pool: &PgPool) -> Result<(), MigrateError> {
-    database::migrate(pool, sqlx::migrate!()).await?;
+    let mut migrations = sqlx::migrate!();
+    let has_lz4 = "select 'lz4' = any(enumvals) from pg_settings
+        where name = 'default_toast_compression'";
+    let has_lz4: Option<bool> = sqlx::query_scalar(has_lz4).fetch_optional(pool).await?;
+    if has_lz4 == Some(false) {
+        // Such a server uses its slower compression. The checksums stay those of the files, so the
+        // database can move to another server.
+        for migration in migrations.migrations.to_mut() {
+            let sql = migration.sql.as_str().replace(" compression lz4", "");
+            migration.sql = AssertSqlSafe(sql).into_sql_str();
+        }
+    }
+    database::migrate(pool, migrations).await?;
     Ok(category_addresses::keep_settings(pool).await?)
 }
