@@ -3,7 +3,7 @@
 
 use axum::{
     extract::{Path, State},
-    response::Response,
+    response::{IntoResponse, Response},
 };
 use http::{HeaderMap, HeaderValue, header};
 
@@ -24,7 +24,11 @@ pub(crate) async fn serve(
     headers: HeaderMap,
     Path(name): Path<String>,
 ) -> Response {
-    if let Some(picture) = pictures.get(&name).await {
+    let uploaded = match pictures.get(&name).await {
+        Ok(uploaded) => uploaded,
+        Err(problem) => return problem.into_response(),
+    };
+    if let Some(picture) = uploaded {
         let mut response = cacheable(&headers, "image/jpeg", picture.into(), "images");
         response
             .headers_mut()

@@ -15,7 +15,7 @@ use image::{
     imageops::FilterType,
 };
 use object_store::{
-    ClientOptions, ObjectStore, ObjectStoreExt,
+    ClientOptions, ObjectStore, ObjectStoreExt, RetryConfig,
     aws::AmazonS3Builder,
     client::{
         HttpClient, HttpConnector, HttpError, HttpErrorKind, HttpRequest, HttpResponse,
@@ -46,10 +46,16 @@ const MAX_DECODED_BYTES: u64 = 256 * 1024 * 1024;
 /// The limit of the memory for a picture in colour, as people know it.
 const MAX_MEGAPIXELS: u64 = MAX_DECODED_BYTES / 3 / 1_000_000;
 
+/// A picture has a name of 41 bytes. A file system fails at much longer ones.
+const MAX_NAME_BYTES: usize = 100;
+
 const QUALITY: u8 = 82;
 
 /// Time limit of a request to an S3-compatible store.
 const STORE_LIMIT: Duration = Duration::from_secs(15);
+
+/// Somebody waits for each picture. By default, the client tries ten times, for up to three minutes.
+const STORE_RETRIES: usize = 2;
 
 /// Sends the requests of `object_store`.
 #[derive(Clone, Debug)]
@@ -97,6 +103,11 @@ impl Pictures {
                 let client = StoreClient(PublicClient::new(STORE_LIMIT)?);
                 let builder = AmazonS3Builder::from_env()
                     .with_url(place)
+                    .with_retry(RetryConfig {
+                        max_retries: STORE_RETRIES,
+                        retry_timeout: STORE_LIMIT,
+                        ..RetryConfig::default()
+                    })
                     .with_http_connector(client);
                 let bucket = builder
                     .build()
@@ -161,11 +172,7 @@ impl Pictures {
                     bytes.into(),
                 )
                 .await;
-            stored.map_err(|error| {
-                tracing::error!(%error, "cannot store a picture");
-                Problem::new(ProblemType::Unavailable)
-                    .detail("the store for pictures does not answer; try again later")
-            })?;
+            stored.map_err(unavailable)?;
         }
         Ok(format!("/images/{name}-{}.jpg", SIZES[SIZES.len() - 1]))
     }
@@ -202,25 +209,36 @@ impl Pictures {
     }
 
     /// `None` if there is no picture with this name.
-    pub(crate) async fn get(&self, name: &str) -> Option<Bytes> {
+    pub(crate) async fn get(&self, name: &str) -> Result<Option<Bytes>, ProblemResponse> {
         let is_name = name
             .bytes()
             .all(|byte| byte.is_ascii_alphanumeric() || b"-.".contains(&byte))
-            && name.ends_with(".jpg");
+            && name.ends_with(".jpg")
+            && name.len() <= MAX_NAME_BYTES;
         if !is_name {
-            return None;
+            return Ok(None);
         }
         let path = ObjectPath::from(name);
-        let found = match self.store.get(&path).await {
-            Ok(found) => found,
-            Err(_) => self.bucket.as_ref()?.get(&path).await.ok()?,
-        };
-        found
-            .bytes()
-            .await
-            .inspect_err(|error| tracing::warn!(%error, "cannot read a picture"))
-            .ok()
+        for store in [&self.store].into_iter().chain(&self.bucket) {
+            match store.get(&path).await {
+                Ok(found) => return found.bytes().await.map(Some).map_err(unavailable),
+                // Without the right to list the bucket, S3 refuses the names that it does not have.
+                Err(
+                    object_store::Error::NotFound { .. }
+                    | object_store::Error::PermissionDenied { .. },
+                ) => {}
+                Err(error) => return Err(unavailable(error)),
+            }
+        }
+        Ok(None)
     }
+}
+
+fn unavailable(error: object_store::Error) -> ProblemResponse {
+    tracing::error!(%error, "the store for pictures fails");
+    Problem::new(ProblemType::Unavailable)
+        .detail("the store for pictures does not answer; try again later")
+        .into()
 }
 
 /// Says what to do about a picture that cannot be stored.
@@ -312,11 +330,12 @@ mod tests {
         let name = src.strip_prefix("/images/").unwrap();
         let stored = ObjectPath::from(format!("shop/pictures/{name}"));
         assert!(bucket.get(&stored).await.is_ok());
-        assert!(pictures.get(name).await.is_some());
-        assert_eq!(pictures.get("old-1600.jpg").await.unwrap(), "old");
+        let get = async |name: &str| pictures.get(name).await.unwrap();
+        assert!(get(name).await.is_some());
+        assert_eq!(get("old-1600.jpg").await.unwrap(), "old");
 
         pictures.delete("/images/old-1600.jpg").await.unwrap();
-        assert!(pictures.get("old-1600.jpg").await.is_none());
+        assert!(get("old-1600.jpg").await.is_none());
     }
 
     #[test]
