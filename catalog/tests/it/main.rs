@@ -7,6 +7,7 @@ mod demo;
 mod export;
 mod import;
 mod index;
+mod nightly;
 mod on_sale;
 mod openapi;
 mod recommendations;

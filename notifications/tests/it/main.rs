@@ -5,6 +5,7 @@
 mod catching_up;
 mod messages;
 mod newsletter;
+mod nightly;
 mod openapi;
 mod push;
 mod receipts;

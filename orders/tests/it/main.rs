@@ -19,7 +19,6 @@ mod incoming;
 mod invoices;
 mod life;
 mod many_orders;
-#[cfg(feature = "kafka")]
 mod nightly;
 mod one_order;
 mod open_returns;

@@ -1,3 +1,7 @@
-//! Tests that need a program with the feature `kafka`, which takes a minute longer to build.
+//! Slow tests, which `cargo deploy test --nightly` runs.
 
+// The feature takes a minute longer to build.
+#[cfg(feature = "kafka")]
 mod kafka;
+mod pgbouncer;
+mod sentinel;

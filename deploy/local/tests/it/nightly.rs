@@ -11,5 +11,6 @@ mod merchant;
 mod monday;
 mod packages;
 mod passkeys;
+mod postgres_versions;
 mod purchase;
 mod reconcile;

@@ -14,7 +14,7 @@ pub(crate) mod faults;
 mod flash_sale;
 mod forms;
 pub(crate) mod installed;
-mod launcher;
+pub(crate) mod launcher;
 mod links;
 mod messages;
 mod month;

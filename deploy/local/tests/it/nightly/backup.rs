@@ -61,7 +61,7 @@ async fn replace_postgres(running: &Running) {
 }
 
 /// Orders something, and waits for the confirmation. The event of the order causes it.
-async fn a_new_order_causes_an_event(running: &Running) {
+pub(super) async fn a_new_order_causes_an_event(running: &Running) {
     let api = Api::new(running);
     let shopper = api.register().await;
     api.add(&shopper, "CALM-1", 1).await;

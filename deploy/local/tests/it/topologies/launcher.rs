@@ -106,7 +106,7 @@ async fn is_closed(topology: &Topology) {
 }
 
 /// Stops the topology and deletes its data, even if the test fails.
-pub(super) struct Named(pub(super) String);
+pub(crate) struct Named(pub(crate) String);
 
 impl Drop for Named {
     fn drop(&mut self) {

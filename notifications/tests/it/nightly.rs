@@ -1,0 +1,3 @@
+//! Slow tests, which `cargo deploy test --nightly` runs.
+
+mod postfix;
