@@ -126,3 +126,24 @@ confirm-button = Ja, Newsletter senden
 confirm-done = { $address } ist bestätigt. Sie erhalten unseren Newsletter und können ihn jederzeit beenden.
 confirm-late = Wir haben { $address } gelöscht, weil niemand die Adresse innerhalb von 30 Tagen bestätigt hat. Bitte geben Sie sie im Shop noch einmal ein.
 confirm-wrong = Dieser Link ist unvollständig. Bitte öffnen Sie ihn noch einmal aus der Nachricht.
+
+# Orders with goods of sellers, for the shopper
+contract-with-seller = { $goods }: Ihr Vertragspartner ist { $seller }. Von dort kommt auch das Paket.
+contract-with-shop = { $goods }: Ihr Vertragspartner sind wir.
+return-address-for = Adresse für das Paket mit { $goods }:
+
+# Messages to a seller about its part of an order
+part-ordered-subject = Neue Bestellung { $number } bei { $shop }
+part-ordered-lead = Jemand hat diese Artikel bei Ihnen bestellt. Bitte versenden Sie sie.
+part-ordered-note = Die Lieferadresse und der Lieferschein stehen im Dashboard.
+part-waits = Jemand hat diese Artikel bei Ihnen bestellt und zahlt per Überweisung. Bitte versenden Sie erst, wenn wir Ihnen schreiben, dass das Geld da ist.
+part-paid-subject = Die Bestellung { $number } bei { $shop } ist bezahlt
+part-paid-lead = Das Geld für diese Artikel ist da. Bitte versenden Sie sie jetzt.
+part-paid-note = Die Lieferadresse und der Lieferschein stehen im Dashboard.
+part-cancelled-subject = Artikel der Bestellung { $number } bei { $shop } wurden storniert
+part-cancelled-lead = Bitte versenden Sie diese Artikel nicht. Sie sind wieder in Ihrem Bestand.
+part-cancelled-note = Das Dashboard zeigt, was von der Bestellung bleibt.
+part-return-requested-subject = Eine Rücksendung zur Bestellung { $number } bei { $shop }
+part-return-requested-lead = Jemand schickt diese Artikel an Ihre Rücksendeadresse.
+part-return-requested-note = Tragen Sie sie im Dashboard ein, sobald sie ankommen. Dann wird das Geld erstattet.
+part-due = Zugesagte Ankunft bis

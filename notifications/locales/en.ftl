@@ -126,3 +126,24 @@ confirm-button = Yes, send me the newsletter
 confirm-done = { $address } is confirmed. You get our newsletter, and can stop it at any time.
 confirm-late = We have deleted { $address }, because nobody confirmed it within 30 days. Please enter it in the shop once more.
 confirm-wrong = This link is not complete. Please open it again from the message.
+
+# Orders with goods of sellers, for the shopper
+contract-with-seller = { $goods }: your contract is with { $seller }, who sends the parcel.
+contract-with-shop = { $goods }: your contract is with us.
+return-address-for = Address for the parcel with { $goods }:
+
+# Messages to a seller about its part of an order
+part-ordered-subject = New order { $number } at { $shop }
+part-ordered-lead = A customer has ordered these items from you. Please ship them.
+part-ordered-note = The dashboard has the delivery address and the packing slip.
+part-waits = A customer has ordered these items from you, and pays by bank transfer. Please ship them only after we have written that the money is here.
+part-paid-subject = Order { $number } at { $shop } is paid
+part-paid-lead = The money for these items has come. Please ship them now.
+part-paid-note = The dashboard has the delivery address and the packing slip.
+part-cancelled-subject = Items of order { $number } at { $shop } were canceled
+part-cancelled-lead = Please do not ship these items. They are back in your stock.
+part-cancelled-note = The dashboard shows what is left of the order.
+part-return-requested-subject = A return for order { $number } at { $shop }
+part-return-requested-lead = A customer sends these items back to your return address.
+part-return-requested-note = Record them in the dashboard when they arrive. The customer then gets the money back.
+part-due = Promised to arrive by

@@ -1,6 +1,7 @@
 //! What a message says about the payment and the pick-up of an order.
 
-use orders_api::{OrderDetail, OrderPayment, PickUpPlace, TIME_LIMIT};
+use orders_api::{Order, OrderDetail, OrderPart, OrderPayment, PickUpPlace, TIME_LIMIT};
+use storefront_types::Sku;
 use texts::zone::Zone;
 
 use crate::{kind::Kind, texts::Texts};
@@ -14,6 +15,36 @@ pub(crate) struct Advice {
     pub(crate) is_unpaid: bool,
     /// Where the shopper sends goods back, in lines. Empty if the merchant has not entered it.
     pub(crate) return_address: String,
+    /// Empty if all goods are the shop's own.
+    pub(crate) parts: Vec<PartAdvice>,
+}
+
+/// The goods of a message that one seller, or the shop itself, has sold.
+#[derive(Clone, Debug)]
+pub(crate) struct PartAdvice {
+    /// `None` for the shop.
+    seller: Option<String>,
+    goods: String,
+    return_address: String,
+}
+
+impl PartAdvice {
+    fn paragraph(&self, texts: &Texts, kind: Kind) -> Option<String> {
+        let goods = ("goods", self.goods.as_str());
+        match (kind, self.seller.as_deref(), self.return_address.as_str()) {
+            (Kind::Placed, Some(seller), _) => {
+                Some(texts.get("contract-with-seller", &[goods, ("seller", seller)]))
+            }
+            (Kind::Placed, None, _) => Some(texts.get("contract-with-shop", &[goods])),
+            (Kind::ReturnRequested, _, "") => Some(texts.get("return-address-later", &[])),
+            (Kind::Withdrawn, _, "") => None,
+            (Kind::ReturnRequested | Kind::Withdrawn, _, address) => Some(format!(
+                "{}\n{address}",
+                texts.get("return-address-for", &[goods])
+            )),
+            _ => None,
+        }
+    }
 }
 
 fn address(place: &PickUpPlace) -> String {
@@ -29,6 +60,25 @@ impl Advice {
             place: detail.order.pick_up.clone().map(|pick_up| pick_up.place),
             is_unpaid: detail.history.iter().any(|entry| entry.by == TIME_LIMIT),
             return_address: return_address.to_owned(),
+            parts: Vec::new(),
+        }
+    }
+
+    /// Adds who has sold the goods that a message names.
+    pub(crate) fn with_parts(self, order: &Order, named: &[Sku]) -> Self {
+        let advice = |part: &OrderPart| {
+            let is_meant = |sku: &Sku| named.contains(sku) && part.goods.skus.contains(sku);
+            let lines = order.lines.iter().filter(|line| is_meant(&line.sku));
+            let titles: Vec<&str> = lines.map(|line| line.title.as_str()).collect();
+            (!titles.is_empty()).then(|| PartAdvice {
+                seller: part.goods.name.clone(),
+                goods: titles.join(", "),
+                return_address: part.return_address.clone(),
+            })
+        };
+        Self {
+            parts: order.cost.parts.iter().filter_map(advice).collect(),
+            ..self
         }
     }
 
@@ -43,8 +93,11 @@ impl Advice {
 
     /// Paragraphs that follow the first sentences.
     pub(crate) fn paragraphs(&self, texts: &Texts, kind: Kind, zone: Option<&Zone>) -> Vec<String> {
-        let mut paragraphs = Vec::new();
-        if matches!(kind, Kind::ReturnRequested | Kind::Withdrawn) {
+        let parts = self.parts.iter();
+        let mut paragraphs: Vec<_> = parts
+            .filter_map(|part| part.paragraph(texts, kind))
+            .collect();
+        if self.parts.is_empty() && matches!(kind, Kind::ReturnRequested | Kind::Withdrawn) {
             paragraphs.push(match self.return_address.as_str() {
                 "" => texts.get("return-address-later", &[]),
                 address => format!("{}\n{address}", texts.get("return-address", &[])),

@@ -15,6 +15,7 @@ use crate::{
     provider::{Providers, SendError},
     queue::{Claimed, CodeData, Queue},
     recipient::Target,
+    seller_part::{PartFacts, PartNews},
     stop::{StopList, Topic},
 };
 
@@ -48,6 +49,9 @@ impl Delivery {
     ) -> Result<&'static str, Failure> {
         if message.is_expired {
             return Ok("expired");
+        }
+        if let Some(news) = PartNews::parse(&message.kind) {
+            return self.attempt_part(batch, message, news).await;
         }
         let kind = Kind::parse(&message.kind);
         if kind.is_some() || !message.data["order_id"].is_null() {
@@ -95,6 +99,30 @@ impl Delivery {
             }
         };
         self.send(message, &to, &letter, topic).await
+    }
+
+    /// Sellers need these messages for their work, so they cannot stop them.
+    async fn attempt_part(
+        &self,
+        batch: &Batch<'_>,
+        message: &Claimed,
+        news: PartNews,
+    ) -> Result<&'static str, Failure> {
+        let PartFacts { seller, facts } = PartFacts::deserialize(&message.data)?;
+        let found = self.orders.part(facts.order_id, &seller).await;
+        let Some(part) = found.map_err(Failure::Later)? else {
+            return Ok("no-order");
+        };
+        let Ok(to) = Target::parse(&Recipient::Email(part.email.clone())) else {
+            return Ok("no-contact");
+        };
+        let language = match part.language.as_str() {
+            "" => message.language.as_str(),
+            language => language,
+        };
+        let texts = &*batch.texts(&message.kind, language).await;
+        let letter = Letter::part(texts, &self.shop, news.as_str(), &part, &facts);
+        self.send(message, &to, &letter, None).await
     }
 
     /// Without a `kind`, a colleague wrote the text.

@@ -16,6 +16,7 @@ use crate::{
     kind::Kind,
     letter::Facts,
     queue::{EventMessage, Queue},
+    seller_part,
 };
 
 /// Pause after an error, and while too many messages wait.
@@ -37,13 +38,32 @@ fn message(event: &Event, now: OffsetDateTime) -> Result<Option<EventMessage>, s
     let facts = Facts::deserialize(&event.data)?;
     Ok(Some(EventMessage {
         event_id: event.id.clone(),
-        kind,
+        kind: kind.as_str(),
         may_have_contact: event.data["has_contact"] != false,
         // A browser can ask for news only about an order that exists.
         may_have_browsers: kind != Kind::Placed,
         data: serde_json::to_value(facts)?,
         expires_at,
     }))
+}
+
+/// Returns the messages to the sellers whose goods an event names.
+fn to_sellers(event: &Event, now: OffsetDateTime) -> Result<Vec<EventMessage>, serde_json::Error> {
+    let expires_at = event.time + VALID;
+    let mut messages = Vec::new();
+    if expires_at > now {
+        for (news, facts) in seller_part::news(event)? {
+            messages.push(EventMessage {
+                event_id: format!("{}:{}", event.id, facts.seller),
+                kind: news.as_str(),
+                may_have_contact: true,
+                may_have_browsers: false,
+                data: serde_json::to_value(facts)?,
+                expires_at,
+            });
+        }
+    }
+    Ok(messages)
 }
 
 pub(crate) struct Events {
@@ -88,8 +108,9 @@ impl Events {
         };
         let mut messages = Vec::new();
         for event in &batch.events {
-            match message(event, OffsetDateTime::now_utc()) {
-                Ok(message) => messages.extend(message),
+            let now = OffsetDateTime::now_utc();
+            match message(event, now).and_then(|own| Ok((own, to_sellers(event, now)?))) {
+                Ok((own, others)) => messages.extend(own.into_iter().chain(others)),
                 // It will not get better, so continue with the next event.
                 Err(error) => {
                     tracing::error!(%error, "an event is unreadable and leads to no message")
@@ -124,17 +145,17 @@ mod tests {
             .unwrap()
             .unwrap();
         assert_eq!(shipped.event_id.as_str(), "o:3");
-        assert_eq!(shipped.kind, Kind::Shipped);
+        assert_eq!(shipped.kind, Kind::Shipped.as_str());
         assert_eq!(
             shipped.data,
             json!({"order_id": id, "parcel": 1, "lines": [{"sku": "LAMP", "quantity": 2}]})
         );
         let mut returned = event("orders.return-requested.v1");
         let requested = message(&returned, now).unwrap().unwrap();
-        assert_eq!(requested.kind, Kind::ReturnRequested);
+        assert_eq!(requested.kind, Kind::ReturnRequested.as_str());
         returned.data["withdrawal"] = json!(2);
         let withdrawn = message(&returned, now).unwrap().unwrap();
-        assert_eq!(withdrawn.kind, Kind::Withdrawn);
+        assert_eq!(withdrawn.kind, Kind::Withdrawn.as_str());
         assert_eq!(withdrawn.data["withdrawal"], 2);
         assert!(
             message(&event("orders.order-allocated.v1"), now)

@@ -7,7 +7,9 @@ use std::sync::LazyLock;
 
 use minijinja::{Environment, Error, Value, value::Serde};
 use notifications_api::{NoticeDetails, NoticeKind};
-use orders_api::{Contact, ContractText, Order, OrderDetail, OrderStatus, Parcel, Withdrawal};
+use orders_api::{
+    Contact, ContractText, Order, OrderDetail, OrderStatus, Parcel, PartForSeller, Withdrawal,
+};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use storefront_types::{Currency, Money, OrderId, Sku};
@@ -174,6 +176,10 @@ impl OrderSummary {
                 })
                 .collect();
         }
+        let named: Vec<Sku> = match &withdrawal {
+            Some(said) => said.lines.iter().map(|units| units.sku.clone()).collect(),
+            None => facts.lines.iter().map(|units| units.sku.clone()).collect(),
+        };
         Self {
             number: order.number.clone(),
             status: order.status,
@@ -189,7 +195,7 @@ impl OrderSummary {
             link: order.link.clone(),
             withdrawal,
             zone: time_zone.and_then(|name| name.parse().ok()),
-            advice: Advice::of(detail, return_address),
+            advice: Advice::of(detail, return_address).with_parts(order, &named),
             digital: parcel.map_or_else(Vec::new, |parcel| digital_items(order, parcel)),
         }
     }
@@ -321,6 +327,45 @@ impl Letter {
             documents: Vec::new(),
             unsubscribe: None,
         }
+    }
+
+    /// Tells a seller about its part. The address of the shopper is only in the dashboard.
+    pub(crate) fn part(
+        texts: &Texts,
+        shop: &str,
+        name: &str,
+        part: &PartForSeller,
+        facts: &Facts,
+    ) -> Self {
+        let order = &part.detail.order;
+        let item = |line: &orders_api::OrderLine| {
+            let named = facts.lines.iter().find(|units| units.sku == line.sku);
+            let left = facts
+                .lines
+                .is_empty()
+                .then_some(line.quantity - line.cancelled);
+            Some(Item {
+                title: format!("{} ({})", line.title, line.sku.without_seller()),
+                quantity: named.map(|units| units.quantity).or(left)?,
+            })
+        };
+        let fact = |key: &str, value: String| Fact {
+            name: texts.get(key, &[]),
+            value,
+        };
+        let zone: Option<Zone> = part.time_zone.parse().ok();
+        let due_at = order.cost.parts.first().and_then(|own| own.due_at);
+        let due = due_at.map(|at| fact("part-due", texts.date_in(at, zone.as_ref())));
+        let number = fact("order", order.number.clone());
+        let mut letter = Self {
+            items: order.lines.iter().filter_map(item).collect(),
+            facts: std::iter::once(number).chain(due).collect(),
+            ..Self::email(texts, shop, name, &[("number", order.number.as_str())])
+        };
+        if order.status == OrderStatus::Placed && due_at.is_none() && !part.detail.is_paid {
+            letter.lead = texts.get("part-waits", &[]);
+        }
+        letter
     }
 
     /// Adds the texts of the contract, because a link to them is no durable medium.

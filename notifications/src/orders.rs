@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use http::StatusCode;
 use orders_api::{
-    ContractText, ContractTexts, OrderWithBrowsers, OrdersToTell, OrdersToTellRequest, SkuOnSale,
-    SkusOnSale, StockRequest, paths,
+    ContractText, ContractTexts, OrderWithBrowsers, OrdersToTell, OrdersToTellRequest,
+    PartForSeller, SkuOnSale, SkusOnSale, StockRequest, paths,
 };
 use storefront_service::background_context;
 use storefront_tls::Peers;
-use storefront_types::{OrderId, Sku};
+use storefront_types::{OrderId, SellerId, Sku};
 
 /// Time limit for each instance of `orders`.
 const TIMEOUT: Duration = Duration::from_secs(3);
@@ -38,9 +38,23 @@ impl Orders {
     /// Returns `None` if `orders` no longer has the order. An error says why no instance responded.
     pub(crate) async fn order(&self, id: OrderId) -> Result<Option<OrderWithBrowsers>, String> {
         let path = paths::INTERNAL_ORDER.replace("{id}", &id.to_string());
+        self.find(&path).await
+    }
+
+    /// Like [`Self::order`], for the part of a seller.
+    pub(crate) async fn part(
+        &self,
+        id: OrderId,
+        seller: &SellerId,
+    ) -> Result<Option<PartForSeller>, String> {
+        let path = paths::INTERNAL_PART.replace("{id}", &id.to_string());
+        self.find(&path.replace("{seller}", seller.as_str())).await
+    }
+
+    async fn find<T: serde::de::DeserializeOwned>(&self, path: &str) -> Result<Option<T>, String> {
         let response = self
             .0
-            .get(&background_context(), &path)
+            .get(&background_context(), path)
             .await
             .map_err(|error| error.to_string())?;
         match response.status() {

@@ -15,11 +15,7 @@ use time::OffsetDateTime;
 use tokio::sync::Notify;
 use uuid::Uuid;
 
-use crate::{
-    kind::{self, Kind},
-    recipient::Target,
-    webhook_store,
-};
+use crate::{kind, recipient::Target, webhook_store};
 
 /// Messages that may wait. Each takes less than 1 KiB, so PostgreSQL needs at most 2 GB for them.
 const MAX_WAITING: i64 = 2_000_000;
@@ -54,7 +50,8 @@ pub(crate) struct Request<'a> {
 /// A message about an order.
 pub(crate) struct EventMessage {
     pub(crate) event_id: String,
-    pub(crate) kind: Kind,
+    /// The name of a [`crate::kind::Kind`], or of what a seller learns.
+    pub(crate) kind: &'static str,
     /// False if the event says that the order has no e-mail address or phone number.
     pub(crate) may_have_contact: bool,
     pub(crate) may_have_browsers: bool,
@@ -130,7 +127,7 @@ async fn insert_messages(
     insert
         .bind(language)
         .bind(column(messages, |message| message.event_id.as_str()))
-        .bind(column(messages, |message| message.kind.as_str()))
+        .bind(column(messages, |message| message.kind))
         .bind(column(messages, |message| Json(&message.data)))
         .bind(column(messages, |message| message.expires_at))
         .bind(column(messages, |message| message.may_have_contact))

@@ -3,13 +3,14 @@
   const form = document.querySelector("[data-prices]");
   const PARTS = ["delivery", "payment", "sum", "total-now", "total-above", "order-above"];
   const KEPT = ["contact", "name", "line1", "line2", "postal_code", "city", "region", "region_of", "country", "shipping_method", "way_to_pay"];
+  const isSellerMethod = (name) => name.startsWith("method.");
   // The regions that the shopper chose, by country.
   const chosen = {};
   let asked = 0, isTyped = false;
 
   // The shop fills the next checkout with this cookie: after a look at the cart, a sign-in or the end of the session.
   const keep = () => {
-    const typed = [...new FormData(form)].filter(([name, value]) => value && KEPT.includes(name));
+    const typed = [...new FormData(form)].filter(([name, value]) => value && (KEPT.includes(name) || isSellerMethod(name)));
     const bytes = new TextEncoder().encode(JSON.stringify(Object.fromEntries(typed)));
     const secure = location.protocol === "https:" ? "; Secure" : "";
     // biome-ignore lint/suspicious/noDocumentCookie: The cookie must be there before the browser leaves the page, and without HTTPS, too.
@@ -92,7 +93,7 @@
   form.addEventListener("input", keep);
   form.addEventListener("change", ({ target: { name } }) => {
     if (name === "country") need(false);
-    if (["country", "region", "shipping_method", "way_to_pay"].includes(name)) update();
+    if (["country", "region", "shipping_method", "way_to_pay"].includes(name) || isSellerMethod(name)) update();
   });
   // The browser cannot show what is wrong in a closed part.
   form.addEventListener("invalid", ({ target }) => {

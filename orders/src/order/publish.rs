@@ -33,6 +33,7 @@ pub(crate) fn event_of(
             order_id: id,
             total,
             reference: reference.clone(),
+            waiting_sellers: life.sellers_waiting_for_money(),
         }),
         Change::Allocated { lines } => OrderEvent::Allocated(OrderAllocated {
             order_id: id,

@@ -10,7 +10,7 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use storefront_types::{LocationId, Money, OrderId, ShopperId, Sku};
+use storefront_types::{LocationId, Money, OrderId, SellerId, ShopperId, Sku};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
@@ -54,6 +54,10 @@ pub(crate) struct OrderPaid {
     /// The payment provider's id of the payment.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) reference: Option<String>,
+    /// The sellers whose goods waited for this bank transfer.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<String>)]
+    pub(crate) waiting_sellers: Vec<SellerId>,
 }
 
 /// Units of a SKU that one warehouse supplies for an order.

@@ -203,6 +203,7 @@ pub(super) fn why_not(problem: &Problem) -> Option<Text> {
     let why = match (problem.kind()?, reason) {
         (ProblemType::UnknownSku, _) => "cart-sold-no-more",
         (ProblemType::InvalidRequest, Some(CartRefusal::TooManyLines)) => "cart-full",
+        (ProblemType::InvalidRequest, Some(CartRefusal::TooManySellers)) => "cart-many-sellers",
         (ProblemType::InvalidRequest, Some(CartRefusal::NotInCart)) => "cart-not-in",
         (ProblemType::InvalidRequest, Some(CartRefusal::OtherCurrency)) => "cart-other-currency",
         (ProblemType::InvalidRequest, _) if is_quantity(problem) => "cart-wrong-quantity",

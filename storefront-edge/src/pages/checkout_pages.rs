@@ -11,7 +11,7 @@ use axum::{
 use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, StatusCode, header};
 use minijinja::{context, value::Serde};
-use orders_api::{Cart, CartChange, CheckoutQuote, NextAction, Order, WayToPay, paths};
+use orders_api::{Cart, CartChange, CheckoutQuote, NextAction, Order, PartGoods, WayToPay, paths};
 use serde::de::DeserializeOwned;
 use storefront_service::Context;
 use storefront_token::Kind;
@@ -146,20 +146,38 @@ async fn priced_again(
     page(shop, context, headers, form, said).await
 }
 
+/// Why a cart has no price.
+#[derive(Default)]
+struct NoPrice {
+    /// `None`: the address is not complete yet.
+    text: Option<Text>,
+    /// Parts whose sellers do not deliver to the address.
+    undelivered: Vec<PartGoods>,
+}
+
+impl From<Text> for NoPrice {
+    fn from(text: Text) -> Self {
+        Self {
+            text: Some(text),
+            undelivered: Vec::new(),
+        }
+    }
+}
+
 /// Asks `orders` for the price, or says why there is none.
 async fn quote(
     shop: &Shop,
     context: &CallContext,
     headers: &HeaderMap,
     form: &CheckoutForm,
-) -> Result<CheckoutQuote, Option<Text>> {
-    let mut request = form.quote_request().ok_or(None)?;
+) -> Result<CheckoutQuote, NoPrice> {
+    let mut request = form.quote_request().ok_or_else(NoPrice::default)?;
     loop {
         let answer = forms::post(shop, context, paths::QUOTE, headers, &request).await;
         let problem = match answer {
             Ok(answer) if answer.status.is_success() => {
                 return serde_json::from_slice(&answer.body)
-                    .map_err(|_| Some(Text("checkout-no-price")));
+                    .map_err(|_| Text("checkout-no-price").into());
             }
             Ok(answer) => forms::problem_of(&answer),
             Err(problem) => problem,
@@ -168,15 +186,19 @@ async fn quote(
         if names(&problem, "way_to_pay") {
             match request.way_to_pay.take() {
                 Some(_) => continue,
-                None => return Err(Some(Text("checkout-not-payable"))),
+                None => return Err(Text("checkout-not-payable").into()),
             }
         }
         if !is_undeliverable(&problem) {
-            return Err(Some(Text("checkout-no-price")));
+            return Err(Text("checkout-no-price").into());
         }
         // Another method may deliver to this address.
-        if request.shipping_method.take().is_none() {
-            return Err(Some(Text("checkout-not-delivered")));
+        let of_sellers = std::mem::take(&mut request.seller_methods);
+        if request.shipping_method.take().is_none() && of_sellers.is_empty() {
+            return Err(NoPrice {
+                undelivered: member(&problem, "parts").unwrap_or_default(),
+                ..NoPrice::from(Text("checkout-not-delivered"))
+            });
         }
     }
 }
@@ -222,7 +244,7 @@ async fn page(
         )
     });
     let mut changed = Vec::new();
-    let mut no_price = None;
+    let mut no_price = NoPrice::default();
     if !said.keeps_price {
         let priced = match said.quote.take() {
             Some(quote) => Ok(quote),
@@ -237,7 +259,7 @@ async fn page(
                 said.quote = Some(quote);
             }
             Err(reason) => {
-                said.note = said.note.map(|note| reason.unwrap_or(note));
+                said.note = said.note.map(|note| reason.text.unwrap_or(note));
                 no_price = reason;
                 form.cart_id = cart.id.map(|id| id.to_string()).unwrap_or_default();
                 (form.quote_id, form.seen) = (String::new(), String::new());
@@ -255,7 +277,7 @@ async fn page(
         .is_none_or(|claims| claims.kind != Kind::Shopper);
     let content = context! {
         is_guest, is_signed_out => said.note == Some(SIGNED_OUT), is_known => form.is_complete() && said.wrong.is_empty(), form => Serde(form), note => Serde(said.note), wrong => said.wrong, quote => Serde(said.quote),
-        changed => Serde(changed), no_price => Serde(no_price), to_pay => Serde(to_pay), can_buy => to_pay.is_some() || said.keeps_price,
+        changed => Serde(changed), no_price => Serde(no_price.text), undelivered => Serde(no_price.undelivered), to_pay => Serde(to_pay), can_buy => to_pay.is_some() || said.keeps_price,
         ..cart_pages::content(&cart, &goods)
     };
     html::with_retry(html::private(shop, said.status, "checkout.html", content))
@@ -302,7 +324,7 @@ async fn buy_if_complete(
         return page(shop, context, headers, form, said).await;
     }
     // The price is for another shipping method than the chosen one.
-    if form.shipping_method != form.quoted_method {
+    if !form.has_quoted_methods() {
         let said = Said {
             status: StatusCode::CONFLICT,
             note: Some(OTHER_PRICE),

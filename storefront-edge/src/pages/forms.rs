@@ -1,14 +1,16 @@
 //! Forms as browsers send them.
 
+use std::collections::BTreeMap;
+
 use axum::extract::Request;
 use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, Method, header};
 use orders_api::{
-    Address, CheckoutQuote, CheckoutRequest, Contact, Destination, QuoteRequest, WayToPay,
-    has_postcodes,
+    Address, CheckoutQuote, CheckoutRequest, Contact, Destination, MAX_CART_SELLERS, QuoteRequest,
+    WayToPay, has_postcodes,
 };
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use storefront_types::{CallContext, Country, Problem, ProblemType};
+use storefront_types::{CallContext, Country, Problem, ProblemType, SellerId};
 use texts::{clean, is_email, region};
 
 use super::{cost, security, texts::Text};
@@ -16,6 +18,9 @@ use crate::{cookies, gateway::take_body, pages::Shop, sign_in::json_headers, ups
 
 /// Expires after 15 minutes, like the reserved stock.
 const FORM_COOKIE: &str = "checkout";
+
+/// Begins the field with the shipping method of a seller: `method.oilmill`.
+const SELLER_METHOD: &str = "method.";
 
 /// A form that has only a button.
 #[derive(Clone, Copy, Debug, Deserialize)]
@@ -41,11 +46,15 @@ pub(super) struct CheckoutForm {
     pub(super) postal_code: String,
     pub(super) country: String,
     pub(super) shipping_method: String,
+    /// The method of each seller: `oilmill:post potter:express`.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(super) seller_methods: String,
     /// Empty if the page offers no ways to pay.
     pub(super) way_to_pay: String,
     /// The price that the page shows.
     pub(super) quote_id: String,
-    /// The shipping method of that price. The shopper may have chosen another one since.
+    /// The shipping method of that price, and then those of its sellers. The shopper may have chosen
+    /// others since.
     pub(super) quoted_method: String,
     /// The way to pay of that price.
     pub(super) quoted_way: String,
@@ -107,9 +116,37 @@ impl CheckoutForm {
         Some(QuoteRequest {
             delivery_address: destination,
             shipping_method: given(&self.shipping_method),
-            seller_methods: std::collections::BTreeMap::new(),
+            seller_methods: self.chosen_for_sellers(),
             way_to_pay: WayToPay::parse(&self.way_to_pay),
         })
+    }
+
+    /// Takes the choices for sellers out of all fields of the form.
+    pub(super) fn choose_for_sellers(&mut self, fields: &BTreeMap<String, String>) {
+        let chosen = fields.iter().filter_map(|(name, method)| {
+            Some(format!("{}:{method}", name.strip_prefix(SELLER_METHOD)?))
+        });
+        let chosen: Vec<String> = chosen.take(MAX_CART_SELLERS).collect();
+        if !chosen.is_empty() {
+            self.seller_methods = chosen.join(" ");
+        }
+    }
+
+    fn chosen_for_sellers(&self) -> BTreeMap<SellerId, String> {
+        let chosen = self.seller_methods.split(' ').filter_map(|choice| {
+            let (seller, method) = choice.split_once(':')?;
+            Some((seller.parse().ok()?, method.to_owned()))
+        });
+        chosen.take(MAX_CART_SELLERS).collect()
+    }
+
+    /// Returns whether the price is for the chosen methods. A merchant's own page may offer no choice
+    /// for sellers.
+    pub(super) fn has_quoted_methods(&self) -> bool {
+        let mut quoted = self.quoted_method.split(' ');
+        let mut chosen = self.seller_methods.split_whitespace();
+        quoted.next() == Some(self.shipping_method.as_str())
+            && chosen.all(|choice| quoted.clone().any(|known| known == choice))
     }
 
     /// Takes over the price that the page shows.
@@ -117,7 +154,13 @@ impl CheckoutForm {
         self.cart_id = quote.cart_id.to_string();
         self.quote_id.clone_from(&quote.quote_id);
         self.shipping_method.clone_from(&quote.cost.shipping_method);
-        self.quoted_method.clone_from(&quote.cost.shipping_method);
+        let chosen = quote.cost.parts.iter().filter_map(|part| {
+            let seller = part.goods.seller.as_ref()?;
+            Some(format!("{seller}:{}", part.shipping_method))
+        });
+        self.seller_methods = chosen.collect::<Vec<_>>().join(" ");
+        let quoted = format!("{} {}", self.shipping_method, self.seller_methods);
+        quoted.trim_end().clone_into(&mut self.quoted_method);
         let way = quote.way_to_pay.map_or("", WayToPay::as_str);
         way.clone_into(&mut self.way_to_pay);
         way.clone_into(&mut self.quoted_way);
@@ -239,7 +282,10 @@ pub(super) async fn read<T: DeserializeOwned>(request: Request) -> Result<(Heade
 
 /// A form with an address.
 pub(super) async fn read_address(request: Request) -> Result<(HeaderMap, CheckoutForm), Problem> {
-    let (headers, mut form) = read::<CheckoutForm>(request).await?;
+    let (headers, fields) = read::<BTreeMap<String, String>>(request).await?;
+    let mut form = CheckoutForm::deserialize(serde_json::json!(fields))
+        .map_err(|error| Problem::new(ProblemType::InvalidRequest).detail(error.to_string()))?;
+    form.choose_for_sellers(&fields);
     form.leave_other_region();
     Ok((headers, form))
 }

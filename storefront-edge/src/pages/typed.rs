@@ -29,12 +29,16 @@ struct Typed<'a> {
     region: &'a str,
     country: &'a str,
     shipping_method: &'a str,
+    #[serde(skip_serializing_if = "str::is_empty")]
+    seller_methods: &'a str,
     way_to_pay: &'a str,
 }
 
 /// What the shopper typed earlier.
 pub(super) fn read(headers: &HeaderMap) -> Option<CheckoutForm> {
-    let mut form: CheckoutForm = cookies::decode(cookies::get(headers, COOKIE)?)?;
+    let cookie = cookies::get(headers, COOKIE)?;
+    let mut form: CheckoutForm = cookies::decode(cookie)?;
+    form.choose_for_sellers(&cookies::decode(cookie).unwrap_or_default());
     form.leave_other_region();
     Some(form)
 }
@@ -67,6 +71,7 @@ pub(super) fn keep(mut response: Response, headers: &HeaderMap, form: &CheckoutF
         region: &form.region,
         country: &form.country,
         shipping_method: &form.shipping_method,
+        seller_methods: &form.seller_methods,
         way_to_pay: &form.way_to_pay,
     };
     if let Some(value) = cookies::encode(&typed) {

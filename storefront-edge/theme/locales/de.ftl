@@ -517,6 +517,14 @@ download-until = Dieser Link gilt bis { $date }. Danach laden Sie diese Seite ne
 download-expired = Dieser Link ist abgelaufen
 download-expired-why = Ihre Bestellung hat einen neuen Link zur selben Datei.
 
+# Carts and orders with goods of sellers
+part-contract = Ihr Vertragspartner ist { $seller }.
+part-about = Über den Verkäufer
+part-due = Voraussichtlich bis { $date }
+part-not-delivered = { $seller } liefert nicht an diese Adresse. Bitte entfernen Sie diese Produkte aus dem Warenkorb, oder wählen Sie eine andere Adresse.
+part-return-to = Senden Sie die Produkte von { $seller } an diese Adresse, und legen Sie die Nummer Ihrer Bestellung ins Paket:
+cart-many-sellers = Wir konnten { $title } nicht hinzufügen, weil Produkte von 20 Verkäufern im Warenkorb sind. Bitte kaufen Sie diese zuerst, oder entfernen Sie die eines Verkäufers.
+
 # Widerruf
 withdraw-here = Vertrag widerrufen
 withdraw-until = Sie können vor dem { $date } widerrufen.

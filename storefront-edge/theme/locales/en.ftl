@@ -529,6 +529,14 @@ download-until = This link works until { $date }. Then load this page again, and
 download-expired = This link has expired
 download-expired-why = Your order has a new link to the same file.
 
+# Carts and orders with goods of sellers
+part-contract = Your contract is with { $seller }.
+part-about = About the seller
+part-due = Expected by { $date }
+part-not-delivered = { $seller } does not deliver to this address. Please remove these products from your cart, or choose another address.
+part-return-to = Send the products of { $seller } to this address, and put the number of your order into the parcel:
+cart-many-sellers = We could not add { $title }, because your cart has products of 20 sellers. Please buy these first, or remove those of one seller.
+
 # Withdrawal from the contract
 withdraw-here = Withdraw from contract here
 withdraw-until = You can withdraw before { $date }.

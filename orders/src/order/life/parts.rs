@@ -1,11 +1,15 @@
 //! The money and the commands of each seller's part of an order. Pure.
 
+use orders_api::WayToPay;
 use storefront_types::{Money, SellerId, Sku};
 use time::OffsetDateTime;
 
 use super::{Life, LifeLine, Parcel, ReturnRequest};
 use crate::{
-    order::command::{Change, Command, Refused},
+    order::{
+        bill::Bill,
+        command::{Change, Command, Refused},
+    },
     outbox::Units,
     pricing::Quote,
 };
@@ -102,6 +106,18 @@ impl Life {
         let is_done = self.lines.iter().all(|line| line.left() == 0);
         let times = self.parcels.iter().map(|parcel| parcel.shipped_at);
         times.max().filter(|_| is_done)
+    }
+
+    /// The sellers whose goods leave only after a bank transfer.
+    pub(crate) fn sellers_waiting_for_money(&self) -> Vec<SellerId> {
+        let way = self.bill.as_ref().map(Bill::way);
+        let has_units = |seller: &&SellerId| {
+            let mut lines = self.lines.iter();
+            lines.any(|line| line.left() > 0 && is_of(&line.sku, Some(*seller)))
+        };
+        let sellers = self.parts.iter().filter_map(|part| part.seller.as_ref());
+        let waiting = sellers.filter(|_| way == Some(WayToPay::BankTransfer));
+        waiting.filter(has_units).cloned().collect()
     }
 
     /// What each part gives back between this state and a later one.
