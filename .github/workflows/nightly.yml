@@ -112,6 +112,19 @@ jobs:
       - uses: actions/upload-artifact@v7
         with: {name: coverage, path: coverage.json}
 
+  # A checkout must not need a tenth more processor time than in the last release, whose contract is in deploy/contract
+  speed:
+    runs-on: ubuntu-latest
+    container: rust:1.95-bookworm
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v7
+        with: {persist-credentials: false, fetch-depth: 0}
+      - run: git config --global --add safe.directory '*'
+      - run: |
+          release=$(git log --no-walk -1 --format=%H $(cd deploy/contract && ls -d */ | tr -d /))
+          cargo deploy bench checkout --parts peak --rounds 5 --for 10s --compare "$release" --fail-at 10
+
   advisories:
     runs-on: ubuntu-latest
     timeout-minutes: 10
