@@ -39,7 +39,11 @@ type Called = Result<Outcome, ClientError>;
 
 /// Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct Commands(Batcher<Call, Called>);
+pub(crate) struct Commands {
+    purchases: Batcher<Call, Called>,
+    /// A full inventory refuses a whole batch with a purchase. It must still confirm what is paid.
+    confirmations: Batcher<Call, Called>,
+}
 
 impl Commands {
     pub(crate) fn new(inventory: InventoryClient) -> Self {
@@ -50,13 +54,21 @@ impl Commands {
                 outcomes.into_iter().map(Ok).collect()
             }
         };
-        let batcher = Batcher::overlapping("inventory", MAX_BATCH, LANES, OVERLAP_AFTER, send);
-        Self(batcher)
+        let start =
+            |name| Batcher::overlapping(name, MAX_BATCH, LANES, OVERLAP_AFTER, send.clone());
+        Self {
+            purchases: start("purchase"),
+            confirmations: start("confirm"),
+        }
     }
 
     pub(super) async fn send(&self, context: &CallContext, command: Command) -> Called {
         let context = context.clone();
-        let sent = self.0.load_within(Call { context, command }, PATIENCE);
+        let batcher = match command {
+            Command::Purchase(_) | Command::Reserve(_) => &self.purchases,
+            Command::Confirm(_) => &self.confirmations,
+        };
+        let sent = batcher.load_within(Call { context, command }, PATIENCE);
         sent.await.unwrap_or_else(|error| {
             Err(match error {
                 DatabaseError::Full => ClientError::NotExecuted {
