@@ -323,3 +323,20 @@ slips-cancelled = Nicht packen: Die Bestellung ist storniert.
 slips-waits-for-money = Noch nicht packen: Die Überweisung ist nicht eingegangen.
 slips-print = Drucken
 slips-back = Zurück
+
+## Orders with goods of sellers
+
+part-who-ships = Wer versendet
+part-your-delivery = Ihre Lieferung
+part-due = zugesagt bis { $time }
+part-shipped-by = { $seller } versendet das
+part-not-shipped = Der Verkäufer hat die Ware nicht versendet.
+part-cancel-and-refund = Stornieren und erstatten
+part-units-to-cancel = Zu stornierende Stück von { $title }
+part-cancel-units = Diese Stück stornieren
+part-who-pays = Wer die Erstattung trägt
+part-is-late = { $seller } ist in Verzug.
+part-late-in-all = Verspätete Lieferungen von Verkäufern insgesamt: { $shown }
+part-number-name-sku = Nummer, Name oder SKU
+part-of-seller = des Verkäufers { $seller }
+part-no-methods = Sie haben keine eigenen Versandarten. Deshalb gelten für Ihre Ware die Preise und Zeiten des Shops.

@@ -323,3 +323,20 @@ slips-cancelled = Do not pack: the order is cancelled.
 slips-waits-for-money = Do not pack yet: the bank transfer has not come.
 slips-print = Print
 slips-back = Back
+
+## Orders with goods of sellers
+
+part-who-ships = Who ships
+part-your-delivery = Your delivery
+part-due = promised by { $time }
+part-shipped-by = { $seller } ships this
+part-not-shipped = The seller has not shipped the goods.
+part-cancel-and-refund = Cancel and refund
+part-units-to-cancel = Units of { $title } to cancel
+part-cancel-units = Cancel these units
+part-who-pays = Who pays the refund
+part-is-late = { $seller } is late.
+part-late-in-all = Late deliveries of sellers in all: { $shown }
+part-number-name-sku = Number, name or SKU
+part-of-seller = of the seller { $seller }
+part-no-methods = You have no methods of your own, so your goods ship at the prices and times of the shop.
