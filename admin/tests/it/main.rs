@@ -13,6 +13,7 @@ mod home_page;
 mod monday;
 mod month;
 mod nightly;
+mod sentences;
 mod shop;
 mod texts;
 mod ways_to_pay;
