@@ -31,7 +31,7 @@ pub(crate) struct Service {
 }
 
 /// These requests need at most one query, or the instance that knows the shop's address in this
-/// region: a provider of sign-ins leads the browser back to it.
+/// region: passkeys belong to it, and a provider of sign-ins leads the browser back to it.
 fn stays_in_region(target: &str) -> bool {
     let path = target.split_once('?').map_or(target, |(path, _)| path);
     let simple = [
@@ -39,7 +39,15 @@ fn stays_in_region(target: &str) -> bool {
         account_paths::ENDED_SESSIONS,
         catalog_api::paths::PRODUCTS,
     ];
-    simple.contains(&path) || path.starts_with(account_paths::PROVIDERS)
+    let with_address = [
+        account_paths::PASSKEY_START,
+        account_paths::PASSKEY_FINISH,
+        account_paths::ADD_PASSKEY_START,
+        account_paths::ADD_PASSKEY_FINISH,
+    ];
+    simple.contains(&path)
+        || with_address.contains(&path)
+        || path.starts_with(account_paths::PROVIDERS)
 }
 
 impl Service {
