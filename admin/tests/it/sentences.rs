@@ -16,19 +16,58 @@ const FOLDERS: [&str; 7] = [
 
 /// Sentences that a service puts together, by the beginning of their ids, with the parts in its code.
 const COMPOSED: [(&str, &[&str]); 13] = [
-    ("did-you-mean-name", &[" Did you mean {name}?", " Did you mean {} or {last}?"]),
-    ("is-not-country", &["is not a {kind}.{}", "\"country\", &COUNTRIES"]),
-    ("is-not-language", &["is not a {kind}.{}", "\"language\", &LANGUAGE_NAMES"]),
-    ("is-not-currency-code", &["is not a {kind}.{}", "\"currency code such as EUR or USD\""]),
-    ("is-not-region-of-country", &["{text:?} is not a region of {country}.{}"]),
-    ("location-would-be-new", &["{location} would be a new location.{question}"]),
-    ("no-product-on-sale-has", &["no product on sale has the {kind} {name:?}; look whether it is misspelt", "(\"SKU\", &unknown.skus)"]),
+    (
+        "did-you-mean-name",
+        &[" Did you mean {name}?", " Did you mean {} or {last}?"],
+    ),
+    (
+        "is-not-country",
+        &["is not a {kind}.{}", "\"country\", &COUNTRIES"],
+    ),
+    (
+        "is-not-language",
+        &["is not a {kind}.{}", "\"language\", &LANGUAGE_NAMES"],
+    ),
+    (
+        "is-not-currency-code",
+        &["is not a {kind}.{}", "\"currency code such as EUR or USD\""],
+    ),
+    (
+        "is-not-region-of-country",
+        &["{text:?} is not a region of {country}.{}"],
+    ),
+    (
+        "location-would-be-new",
+        &["{location} would be a new location.{question}"],
+    ),
+    (
+        "no-product-on-sale-has",
+        &[
+            "no product on sale has the {kind} {name:?}; look whether it is misspelt",
+            "(\"SKU\", &unknown.skus)",
+        ],
+    ),
     ("no-product-on-sale-has-tag", &["(\"tag\", &unknown.tags)"]),
-    ("no-product-on-sale-has-category", &["(\"category\", &unknown.categories)"]),
-    ("shop-cannot-store-sku", &["\"the shop cannot store the SKU\"", SKU_CHANGES]),
-    ("several-variants-have-sku", &["\"several variants have the SKU\"", SKU_CHANGES]),
-    ("receiver-wants-no-more", &["'The receiver wants no more events (status 410).'"]),
-    ("receiver-has-accepted-no", &["'The receiver has accepted no event for three days.'"]),
+    (
+        "no-product-on-sale-has-category",
+        &["(\"category\", &unknown.categories)"],
+    ),
+    (
+        "shop-cannot-store-sku",
+        &["\"the shop cannot store the SKU\"", SKU_CHANGES],
+    ),
+    (
+        "several-variants-have-sku",
+        &["\"several variants have the SKU\"", SKU_CHANGES],
+    ),
+    (
+        "receiver-wants-no-more",
+        &["'The receiver wants no more events (status 410).'"],
+    ),
+    (
+        "receiver-has-accepted-no",
+        &["'The receiver has accepted no event for three days.'"],
+    ),
 ];
 
 const SKU_CHANGES: &str = "{reason} {original}, so this one gets {sku}. The search finds both";
@@ -60,7 +99,9 @@ fn read_code(folder: &Path, code: &mut String) {
 /// The texts between quotation marks. A value such as `{name:?}` gets the marks that Rust prints.
 fn literals(code: &str) -> Vec<String> {
     let code = code.replace("\\\"", "\u{2033}");
-    let texts = code.lines().flat_map(|line| line.split('"').skip(1).step_by(2));
+    let texts = code
+        .lines()
+        .flat_map(|line| line.split('"').skip(1).step_by(2));
     let quoted = |text: &str| {
         let mut text = text.replace('\u{2033}', "\"");
         while let Some(end) = text.find(":?}") {
@@ -105,12 +146,16 @@ fn the_services_still_say_what_the_dashboard_translates() {
     }
     let literals = literals(&code);
     let known = fs::read_to_string(admin.join("locales/en/services.ftl")).unwrap();
-    let known = known.lines().filter_map(|line| line.strip_prefix("service-")?.split_once(" = "));
+    let known = known
+        .lines()
+        .filter_map(|line| line.strip_prefix("service-")?.split_once(" = "));
     let known: Vec<(&str, &str)> = known.collect();
     assert!(known.len() > 100, "{known:?}");
     let is_said = |(id, sentence): &&(&str, &str)| {
         let composed = COMPOSED.iter().filter(|(start, _)| id.starts_with(start));
-        let parts: Vec<&str> = composed.flat_map(|(_, parts)| parts.iter().copied()).collect();
+        let parts: Vec<&str> = composed
+            .flat_map(|(_, parts)| parts.iter().copied())
+            .collect();
         let words = words(sentence);
         let is_composed = !parts.is_empty() && parts.iter().all(|part| code.contains(part));
         is_composed || literals.iter().any(|text| says(text, &words))
@@ -126,6 +171,12 @@ fn the_services_still_say_what_the_dashboard_translates() {
 fn another_word_is_noticed() {
     let sentence = words("the order has { $amount } left to refund");
     assert!(says("the order has {possible} left to refund", &sentence));
-    assert!(!says("the order has {possible} left to pay back", &sentence));
-    assert!(!says("the order has {possible} left to refund; ask", &sentence));
+    assert!(!says(
+        "the order has {possible} left to pay back",
+        &sentence
+    ));
+    assert!(!says(
+        "the order has {possible} left to refund; ask",
+        &sentence
+    ));
 }
