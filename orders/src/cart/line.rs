@@ -201,6 +201,18 @@ pub(crate) mod tests {
     }
 
     #[test]
+    fn a_cart_takes_no_twenty_first_seller() {
+        let mut lines = Vec::new();
+        let mut add = |sku: &str| add(&mut lines, &quote(sku, 1, Currency::EUR), 1);
+        for nth in 0..MAX_CART_SELLERS {
+            add(&format!("seller:s{nth}:cup")).unwrap();
+        }
+        assert_eq!(add("seller:other:cup"), Err(CartRefusal::TooManySellers));
+        assert_eq!(add("seller:s0:hat"), Ok(()));
+        assert_eq!(add("lamp"), Ok(()));
+    }
+
+    #[test]
     fn sold_units_leave_and_added_ones_stay() {
         let mut lines = Vec::new();
         for (name, units) in [("cup", 3), ("hat", 1), ("pen", 2)] {

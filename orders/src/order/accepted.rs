@@ -155,7 +155,7 @@ pub(crate) mod tests {
     use std::collections::{BTreeMap, BTreeSet};
 
     use inventory_api::ReservationState;
-    use orders_api::{MAX_CART_LINES, MAX_LINE_QUANTITY};
+    use orders_api::{MAX_CART_LINES, MAX_CART_SELLERS, MAX_LINE_QUANTITY};
     use storefront_types::{Currency, ReservationId};
     use uuid::Uuid;
 
@@ -242,13 +242,19 @@ pub(crate) mod tests {
                     .collect::<Vec<u8>>(),
             )
         };
-        let skus: Vec<String> = (0..MAX_CART_LINES).map(|_| text(128)).collect();
+        let sellers: Vec<String> = (0..MAX_CART_SELLERS).map(|_| text(30)).collect();
+        let sellers = sellers.iter().cycle().take(MAX_CART_LINES);
+        let skus: Vec<String> = sellers
+            .map(|id| format!("seller:{id}:{}", text(90)))
+            .collect();
         let lines: Vec<_> = skus
             .iter()
             .map(|sku| (sku.as_str(), MAX_LINE_QUANTITY, 999_999_999))
             .collect();
         let mut order = accepted(1, &lines);
         order.titles.iter_mut().for_each(|title| *title = text(200));
+        let names = order.priced.quote.lines.iter();
+        order.priced.sellers = names.map(|line| (line.sku.clone(), text(200))).collect();
         let memo = order.encode().unwrap();
         assert_eq!(AcceptedOrder::of(&reservation(memo)), Some(order));
     }

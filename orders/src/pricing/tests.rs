@@ -1,5 +1,7 @@
 //! Cases, properties and the optimal combination.
 
+mod parts;
+
 use proptest::{
     collection::vec,
     prelude::*,

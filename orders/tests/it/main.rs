@@ -27,6 +27,7 @@ mod outage;
 mod outbox_bounds;
 mod parking;
 mod partitions;
+mod parts;
 mod payment_crashes;
 mod payments;
 mod provider_rules;

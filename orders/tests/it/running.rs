@@ -25,6 +25,11 @@ pub(crate) fn staff_token(permissions: &[Permission]) -> String {
     KEYS.staff_token(permissions)
 }
 
+/// The token of a seller's colleague.
+pub(crate) fn seller_token(seller: &str) -> String {
+    KEYS.seller_token(seller)
+}
+
 static KEYS: LazyLock<TestKeys> = LazyLock::new(TestKeys::new);
 
 /// Three products. Tests add their stock.
@@ -106,6 +111,28 @@ impl Running {
             .http
             .post(format!("http://{}/admin/v1/products", self.catalog));
         self.write_product(request, product).await
+    }
+
+    /// Admits a seller, and publishes a product of it.
+    pub(crate) async fn sell_for(&self, seller: &str, name: &str, sku: &str, price: u32) {
+        let url = |path: &str| format!("http://{}/admin/v1/{path}", self.catalog);
+        let details = json!({
+            "name": name, "address": "Mill Lane 1", "country": "DE", "email": format!("{seller}@example.org"), "phone": "+49 30 123456",
+            "tax_number": "DE123456789", "register_number": "HRB 1", "promises_lawful_goods": true,
+        });
+        let new = json!({"id": seller, "details": details});
+        self.write_product(self.http.post(url("sellers")), new)
+            .await;
+        let check = self
+            .http
+            .put(url(&format!("sellers/{seller}/identity-check")));
+        assert_eq!(answer(check.bearer_auth(&*TOKEN)).await.0, 200);
+        let product = json!({
+            "state": "published", "title": format!("Goods of {seller}"), "handle": seller, "owner": seller, "manufacturer": name, "warnings": "None",
+            "variants": {sku: {"price": {"amount": price, "currency": "USD"}}},
+        });
+        self.write_product(self.http.post(url("products")), product)
+            .await;
     }
 
     /// Changes a product with a merge patch.

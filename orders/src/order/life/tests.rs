@@ -1,6 +1,8 @@
 //! Random commands in any order never lose units, and the order accepts the commands that it lists
 //! as allowed.
 
+mod parts;
+
 use std::collections::BTreeSet;
 
 use proptest::prelude::*;

@@ -1,0 +1,100 @@
+//! Orders with goods of the shop and of two sellers.
+
+use storefront_types::SellerId;
+
+use super::*;
+
+const SKUS: [&str; 3] = ["a", "seller:oilmill:b", "seller:potter:c"];
+
+/// Each part has a delivery for 4.95.
+fn with_sellers() -> Life {
+    let lines = [(SKUS[0], 3, 700), (SKUS[1], 2, 50), (SKUS[2], 3, 333)];
+    let mut priced = accepted(1, &lines).priced;
+    for part in &mut priced.quote.parts {
+        part.shipping.total = 495;
+        part.total += 495;
+        priced.quote.shipping.total += 495;
+        priced.quote.total += 495;
+    }
+    Life::placed(&priced)
+}
+
+/// Lets a random command name the SKUs of this order.
+fn renamed(mut command: Command) -> Command {
+    let rename = |short: &mut Sku| {
+        let mut names = SKUS.into_iter();
+        *short = sku(names.find(|name| name.ends_with(short.as_str())).unwrap());
+    };
+    match &mut command {
+        Command::Ship { lines, .. }
+        | Command::CancelUnits { lines }
+        | Command::RequestReturn { lines, .. }
+        | Command::Refund(Refund::Lines(lines)) => {
+            lines.iter_mut().for_each(|units| rename(&mut units.sku));
+        }
+        Command::Return { lines } => lines.iter_mut().for_each(|units| rename(&mut units.sku)),
+        _ => {}
+    }
+    command
+}
+
+/// What no other seller may change about a part.
+fn state(life: &Life, seller: Option<&SellerId>) -> impl PartialEq + std::fmt::Debug + use<> {
+    let part = life.of_part(seller).unwrap();
+    (
+        part.status(),
+        part.refunded,
+        part.lines,
+        part.parcels,
+        part.returns,
+    )
+}
+
+proptest! {
+    #[test]
+    fn the_parts_add_up_and_no_seller_changes_another_part(
+        commands in prop::collection::vec((command(), 0_usize..3), 0..60),
+    ) {
+        let owners = SKUS.map(|name| sku(name).seller());
+        let mut life = with_sellers();
+        for (command, nth) in commands {
+            let sender = owners[nth].as_ref();
+            let Ok(Some(change)) = life.decide(&renamed(command).for_seller(sender)) else {
+                continue;
+            };
+            let before = life.clone();
+            for change in before.by_part(change) {
+                life.apply(&change, OffsetDateTime::UNIX_EPOCH);
+            }
+            prop_assert_eq!(life.parts.iter().map(|part| part.refunded).sum::<i64>(), life.refunded);
+            for (part, line) in life.parts.iter().zip(&life.lines) {
+                prop_assert!((0..=part.total).contains(&part.refunded));
+                prop_assert!(line.refunded < line.ordered || part.refunded == part.total);
+                let owner = part.seller.as_ref();
+                if sender.is_some() && owner != sender {
+                    prop_assert_eq!(state(&life, owner), state(&before, owner));
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn the_delivery_goes_back_with_the_last_unit_of_its_part() {
+    let mut life = with_sellers();
+    let one = Command::CancelUnits {
+        lines: vec![Units {
+            sku: sku(SKUS[1]),
+            quantity: 1,
+        }],
+    };
+    assert_eq!(carry_out(&mut life, &one), 50);
+    assert_eq!(carry_out(&mut life, &one), 50 + 495);
+    let potter = sku(SKUS[2]).seller();
+    let rest = Command::Cancel.for_seller(potter.as_ref());
+    assert_eq!(carry_out(&mut life, &rest), 999 + 495);
+    assert_eq!(life.decide(&rest), Ok(None));
+    assert_eq!(life.status(), OrderStatus::Placed);
+    assert_eq!(carry_out(&mut life, &Command::Cancel), 2_100 + 495);
+    assert_eq!(life.status(), OrderStatus::Cancelled);
+}
