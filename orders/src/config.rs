@@ -8,7 +8,9 @@ use storefront_types::Region;
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 
 use crate::archive::ArchiveArgs;
+use crate::ledger::LedgerArgs;
 use crate::outbox::{EventArgs, OutboxArgs};
+use crate::output::Output;
 use crate::payment::{PaymentArgs, sandbox::SandboxArgs};
 
 /// The service for carts, checkouts and orders.
@@ -44,6 +46,12 @@ pub enum Command {
     Archive(ArchiveArgs),
     /// List events that a sink refused, send them again, or delete them
     Outbox(OutboxArgs),
+    /// Check the money of sellers: the bookings of each order, and the transfers at Stripe
+    ///
+    /// It works while the shop sells, and changes nothing without --repair.
+    ///
+    /// Exit codes: 0 everything agrees, 1 the command failed, 2 wrong usage, 4 something differs.
+    Ledger(Box<LedgerArgs>),
 }
 
 #[derive(Clone, Debug, clap::Args)]
@@ -116,15 +124,6 @@ fn time_of_backup(text: &str) -> Result<OffsetDateTime, String> {
         return Err("this time is in the future".to_owned());
     }
     Ok(time)
-}
-
-/// Output format of a command.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-pub enum Output {
-    /// A table for people
-    Table,
-    /// One JSON object for programs
-    Json,
 }
 
 impl ServeArgs {

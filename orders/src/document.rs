@@ -4,10 +4,14 @@
 //! money goes back. A background task numbers them in this order, so a sale of thousands of orders a
 //! second does not wait for numbers without gaps. To look at a document changes nothing.
 
+mod by_part;
+mod commission;
 mod content;
 mod numbers;
+mod of_sellers;
 mod page;
 mod print;
+mod seller_words;
 mod shown;
 mod words;
 
@@ -17,6 +21,7 @@ use catalog_api::{CatalogClient, Good, GoodsRequest};
 use futures_util::{StreamExt, stream};
 use paper::{Paper, PaperError};
 use storefront_service::background_context;
+use storefront_types::SellerId;
 use time::OffsetDateTime;
 
 use crate::{
@@ -25,13 +30,12 @@ use crate::{
     order::{Dossier, LifeStore, provision},
     settings::CurrentSettings,
 };
-use content::Issuer;
+use content::{Issuer, OnBehalf, Timing};
 use numbers::{Due, Ready};
 use shown::Shown;
 
 pub(crate) use content::{Content, Seller, Taxed};
 pub(crate) use numbers::{Issued, Kind, Place};
-pub(crate) use shown::number;
 
 /// Pause between two looks at the queue.
 const EVERY: Duration = Duration::from_secs(1);
@@ -91,6 +95,8 @@ pub(crate) enum DocumentError {
     BeforeInvoice,
     #[error("the document gets its number in a moment")]
     InQueue,
+    #[error("this document is issued as soon as {0} has entered a tax number")]
+    NoTaxNumber(String),
     #[error(transparent)]
     Database(#[from] DatabaseError),
     #[error("the page cannot be made: {0}")]
@@ -100,22 +106,39 @@ pub(crate) enum DocumentError {
 }
 
 impl Documents {
-    /// Returns a document as an HTML page to print.
-    pub(crate) async fn page(&self, order: &Dossier, name: Name) -> Result<String, DocumentError> {
-        Ok(page::page(&self.shown(order, name).await?)?)
+    /// Returns a document as an HTML page to print. An order with goods of sellers has one for each
+    /// part, and `seller` chooses one of them.
+    pub(crate) async fn page(
+        &self,
+        order: &Dossier,
+        seller: Option<&SellerId>,
+        name: Name,
+    ) -> Result<String, DocumentError> {
+        Ok(page::page(&self.shown(order, seller, name).await?)?)
     }
 
-    pub(crate) async fn pdf(&self, order: &Dossier, name: Name) -> Result<Vec<u8>, DocumentError> {
-        let shown = self.shown(order, name).await?;
-        let pdf = tokio::task::spawn_blocking(move || print::pdf(&shown)).await;
-        Ok(pdf.unwrap_or_else(|_| Err(PaperError::from("the task failed")))?)
+    pub(crate) async fn pdf(
+        &self,
+        order: &Dossier,
+        seller: Option<&SellerId>,
+        name: Name,
+    ) -> Result<Vec<u8>, DocumentError> {
+        Ok(print::in_background(self.shown(order, seller, name).await?).await?)
     }
 
-    async fn shown(&self, order: &Dossier, name: Name) -> Result<Shown, DocumentError> {
+    async fn shown(
+        &self,
+        order: &Dossier,
+        seller: Option<&SellerId>,
+        name: Name,
+    ) -> Result<Vec<Shown>, DocumentError> {
+        let part = seller.map(|seller| order.of_part(Some(seller)).ok_or(DocumentError::NotFound));
+        let part = part.transpose()?;
+        let credits = &part.as_ref().unwrap_or(order).credits;
         let (kind, version) = match name {
             Name::Invoice => (Kind::Invoice, 1),
             Name::CreditNote(number) => {
-                let credit = number.checked_sub(1).and_then(|nth| order.credits.get(nth));
+                let credit = number.checked_sub(1).and_then(|nth| credits.get(nth));
                 let credit = credit.ok_or(DocumentError::NotFound)?;
                 if credit.is_before_invoice() {
                     return Err(DocumentError::BeforeInvoice);
@@ -123,6 +146,9 @@ impl Documents {
                 (Kind::CreditNote, credit.version)
             }
         };
+        if !order.life.parts.is_empty() {
+            return self.shown_by_part(order, seller, (kind, version)).await;
+        }
         let issued = self.issued(order, kind, version).await?;
         let content = match &issued.content {
             Some(content) => content.clone(),
@@ -134,12 +160,12 @@ impl Documents {
                     version,
                     taxed_at: issued.taxed_at,
                 };
-                self.content(order, &due)
+                self.content(order, None, &due)
                     .await
                     .ok_or(DocumentError::NotFound)?
             }
         };
-        Ok(Shown::new(order.id, &issued, &content))
+        Ok(vec![Shown::new(order.id, &issued, &content)])
     }
 
     /// Waits for the number if the document is in the queue.
@@ -195,6 +221,7 @@ impl Documents {
     /// Returns the number of documents that are no longer in the queue.
     async fn issue_next(&self) -> Result<usize, DatabaseError> {
         let due = numbers::next(&self.sql).await?;
+        let count = due.len();
         if !due.is_empty() {
             // A document never changes, and this process may not know the seller yet.
             self.business.read().await?;
@@ -209,7 +236,7 @@ impl Documents {
         if !ready.is_empty() {
             self.issue(&ready).await?;
         }
-        Ok(ready.len())
+        Ok(count)
     }
 
     /// Numbers these documents together, or alone if PostgreSQL refuses one of them. That one tries
@@ -250,7 +277,8 @@ impl Documents {
         if order.priced.has_digital_goods() && order.life.has_money() && !order.life.is_cancelled {
             provision::want_late(&self.sql, order.id).await?;
         }
-        let Some(content) = self.content(&order, &due).await else {
+        self.prepare_parts(&order, &due).await?;
+        let Some(content) = self.content(&order, None, &due).await else {
             numbers::forget(&self.sql, due).await?;
             return Ok(None);
         };
@@ -272,19 +300,38 @@ impl Documents {
         }
     }
 
-    /// `None`: the order has no such refund.
-    async fn content(&self, order: &Dossier, due: &Due) -> Option<Content> {
+    /// The document of a seller's part, or of the shop's own goods. `None`: the part has no share in
+    /// this sale or refund.
+    async fn content(
+        &self,
+        whole: &Dossier,
+        seller: Option<&SellerId>,
+        due: &Due,
+    ) -> Option<Content> {
+        let part = match whole.life.parts.is_empty() {
+            true => None,
+            false => Some(whole.of_part(seller)?),
+        };
+        let order = part.as_ref().unwrap_or(whole);
         let known = self.business.known();
         let language = self.language(order).await;
         let issuer = Issuer {
             titles: self.titles(order, &language).await,
             language,
             time_zone: known.zone.to_string(),
-            seller: self.seller(),
+            // The document of a seller gets the name together with its number.
+            seller: seller.map_or_else(|| self.seller(), |_| Seller::default()),
             taxed_at: due.taxed_at,
+            on_behalf: seller.map(|seller| OnBehalf {
+                of: seller.clone(),
+                by: known.business.name.clone(),
+            }),
+            timing: Timing::of(whole, due.taxed_at),
         };
         match due.kind {
-            Kind::Invoice => Some(Content::invoice(order, &issuer)),
+            Kind::Invoice => {
+                Some(Content::invoice(order, &issuer)).filter(|invoice| !invoice.rows.is_empty())
+            }
             Kind::CreditNote => {
                 let mut credits = order.credits.iter();
                 let credit = credits.find(|credit| credit.version == due.version)?;

@@ -7,6 +7,7 @@ mod allocation;
 mod assistant_routes;
 mod audit_route;
 mod awaited_routes;
+mod balance_routes;
 mod batch_route;
 mod batch_work;
 mod business_routes;
@@ -31,6 +32,7 @@ mod limit_routes;
 mod order_routes;
 mod part_routes;
 mod payment_routes;
+mod payout_routes;
 mod phone_routes;
 mod pick_up_routes;
 mod places_route;
@@ -41,6 +43,7 @@ mod seller_stock;
 mod setting_document;
 mod setting_routes;
 mod sign_in_route;
+mod statement_routes;
 mod stock_routes;
 mod till_routes;
 mod track_routes;
@@ -109,6 +112,8 @@ fn service_routes() -> Router<Arc<Shop>> {
         .route(MISSED_EVENTS, post(after_sale_routes::missed_events))
         .route(paths::INTERNAL_PART, get(part_routes::for_message))
         .route(paths::DOWNLOAD, get(digital_routes::part))
+        .route(paths::BANK_ACCOUNT_NOTICES, get(balance_routes::notices))
+        .route(paths::BANK_ACCOUNT_TOLD, post(balance_routes::told))
         .route(paths::JOIN, post(sign_in_route::join))
         .route(paths::ASSISTANTS, get(assistant_routes::for_edge))
         .route(
@@ -217,6 +222,33 @@ fn staff_routes() -> OpenApiRouter<Arc<Desk>> {
         .routes(routes!(digital_routes::upload))
         .routes(routes!(limit_routes::list, limit_routes::set))
         .routes(routes!(limit_routes::held))
+        .routes(routes!(balance_routes::list))
+        .routes(routes!(balance_routes::show))
+        .routes(routes!(balance_routes::set_bank_account))
+        .routes(routes!(balance_routes::sign_up))
+        .routes(routes!(balance_routes::book))
+        .routes(routes!(balance_routes::bookings))
+        .routes(routes!(
+            balance_routes::default_terms,
+            balance_routes::change_default_terms
+        ))
+        .routes(routes!(
+            balance_routes::terms,
+            balance_routes::change_seller_terms
+        ))
+        .routes(routes!(statement_routes::show))
+        .routes(routes!(statement_routes::table))
+        .routes(routes!(statement_routes::sales))
+        .routes(routes!(statement_routes::invoice))
+        .routes(routes!(statement_routes::income))
+        .routes(routes!(payout_routes::list))
+        .routes(routes!(payout_routes::transfer))
+        .routes(routes!(payout_routes::resume))
+        .routes(routes!(payout_routes::set_bank_account))
+        .routes(routes!(payout_routes::set_state))
+        .routes(routes!(payout_routes::files, payout_routes::make_file))
+        .routes(routes!(payout_routes::download))
+        .routes(routes!(payout_routes::set_file_state))
 }
 
 /// The OpenAPI 3.1 document of the admin API.

@@ -14,8 +14,10 @@ mod fault;
 mod gift_cards;
 mod http;
 mod incoming;
+mod ledger;
 mod order;
 mod outbox;
+mod output;
 mod payment;
 mod prices;
 pub mod pricing;
@@ -29,9 +31,11 @@ mod stock_history;
 mod supervise;
 
 pub use archive::{ArchiveArgs, archive};
-pub use config::{Command, Config, Output, ReconcileArgs, ServeArgs};
+pub use config::{Command, Config, ReconcileArgs, ServeArgs};
 pub use http::{admin_openapi, openapi};
+pub use ledger::{LedgerArgs, compare_ledger};
 pub use outbox::{EventArgs, KafkaSecurityArgs, OutboxArgs, event_schemas, outbox_tool};
+pub use output::Output;
 pub use payment::{
     CaptureTime, PaymentArgs, ProviderName,
     sandbox::{SandboxArgs, serve_sandbox},

@@ -23,4 +23,5 @@ pub(crate) use captures::{Due, Retried};
 pub(crate) use port::Payments;
 pub(crate) use references::References;
 pub(crate) use store::{PaymentStore, Recorded};
+pub(crate) use stripe::{Connect, NewTransfer, Transfer, Transferred};
 pub(crate) use till::{GivenBack, Taken, Till};

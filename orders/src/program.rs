@@ -5,7 +5,9 @@ use std::process::ExitCode;
 use clap::Parser;
 use storefront_service::{Instance, end_with_closed_output};
 
-use crate::{Command, Config, archive, outbox_tool, run_once, serve, serve_sandbox};
+use crate::{
+    Command, Config, archive, compare_ledger, outbox_tool, run_once, serve, serve_sandbox,
+};
 
 #[tokio::main]
 pub async fn main() -> anyhow::Result<ExitCode> {
@@ -32,6 +34,7 @@ pub async fn main() -> anyhow::Result<ExitCode> {
             Ok(ExitCode::SUCCESS)
         }
         Command::Reconcile(args) => run_once(args).await,
+        Command::Ledger(args) => compare_ledger(*args).await,
         Command::Archive(args) => archive(args).await,
         Command::Outbox(args) => outbox_tool(args).await.map(|()| ExitCode::SUCCESS),
     }

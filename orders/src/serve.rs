@@ -24,6 +24,7 @@ use crate::{
     document::Documents,
     http::{self, admin_router},
     incoming::{Deliveries, Receipts},
+    ledger::Ledger,
     order::{self, LifeStore, OrderLinks, OrderStore},
     outbox::{self, Relay},
     payment::{PaymentStore, References, Till},
@@ -95,6 +96,11 @@ pub async fn serve(
         settings: SettingStore::new(sql.clone()),
         documents: documents.clone(),
         sales: Sales { sql: sql.clone() },
+        ledger: Ledger {
+            sql: sql.clone(),
+            catalog: documents.catalog.clone(),
+            connect: args.payment.connect(&links)?,
+        },
         assistants: AssistantStore::new(sql.clone(), &args.shop_url),
         business: business.clone(),
         links: links.clone(),
@@ -152,6 +158,12 @@ pub async fn serve(
     };
     background.start("database-watch", sql.clone(), database::watch);
     background.start("business", business, BusinessStore::follow);
+    background.start_after_sale("ledger", desk.ledger.clone(), Ledger::run);
+    background.start_after_sale(
+        "seller-documents",
+        documents.clone(),
+        Documents::run_for_sellers,
+    );
     background.start_after_sale("documents", documents, Documents::run);
     let keeper = SchemaKeeper {
         url,

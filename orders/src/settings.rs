@@ -340,7 +340,8 @@ impl SettingStore {
         within(async {
             let mark = sqlx::query!(
                 r#"select (select count(*) from setting) + (select count(*) from order_limit) as "count!",
-                       greatest((select max(version) from setting), (select max(version) from order_limit), 0) as "version!""#
+                       greatest((select max(version) from setting), (select max(version) from order_limit),
+                           (select max(version) from seller_terms), 0) as "version!""#
             );
             mark.fetch_one(&self.sql).await
         })
@@ -356,6 +357,10 @@ impl SettingStore {
                        select kind, id, value from setting
                        union all
                        select 'order_limit', sku, jsonb_build_object('sku', nullif(sku, ''), 'units', units) from order_limit
+                       union all
+                       select 'seller_terms', seller, jsonb_build_object('seller', nullif(seller, ''),
+                           'ppm', terms -> 'commission_ppm', 'fee', terms -> 'fee', 'tax_ppm', terms -> 'tax_ppm')
+                       from seller_terms, terms_of(seller) terms
                    ) as settings order by kind, id"#
             );
             rows.fetch_all(&self.sql).await

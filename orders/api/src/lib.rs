@@ -7,6 +7,7 @@ mod accounting;
 mod address;
 mod after_sale;
 mod assistants;
+mod bank_account;
 mod business;
 mod cart;
 mod checkout;
@@ -35,6 +36,7 @@ pub use accounting::{AccountingMonth, AccountingSum, SoldProduct, SoldToCountry}
 pub use address::{Address, has_postcodes};
 pub use after_sale::{Parcel, Refund, RefundState, ReturnRequest, ReturnState, UnitsOf};
 pub use assistants::{AssistantPlatform, Assistants, PlatformKey, StoredAssistants};
+pub use bank_account::BankAccountNotice;
 pub use business::{Business, StoredBusiness};
 pub use cart::{
     Cart, CartChange, CartLine, CartRefusal, CartRemoveRequest, CartRequest, CartUpdateRequest,
@@ -96,6 +98,10 @@ pub mod paths {
     pub const INTERNAL_PART: &str = "/internal/v1/orders/{id}/parts/{seller}";
     /// `GET` with the query of a [`crate::Download`] and the number of a part of the file.
     pub const DOWNLOAD: &str = "/internal/v1/orders/{id}/download";
+    /// `GET`: a list of [`crate::BankAccountNotice`].
+    pub const BANK_ACCOUNT_NOTICES: &str = "/internal/v1/bank-account-notices";
+    /// `POST`: the message is on its way, so the wait for the IBAN begins.
+    pub const BANK_ACCOUNT_TOLD: &str = "/internal/v1/bank-account-notices/{id}";
     /// `POST` [`crate::StockRequest`].
     pub const STOCK: &str = "/internal/v1/stock";
     /// `POST` [`crate::PurchaseRequest`].

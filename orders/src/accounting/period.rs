@@ -47,6 +47,10 @@ impl Month {
         Some(Self { first, end })
     }
 
+    pub(crate) const fn first_day(self) -> Date {
+        self.first
+    }
+
     /// Its first moment, and that of the next month or day.
     pub(crate) fn period(self, zone: &Zone) -> (OffsetDateTime, OffsetDateTime) {
         (zone.start_of(self.first), zone.start_of(self.end))

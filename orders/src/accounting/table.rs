@@ -9,7 +9,7 @@ use texts::{
 };
 
 use super::one_stop::OneStop;
-use crate::document::{Content, Issued, Kind, Taxed, number};
+use crate::document::{Content, Issued, Kind, Taxed};
 
 const COLUMNS: [&str; 13] = [
     "Tax date",
@@ -81,9 +81,14 @@ impl Table {
             Kind::CreditNote => ("Credit note", -1),
         };
         let day = |at| spreadsheet::day(self.zone.local(at));
-        let corrected = document
-            .invoice
-            .filter(|_| document.kind == Kind::CreditNote);
+        let commission = document
+            .content
+            .as_ref()
+            .and_then(|content| content.commission.as_ref());
+        let order = match commission {
+            Some(commission) => format!("Commission {}", commission.seller),
+            None => orders_api::order_number(document.order),
+        };
         let picked_up_in = document
             .content
             .as_ref()
@@ -94,9 +99,9 @@ impl Table {
             [
                 day(document.taxed_at),
                 name.to_owned(),
-                number(document.kind, document.number),
+                document.name(),
                 day(document.issued_at),
-                orders_api::order_number(document.order),
+                order.clone(),
                 spreadsheet::text(&document.address.name),
                 spreadsheet::text(country),
                 rate,
@@ -104,9 +109,7 @@ impl Table {
                 tax,
                 total,
                 currency.to_owned(),
-                corrected
-                    .map(|invoice| number(Kind::Invoice, invoice))
-                    .unwrap_or_default(),
+                document.corrected().unwrap_or_default(),
             ]
         };
         let Some(content) = &document.content else {
@@ -123,8 +126,8 @@ impl Table {
             let nothing = self.amounts(currency, 1, Taxed::default());
             rows.push(row(String::new(), nothing, currency.as_str()));
         }
-        // Goods that the buyer picks up are no distance sale.
-        if picked_up_in.is_none() {
+        // Goods that the buyer picks up are no distance sale, and neither is a service to a company.
+        if picked_up_in.is_none() && commission.is_none() {
             for taxed in &content.taxes {
                 self.one_stop.add(document, currency, *taxed);
             }
@@ -238,6 +241,8 @@ mod tests {
                 for_gift_cards: 0,
                 picked_up_in: None,
                 terms: String::new(),
+                on_behalf: None,
+                commission: None,
             }),
         }
     }

@@ -5,7 +5,7 @@
 use catalog_api::Supply;
 use orders_api::NO_SHIPPING;
 use serde::{Deserialize, Serialize};
-use storefront_types::{Currency, Sku};
+use storefront_types::{Currency, SellerId, Sku};
 use time::OffsetDateTime;
 
 use crate::{
@@ -57,6 +57,28 @@ pub(crate) struct Content {
     /// How the buyer is to pay, in the merchant's words, if the money did not arrive yet.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) terms: String,
+    /// The document is that of another company that sells in the shop.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) on_behalf: Option<OnBehalf>,
+    /// The shop invoices its commission for the month that begins at `ordered_at`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) commission: Option<CommissionOf>,
+}
+
+/// Article 220 of the directive lets a third party issue a seller's invoice.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct OnBehalf {
+    pub(crate) of: SellerId,
+    /// The name of the shop's business.
+    pub(crate) by: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct CommissionOf {
+    pub(crate) seller: SellerId,
+    pub(crate) tax_number: String,
+    /// The seller owes the tax in the own country (Article 196).
+    pub(crate) is_reverse_charge: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -111,6 +133,8 @@ pub(crate) enum What {
     Reduction,
     /// An earlier credit note has this part.
     CreditedBefore,
+    /// What the shop keeps of a seller's sales.
+    Commission,
 }
 
 /// Amounts with one tax rate.
@@ -132,6 +156,35 @@ pub(super) struct Issuer {
     pub(super) titles: Vec<String>,
     /// The time of the payment, the first parcel or the refund.
     pub(super) taxed_at: OffsetDateTime,
+    pub(super) on_behalf: Option<OnBehalf>,
+    pub(super) timing: Timing,
+}
+
+/// What happened to the whole order before its invoice. The invoices of all parts are due together.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Timing {
+    /// The money arrived before the first parcel left.
+    is_paid_first: bool,
+    /// The last version of the order that cancelled units before the invoice.
+    cancelled_until: i32,
+}
+
+/// Digital goods leave with the payment, and say nothing about the other goods.
+fn first_parcel(order: &Dossier) -> Option<OffsetDateTime> {
+    let mut parcels = order.life.parcels.iter();
+    let first = parcels.find(|parcel| parcel.carrier != NO_SHIPPING);
+    first.map(|parcel| parcel.shipped_at)
+}
+
+impl Timing {
+    pub(super) fn of(order: &Dossier, taxed_at: OffsetDateTime) -> Self {
+        let mut credits = order.credits.iter();
+        let earlier = credits.rfind(|credit| credit.is_before_invoice());
+        Self {
+            is_paid_first: first_parcel(order).is_none_or(|shipped_at| taxed_at < shipped_at),
+            cancelled_until: earlier.map_or(0, |credit| credit.version),
+        }
+    }
 }
 
 impl Content {
@@ -140,11 +193,6 @@ impl Content {
     }
 
     fn new(order: &Dossier, issuer: &Issuer, rows: Vec<Row>, taxes: Vec<Taxed>) -> Self {
-        // Digital goods leave with the payment, and say nothing about the other goods.
-        let mut parcels = order.life.parcels.iter();
-        let first = parcels.find(|parcel| parcel.carrier != NO_SHIPPING);
-        let shipped_at = first.map(|parcel| parcel.shipped_at);
-        let came_first = shipped_at.is_none_or(|shipped_at| issuer.taxed_at < shipped_at);
         let quote = &order.priced.quote;
         let is_card = |row: &&Row| {
             let What::Goods { sku, .. } = &row.what else {
@@ -160,13 +208,15 @@ impl Content {
             seller: issuer.seller.clone(),
             currency: quote.currency,
             ordered_at: order.placed_at,
-            paid_at: came_first.then_some(issuer.taxed_at),
-            shipped_at,
+            paid_at: issuer.timing.is_paid_first.then_some(issuer.taxed_at),
+            shipped_at: first_parcel(order),
             total: taxes.iter().map(|taxed| taxed.net + taxed.tax).sum(),
             by_gift_card: 0,
             for_gift_cards: rows.iter().filter(is_card).map(|row| row.net).sum(),
             picked_up_in: pick_up.map(|place| place.address.country.clone()),
             terms: String::new(),
+            on_behalf: issuer.on_behalf.clone(),
+            commission: None,
             rows,
             taxes: taxes
                 .into_iter()
@@ -185,7 +235,7 @@ impl Content {
         };
         let placed = Life::placed(priced);
         let mut credits = order.credits.iter();
-        let earlier = credits.rfind(|credit| credit.is_before_invoice());
+        let earlier = credits.rfind(|credit| credit.version <= issuer.timing.cancelled_until);
         let life = earlier.map_or(&placed, |credit| &credit.after);
         let mut rows = Vec::new();
         for ((line, title), units) in quote.lines.iter().zip(&issuer.titles).zip(&life.lines) {
@@ -235,7 +285,8 @@ impl Content {
             ppm: only_rate,
         };
         let shipping = &quote.shipping;
-        if shipping.price > 0 {
+        // All goods of a part can be cancelled before the invoice.
+        if shipping.price > 0 && !life.is_refunded_whole() {
             rows.push(service(What::Shipping, shipping.total, shipping.tax));
         }
         if let Some(later) = quote.pay_later.as_ref().filter(|later| later.total > 0) {

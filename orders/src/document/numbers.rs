@@ -68,6 +68,34 @@ pub(crate) struct Issued {
     pub(crate) content: Option<Content>,
 }
 
+impl Issued {
+    /// The number of this document as people read it.
+    pub(crate) fn name(&self) -> String {
+        self.name_of(self.kind, self.number)
+    }
+
+    /// The number of the invoice that a credit note corrects.
+    pub(crate) fn corrected(&self) -> Option<String> {
+        let invoice = self.invoice.filter(|_| self.kind == Kind::CreditNote)?;
+        Some(self.name_of(Kind::Invoice, invoice))
+    }
+
+    /// Each seller and each kind is counted separately, so their numbers begin differently.
+    fn name_of(&self, kind: Kind, number: i64) -> String {
+        let on_behalf = self
+            .content
+            .as_ref()
+            .and_then(|content| content.on_behalf.as_ref());
+        let seller =
+            on_behalf.map(|on_behalf| format!("{}-", on_behalf.of.as_str().to_uppercase()));
+        let letters = match kind {
+            Kind::Invoice => "INV",
+            Kind::CreditNote => "CN",
+        };
+        format!("{}{letters}-{number:06}", seller.unwrap_or_default())
+    }
+}
+
 const READ: &str = "
     select kind, number, order_id, issued_at, coalesce(taxed_at, issued_at) as taxed_at, address, content,
         (select number from document invoice where invoice.order_id = document.order_id and invoice.kind = 'invoice') as invoice
@@ -83,7 +111,7 @@ fn kind(row: &PgRow) -> Result<Kind, sqlx::Error> {
         .ok_or_else(|| sqlx::Error::Decode(format!("there is no document {name:?}").into()))
 }
 
-fn issued(row: &PgRow) -> Result<Issued, sqlx::Error> {
+pub(super) fn issued(row: &PgRow) -> Result<Issued, sqlx::Error> {
     let content: Option<serde_json::Value> = row.try_get("content")?;
     Ok(Issued {
         kind: kind(row)?,
@@ -179,7 +207,8 @@ pub(super) async fn number_old(sql: &Connections, seller: &str) -> Result<i64, D
                  select next.*, delivery_address,
                      row_number() over (partition by next.kind order by next.taxed_at, next.order_id, next.version) as nth
                  from next join shop_order on shop_order.id = next.order_id
-                 where not exists (select from document known where known.order_id = next.order_id
+                 -- The shop may have no part in an order with sellers, so `issue` numbers these.
+                 where not price -> 'quote' ? 'parts' and not exists (select from document known where known.order_id = next.order_id
                                    and known.kind = next.kind and known.version = next.version)
              ), numbered as (
                  insert into document (kind, number, order_id, version, seller, address, taxed_at)

@@ -7,9 +7,14 @@ use super::shown::Shown;
 #[derive(Template)]
 #[template(path = "document.html")]
 struct Page<'a> {
-    shown: &'a Shown,
+    first: &'a Shown,
+    all: &'a [Shown],
 }
 
-pub(super) fn page(shown: &Shown) -> askama::Result<String> {
-    Page { shown }.render()
+/// The documents of one order, each on sheets of its own.
+pub(super) fn page(all: &[Shown]) -> askama::Result<String> {
+    match all.first() {
+        Some(first) => Page { first, all }.render(),
+        None => Ok(String::new()),
+    }
 }

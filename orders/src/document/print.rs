@@ -190,13 +190,24 @@ pub(super) fn add(paper: &mut Paper, shown: &Shown) {
             writer.row(&[(line, 0.0, INNER, NORMAL)]);
         }
     }
+    if !shown.notice.is_empty() {
+        writer.y += PART;
+        writer.row(&[(&shown.notice, 0.0, INNER, SMALL)]);
+    }
     writer.turn_over();
 }
 
-/// One document.
-pub(super) fn pdf(shown: &Shown) -> Result<Vec<u8>, PaperError> {
-    let title = format!("{} {}", shown.title, shown.number);
-    let mut paper = Paper::new(&title, &shown.language);
-    add(&mut paper, shown);
-    paper.finish()
+/// Prints the documents of one order, on a thread that may take some time.
+pub(super) async fn in_background(all: Vec<Shown>) -> Result<Vec<u8>, PaperError> {
+    let print = move || {
+        let first = all
+            .first()
+            .ok_or(PaperError::from("there is no document"))?;
+        let title = format!("{} {}", first.title, first.number);
+        let mut paper = Paper::new(&title, &first.language);
+        all.iter().for_each(|shown| add(&mut paper, shown));
+        paper.finish()
+    };
+    let pdf = tokio::task::spawn_blocking(print).await;
+    pdf.unwrap_or_else(|_| Err(PaperError::from("the task failed")))
 }

@@ -9,6 +9,7 @@ use time::OffsetDateTime;
 use super::{
     content::{Content, Row, What},
     numbers::{Issued, Kind},
+    seller_words::{CommissionWords, SellerWords},
     words::Words,
 };
 
@@ -29,6 +30,8 @@ pub(super) struct Shown {
     pub(super) payments: Vec<(&'static str, String)>,
     /// In lines. Empty if the buyer paid.
     pub(super) terms: Vec<String>,
+    /// Names the sellers whose documents of the same order are missing.
+    pub(super) notice: String,
 }
 
 pub(super) struct ShownRow {
@@ -46,14 +49,6 @@ pub(super) struct ShownTax {
     pub(super) tax: String,
 }
 
-/// Invoices and credit notes are counted separately, so their numbers start with different letters.
-pub(crate) fn number(kind: Kind, number: i64) -> String {
-    match kind {
-        Kind::Invoice => format!("INV-{number:06}"),
-        Kind::CreditNote => format!("CN-{number:06}"),
-    }
-}
-
 fn lines(text: &str) -> impl Iterator<Item = String> {
     text.lines().map(str::to_owned)
 }
@@ -61,8 +56,12 @@ fn lines(text: &str) -> impl Iterator<Item = String> {
 fn buyer(to: &Address, formats: &Formats) -> Vec<String> {
     let city = format!("{} {}", to.postal_code, to.city);
     let lines = [Some(&to.name), Some(&to.line1), to.line2.as_ref()];
-    let mut lines: Vec<String> = lines.into_iter().flatten().cloned().collect();
-    lines.push(city.trim().to_owned());
+    let mut lines: Vec<String> = lines
+        .into_iter()
+        .flatten()
+        .flat_map(|text| self::lines(text))
+        .collect();
+    lines.extend(self::lines(city.trim()));
     lines.extend(to.region.clone());
     lines.push(formats.country(&to.country).to_owned());
     lines
@@ -81,16 +80,38 @@ impl Shown {
             number => Some(format!("{}: {number}", words.tax_number)),
         };
         let mut facts = vec![
-            (words.number, number(issued.kind, issued.number)),
+            (words.number, issued.name()),
             (words.date, day(issued.issued_at)),
-            (words.order, order_number(order)),
-            (words.ordered_on, day(content.ordered_at)),
         ];
-        if let (Kind::CreditNote, Some(invoice)) = (issued.kind, issued.invoice) {
-            facts.push((words.corrects, number(Kind::Invoice, invoice)));
+        let mut buyer = buyer(&issued.address, &formats);
+        let mut terms: Vec<String> = lines(&content.terms).collect();
+        let commission_words = CommissionWords::of(&content.language);
+        if let Some(commission) = &content.commission {
+            let first = day(content.ordered_at);
+            facts.push((
+                commission_words.period,
+                format!("{first} \u{2013} {}", day(issued.taxed_at)),
+            ));
+            buyer.push(format!("{}: {}", words.tax_number, commission.tax_number));
+            terms.push(commission_words.settled.to_owned());
+            if commission.is_reverse_charge {
+                terms.push(commission_words.reverse_charge.to_owned());
+            }
+        } else {
+            facts.push((words.order, order_number(order)));
+            facts.push((words.ordered_on, day(content.ordered_at)));
+        }
+        if let Some(invoice) = issued.corrected() {
+            facts.push((words.corrects, invoice));
         } else {
             facts.extend(content.paid_at.map(|at| (words.paid_on, day(at))));
             facts.extend(content.shipped_at.map(|at| (words.shipped_on, day(at))));
+        }
+        if let Some(on_behalf) = &content.on_behalf {
+            facts.push((
+                SellerWords::of(&content.language).issued_by,
+                on_behalf.by.clone(),
+            ));
         }
         let row = |row: &Row| ShownRow {
             title: match &row.what {
@@ -99,6 +120,7 @@ impl Shown {
                 What::Fee => words.fee.to_owned(),
                 What::Reduction => words.reduction.to_owned(),
                 What::CreditedBefore => words.credited_before.to_owned(),
+                What::Commission => commission_words.commission.to_owned(),
             },
             quantity: row
                 .quantity
@@ -124,13 +146,13 @@ impl Shown {
                 Kind::Invoice => words.invoice,
                 Kind::CreditNote => words.credit_note,
             },
-            number: number(issued.kind, issued.number),
+            number: issued.name(),
             seller: lines(&seller.name)
                 .chain(lines(&seller.address))
                 .chain(lines(&seller.contact))
                 .chain(tax_number)
                 .collect(),
-            buyer: buyer(&issued.address, &formats),
+            buyer,
             facts,
             rows: content.rows.iter().map(row).collect(),
             has_discounts: content.rows.iter().any(|row| row.discount != 0),
@@ -149,7 +171,8 @@ impl Shown {
                 .filter(|_| content.by_gift_card > 0)
                 .map(|(name, amount)| (name, money(amount)))
                 .collect(),
-            terms: lines(&content.terms).collect(),
+            terms,
+            notice: String::new(),
             language: content.language.clone(),
             words,
         }

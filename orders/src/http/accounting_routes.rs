@@ -14,13 +14,15 @@ use orders_api::{AccountingMonth, AccountingSum, paths::admin};
 use paper::Paper;
 use serde::Deserialize;
 use storefront_service::{ProblemResponse, StrictQuery, invalid, private};
+use storefront_types::SellerId;
+use time::OffsetDateTime;
 use tokio::sync::{Semaphore, mpsc};
 use utoipa::IntoParams;
 
 use crate::{
     accounting::{Month, Table},
     database::DatabaseError,
-    document::{self, Issued, Place},
+    document::{self, Documents, Issued, Place},
     state::{Answer, Desk, database_unavailable, unavailable},
 };
 
@@ -107,14 +109,31 @@ pub(super) async fn table(
     let period = month(&query.month)?.period(&known.zone);
     let language = query.language.as_deref().unwrap_or("en");
     let table = Table::new(language, known.zone.clone(), &known.country);
-    let documents = desk.documents.clone();
+    Ok(documents_table(desk.documents.clone(), None, period, table))
+}
+
+/// Sends the documents of a seller, or the shop's own, while it reads them.
+pub(super) fn documents_table(
+    documents: Documents,
+    seller: Option<SellerId>,
+    period: (OffsetDateTime, OffsetDateTime),
+    table: Table,
+) -> Response {
     let next = move |(mut table, part): (Table, Part)| {
         let documents = documents.clone();
+        let seller = seller.clone();
         async move {
             let (text, next) = match part {
                 Part::Head => (table.head(), Part::After(None)),
                 Part::After(last) => {
-                    let page = documents.of_period(period, last.as_ref(), PAGE).await;
+                    let page = match &seller {
+                        Some(seller) => {
+                            documents
+                                .of_seller(seller, period, last.as_ref(), PAGE)
+                                .await
+                        }
+                        None => documents.of_period(period, last.as_ref(), PAGE).await,
+                    };
                     let page = page.map_err(io::Error::other)?;
                     match page.last() {
                         Some(last) => {
@@ -130,10 +149,10 @@ pub(super) async fn table(
         }
     };
     let body = Body::from_stream(stream::try_unfold((table, Part::Head), next));
-    Ok(file("text/csv; charset=utf-8", body))
+    file("text/csv; charset=utf-8", body)
 }
 
-fn file(kind: &'static str, body: Body) -> Response {
+pub(super) fn file(kind: &'static str, body: Body) -> Response {
     let headers = [
         (header::CONTENT_TYPE, kind),
         (header::CACHE_CONTROL, "private, no-store"),

@@ -13,7 +13,7 @@ use storefront_types::{Problem, ProblemType};
 use time::OffsetDateTime;
 
 use crate::{
-    payment::EventError,
+    payment::{EventError, Subject},
     state::{Shop, unavailable},
 };
 
@@ -29,6 +29,16 @@ fn refused(error: EventError) -> ProblemResponse {
         EventError::Malformed => ProblemType::InvalidRequest,
     };
     Problem::new(kind).detail(error.to_string()).into()
+}
+
+/// `false`: the provider must send the event again.
+async fn hear(shop: &Shop, subject: Subject) -> bool {
+    let ledger = &shop.desk.ledger;
+    match subject {
+        Subject::Account { id } => ledger.hear_of_account(&id).await.is_ok(),
+        Subject::Transfer { payout } => ledger.hear_of_transfer(payout).await.is_ok(),
+        subject => shop.payments.hear(subject).await,
+    }
 }
 
 /// Handles a signed event once. The event names an order, and the shop asks the provider for the
@@ -63,7 +73,7 @@ pub(super) async fn webhook(
         }
     }
     if let Some(subject) = event.subject
-        && !shop.payments.hear(subject).await
+        && !hear(&shop, subject).await
     {
         // The provider sends the event again, and the shop must not ignore it then.
         let _ = store.give_event_back(provider, &event.id).await;

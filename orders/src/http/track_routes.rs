@@ -22,7 +22,7 @@ use crate::{
     document::{DocumentError, Name},
     order::{Dossier, OrderFilter, Postcode, is_same_number, units_of},
     outbox::Units,
-    state::{Desk, Shop, client, unavailable},
+    state::{Desk, Shop, calling_seller, client, unavailable},
 };
 
 #[derive(Debug, Deserialize, IntoParams)]
@@ -97,7 +97,7 @@ impl Desk {
     }
 
     /// Returns an order by its number, as people write it.
-    async fn by_number(&self, number: &str) -> Result<Option<Dossier>, ProblemResponse> {
+    pub(super) async fn by_number(&self, number: &str) -> Result<Option<Dossier>, ProblemResponse> {
         let filter = OrderFilter {
             search: Some(number.to_owned()),
             ..OrderFilter::default()
@@ -125,26 +125,28 @@ impl Desk {
         name: Name,
         format: Format,
     ) -> Result<Response, ProblemResponse> {
+        let seller = calling_seller();
         let made = match format {
             Format::Page => self
                 .documents
-                .page(order, name)
+                .page(order, seller.as_ref(), name)
                 .await
                 .map(Html)
                 .map(Html::into_response),
             Format::Pdf => self
                 .documents
-                .pdf(order, name)
+                .pdf(order, seller.as_ref(), name)
                 .await
                 .map(|pdf| ([(header::CONTENT_TYPE, "application/pdf")], pdf).into_response()),
         };
         let mut response = made.map_err(|error| match error {
             DocumentError::NotFound => ProblemType::NotFound.into(),
-            DocumentError::NoSale | DocumentError::NotYet | DocumentError::BeforeInvoice => {
-                Problem::new(ProblemType::OrderConflict)
-                    .detail(error.to_string())
-                    .into()
-            }
+            DocumentError::NoSale
+            | DocumentError::NotYet
+            | DocumentError::BeforeInvoice
+            | DocumentError::NoTaxNumber(_) => Problem::new(ProblemType::OrderConflict)
+                .detail(error.to_string())
+                .into(),
             DocumentError::InQueue => {
                 unavailable("the document gets its number in a moment; try again in a few seconds")
             }
@@ -444,8 +446,9 @@ pub(super) async fn invoice(
 }
 
 /// Returns a document as an HTML page to print: `invoice`, or `credit-note-1` for the first refund
-/// and so on. With `.pdf` at the end of its name, it is a PDF.
-#[utoipa::path(get, path = paths::admin::DOCUMENT, extensions(("x-permission" = json!("sales"))), params(("id" = OrderId, Path), ("name" = String, Path)),
+/// and so on. With `.pdf` at the end of its name, it is a PDF. An order with goods of sellers has one
+/// for each part. Sellers get only their own, and count only their own refunds.
+#[utoipa::path(get, path = paths::admin::DOCUMENT, extensions(("x-permission" = json!("sales")), ("x-seller" = json!(true))), params(("id" = OrderId, Path), ("name" = String, Path)),
     responses((status = 200, body = String, content_type = "text/html"), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(super) async fn document(
     State(desk): State<Arc<Desk>>,

@@ -16,7 +16,7 @@ use time::OffsetDateTime;
 use tokio::sync::Notify;
 
 use super::{
-    awaited,
+    awaited, booking,
     command::{Change, Command, Refused},
     dossier::{self, Dossier},
     effect::{Effect, effects},
@@ -110,6 +110,20 @@ impl LifeStore {
         crate::fault::after("transition");
         self.wanted.notify_one();
         Ok(dossier)
+    }
+
+    /// Books what the ledger lacks of an order. Each change does this by itself.
+    pub(crate) async fn book(&self, id: OrderId) -> Result<(), DatabaseError> {
+        within(async {
+            let mut sql = self.sql.acquire().await?;
+            let mut transaction = sql.begin().await?;
+            lock(&mut transaction, id).await?;
+            if let Some(dossier) = dossier::read(&mut transaction, id).await? {
+                booking::follow(&mut transaction, &dossier).await?;
+            }
+            transaction.commit().await
+        })
+        .await
     }
 
     /// Checks a command without executing it. Returns the money that would go back.
@@ -264,6 +278,7 @@ async fn record_by_part(
         dossier = after;
     }
     part_store::follow(sql, &dossier).await?;
+    booking::follow(sql, &dossier).await?;
     Ok(Some(dossier))
 }
 

@@ -172,6 +172,13 @@ pub(crate) enum Subject {
         /// The shopper does not get the money, even if an earlier event said so.
         has_failed: bool,
     },
+    /// The account of a seller, by the provider's id.
+    Account {
+        id: String,
+    },
+    Transfer {
+        payout: Uuid,
+    },
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -6,7 +6,7 @@ use super::{
     answer::CaptureTime,
     port::{Payments, Provider},
     references::References,
-    stripe::{self, Stripe, Webhooks},
+    stripe::{self, Connect, Stripe, Webhooks},
 };
 use crate::{cart::HoldShares, order::OrderLinks};
 
@@ -31,7 +31,7 @@ pub struct PaymentArgs {
     #[arg(long, env = "PAYMENT_KEY_FILE")]
     pub payment_key_file: Option<PathBuf>,
     /// File with the secret that the provider signs webhooks with. Without it, the shop refuses all
-    /// webhooks
+    /// webhooks. A second line has the secret of the endpoint for the accounts of sellers
     #[arg(long, env = "PAYMENT_WEBHOOK_SECRET_FILE")]
     pub payment_webhook_secret_file: Option<PathBuf>,
     /// When the shop takes the money. Providers cancel authorisations after some days (Stripe: 7
@@ -78,6 +78,14 @@ impl PaymentArgs {
         Ok(Payments::new(provider)
             .capturing_at(self.capture)
             .remembering(references))
+    }
+
+    /// Opens the provider for payouts to sellers, if it makes any.
+    pub(crate) fn connect(&self, links: &OrderLinks) -> anyhow::Result<Option<Connect>> {
+        match self.payments {
+            ProviderName::None => Ok(None),
+            ProviderName::Stripe => Ok(Some(Connect(self.stripe(links)?))),
+        }
     }
 
     fn stripe(&self, links: &OrderLinks) -> anyhow::Result<Stripe> {

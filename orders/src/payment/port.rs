@@ -259,7 +259,7 @@ impl Payments {
     }
 }
 
-async fn bounded<T>(call: impl Future<Output = Called<T>>) -> Called<T> {
+pub(super) async fn bounded<T>(call: impl Future<Output = Called<T>>) -> Called<T> {
     tokio::time::timeout(CALL, call)
         .await
         .unwrap_or_else(|_| Err(PaymentError::Unknown(format!("no answer within {CALL:?}"))))

@@ -4,6 +4,7 @@
 mod amounts;
 mod api;
 mod cards;
+mod connect;
 mod limit;
 mod objects;
 mod pages;
@@ -34,7 +35,8 @@ pub struct SandboxArgs {
     /// Send webhooks to these URLs, for example http://127.0.0.1:8090/v1/payments/webhooks
     #[arg(long, value_delimiter = ',')]
     pub webhook: Vec<String>,
-    /// Sign webhooks with the secret in this file
+    /// Sign webhooks with the secret in this file. Events about the accounts of sellers need another
+    /// secret in a second line
     #[arg(long, env = "PAYMENT_WEBHOOK_SECRET_FILE")]
     pub webhook_secret_file: Option<PathBuf>,
     /// Remember idempotency keys for this many seconds. Stripe forgets them after a day
@@ -71,7 +73,7 @@ pub async fn serve_sandbox(
         args.webhook.is_empty() || !secret.is_empty(),
         "--webhook needs --webhook-secret-file"
     );
-    let webhooks = Webhooks::start(&args.webhook, secret)?;
+    let webhooks = Webhooks::start(&args.webhook, &secret)?;
     let times = Times {
         key_lifetime_s: args.key_lifetime_s,
         search_delay_s: args.search_delay_s,
@@ -80,7 +82,10 @@ pub async fn serve_sandbox(
     let store = Shared::new(Store::open(args.file.as_deref(), times, webhooks)?.into());
     let clock = tokio::spawn(advance(store.clone()));
     let limit = Limit::new(args.requests_per_second);
-    let app = api::routes(limit).merge(pages::routes()).with_state(store);
+    let app = api::routes(limit, connect::api_routes())
+        .merge(pages::routes())
+        .merge(connect::page_routes())
+        .with_state(store);
     let readiness = Readiness::new(&[]);
     let served = serve(PortAccess::Public, listeners, app, readiness, shutdown).await;
     clock.abort();

@@ -9,6 +9,7 @@
 //! PaymentIntent. Stripe limits the requests to each of its endpoints, so each step of an order that
 //! has a reference takes one request.
 
+mod connect;
 mod event;
 mod pay;
 mod reply;
@@ -26,6 +27,7 @@ use serde_json::Value;
 use storefront_types::{Currency, Money, OrderId};
 use time::OffsetDateTime;
 
+pub(crate) use self::connect::{Connect, NewTransfer, Transfer, Transferred};
 pub(super) use self::event::Webhooks;
 use self::reply::{Intent, Refusal, Session};
 use super::{

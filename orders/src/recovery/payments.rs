@@ -191,6 +191,8 @@ impl PaymentRecovery {
             } => look_again(&self.till().life, order, id, has_failed)
                 .await
                 .is_ok(),
+            // The ledger hears these.
+            Subject::Account { .. } | Subject::Transfer { .. } => true,
         }
     }
 

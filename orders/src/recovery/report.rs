@@ -3,7 +3,7 @@
 use anyhow::Context;
 use serde::Serialize;
 
-use crate::config::Output;
+use crate::output::Output;
 
 /// Exit code if some reservations are left that a repetition does not record either.
 pub(super) const FOREIGN_LEFT: u8 = 4;

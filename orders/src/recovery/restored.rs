@@ -52,6 +52,9 @@ pub(super) async fn repeat_since(
     for statement in REPEAT {
         sqlx::query(statement).bind(since).execute(&mut sql).await?;
     }
+    // PostgreSQL may lack payouts to sellers that were sent.
+    let hold = sqlx::query("update payout_guard set checked_table = null");
+    hold.execute(&mut sql).await?;
     // Later orders may have bought these units.
     book_again_since(&mut sql, inventory, since)
         .await

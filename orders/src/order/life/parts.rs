@@ -101,7 +101,6 @@ impl Life {
     }
 
     /// When the last parcel left. `None` while units wait, and if nothing was shipped.
-    #[allow(dead_code, reason = "the ledger of sellers reads it")]
     pub(crate) fn shipped_whole_at(&self) -> Option<OffsetDateTime> {
         let is_done = self.lines.iter().all(|line| line.left() == 0);
         let times = self.parcels.iter().map(|parcel| parcel.shipped_at);

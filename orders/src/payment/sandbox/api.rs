@@ -29,8 +29,9 @@ const LATE: Duration = Duration::from_secs(6);
 const SHORTEST_PAGE_S: i64 = 30 * 60;
 const LONGEST_PAGE_S: i64 = 24 * 60 * 60;
 
-pub(super) fn routes(limit: Limit) -> Router<Shared> {
-    Router::new()
+/// Adds the routes for payments to others of the API, and guards all of them.
+pub(super) fn routes(limit: Limit, others: Router<Shared>) -> Router<Shared> {
+    others
         .route("/v1/payment_intents", post(create_intent).get(intents))
         .route("/v1/payment_intents/search", get(search))
         .route("/v1/payment_intents/{id}", get(retrieve))
@@ -84,13 +85,13 @@ pub(super) fn base_url(headers: &HeaderMap) -> String {
 }
 
 /// Breaks the connection in the middle of the body.
-fn break_off() -> Response {
+pub(super) fn break_off() -> Response {
     let broken = std::io::Error::other("this test card breaks the connection");
     Body::from_stream(stream::iter([Ok(Bytes::from_static(b"{")), Err(broken)])).into_response()
 }
 
 /// Reads `metadata[order_id]=7` as `{"order_id": "7"}`.
-fn nested(form: &Form, name: &str) -> Value {
+pub(super) fn nested(form: &Form, name: &str) -> Value {
     let inner = |key: &str| {
         Some(
             key.strip_prefix(name)?
@@ -106,7 +107,7 @@ fn nested(form: &Form, name: &str) -> Value {
     )
 }
 
-fn amount(form: &Form, name: &str) -> Option<i64> {
+pub(super) fn amount(form: &Form, name: &str) -> Option<i64> {
     form.get(name)?.parse().ok().filter(|amount| *amount > 0)
 }
 
@@ -188,7 +189,7 @@ async fn create_intent(
 }
 
 /// Returns an object. `expand[]=payment_intent` shows the payment of a session instead of its id.
-async fn retrieve(
+pub(super) async fn retrieve(
     State(store): State<Shared>,
     Path(id): Path<String>,
     Query(query): Query<Form>,

@@ -124,8 +124,9 @@ fn shared(kind: &str) -> Value {
 }
 
 /// Members that this provider needs, and Stripe's objects lack.
-const OWN: [&str; 4] = [
+const OWN: [&str; 5] = [
     "is_settled",
+    "loses_answers",
     "next_at",
     "next_status",
     "payment_intent_data",

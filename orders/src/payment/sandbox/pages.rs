@@ -28,11 +28,11 @@ pub(super) fn routes() -> Router<Shared> {
 
 #[derive(Template)]
 #[template(path = "payment-page.html")]
-struct Page<'a> {
-    title: String,
-    error: Option<&'a str>,
-    choices: Vec<(&'a str, &'a str)>,
-    back: Option<&'a str>,
+pub(super) struct Page<'a> {
+    pub(super) title: String,
+    pub(super) error: Option<&'a str>,
+    pub(super) choices: Vec<(&'a str, &'a str)>,
+    pub(super) back: Option<&'a str>,
 }
 
 impl IntoResponse for Page<'_> {
@@ -45,8 +45,8 @@ impl IntoResponse for Page<'_> {
 }
 
 #[derive(Deserialize)]
-struct Choice {
-    choice: String,
+pub(super) struct Choice {
+    pub(super) choice: String,
 }
 
 fn text<'a>(object: &'a Value, name: &str) -> &'a str {
@@ -62,7 +62,7 @@ fn price(amount: &Value, object: &Value) -> String {
     )
 }
 
-fn gone(message: &'static str) -> Response {
+pub(super) fn gone(message: &'static str) -> Response {
     (StatusCode::GONE, message).into_response()
 }
 
@@ -137,7 +137,7 @@ async fn pay(
 }
 
 /// Saves the objects, then sends the shopper to the next page.
-fn go(store: &mut Store, changed: Vec<Value>, next: &str) -> Response {
+pub(super) fn go(store: &mut Store, changed: Vec<Value>, next: &str) -> Response {
     let saved = store.respond(Reply {
         status: StatusCode::OK,
         body: Value::Null,

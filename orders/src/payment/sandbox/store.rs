@@ -310,6 +310,7 @@ impl Store {
         let url = match kind {
             "pi_" => "/v1/payment_intents",
             "cs_" => "/v1/checkout/sessions",
+            "tr_" => "/v1/transfers",
             _ => "/v1/refunds",
         };
         complete(json!({"object": "list", "has_more": has_more, "url": url, "data": data}))

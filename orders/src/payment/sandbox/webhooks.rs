@@ -1,6 +1,6 @@
 //! Sends events in Stripe's format: signed, at least once, in no particular order.
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use http::Method;
 use serde_json::{Value, json};
@@ -26,23 +26,41 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Clone)]
 pub(super) struct Webhooks {
-    queue: mpsc::Sender<String>,
+    queue: mpsc::Sender<Event>,
+    secret: Arc<[u8]>,
+    /// Stripe tells about the accounts of sellers only at an endpoint of their own.
+    connect_secret: Option<Arc<[u8]>>,
+}
+
+struct Event {
+    body: String,
+    secret: Arc<[u8]>,
 }
 
 impl Webhooks {
-    pub(super) fn start(receivers: &[String], secret: Vec<u8>) -> anyhow::Result<Self> {
+    /// `secrets` has one in each line.
+    pub(super) fn start(receivers: &[String], secrets: &[u8]) -> anyhow::Result<Self> {
         let (queue, events) = mpsc::channel(QUEUE);
         let receivers = receivers
             .iter()
             .map(|url| Client::to(url))
             .collect::<anyhow::Result<_>>()?;
-        tokio::spawn(run(receivers, secret, events));
-        Ok(Self { queue })
+        tokio::spawn(run(receivers, events));
+        let lines = secrets.split(|byte| *byte == b'\n');
+        let mut secrets = lines.map(|line| Arc::<[u8]>::from(line.trim_ascii()));
+        Ok(Self {
+            queue,
+            secret: secrets.next().unwrap_or_default(),
+            connect_secret: secrets.next(),
+        })
     }
 
     /// Queues the event for a changed object, if shops listen for it. Never waits.
     pub(super) fn send(&self, object: &Value) {
         let kind = match (object["object"].as_str(), object["status"].as_str()) {
+            (Some("account"), _) => "account.updated",
+            (Some("transfer"), _) if object["amount_reversed"] == 0 => "transfer.created",
+            (Some("transfer"), _) => "transfer.reversed",
             (Some("refund"), Some("failed")) => "refund.failed",
             // Stripe tells nothing about a refund that succeeds at once.
             (Some("refund"), Some("succeeded")) if object["is_settled"] == true => "refund.updated",
@@ -52,10 +70,16 @@ impl Webhooks {
             (_, Some("canceled")) => "payment_intent.canceled",
             _ => return,
         };
+        let secret = match kind {
+            "account.updated" => self.connect_secret.clone(),
+            _ => Some(Arc::clone(&self.secret)),
+        };
+        let Some(secret) = secret else { return };
         let id = format!("evt_{}", Uuid::new_v4().simple());
         let created = OffsetDateTime::now_utc().unix_timestamp();
         let event = json!({"id": id, "object": "event", "type": kind, "created": created, "data": {"object": complete(object.clone())}});
-        if self.queue.try_send(event.to_string()).is_err() {
+        let body = event.to_string();
+        if self.queue.try_send(Event { body, secret }).is_err() {
             tracing::warn!(
                 kind,
                 "too many webhooks wait for delivery; this one is dropped"
@@ -64,10 +88,10 @@ impl Webhooks {
     }
 }
 
-async fn run(receivers: Vec<Client>, secret: Vec<u8>, mut events: mpsc::Receiver<String>) {
+async fn run(receivers: Vec<Client>, mut events: mpsc::Receiver<Event>) {
     while let Some(event) = events.recv().await {
         for receiver in &receivers {
-            deliver(receiver, &secret, &event).await;
+            deliver(receiver, &event.secret, &event.body).await;
         }
     }
 }

@@ -14,6 +14,8 @@ use super::{
     signature,
 };
 
+const MIN_SECRET_BYTES: usize = 16;
+
 /// Longest id of an event.
 const MAX_ID_BYTES: usize = 128;
 
@@ -39,7 +41,7 @@ struct Data {
     object: Object,
 }
 
-/// A payment, a charge, which has the metadata of its payment, or a refund, which has its own.
+/// A payment, a charge, which has the metadata of its payment, a refund, an account or a transfer.
 #[derive(Default, Deserialize)]
 struct Object {
     #[serde(default)]
@@ -50,6 +52,8 @@ struct Object {
     status: Option<String>,
     #[serde(default)]
     payment_intent: Option<String>,
+    #[serde(default)]
+    transfer_group: Option<String>,
     #[serde(default)]
     metadata: Metadata,
 }
@@ -71,6 +75,13 @@ impl Object {
     fn subject(self, shop: Option<&str>) -> Option<Subject> {
         if self.metadata.shop.is_some() && self.metadata.shop.as_deref() != shop {
             return None;
+        }
+        if self.object == "account" {
+            return Some(Subject::Account { id: self.id? });
+        }
+        if self.object == "transfer" {
+            let payout = self.transfer_group?.parse().ok()?;
+            return Some(Subject::Transfer { payout });
         }
         let order: OrderId = self.metadata.order_id?.parse().ok()?;
         let status = self.status.as_deref().unwrap_or_default();
@@ -105,7 +116,7 @@ impl Webhooks {
             std::fs::read(path).map_err(|error| anyhow::anyhow!("{}: {error}", path.display()))?;
         let secret = secret.trim_ascii();
         anyhow::ensure!(
-            secret.len() >= 16,
+            secret.len() >= MIN_SECRET_BYTES,
             "{} needs a secret of at least 16 bytes",
             path.display()
         );
@@ -126,13 +137,20 @@ impl Webhooks {
         let signed = SIGNATURES
             .iter()
             .find_map(|name| headers.get(*name)?.to_str().ok());
-        signature::verify(
-            secret,
-            signed.unwrap_or_default(),
-            body,
-            now.unix_timestamp(),
-        )
-        .map_err(|error| EventError::Forged(error.to_string()))?;
+        let verify = |secret: &[u8]| {
+            signature::verify(
+                secret,
+                signed.unwrap_or_default(),
+                body,
+                now.unix_timestamp(),
+            )
+        };
+        // Each endpoint has a secret of its own, and the accounts of sellers need a second endpoint.
+        let lines = secret.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii);
+        let mut secrets = lines.filter(|line| line.len() >= MIN_SECRET_BYTES);
+        verify(secret)
+            .or_else(|error| secrets.find_map(|line| verify(line).ok()).ok_or(error))
+            .map_err(|error| EventError::Forged(error.to_string()))?;
         let event: EventBody = serde_json::from_slice(body).map_err(|_| EventError::Malformed)?;
         if event.id.is_empty() || event.id.len() > MAX_ID_BYTES {
             return Err(EventError::Malformed);

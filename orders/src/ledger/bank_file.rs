@@ -1,0 +1,198 @@
+//! Files with which the owner's bank pays the sellers.
+
+use askama::Template;
+use serde::Serialize;
+use sqlx::{Connection, PgConnection, Row, postgres::PgRow};
+use storefront_types::{Currency, Money, Page, SellerId};
+use texts::zone::Zone;
+use time::OffsetDateTime;
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+use super::{
+    payout::{self, NewPayout, Payout, PayoutState, PayoutWay},
+    sepa::{CreditTransfer, MAX_TRANSFER, Party, TransferOrder},
+    state::{Ledger, LedgerError, Outcome, in_time, named, seller_of},
+};
+
+/// One transaction writes this many payouts well within its deadline. The next file has the others.
+const MAX_TRANSFERS: i64 = 200;
+
+const PAYABLE: &str = "
+    select seller, least(payable, $1) as cents, iban, holder from seller_balance join bank_account using (seller)
+    where currency = 'EUR' and way = 'bank_file' and counts_at <= now() and payable > 0 order by seller limit $2";
+
+/// A file has the state of the payout that is least advanced.
+const LIST: &str = "
+    select id, created_at, sums.* from bank_file file, lateral (
+        select count(*) as payouts, count(*) filter (where state = 'failed') as failed, sum(amount)::bigint as cents,
+            (array_agg(state order by array_position(array['planned', 'sent', 'paid', 'failed'], state)))[1] as state
+        from payout where bank_file = file.id) sums
+    where id <= $1 order by id desc limit $2";
+
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub(crate) struct BankFile {
+    id: Uuid,
+    #[serde(with = "time::serde::rfc3339")]
+    #[schema(value_type = String, format = DateTime)]
+    created_at: OffsetDateTime,
+    payouts: i64,
+    /// The number of payouts that have failed.
+    failed: i64,
+    total: Money,
+    state: PayoutState,
+}
+
+impl BankFile {
+    fn read(row: &PgRow) -> sqlx::Result<Self> {
+        Ok(Self {
+            id: row.try_get("id")?,
+            created_at: row.try_get("created_at")?,
+            payouts: row.try_get("payouts")?,
+            failed: row.try_get("failed")?,
+            total: Money::new(row.try_get("cents")?, Currency::EUR),
+            state: named(row, "state", PayoutState::parse)?,
+        })
+    }
+}
+
+/// Plans a payout for each seller who can get one.
+async fn plan(sql: &mut PgConnection, file: Uuid) -> Outcome<Vec<CreditTransfer>> {
+    let payable = sqlx::query(PAYABLE).bind(MAX_TRANSFER).bind(MAX_TRANSFERS);
+    let mut transfers = Vec::new();
+    for row in payable.fetch_all(&mut *sql).await? {
+        let seller: SellerId = seller_of(&row)?;
+        let transfer = CreditTransfer {
+            id: Uuid::now_v7(),
+            to: Party {
+                holder: row.try_get("holder")?,
+                iban: row.try_get("iban")?,
+            },
+            cents: row.try_get("cents")?,
+        };
+        let payout = NewPayout {
+            id: transfer.id,
+            seller: &seller,
+            amount: Money::new(transfer.cents, Currency::EUR),
+            way: PayoutWay::BankFile,
+            destination: &transfer.to.iban,
+            bank_file: Some(file),
+            reason: None,
+            key: None,
+        };
+        payout.write(sql).await?;
+        transfers.push(transfer);
+    }
+    Ok(transfers)
+}
+
+impl Ledger {
+    /// Books the payouts that are possible now, and writes their file. The same key returns the same
+    /// file.
+    pub(crate) async fn make_bank_file(&self, key: &str, zone: &Zone) -> Outcome<BankFile> {
+        let account = self.bank_account(None).await?;
+        let account = account.ok_or(LedgerError::NotNow(
+            "enter the shop's own bank account first",
+        ))?;
+        let from = Party {
+            holder: account.holder,
+            iban: account.iban,
+        };
+        let id = in_time(async {
+            let mut sql = self.sql.acquire().await?;
+            let mut transaction = sql.begin().await?;
+            payout::lock_running(&mut transaction).await?;
+            let known =
+                sqlx::query_scalar::<_, Uuid>("select id from bank_file where command_key = $1");
+            if let Some(id) = known.bind(key).fetch_optional(&mut *transaction).await? {
+                return Ok(id);
+            }
+            let id = Uuid::now_v7();
+            let transfers = plan(&mut transaction, id).await?;
+            if transfers.is_empty() {
+                return Err(LedgerError::NotNow(
+                    "no seller can get money by bank file now; that needs euros whose return window has ended, and an IBAN that counts",
+                ));
+            }
+            let created_at = OffsetDateTime::now_utc();
+            let order = TransferOrder {
+                id,
+                created_at,
+                day: zone.local(created_at).date(),
+                from: &from,
+                transfers: &transfers,
+            };
+            let content = order
+                .render()
+                .map_err(|error| sqlx::Error::Encode(error.into()))?;
+            let save =
+                sqlx::query("insert into bank_file (id, command_key, content) values ($1, $2, $3)");
+            save.bind(id)
+                .bind(key)
+                .bind(content)
+                .execute(&mut *transaction)
+                .await?;
+            transaction.commit().await?;
+            Ok(id)
+        });
+        self.bank_file(id.await?).await
+    }
+
+    async fn bank_file(&self, id: Uuid) -> Outcome<BankFile> {
+        let found = self.bank_files(Some(id), 1).await?.items.pop();
+        found
+            .filter(|file| file.id == id)
+            .ok_or(LedgerError::NotFound)
+    }
+
+    /// The newest first, beginning with the file `first`.
+    pub(crate) async fn bank_files(
+        &self,
+        first: Option<Uuid>,
+        limit: u32,
+    ) -> Outcome<Page<BankFile>> {
+        let list = sqlx::query(LIST)
+            .bind(first.unwrap_or(Uuid::max()))
+            .bind(i64::from(limit) + 1);
+        let rows = in_time(async { Ok(list.fetch_all(&self.sql).await?) }).await?;
+        let mut items: Vec<BankFile> = rows
+            .iter()
+            .map(BankFile::read)
+            .collect::<sqlx::Result<_>>()?;
+        let next_cursor = items.get(limit as usize).map(|next| next.id.to_string());
+        items.truncate(limit as usize);
+        Ok(Page { items, next_cursor })
+    }
+
+    /// Returns the same text each time.
+    pub(crate) async fn bank_file_content(&self, id: Uuid) -> Outcome<String> {
+        if self.bank_file(id).await?.failed > 0 {
+            return Err(LedgerError::NotNow(
+                "a payout of this file has failed, and the next file pays its money; the bank must not get this file any more",
+            ));
+        }
+        let read = sqlx::query_scalar("select content from bank_file where id = $1");
+        in_time(async { Ok(read.bind(id).fetch_one(&self.sql).await?) }).await
+    }
+
+    /// Moves all payouts of a file on. Those that are further stay as they are.
+    pub(crate) async fn set_bank_file_state(
+        &self,
+        id: Uuid,
+        state: PayoutState,
+        reason: Option<&str>,
+    ) -> Outcome<BankFile> {
+        in_time(async {
+            let mut sql = self.sql.acquire().await?;
+            let mut transaction = sql.begin().await?;
+            let all =
+                sqlx::query("select * from payout where bank_file = $1 order by id for update");
+            for row in all.bind(id).fetch_all(&mut *transaction).await? {
+                payout::advance(&mut transaction, &Payout::read(&row)?, state, reason).await?;
+            }
+            Ok(transaction.commit().await?)
+        })
+        .await?;
+        self.bank_file(id).await
+    }
+}
