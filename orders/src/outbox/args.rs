@@ -103,5 +103,8 @@ pub enum OutboxCommand {
     Forget {
         #[arg(long)]
         sink: String,
+        /// Also if an instance still sends to it. This deletes its parked events
+        #[arg(long)]
+        force: bool,
     },
 }

@@ -9,6 +9,7 @@ use super::{
     args::{OutboxArgs, OutboxCommand},
     capacity,
     oldest_transaction::oldest_transaction,
+    rows,
 };
 
 #[derive(Serialize)]
@@ -58,11 +59,7 @@ pub async fn outbox_tool(args: OutboxArgs) -> anyhow::Result<()> {
             serde_json::json!({"rows": rows, "held_back_by": oldest, "sinks": sinks, "parked": parked})
         }
         OutboxCommand::Replay { sink, order } => {
-            let known = sqlx::query_scalar::<_, bool>(
-                "select exists (select from outbox_sink where name = $1)",
-            );
-            let is_known = known.bind(&sink).fetch_one(&mut sql).await?;
-            ensure!(is_known, unknown(&sink));
+            ensure!(is_known(&mut sql, &sink).await?, unknown(&sink));
             let order = order.map(|order| order.to_string());
             let update = sqlx::query!(
                 "update outbox_parked set is_replayed = true where sink = $1 and ($2::text is null or key = $2)",
@@ -72,7 +69,12 @@ pub async fn outbox_tool(args: OutboxArgs) -> anyhow::Result<()> {
             serde_json::json!({"replayed": update.execute(&mut sql).await?.rows_affected()})
         }
         OutboxCommand::Drop { sink, row } => drop_one(&mut sql, &sink, row).await?,
-        OutboxCommand::Forget { sink } => {
+        OutboxCommand::Forget { sink, force } => {
+            ensure!(
+                force || rows::lock(&mut sql, &sink).await?,
+                "an instance of `orders` still sends to {sink:?}. Remove the sink from its options, \
+                 or add --force"
+            );
             let mut transaction = sql.begin().await?;
             sqlx::query!("delete from outbox_parked where sink = $1", sink)
                 .execute(&mut *transaction)
@@ -81,12 +83,20 @@ pub async fn outbox_tool(args: OutboxArgs) -> anyhow::Result<()> {
                 .execute(&mut *transaction)
                 .await?;
             transaction.commit().await?;
-            ensure!(deleted.rows_affected() == 1, unknown(&sink));
-            serde_json::json!({"forgotten": sink})
+            let is_unchanged = deleted.rows_affected() == 0;
+            if is_unchanged {
+                eprintln!("Nothing to forget: {}", unknown(&sink));
+            }
+            serde_json::json!({"forgotten": sink, "unchanged": is_unchanged})
         }
     };
     println!("{output}");
     Ok(())
+}
+
+async fn is_known(sql: &mut PgConnection, sink: &str) -> Result<bool, sqlx::Error> {
+    let known = sqlx::query_scalar("select exists (select from outbox_sink where name = $1)");
+    known.bind(sink).fetch_one(sql).await
 }
 
 fn unknown(sink: &str) -> String {
@@ -122,6 +132,7 @@ async fn drop_one(
     sink: &str,
     row: i64,
 ) -> anyhow::Result<serde_json::Value> {
+    ensure!(is_known(sql, sink).await?, unknown(sink));
     let mut transaction = sql.begin().await?;
     let dropped = sqlx::query_scalar!(
         "delete from outbox_parked where sink = $1 and row_id = $2 returning key",
@@ -129,9 +140,10 @@ async fn drop_one(
         row
     );
     let Some(key) = dropped.fetch_optional(&mut *transaction).await? else {
-        anyhow::bail!(
-            "the sink {sink:?} has no parked event with row_id {row}; `orders outbox list` shows the parked events"
+        eprintln!(
+            "Nothing to drop: the sink {sink:?} has no parked event with row_id {row}; `orders outbox list` shows the parked events"
         );
+        return Ok(serde_json::json!({"dropped": row, "replayed": 0, "unchanged": true}));
     };
     let replayed = sqlx::query!(
         "update outbox_parked set is_replayed = true where sink = $1 and key = $2",

@@ -7,6 +7,7 @@ mod archiving;
 mod cancelling;
 mod captures;
 mod catching_up;
+mod commands;
 mod currencies;
 mod customer_discounts;
 mod dashboard;

@@ -1,0 +1,55 @@
+//! Operators mistype and repeat the commands of `orders`.
+
+use std::process::Command;
+
+use sqlx::Executor;
+
+use crate::running::{Running, Shopper, eventually};
+
+/// Runs `orders`, and expects an exit code and a part of its message.
+fn says(database_url: &str, line: &str, code: i32, part: &str) -> String {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_orders"));
+    command.args(line.split(' '));
+    let done = command.env("DATABASE_URL", database_url).output().unwrap();
+    let told = String::from_utf8(done.stderr).unwrap();
+    assert_eq!(done.status.code(), Some(code), "{line}: {told}");
+    assert!(told.contains(part), "{line}: {told}");
+    told
+}
+
+#[test]
+fn wrong_arguments_get_advice() {
+    let url = "postgres://127.0.0.1:1/none";
+    let since = "reconcile --inventory 127.0.0.1:1 --since";
+    says(url, &format!("{since} 2999-01-01T00:00:00Z"), 2, "future");
+    let example = "as in 2026-12-31T03:17:00Z";
+    says(url, &format!("{since} 2026-12-22"), 2, example);
+    let usage = "Usage: orders outbox replay [OPTIONS] --sink <SINK>\n";
+    says(url, "outbox replay", 2, usage);
+    let told = says(url, "outbox list", 1, "cannot connect to PostgreSQL");
+    assert_eq!(told.matches("os error").count(), 1, "{told}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn outbox_commands_can_be_repeated_and_spare_a_sink_that_works() {
+    let (running, orders) = Running::with_stock().await;
+    let order = Shopper::guest(&running, &orders).buy(&[("MUG", 1)]).await;
+    eventually("the event", async || {
+        running.has_event_of(&order).await.then_some(())
+    })
+    .await;
+    let removed = "insert into outbox_sink (name) values ('redis:us')";
+    running.sql().await.execute(removed).await.unwrap();
+    for (line, code, part) in [
+        ("outbox replay --sink redis:xx", 1, "unknown sink"),
+        ("outbox drop --sink redis:xx --row 1", 1, "unknown sink"),
+        ("outbox drop --sink redis:eu --row 1", 0, "Nothing to drop"),
+        ("outbox forget --sink redis:eu", 1, "still sends"),
+        ("outbox forget --sink redis:us", 0, ""),
+        ("outbox forget --sink redis:us", 0, "Nothing to forget"),
+    ] {
+        says(&running.database_url, line, code, part);
+    }
+    let sinks = &running.outbox(&["list"])["sinks"];
+    assert_eq!(sinks.as_array().unwrap().len(), 1, "{sinks}");
+}
