@@ -1,6 +1,6 @@
 //! Reads the command line and runs it, alone or as a part of the program `storefront`.
 
-use clap::Parser;
+use anyhow::anyhow;
 use storefront_service::{Instance, end_with_closed_output};
 
 use crate::{Command, Config, create_key, create_owner, serve};
@@ -8,7 +8,12 @@ use crate::{Command, Config, create_key, create_owner, serve};
 #[tokio::main]
 pub async fn main() -> anyhow::Result<()> {
     end_with_closed_output();
-    match Config::parse().command {
+    let done = run(command_line::parse()).await;
+    done.map_err(|error| anyhow!(command_line::explain(&error)))
+}
+
+async fn run(config: Config) -> anyhow::Result<()> {
+    match config.command {
         Command::Serve(args) => {
             let instance = Instance {
                 service: "accounts",

@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use clap::{CommandFactory, Parser};
+use clap::CommandFactory;
 use storefront_service::end_with_closed_output;
 
 use crate::cli;
@@ -15,8 +15,11 @@ pub fn command() -> clap::Command {
 #[tokio::main]
 pub async fn main() -> ExitCode {
     end_with_closed_output();
-    cli::Cli::parse().run().await.unwrap_or_else(|error| {
-        eprintln!("error: {error:#}");
-        ExitCode::FAILURE
-    })
+    command_line::parse::<cli::Cli>()
+        .run()
+        .await
+        .unwrap_or_else(|error| {
+            eprintln!("error: {}", command_line::explain(&error));
+            ExitCode::FAILURE
+        })
 }

@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use clap::Parser;
+use anyhow::anyhow;
 use storefront_service::{Instance, end_with_closed_output};
 
 use crate::{
@@ -12,7 +12,12 @@ use crate::{
 #[tokio::main]
 pub async fn main() -> anyhow::Result<ExitCode> {
     end_with_closed_output();
-    match Config::parse().command {
+    let done = run(command_line::parse()).await;
+    done.map_err(|error| anyhow!(command_line::explain(&error)))
+}
+
+async fn run(config: Config) -> anyhow::Result<ExitCode> {
+    match config.command {
         Command::Serve(args) => {
             let instance = Instance {
                 service: "orders",

@@ -137,3 +137,17 @@ fn handles_differ_also_when_all_titles_are_used_up() {
         assert_eq!(groups.into_iter().collect::<HashSet<_>>().len(), products);
     }
 }
+
+#[tokio::test]
+async fn set_shop_names_the_pages_that_it_deletes() {
+    let database = Database::create().await;
+    let demo = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../deploy/local/assets/demo-shop.json"
+    );
+    assert_eq!(database.set_shop(demo.as_ref()), "");
+    let empty = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&empty, "{}").unwrap();
+    let told = database.set_shop(empty.path());
+    assert!(told.contains("so they are deleted: "), "{told}");
+}

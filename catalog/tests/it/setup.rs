@@ -48,13 +48,14 @@ impl Database {
         command.output().unwrap()
     }
 
-    /// Replaces the settings of the shop.
-    pub(crate) fn set_shop(&self, file: &Path) {
+    /// Replaces the settings of the shop. Returns what the command tells.
+    pub(crate) fn set_shop(&self, file: &Path) -> String {
         let mut command = Command::new(env!("CARGO_BIN_EXE_catalog"));
         command.arg("set-shop").arg(file);
         command.args(["--database-url", &self.url]);
         let output = command.output().unwrap();
         assert!(output.status.success(), "{output:?}");
+        String::from_utf8(output.stderr).unwrap()
     }
 }
 

@@ -2,13 +2,11 @@
 
 use std::process::ExitCode;
 
-use clap::Parser;
-
 fn main() -> ExitCode {
-    match deploy::run(deploy::Cli::parse()) {
+    match deploy::run(command_line::parse()) {
         Ok(code) => ExitCode::from(code),
         Err(error) => {
-            eprintln!("error: {error:#}");
+            eprintln!("error: {}", command_line::explain(&error));
             ExitCode::FAILURE
         }
     }

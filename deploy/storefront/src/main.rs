@@ -32,7 +32,7 @@ fn main() -> ExitCode {
         return (program.main)();
     }
     run().map(ExitCode::from).unwrap_or_else(|error| {
-        eprintln!("error: {error:#}");
+        eprintln!("error: {}", ::command_line::explain(&error));
         ExitCode::FAILURE
     })
 }

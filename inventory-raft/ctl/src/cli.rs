@@ -98,9 +98,8 @@ enum Command {
     /// Sets a row only if its current value is still correct. Skips rows that are empty or "not
     /// stocked". Lists wrong rows with line and column, sets the others, and exits with code 1. You
     /// can repeat an interrupted import, also while the shop sells, if the sheet has current values.
-    // clap's own usage line would name all options that variables set.
-    #[command(override_usage = "inventoryctl import [OPTIONS] <FILE>")]
     Import {
+        /// The sheet, or - for standard input
         file: PathBuf,
         /// Show the changes without making them
         #[arg(long)]
@@ -121,7 +120,6 @@ enum Command {
     /// writes
     ///
     /// SKUs that the inventory already has do not change, so you can repeat the command.
-    #[command(override_usage = "inventoryctl receive [OPTIONS] --locations <LOCATIONS> <FILE>")]
     Receive {
         file: PathBuf,
         /// Ids of locations, separated by commas. They share the units of each SKU evenly

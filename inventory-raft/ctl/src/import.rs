@@ -1,6 +1,11 @@
 //! Sets the stock from an inventory sheet.
 
-use std::{collections::BTreeMap, fs, path::PathBuf};
+use std::{
+    collections::BTreeMap,
+    fs::File,
+    io::{self, Read},
+    path::{Path, PathBuf},
+};
 
 use anyhow::Context;
 use futures_util::TryStreamExt;
@@ -79,6 +84,18 @@ impl Report {
     }
 }
 
+/// Reads at most one byte more than the limit. A pipe does not know its size.
+fn read(file: &Path) -> io::Result<Vec<u8>> {
+    let source: Box<dyn Read> = if file == Path::new("-") {
+        Box::new(io::stdin())
+    } else {
+        Box::new(File::open(file)?)
+    };
+    let mut text = Vec::new();
+    source.take(MAX_SHEET_BYTES + 1).read_to_end(&mut text)?;
+    Ok(text)
+}
+
 pub(crate) async fn run(cluster: &Cluster, output: Output, wanted: &Import) -> anyhow::Result<u8> {
     let mut locations: BTreeMap<String, LocationId> = BTreeMap::new();
     for mapping in &wanted.locations {
@@ -88,14 +105,11 @@ pub(crate) async fn run(cluster: &Cluster, output: Output, wanted: &Import) -> a
         locations.insert(from.trim().to_owned(), to.parse()?);
     }
     let shown = wanted.file.display();
-    let size = fs::metadata(&wanted.file)
-        .with_context(|| format!("cannot read {shown}"))?
-        .len();
+    let text = read(&wanted.file).with_context(|| format!("cannot read {shown}"))?;
     anyhow::ensure!(
-        size <= MAX_SHEET_BYTES,
-        "{shown} has {size} bytes, but the limit is {MAX_SHEET_BYTES}. Split it"
+        text.len() as u64 <= MAX_SHEET_BYTES,
+        "{shown} has more than {MAX_SHEET_BYTES} bytes. Split it"
     );
-    let text = fs::read(&wanted.file).with_context(|| format!("cannot read {shown}"))?;
     let mut sheet = count_sheet::read(&text, &locations)
         .with_context(|| format!("{shown} is not an inventory sheet"))?;
     if wanted.overwrite {

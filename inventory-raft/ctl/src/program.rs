@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use clap::{CommandFactory, Parser};
+use clap::CommandFactory;
 use inventory_api::AdminError;
 use storefront_service::end_with_closed_output;
 
@@ -16,10 +16,10 @@ pub fn command() -> clap::Command {
 #[tokio::main(flavor = "current_thread")]
 pub async fn main() -> ExitCode {
     end_with_closed_output();
-    match cli::run(cli::Cli::parse()).await {
+    match cli::run(command_line::parse::<cli::Cli>()).await {
         Ok(code) => ExitCode::from(code),
         Err(error) => {
-            eprintln!("inventoryctl: {error:#}");
+            eprintln!("inventoryctl: {}", command_line::explain(&error));
             let unreachable = matches!(
                 error.downcast_ref(),
                 Some(AdminError::Unreachable { .. } | AdminError::NoNode(_))

@@ -624,6 +624,34 @@ async fn a_sheet_that_the_inventory_knows_can_be_imported_again() {
     assert!(written.contains("\"cup\",eu-1,7,\n"), "{written}");
     fs::write(&sheet, written.replace(",7,", ",7,9")).unwrap();
     assert_eq!(import(&[]), [1, 0, 0]);
+
+    let mut piped = cluster.command("json", &["--plaintext", "import", "-"]);
+    let piped = piped
+        .stdin(fs::File::open(&sheet).unwrap())
+        .output()
+        .unwrap();
+    let report: Value = serde_json::from_slice(&piped.stdout).unwrap();
+    assert_eq!(report["unchanged"], 1);
+}
+
+#[test]
+fn a_missing_file_is_named_with_one_reason() {
+    let cluster = Cluster::new("missing", 1, &[]);
+    let files = [
+        "--tls-ca",
+        "none.pem",
+        "--tls-cert",
+        "none.pem",
+        "--tls-key",
+        "none.pem",
+    ];
+    let status = [&files[..], &["status"]].concat();
+    for arguments in [&status[..], &["snapshot", "inspect", "none.pem"]] {
+        let refused = cluster.command("table", arguments).output().unwrap();
+        let told = String::from_utf8_lossy(&refused.stderr);
+        assert!(told.contains("none.pem"), "{told}");
+        assert_eq!(told.matches("os error").count(), 1, "{told}");
+    }
 }
 
 #[test]
@@ -645,6 +673,11 @@ fn a_usage_line_has_no_options_that_variables_set() {
     let told = String::from_utf8_lossy(&refused.stderr);
     let usage = "Usage: inventoryctl import [OPTIONS] <FILE>";
     assert!(told.contains(usage), "{told}");
+    let mut remove = Cluster::new("usage", 1, &[]).command("table", &["members", "remove"]);
+    let refused = remove.env("INVENTORY_PLAINTEXT", "true").output().unwrap();
+    let told = String::from_utf8_lossy(&refused.stderr);
+    let usage = "Usage: inventoryctl members remove [OPTIONS] --id <ID>";
+    assert!(told.contains(usage), "{told}");
 }
 
 #[test]
@@ -659,6 +692,8 @@ fn a_dead_leader_is_not_named() {
         (listed.status.code() == Some(4)).then_some(listed)
     });
     let told = "no leader: 1 of 3 voters respond";
+    let members: Vec<Value> = serde_json::from_slice(&listed.stdout).unwrap();
+    assert!(members.iter().all(|member| member["leads"] == false));
     refused(listed, 4, told, &list);
     cluster.refused(4, told, &["status"]);
     cluster.refused(1, told, &["hash"]);
