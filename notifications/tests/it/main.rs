@@ -7,6 +7,7 @@ mod messages;
 mod newsletter;
 mod nightly;
 mod openapi;
+mod parts;
 mod push;
 mod receipts;
 mod requests;

@@ -78,6 +78,23 @@ async fn order(
         .ok_or(StatusCode::NOT_FOUND)
 }
 
+/// The order with only the lines and the part of a seller, who reads German.
+async fn part(
+    State(orders): State<Orders>,
+    Path((id, seller)): Path<(String, String)>,
+) -> Result<Json<Value>, StatusCode> {
+    let Json(mut detail) = order(State(orders), Path(id)).await?;
+    let prefix = format!("seller:{seller}:");
+    let lines = detail["order"]["lines"].as_array_mut().unwrap();
+    lines.retain(|line| line["sku"].as_str().unwrap().starts_with(&prefix));
+    let parts = detail["order"]["parts"].as_array_mut().unwrap();
+    parts.retain(|part| part["seller"] == seller);
+    let email = format!("{seller}@example.org");
+    Ok(Json(
+        json!({"detail": detail, "email": email, "language": "de", "time_zone": "Europe/Berlin"}),
+    ))
+}
+
 async fn orders_to_tell(
     State(orders): State<Orders>,
     Json(request): Json<OrdersToTellRequest>,
@@ -169,6 +186,7 @@ impl Running {
         };
         let app = Router::new()
             .route("/internal/v1/orders/{id}", get(order))
+            .route(paths::INTERNAL_PART, get(part))
             .route(paths::ORDERS_TO_TELL, post(orders_to_tell))
             .route_layer(axum::middleware::map_request(count))
             .route(
