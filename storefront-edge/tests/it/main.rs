@@ -20,6 +20,7 @@ mod live_stock;
 mod newsletter;
 mod open_page;
 mod openapi;
+mod order_parts;
 mod own_shop;
 mod pages;
 mod parts;
