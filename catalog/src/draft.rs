@@ -10,7 +10,7 @@ use unicode_normalization::char::is_combining_mark;
 
 /// PostgreSQL and the search index store this as JSON. An import merges it into the stored JSON, so
 /// fields that exports lack are omitted while they have their default.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Draft {
     pub(crate) handle: String,
     /// Their addresses lead to the current one. Only `store` sets them.

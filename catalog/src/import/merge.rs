@@ -76,25 +76,10 @@ pub(super) struct Merged {
 fn new_product(handle: &str, owner: Option<&SellerId>) -> Draft {
     Draft {
         handle: handle.to_owned(),
-        former_handles: Vec::new(),
-        title: String::new(),
-        description: String::new(),
-        vendor: None,
-        category: None,
-        tags: Vec::new(),
         tax_category: STANDARD_TAX.to_owned(),
-        discountable: None,
-        no_withdrawal: false,
-        seller: None,
         owner: owner.cloned(),
-        manufacturer: None,
-        warnings: None,
-        translations: Default::default(),
-        images: Vec::new(),
         state: ProductState::Published,
-        publish_at: None,
-        options: Vec::new(),
-        variants: Vec::new(),
+        ..Draft::default()
     }
 }
 

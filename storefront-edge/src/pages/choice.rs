@@ -283,31 +283,16 @@ mod tests {
             name: option.name.clone(),
             values: vec![],
         });
-        Product {
-            id: "01910000-0000-7000-8000-000000000001".parse().unwrap(),
-            handle: "x".into(),
-            handles: BTreeMap::new(),
-            title: "X".into(),
-            description: String::new(),
-            vendor: None,
-            category: None,
-            tags: vec![],
-            options: options.collect(),
-            images: images
-                .iter()
-                .map(|src| Image {
-                    src: (*src).to_owned(),
-                    alt: None,
-                })
-                .collect(),
-            variants,
-            rating: None,
-            seller: None,
-            owner: None,
-            manufacturer: None,
-            warnings: None,
-            no_withdrawal: false,
-        }
+        let images = images.iter().map(|src| Image {
+            src: (*src).to_owned(),
+            alt: None,
+        });
+        let product = serde_json::json!({
+            "id": "01910000-0000-7000-8000-000000000001", "handle": "x", "title": "X",
+            "description": "", "tags": [], "options": options.collect::<Vec<_>>(),
+            "images": images.collect::<Vec<_>>(), "variants": variants,
+        });
+        serde_json::from_value(product).unwrap()
     }
 
     fn sku(sku: &str) -> Wanted {
