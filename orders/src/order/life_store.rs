@@ -247,7 +247,8 @@ async fn decide(sql: &mut PgConnection, wish: &Wish) -> Result<Decided<Dossier>,
         Err(refused) => Ok(Err(refused)),
         Ok(None) => Ok(Ok(dossier)),
         Ok(Some(change)) => {
-            let after = record_by_part(sql, wish, dossier, change, &fingerprint(wish), None);
+            let fingerprint = fingerprint(wish);
+            let after = record_by_part(sql, wish, dossier, change, &fingerprint, None);
             Ok(after.await?.ok_or(TransitionError::NotFound))
         }
     }
