@@ -237,7 +237,6 @@ fn images(product: &Product, chosen: Option<&Variant>) -> Vec<Image> {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeMap;
 
     use catalog_api::{ProductOption, Supply, VariantOption, VariantStock};
     use storefront_types::{Currency, Money, Sku};
