@@ -18,7 +18,11 @@ const LIMITS: PoolLimits = PoolLimits {
 pub(crate) fn pool(url: &str) -> Result<PgPool, sqlx::Error> {
     // PostgreSQL expects thousands of products for each SKU that it looks up. In a large shop, it
     // would compile such a query, which takes a hundred times as long as running it.
-    database::pool_with(url, "catalog", LIMITS, &[("jit", "off")])
+    let no_compiler = ("jit", "off");
+    // A search notes which of a million products have a word. With less memory, it notes only their
+    // pages, and reads all products there.
+    let memory = ("work_mem", "32MB");
+    database::pool_with(url, "catalog", LIMITS, &[no_compiler, memory])
 }
 
 pub(crate) async fn migrate(pool: &PgPool) -> Result<(), MigrateError> {

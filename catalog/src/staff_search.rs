@@ -14,11 +14,23 @@ const MAX_READ: i64 = 10_000;
 
 /// Returns the query for the column `words`: each word of the text begins a word of the product.
 pub(crate) fn words(search: &str) -> String {
+    query(search, |_| ":*")
+}
+
+/// Returns the same query for the index of `with_initials(words)`, where a letter is a whole word.
+pub(crate) fn indexed_words(search: &str) -> String {
+    query(search, |word| match word.chars().count() {
+        1 => "",
+        _ => ":*",
+    })
+}
+
+fn query(search: &str, suffix: impl Fn(&str) -> &'static str) -> String {
     let words = search
         .split(|c: char| c.is_whitespace() || c.is_ascii_punctuation())
         .filter(|word| !word.is_empty());
     words
-        .map(|word| format!("'{word}':*"))
+        .map(|word| format!("'{word}'{}", suffix(word)))
         .collect::<Vec<_>>()
         .join(" & ")
 }
@@ -64,18 +76,18 @@ impl Wanted<'_> {
         if let Some(owner) = self.owner {
             query.push(" and owner = ").push_bind(owner.as_str());
         }
-        match (self.search.map(words), way) {
+        match (self.search, way) {
             (None, _) => query.push(") product where true"),
-            (Some(words), Way::Newest) => query
+            (Some(search), Way::Newest) => query
                 .push(format_args!(
                     " order by number desc limit {MAX_READ}) product"
                 ))
                 .push(" where words @@ to_tsquery('simple', ")
-                .push_bind(words)
+                .push_bind(words(search))
                 .push(")"),
-            (Some(words), Way::Index) => query
-                .push(" and words @@ to_tsquery('simple', ")
-                .push_bind(words)
+            (Some(search), Way::Index) => query
+                .push(" and with_initials(words) @@ to_tsquery('simple', ")
+                .push_bind(indexed_words(search))
                 .push(") offset 0) product where true"),
         };
         if self.needs_variants {

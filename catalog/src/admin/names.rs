@@ -34,6 +34,9 @@ const MAX_TAGS: i64 = 20_000;
 /// Products whose tags are listed. A merchant who wants an older tag can type it.
 const NEWEST_PRODUCTS: i64 = 5_000;
 
+/// Older products whose spellings of a tag are compared.
+const MAX_TAGGED: i64 = 20;
+
 /// People can read through a list of this length.
 const MAX_LISTED: i64 = 100;
 
@@ -126,11 +129,13 @@ async fn skus_like(
     scope: &Scope,
     typed: &str,
 ) -> Result<Vec<String>, sqlx::Error> {
-    let find = "select distinct variant ->> 'sku' from (select content from product where words @@ to_tsquery('simple', $1) and ($3::text is null or owner = $3) limit $2) found,
-        jsonb_array_elements(content -> 'variants') variant limit $2";
+    let find = "select distinct variant ->> 'sku' from (
+            select variant from (select content from product where with_initials(words) @@ to_tsquery('simple', $1)
+                                     and ($3::text is null or owner = $3) offset 0) found,
+                jsonb_array_elements(content -> 'variants') variant limit $2) variants";
     let mut known = Vec::new();
     // All words first, and then any of them, because the typing error is in one.
-    let all = staff_search::words(typed);
+    let all = staff_search::indexed_words(typed);
     for query in [all.clone(), all.replace(" & ", " | ")] {
         if query.is_empty() {
             return Ok(known);
@@ -150,8 +155,8 @@ async fn skus_like(
     Ok(known)
 }
 
-/// Returns the tags of the newest products. If one of the texts is not among them, it reads all
-/// products, which takes seconds in a large shop.
+/// Returns the tags of the newest products, and those of older ones that differ from a text only
+/// in their case.
 async fn tags_like(
     sql: &mut PgConnection,
     scope: &Scope,
@@ -160,20 +165,23 @@ async fn tags_like(
     let newest = "select distinct jsonb_array_elements_text(content -> 'tags')
         from (select content from product where $3::text is null or owner = $3 order by number desc limit $1) newest limit $2";
     let newest = sqlx::query_scalar(newest).bind(NEWEST_PRODUCTS);
-    let known: Vec<String> = newest
+    let mut known: Vec<String> = newest
         .bind(MAX_TAGS)
         .bind(scope.as_argument())
         .fetch_all(&mut *sql)
         .await?;
-    if typed.iter().all(|tag| known.contains(tag)) {
-        return Ok(known);
-    }
-    let all = "select distinct jsonb_array_elements_text(content -> 'tags') from product where $2::text is null or owner = $2 limit $1";
-    sqlx::query_scalar(all)
-        .bind(MAX_TAGS)
-        .bind(scope.as_argument())
-        .fetch_all(sql)
-        .await
+    let older: Vec<&String> = typed.iter().filter(|tag| !known.contains(tag)).collect();
+    // Without `offset 0`, PostgreSQL would read all products for a tag that none has.
+    let find = "select distinct tag from unnest($1::text[]) typed,
+        lateral (select content from (select content from product where lower(content ->> 'tags')::jsonb ? lower(btrim(typed))
+                                          and ($2::text is null or owner = $2) offset 0) tagged limit $3) found,
+        jsonb_array_elements_text(content -> 'tags') tag where lower(tag) = lower(btrim(typed))";
+    let found = sqlx::query_scalar::<_, String>(find).persistent(false);
+    let found = found.bind(older).bind(scope.as_argument()).bind(MAX_TAGGED);
+    known.extend(found.fetch_all(sql).await?);
+    known.sort_unstable();
+    known.dedup();
+    Ok(known)
 }
 
 /// Finds the SKUs, tags and categories that staff typed, in any case. Products that are not on sale

@@ -189,6 +189,28 @@ async fn a_name_in_other_letters_is_found() {
 }
 
 #[tokio::test]
+async fn an_old_product_is_found_by_its_tag_and_by_single_letters() {
+    let staff = Staff::start().await;
+    let old = json!({"title": "Quince \u{dc}bertopf", "tags": ["Autumn 2019"]});
+    assert_eq!(staff.create(&old).await.status(), StatusCode::CREATED);
+    let sql = sqlx::PgPool::connect(&staff.database.url).await.unwrap();
+    let newer = "insert into product (id, content_hash, content)
+        select gen_random_uuid(), '', content || jsonb_build_object('handle', 'pot-' || nth, 'title', 'Pot', 'tags', '[]'::jsonb)
+        from product, generate_series(1, 5001) nth";
+    sqlx::query(newer).execute(&sql).await.unwrap();
+
+    let request = staff.request(Method::POST, "/admin/v1/products/names");
+    let request = request.json(&json!({"tags": ["autumn 2019", "winter"]}));
+    let names: Value = request.send().await.unwrap().json().await.unwrap();
+    assert_eq!(names["tags"]["autumn 2019"]["name"], "Autumn 2019");
+    assert_eq!(names["tags"]["winter"]["name"], Value::Null);
+    for (typed, count) in [("Q+%C3%BC", 1), ("qui+%C3%BC", 1), ("q+p", 0)] {
+        let found = staff.json(&format!("{PRODUCTS}?q={typed}")).await;
+        assert_eq!(found["items"].as_array().unwrap().len(), count, "{typed}");
+    }
+}
+
+#[tokio::test]
 async fn variants_are_found_by_words_and_by_skus() {
     let staff = Staff::start().await;
     let variant = |position: u32, size: &str| json!({"position": position, "options": [size], "price": {"amount": 900, "currency": "USD"}});
