@@ -204,7 +204,7 @@ async fn an_old_product_is_found_by_its_tag_and_by_single_letters() {
     let names: Value = request.send().await.unwrap().json().await.unwrap();
     assert_eq!(names["tags"]["autumn 2019"]["name"], "Autumn 2019");
     assert_eq!(names["tags"]["winter"]["name"], Value::Null);
-    for (typed, count) in [("Q+%C3%BC", 1), ("qui+%C3%BC", 1), ("q+p", 0)] {
+    for (typed, count) in [("Q+%C3%9C", 1), ("qui+%C3%9C", 1), ("q+p", 0)] {
         let found = staff.json(&format!("{PRODUCTS}?q={typed}")).await;
         assert_eq!(found["items"].as_array().unwrap().len(), count, "{typed}");
     }
