@@ -320,6 +320,7 @@ impl Sender<'_> {
             None => (self.send(path, form).await?, counts),
         };
         check_outcomes(&answer)?;
+        let counts = counts::of_owner(counts, &answer);
         if let Err(refused) = self.count(form, &counts).await {
             return without_stock(form, &answer, refused);
         }

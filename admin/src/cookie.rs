@@ -18,6 +18,9 @@ const MAX_AGE_S: u32 = 12 * 60 * 60;
 /// Separates the secret in the cookie from the role that the colleague tries.
 pub(crate) const AS: char = '~';
 
+/// In place of a role, this and a short name say for which seller the colleague acts.
+pub(crate) const FOR_SELLER: char = '@';
+
 /// The secret in the cookie. It can end with a role, which `Services::token` understands.
 pub(crate) fn of(headers: &HeaderMap) -> Option<&str> {
     value(headers, COOKIE)

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
+use storefront_types::{SELLER_PREFIX, SellerId};
 
 use crate::{
     form::{Form, WrongField},
@@ -126,6 +127,16 @@ pub(crate) fn spread(counts: Vec<Count>, sku: &str, others: &[String]) -> Vec<Co
         false => vec![count],
     };
     counts.into_iter().flat_map(each).collect()
+}
+
+/// Gives the SKUs of new variants the beginning that the catalog has given them.
+pub(crate) fn of_owner(mut counts: Vec<Count>, product: &Value) -> Vec<Count> {
+    let owner = product["owner"].as_str();
+    if let Some(owner) = owner.and_then(|owner| owner.parse::<SellerId>().ok()) {
+        let typed = counts.iter_mut().filter(|count| !count.sku.starts_with(SELLER_PREFIX));
+        typed.for_each(|count| count.sku.insert_str(0, &owner.sku_prefix()));
+    }
+    counts
 }
 
 /// Returns the requests that set the units, each for one location.

@@ -264,6 +264,8 @@ impl Services {
         let (own, role) = secret.split_once(cookie::AS).unwrap_or((secret, ""));
         let path = if role.is_empty() {
             admin::TOKEN.to_owned()
+        } else if let Some(seller) = role.strip_prefix(cookie::FOR_SELLER) {
+            format!("{}?as_seller={seller}", admin::TOKEN)
         } else {
             format!("{}?as_role={role}", admin::TOKEN)
         };

@@ -1,6 +1,7 @@
 //! The names of fields as staff know them. Services name fields by their paths. Pure.
 
 use fluent_bundle::FluentArgs;
+use storefront_types::SellerId;
 
 use crate::words::{self, t};
 
@@ -29,6 +30,7 @@ pub(crate) fn label(path: &str) -> String {
         }
         _ => ("", "", path),
     };
+    let entry = SellerId::split_sku(entry).map_or(entry, |(_, own)| own);
     let field = field
         .trim_end_matches(".amount")
         .trim_end_matches(".currency");

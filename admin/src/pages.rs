@@ -22,6 +22,7 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize;
 use serde_json::Value as Json;
 use storefront_service::{Context, ProblemResponse, invalid};
+use storefront_token::Permission;
 use storefront_types::CallContext;
 use texts::zone::Zone;
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
@@ -106,6 +107,9 @@ const NEW_DISCOUNT: &str = "/discounts/new";
 const DISCOUNT: &str = "/discounts/{id}";
 
 const STAFF: (&str, &str) = ("colleagues", "staff");
+const SELLERS: (&str, &str) = ("sellers", "sellers");
+/// Says whether the shop has sellers. A seller gets its own record. Every page shows it.
+const FIRST_SELLER: (&str, &str) = ("first_seller", "sellers?limit=1");
 const MARKETS: (&str, &str) = ("markets", "markets?limit=200");
 const CATEGORIES: (&str, &str) = ("categories", "categories");
 /// Its answer has the locations of the whole stock.
@@ -132,6 +136,8 @@ pub(crate) const ALL: &[Page] = &[
             ("latest", "orders?sort=-placed_at&limit=6"),
             ("reviews", "reviews?state=pending&limit=100"),
             ("webhooks", "webhooks"),
+            ("newest", "products?limit=1"),
+            SELLERS,
             ("late", "late-parts"),
             BUSY,
             UNDELIVERED,
@@ -193,7 +199,7 @@ pub(crate) const ALL: &[Page] = &[
         Some("payments?state=failed"),
         &[("awaited", "awaited-payments?limit=200")],
     ),
-    page("/products", "products.html", Some("products?{query}"), &[]),
+    page("/products", "products.html", Some("products?{query}"), &[SELLERS]),
     page(
         "/products/new",
         "product_new.html",
@@ -225,6 +231,7 @@ pub(crate) const ALL: &[Page] = &[
             MARKETS,
             CATEGORIES,
             KNOWN,
+            SELLERS,
             ("changes", "audit?object=product:{id}&limit=10"),
         ],
     ),
@@ -338,6 +345,8 @@ pub(crate) const ALL: &[Page] = &[
             ("visits", "sales/visits?from={from}&to={to}"),
         ],
     ),
+    page("/sellers", "sellers.html", Some("sellers"), &[("demands", "seller-rules")]),
+    page("/sellers/{id}", "seller.html", Some("sellers/{id}"), &[STAFF, ("people", "staff?seller={id}")]),
     page("/messages", "undelivered.html", Some(UNDELIVERED.1), &[]),
     page("/operations", "operations.html", Some("status"), &[]),
     page("/settings", "shop.html", Some("shop"), &[]),
@@ -452,6 +461,7 @@ templates! {
     "operations.html", "order.html", "order_batch.html", "order_new.html", "order_parts.html", "orders.html", "packing_slips.html", "payments.html", "plain.html",
     "problem.html", "product.html", "product_new.html", "product_table.html", "products.html", "refused.html", "results.html", "reviews.html",
     "roles.html", "sales.html", "search.html", "secret.html", "settings.html", "shop.html", "sign_in.html", "sign_ins.html", "staff.html",
+    "seller.html", "seller_parts.html", "sellers.html",
     "stock.html", "stocks.html", "tax.html", "taxes.html", "tracking.html", "undelivered.html", "waiting.html", "webhook.html", "webhooks.html",
 }
 
@@ -809,7 +819,7 @@ pub(crate) async fn show(
     let parts = join_all(
         page.parts
             .iter()
-            .chain([&WORK])
+            .chain([&WORK, &FIRST_SELLER])
             .map(|(name, path)| async { (*name, reader.part(path).await) }),
     );
     let operations = async {
@@ -896,13 +906,21 @@ pub(crate) async fn show(
         .iter()
         .find(|(name, _)| *name == "id")
         .map(|(_, id)| id.to_owned());
+    let first_seller = parts.get(FIRST_SELLER.0).and_then(Option::as_ref);
+    let has_sellers = first_seller.is_some_and(|first| first["items"][0].is_object());
+    // The forms of a shop without sellers have no permissions for them.
+    let mut grantable = reader.staff.all_permissions();
+    grantable.retain(|permission| has_sellers || ![Permission::Sellers, Permission::Payouts].contains(permission));
     let content = context! {
+        has_sellers, grantable => Serde(grantable),
         id, zone => zone.to_string(), staff => Serde(&*reader.staff), may => Serde(reader.staff.all_permissions()), path => page.path, own_path => uri.path(), main => Serde(main), shop => Serde(shop),
         selects_all, picking => Serde(picking), rules => Serde(rules),
         sales => Serde(sales), chart => Serde(chart), operations => Serde(operations), done => done.first().map(|(_, value)| value), undo => undo.iter().map(|(_, value)| value).collect::<Value>(), query => Serde(query), given => Serde(given),
         ..Value::from_pairs(parts.into_iter().map(|(name, part)| (name, Value::from(Serde(part)))))
     };
-    view::in_zone(&zone, || render(page.template, content))
+    view::for_seller(reader.staff.seller.as_ref(), || {
+        view::in_zone(&zone, || render(page.template, content))
+    })
 }
 
 /// Shows a page about selected orders. Many orders make a form that is too long for an address.
@@ -929,8 +947,10 @@ pub(crate) async fn drill(
     Path(name): Path<String>,
     headers: HeaderMap,
 ) -> Response {
-    if let Err(response) = session::staff(&services, &context, &headers).await {
-        return response;
+    match session::staff(&services, &context, &headers).await {
+        Ok(staff) if staff.seller.is_none() => {}
+        Ok(_) => return StatusCode::NOT_FOUND.into_response(),
+        Err(response) => return response,
     }
     let policy = "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'";
     match services.operations.report(&name).await {

@@ -11,10 +11,10 @@ use axum::{
 use http::{HeaderMap, Method, StatusCode};
 use serde::Deserialize;
 use storefront_service::{Context, ProblemResponse};
-use storefront_types::{CallContext, ProblemType};
+use storefront_types::{CallContext, ProblemType, SellerId};
 
 use crate::{
-    cookie::{self, AS, from_this_site},
+    cookie::{self, AS, FOR_SELLER, from_this_site},
     forward::{Call, MAX_BODY_BYTES, Services, body},
     language::Language,
 };
@@ -76,14 +76,17 @@ pub(crate) async fn sign_in(
 
 #[derive(Deserialize)]
 pub(crate) struct SeeAs {
+    #[serde(default)]
     role: String,
+    seller: Option<SellerId>,
 }
 
-/// Shows the dashboard as colleagues with another role see it. An empty role ends this.
+/// Shows the dashboard as colleagues with another role see it, or acts for a seller. An empty role
+/// ends both.
 pub(crate) async fn see_as(
     State(services): State<Arc<Services>>,
     headers: HeaderMap,
-    Form(SeeAs { role }): Form<SeeAs>,
+    Form(SeeAs { role, seller }): Form<SeeAs>,
 ) -> Result<Response, ProblemResponse> {
     from_this_site(&headers)?;
     let secret = cookie::of(&headers)
@@ -92,7 +95,9 @@ pub(crate) async fn see_as(
     let is_role = role
         .bytes()
         .all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-');
-    let secret = if role.is_empty() || !is_role {
+    let secret = if let Some(seller) = seller {
+        format!("{secret}{AS}{FOR_SELLER}{seller}")
+    } else if role.is_empty() || !is_role {
         secret.to_owned()
     } else {
         format!("{secret}{AS}{role}")

@@ -3,6 +3,7 @@
 use std::collections::{BTreeSet, HashMap};
 
 use serde_json::{Map, Value, json};
+use storefront_types::SellerId;
 use texts::{clean, code};
 
 use crate::{form::WrongField, typed, words::t};
@@ -150,7 +151,8 @@ pub(crate) fn all(
     let mut with_values: HashMap<Vec<String>, (&String, Vec<String>)> = HashMap::new();
     for (sku, variant) in &known {
         let values = values_of(variant, &options, &choices);
-        taken.insert(code::fold(sku));
+        let own = SellerId::split_sku(sku).map_or(sku.as_str(), |(_, own)| own);
+        taken.extend([code::fold(sku), code::fold(own)]);
         // Old products can have two variants with the same values.
         others.extend(with_values.insert(folded(&values), (sku, values)));
     }

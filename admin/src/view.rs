@@ -6,7 +6,7 @@ use minijinja::{
     AutoEscape, Environment, UndefinedBehavior, Value, escape_formatter,
     value::{Kwargs, Serde},
 };
-use storefront_types::{Currency, Money};
+use storefront_types::{Country, Currency, Money, SellerId};
 use texts::zone::{self, Zone};
 use time::{OffsetDateTime, format_description::well_known::Rfc3339, macros::format_description};
 
@@ -45,6 +45,34 @@ thread_local! {
     /// The time zone of the shop, while this thread renders a page. Macros do not see the values of
     /// their page.
     static ZONE: RefCell<Zone> = RefCell::default();
+
+    /// The seller for whom this thread renders a page.
+    static SELLER: RefCell<Option<SellerId>> = const { RefCell::new(None) };
+}
+
+/// Renders a page for a seller, or for the shop's own staff.
+pub(crate) fn for_seller<T>(seller: Option<&SellerId>, render: impl FnOnce() -> T) -> T {
+    SELLER.replace(seller.cloned());
+    let rendered = render();
+    SELLER.take();
+    rendered
+}
+
+/// A seller reads its SKUs without their beginning. The shop's staff need it to tell them apart.
+fn sku(sku: Option<String>) -> String {
+    let sku = sku.unwrap_or_default();
+    match SellerId::split_sku(&sku) {
+        Some((_, own)) if SELLER.with_borrow(Option::is_some) => own.to_owned(),
+        _ => sku,
+    }
+}
+
+/// The codes of the EU's member states, in the order of their names.
+fn eu_countries() -> Vec<String> {
+    let formats = formats();
+    let mut codes: Vec<String> = Country::of_eu().map(|code| code.to_string()).collect();
+    codes.sort_by_cached_key(|code| formats.country(code).replace('Ö', "O"));
+    codes
 }
 
 /// Renders a page whose times are those of a zone.
@@ -148,6 +176,11 @@ pub(crate) fn environment() -> Environment<'static> {
         formats().country(&code).to_owned()
     });
     pages.add_function("zones", zones);
+    pages.add_function("eu_countries", eu_countries);
+    pages.add_function("own_seller", || {
+        SELLER.with_borrow(|seller| seller.as_ref().map(SellerId::to_string))
+    });
+    pages.add_filter("sku", sku);
     pages.add_filter("count", |number: u64| {
         let formats = formats();
         match number {

@@ -23,7 +23,7 @@ macro_rules! areas {
 
 areas! {
     "common", "customers", "deliveries", "discounts", "fields", "home", "import", "messages", "operations", "orders",
-    "products", "refusals", "sales", "scripts", "services", "settings", "staff", "stock",
+    "products", "refusals", "sales", "scripts", "sellers", "services", "settings", "staff", "stock",
 }
 
 type Bundle = FluentBundle<FluentResource>;

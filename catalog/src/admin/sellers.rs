@@ -12,13 +12,13 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use sqlx::{PgConnection, PgPool, PgTransaction};
 use storefront_service::{
-    ProblemResponse, Staff, StrictJson, audit, expected_version, invalid, merge_patch, private,
+    ProblemResponse, Staff, StrictJson, StrictQuery, audit, expected_version, invalid, merge_patch, private,
     with_etag,
 };
 use storefront_token::Scope;
 use storefront_types::{Page, Problem, ProblemType, SellerId};
 use time::OffsetDateTime;
-use utoipa::ToSchema;
+use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
 use super::{search_settings, shop::notify};
@@ -61,6 +61,15 @@ pub(super) struct NewDecision {
     ends_on: Option<String>,
 }
 
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(super) struct SellersQuery {
+    /// Only the first ones. By default, the list has all.
+    #[param(maximum = 65_535)]
+    limit: Option<u16>,
+}
+
 /// Locks a seller that the caller may see.
 async fn find(sql: &mut PgConnection, staff: &Staff, id: &str) -> Result<Stored, ProblemResponse> {
     let id = id.parse::<SellerId>().ok();
@@ -83,13 +92,13 @@ async fn replaced(mut sql: PgTransaction<'_>, before: &Stored, mut after: Stored
 }
 
 /// Lists all sellers by name. A seller sees only itself.
-#[utoipa::path(get, path = paths::SELLERS, extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))),
+#[utoipa::path(get, path = paths::SELLERS, params(SellersQuery), extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))),
     responses((status = 200, body = Page<SellerRecord>)))]
-pub(super) async fn list(State(pool): State<PgPool>, staff: Staff) -> Answer {
+pub(super) async fn list(State(pool): State<PgPool>, staff: Staff, StrictQuery(query): StrictQuery<SellersQuery>) -> Answer {
     let mut sql = pool.acquire().await.map_err(unavailable)?;
     let rules = store::rules(&mut sql).await.map_err(unavailable)?;
     let scope = staff.scope();
-    let sellers = store::list(&mut sql, scope.as_argument()).await;
+    let sellers = store::list(&mut sql, scope.as_argument(), query.limit).await;
     let sellers = sellers.map_err(unavailable)?;
     let today = OffsetDateTime::now_utc().date();
     let records = sellers.iter().map(|seller| seller.record(rules, today));

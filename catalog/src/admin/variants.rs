@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use sqlx::{PgPool, Row, postgres::PgRow, types::Json};
 use storefront_service::{ProblemResponse, Staff, StrictQuery, invalid, page_limit, private};
 use storefront_token::Scope;
-use storefront_types::{Money, Page, ProductId, Sku};
+use storefront_types::{Money, Page, ProductId, SellerId, Sku};
 use texts::clean;
 use utoipa::{IntoParams, ToSchema};
 
@@ -33,6 +33,8 @@ pub(super) struct VariantQuery {
     /// some variants of a product, the list leaves out its others.
     q: Option<String>,
     state: Option<ProductState>,
+    /// Only the products of this seller. A seller always gets its own ones.
+    seller: Option<SellerId>,
     /// At most 200.
     #[param(minimum = 1, maximum = 200)]
     limit: Option<u32>,
@@ -155,7 +157,7 @@ pub(super) async fn list_variants(
     let wanted = Wanted {
         search: search.as_deref(),
         state: query.state,
-        owner: scope.seller(),
+        owner: scope.seller().or(query.seller.as_ref()),
         before: after.map(|(number, _)| number.saturating_add(1)),
         needs_variants: true,
         products: limit + 2,

@@ -88,10 +88,11 @@ pub(crate) async fn rules(sql: &mut PgConnection) -> Result<SellerRules, sqlx::E
 pub(crate) async fn list(
     sql: &mut PgConnection,
     only: Option<&str>,
+    limit: Option<u16>,
 ) -> Result<Vec<Stored>, sqlx::Error> {
     let list =
-        "select * from seller where $1::text is null or id = $1 order by details ->> 'name', id";
-    let rows = sqlx::query(list).bind(only).fetch_all(sql).await?;
+        "select * from seller where $1::text is null or id = $1 order by details ->> 'name', id limit $2";
+    let rows = sqlx::query(list).bind(only).bind(limit.map(i64::from)).fetch_all(sql).await?;
     rows.iter().map(stored).collect()
 }
 

@@ -28,7 +28,7 @@ impl Watch {
             let mut sql = pool.begin().await?;
             let rules = store::rules(&mut sql).await?;
             let mut sellers = Sellers::default();
-            for seller in store::list(&mut sql, None).await? {
+            for seller in store::list(&mut sql, None, None).await? {
                 let record = seller.record(rules, today);
                 if record.is_selling != seller.is_listed {
                     set_listed(&mut sql, &seller.id, record.is_selling).await?;

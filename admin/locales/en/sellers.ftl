@@ -1,0 +1,120 @@
+## Lists and forms
+
+sellers = Sellers
+role-seller = seller
+sellers-none = Other companies can sell in your shop. They add their goods and ship them, and shoppers pay once for all.
+sellers-add = Add a seller
+sellers-add-help = On the next page, you invite a person who fills in the rest. Only companies in the EU can sell.
+sellers-company = Name of the company
+sellers-short-name = Short name
+sellers-short-name-help = The short name is a part of the seller’s address in the shop and of its SKUs, such as oilmill. It never changes.
+sellers-language = Language of e-mails
+sellers-checks = Checks of sellers
+sellers-checks-help = The Digital Services Act requires a phone number, a register number, a promise and a check of the identity before a seller sells. Micro and small companies are exempt.
+sellers-exempt = My company is exempt. Sellers need only an imprint
+sellers-balance = Balance
+sellers-act = Act for this seller
+sellers-acting = You act for <b>{ $name }</b>.
+sellers-details = Company
+sellers-details-public = Shoppers see these details
+sellers-address = Street, postcode and city
+sellers-same-country = The same country
+sellers-vat-number = VAT number
+sellers-register-help = A company that is in no register writes “not registered”. Invoices need the VAT number.
+sellers-checked-again = If you change the name, the country or one of these numbers, the shop must check them again, and your sales can stop until then.
+sellers-imprint = More for the imprint, such as who represents the company
+sellers-return-address = Address for returns, if it is another one
+sellers-promise = The company promises to offer only goods that comply with the law of the EU
+sellers-people = Who signs in
+sellers-nobody = Nobody is invited yet.
+sellers-person = Name of the person
+sellers-person-email = E-mail address of the person
+sellers-identity = Identity
+sellers-identity-help = Compare the details and the bank account with an identity document and the register. Keep the copies outside the shop.
+sellers-identity-confirm = I have checked the identity
+sellers-identity-checked = Checked on { $day }
+sellers-selling = Selling
+sellers-reason = Reason, which the seller gets by e-mail
+sellers-last-day = Last day, if the contract ends
+sellers-decide = Change the state
+sellers-incomplete = Not selling yet
+sellers-missing = Shoppers see the goods as soon as the shop has:
+sellers-complete = Complete the details
+sellers-ends-on = The last day of the contract is { $day }.
+sellers-first-product = You have no products yet.
+sellers-waits-for-check = <b>{ $name }</b> can sell as soon as you have checked its identity.
+sellers-all = All sellers
+sellers-colleagues-help = Each colleague can do everything that you can.
+
+## Products
+
+sellers-sold-by = Sold by { $name }
+sellers-manufacturer = Manufacturer, with postal and e-mail address
+sellers-warnings = Warnings and safety information
+sellers-safety-help = Shoppers see both. A product without warnings says so.
+sellers-copy = Copy to a seller
+sellers-copy-help = The seller gets a draft with its own SKUs and without stock. This product stays as it is.
+sellers-copy-now = Copy
+
+## States, and what a seller lacks
+
+standing-active = Selling
+standing-paused = Paused
+standing-blocked = Blocked
+standing-closed = Closed
+stopped-paused = Sales are paused. Open orders still need their parcels.
+stopped-blocked = The shop has blocked the sales.
+stopped-closed = The contract has ended.
+decide-active = Sell
+decide-paused = Pause
+decide-blocked = Block
+decide-closed = End the contract
+shop-decides-active = Also takes back an end of the contract
+shop-decides-paused = The goods disappear for a while
+shop-decides-blocked = The goods disappear at once, because of a breach
+shop-decides-closed = In 30 days, or on a later day
+seller-decides-active = Shoppers see your goods again
+seller-decides-paused = For example during a holiday
+seller-decides-closed = At once, or after the last day. Only the shop can undo this
+lacks-address = the address
+lacks-phone = a phone number
+lacks-register_number = the register number
+lacks-promises_lawful_goods = the promise to offer only lawful goods
+lacks-identity_check = the owner’s check of the identity
+
+## Fields
+
+field-phone = Phone number
+field-ships_from = Parcels start in
+field-register_number = Register and number
+field-imprint = Imprint
+field-return_address = Address for returns
+field-ends_on = Last day
+field-owner = Seller
+field-manufacturer = Manufacturer
+field-warnings = Warnings
+
+## Sentences of the services
+
+service-sellers-cannot = sellers cannot do this; ask the shop's owner
+service-seller-outside-eu = the shop accepts only sellers who are established in the EU and ship from there, because it would owe the VAT of others
+service-seller-needs-name = a seller needs the name of its company
+service-seller-needs-country = choose the country in which the seller is established
+service-seller-short-name = use 2 to { $most } small letters, digits and hyphens, such as oilmill
+service-seller-taken = another seller has this short name; choose another one
+service-seller-too-many = a shop has at most 1,000 sellers
+service-seller-reserved = the product "{ $title }" has the SKU { $sku }, and SKUs that begin with seller: would belong to a seller; give it another SKU first
+service-seller-unknown = the shop has no such seller
+service-seller-needs-reason = give the reason; the seller has a right to it, and receives it by e-mail
+service-seller-long-reason = use at most 2,000 characters
+service-seller-no-date = only the end of a contract has a date
+service-seller-past-day = choose a day that has not passed
+service-seller-notice = a seller has a right to 30 days' notice; to stop its sales at once, block it
+service-seller-sku-reserved = only the goods of sellers have SKUs that begin with seller:; choose another one
+service-seller-sku-foreign = this is no SKU of the product's seller; choose another one
+service-seller-sku-long = the SKU { $sku } is too long; choose a shorter one
+service-seller-ships = sellers sell only goods that they ship
+service-seller-manufacturer = a seller's product on sale needs the name and addresses of its manufacturer
+service-seller-warnings = a seller's product on sale needs its warnings, or a statement that it has none
+service-seller-becomes-draft = the product becomes a draft; to sell it, fill in the columns "Manufacturer Address" and "Warnings"
+service-seller-full = a seller has at most 100 colleagues and API keys; remove one first
