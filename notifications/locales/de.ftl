@@ -147,3 +147,18 @@ part-return-requested-subject = Eine Rücksendung zur Bestellung { $number } bei
 part-return-requested-lead = Jemand schickt diese Artikel an Ihre Rücksendeadresse.
 part-return-requested-note = Tragen Sie sie im Dashboard ein, sobald sie ankommen. Dann wird das Geld erstattet.
 part-due = Zugesagte Ankunft bis
+
+# Messages to a seller about a decision of the shop
+seller-reason = Unser Grund: { $reason }
+seller-active-subject = Sie können bei { $shop } verkaufen
+seller-active-lead = Wir haben alle Beschränkungen für den Verkauf von { $seller } aufgehoben. Der Vertrag läuft weiter.
+seller-active-note = Das Dashboard zeigt, ob sonst noch etwas fehlt.
+seller-paused-subject = Ihr Verkauf bei { $shop } pausiert
+seller-paused-lead = Wir haben den Verkauf von { $seller } pausiert, daher sehen Kunden Ihre Produkte nicht mehr.
+seller-paused-note = Bitte erledigen Sie Ihre offenen Bestellungen. Wenn Sie nicht einverstanden sind, schreiben Sie uns, und wir prüfen es erneut.
+seller-blocked-subject = Ihr Verkauf bei { $shop } ist gesperrt
+seller-blocked-lead = Wir haben den Verkauf von { $seller } gesperrt, daher sehen Kunden Ihre Produkte nicht mehr.
+seller-blocked-note = Sie können sich weiter anmelden und Ihre Bestellungen und Ihr Guthaben sehen. Wenn Sie nicht einverstanden sind, schreiben Sie uns, und wir prüfen es erneut.
+seller-closed-subject = Ihr Vertrag mit { $shop } endet am { $day }
+seller-closed-lead = Wir kündigen den Vertrag mit { $seller }. Sein letzter Tag ist der { $day }.
+seller-closed-note = Bitte erledigen Sie Ihre offenen Bestellungen. Wenn Sie nicht einverstanden sind, schreiben Sie uns, und wir prüfen es erneut.

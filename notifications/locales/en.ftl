@@ -147,3 +147,18 @@ part-return-requested-subject = A return for order { $number } at { $shop }
 part-return-requested-lead = A customer sends these items back to your return address.
 part-return-requested-note = Record them in the dashboard when they arrive. The customer then gets the money back.
 part-due = Promised to arrive by
+
+# Messages to a seller about a decision of the shop
+seller-reason = Our reason: { $reason }
+seller-active-subject = You can sell at { $shop }
+seller-active-lead = We have lifted all limits on the sales of { $seller }. The contract continues.
+seller-active-note = The dashboard shows whether anything else is missing.
+seller-paused-subject = Your sales at { $shop } are paused
+seller-paused-lead = We have paused the sales of { $seller }, so shoppers no longer see your products.
+seller-paused-note = Please finish your open orders. If you disagree, write to us, and we will look at it again.
+seller-blocked-subject = Your sales at { $shop } are blocked
+seller-blocked-lead = We have blocked the sales of { $seller }, so shoppers no longer see your products.
+seller-blocked-note = You can still sign in, and see your orders and your balance. If you disagree, write to us, and we will look at it again.
+seller-closed-subject = Your contract with { $shop } ends on { $day }
+seller-closed-lead = We end the contract with { $seller }. Its last day is { $day }.
+seller-closed-note = Please finish your open orders. If you disagree, write to us, and we will look at it again.

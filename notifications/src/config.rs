@@ -36,6 +36,10 @@ pub struct ServeArgs {
     /// host:port of the instances of `orders`, separated by commas, the nearest first
     #[arg(long, env = "ORDERS", value_delimiter = ',', required = true)]
     pub orders: Vec<String>,
+    /// host:port of the catalogs, separated by commas, the nearest first. Without them, sellers get
+    /// no e-mail when the shop pauses, blocks or closes them
+    #[arg(long, env = "CATALOG", value_delimiter = ',')]
+    pub catalog: Vec<String>,
     /// Address of the shop for browsers. Its edges forward the page behind the link "this was not
     /// me"
     #[arg(long, env = "PUBLIC_URL", default_value = "http://localhost")]

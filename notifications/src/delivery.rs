@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use catalog_api::SellerNotice;
 use notifications_api::{NoticeDetails, NoticeKind, Recipient};
 use orders_api::{ConsumerRules, Contact, OrderWithBrowsers, PushSubscription};
 use serde::Deserialize;
@@ -15,6 +16,7 @@ use crate::{
     provider::{Providers, SendError},
     queue::{Claimed, CodeData, Queue},
     recipient::Target,
+    seller_notice::SELLER_NOTICE,
     seller_part::{PartFacts, PartNews},
     stop::{StopList, Topic},
 };
@@ -85,6 +87,10 @@ impl Delivery {
                     Letter::newsletter(texts, &self.shop, confirm, stop),
                     Some(Topic::Newsletter),
                 )
+            }
+            SELLER_NOTICE => {
+                let notice = SellerNotice::deserialize(&message.data)?;
+                (Letter::seller_notice(texts, &self.shop, &notice), None)
             }
             MESSAGE => (
                 Letter::message(texts, &self.shop, &message.data, None),

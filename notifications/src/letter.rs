@@ -434,6 +434,19 @@ impl Letter {
         Self::account(texts, shop, kind.as_str(), &values)
     }
 
+    pub(crate) fn seller_notice(texts: &Texts, shop: &str, notice: &catalog_api::SellerNotice) -> Self {
+        let decision = &notice.decision;
+        let day = texts.day(decision.ends_on.as_deref().unwrap_or_default());
+        let values = [("seller", notice.name.as_str()), ("day", &day)];
+        let kind = format!("seller-{}", decision.state.as_str());
+        let mut letter = Self::email(texts, shop, &kind, &values);
+        if !decision.reason.is_empty() {
+            let reason = texts.get("seller-reason", &[("reason", &decision.reason)]);
+            letter.lead = format!("{} {reason}", letter.lead);
+        }
+        letter
+    }
+
     pub(crate) fn back_in_stock(
         texts: &Texts,
         shop: &str,

@@ -20,6 +20,7 @@ mod provider;
 mod queue;
 mod receipt;
 mod recipient;
+mod seller_notice;
 mod seller_part;
 mod serve;
 mod staff;

@@ -20,6 +20,7 @@ use crate::{
     orders::Orders,
     provider::{MailServer, Providers, PushServices, SmsGateway},
     queue::Queue,
+    seller_notice::watch_sellers,
     staff,
     state::Api,
     stop::StopList,
@@ -100,6 +101,7 @@ pub async fn serve(
         delivery,
         events,
         webhooks,
+        args.catalog.clone(),
         readiness.clone(),
     )));
     let access = PortAccess::of_services();
@@ -130,13 +132,14 @@ fn providers(args: &ServeArgs, push: Arc<PushServices>) -> anyhow::Result<Provid
 }
 
 /// Never returns.
-async fn work(delivery: Arc<Delivery>, events: Events, webhooks: Webhooks, readiness: Readiness) {
+async fn work(delivery: Arc<Delivery>, events: Events, webhooks: Webhooks, catalogs: Vec<String>, readiness: Readiness) {
     until_prepared(&readiness, || prepare(&delivery)).await;
     tokio::join!(
         events.follow(),
         webhooks.work(),
         tidy(&delivery.queue),
         watch_stock(&delivery.queue, &delivery.orders),
+        watch_sellers(&delivery.queue, &catalogs),
         run_workers(&delivery)
     );
 }

@@ -159,6 +159,15 @@ impl Texts {
         Formats::of(self.language).minute(at)
     }
 
+    /// Writes a day such as `2027-01-31` as the language does.
+    pub(crate) fn day(&self, day: &str) -> String {
+        let format = time::macros::format_description!("[year]-[month]-[day]");
+        match time::Date::parse(day, format) {
+            Ok(day) => Formats::of(self.language).day(day.midnight().assume_utc()),
+            Err(_) => day.to_owned(),
+        }
+    }
+
     /// The time on the clocks of a zone, with its name.
     pub(crate) fn date_in(&self, at: OffsetDateTime, zone: Option<&Zone>) -> String {
         match zone {

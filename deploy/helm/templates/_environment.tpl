@@ -72,6 +72,7 @@ REGION: {{ .Values.region }}
 DATABASE_URL: {{ include "environment.database" (list . "notifications") }}
 REDIS_URL: {{ .Values.redis.url }}
 ORDERS: {{ include "storefront.addresses" (list . "orders" 8000) }}
+CATALOG: {{ include "storefront.addresses" (list . "catalog" 8000) }}
 PUBLIC_URL: {{ .Values.shop.url }}
 TOKEN_KEYS_FILE: /secrets/token-keys/token-keys.json
 {{- if .Values.services.mailbox.replicas }}

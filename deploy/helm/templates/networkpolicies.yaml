@@ -4,7 +4,7 @@
   "edge" list
   "admin" list
   "orders" (list "edge" "catalog" "accounts" "notifications" "admin")
-  "catalog" (list "edge" "orders" "accounts" "admin" "catalog")
+  "catalog" (list "edge" "orders" "accounts" "notifications" "admin" "catalog")
   "accounts" (list "edge" "admin")
   "notifications" (list "edge" "accounts" "admin")
   "mailbox" (list "notifications")

@@ -12,4 +12,5 @@ mod push;
 mod receipts;
 mod requests;
 mod running;
+mod seller_notices;
 mod webhooks;

@@ -28,6 +28,7 @@ impl Nodes<'_> {
                 .map(at)
         };
         let orders = self.reach_each(&service, "orders", &self.orders)?;
+        let catalogs = self.reach_catalogs(&service)?;
         let (http, _, smtp) = self.mailbox;
         let smtp = format!("smtp://{}", reach("mailbox", self.region(0), "smtp", smtp)?);
         let sms = format!("http://{}", reach("mailbox", self.region(0), "", http)?);
@@ -40,6 +41,8 @@ impl Nodes<'_> {
             &redis,
             "--orders",
             &orders,
+            "--catalog",
+            &catalogs,
             "--public-url",
             &public,
         ]));
