@@ -133,7 +133,9 @@ pub(crate) fn spread(counts: Vec<Count>, sku: &str, others: &[String]) -> Vec<Co
 pub(crate) fn of_owner(mut counts: Vec<Count>, product: &Value) -> Vec<Count> {
     let owner = product["owner"].as_str();
     if let Some(owner) = owner.and_then(|owner| owner.parse::<SellerId>().ok()) {
-        let typed = counts.iter_mut().filter(|count| !count.sku.starts_with(SELLER_PREFIX));
+        let typed = counts
+            .iter_mut()
+            .filter(|count| !count.sku.starts_with(SELLER_PREFIX));
         typed.for_each(|count| count.sku.insert_str(0, &owner.sku_prefix()));
     }
     counts

@@ -199,7 +199,12 @@ pub(crate) const ALL: &[Page] = &[
         Some("payments?state=failed"),
         &[("awaited", "awaited-payments?limit=200")],
     ),
-    page("/products", "products.html", Some("products?{query}"), &[SELLERS]),
+    page(
+        "/products",
+        "products.html",
+        Some("products?{query}"),
+        &[SELLERS],
+    ),
     page(
         "/products/new",
         "product_new.html",
@@ -345,8 +350,18 @@ pub(crate) const ALL: &[Page] = &[
             ("visits", "sales/visits?from={from}&to={to}"),
         ],
     ),
-    page("/sellers", "sellers.html", Some("sellers"), &[("demands", "seller-rules")]),
-    page("/sellers/{id}", "seller.html", Some("sellers/{id}"), &[STAFF, ("people", "staff?seller={id}")]),
+    page(
+        "/sellers",
+        "sellers.html",
+        Some("sellers"),
+        &[("demands", "seller-rules")],
+    ),
+    page(
+        "/sellers/{id}",
+        "seller.html",
+        Some("sellers/{id}"),
+        &[STAFF, ("people", "staff?seller={id}")],
+    ),
     page("/messages", "undelivered.html", Some(UNDELIVERED.1), &[]),
     page("/operations", "operations.html", Some("status"), &[]),
     page("/settings", "shop.html", Some("shop"), &[]),
@@ -910,7 +925,9 @@ pub(crate) async fn show(
     let has_sellers = first_seller.is_some_and(|first| first["items"][0].is_object());
     // The forms of a shop without sellers have no permissions for them.
     let mut grantable = reader.staff.all_permissions();
-    grantable.retain(|permission| has_sellers || ![Permission::Sellers, Permission::Payouts].contains(permission));
+    grantable.retain(|permission| {
+        has_sellers || ![Permission::Sellers, Permission::Payouts].contains(permission)
+    });
     let content = context! {
         has_sellers, grantable => Serde(grantable),
         id, zone => zone.to_string(), staff => Serde(&*reader.staff), may => Serde(reader.staff.all_permissions()), path => page.path, own_path => uri.path(), main => Serde(main), shop => Serde(shop),

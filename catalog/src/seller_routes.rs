@@ -67,7 +67,10 @@ pub(crate) async fn notices(
     }
     let since = OffsetDateTime::now_utc() - NOTICES_KEPT;
     let mut sql = pool.acquire().await.map_err(unavailable)?;
-    for seller in store::list(&mut sql, None, None).await.map_err(unavailable)? {
+    for seller in store::list(&mut sql, None, None)
+        .await
+        .map_err(unavailable)?
+    {
         let decisions = seller.standing.decisions.into_iter();
         let due = decisions.filter(|decision| !decision.is_own && decision.at > since);
         notices.extend(due.map(|decision| SellerNotice {

@@ -434,7 +434,11 @@ impl Letter {
         Self::account(texts, shop, kind.as_str(), &values)
     }
 
-    pub(crate) fn seller_notice(texts: &Texts, shop: &str, notice: &catalog_api::SellerNotice) -> Self {
+    pub(crate) fn seller_notice(
+        texts: &Texts,
+        shop: &str,
+        notice: &catalog_api::SellerNotice,
+    ) -> Self {
         let decision = &notice.decision;
         let day = texts.day(decision.ends_on.as_deref().unwrap_or_default());
         let values = [("seller", notice.name.as_str()), ("day", &day)];

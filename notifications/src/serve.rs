@@ -132,7 +132,13 @@ fn providers(args: &ServeArgs, push: Arc<PushServices>) -> anyhow::Result<Provid
 }
 
 /// Never returns.
-async fn work(delivery: Arc<Delivery>, events: Events, webhooks: Webhooks, catalogs: Vec<String>, readiness: Readiness) {
+async fn work(
+    delivery: Arc<Delivery>,
+    events: Events,
+    webhooks: Webhooks,
+    catalogs: Vec<String>,
+    readiness: Readiness,
+) {
     until_prepared(&readiness, || prepare(&delivery)).await;
     tokio::join!(
         events.follow(),

@@ -104,6 +104,8 @@ pub(crate) fn public() -> Router<Shop> {
         .route(paths::IMAGE, get(catalog_pages::data))
         .route(stock_stream::PATH, get(stock_stream::stream))
         .route("/products/{handle}/reviews", get(catalog_pages::page))
+        .route("/sellers/{id}", get(catalog_pages::page))
+        .route("/ranking", get(catalog_pages::page))
         .route("/pages/{name}", get(catalog_pages::page))
         .route("/worker.js", get(assets::worker))
         .route("/manifest.webmanifest", get(site_files::manifest))

@@ -12,8 +12,8 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use sqlx::{PgConnection, PgPool, PgTransaction};
 use storefront_service::{
-    ProblemResponse, Staff, StrictJson, StrictQuery, audit, expected_version, invalid, merge_patch, private,
-    with_etag,
+    ProblemResponse, Staff, StrictJson, StrictQuery, audit, expected_version, invalid, merge_patch,
+    private, with_etag,
 };
 use storefront_token::Scope;
 use storefront_types::{Page, Problem, ProblemType, SellerId};
@@ -94,7 +94,11 @@ async fn replaced(mut sql: PgTransaction<'_>, before: &Stored, mut after: Stored
 /// Lists all sellers by name. A seller sees only itself.
 #[utoipa::path(get, path = paths::SELLERS, params(SellersQuery), extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))),
     responses((status = 200, body = Page<SellerRecord>)))]
-pub(super) async fn list(State(pool): State<PgPool>, staff: Staff, StrictQuery(query): StrictQuery<SellersQuery>) -> Answer {
+pub(super) async fn list(
+    State(pool): State<PgPool>,
+    staff: Staff,
+    StrictQuery(query): StrictQuery<SellersQuery>,
+) -> Answer {
     let mut sql = pool.acquire().await.map_err(unavailable)?;
     let rules = store::rules(&mut sql).await.map_err(unavailable)?;
     let scope = staff.scope();

@@ -90,9 +90,12 @@ pub(crate) async fn list(
     only: Option<&str>,
     limit: Option<u16>,
 ) -> Result<Vec<Stored>, sqlx::Error> {
-    let list =
-        "select * from seller where $1::text is null or id = $1 order by details ->> 'name', id limit $2";
-    let rows = sqlx::query(list).bind(only).bind(limit.map(i64::from)).fetch_all(sql).await?;
+    let list = "select * from seller where $1::text is null or id = $1 order by details ->> 'name', id limit $2";
+    let rows = sqlx::query(list)
+        .bind(only)
+        .bind(limit.map(i64::from))
+        .fetch_all(sql)
+        .await?;
     rows.iter().map(stored).collect()
 }
 

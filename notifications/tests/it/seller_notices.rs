@@ -20,7 +20,9 @@ async fn a_closed_seller_gets_the_reason_and_the_last_day_once() {
     tokio::spawn(async move { axum::serve(listener, catalog).await });
 
     let running = Running::start().await;
-    let _service = running.notifications_with("eu", &["--catalog", &address]).await;
+    let _service = running
+        .notifications_with("eu", &["--catalog", &address])
+        .await;
     let mail = running.first("mill@example.org").await;
     for part in ["Zu viele <späte> Pakete", "31", "2027", "Ölmühle"] {
         assert!(mail.text.contains(part), "{part}: {}", mail.text);

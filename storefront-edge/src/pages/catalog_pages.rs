@@ -43,6 +43,9 @@ const STALE_TTL: Duration = Duration::from_secs(1);
 /// Reviews on a product's page.
 const REVIEWS: u32 = 5;
 
+/// Products on a seller's page. A link leads to all of them.
+const SELLER_GOODS: u32 = 8;
+
 /// Serves lists of products, categories and pictures as the catalog sends them.
 pub(crate) async fn data(
     State(shop): State<Shop>,
@@ -280,7 +283,14 @@ fn fetch_parts(parts: &mut Parts, shop: &Shop, context: &CallContext, asked: &As
                     .retain(|item| item.price.amount() <= SMALL_PRICE);
             });
         }
-        View::List(_) | View::Reviews | View::Own(_) => {}
+        View::Seller(id) => {
+            let goods = format!("{}?seller={id}&limit={SELLER_GOODS}", paths::PRODUCTS);
+            let goods = wanted(shop, context, view::in_language(goods, language));
+            parts.fetch(Part::SellerGoods, goods, |extras, page: ProductPage| {
+                extras.goods = page.items;
+            });
+        }
+        View::List(_) | View::Reviews | View::Own(_) | View::Ranking => {}
     }
     let categories = update_categories(shop.clone(), context.clone());
     parts.fetch(Part::Categories, categories, |_, ()| ());
@@ -342,7 +352,15 @@ fn fetch_delivery(parts: &mut Parts, shop: &Shop, context: &CallContext, product
         return;
     };
     let currency = variant.price.currency();
-    let path = format!("{}?currency={currency}", orders_api::paths::DELIVERY);
+    let seller = product
+        .owner
+        .as_ref()
+        .map(|owner| format!("&seller={owner}"));
+    let seller = seller.unwrap_or_default();
+    let path = format!(
+        "{}?currency={currency}{seller}",
+        orders_api::paths::DELIVERY
+    );
     let shop = shop.clone();
     let context = context.clone();
     let delivery = async move {

@@ -33,6 +33,7 @@ pub(super) enum Part {
     Categories,
     Aisles,
     SmallProducts,
+    SellerGoods,
     Related,
     Reviews,
     Delivery,

@@ -3,8 +3,8 @@
 use std::{collections::BTreeMap, time::Instant};
 
 use catalog_api::{
-    Category, Image, ListItem, OptionFacet, Product, ProductPage, Related, ReviewPage, ShopProfile,
-    ValueFacet, VariantStock,
+    Category, Image, ListItem, OptionFacet, Product, ProductPage, Related, ReviewPage, Seller,
+    ShopProfile, ValueFacet, VariantStock,
 };
 use minijinja::{Value as Values, context, value::Serde};
 use orders_api::Delivery;
@@ -49,6 +49,8 @@ pub(super) struct Extras {
     pub(super) product: Option<Product>,
     pub(super) aisles: Vec<Aisle>,
     pub(super) small: Vec<ListItem>,
+    /// Some products of the seller whose page this is.
+    pub(super) goods: Vec<ListItem>,
     /// The number of parts that have not arrived.
     pub(super) missing: usize,
     /// The time for another attempt, if parts are missing.
@@ -154,6 +156,20 @@ pub(super) fn render(
                 ),
             )
         }
+        View::Seller(_) => {
+            let seller: Seller = serde_json::from_slice(source)?;
+            (
+                "seller.html",
+                context! { seller => Serde(&seller), goods => Serde(&extras.goods) },
+            )
+        }
+        View::Ranking => {
+            let page: ProductPage = serde_json::from_slice(source)?;
+            if !page.facets.has_sellers {
+                return Err(RenderError::NoSuchPage);
+            }
+            ("ranking.html", context! {})
+        }
         View::Own(name) => {
             let profile: ShopProfile = serde_json::from_slice(source)?;
             let page = profile.pages.get(name).ok_or(RenderError::NoSuchPage)?;
@@ -223,7 +239,7 @@ fn product_page(
 struct Facet<'a> {
     /// The query parameter.
     name: &'static str,
-    /// The name of the option in the language of the page. Empty for brands.
+    /// The name of the option in the language of the page. Empty for brands and sellers.
     title: &'a str,
     chosen: usize,
     values: Vec<Value>,
@@ -324,6 +340,18 @@ fn list_page(
     let mut facets = vec![Facet::new("brand", "", &page.facets.brands, given)];
     facets.extend(options);
     facets.retain(|facet| facet.values.len() > 1 || facet.chosen > 0);
+    // A single seller is a choice, too, if the shop has goods of its own in the list.
+    let sellers = Facet::new("seller", "", &page.facets.sellers, given);
+    let is_choice = |seller: &ValueFacet| seller.count < page.facets.total;
+    if sellers.chosen > 0 || page.facets.sellers.iter().any(is_choice) {
+        facets.insert(0, sellers);
+    }
+    let seller_names: BTreeMap<_, _> = page
+        .facets
+        .sellers
+        .iter()
+        .map(|seller| (&seller.value, &seller.label))
+        .collect();
     context! {
         page => Serde(page),
         given => Serde(given),
@@ -333,6 +361,7 @@ fn list_page(
         crumbs => Serde(&crumbs),
         below => Serde(&below),
         facets => Serde(&facets),
+        seller_names => Serde(seller_names),
         option_labels => Serde(option_labels),
         min_price => Serde(price("min_price")),
         max_price => Serde(price("max_price")),

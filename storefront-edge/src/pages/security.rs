@@ -55,9 +55,12 @@ pub(super) fn page_headers(view: &View, region: &Region) -> HeaderMap {
     let (media_type, cache) = match view {
         View::ProductJson => ("application/json", PRODUCT_CACHE),
         View::Product(_) => ("text/html; charset=utf-8", PRODUCT_CACHE),
-        View::Home | View::List(_) | View::Reviews | View::Own(_) => {
-            ("text/html; charset=utf-8", LIST_CACHE)
-        }
+        View::Home
+        | View::List(_)
+        | View::Reviews
+        | View::Own(_)
+        | View::Seller(_)
+        | View::Ranking => ("text/html; charset=utf-8", LIST_CACHE),
     };
     set(
         &mut headers,

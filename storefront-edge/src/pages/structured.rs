@@ -34,6 +34,9 @@ pub(super) fn data(
                 "price": before.to_string().split(' ').next(), "priceCurrency": before.currency(),
             });
         }
+        if product.owner.is_some() {
+            offer["seller"] = json!({"@type": "Organization", "name": product.seller});
+        }
         if let Some(stock) = &variant.stock {
             let state = if stock.available > 0 {
                 "InStock"

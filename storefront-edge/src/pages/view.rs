@@ -6,7 +6,7 @@ use std::borrow::Cow;
 
 use orders_api::MAX_LINE_QUANTITY;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
-use storefront_types::{Currency, Money};
+use storefront_types::{Currency, Money, SellerId};
 use texts::number::{self, Separators};
 
 use super::choice::Wanted;
@@ -43,10 +43,11 @@ pub(super) fn split(target: &str) -> (Option<Language>, &str) {
 }
 
 /// Query parameters of a list, in the order in which links have them; others are ignored.
-pub(super) const LIST: [&str; 11] = [
+pub(super) const LIST: [&str; 12] = [
     "q",
     "category",
     "brand",
+    "seller",
     "option",
     "min_rating",
     "available",
@@ -58,7 +59,7 @@ pub(super) const LIST: [&str; 11] = [
 ];
 
 /// A list can have several values of these parameters.
-const REPEATED: [&str; 2] = ["brand", "option"];
+const REPEATED: [&str; 3] = ["brand", "seller", "option"];
 
 /// Limit of the catalog for each of them.
 const MAX_VALUES: usize = 20;
@@ -77,6 +78,8 @@ const QUANTITY: &str = "quantity";
 
 pub(super) const PRODUCT_PAGES: &str = "/products/";
 const OWN_PAGES: &str = "/pages/";
+const SELLER_PAGES: &str = "/sellers/";
+const RANKING: &str = "/ranking";
 const REVIEWS: &str = "/reviews";
 const PRODUCT_API: &str = "/v1/products/";
 
@@ -93,6 +96,10 @@ pub(super) enum View {
     Reviews,
     /// A page that the merchant wrote, such as the imprint.
     Own(String),
+    /// The imprint and some goods of a seller.
+    Seller(SellerId),
+    /// Explains the order of lists, and who is responsible for the goods of sellers.
+    Ranking,
 }
 
 /// A request for a public page.
@@ -120,7 +127,10 @@ pub(super) fn key(target: &str) -> Cow<'_, str> {
         return Cow::Borrowed(target);
     };
     let plain = &target[..target.len() - query.len() - 1];
-    if path.starts_with(PRODUCT_API) || path.starts_with(OWN_PAGES) || matches!(path, "" | "/") {
+    let ignores_query = [PRODUCT_API, OWN_PAGES, SELLER_PAGES]
+        .iter()
+        .any(|start| path.starts_with(start));
+    if ignores_query || matches!(path, "" | "/" | RANKING) {
         return Cow::Borrowed(plain);
     }
     if path.starts_with(PRODUCT_PAGES) && path.ends_with(REVIEWS) {
@@ -263,6 +273,21 @@ impl Asked {
         }
         if path == "/products" {
             return Some(Self::list(target, language, query, first));
+        }
+        if path == RANKING {
+            // A list says whether the shop has sellers.
+            return Some(Self {
+                key,
+                view: View::Ranking,
+                source: format!("{}?limit=1", catalog_api::paths::PRODUCTS),
+            });
+        }
+        if let Some(id) = path.strip_prefix(SELLER_PAGES) {
+            return Some(Self {
+                key,
+                view: View::Seller(id.parse().ok()?),
+                source: catalog_api::paths::SELLER.replace("{id}", id),
+            });
         }
         if let Some(name) = path.strip_prefix(OWN_PAGES) {
             let view = View::Own(name.to_owned());

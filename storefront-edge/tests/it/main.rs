@@ -30,6 +30,7 @@ mod providers;
 mod purging;
 mod scripted;
 mod second_tier;
+mod sellers;
 mod server;
 mod sessions;
 mod shop;

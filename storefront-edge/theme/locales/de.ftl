@@ -517,6 +517,33 @@ download-until = Dieser Link gilt bis { $date }. Danach laden Sie diese Seite ne
 download-expired = Dieser Link ist abgelaufen
 download-expired-why = Ihre Bestellung hat einen neuen Link zur selben Datei.
 
+# Sellers, and the order of lists
+seller = Verkäufer
+manufacturer = Hersteller
+warnings = Warnhinweise und Sicherheit
+seller-is-trader = Dieses Unternehmen verkauft hier gewerblich. Wenn Sie seine Produkte kaufen, ist es Ihr Vertragspartner und sendet Ihr Paket.
+seller-is-away = Dieses Unternehmen verkauft hier zurzeit nicht. Ihre Rechte aus früheren Bestellungen bleiben bestehen.
+seller-rating = { $count ->
+        [one] aus einer Bewertung seiner Produkte
+       *[other] aus { $count } Bewertungen seiner Produkte
+    }
+seller-imprint = Impressum
+seller-register = Register: { $number }
+seller-vat = Umsatzsteuer-ID: { $number }
+seller-promise = Der Verkäufer hat zugesagt, nur Produkte anzubieten, die dem Recht der EU entsprechen.
+seller-returns = Adresse für Rücksendungen
+seller-goods = Produkte dieses Verkäufers
+ranking-title = So sortieren wir Produkte
+ranking-lead = Wenn Sie keine andere Sortierung wählen, entscheidet Folgendes, das Wichtigste zuerst:
+ranking-words = In einer Suche: wie gut Titel, Marke, Kategorie und Beschreibung zu Ihren Wörtern passen.
+ranking-orders = Wie oft das Produkt in den letzten 90 Tagen bestellt wurde.
+ranking-boosts = Wir können einzelne Produkte, Marken oder Kategorien nach oben oder unten rücken. Das kann mehr zählen als Bestellungen.
+ranking-new = Bei Gleichstand stehen neuere Produkte vorn.
+ranking-own = Für unsere eigenen Produkte und die der Verkäufer gelten dieselben Regeln. Verkäufer können keinen höheren Platz kaufen.
+ranking-who = Wer hier verkauft
+ranking-traders = Alle Verkäufer sind Unternehmer in der EU, daher gelten Ihre Verbraucherrechte bei jedem Kauf. Die Seite eines Produkts nennt seinen Verkäufer. Nennt sie keinen Vertragspartner, kaufen Sie bei uns.
+ranking-duties = Der Verkäufer liefert seine Produkte, nimmt sie zurück und haftet für Mängel. { $shop } nimmt Ihre Zahlung für den Verkäufer entgegen und zahlt Erstattungen aus.
+
 # Carts and orders with goods of sellers
 part-contract = Ihr Vertragspartner ist { $seller }.
 part-about = Über den Verkäufer

@@ -529,6 +529,33 @@ download-until = This link works until { $date }. Then load this page again, and
 download-expired = This link has expired
 download-expired-why = Your order has a new link to the same file.
 
+# Sellers, and the order of lists
+seller = Seller
+manufacturer = Manufacturer
+warnings = Warnings and safety
+seller-is-trader = This company sells here as a trader. If you buy its products, your contract is with it, and it sends your parcel.
+seller-is-away = This company does not sell here at the moment. Your rights from earlier orders stay as they are.
+seller-rating = { $count ->
+        [one] from one review of its products
+       *[other] from { $count } reviews of its products
+    }
+seller-imprint = Imprint
+seller-register = Register: { $number }
+seller-vat = VAT number: { $number }
+seller-promise = The seller has promised to offer only products that comply with the law of the EU.
+seller-returns = Address for returns
+seller-goods = Products of this seller
+ranking-title = How we sort products
+ranking-lead = Unless you choose another order, these things decide, the most important one first:
+ranking-words = In a search, how well the title, brand, category and description fit your words.
+ranking-orders = How often people ordered the product in the last 90 days.
+ranking-boosts = We can move single products, brands or categories up or down. This can count more than orders.
+ranking-new = Among equal products, newer ones come first.
+ranking-own = The same rules apply to our own products and to those of sellers. Sellers cannot buy a higher place.
+ranking-who = Who sells here
+ranking-traders = All sellers are traders in the EU, so your rights as a consumer apply to each purchase. The page of a product names its seller. If it names no contract partner, you buy from us.
+ranking-duties = The seller delivers its products, takes them back, and is liable for defects. { $shop } takes your payment for the seller, and pays refunds.
+
 # Carts and orders with goods of sellers
 part-contract = Your contract is with { $seller }.
 part-about = About the seller
