@@ -10,6 +10,7 @@ use catalog_api::Supply;
 use inventory_api::{
     BatchRequest, CommandRequest, InAdvanceRequest, InventoryClient, MAX_IN_ADVANCE, OutcomeCode,
 };
+use outage::Outage;
 use sqlx::{PgConnection, PgPool};
 use storefront_service::background_context;
 use storefront_types::{CommandId, Sku};
@@ -82,23 +83,13 @@ pub(crate) async fn want(
 
 /// Runs until the program stops. Several catalogs may do this at the same time.
 pub(crate) async fn follow(pool: PgPool, inventory: InventoryClient) {
-    let mut last = String::new();
+    let mut outage = Outage::of(
+        "in_advance",
+        "the inventory learns later what the shop sells in advance",
+    );
     loop {
         tokio::time::sleep(EVERY).await;
-        match pass(&pool, &inventory).await {
-            Ok(()) => last.clear(),
-            Err(error) => {
-                let error = format!("{error:#}");
-                // An inventory that is not upgraded yet refuses the command for hours.
-                if error != last {
-                    tracing::warn!(
-                        error,
-                        "the inventory learns later what the shop sells in advance"
-                    );
-                }
-                last = error;
-            }
-        }
+        outage.note(pass(&pool, &inventory).await);
     }
 }
 

@@ -17,6 +17,7 @@ use std::{
     time::Duration,
 };
 
+use outage::Outage;
 use sqlx::{PgPool, postgres::PgListener};
 use storefront_service::Readiness;
 use time::OffsetDateTime;
@@ -134,6 +135,10 @@ impl IndexKeeper {
         let mut follower = Follower::new(self.folder.clone());
         let mut writer: Option<String> = None;
         let mut is_migrated = false;
+        let mut outage = Outage::of(
+            "index",
+            "the search index is not current; searches use the last one",
+        );
         while !self.stopping.is_cancelled() {
             let claim = self.claim(&mut is_migrated);
             let Some(claim) = self.stopping.run_until_cancelled(claim).await else {
@@ -167,12 +172,8 @@ impl IndexKeeper {
                     None => Err(error),
                 },
             };
-            if let Err(error) = outcome {
+            if outage.note(outcome).is_none() {
                 metrics::counter!("catalog_index_errors_total").increment(1);
-                tracing::warn!(
-                    error = format!("{error:#}"),
-                    "the search index is not current; searches use the last one"
-                );
                 tokio::select! { () = sleep(RETRY) => {} () = self.stopping.cancelled() => {} }
             }
         }

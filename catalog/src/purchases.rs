@@ -2,6 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
+use outage::Outage;
 use serde::Deserialize;
 use sqlx::{PgPool, Row};
 use storefront_service::events::{Event, EventStream, Place, Position};
@@ -83,13 +84,16 @@ pub(crate) async fn follow(
     region: String,
     index: Arc<CurrentIndex>,
 ) {
+    let mut outage = Outage::of("purchases", "new purchases count later");
     loop {
         if !index.is_writer() {
             tokio::time::sleep(PAUSE).await;
             continue;
         }
-        if let Err(error) = step(&pool, &mut events, &region).await {
-            tracing::info!(error = format!("{error:#}"), "new purchases count later");
+        if outage
+            .note(step(&pool, &mut events, &region).await)
+            .is_none()
+        {
             tokio::time::sleep(PAUSE).await;
         }
     }

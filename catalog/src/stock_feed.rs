@@ -4,6 +4,7 @@ use std::{collections::BTreeSet, time::Duration};
 
 use futures_util::StreamExt;
 use inventory_api::{InventoryClient, StockChange};
+use outage::Outage;
 use storefront_service::background_context;
 use storefront_types::{ProductId, Sku};
 use tokio::time::{Instant, MissedTickBehavior, interval};
@@ -29,10 +30,12 @@ const SILENCE: Duration = Duration::from_secs(5);
 
 /// Runs until the program stops.
 pub(crate) async fn follow_stock(catalog: Catalog, client: InventoryClient) {
+    let mut outage = Outage::of(
+        "stock",
+        "cannot follow the stock; pages show the last known units and their age",
+    );
     loop {
-        if let Err(error) = stock(&catalog, &client).await {
-            tracing::info!(%error, "cannot follow the stock; pages show the last known units and their age");
-        }
+        outage.note(stock(&catalog, &client).await);
         tokio::time::sleep(RETRY).await;
     }
 }

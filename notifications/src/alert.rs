@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use orders_api::{MAX_STOCK_SKUS, SkuOnSale};
+use outage::Outage;
 use serde::{Deserialize, Serialize};
 use sqlx::types::Json;
 use storefront_types::Sku;
@@ -89,10 +90,12 @@ impl Queue {
 
 /// Never returns.
 pub(crate) async fn watch_stock(queue: &Queue, orders: &Orders) {
+    let mut outage = Outage::of(
+        "stock_alerts",
+        "shoppers hear later that a product is back in stock",
+    );
     loop {
-        if let Err(error) = look(queue, orders).await {
-            tracing::info!(error, "shoppers hear later that a product is back in stock");
-        }
+        outage.note(look(queue, orders).await);
         tokio::time::sleep(LOOK_EVERY).await;
     }
 }

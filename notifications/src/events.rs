@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use outage::Outage;
 use serde::Deserialize;
 use storefront_service::{
     Readiness,
@@ -87,10 +88,11 @@ enum EventError {
 impl Events {
     /// Never returns.
     pub(crate) async fn follow(mut self) {
+        let mut outage = Outage::of("events", "messages about new orders are late");
         loop {
-            let problem = self.step().await.err().map(|error| error.to_string());
-            if let Some(error) = &problem {
-                tracing::warn!(error, "messages about new orders are late");
+            let done = self.step().await;
+            let problem = done.as_ref().err().map(ToString::to_string);
+            if outage.note(done).is_none() {
                 tokio::time::sleep(PAUSE).await;
             }
             self.readiness.report_problem("events", problem);

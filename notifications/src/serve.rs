@@ -3,6 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use anyhow::{Context, bail};
+use outage::Outage;
 use storefront_service::{
     Listeners, PortAccess, Readiness, database::until_prepared, events::EventStream,
 };
@@ -157,10 +158,9 @@ async fn prepare(delivery: &Delivery) -> anyhow::Result<()> {
 }
 
 async fn tidy(queue: &Queue) {
+    let mut outage = Outage::of("tidy", "cannot count the waiting messages");
     loop {
-        if let Err(error) = queue.tidy().await {
-            tracing::warn!(%error, "cannot count the waiting messages");
-        }
+        outage.note(queue.tidy().await);
         tokio::time::sleep(TIDY).await;
     }
 }

@@ -10,6 +10,7 @@ use base64::{Engine, engine::general_purpose::STANDARD};
 use bytes::Bytes;
 use futures_util::future::join_all;
 use http::Request;
+use outage::Outage;
 use ring::hmac;
 use sqlx::PgPool;
 use storefront_tls::{PublicClient, TlsError};
@@ -56,13 +57,14 @@ impl Webhooks {
     /// Never returns. Each webhook has its own task, so a slow receiver delays no other one.
     pub(crate) async fn work(&self) {
         let mut tasks = HashMap::new();
+        let mut outage = Outage::of(
+            "webhooks",
+            "cannot read the events for webhooks; they are late",
+        );
         loop {
             tasks.retain(|_, task: &mut AbortOnDropHandle<()>| !task.is_finished());
-            let due = store::due(&self.sql).await.unwrap_or_else(|error| {
-                tracing::warn!(%error, "cannot read the events for webhooks; they are late");
-                Vec::new()
-            });
-            for id in due {
+            let due = outage.note(store::due(&self.sql).await);
+            for id in due.unwrap_or_default() {
                 tasks.entry(id).or_insert_with(|| {
                     AbortOnDropHandle::new(tokio::spawn(self.clone().deliver_due(id)))
                 });

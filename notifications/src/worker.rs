@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use futures_util::{StreamExt, future::join_all, stream::FuturesUnordered};
+use outage::Outage;
 use tokio::{
     sync::mpsc,
     time::{Instant, sleep, timeout, timeout_at},
@@ -59,19 +60,17 @@ pub(crate) async fn run_workers(delivery: &Delivery) {
 }
 
 async fn work(delivery: &Delivery, lane: Lane, batch: u32) {
+    let mut outage = Outage::of("messages", "cannot read messages; they are late");
     loop {
         let mut woken = std::pin::pin!(delivery.queue.bell.notified());
         // A message that arrives after the next query wakes this worker too.
         woken.as_mut().enable();
-        match delivery.queue.claim(lane, batch, delivery.lease).await {
-            Ok(messages) if messages.is_empty() => {
+        match outage.note(delivery.queue.claim(lane, batch, delivery.lease).await) {
+            Some(messages) if messages.is_empty() => {
                 let _ = timeout(POLL, woken).await;
             }
-            Ok(messages) => deliver_all(delivery, messages).await,
-            Err(error) => {
-                tracing::warn!(%error, "cannot read messages; they are late");
-                sleep(DATABASE_PAUSE).await;
-            }
+            Some(messages) => deliver_all(delivery, messages).await,
+            None => sleep(DATABASE_PAUSE).await,
         }
     }
 }

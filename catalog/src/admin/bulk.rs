@@ -12,6 +12,7 @@ use anyhow::Context;
 use axum::{body::Bytes, extract::State};
 use catalog_api::paths::admin as paths;
 use http::{HeaderMap, StatusCode};
+use outage::Outage;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use sqlx::{FromRow, PgPool, types::Json};
@@ -305,15 +306,11 @@ pub(super) async fn apply(
 /// Works on imports while this catalog writes the search index. After a crash, another catalog
 /// continues. Never returns.
 pub(crate) async fn run_imports(pool: PgPool, index: Arc<CurrentIndex>) {
+    let mut outage = Outage::of("imports", "an import of products is tried again");
     loop {
         sleep(PAUSE).await;
-        if index.is_writer()
-            && let Err(error) = work(&pool).await
-        {
-            tracing::warn!(
-                error = format!("{error:#}"),
-                "an import of products is tried again"
-            );
+        if index.is_writer() {
+            outage.note(work(&pool).await);
         }
     }
 }

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use catalog_api::Image;
 use futures_util::{StreamExt, stream};
 use http::{Request, header};
+use outage::Outage;
 use serde_json::json;
 use sqlx::{PgConnection, PgPool};
 use storefront_service::audit;
@@ -77,14 +78,9 @@ impl Copier {
 
     /// Never returns.
     pub(crate) async fn run(self, index: Arc<CurrentIndex>) {
+        let mut outage = Outage::of("pictures", "pictures of other shops are copied later");
         loop {
-            let has_more = match index.is_writer() {
-                true => self.copy_next().await.unwrap_or_else(|error| {
-                    tracing::warn!(%error, "pictures of other shops are copied later");
-                    false
-                }),
-                false => false,
-            };
+            let has_more = index.is_writer() && outage.note(self.copy_next().await) == Some(true);
             if !has_more {
                 sleep(PAUSE).await;
             }

@@ -6,6 +6,7 @@ mod faults;
 mod fresh_machine;
 mod goods;
 mod ha;
+mod logs;
 mod machine;
 mod merchant;
 mod monday;
