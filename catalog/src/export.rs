@@ -17,6 +17,8 @@ use storefront_service::{background_context, command_output};
 use storefront_types::{Money, Sku};
 use texts::spreadsheet;
 
+pub(crate) use google::feed_part;
+
 use crate::{
     config::{ExportArgs, ExportFormat},
     database,

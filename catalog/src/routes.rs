@@ -13,6 +13,7 @@ use utoipa::{Modify, OpenApi};
 use utoipa_axum::{router::OpenApiRouter, routes};
 
 use crate::{
+    export,
     extras::ReviewSort, http, image, index, price_rules, recommendation,
     review::shopper_routes as reviews, search::Sort, seller_routes, sitemap, state::ShopperApi,
 };
@@ -52,6 +53,7 @@ fn undocumented() -> Router<ShopperApi> {
         .route(paths::SELLER_NOTICES, get(seller_routes::notices))
         .route(paths::SELLER_PAUSE, post(seller_routes::pause))
         .route(paths::SITEMAP, get(sitemap::part))
+        .route(paths::GOOGLE_FEED, get(export::feed_part))
         .route(paths::ERASURES, post(http::erase))
         .route(CUSTOMER_DATA, get(http::customer_data))
         .route(PRICE_RULES, get(price_rules::show))

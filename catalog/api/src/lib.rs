@@ -61,6 +61,8 @@ pub mod paths {
     pub const SELLER_NOTICES: &str = "/internal/v1/seller-notices";
     /// Products for search engines, 20,000 numbers in each part. Internal.
     pub const SITEMAP: &str = "/internal/v1/sitemaps/{number}";
+    /// `?shop_url=&after=`: a part of the feed for Google Merchant Center. Internal.
+    pub const GOOGLE_FEED: &str = "/internal/v1/google-feed";
     /// Pictures of products and reviews.
     pub const IMAGE: &str = "/images/{name}";
     /// `POST {"skus": [...]}` -> [`crate::PriceQuotes`]. Internal.
@@ -107,6 +109,9 @@ pub mod paths {
         pub const AUDIT: &str = "/admin/v1/audit";
     }
 }
+
+/// On a part of the feed: the value of `after` for the next part. The last part lacks it.
+pub const FEED_AFTER_HEADER: &str = "feed-after";
 
 /// Maximum number of SKUs in one price request.
 pub const MAX_PRICE_SKUS: usize = 256;

@@ -1,6 +1,7 @@
 //! The feed for Google Merchant Center: RSS 2.0 with Google's elements.
 
 mod gtin;
+mod parts;
 
 use std::io::Write;
 
@@ -10,6 +11,8 @@ use html2text::render::TrivialDecorator;
 use orders_api::PriceRules;
 use storefront_types::Money;
 use url::Url;
+
+pub(crate) use parts::feed_part;
 
 use super::{ProductWriter, Stock, decimal};
 use crate::{
