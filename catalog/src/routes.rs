@@ -13,8 +13,7 @@ use utoipa::{Modify, OpenApi};
 use utoipa_axum::{router::OpenApiRouter, routes};
 
 use crate::{
-    export,
-    extras::ReviewSort, http, image, index, price_rules, recommendation,
+    export, extras::ReviewSort, http, image, index, price_rules, recommendation,
     review::shopper_routes as reviews, search::Sort, seller_routes, sitemap, state::ShopperApi,
 };
 

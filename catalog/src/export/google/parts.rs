@@ -37,12 +37,13 @@ type Products = Vec<(i64, Json<Draft>)>;
 async fn read(pool: &PgPool, after: Option<i64>) -> sqlx::Result<(Products, PriceRules)> {
     let mut sql = pool.acquire().await?;
     let rules = price_rules::read(&mut sql).await?;
-    let products =
-        sqlx::query_as("select number, content from product where number > $1 order by number limit $2")
-            .bind(after.unwrap_or(-1))
-            .bind(i64::from(MAX_PRODUCTS))
-            .fetch_all(&mut *sql)
-            .await?;
+    let products = sqlx::query_as(
+        "select number, content from product where number > $1 order by number limit $2",
+    )
+    .bind(after.unwrap_or(-1))
+    .bind(i64::from(MAX_PRODUCTS))
+    .fetch_all(&mut *sql)
+    .await?;
     Ok((products, rules))
 }
 
@@ -90,10 +91,12 @@ pub(crate) async fn feed_part(
         ProblemType::Unavailable
     })?;
     let written = tokio::task::spawn_blocking(move || write(&catalog, &query, read)).await;
-    let (text, last) = written.map_err(|_| ProblemType::Internal)?.map_err(|error| {
-        tracing::error!(%error, "the feed cannot be written");
-        ProblemType::Internal
-    })?;
+    let (text, last) = written
+        .map_err(|_| ProblemType::Internal)?
+        .map_err(|error| {
+            tracing::error!(%error, "the feed cannot be written");
+            ProblemType::Internal
+        })?;
     let mut response = text.into_response();
     if let Some(last) = last {
         let headers = response.headers_mut();

@@ -1,0 +1,86 @@
+//! The goods in a link that fills a cart: `/buy/LAMP:2,CUP:1`. The protocol calls it a permalink.
+
+use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use orders_api::{MAX_CART_LINES, MAX_LINE_QUANTITY};
+use storefront_types::Sku;
+
+/// A SKU with other characters than letters, digits, `.`, `_` and `-` follows it in base64url.
+const ENCODED: char = '~';
+
+fn line(item: &str) -> Option<(Sku, u32)> {
+    // Programs such as Google's insert a SKU as it is, and it can have a colon itself.
+    let (name, quantity) = match item.rsplit_once(':') {
+        Some((name, digits)) if digits.bytes().all(|byte| byte.is_ascii_digit()) => {
+            (name, digits.parse().ok()?)
+        }
+        _ => (item, 1),
+    };
+    let sku = match name.strip_prefix(ENCODED) {
+        Some(encoded) => {
+            let bytes = URL_SAFE_NO_PAD.decode(encoded).ok()?;
+            Sku::parse(std::str::from_utf8(&bytes).ok()?)
+        }
+        None => Sku::parse(name),
+    };
+    Some((sku.ok()?, quantity)).filter(|_| quantity > 0)
+}
+
+/// `None` if the text is damaged, or has more than a cart takes. Units of the same SKU add up.
+pub fn read(items: &str) -> Option<Vec<(Sku, u32)>> {
+    let mut lines: Vec<(Sku, u32)> = Vec::new();
+    for item in items.split(',') {
+        let (sku, quantity) = line(item)?;
+        match lines.iter_mut().find(|(known, _)| *known == sku) {
+            Some((_, units)) => *units = units.saturating_add(quantity),
+            None => lines.push((sku, quantity)),
+        }
+        if lines.len() > MAX_CART_LINES {
+            return None;
+        }
+    }
+    let fits = lines.iter().all(|(_, units)| *units <= MAX_LINE_QUANTITY);
+    fits.then_some(lines)
+}
+
+/// The text that follows `/buy/`.
+pub fn write(lines: &[(Sku, u32)]) -> String {
+    let item = |(sku, quantity): &(Sku, u32)| {
+        let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"._-".contains(&byte);
+        if sku.as_str().bytes().all(is_plain) {
+            format!("{sku}:{quantity}")
+        } else {
+            let encoded = URL_SAFE_NO_PAD.encode(sku.as_str());
+            format!("{ENCODED}{encoded}:{quantity}")
+        }
+    };
+    lines.iter().map(item).collect::<Vec<_>>().join(",")
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    #[test]
+    fn reads_what_people_and_programs_write() {
+        let plain = |text: &str| read(text).map(|lines| write(&lines));
+        assert_eq!(plain("A:2,B,A:1").as_deref(), Some("A:3,B:1"));
+        assert_eq!(plain("a:b:2").as_deref(), Some("~YTpi:2"));
+        for damaged in [
+            "", "A:", "A:0", "A:10001", "A:1,", "~_w:1", "~YR:1", "~Cg:1",
+        ] {
+            assert_eq!(read(damaged), None, "{damaged}");
+        }
+    }
+
+    proptest! {
+        #[test]
+        fn every_sku_survives_a_link(name in "[a-zé東~:,. 0-9]{1,20}", quantity in 1_u32..=10_000) {
+            if let Ok(sku) = Sku::parse(&name) {
+                let lines = vec![(sku, quantity)];
+                prop_assert_eq!(read(&write(&lines)), Some(lines));
+            }
+        }
+    }
+}
