@@ -1,6 +1,7 @@
 //! Reads both stores of a topology and compares them, order by order. New orders may arrive during
 //! the audit, so it reads every order that looks wrong a second time.
 
+pub mod money;
 mod orders;
 mod reservations;
 mod restocks;
@@ -97,7 +98,9 @@ pub async fn read_stores(
         .compare_all((&client, &context), (&mut sql, url), progress)
         .await?;
     let restocks = restocks::differences(&mut sql, audit.grace_ms).await?;
+    let money = money::differences(&mut sql, audit.grace_ms).await?;
     let mut totals = audit.totals;
+    totals.differences.extend(money);
     totals.differences.extend(restocks);
     for (sku, (version, mut sku_totals)) in stock(&client, &context).await? {
         if sku_totals.is_oversold() {

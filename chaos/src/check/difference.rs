@@ -61,6 +61,30 @@ pub enum Difference {
         ordered: u64,
         restocked: u64,
     },
+    /// The amounts of a booking do not add up to zero.
+    UnbalancedBooking {
+        booking: i64,
+        sum: i64,
+    },
+    /// The ledger has not distributed what the shopper paid and did not get back, in minor units.
+    MoneyNotShared {
+        order: Uuid,
+        currency: String,
+        kept: i64,
+        booked: i64,
+    },
+    /// A paid order has goods of a seller, but no booking for this seller.
+    PartNotBooked {
+        order: Uuid,
+        seller: String,
+    },
+    /// A payout does not have exactly one booking, or the bookings have another amount.
+    PayoutNotBooked {
+        payout: Uuid,
+        bookings: i64,
+        paid_out: i64,
+        booked: i64,
+    },
     /// `received + adjusted - sold` is not `on_hand - missing`.
     UnbalancedStock {
         sku: String,
@@ -161,6 +185,33 @@ impl std::fmt::Display for Difference {
                     units(ordered)
                 )
             }
+            Self::UnbalancedBooking { booking, sum } => {
+                write!(
+                    to,
+                    "booking {booking}: its amounts add up to {sum} instead of 0"
+                )
+            }
+            Self::MoneyNotShared {
+                order,
+                currency,
+                kept,
+                booked,
+            } => write!(
+                to,
+                "order {order}: payments minus refunds are {kept} minor units of {currency}, but the ledger distributes {booked}"
+            ),
+            Self::PartNotBooked { order, seller } => {
+                write!(to, "order {order}: it is paid, but {seller} has no booking")
+            }
+            Self::PayoutNotBooked {
+                payout,
+                bookings,
+                paid_out,
+                booked,
+            } => write!(
+                to,
+                "payout {payout}: {paid_out} minor units went out, but {bookings} bookings have {booked}"
+            ),
             Self::OrderWithoutItems { order } => {
                 write!(to, "order {order}: PostgreSQL has it without items")
             }

@@ -3,3 +3,4 @@
 #![allow(clippy::unwrap_used, reason = "a failed expectation ends the test")]
 
 mod audit;
+mod money;

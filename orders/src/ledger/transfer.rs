@@ -189,10 +189,11 @@ impl Ledger {
             payout::lock_running(&mut transaction).await?;
             let take = sqlx::query_scalar::<_, i64>(
                 "with taken as (update ledger_account set next_transfer_at = now() + interval '1 day'
-                                where seller = $1 and currency = $2 and next_transfer_at <= now() returning seller)
+                                where seller = $1 and currency = $2 and next_transfer_at <= now()
+                                    and (select is_ready from stripe_account where seller = $1) = $3 returning seller)
                  select payable from seller_balance where seller = $1 and currency = $2 and exists (select from taken)",
             );
-            let take = take.bind(seller.as_str()).bind(currency.to_string());
+            let take = take.bind(seller.as_str()).bind(currency.to_string()).bind(is_ready);
             let payable = take.fetch_optional(&mut *transaction).await?.unwrap_or(0);
             let amount = connect.transferable(Money::new(payable, currency));
             if is_ready && amount.amount() > 0 {

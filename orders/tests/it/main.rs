@@ -41,6 +41,7 @@ mod running;
 mod rush;
 mod sandbox;
 mod schemas;
+mod seller_money;
 mod settings;
 mod sign_in;
 mod silence;

@@ -45,7 +45,7 @@ pub(crate) struct Running {
     pub(crate) database_url: String,
     pub(crate) redis_url: String,
     pub(crate) inventory_address: String,
-    catalog: String,
+    pub(crate) catalog: String,
     pub(crate) folder: tempfile::TempDir,
     /// Ends with this value.
     _redis: TestRedis,

@@ -11,6 +11,9 @@ use super::{running::Running, till::SECRET};
 /// The file with the payments. A test that restarts the provider with another file loses them.
 pub(crate) const BOOK: &str = "payments.jsonl";
 
+/// Signs the webhooks about the accounts of sellers.
+pub(crate) const CONNECT_SECRET: &str = "whsec_of_the_endpoint_for_sellers";
+
 pub(crate) struct Sandbox {
     process: ServiceProcess,
     pub(crate) url: String,
@@ -44,8 +47,9 @@ impl Sandbox {
 
     pub(crate) async fn start_with(webhooks: &[String], more: &'static [&'static str]) -> Self {
         let folder = tempfile::tempdir().unwrap();
+        let secrets = format!("{SECRET}\n{CONNECT_SECRET}\n");
         for (name, content) in [
-            ("secret", SECRET),
+            ("secret", secrets.as_str()),
             ("key", "sk_test_of_the_tests\n"),
             ("wrong", "rk_live_wrong"),
         ] {

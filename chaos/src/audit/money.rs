@@ -1,0 +1,126 @@
+//! Checks the ledger of sellers against the records of payments, gift cards, refunds and payouts.
+//!
+//! Each check is one statement. It sees an order and its bookings at the same moment, because they
+//! change in one transaction.
+
+use anyhow::Context;
+use sqlx::{AssertSqlSafe, PgConnection};
+use uuid::Uuid;
+
+use crate::check::Difference;
+
+/// Limit for the differences of each kind.
+const MOST: i64 = 1_000;
+
+const UNBALANCED: &str = "
+    select id, total from (select id, payment + gift_cards + shop + commission + commission_tax + open + due + paid_out as total from booking) sums
+    where total <> 0 order by id limit $1";
+
+/// The orders with goods of sellers. An order that gift cards have paid is booked a moment after it is
+/// recorded, so it has the time `$1`.
+const SOLD: &str = "
+    with sold as (
+        select id, currency, price -> 'quote' as quote, paid.version as paid_version,
+            paid.version is not null or price -> 'quote' ->> 'to_pay' = '0' as is_paid
+        from shop_order left join lateral (select min(version) as version from order_transition
+                                           where order_id = shop_order.id and change ->> 'kind' = 'paid') paid on true
+        where id in (select order_id from order_item where sku like 'seller:%') and price -> 'quote' ? 'parts'
+            and not (price -> 'quote' ->> 'to_pay' = '0' and recorded_at > now() - $1 * interval '1 millisecond'))";
+
+/// Effects of version 0 undo a second sale under the order's id. Staff record the money of an order
+/// with `pay_later`, and what came too much is not the shop's. They also record that of a shop without
+/// a provider, which has no row in `payment`.
+const NOT_SHARED: &str = ",
+    kept as (
+        select id, currency, case when is_paid then
+            (select coalesce(sum(quantity), 0) from order_item where order_id = sold.id and position < 0 and sku like 'giftcard:%')
+            - (select coalesce(sum((body ->> 'quantity')::bigint), 0) from order_effect
+               where order_id = sold.id and version > 0 and kind = 'restock' and body ->> 'sku' like 'giftcard:%')
+            + case when quote ? 'pay_later' then
+                (select coalesce(sum(case change ->> 'kind' when 'paid_back' then -1 else 1 end * (change ->> 'amount')::bigint), 0)
+                 from order_transition where order_id = sold.id and change ->> 'kind' in ('paid', 'received', 'paid_back'))
+                + (select coalesce(sum(missing), 0) from awaited_payment where order_id = sold.id and missing < 0)
+            else
+                coalesce((select amount from payment where order_id = sold.id), (quote ->> 'to_pay')::bigint)
+                - (select coalesce(sum((body -> 'amount' ->> 'amount')::bigint), 0) from order_effect
+                   where order_id = sold.id and version > 0 and kind = 'refund')
+            end else 0 end::bigint as kept
+        from sold),
+    booked as (
+        select order_id as id, currency, sum(shop + commission + commission_tax + open + due + paid_out)::bigint as booked
+        from booking where order_id in (select id from sold) group by 1, 2)
+    select id, currency::text, coalesce(kept, 0), coalesce(booked, 0) from kept full join booked using (id, currency)
+    where coalesce(kept, 0) <> coalesce(booked, 0) order by id limit $2";
+
+/// A part has no money if it is free, or if its goods were cancelled before the payment.
+const NOT_BOOKED: &str = "
+    select id, part ->> 'seller' from sold, jsonb_array_elements(quote -> 'parts') part
+    where is_paid and part ? 'seller' and (part ->> 'total')::bigint > 0
+        and not exists (select from booking where order_id = sold.id and seller = part ->> 'seller')
+        and not exists (select from order_transition, jsonb_array_elements(change -> 'lines') line
+                        where order_id = sold.id and version < paid_version and (change ->> 'refund')::bigint > 0
+                            and starts_with(line ->> 'sku', 'seller:' || (part ->> 'seller') || ':'))
+    order by id limit $2";
+
+/// A booking for another seller or currency than its payout's has a row of its own.
+const PAYOUTS: &str = "
+    select id, coalesce(bookings, 0), coalesce(case state when 'failed' then 0 else amount - returned end, 0), coalesce(booked, 0)
+    from payout full join (select payout_id as id, seller, currency, count(*) filter (where kind = 'payout') as bookings, sum(paid_out)::bigint as booked
+                           from booking where payout_id is not null group by 1, 2, 3) sums using (id, seller, currency)
+    where bookings is distinct from 1 or booked is distinct from case state when 'failed' then 0 else amount - returned end
+    order by id limit $1";
+
+/// Returns no differences if the database has no ledger.
+pub async fn differences(sql: &mut PgConnection, grace_ms: u64) -> anyhow::Result<Vec<Difference>> {
+    let has_ledger = sqlx::query_scalar::<_, bool>("select to_regclass('booking') is not null");
+    if !has_ledger.fetch_one(&mut *sql).await? {
+        return Ok(Vec::new());
+    }
+    let grace_ms = i64::try_from(grace_ms).unwrap_or(i64::MAX);
+    compare(sql, grace_ms)
+        .await
+        .context("cannot read the ledger of sellers")
+}
+
+async fn compare(sql: &mut PgConnection, grace_ms: i64) -> sqlx::Result<Vec<Difference>> {
+    let mut found = Vec::new();
+    let unbalanced = sqlx::query_as::<_, (i64, i64)>(UNBALANCED).bind(MOST);
+    for (booking, sum) in unbalanced.fetch_all(&mut *sql).await? {
+        found.push(Difference::UnbalancedBooking { booking, sum });
+    }
+    let not_shared =
+        sqlx::query_as::<_, (Uuid, String, i64, i64)>(AssertSqlSafe([SOLD, NOT_SHARED].concat()));
+    for (order, currency, kept, booked) in not_shared
+        .bind(grace_ms)
+        .bind(MOST)
+        .fetch_all(&mut *sql)
+        .await?
+    {
+        found.push(Difference::MoneyNotShared {
+            order,
+            currency,
+            kept,
+            booked,
+        });
+    }
+    let not_booked =
+        sqlx::query_as::<_, (Uuid, String)>(AssertSqlSafe([SOLD, NOT_BOOKED].concat()));
+    for (order, seller) in not_booked
+        .bind(grace_ms)
+        .bind(MOST)
+        .fetch_all(&mut *sql)
+        .await?
+    {
+        found.push(Difference::PartNotBooked { order, seller });
+    }
+    let payouts = sqlx::query_as::<_, (Uuid, i64, i64, i64)>(PAYOUTS).bind(MOST);
+    for (payout, bookings, paid_out, booked) in payouts.fetch_all(sql).await? {
+        found.push(Difference::PayoutNotBooked {
+            payout,
+            bookings,
+            paid_out,
+            booked,
+        });
+    }
+    Ok(found)
+}

@@ -1,0 +1,7 @@
+//! The money of sellers, from the payment to the payout and the documents.
+
+mod bookings;
+mod books;
+mod connect;
+mod documents;
+mod payouts;

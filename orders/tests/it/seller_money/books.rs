@@ -1,0 +1,305 @@
+//! A shop in euros with two sellers, and the requests of its owner and its sellers.
+
+use std::process::Command;
+
+use reqwest::{Method, RequestBuilder};
+use serde_json::{Value, json};
+use sqlx::{AssertSqlSafe, Executor};
+use test_servers::ServiceProcess;
+use time::OffsetDateTime;
+
+use crate::{
+    running::{Shopper, TOKEN, answer, eventually, seller_token},
+    till::{LONG_MS, Shop, key, order_of},
+};
+
+/// 60.00, from the shop.
+pub(super) const VASE: &str = "VASE";
+/// 45.00 and 5.00 for the delivery, with a commission of 10 %.
+pub(super) const OIL: &str = "seller:oilmill:OIL";
+/// 10.00, with a commission of 20 % and 0.30. Its seller has no tax number.
+pub(super) const CUP: &str = "seller:potter:CUP";
+
+pub(super) const IBAN: &str = "DE89370400440532013000";
+
+/// Requests come from the owner, or from a seller by its short name.
+pub(super) const OWNER: &str = "";
+
+pub(super) struct Books {
+    pub(super) shop: Shop,
+    pub(super) orders: ServiceProcess,
+}
+
+pub(super) fn euros(amount: i64) -> Value {
+    json!({"amount": amount, "currency": "EUR"})
+}
+
+/// One field of each element of a list.
+pub(super) fn each(list: &Value, pointer: &str) -> Value {
+    let field = |one: &Value| one.pointer(pointer).cloned().unwrap_or_default();
+    list.as_array().unwrap().iter().map(field).collect()
+}
+
+/// On the clocks of the shop, which follows Germany.
+pub(super) fn month_of(at: OffsetDateTime) -> String {
+    let berlin: texts::zone::Zone = "Europe/Berlin".parse().unwrap();
+    berlin.local(at).date().to_string()[.."2026-12".len()].to_owned()
+}
+
+impl Books {
+    pub(super) async fn open() -> Self {
+        let (shop, orders) = Shop::open(10, LONG_MS).await;
+        let books = Self { shop, orders };
+        books
+            .change(
+                "seller-terms",
+                json!({"commission_ppm": 100_000, "tax_ppm": 190_000}),
+            )
+            .await;
+        for (seller, name, tax_number) in [
+            ("oilmill", "Oil Mill", "DE111111111"),
+            ("potter", "The Potter", ""),
+        ] {
+            let details = json!({
+                "name": name, "address": "Mill Lane 1\n10115 Berlin", "country": "DE", "email": format!("{seller}@example.org"),
+                "phone": "+49 30 123456", "tax_number": tax_number, "register_number": "HRB 1", "promises_lawful_goods": true,
+            });
+            books
+                .done(OWNER, "sellers", json!({"id": seller, "details": details}))
+                .await;
+            let check = format!("sellers/{seller}/identity-check");
+            assert_eq!(
+                books.send(OWNER, Method::PUT, &check, Value::Null).await.0,
+                200
+            );
+        }
+        for (owner, sku, price) in [
+            (None, VASE, 6_000),
+            (Some("oilmill"), OIL, 4_500),
+            (Some("potter"), CUP, 1_000),
+        ] {
+            let title = sku.rsplit(':').next().unwrap().to_lowercase();
+            let product = json!({"state": "published", "title": title, "handle": title, "owner": owner, "manufacturer": "A maker",
+                "warnings": "None", "variants": {sku: {"price": euros(price)}}});
+            books.done(OWNER, "products", product).await;
+            books.shop.running.receive(sku, "eu-1", 100).await;
+        }
+        books.money_of("potter").await;
+        books
+            .change(
+                "seller-terms/potter",
+                json!({"commission_ppm": 200_000, "fee": euros(30)}),
+            )
+            .await;
+        // This setting comes last, so a quote that knows it knows the terms too.
+        let post = json!({"id": "post", "currency": "EUR", "rates": [{"price": 500}]});
+        books.done("oilmill", "shipping", post).await;
+        let shopper = books.shopper(&[(OIL, 1)]).await;
+        eventually("the price of the delivery", async || {
+            let wanted = json!({"delivery_address": {"country": "DE"}});
+            let (_, quote) = answer(shopper.post("/v1/checkout/quote", &wanted)).await;
+            (quote["total"] == euros(5_000)).then_some(())
+        })
+        .await;
+        books
+    }
+
+    pub(super) fn request(&self, who: &str, method: Method, path: &str) -> RequestBuilder {
+        let token = match who {
+            OWNER => TOKEN.clone(),
+            seller => seller_token(seller),
+        };
+        let service = match path.starts_with("sellers") || path.starts_with("products") {
+            true => format!("http://{}", self.shop.running.catalog),
+            false => self.orders.url(),
+        };
+        let url = format!("{service}/admin/v1/{path}");
+        self.shop
+            .running
+            .http
+            .request(method, url)
+            .bearer_auth(token)
+    }
+
+    pub(super) async fn send(
+        &self,
+        who: &str,
+        method: Method,
+        path: &str,
+        body: Value,
+    ) -> (u16, Value) {
+        let mut request = self.request(who, method, path);
+        if !body.is_null() {
+            request = request.header("idempotency-key", key()).json(&body);
+        }
+        let response = request.send().await.unwrap();
+        (
+            response.status().as_u16(),
+            response.json().await.unwrap_or_default(),
+        )
+    }
+
+    pub(super) async fn post(&self, who: &str, path: &str, body: Value) -> (u16, Value) {
+        self.send(who, Method::POST, path, body).await
+    }
+
+    pub(super) async fn done(&self, who: &str, path: &str, body: Value) -> Value {
+        let (status, done) = self.post(who, path, body).await;
+        assert!((200..300).contains(&status), "{path}: {done}");
+        done
+    }
+
+    pub(super) async fn get(&self, who: &str, path: &str) -> Value {
+        let (status, found) = self.send(who, Method::GET, path, Value::Null).await;
+        assert_eq!(status, 200, "{path}: {found}");
+        found
+    }
+
+    /// Returns the status and the text of a file.
+    pub(super) async fn file(&self, who: &str, path: &str) -> (u16, String) {
+        let response = self.request(who, Method::GET, path).send().await.unwrap();
+        (response.status().as_u16(), response.text().await.unwrap())
+    }
+
+    pub(super) async fn patch(&self, path: &str, patch: Value) -> (u16, Value) {
+        let seen = format!("\"{}\"", self.get(OWNER, path).await["version"]);
+        let request = self.request(OWNER, Method::PATCH, path);
+        answer(request.header("if-match", seen).json(&patch)).await
+    }
+
+    pub(super) async fn change(&self, path: &str, patch: Value) {
+        let (status, changed) = self.patch(path, patch).await;
+        assert_eq!(status, 200, "{path}: {changed}");
+    }
+
+    pub(super) async fn shopper(&self, lines: &[(&str, u32)]) -> Shopper {
+        let shopper = Shopper::guest(&self.shop.running, &self.orders);
+        shopper.fill(lines).await;
+        shopper
+    }
+
+    /// Buys the cart, and returns the id of the paid order.
+    pub(super) async fn check_out(&self, shopper: &Shopper) -> String {
+        let wanted = json!({"delivery_address": {"country": "DE"}});
+        let (_, quote) = answer(shopper.post("/v1/checkout/quote", &wanted)).await;
+        let wanted = json!({"quote_id": quote["quote_id"], "payment_method": "pm_card_visa"});
+        let bought = answer(shopper.checkout(wanted)).await;
+        let id = order_of(&bought).to_owned();
+        eventually("the payment", async || {
+            let order = self.get(OWNER, &format!("orders/{id}")).await;
+            (order["is_paid"] == true).then_some(())
+        })
+        .await;
+        id
+    }
+
+    pub(super) async fn buy(&self, lines: &[(&str, u32)]) -> String {
+        self.check_out(&self.shopper(lines).await).await
+    }
+
+    pub(super) async fn ship(&self, seller: &str, order: &str) {
+        self.done(OWNER, &format!("orders/{order}/allocate"), json!({}))
+            .await;
+        self.done(
+            seller,
+            &format!("orders/{order}/ship"),
+            json!({"carrier": "DHL"}),
+        )
+        .await;
+    }
+
+    /// Sells and ships an oil, which brings its seller 44.05.
+    pub(super) async fn sell_oil(&self) -> String {
+        let order = self.buy(&[(VASE, 1), (OIL, 1)]).await;
+        self.ship("oilmill", &order).await;
+        order
+    }
+
+    pub(super) async fn take_back(&self, order: &str, sku: &str) {
+        let lines = json!({"lines": [{"sku": sku, "quantity": 1, "restock": true}]});
+        self.done(OWNER, &format!("orders/{order}/return"), lines)
+            .await;
+    }
+
+    /// Waits until the catalog knows the seller.
+    pub(super) async fn money_of(&self, seller: &str) -> Value {
+        let path = format!("balances/{seller}");
+        eventually("the seller", async || {
+            let (status, money) = self.send(seller, Method::GET, &path, Value::Null).await;
+            (status == 200).then_some(money)
+        })
+        .await
+    }
+
+    /// Open, due, payable and paid out.
+    pub(super) async fn balance(&self, seller: &str) -> [i64; 4] {
+        let balance = &self.money_of(seller).await["balances"][0];
+        ["open", "due", "payable", "paid_out"]
+            .map(|name| balance[name]["amount"].as_i64().unwrap_or(0))
+    }
+
+    pub(super) async fn execute(&self, statements: &str) {
+        let mut sql = self.shop.running.sql().await;
+        sql.execute(AssertSqlSafe(statements.to_owned()))
+            .await
+            .unwrap();
+    }
+
+    /// Lets time pass for the ledger.
+    pub(super) async fn wait_days(&self, days: u32) {
+        let earlier = format!("- interval '{days} days'");
+        self.execute(&format!(
+            "update order_transition set at = at {earlier};
+             update booking set at = at {earlier}, shipped_at = shipped_at {earlier};
+             update bank_account set counts_at = counts_at {earlier};
+             update ledger_account set invoiced_until = invoiced_until {earlier}, invoice_after = now()"
+        ))
+        .await;
+    }
+
+    /// Does what `notifications` does, and returns the messages.
+    pub(super) async fn tell_sellers(&self) -> Value {
+        let http = &self.shop.running.http;
+        let url = format!("{}/internal/v1/bank-account-notices", self.orders.url());
+        let (_, notices) = answer(http.get(&url)).await;
+        for notice in notices.as_array().unwrap() {
+            let told = http.post(format!("{url}/{}", notice["id"].as_str().unwrap()));
+            assert_eq!(told.send().await.unwrap().status(), 204);
+        }
+        notices
+    }
+
+    pub(super) async fn set_account(&self, who: &str, iban: &str, holder: &str) -> (u16, Value) {
+        let path = match who {
+            OWNER => "payouts/bank-account".to_owned(),
+            seller => format!("balances/{seller}/bank-account"),
+        };
+        self.send(
+            who,
+            Method::PUT,
+            &path,
+            json!({"iban": iban, "holder": holder}),
+        )
+        .await
+    }
+
+    /// Runs `orders ledger`, and returns the kinds of differences.
+    pub(super) async fn differences(&self, flags: &[&str]) -> Value {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_orders"));
+        command
+            .args(["ledger", "--output", "json"])
+            .args(flags)
+            .args(self.shop.provider.flags());
+        command.env("DATABASE_URL", &self.shop.running.database_url);
+        let done = tokio::task::spawn_blocking(move || command.output().unwrap())
+            .await
+            .unwrap();
+        let said = String::from_utf8_lossy(&done.stderr);
+        let report: Value =
+            serde_json::from_slice(&done.stdout).unwrap_or_else(|_| panic!("{said}"));
+        let kinds = each(&report["differences"], "/kind");
+        let code = if kinds == json!([]) { 0 } else { 4 };
+        assert_eq!(done.status.code(), Some(code), "{report}");
+        kinds
+    }
+}

@@ -1,0 +1,238 @@
+//! Payouts with Stripe Connect, against the test provider.
+
+use hmac::{Hmac, KeyInit, Mac};
+use reqwest::{Client, redirect::Policy};
+use serde_json::{Value, json};
+use sha2::Sha256;
+use time::OffsetDateTime;
+
+use super::books::{Books, CUP, OIL, OWNER, each, euros};
+use crate::{running::eventually, sandbox::CONNECT_SECRET};
+
+const BACK: &str = "http://localhost/balances";
+
+const FORM: &str = "application/x-www-form-urlencoded";
+
+async fn open() -> Books {
+    let books = Books::open().await;
+    books
+        .change("seller-terms", json!({"way": "stripe", "return_days": 0}))
+        .await;
+    books
+}
+
+/// Goes through the provider's page as a browser does.
+async fn sign_up(books: &Books, seller: &str, choice: &str) {
+    let path = format!("balances/{seller}/stripe");
+    let page = books.done(seller, &path, json!({"return_url": BACK})).await;
+    let url = page["url"].as_str().unwrap();
+    let browser = Client::builder().redirect(Policy::none()).build().unwrap();
+    let form = browser.get(url).send().await.unwrap().text().await.unwrap();
+    assert!(form.contains(&format!("value=\"{choice}\"")), "{form}");
+    let chosen = browser
+        .post(url)
+        .header("content-type", FORM)
+        .body(format!("choice={choice}"));
+    assert_eq!(chosen.send().await.unwrap().headers()["location"], BACK);
+    assert_eq!(
+        browser.get(url).send().await.unwrap().status(),
+        303,
+        "a link works once"
+    );
+}
+
+/// Does something on the provider's own pages.
+async fn at_stripe(books: &Books, path: &str, form: &str) {
+    let request = books
+        .shop
+        .running
+        .http
+        .post(format!("{}/v1/{path}", books.shop.provider.url));
+    let request = request
+        .bearer_auth("sk_test_of_the_tests")
+        .header("content-type", FORM);
+    assert_eq!(
+        request.body(form.to_owned()).send().await.unwrap().status(),
+        200
+    );
+}
+
+async fn transfers(books: &Books) -> Value {
+    let shop = &books.shop;
+    Value::Array(
+        shop.provider
+            .list(&shop.running, "transfers", "limit", "100")
+            .await,
+    )
+}
+
+/// Waits until the seller's newest payout has this state. The owner repeats one without an answer.
+async fn payout(books: &Books, seller: &str, state: &str) -> Value {
+    eventually(state, async || {
+        books.money_of(seller).await;
+        let newest = books.get(seller, "payouts").await["items"][0].clone();
+        if newest["state"] == state {
+            return Some(newest);
+        }
+        if newest["state"] == "sent" && newest["reason"].is_string() {
+            books.done(OWNER, "payouts/transfers", json!({})).await;
+        }
+        None
+    })
+    .await
+}
+
+async fn send_event(books: &Books, secret: &str, event: &Value) -> u16 {
+    let body = event.to_string();
+    let now = OffsetDateTime::now_utc().unix_timestamp();
+    let mac = Hmac::<Sha256>::new_from_slice(secret.as_bytes()).unwrap();
+    let tag = hex::encode(
+        mac.chain_update(format!("{now}.{body}"))
+            .finalize()
+            .into_bytes(),
+    );
+    let request = books
+        .shop
+        .running
+        .http
+        .post(format!("{}/v1/payments/webhooks", books.orders.url()));
+    let request = request
+        .header("stripe-signature", format!("t={now},v1={tag}"))
+        .body(body);
+    request.send().await.unwrap().status().as_u16()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_an_approved_account_gets_money_and_only_once() {
+    let mut books = open().await;
+    books.shop.provider.tell(&books.orders).await;
+    let order = books.sell_oil().await;
+    let cups = books.buy(&[(CUP, 1)]).await;
+    books.ship("potter", &cups).await;
+    assert_eq!(books.money_of("oilmill").await["stripe"], "no_account");
+    let foreign = books.post(
+        "potter",
+        "balances/oilmill/stripe",
+        json!({"return_url": BACK}),
+    );
+    assert_eq!(foreign.await.0, 404);
+    sign_up(&books, "potter", "restrict").await;
+    sign_up(&books, "oilmill", "lose").await;
+    let paid = payout(&books, "oilmill", "paid").await;
+    assert_eq!(paid["amount"], euros(4_405));
+    let sent = transfers(&books).await;
+    assert_eq!(each(&sent, "/transfer_group"), json!([paid["id"]]));
+    let potter = books.money_of("potter").await;
+    assert_eq!(potter["stripe"], "restricted");
+    assert_eq!(potter["balances"][0]["obstacle"], "no_stripe_account");
+
+    // An event only says where to look, so its claims count for nothing.
+    let mut reversed = sent[0].clone();
+    reversed["amount_reversed"] = json!(4_405);
+    let event = json!({"id": "evt_1", "type": "transfer.reversed", "data": {"object": reversed}});
+    assert_eq!(
+        send_event(&books, "whsec_of_somebody_else", &event).await,
+        403
+    );
+    for _ in 0..2 {
+        assert_eq!(send_event(&books, CONNECT_SECRET, &event).await, 200);
+    }
+    assert_eq!(books.balance("oilmill").await, [0, 0, 0, 4_405]);
+    let state = format!("payouts/{}/state", paid["id"].as_str().unwrap());
+    assert_eq!(
+        books
+            .post(OWNER, &state, json!({"state": "failed"}))
+            .await
+            .0,
+        422
+    );
+
+    // Stripe rejects the seller, and the owner takes the transfer back in two steps.
+    let account = paid["destination"].as_str().unwrap();
+    at_stripe(
+        &books,
+        &format!("accounts/{account}/reject"),
+        "reason=fraud",
+    )
+    .await;
+    eventually("the event about the account", async || {
+        (books.money_of("oilmill").await["stripe"] == "restricted").then_some(())
+    })
+    .await;
+    let reversals = format!(
+        "transfers/{}/reversals",
+        paid["reference"].as_str().unwrap()
+    );
+    at_stripe(&books, &reversals, "amount=405").await;
+    eventually("a part of the money", async || {
+        (books.balance("oilmill").await[1] == 405).then_some(())
+    })
+    .await;
+    at_stripe(&books, &reversals, "").await;
+    payout(&books, "oilmill", "failed").await;
+    books.take_back(&order, OIL).await;
+    assert_eq!(books.balance("oilmill").await, [0; 4]);
+    assert_eq!(books.differences(&[]).await, json!([]));
+    books.execute("delete from payout").await;
+    assert_eq!(
+        books.differences(&[]).await,
+        json!(["transfer_without_payout"])
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_crash_too_little_money_and_a_wrong_account_lose_nothing() {
+    let mut books = open().await;
+    let order = books.buy(&[(OIL, 1), (CUP, 1)]).await;
+    // The owner has refunded most of the payment on Stripe's pages.
+    let payment = books
+        .shop
+        .provider
+        .payments(&books.shop.running, &order)
+        .await[0]["id"]
+        .clone();
+    books
+        .shop
+        .provider
+        .refund(&books.shop.running, payment.as_str().unwrap(), 2_000)
+        .await;
+    books.ship("oilmill", &order).await;
+    sign_up(&books, "oilmill", "approve").await;
+    let failed = payout(&books, "oilmill", "failed").await;
+    assert_eq!(failed["reason"], "the shop has too little money at Stripe");
+    assert_eq!(books.balance("oilmill").await, [0, 4_405, 4_405, 0]);
+
+    // The process ends after Stripe has made the transfer, and before the shop has noted that.
+    books.sell_oil().await;
+    books.orders.kill();
+    books
+        .execute("update ledger_account set next_transfer_at = now()")
+        .await;
+    books
+        .shop
+        .orders(Some("after-transfer"))
+        .await
+        .crashed()
+        .await;
+    books
+        .execute("update payout set next_attempt_at = now()")
+        .await;
+    books.orders = books.shop.orders(None).await;
+    let paid = payout(&books, "oilmill", "paid").await;
+    assert_eq!(paid["amount"], euros(8_810));
+    assert_eq!(each(&transfers(&books).await, "/amount"), json!([8_810]));
+
+    // The shop made this account for another seller.
+    books.ship("potter", &order).await;
+    books.execute("update stripe_account set seller = 'potter'; update ledger_account set next_transfer_at = now()").await;
+    eventually("the look at the account", async || {
+        (books.money_of("potter").await["stripe"] == "restricted").then_some(())
+    })
+    .await;
+    assert_eq!(books.get("potter", "payouts").await["items"], json!([]));
+    assert_eq!(books.differences(&[]).await, json!([]));
+    books
+        .execute("update payout set amount = amount + 1 where state = 'paid'")
+        .await;
+    assert_eq!(books.differences(&[]).await, json!(["wrong_transfers"]));
+}

@@ -1,0 +1,169 @@
+//! Invoices in the names of sellers, those for the commission, and the yearly report.
+
+use serde_json::json;
+use time::{Duration, OffsetDateTime};
+
+use super::books::{Books, CUP, OIL, OWNER, VASE, euros, month_of};
+use crate::running::eventually;
+
+/// The numbers of the documents on a page, and those that they correct.
+fn numbers(page: &str) -> Vec<&str> {
+    let values = page
+        .split("<dd>")
+        .skip(1)
+        .map(|rest| rest.split('<').next().unwrap());
+    values
+        .filter(|value| value.contains("INV-0") || value.contains("CN-0"))
+        .collect()
+}
+
+/// Waits while the document is in the queue.
+async fn document(books: &Books, who: &str, order: &str, name: &str) -> (u16, String) {
+    let path = format!("orders/{order}/documents/{name}");
+    eventually("the document", async || {
+        Some(books.file(who, &path).await).filter(|(status, _)| *status != 503)
+    })
+    .await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_seller_invoices_its_part_and_the_shop_counts_only_its_own() {
+    let books = Books::open().await;
+    let order = books.buy(&[(VASE, 1), (OIL, 1), (CUP, 2)]).await;
+    let (status, problem) = document(&books, "potter", &order, "invoice").await;
+    assert_eq!(status, 409);
+    assert!(
+        problem.contains("The Potter has entered a tax number"),
+        "{problem}"
+    );
+    assert_eq!(books.money_of("potter").await["waiting_documents"], 1);
+    let (_, all) = document(&books, OWNER, &order, "invoice").await;
+    assert_eq!(numbers(&all), ["INV-000001", "OILMILL-INV-000001"]);
+    assert!(all.contains("follow later: The Potter"), "{all}");
+    let (_, own) = document(&books, "oilmill", &order, "invoice").await;
+    for part in [
+        "Oil Mill",
+        "DE111111111",
+        "€50.00",
+        "€7.98",
+        "Issued on behalf of the seller by",
+    ] {
+        assert!(own.contains(part), "{part}: {own}");
+    }
+    assert!(!own.contains("vase") && !own.contains("Potter"), "{own}");
+
+    // The shop has no part in this order, and uses no number for it.
+    let shopper = books.shopper(&[(OIL, 1), (CUP, 1)]).await;
+    let second = books.check_out(&shopper).await;
+    document(&books, OWNER, &second, "invoice").await;
+    books
+        .change(
+            "sellers/potter",
+            json!({"details": {"tax_number": "DE222222222"}}),
+        )
+        .await;
+    let page = eventually("the potter's invoice", async || {
+        let url = format!("{}/v1/orders/{second}/invoice", shopper.base);
+        let page = shopper
+            .http
+            .get(url)
+            .bearer_auth(&shopper.token)
+            .send()
+            .await
+            .ok()?;
+        page.text()
+            .await
+            .ok()
+            .filter(|page| page.contains("DE222222222"))
+    })
+    .await;
+    assert_eq!(numbers(&page), ["OILMILL-INV-000002", "POTTER-INV-000002"]);
+    let (status, pdf) = document(&books, OWNER, &second, "invoice.pdf").await;
+    assert_eq!(status, 200);
+    assert!(pdf.starts_with("%PDF"));
+
+    books.ship("oilmill", &second).await;
+    books.take_back(&second, OIL).await;
+    let (_, note) = document(&books, "oilmill", &second, "credit-note-1").await;
+    assert_eq!(numbers(&note), ["OILMILL-CN-000001", "OILMILL-INV-000002"]);
+    assert!(
+        note.contains("€50.00"),
+        "the delivery goes back too: {note}"
+    );
+    assert_eq!(
+        document(&books, "potter", &second, "credit-note-1").await.0,
+        404
+    );
+    let vase = books.buy(&[(VASE, 1)]).await;
+    assert_eq!(document(&books, "potter", &vase, "invoice").await.0, 404);
+    assert_eq!(
+        numbers(&document(&books, OWNER, &vase, "invoice").await.1),
+        ["INV-000002"]
+    );
+
+    let month = month_of(OffsetDateTime::now_utc());
+    let sums = &books.get(OWNER, &format!("accounting?month={month}")).await["sums"][0];
+    assert_eq!(sums["total"], euros(12_000));
+    assert_eq!(sums["tax"], euros(1_916));
+    assert_eq!(sums["credit_notes"], 0);
+    let (_, sales) = books
+        .file(
+            "oilmill",
+            &format!("balances/oilmill/statements/{month}/sales"),
+        )
+        .await;
+    assert_eq!(sales.lines().count(), 4, "{sales}");
+    assert!(
+        sales.contains(",-42.02,-7.98,-50.00,EUR,OILMILL-INV-000002"),
+        "{sales}"
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_shop_invoices_its_commission_and_reports_the_income() {
+    let books = Books::open().await;
+    books.buy(&[(OIL, 1), (CUP, 1)]).await;
+    books.buy(&[(OIL, 1)]).await;
+    books.wait_days(40).await;
+    let month = month_of(OffsetDateTime::now_utc() - Duration::days(40));
+    let path = format!("balances/oilmill/statements/{month}");
+    let sums = eventually("the invoice", async || {
+        let sums = books.get("oilmill", &path).await["sums"][0].clone();
+        sums["invoice"].is_string().then_some(sums)
+    })
+    .await;
+    assert_eq!(sums["invoice"], "INV-000001");
+    assert_eq!(sums["commission"], euros(-1_000));
+    let invoice = format!("{path}/invoice?currency=EUR");
+    assert!(books.file("oilmill", &invoice).await.1.starts_with("%PDF"));
+    assert_eq!(books.file("potter", &invoice).await.0, 404);
+    let without_tax_number = format!("balances/potter/statements/{month}/invoice?currency=EUR");
+    assert_eq!(books.file("potter", &without_tax_number).await.0, 404);
+    let (_, table) = books
+        .file(OWNER, &format!("accounting/table?month={month}"))
+        .await;
+    assert!(
+        table.contains("Commission oilmill,Oil Mill,DE,19%,10.00,1.90,11.90,EUR"),
+        "{table}"
+    );
+    assert_eq!(table.lines().count(), 2, "{table}");
+
+    let (year, number) = month.split_once('-').unwrap();
+    let (_, report) = books
+        .file(OWNER, &format!("seller-income?year={year}"))
+        .await;
+    let mut quarters = ["0.00,0.00,0"; 4];
+    quarters[(number.parse::<usize>().unwrap() - 1) / 3] = "88.10,11.90,2";
+    let lines: Vec<&str> = report.lines().collect();
+    let facts = "oilmill,Oil Mill,\"Mill Lane 1, 10115 Berlin\",DE,DE111111111,HRB 1,,,,no,,EUR";
+    assert_eq!(lines[1], format!("{facts},{}", quarters.join(",")));
+    assert!(lines[2].contains(",no,tax number,EUR,"), "{report}");
+    assert_eq!(
+        books
+            .file("oilmill", &format!("seller-income?year={year}"))
+            .await
+            .0,
+        403
+    );
+    assert_eq!(books.file(OWNER, "seller-income?year=26").await.0, 400);
+}
