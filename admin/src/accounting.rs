@@ -14,6 +14,7 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize;
 use storefront_service::{Context, missing_permission};
 use storefront_token::Permission;
+use storefront_types::CallContext;
 
 use crate::{
     export::language,
@@ -62,8 +63,26 @@ pub(crate) async fn file(
             "invoices-{}.pdf",
         ),
     };
+    attachment(
+        &services,
+        &context,
+        &staff.token,
+        &path,
+        &name.replace("{}", &month),
+    )
+    .await
+}
+
+/// Sends a file of `orders` to be saved under a name, or shows why there is none.
+pub(crate) async fn attachment(
+    services: &Services,
+    context: &CallContext,
+    token: &str,
+    path: &str,
+    name: &str,
+) -> Response {
     let path = format!("/admin/v1/{path}");
-    let answer = match services.download(&context, &path, &staff.token).await {
+    let answer = match services.download(context, &path, token).await {
         Ok(answer) => answer,
         Err(problem) => return problem.into_response(),
     };
@@ -78,8 +97,9 @@ pub(crate) async fn file(
             &serde_json::from_slice(&problem).unwrap_or_default(),
         );
     }
-    // `orders` has accepted the month, so it is digits and hyphens.
-    let name = format!("attachment; filename=\"{}\"", name.replace("{}", &month));
+    let is_plain = |c: &char| c.is_ascii_alphanumeric() || matches!(c, '-' | '.');
+    let name: String = name.chars().filter(is_plain).collect();
+    let name = format!("attachment; filename=\"{name}\"");
     let (parts, body) = answer.into_parts();
     let kind = parts.headers.get(header::CONTENT_TYPE).cloned();
     let headers = [

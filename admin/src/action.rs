@@ -329,6 +329,11 @@ impl Sender<'_> {
             let content = context! { answer => Serde(&answer), name, admin_url };
             return Ok(Next::Page(pages::render("secret.html", content)));
         }
+        if form.get("_show") == Some("sign-up") {
+            // The policy of the pages lets no form lead to another site, but a link can.
+            let content = context! { url => answer["url"].as_str() };
+            return Ok(Next::Page(pages::render("sign_up.html", content)));
+        }
         if let Some(html) = answer["html"].as_str() {
             return Ok(Next::Page(pages::email(html)));
         }

@@ -20,6 +20,7 @@ mod forward;
 mod goods;
 mod label;
 mod language;
+mod ledger;
 mod names;
 mod newsletter;
 mod operations;
@@ -79,6 +80,9 @@ pub async fn run(
         .route("/newsletter.csv", get(newsletter::subscribers))
         .route(accounting::TABLE, get(accounting::file))
         .route(accounting::INVOICES, get(accounting::file))
+        .route(ledger::BANK_FILE, get(ledger::bank_file))
+        .route(ledger::OF_MONTH, get(ledger::of_month))
+        .route(ledger::INCOME, get(ledger::income))
         .route("/operations/drills/{name}", get(pages::drill))
         .route("/images/{name}", get(pages::picture))
         .route("/sign-in", get(pages::sign_in))

@@ -86,6 +86,7 @@ const ORDERS: &str = "/orders";
 /// Pages that show a period. Without a choice, they show the last one.
 const ACCOUNTING: &str = "/accounting";
 const SALES: &str = "/sales";
+const BALANCE: &str = "/balances/{id}";
 
 /// Pages that show the stock of SKUs.
 const PRODUCT: &str = "/products/{id}";
@@ -362,6 +363,40 @@ pub(crate) const ALL: &[Page] = &[
         Some("sellers/{id}"),
         &[STAFF, ("people", "staff?seller={id}")],
     ),
+    page(
+        "/payouts",
+        "payouts.html",
+        Some("balances?{query}"),
+        &[
+            SELLERS,
+            ("terms", "seller-terms"),
+            ("files", "bank-files?limit=12"),
+            ("payouts", "payouts?limit=12"),
+        ],
+    ),
+    page(
+        "/payouts/all",
+        "payout_list.html",
+        Some("payouts?{query}"),
+        &[SELLERS],
+    ),
+    page(
+        BALANCE,
+        "balance.html",
+        Some("balances/{id}"),
+        &[
+            ("statement", "balances/{id}/statements/{month}"),
+            ("bookings", "bookings?seller={id}&limit=50&{query}"),
+            ("payouts", "payouts?seller={id}&limit=6"),
+            ("terms", "seller-terms/{id}"),
+        ],
+    ),
+    page(
+        "/bookings",
+        "bookings.html",
+        Some("bookings?limit=200&{query}"),
+        &[SELLERS],
+    ),
     page("/messages", "undelivered.html", Some(UNDELIVERED.1), &[]),
     page("/operations", "operations.html", Some("status"), &[]),
     page("/settings", "shop.html", Some("shop"), &[]),
@@ -476,6 +511,7 @@ templates! {
     "operations.html", "order.html", "order_batch.html", "order_new.html", "order_parts.html", "orders.html", "packing_slips.html", "payments.html", "plain.html",
     "problem.html", "product.html", "product_new.html", "product_table.html", "products.html", "refused.html", "results.html", "reviews.html",
     "roles.html", "sales.html", "search.html", "secret.html", "settings.html", "shop.html", "sign_in.html", "sign_ins.html", "staff.html",
+    "balance.html", "bookings.html", "ledger_parts.html", "payout_list.html", "payouts.html", "sign_up.html",
     "seller.html", "seller_parts.html", "sellers.html",
     "stock.html", "stocks.html", "tax.html", "taxes.html", "tracking.html", "undelivered.html", "waiting.html", "webhook.html", "webhooks.html",
 }
@@ -797,6 +833,7 @@ pub(crate) async fn show(
     }
     let missing = match page.path {
         ACCOUNTING => period::last_month(OffsetDateTime::now_utc()),
+        BALANCE => period::this_month(OffsetDateTime::now_utc()),
         SALES => period::last_weeks(OffsetDateTime::now_utc()),
         _ => Vec::new(),
     };
@@ -929,6 +966,7 @@ pub(crate) async fn show(
         has_sellers || ![Permission::Sellers, Permission::Payouts].contains(permission)
     });
     let content = context! {
+        admin_url => &services.admin_url, report_year => period::report_year(OffsetDateTime::now_utc()),
         has_sellers, grantable => Serde(grantable),
         id, zone => zone.to_string(), staff => Serde(&*reader.staff), may => Serde(reader.staff.all_permissions()), path => page.path, own_path => uri.path(), main => Serde(main), shop => Serde(shop),
         selects_all, picking => Serde(picking), rules => Serde(rules),

@@ -15,6 +15,16 @@ pub(crate) fn last_month(now: OffsetDateTime) -> Choice {
     vec![("month", month)]
 }
 
+pub(crate) fn this_month(now: OffsetDateTime) -> Choice {
+    let month = format!("{:04}-{:02}", now.year(), u8::from(now.month()));
+    vec![("month", month)]
+}
+
+/// The year of the sellers' income that the owner reports next. The last one is due on 31 January.
+pub(crate) fn report_year(now: OffsetDateTime) -> i32 {
+    now.year() - i32::from(now.month() == Month::January)
+}
+
 /// The last weeks with today.
 pub(crate) fn last_weeks(now: OffsetDateTime) -> Choice {
     let from = now.date().saturating_sub(Duration::weeks(WEEKS));

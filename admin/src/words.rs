@@ -22,7 +22,7 @@ macro_rules! areas {
 }
 
 areas! {
-    "common", "customers", "deliveries", "discounts", "fields", "home", "import", "messages", "operations", "orders",
+    "common", "customers", "deliveries", "discounts", "fields", "home", "import", "ledger", "messages", "operations", "orders",
     "products", "refusals", "sales", "scripts", "sellers", "services", "settings", "staff", "stock",
 }
 

@@ -162,3 +162,8 @@ seller-blocked-note = Sie können sich weiter anmelden und Ihre Bestellungen und
 seller-closed-subject = Ihr Vertrag mit { $shop } endet am { $day }
 seller-closed-lead = Wir kündigen den Vertrag mit { $seller }. Sein letzter Tag ist der { $day }.
 seller-closed-note = Bitte erledigen Sie Ihre offenen Bestellungen. Wenn Sie nicht einverstanden sind, schreiben Sie uns, und wir prüfen es erneut.
+
+# A message to a seller about its bank account
+new-iban-subject = Eine neue IBAN für Ihre Auszahlungen von { $shop }
+new-iban-lead = Jemand hat für { $seller } die IBAN mit der Endung { $ending } eingetragen. Sie erhält Ihre Auszahlungen nach { $days } Tagen.
+new-iban-note = Falls Sie das nicht waren, korrigieren Sie die IBAN sofort im Dashboard, prüfen Sie dort Ihr Team und Ihre API-Schlüssel, und schreiben Sie uns.

@@ -162,3 +162,8 @@ seller-blocked-note = You can still sign in, and see your orders and your balanc
 seller-closed-subject = Your contract with { $shop } ends on { $day }
 seller-closed-lead = We end the contract with { $seller }. Its last day is { $day }.
 seller-closed-note = Please finish your open orders. If you disagree, write to us, and we will look at it again.
+
+# A message to a seller about its bank account
+new-iban-subject = A new IBAN for your payouts from { $shop }
+new-iban-lead = Somebody has entered the IBAN that ends with { $ending } for { $seller }. It gets your payouts after { $days } days.
+new-iban-note = If this was not you, correct the IBAN in the dashboard at once, check your colleagues and API keys there, and write to us.

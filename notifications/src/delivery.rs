@@ -4,11 +4,12 @@ use std::time::Duration;
 
 use catalog_api::SellerNotice;
 use notifications_api::{NoticeDetails, NoticeKind, Recipient};
-use orders_api::{ConsumerRules, Contact, OrderWithBrowsers, PushSubscription};
+use orders_api::{BankAccountNotice, ConsumerRules, Contact, OrderWithBrowsers, PushSubscription};
 use serde::Deserialize;
 
 use crate::{
     alert::ProductData,
+    bank_account::NEW_IBAN,
     batch::Batch,
     kind::{BACK_IN_STOCK, CODE, Kind, MESSAGE, NEWSLETTER},
     letter::{Facts, Letter, OrderSummary, withdrawal_of},
@@ -87,6 +88,10 @@ impl Delivery {
                     Letter::newsletter(texts, &self.shop, confirm, stop),
                     Some(Topic::Newsletter),
                 )
+            }
+            NEW_IBAN => {
+                let notice = BankAccountNotice::deserialize(&message.data)?;
+                (Letter::new_iban(texts, &self.shop, &notice), None)
             }
             SELLER_NOTICE => {
                 let notice = SellerNotice::deserialize(&message.data)?;

@@ -8,7 +8,8 @@ use std::sync::LazyLock;
 use minijinja::{Environment, Error, Value, value::Serde};
 use notifications_api::{NoticeDetails, NoticeKind};
 use orders_api::{
-    Contact, ContractText, Order, OrderDetail, OrderStatus, Parcel, PartForSeller, Withdrawal,
+    BankAccountNotice, Contact, ContractText, Order, OrderDetail, OrderStatus, Parcel,
+    PartForSeller, Withdrawal,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -449,6 +450,16 @@ impl Letter {
             letter.lead = format!("{} {reason}", letter.lead);
         }
         letter
+    }
+
+    pub(crate) fn new_iban(texts: &Texts, shop: &str, notice: &BankAccountNotice) -> Self {
+        let days = notice.days.to_string();
+        let values = [
+            ("seller", notice.name.as_str()),
+            ("ending", &notice.ending),
+            ("days", &days),
+        ];
+        Self::email(texts, shop, "new-iban", &values)
     }
 
     pub(crate) fn back_in_stock(

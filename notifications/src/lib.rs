@@ -5,6 +5,7 @@
 
 mod advice;
 mod alert;
+mod bank_account;
 mod batch;
 mod config;
 mod database;

@@ -4,12 +4,13 @@ use std::time::Duration;
 
 use http::StatusCode;
 use orders_api::{
-    ContractText, ContractTexts, OrderWithBrowsers, OrdersToTell, OrdersToTellRequest,
-    PartForSeller, SkuOnSale, SkusOnSale, StockRequest, paths,
+    BankAccountNotice, ContractText, ContractTexts, OrderWithBrowsers, OrdersToTell,
+    OrdersToTellRequest, PartForSeller, SkuOnSale, SkusOnSale, StockRequest, paths,
 };
 use storefront_service::background_context;
 use storefront_tls::Peers;
 use storefront_types::{OrderId, SellerId, Sku};
+use uuid::Uuid;
 
 /// Time limit for each instance of `orders`.
 const TIMEOUT: Duration = Duration::from_secs(3);
@@ -49,6 +50,23 @@ impl Orders {
     ) -> Result<Option<PartForSeller>, String> {
         let path = paths::INTERNAL_PART.replace("{id}", &id.to_string());
         self.find(&path.replace("{seller}", seller.as_str())).await
+    }
+
+    /// Returns the new IBANs of which their sellers have not heard. An older version knows none.
+    pub(crate) async fn bank_account_notices(&self) -> Result<Vec<BankAccountNotice>, String> {
+        Ok(self
+            .find(paths::BANK_ACCOUNT_NOTICES)
+            .await?
+            .unwrap_or_default())
+    }
+
+    pub(crate) async fn bank_account_told(&self, notice: Uuid) -> Result<(), String> {
+        let path = paths::BANK_ACCOUNT_TOLD.replace("{id}", &notice.to_string());
+        let response = self.0.post(&background_context(), &path, &()).await;
+        match response.map_err(|error| error.to_string())?.status() {
+            status if status.is_success() => Ok(()),
+            status => Err(format!("`orders` returned {status}")),
+        }
     }
 
     async fn find<T: serde::de::DeserializeOwned>(&self, path: &str) -> Result<Option<T>, String> {

@@ -12,6 +12,7 @@ use tokio_util::{sync::CancellationToken, task::AbortOnDropHandle};
 
 use crate::{
     alert::watch_stock,
+    bank_account::watch_bank_accounts,
     config::{ServeArgs, secret},
     database,
     delivery::Delivery,
@@ -147,6 +148,7 @@ async fn work(
         tidy(&delivery.queue),
         watch_stock(&delivery.queue, &delivery.orders),
         watch_sellers(&delivery.queue, &catalogs),
+        watch_bank_accounts(&delivery.queue, &delivery.orders),
         run_workers(&delivery)
     );
 }

@@ -269,3 +269,31 @@ service-units-left-out = der Bestand wird übersprungen, weil das Produkt mehrer
 service-variation-off = die Variante ist deaktiviert, daher übernimmt der Shop ihren Preis nicht
 service-shared-units = die Varianten teilen sich { $count } Stück, dieser Shop zählt aber jede einzeln. Tragen Sie ihren Bestand nach dem Import ein
 service-failed-formula = { $error } ist eine Formel, die in der Tabelle fehlgeschlagen ist; tragen Sie den Wert ein
+
+## The money of sellers
+
+service-iban-looks-like = eine IBAN sieht aus wie DE89 3704 0044 0532 0130 00; vergleichen Sie sie mit dem Kontoauszug
+service-iban-mistyped = diese IBAN hat einen Tippfehler; vergleichen Sie sie mit dem Kontoauszug
+service-iban-abroad = verwenden Sie ein Konto in der EU, Island, Liechtenstein oder Norwegen
+service-account-holder = geben Sie den Namen ein, auf den die Bank das Konto führt
+service-iban-needs-email = der Verkäufer erhält eine Nachricht zu jeder neuen IBAN; tragen Sie daher zuerst seine E-Mail-Adresse ein
+service-at-most-days = verwenden Sie höchstens { $most } Tage
+service-no-stripe = dieser Shop nimmt keine Zahlungen über Stripe an; wählen Sie einen anderen Weg
+service-payouts-stopped = die Auszahlungen sind angehalten, weil der Shop aus einer Sicherung wiederhergestellt wurde; vergleichen Sie sie mit der Bank und Stripe, und setzen Sie sie dann fort
+service-stripe-reports-payout = Stripe meldet, was aus dieser Auszahlung wird; um sie zurückzuholen, machen Sie die Überweisung bei Stripe rückgängig
+service-payout-earlier-state = eine Auszahlung kann nicht in einen früheren Status zurückkehren
+service-own-account-first = tragen Sie zuerst das Bankkonto des Shops ein
+service-nobody-payable = zurzeit kann kein Verkäufer Geld per Bankdatei erhalten; dafür braucht es Euro, deren Rückgabefrist abgelaufen ist, und eine gültige IBAN
+service-file-has-failed = eine Auszahlung dieser Datei ist gescheitert, und die nächste Datei zahlt ihr Geld; die Bank darf diese Datei nicht mehr erhalten
+service-nothing-in-currency = dieser Verkäufer hat in dieser Währung nichts verkauft
+service-seller-owes-only = der Verkäufer schuldet nur { $amount }
+service-no-money-from-order = dieser Verkäufer hat aus dieser Bestellung kein Geld in dieser Währung erhalten
+service-only-can-be-charged = vom Anteil des Verkäufers an dieser Bestellung lassen sich nur { $amount } belasten
+service-amount-above-zero = geben Sie einen Betrag über null ein, der nicht zu hoch ist
+service-only-charge-names-order = nur eine Belastung nennt eine Bestellung
+service-no-order-has-number = keine Bestellung hat diese Nummer
+service-tell-seller-reason = nennen Sie dem Verkäufer den Grund
+service-too-little-at-stripe = der Shop hat zu wenig Geld bei Stripe
+service-stripe-restricted-account = Stripe hat das Konto des Verkäufers eingeschränkt
+service-transfer-reversed = die Überweisung wurde bei Stripe rückgängig gemacht
+service-document-needs-tax-number = dieser Beleg wird ausgestellt, sobald { $name } eine Steuernummer eingetragen hat

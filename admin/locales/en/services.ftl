@@ -273,3 +273,31 @@ service-units-left-out = the units are left out, because the product has several
 service-variation-off = the variation is switched off, so the shop leaves out its price
 service-shared-units = the variations share { $count } units, and this shop counts each one on its own. Enter their stock after the import
 service-failed-formula = { $error } is a formula that failed in the spreadsheet; write the value
+
+## The money of sellers
+
+service-iban-looks-like = an IBAN looks like DE89 3704 0044 0532 0130 00; compare it with the bank statement
+service-iban-mistyped = this IBAN has a typing error; compare it with the bank statement
+service-iban-abroad = use an account in the EU, Iceland, Liechtenstein or Norway
+service-account-holder = enter the name that the bank has for this account
+service-iban-needs-email = the seller gets a message about a new IBAN, so enter the seller's e-mail address first
+service-at-most-days = use at most { $most } days
+service-no-stripe = this shop takes no payments with Stripe, so choose another way
+service-payouts-stopped = payouts have stopped, because the shop was restored from a backup; compare them with the bank and Stripe, and then let them continue
+service-stripe-reports-payout = Stripe reports what becomes of this payout; to take it back, reverse the transfer at Stripe
+service-payout-earlier-state = a payout cannot return to an earlier state
+service-own-account-first = enter the shop's own bank account first
+service-nobody-payable = no seller can get money by bank file now; that needs euros whose return window has ended, and an IBAN that counts
+service-file-has-failed = a payout of this file has failed, and the next file pays its money; the bank must not get this file any more
+service-nothing-in-currency = this seller has sold nothing in this currency
+service-seller-owes-only = the seller owes only { $amount }
+service-no-money-from-order = this seller got no money in this currency from this order
+service-only-can-be-charged = only { $amount } of the seller's part of this order can be charged
+service-amount-above-zero = enter an amount above zero that is not too high
+service-only-charge-names-order = only a charge names an order
+service-no-order-has-number = no order has this number
+service-tell-seller-reason = tell the seller the reason
+service-too-little-at-stripe = the shop has too little money at Stripe
+service-stripe-restricted-account = Stripe has restricted the seller's account
+service-transfer-reversed = the transfer was reversed at Stripe
+service-document-needs-tax-number = this document is issued as soon as { $name } has entered a tax number

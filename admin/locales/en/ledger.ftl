@@ -1,0 +1,140 @@
+## Payouts to all sellers
+
+payouts-title = Payouts
+payouts-held = Payouts have stopped, because the shop was restored from a backup and may not know the latest ones. Compare them with your bank and Stripe, and record missing ones on the seller’s page.
+payouts-resume = I have compared them
+payouts-balances = Balances
+payouts-no-balance = A seller appears here when its first order is paid.
+payouts-stripe-help = Sellers who are paid with Stripe get their payable money once a day.
+payouts-transfer-now = Transfer now
+payouts-files = Files for your bank
+payouts-licence = To hold and pay out the money of others, you may need a licence for payment services. Ask your supervisory authority or a lawyer first. Stripe Connect is the safer way.
+payouts-file-help = A new file has a SEPA transfer for each seller with payable euros, and takes the money out of the balances at once. Upload it to your online banking.
+payouts-make-file = Make a bank file
+payouts-needs-account = Enter the shop’s bank account below to make a file.
+payouts-count =
+    { $count ->
+        [one] 1 transfer
+       *[other] { $count } transfers
+    }
+payouts-download = Download
+payouts-mark-sent = The bank has it
+payouts-mark-paid = The bank has paid
+payouts-discard = Discard unsent
+payouts-latest = Latest payouts
+payouts-all = All payouts
+payouts-none = There is no payout yet.
+payouts-came-back = { $amount } came back
+payouts-not-arrived = Did not arrive
+payouts-fail-help = { $amount } return to the seller’s balance, and the next payout sends them again. Do this only if your bank has refused the transfer or brought the money back.
+payouts-book-back = Book the money back
+payouts-own-account = The shop’s bank account
+payouts-income = Report of sellers’ income
+payouts-income-help = In the EU, you report each year to the tax office until 31 January (DAC7). The table has the figures, and says which facts are missing.
+payout-state-planned = Planned
+payout-state-sent = Sent
+payout-state-paid = Paid
+payout-state-failed = Failed
+payout-way-bank_file = Bank file
+payout-way-stripe = Stripe Connect
+payout-way-by_hand = By hand
+obstacle-no_iban = No IBAN
+obstacle-new_iban = The IBAN is too new
+obstacle-not_euro = Bank files have only euros
+obstacle-no_stripe_account = No approved account
+ledger-seller = Seller
+done-transferring = The transfers begin in a moment
+done-booked = Booked
+
+## Terms
+
+terms-title = Terms
+terms-default-help = These count for each seller without terms of its own. Earlier orders keep their commission.
+terms-own-help = Leave a field empty to use the terms for all sellers. Earlier orders keep their commission.
+terms-commission-percent = Commission in %
+terms-tax-percent = Its tax in %
+terms-fee = Fixed fee for each order
+terms-way = Paid by
+terms-default = Default
+field-commission_ppm = Commission
+field-tax_ppm = Tax on the commission
+field-return_days = Return window in days
+field-debt_limit = Pause at a debt above
+field-iban = IBAN
+field-holder = Account holder
+field-year = Year
+field-way = Way
+
+## One seller’s balance
+
+balance-of = Balance of { $name }
+balance-not-shipped = Paid, not yet shipped
+balance-shipped = Shipped, not yet paid out
+balance-payable = Payable now
+balance-paid-out = Paid out so far
+balance-debt = Debt
+balance-debt-help = Money went back after it was paid out. The next payouts are smaller by this amount, unless it is paid to the shop before.
+balance-none = No order is paid yet.
+balance-terms = The shop keeps { $commission } % of what a shopper pays, plus { $tax } % tax on that. The rest is payable { $days } days after the last parcel has left.
+balance-fee = Each order also costs a fee of { $fee }.
+balance-debt-limit = A debt above { $limit } pauses the sales.
+balance-no-tax-number = The tax number is missing, so the shop issues no invoices for this seller. Documents for shoppers that wait for it: { $count }.
+balance-enter-tax-number = Enter the tax number
+balance-bank-account = Bank account
+balance-iban-help = The seller gets an e-mail about a new IBAN. Payouts wait for three days after it, so that a thief gets nothing.
+balance-iban-untold = The e-mail about this IBAN leaves in a moment. Payouts wait for three days after it.
+balance-iban-counts-at = This IBAN gets payouts from { $time }.
+balance-book = Book by hand
+balance-charged-order = Charged order
+balance-reason = Reason, which the seller sees
+adjustment-charge = Charge the seller
+adjustment-help-charge = for example for a payment that the shopper’s bank took back
+adjustment-debt_payment = The seller has paid a debt
+adjustment-help-debt_payment = the money is in your account
+adjustment-payout = You have paid the seller
+adjustment-help-payout = in another way, or with a payout that a restore has lost
+stripe-no_account = Payouts begin when Stripe has checked the seller’s identity and bank account.
+stripe-restricted = Stripe needs more facts, or has restricted the account. Payouts wait until it is approved.
+stripe-ready = Stripe has approved the account. Payable money goes there once a day.
+stripe-sign-up = Sign up at Stripe
+stripe-sign-up-help = Stripe asks for your company, your identity and your bank account, and then brings you back. The link works for five minutes.
+stripe-continue = Continue at Stripe
+
+## Statements and bookings
+
+statement-title = Statement
+statement-opening = Balance at the beginning
+statement-sales = Paid by shoppers
+statement-refunds = Refunds
+statement-commission = Commission
+statement-commission_tax = Tax on the commission
+statement-charges = Charges
+statement-payouts = Payouts
+statement-debt_payments = Payments of debts
+statement-closing = Balance at the end
+statement-commission-with-tax = Commission with tax
+statement-change = Balance
+statement-invoice = Commission: { $name }
+statement-invoice-later = The invoice for the commission comes after the end of the month.
+statement-no-booking = This month has no booking.
+statement-bookings-file = Bookings as a table
+statement-not-now = This month cannot be shown. Choose a month such as 2026-12, or try again in a moment.
+bookings-title = Bookings
+bookings-help = Each row moves money between accounts, and adds up to zero.
+bookings-booking = Booking
+bookings-sum = Sum
+bookings-none-in-order = An order has bookings when it has goods of sellers and is paid.
+booking-paid = Paid
+booking-shipped = Shipped
+booking-refunded = Refunded
+booking-charged = Charged
+booking-debt_paid = Debt paid
+booking-payout = Payout
+booking-payout_returned = Payout came back
+account-payment = Payment
+account-gift_cards = Gift cards
+account-shop = Shop
+account-commission = Commission
+account-commission_tax = Its tax
+account-open = Open
+account-due = Due
