@@ -22,7 +22,7 @@ fn body(known: &Known) -> Response {
 }
 
 /// Returns the name, the address and the time zone of the business.
-#[utoipa::path(get, path = admin::BUSINESS, extensions(("x-permission" = json!("any"))), responses((status = 200, body = StoredBusiness)))]
+#[utoipa::path(get, path = admin::BUSINESS, extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))), responses((status = 200, body = StoredBusiness)))]
 pub(super) async fn show(State(desk): State<Arc<Desk>>) -> Answer {
     let known = desk.business.read().await.map_err(database_unavailable)?;
     Ok(body(&known))

@@ -8,6 +8,7 @@ mod goods;
 mod ha;
 mod logs;
 mod machine;
+mod marketplace;
 mod merchant;
 mod monday;
 mod packages;

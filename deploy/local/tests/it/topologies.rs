@@ -29,3 +29,5 @@ mod reviews;
 mod sign_in;
 mod visits;
 mod ways_to_pay;
+
+pub(crate) use ways_to_pay::sql;

@@ -45,7 +45,7 @@ pub(super) async fn staff(
 }
 
 /// Returns the values without their names.
-pub(super) fn sql(running: &Running, database: &str, statement: &str) -> String {
+pub(crate) fn sql(running: &Running, database: &str, statement: &str) -> String {
     let mut psql = Command::new(test_servers::postgres_client("psql"));
     let psql = psql.arg(&running.topology().databases[database]).args([
         "-v",

@@ -1,0 +1,311 @@
+//! The owner, two sellers and a shopper, each with a Chromium: from the invitation to the statement.
+
+use deploy::{Payments, Spec};
+use deploy_api::ProcessKind;
+use serde_json::{Value, json};
+use test_servers::Page;
+
+use super::passkeys::owner_link;
+use crate::{
+    accessibility::check,
+    running::{Running, eventually},
+    topologies::sql,
+};
+
+const OIL: &str = "seller:oilmill:OIL";
+
+/// The browser of one person, at the shop or at the dashboard.
+struct Person {
+    page: Page,
+    site: String,
+}
+
+impl Person {
+    fn at(site: &str) -> Self {
+        Self {
+            page: Page::open(),
+            site: site.to_owned(),
+        }
+    }
+
+    /// Makes a passkey with the link of an invitation.
+    fn invited(site: &str, link: &str) -> Self {
+        let mut person = Self::at(site);
+        person.open(&link[link.find("/invitation").unwrap()..]);
+        person.press("[data-secret]");
+        person
+    }
+
+    /// Runs a script, and waits for the page to which it leads.
+    fn go(&mut self, script: &str) {
+        self.page.run(&format!("window.isOld = true; {script}"));
+        let is_new = "!window.isOld && document.readyState == 'complete'";
+        self.page.wait(script, is_new);
+    }
+
+    fn open(&mut self, path: &str) {
+        self.go(&format!("location.assign('{}{path}')", self.site));
+    }
+
+    fn find(&mut self, selector: &str) -> String {
+        let element = format!("document.querySelector({selector:?})");
+        let is_there = format!("document.readyState == 'complete' && !!{element}");
+        self.page.wait(selector, &is_there);
+        element
+    }
+
+    fn fill(&mut self, fields: &[(&str, &str)]) {
+        for (selector, text) in fields {
+            let field = self.find(selector);
+            self.page.run(&format!(
+                "Object.assign({field}, {{value: {text:?}}}).dispatchEvent(new Event('input', {{bubbles: true}}))"
+            ));
+        }
+    }
+
+    fn click(&mut self, selector: &str) {
+        let element = self.find(selector);
+        self.page.run(&format!("{element}.click()"));
+    }
+
+    /// Presses a button that leads to another page.
+    fn press(&mut self, selector: &str) {
+        let element = self.find(selector);
+        self.go(&format!("{element}.click()"));
+    }
+
+    fn save(&mut self, form: &str) {
+        let form = self.find(form);
+        self.go(&format!("{form}.requestSubmit()"));
+    }
+
+    fn read(&mut self, selector: &str) -> String {
+        let element = self.find(selector);
+        let text = self.page.run(&format!("{element}.innerText"));
+        let text = text.as_str().unwrap();
+        text.replace(['\u{2068}', '\u{2069}'], "")
+    }
+
+    /// Loads a page until it has a text.
+    async fn sees(&mut self, path: &str, text: &str) {
+        eventually(&format!("{text} on {path}"), async || {
+            self.open(path);
+            self.read("main").contains(text).then_some(())
+        })
+        .await;
+    }
+
+    /// Calls an admin API with the session of this browser.
+    fn call(&mut self, method: &str, path: &str, body: &Value) -> Value {
+        let headers = "{'Content-Type': 'application/json', 'If-Match': '\"0\"', 'Idempotency-Key': crypto.randomUUID()}";
+        let answer = self.page.run(&format!(
+            "fetch('/admin/v1/{path}', {{method: '{method}', headers: {headers}, body: {body} ? JSON.stringify({body}) : undefined}})
+                .then(async (answer) => [answer.ok, await answer.json()])"
+        ));
+        assert_eq!(answer[0], true, "{path}: {answer}");
+        answer[1].clone()
+    }
+
+    /// Publishes a product with five units. Sellers must name its manufacturer.
+    fn sell(&mut self, title: &str, price: &str, manufacturer: Option<&str>) {
+        self.open("/products/new");
+        let sku = title.to_uppercase();
+        self.fill(&[
+            ("#title", title),
+            ("#sku", &sku),
+            ("#price", price),
+            ("#currency", "EUR"),
+            ("#units", "5"),
+        ]);
+        if let Some(name) = manufacturer {
+            self.fill(&[("#manufacturer", name), ("#warnings", "None")]);
+        }
+        self.press("main form .primary");
+        self.click("[name=state][value=published]");
+        self.save("#product");
+    }
+}
+
+/// The owner invites a seller, who enters its details. Then the owner confirms them.
+fn admit(owner: &mut Person, id: &str, name: &str) -> Person {
+    let email = format!("{id}@example.org");
+    let page = format!("/sellers/{id}");
+    owner.open("/sellers");
+    owner.fill(&[
+        ("#name", name),
+        ("#id", id),
+        ("#email", &email),
+        ("#country", "DE"),
+    ]);
+    owner.press("form[action='/do/sellers'] .primary");
+    owner.fill(&[("#person", name)]);
+    owner.press("form[action='/do/staff'] button");
+    let link = owner.read("#secret");
+    let mut seller = Person::invited(&owner.site, &link);
+    seller.open(&page);
+    seller.fill(&[
+        ("#address", &format!("{name} Lane 1\n10115 Berlin")),
+        ("#phone", "+49 30 123456"),
+        ("#tax-number", "DE123456789"),
+        ("#register", "HRB 1"),
+    ]);
+    seller.click("#details [type=checkbox]");
+    seller.save("#details");
+    owner.open(&page);
+    owner.press("form[action$='/identity-check'] button");
+    seller
+}
+
+/// Buys the goods of all three with one payment. Returns the page of the order.
+async fn buy(shopper: &mut Person) -> String {
+    for handle in ["lamp", "oil", "cup"] {
+        shopper
+            .sees(&format!("/products/{handle}"), "Add to cart")
+            .await;
+        shopper.click(".buy button");
+        shopper.find("dialog[open]");
+    }
+    shopper
+        .sees("/cart", "Your contract is with The Potter.")
+        .await;
+    check(&mut shopper.page);
+    shopper.open("/checkout");
+    shopper.fill(&[
+        ("[name=contact]", "ada@example.org"),
+        ("[name=name]", "Ada Moreno"),
+        ("[name=line1]", "1 Main St"),
+        ("[name=postal_code]", "10115"),
+        ("[name=city]", "Berlin"),
+        ("[name=country]", "DE"),
+    ]);
+    shopper.press("[formaction$='#delivery']");
+    shopper.click("[name='method.oilmill'][value=oilmill_post]");
+    let is_priced = "document.querySelector('#sum .button').innerText.includes('€130.99')";
+    shopper
+        .page
+        .wait("the price with the oil by post", is_priced);
+    check(&mut shopper.page);
+    shopper.press("#sum .button");
+    shopper.find("[name=choice]");
+    shopper.click("button");
+    shopper.find("#goods");
+    check(&mut shopper.page);
+    let path = shopper.page.run("location.pathname");
+    path.as_str().unwrap().to_owned()
+}
+
+/// The amounts of a seller's statement for this month, in cents.
+fn statement(seller: &mut Person, id: &str) -> Value {
+    let month = seller
+        .page
+        .run("new Date().toLocaleDateString('sv', {timeZone: 'Europe/Berlin'}).slice(0, 7)");
+    let path = format!("balances/{id}/statements/{}", month.as_str().unwrap());
+    let sums = &seller.call("GET", &path, &Value::Null)["sums"][0];
+    let names = [
+        "sales",
+        "refunds",
+        "commission",
+        "commission_tax",
+        "payouts",
+        "closing",
+    ];
+    json!(names.map(|name| &sums[name]["amount"]))
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn two_sellers_sell_in_one_cart_ship_get_paid_and_take_back_a_return() {
+    let spec = Spec::one_region().unwrap().with_payments(Payments::Sandbox);
+    let running = Running::start(spec).await;
+    let [dashboard, shop] = [ProcessKind::Admin, ProcessKind::Edge]
+        .map(|kind| running.topology().http_of(kind)[0].replace("127.0.0.1", "http://localhost"));
+    let mut owner = Person::invited(&dashboard, &owner_link(&running, &dashboard));
+    let mut oilmill = admit(&mut owner, "oilmill", "Oil Mill");
+    let mut potter = admit(&mut owner, "potter", "The Potter");
+    let terms = json!({"commission_ppm": 100_000, "tax_ppm": 190_000, "return_days": 0});
+    owner.call("PATCH", "seller-terms", &terms);
+    owner.call(
+        "PATCH",
+        "seller-terms/potter",
+        &json!({"commission_ppm": 125_000}),
+    );
+    let account = json!({"iban": "DE02120300000000202051", "holder": "A company"});
+    owner.call("PUT", "payouts/bank-account", &account);
+    oilmill.call("PUT", "balances/oilmill/bank-account", &account);
+    potter.call("PUT", "balances/potter/bank-account", &account);
+
+    for (name, price) in [("economy", "3"), ("post", "5")] {
+        oilmill.open("/settings/shipping/new");
+        oilmill.fill(&[
+            ("#id", name),
+            ("#currency", "EUR"),
+            ("#days", "2-4"),
+            ("tbody input", price),
+        ]);
+        oilmill.press("main form .primary");
+    }
+    oilmill.sell("Oil", "45", Some("Oil Mill, Berlin, oilmill@example.org"));
+    potter.sell(
+        "Cup",
+        "20.99",
+        Some("The Potter, Berlin, potter@example.org"),
+    );
+    owner.sell("Lamp", "60", None);
+    let mut shopper = Person::at(&shop);
+    let order = buy(&mut shopper).await;
+
+    for (seller, own, others) in [
+        (&mut oilmill, "€50.00", "Cup"),
+        (&mut potter, "€20.99", "Oil"),
+    ] {
+        seller
+            .sees("/orders?status=paid&status=allocated", own)
+            .await;
+        seller.press("#list tbody a");
+        check(&mut seller.page);
+        let seen = seller.read("main");
+        for hidden in [others, "Lamp", "ada@example.org", "130.99"] {
+            assert!(!seen.contains(hidden), "{hidden}: {seen}");
+        }
+        seller.fill(&[("#tracking", "JD01")]);
+        seller.press("form[action$='/ship'] .primary");
+    }
+    shopper.sees(&order, "Parcel 2").await;
+    owner.sees(&order, "Who ships").await;
+    check(&mut owner.page);
+
+    // A new IBAN counts three days after its seller got a message about it.
+    eventually("the messages about the IBANs", async || {
+        let untold = "select count(*) from bank_account where counts_at is null";
+        (sql(&running, "orders", untold) == "0").then_some(())
+    })
+    .await;
+    sql(
+        &running,
+        "orders",
+        "update bank_account set counts_at = counts_at - interval '3 days'",
+    );
+    owner.call("POST", "bank-files", &Value::Null);
+
+    shopper.open(&format!("{order}/withdrawal"));
+    let units = "document.querySelectorAll('select').forEach((units) => units.value = 0)";
+    shopper.page.run(units);
+    shopper.fill(&[
+        (&format!("[name='units.{OIL}']"), "1"),
+        ("[name=name]", "Ada Moreno"),
+        ("[name=contact]", "ada@example.org"),
+    ]);
+    shopper.press("main form .button");
+    shopper.sees(&order, "Oil Mill Lane 1").await;
+    oilmill.open(&order);
+    oilmill.press("#refund .primary");
+
+    // 10 % of 50.00 and 12.5 % of 20.99, each with 19 % tax.
+    assert_eq!(
+        statement(&mut oilmill, "oilmill"),
+        json!([5_000, -5_000, 0, 0, -4_405, -4_405])
+    );
+    assert_eq!(
+        statement(&mut potter, "potter"),
+        json!([2_099, 0, -262, -50, -1_787, 0])
+    );
+}
