@@ -401,6 +401,7 @@ pub(crate) const ALL: &[Page] = &[
     page("/operations", "operations.html", Some("status"), &[]),
     page("/settings", "shop.html", Some("shop"), &[]),
     page("/settings/business", "business.html", Some("business"), &[]),
+    page("/settings/assistants", "assistants.html", Some("assistants"), &[]),
     page(
         "/settings/markets",
         "markets.html",
@@ -504,7 +505,7 @@ macro_rules! templates {
 }
 
 templates! {
-    "accounting.html", "base.html", "business.html", "categories.html", "changes.html", "colleague.html", "contract_texts.html", "customer.html",
+    "accounting.html", "assistants.html", "base.html", "business.html", "categories.html", "changes.html", "colleague.html", "contract_texts.html", "customer.html",
     "customers.html", "discount.html", "discounts.html", "gift_card.html", "gift_cards.html", "goods.html", "guests.html", "home.html", "home_blocks.html",
     "deliveries.html", "delivery.html", "incoming.html",
     "import.html", "macros.html", "market.html", "markets.html", "message_texts.html", "messages.html", "method.html", "methods.html",

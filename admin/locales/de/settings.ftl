@@ -91,6 +91,28 @@ settings-show-form-for-newsletter = Newsletter-Formular am Ende jeder Seite anze
 settings-save-blocks = Blöcke speichern
 settings-addresses-for-newsletter = Newsletter-Adressen
 
+## assistants.html
+
+settings-assistants = Assistenten
+settings-assistants-explained = Assistenten wie Gemini durchsuchen Ihren Shop, füllen einen Warenkorb und nennen genaue Summen. Bezahlt wird dann auf Ihren Seiten. Sie sprechen das Universal Commerce Protocol (UCP).
+settings-assistants-on = Über Assistenten verkaufen
+settings-assistants-without-proof = Die Kasse auch Assistenten öffnen, die ihren Namen nicht nachweisen können
+settings-assistants-without-proof-explained = Jeder Assistent kann suchen und Warenkörbe füllen. Die Kasse kennt die Lieferadresse und verlangt deshalb sonst eine Signatur oder einen API-Schlüssel.
+settings-assistants-hidden-tags = Produkte mit diesen Tags vor Assistenten verbergen, ein Tag je Zeile
+settings-assistants-feed = Feed für das Google Merchant Center
+settings-assistants-feed-on = Den Feed unter einer geheimen Adresse anbieten
+settings-assistants-feed-url = Adresse des Feeds
+settings-assistants-feed-explained = Tragen Sie sie im Merchant Center als Datenquelle ein. Für eine neue Adresse schalten Sie den Feed aus, speichern und schalten ihn wieder ein.
+settings-assistants-platforms = Plattformen
+settings-assistants-platforms-explained = Bestellungen von einer Plattform dieser Liste bekommen ihren Namen als Tag. Das gilt auch für Links, die mit ?via= und dem Namen enden.
+settings-assistants-has-key = Hat einen API-Schlüssel
+settings-assistants-create-key = API-Schlüssel für { $name } erstellen
+settings-assistants-replace-key = API-Schlüssel von { $name } ersetzen
+settings-assistants-remove = { $name } entfernen
+settings-assistants-add = Plattform hinzufügen
+settings-assistants-name = Name, in Kleinbuchstaben
+settings-assistants-profile = Adresse ihres Profils (für Links nicht nötig)
+
 ## business.html
 
 settings-new-invoices-show-these = Neue Rechnungen zeigen diese Angaben. Frühere ändern sich nicht.
@@ -242,6 +264,7 @@ settings-webhook-sends-each-event = Ein Webhook sendet jedes Ereignis, etwa eine
 
 ## Kinds of things in the log of changes
 
+logged-assistants = die Einstellungen für Assistenten
 logged-business = die Angaben zum Unternehmen
 logged-category = die Kategorie
 logged-customer = den Kunden

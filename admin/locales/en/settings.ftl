@@ -91,6 +91,28 @@ settings-show-form-for-newsletter = Show the form for the newsletter at the end 
 settings-save-blocks = Save blocks
 settings-addresses-for-newsletter = Addresses for the newsletter
 
+## assistants.html
+
+settings-assistants = Assistants
+settings-assistants-explained = Assistants such as Gemini search your shop, fill a cart and show exact totals. The buyer then pays on your pages. They speak the Universal Commerce Protocol (UCP).
+settings-assistants-on = Sell through assistants
+settings-assistants-without-proof = Give checkouts also to assistants that cannot prove their name
+settings-assistants-without-proof-explained = Every assistant can search and fill carts. A checkout has the buyer’s address, so it otherwise needs a signature or an API key.
+settings-assistants-hidden-tags = Hide products with these tags from assistants, one tag in each line
+settings-assistants-feed = Feed for Google Merchant Center
+settings-assistants-feed-on = Offer the feed at a secret address
+settings-assistants-feed-url = Address of the feed
+settings-assistants-feed-explained = Enter it in Merchant Center as a data source. For a new address, switch the feed off, save, and switch it on again.
+settings-assistants-platforms = Platforms
+settings-assistants-platforms-explained = Orders from a platform in this list get its name as a tag. So do orders from links that end with ?via= and the name.
+settings-assistants-has-key = Has an API key
+settings-assistants-create-key = Create an API key for { $name }
+settings-assistants-replace-key = Replace the API key of { $name }
+settings-assistants-remove = Remove { $name }
+settings-assistants-add = Add a platform
+settings-assistants-name = Name, in small letters
+settings-assistants-profile = Address of its profile (not needed for links)
+
 ## business.html
 
 settings-new-invoices-show-these = New invoices show these lines. Earlier ones do not change.
@@ -242,6 +264,7 @@ settings-webhook-sends-each-event = A webhook sends each event, such as a new or
 
 ## Kinds of things in the log of changes
 
+logged-assistants = settings for assistants
 logged-business = business
 logged-category = category
 logged-customer = customer
