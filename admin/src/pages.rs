@@ -401,7 +401,12 @@ pub(crate) const ALL: &[Page] = &[
     page("/operations", "operations.html", Some("status"), &[]),
     page("/settings", "shop.html", Some("shop"), &[]),
     page("/settings/business", "business.html", Some("business"), &[]),
-    page("/settings/assistants", "assistants.html", Some("assistants"), &[]),
+    page(
+        "/settings/assistants",
+        "assistants.html",
+        Some("assistants"),
+        &[],
+    ),
     page(
         "/settings/markets",
         "markets.html",

@@ -19,7 +19,10 @@ async fn staff_switch_assistants_on_and_see_the_address_of_the_feed() {
     let shop = Shop::start(&[("GET assistants", 200, settings())]).await;
     let page = shop.open(PAGE).await;
     assert!(page.html.contains("google.xml"), "{}", page.html);
-    let typed = [("is_on:flag", "on"), ("hidden_tags:lines", "adults\nknives")];
+    let typed = [
+        ("is_on:flag", "on"),
+        ("hidden_tags:lines", "adults\nknives"),
+    ];
     let saved = shop.submit_on(&page, "/do/assistants", &typed).await;
     assert_eq!(saved.status, 303, "{}", saved.html);
     let sent = shop.got("PATCH assistants").unwrap();

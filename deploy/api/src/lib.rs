@@ -1,6 +1,7 @@
 //! `target/deploy/<name>/topology.json`: the processes of a running topology and their addresses.
 //! Other tools read it.
 
+pub mod assistant;
 mod control;
 mod fault;
 pub mod installation;

@@ -1,6 +1,7 @@
 //! Plans the command line of each process.
 
 mod accounts;
+mod assistant;
 mod messages;
 
 use deploy_api::{Link, ProcessKind};
@@ -612,6 +613,9 @@ impl Nodes<'_> {
             "--shop-url",
             &format!("http://localhost:{}", self.edges[nth].0),
         ]));
+        service
+            .environment
+            .push(("PLATFORM_PROFILES", self.platform_profiles()?));
         service
             .arguments
             .extend(texts(["--max-lag-ms", LOCAL_LAG_MS]));
