@@ -16,3 +16,4 @@ mod passkeys;
 mod postgres_versions;
 mod purchase;
 mod reconcile;
+mod seller_money;
