@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a failed expectation ends the test")]
 
+mod bank_accounts;
 mod catching_up;
 mod messages;
 mod newsletter;

@@ -40,6 +40,7 @@ type Orders = Arc<Mutex<BTreeMap<String, Value>>>;
 type Outbox = Arc<Mutex<Vec<String>>>;
 
 pub(crate) struct Running {
+    pub(crate) new_ibans: NewIbans,
     pub(crate) http: Client,
     database_url: String,
     redis: TestRedis,
@@ -147,6 +148,17 @@ fn envelope(kind: &str, order: &str, sequence: u32, data: &Value) -> String {
     json!({"id": format!("{order}:{sequence}"), "type": format!("orders.{kind}.v1"), "time": now, "data": data}).to_string()
 }
 
+/// The messages about IBANs that `orders` waits for.
+type NewIbans = Arc<Mutex<Vec<Value>>>;
+
+async fn untold(State(notices): State<NewIbans>) -> Json<Vec<Value>> {
+    Json(notices.lock().unwrap().clone())
+}
+
+async fn told(State(notices): State<NewIbans>, Path(id): Path<String>) {
+    notices.lock().unwrap().retain(|notice| notice["id"] != id);
+}
+
 async fn stock(State(orders): State<Orders>, Json(request): Json<StockRequest>) -> Json<Value> {
     let orders = orders.lock().unwrap();
     Json(
@@ -184,6 +196,7 @@ impl Running {
             requests.fetch_add(1, Ordering::Relaxed);
             std::future::ready(request)
         };
+        let new_ibans = NewIbans::default();
         let app = Router::new()
             .route("/internal/v1/orders/{id}", get(order))
             .route(paths::INTERNAL_PART, get(part))
@@ -193,6 +206,8 @@ impl Running {
                 MISSED_EVENTS,
                 post(missed_events).with_state(outbox.clone()),
             )
+            .route(paths::BANK_ACCOUNT_NOTICES, get(untold).with_state(new_ibans.clone()))
+            .route(paths::BANK_ACCOUNT_TOLD, post(told).with_state(new_ibans.clone()))
             .route("/internal/v1/stock", post(stock))
             .route("/internal/v1/contract-texts/{language}", get(texts))
             .with_state(orders.clone());
@@ -204,6 +219,7 @@ impl Running {
             orders,
             orders_address,
             outbox,
+            new_ibans,
             requests_for_orders,
             mailbox_http: free_address(),
             smtp: free_address(),

@@ -7,7 +7,9 @@ import xmlschema
 
 
 def main(path: str) -> None:
-    schema = xmlschema.XMLSchema((files("sepaxml") / "schemas" / "pain.001.001.09.xsd").read_text())
+    schema = xmlschema.XMLSchema(
+        (files("sepaxml") / "schemas" / "pain.001.001.09.xsd").read_text()
+    )
     with open(path, encoding="utf-8") as file:
         text = file.read()
     schema.validate(text)
