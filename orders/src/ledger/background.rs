@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use outage::Outage;
+
 use super::state::{Ledger, Outcome, in_time};
 
 /// Pause between two rounds.
@@ -16,13 +18,11 @@ impl Ledger {
         while !self.has_bookings().await.unwrap_or(false) {
             tokio::time::sleep(UNTIL_FIRST_SALE).await;
         }
+        let mut debts = Outage::of("debts", "the debts of sellers are checked later");
+        let mut transfers = Outage::of("transfers", "sellers get their transfers later");
         loop {
-            if let Err(error) = self.check_debts().await {
-                tracing::debug!(%error, "the debts of sellers are checked later");
-            }
-            if let Err(error) = self.transfer().await {
-                tracing::debug!(%error, "sellers get their transfers later");
-            }
+            debts.note(self.check_debts().await);
+            transfers.note(self.transfer().await);
             tokio::time::sleep(EVERY).await;
         }
     }
