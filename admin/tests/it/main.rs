@@ -14,6 +14,7 @@ mod home_page;
 mod monday;
 mod month;
 mod nightly;
+mod payouts;
 mod sentences;
 mod shop;
 mod texts;

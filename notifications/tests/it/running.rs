@@ -206,8 +206,14 @@ impl Running {
                 MISSED_EVENTS,
                 post(missed_events).with_state(outbox.clone()),
             )
-            .route(paths::BANK_ACCOUNT_NOTICES, get(untold).with_state(new_ibans.clone()))
-            .route(paths::BANK_ACCOUNT_TOLD, post(told).with_state(new_ibans.clone()))
+            .route(
+                paths::BANK_ACCOUNT_NOTICES,
+                get(untold).with_state(new_ibans.clone()),
+            )
+            .route(
+                paths::BANK_ACCOUNT_TOLD,
+                post(told).with_state(new_ibans.clone()),
+            )
             .route("/internal/v1/stock", post(stock))
             .route("/internal/v1/contract-texts/{language}", get(texts))
             .with_state(orders.clone());

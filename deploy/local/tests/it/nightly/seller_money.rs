@@ -58,17 +58,36 @@ fn sku(seller: &str) -> String {
 
 impl Owner<'_> {
     /// Repeats a request with the same key until it has a clear answer, as the dashboard does.
-    async fn send(&self, service: ProcessKind, method: Method, path: &str, body: Value) -> (u16, Value) {
-        let (_, address) = self.addresses.iter().find(|(kind, _)| *kind == service).unwrap();
+    async fn send(
+        &self,
+        service: ProcessKind,
+        method: Method,
+        path: &str,
+        body: Value,
+    ) -> (u16, Value) {
+        let (_, address) = self
+            .addresses
+            .iter()
+            .find(|(kind, _)| *kind == service)
+            .unwrap();
         let key = Uuid::new_v4().to_string();
         let token = self.running.staff_token();
         eventually(path, async || {
-            let request = self.http.request(method.clone(), format!("http://{address}/admin/v1/{path}"));
-            let mut request = request.bearer_auth(&token).header("idempotency-key", &key).header("if-match", "\"0\"");
+            let request = self
+                .http
+                .request(method.clone(), format!("http://{address}/admin/v1/{path}"));
+            let mut request = request
+                .bearer_auth(&token)
+                .header("idempotency-key", &key)
+                .header("if-match", "\"0\"");
             if !body.is_null() {
                 request = request.json(&body);
             }
-            let answer = request.send().await.ok().filter(|answer| !answer.status().is_server_error());
+            let answer = request
+                .send()
+                .await
+                .ok()
+                .filter(|answer| !answer.status().is_server_error());
             let Some(answer) = answer else {
                 self.repeated.fetch_add(1, Relaxed);
                 return None;
@@ -94,8 +113,20 @@ impl Owner<'_> {
     async fn admit(&self, seller: &str) {
         let details = json!({"name": seller, "address": "Lane 1", "country": "DE", "email": "seller@example.org", "phone": "030 123456",
             "tax_number": "DE123456789", "register_number": "HRB 1", "promises_lawful_goods": true});
-        self.done(Catalog, Method::POST, "sellers", json!({"id": seller, "details": details})).await;
-        self.done(Catalog, Method::PUT, &format!("sellers/{seller}/identity-check"), Value::Null).await;
+        self.done(
+            Catalog,
+            Method::POST,
+            "sellers",
+            json!({"id": seller, "details": details}),
+        )
+        .await;
+        self.done(
+            Catalog,
+            Method::PUT,
+            &format!("sellers/{seller}/identity-check"),
+            Value::Null,
+        )
+        .await;
         let product = json!({"title": seller, "state": "published", "owner": seller, "manufacturer": seller, "warnings": "None",
             "variants": {sku(seller): {"price": euros(1_000)}}});
         self.done(Catalog, Method::POST, "products", product).await;
@@ -108,43 +139,79 @@ impl Owner<'_> {
             self.done(Orders, Method::PUT, path, account.clone()).await;
         }
         eventually("the message about the IBAN", async || {
-            self.get("balances/potter").await["bank_account"]["counts_at"].as_str().map(drop)
+            self.get("balances/potter").await["bank_account"]["counts_at"]
+                .as_str()
+                .map(drop)
         })
         .await;
         execute(self.running, "update bank_account set counts_at = now()");
-        self.done(Orders, Method::PATCH, "seller-terms/oilmill", json!({"way": "stripe"})).await;
+        self.done(
+            Orders,
+            Method::PATCH,
+            "seller-terms/oilmill",
+            json!({"way": "stripe"}),
+        )
+        .await;
         let back = json!({"return_url": "http://localhost/"});
-        let page = self.done(Orders, Method::POST, "balances/oilmill/stripe", back).await;
+        let page = self
+            .done(Orders, Method::POST, "balances/oilmill/stripe", back)
+            .await;
         let form = self.http.post(page["url"].as_str().unwrap());
         let form = form.header("content-type", "application/x-www-form-urlencoded");
-        assert_eq!(form.body("choice=approve").send().await.unwrap().status(), 303);
+        assert_eq!(
+            form.body("choice=approve").send().await.unwrap().status(),
+            303
+        );
         assert_eq!(self.get("balances/oilmill").await["stripe"], "ready");
     }
 
     /// A bank file may find nothing to pay.
     async fn pay_out(&self) {
-        self.send(Orders, Method::POST, "bank-files", json!({})).await;
-        self.done(Orders, Method::POST, "payouts/transfers", Value::Null).await;
+        self.send(Orders, Method::POST, "bank-files", json!({}))
+            .await;
+        self.done(Orders, Method::POST, "payouts/transfers", Value::Null)
+            .await;
     }
 
     async fn work_on(&self, orders: &[String]) {
         for order in orders {
             let command = async |name: &str, body: Value| {
-                self.done(Orders, Method::POST, &format!("orders/{order}/{name}"), body).await
+                self.done(
+                    Orders,
+                    Method::POST,
+                    &format!("orders/{order}/{name}"),
+                    body,
+                )
+                .await
             };
             command("allocate", json!({})).await;
             for seller in SELLERS {
-                command("ship", json!({"carrier": "DHL", "lines": [{"sku": sku(seller), "quantity": 3}]})).await;
+                command(
+                    "ship",
+                    json!({"carrier": "DHL", "lines": [{"sku": sku(seller), "quantity": 3}]}),
+                )
+                .await;
             }
             self.pay_out().await;
-            command("refund", json!({"lines": [{"sku": sku(SELLERS[0]), "quantity": 1}]})).await;
-            command("refund", json!({"amount": euros(1_000), "seller": SELLERS[1]})).await;
+            command(
+                "refund",
+                json!({"lines": [{"sku": sku(SELLERS[0]), "quantity": 1}]}),
+            )
+            .await;
+            command(
+                "refund",
+                json!({"amount": euros(1_000), "seller": SELLERS[1]}),
+            )
+            .await;
         }
     }
 
     async fn kill(&self) {
         for (after, names) in KILLS {
-            eventually("more commands", async || (self.answered.load(Relaxed) >= after).then_some(())).await;
+            eventually("more commands", async || {
+                (self.answered.load(Relaxed) >= after).then_some(())
+            })
+            .await;
             let names: Vec<String> = names.iter().map(|name| (*name).to_owned()).collect();
             self.running.kill_all(names.clone()).await;
             self.running.start_all_of(names).await;
@@ -162,24 +229,39 @@ async fn buy(owner: &Owner<'_>, api: &Api, shopper: &str) -> String {
     for seller in SELLERS {
         eventually("a price", async || {
             let line = json!({"sku": sku(seller), "quantity": 3});
-            api.post(0, "/v1/cart/add", shopper, &line).send().await.ok()?.error_for_status().ok()
+            api.post(0, "/v1/cart/add", shopper, &line)
+                .send()
+                .await
+                .ok()?
+                .error_for_status()
+                .ok()
         })
         .await;
     }
     let address = json!({"name": "Ada", "line1": "1 Main St", "city": "Berlin", "postal_code": "10115", "country": "DE"});
     let wanted = json!({"delivery_address": address, "payment_method": "pm_card_visa"});
     let checkout = api.post(0, "/v1/orders/checkout", shopper, &wanted);
-    let bought = checkout.header("idempotency-key", Uuid::new_v4().to_string()).send().await;
+    let bought = checkout
+        .header("idempotency-key", Uuid::new_v4().to_string())
+        .send()
+        .await;
     let order: Value = bought.unwrap().json().await.unwrap();
-    let id = order["id"].as_str().unwrap_or_else(|| panic!("{order}")).to_owned();
-    eventually("the payment", async || (owner.get(&format!("orders/{id}")).await["is_paid"] == true).then_some(())).await;
+    let id = order["id"]
+        .as_str()
+        .unwrap_or_else(|| panic!("{order}"))
+        .to_owned();
+    eventually("the payment", async || {
+        (owner.get(&format!("orders/{id}")).await["is_paid"] == true).then_some(())
+    })
+    .await;
     id
 }
 
 /// Runs a command that compares, and returns its report.
 fn report(command: &mut Command) -> Value {
     let done = command.args(["--output", "json"]).output().unwrap();
-    serde_json::from_slice(&done.stdout).unwrap_or_else(|_| panic!("{}", String::from_utf8_lossy(&done.stderr)))
+    serde_json::from_slice(&done.stdout)
+        .unwrap_or_else(|_| panic!("{}", String::from_utf8_lossy(&done.stderr)))
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -195,7 +277,9 @@ async fn crashes_during_payouts_and_refunds_lose_no_cent() {
         repeated: AtomicU32::new(0),
     };
     let terms = json!({"commission_ppm": 100_000, "tax_ppm": 190_000, "return_days": 0});
-    owner.done(Orders, Method::PATCH, "seller-terms", terms).await;
+    owner
+        .done(Orders, Method::PATCH, "seller-terms", terms)
+        .await;
     for seller in SELLERS {
         owner.admit(seller).await;
     }
@@ -209,20 +293,33 @@ async fn crashes_during_payouts_and_refunds_lose_no_cent() {
 
     owner.answered.store(0, Relaxed);
     owner.repeated.store(0, Relaxed);
-    let desks = orders.chunks(orders.len() / DESKS).map(|orders| owner.work_on(orders));
+    let desks = orders
+        .chunks(orders.len() / DESKS)
+        .map(|orders| owner.work_on(orders));
     tokio::join!(join_all(desks), owner.kill());
     assert!(owner.repeated.load(Relaxed) > 0, "no kill hit a command");
     let payouts = eventually("the last payouts", async || {
         owner.pay_out().await;
         let balances = owner.get("balances").await["items"].clone();
-        let payouts = owner.get("payouts?limit=200").await["items"].as_array()?.clone();
-        let is_open = |payout: &Value| payout["way"] == "stripe" && !matches!(payout["state"].as_str(), Some("paid" | "failed"));
-        let is_paid = balances.as_array()?.iter().all(|balance| balance["payable"] == euros(0));
+        let payouts = owner.get("payouts?limit=200").await["items"]
+            .as_array()?
+            .clone();
+        let is_open = |payout: &Value| {
+            payout["way"] == "stripe"
+                && !matches!(payout["state"].as_str(), Some("paid" | "failed"))
+        };
+        let is_paid = balances
+            .as_array()?
+            .iter()
+            .all(|balance| balance["payable"] == euros(0));
         (is_paid && !payouts.iter().any(is_open)).then_some(payouts.len())
     })
     .await;
     for balance in owner.get("balances").await["items"].as_array().unwrap() {
-        let sum: i64 = ["open", "due", "paid_out"].iter().filter_map(|name| balance[name]["amount"].as_i64()).sum();
+        let sum: i64 = ["open", "due", "paid_out"]
+            .iter()
+            .filter_map(|name| balance[name]["amount"].as_i64())
+            .sum();
         assert_eq!(sum, ORDERS * FOR_THE_SELLER, "{balance}");
     }
 
@@ -232,13 +329,25 @@ async fn crashes_during_payouts_and_refunds_lose_no_cent() {
     let mut ledger = beside_orders(&running, "orders");
     ledger.args(["ledger", "--payments", "stripe", "--payment-url", &provider]);
     let compared = report(ledger.arg("--payment-key-file").arg(key.path()));
-    println!("{} repeated commands, {payouts} payouts, {compared}", owner.repeated.load(Relaxed));
+    println!(
+        "{} repeated commands, {payouts} payouts, {compared}",
+        owner.repeated.load(Relaxed)
+    );
     assert_eq!(compared["differences"], json!([]));
     assert_eq!(compared["orders"], ORDERS);
     assert_ne!(compared["transfers"], 0);
-    assert_eq!(report(&mut running.chaos(&["audit"]))["differences"], json!([]));
+    assert_eq!(
+        report(&mut running.chaos(&["audit"]))["differences"],
+        json!([])
+    );
 
-    execute(&running, "delete from booking where id = (select min(id) from booking where kind = 'refunded')");
+    execute(
+        &running,
+        "delete from booking where id = (select min(id) from booking where kind = 'refunded')",
+    );
     let planted = report(&mut running.chaos(&["audit"]));
-    assert_eq!(planted["differences"][0]["kind"], "money_not_shared", "{planted}");
+    assert_eq!(
+        planted["differences"][0]["kind"], "money_not_shared",
+        "{planted}"
+    );
 }
