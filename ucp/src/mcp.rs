@@ -68,12 +68,16 @@ fn call(params: &Value, header: Option<&[u8]>) -> Result<Call, Failure> {
         None if tools::needs_id(operation) => return Err(invalid("id: send it as a string")),
         id => id.unwrap_or_default().to_owned(),
     };
+    let key = meta["idempotency-key"].as_str();
+    if key.is_none() && tools::needs_key(operation) {
+        return Err(invalid("meta[\"idempotency-key\"]: send a new UUID"));
+    }
     let body = tools::payload(operation).map(|name| arguments[name].clone());
     Ok(Call {
         operation,
         agent,
         id,
-        idempotency_key: meta["idempotency-key"].as_str().map(str::to_owned),
+        idempotency_key: key.map(str::to_owned),
         body: body.unwrap_or_default(),
     })
 }

@@ -11,6 +11,14 @@ pub(super) const fn needs_id(operation: Operation) -> bool {
     }
 }
 
+/// The protocol demands an idempotency key for the operations that end a session.
+pub(super) const fn needs_key(operation: Operation) -> bool {
+    matches!(
+        operation,
+        Operation::Session(_, Action::Cancel | Action::Complete)
+    )
+}
+
 /// The argument that has what REST sends as the body.
 pub(super) const fn payload(operation: Operation) -> Option<&'static str> {
     match operation {
@@ -130,7 +138,11 @@ fn payload_schema(operation: Operation) -> Value {
 pub(super) fn described(operation: Operation) -> Value {
     let meta = json!({"ucp-agent": texts(&["profile"]), "idempotency-key": {"type": "string"}});
     let mut arguments = Map::new();
-    arguments.insert("meta".to_owned(), object(&meta, &["ucp-agent"]));
+    let needed: &[&str] = match needs_key(operation) {
+        true => &["ucp-agent", "idempotency-key"],
+        false => &["ucp-agent"],
+    };
+    arguments.insert("meta".to_owned(), object(&meta, needed));
     if needs_id(operation) {
         arguments.insert("id".to_owned(), json!({"type": "string"}));
     }
