@@ -10,12 +10,10 @@ FROM ${RUST_IMAGE} AS build
 RUN apt-get update && apt-get install -y --no-install-recommends g++ make && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
 COPY . .
-# Together with the simulation, Cargo would build the inventory with the hooks of the simulation.
-RUN cargo build --locked --release --bins --workspace --exclude inventory-simulation --exclude bench-etcd
-RUN mkdir /programs /symbols && cd target/release && \
-    for program in accounts admin catalog chaos check-ready deploy inventory-raft inventoryctl mailbox notifications orders storefront-edge; do \
-        strip -o /programs/$program $program && objcopy --only-keep-debug $program /symbols/$program.debug || exit 1; \
-    done
+RUN cargo build --locked --release -p storefront
+# Each program is a link to `storefront`, which contains them all.
+RUN target/release/storefront package-files /package && mv /package/programs /programs && mkdir /symbols && \
+    strip -o /programs/storefront target/release/storefront && objcopy --only-keep-debug target/release/storefront /symbols/storefront.debug
 
 # Debuggers and profilers need these files to name functions and lines.
 FROM scratch AS symbols
