@@ -4,10 +4,12 @@
     pip install -r requirements.txt && python3 check.py
 """
 
+import ipaddress
 import json
 import pathlib
 import re
 import shutil
+import subprocess
 import sys
 import tempfile
 
@@ -32,7 +34,9 @@ MANAGED = {
     "backup": {"enabled": True, "secrets": ["database-ca"]},
 }
 # Connections to PostgreSQL that a pod of each service may keep open.
-CONNECTIONS = {"orders": 18, "accounts": 16, "catalog": 8, "notifications": 4}
+CONNECTIONS = {"orders": 28, "accounts": 16, "catalog": 8, "notifications": 4}
+# Where an ingress controller runs on K3s, in a network of Docker, and on EKS with the network of eksctl.
+PROXIES = ["10.42.0.5", "172.17.0.5", "192.168.30.5"]
 VARIANTS = {
     "defaults": [],
     "everything": [EVERYTHING],
@@ -44,6 +48,7 @@ VARIANTS = {
     "region eu": ["regions/all.yaml", "regions/eu.yaml"],
     "region us": ["regions/all.yaml", "regions/us.yaml"],
     "region ap": ["regions/all.yaml", "regions/ap.yaml"],
+    "three regions in one cluster": ["k3s.yaml", "regions/all.yaml", "regions/us.yaml", "regions/one-cluster.yaml"],
 }
 
 
@@ -92,12 +97,23 @@ def later_failures(resources):
     for name, spec in of_kind("Deployment").items():
         if "replicas" in spec or name not in scalers:
             yield f"an upgrade could stop most pods of {name}, because not only the autoscaler sets their number"
+    if "edge" in of_kind("Deployment"):
+        edge = {variable["name"]: variable.get("value") for variable in of_kind("Deployment")["edge"]["template"]["spec"]["containers"][0]["env"]}
+        database = edge.get("DATABASE_REGION", edge["REGION"])
+        beside = [address for name in ("ACCOUNTS", "CATALOG", "NOTIFICATIONS") for address in edge[name].split(",") if f".shop-{database}." in address]
+        if edge.get("BESIDE_DATABASE", "") != ",".join(beside):
+            yield "the edge does not know the services beside PostgreSQL"
     # Only a shop with three regions exports its services.
     regions = 3 if any(resource["kind"] == "ServiceExport" for resource in resources) else 1
     for cluster in of_kind("Cluster").values():
         needed = regions * sum(CONNECTIONS.get(name, 0) * spec["maxReplicas"] for name, spec in scalers.items())
         if needed > int(cluster["postgresql"]["parameters"]["max_connections"]):
             yield f"PostgreSQL accepts fewer than {needed} connections"
+        if cluster.get("smartShutdownTimeout", 180) > 5:
+            yield "a restart of PostgreSQL waits for connections that the services never close"
+    for name, ingress in ((resource["metadata"]["name"], resource) for resource in resources if resource["kind"] == "Ingress"):
+        if "nginx.ingress.kubernetes.io/proxy-body-size" not in ingress["metadata"].get("annotations", {}):
+            yield f"ingress-nginx refuses uploads above 1 MB to {name}"
     for job in of_kind("CronJob").values():
         for container in job["jobTemplate"]["spec"]["template"]["spec"]["initContainers"]:
             checks = "sslmode=verify" in str(container["command"])
@@ -106,6 +122,35 @@ def later_failures(resources):
     for name, pod in of_kind("Pod").items():
         if sum("persistentVolumeClaim" in volume for volume in pod.get("volumes") or []) > 1:
             yield f"the volumes of the pod {name} can be in different zones"
+
+
+def waits_for_the_network(container):
+    """Runs the command of a container with an `inventoryctl` that reaches no node at first, as in a new pod behind network policies."""
+    with tempfile.TemporaryDirectory() as folder:
+        script = container["command"][-1].replace("/backup", folder)
+        late = "sleep() { waited=$((waited + $1)); }; inventoryctl() { test $waited -ge 10; }; waited=0"
+        return subprocess.run([*container["command"][:-1], f"{late}\n{script}"], check=False).returncode == 0
+
+
+def network_failures(resources):
+    specs = {(resource["kind"], resource["metadata"]["name"]): resource.get("spec") for resource in resources}
+
+    def variable(kind, name, wanted):
+        variables = specs[kind, name]["template"]["spec"]["containers"][0]["env"]
+        return next(variable["value"] for variable in variables if variable["name"] == wanted)
+
+    if not waits_for_the_network(specs["Pod", "test-shop"]["containers"][0]):
+        yield "`helm test` fails where network policies admit a new pod late"
+    if not waits_for_the_network(specs["CronJob", "backup"]["jobTemplate"]["spec"]["template"]["spec"]["initContainers"][0]):
+        yield "the backup fails where network policies admit a new pod late"
+    trusted = [ipaddress.ip_network(network) for network in variable("Deployment", "edge", "TRUSTED_PROXIES").split(",")]
+    for proxy in PROXIES:
+        if not any(ipaddress.ip_address(proxy) in network for network in trusted):
+            yield f"all shoppers behind an ingress at {proxy} share one limit"
+    if "kafka.shop-eu.svc:" not in variable("StatefulSet", "kafka", "KAFKA_ADVERTISED_LISTENERS"):
+        yield "other namespaces cannot resolve the name that Kafka tells them"
+    if {"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "reports"}}} not in specs["NetworkPolicy", "kafka"]["ingress"][0]["from"]:
+        yield "the network policy keeps the consumers from Kafka"
 
 
 def upgrade(ready, digest="", **inventory):
@@ -147,6 +192,7 @@ def main():
     custom, checked = set(), 0
     chart = helm_python.Chart.load(str(CHART))
     errors += upgrade_failures()
+    errors += network_failures(render(chart, [EVERYTHING]))
     errors += later_failures(yaml.safe_load_all((CHART / "restore.yaml").read_text()))
     for variant, sources in VARIANTS.items():
         resources = render(chart, sources)

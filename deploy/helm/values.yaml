@@ -91,7 +91,7 @@ postgres:
   host: postgres-rw
   port: 5432
   options: sslmode=require
-  # With all pods of all regions, `orders` needs 18 connections for each pod, `accounts` 16, `catalog` 8 and `notifications` 4
+  # With all pods of all regions, `orders` needs 28 connections for each pod, `accounts` 16, `catalog` 8 and `notifications` 4
   maxConnections: 600
   # `pg_dump` of this image makes the backups. Its version must not be older than the server
   image: postgres:18
@@ -151,7 +151,9 @@ ingress:
   enabled: false
   className: ""
   # With cert-manager: cert-manager.io/cluster-issuer: NAME
-  annotations: {}
+  annotations:
+    # Pictures have up to 15 MB, and ingress-nginx would refuse more than 1 MB
+    nginx.ingress.kubernetes.io/proxy-body-size: 16m
 
 # Makes services visible to other clusters (Multi-Cluster Services API)
 serviceExports: false

@@ -10,6 +10,11 @@ ORDERS: {{ include "storefront.addresses" (list . "orders" 8000 "names") }}
 {{- with .Values.inventory.leaderRegion }}
 DATABASE_REGION: {{ . }}
 {{- end }}
+{{- range $region := include "storefront.regions" . | fromJsonArray | rest }}
+{{- if eq .name $.Values.inventory.leaderRegion }}
+BESIDE_DATABASE: {{ range $nth, $service := list "accounts" "catalog" "notifications" }}{{ if $nth }},{{ end }}{{ include "storefront.address" (list $region $service 8000) }}{{ end }}
+{{- end }}
+{{- end }}
 ACCOUNTS: {{ include "storefront.addresses" (list . "accounts" 8000) }}
 NOTIFICATIONS: {{ include "storefront.addresses" (list . "notifications" 8000) }}
 INVENTORY: {{ range $nth, $node := include "storefront.nodes" . | fromJsonArray }}{{ if $nth }},{{ end }}{{ .region }}={{ .client }}{{ end }}
