@@ -1,0 +1,73 @@
+"""Installs the shop with the commands that the guides print, so that a wrong guide fails the test."""
+
+import re
+import shutil
+import sys
+import textwrap
+from collections.abc import Callable
+from pathlib import Path
+
+from commands import Failure, eventually, expect, resources, shell
+from shoppers import Shop
+
+GUIDES = Path(__file__).parents[3] / "docs/operate"
+NODE_OF_REGION = {"eu": 1, "us": 2, "ap": 3}
+
+
+def quote(page: str, words: str) -> str:
+    """Returns the first code on a page that contains the words."""
+    for block, line in re.findall(r"```\w*\n(.*?)```|`(.*?)`", (GUIDES / f"{page}.md").read_text(), re.DOTALL):
+        if words in block + line:
+            return textwrap.dedent(block + line)
+    raise Failure(f"docs/operate/{page}.md has no command with `{words}`")
+
+
+def follow(page: str, *commands: str) -> str:
+    return shell("\n".join(quote(page, words) for words in commands))
+
+
+def begin() -> None:
+    """Deletes the shop of an earlier step, and creates the secrets. The cluster has no Docker, so `deploy` runs outside of its image."""
+    shell("kubectl delete namespace shop-eu shop-us shop-ap --ignore-not-found")
+    shutil.rmtree("secrets", ignore_errors=True)
+    shell(re.sub(r"docker run .* deploy secrets /secrets", '"$STATE/programs/deploy" secrets secrets', quote("kubernetes", "deploy secrets")))
+    shell("kubectl config set-context --current --namespace shop-eu")
+
+
+def one_region() -> Shop:
+    begin()
+    follow("kubernetes", "helm install shop deploy/helm -n shop-eu -f deploy/helm/k3s.yaml")
+    # With one pod of each service, as in k3s.yaml, the shop could not outlive a node.
+    shell("helm upgrade shop deploy/helm --reset-then-reuse-values --wait --set services.edge.replicas=2,services.orders.replicas=2,services.catalog.replicas=2")
+    eventually(lambda: shell("kubectl wait deployment/{edge,orders,catalog} --for=jsonpath={.status.readyReplicas}=2"))
+    return Shop("eu")
+
+
+def three_regions() -> Shop:
+    """Each region gets a node of its own, so it fails with that node."""
+    begin()
+    follow("kubernetes", "for region in us ap; do\n    kubectl create namespace")
+    for region, node in NODE_OF_REGION.items():
+        shell(f"kubectl annotate namespace shop-{region} scheduler.alpha.kubernetes.io/node-selector=kubernetes.io/hostname=node-{node}")
+    follow("kubernetes", "region eu --set")
+    return Shop(*NODE_OF_REGION)
+
+
+def recovery(shop: Shop) -> None:
+    """Kubernetes calls the pods of a crashed node ready for 50 s, so the shop itself is asked, too."""
+
+    def is_whole() -> None:
+        shell("kubectl exec inventory-0 -- inventoryctl status")
+        for pod in resources("api/v1/pods?fieldSelector=status.phase!=Succeeded,status.phase!=Failed"):
+            conditions = {condition["type"]: condition["status"] for condition in pod["status"].get("conditions", [])}
+            expect(conditions.get("Ready") == "True", f"{pod['metadata']['name']} is not ready")
+
+    eventually(is_whole)
+    shop.sells_everywhere()
+
+
+def explain_failure(test: Callable[[], None]) -> None:
+    try:
+        test()
+    except Failure as failure:
+        sys.exit(f"{shell('kubectl get pods -A -o wide; kubectl events -A --types=Warning | tail -n 30')}\nFailed: {failure}")
