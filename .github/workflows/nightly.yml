@@ -20,7 +20,10 @@ jobs:
       - uses: taiki-e/install-action@v2
         with: {tool: "cargo-nextest,cargo-deny"}
       - run: apt-get update && apt-get install -y --no-install-recommends prometheus python3-venv
+      - uses: mamba-org/setup-micromamba@v2
+        with: {micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none}
       - run: cargo deploy test --nightly
+      - run: cargo nextest run -p orders --features kafka nightly::kafka
       - run: deploy/observability/check.py
 
   # An hour of random faults, each night with another seed. It also shows that Debian 13 can build and run the shop
@@ -47,31 +50,27 @@ jobs:
       - run: git config --global --add safe.directory '*'
       - run: deploy/upgrade-drill
 
-  # The first steps of docs/operate/kubernetes.md
+  # The commands of docs/operate/kubernetes.md, and an hour of purchases while pods, nodes and regions fail
   cluster:
     runs-on: ubuntu-latest
+    strategy:
+      fail-fast: false
+      matrix: {test: [guide, faults 60]}
+    container:
+      image: rust:1.95-bookworm
+      # The nodes need control groups, a module of the kernel, and a disk that is no overlay.
+      options: --privileged --cgroupns=host
+      volumes: ["/lib/modules:/lib/modules:ro", /var/cache/storefront-cluster]
     timeout-minutes: 150
     steps:
       - uses: actions/checkout@v7
         with: {persist-credentials: false}
-      - run: docker build -t storefront:0.1.0 -f deploy/docker/Dockerfile .
-      - run: kind create cluster && kind load docker-image storefront:0.1.0
-      - name: Install the operators
-        run: |
-          kubectl apply -f https://github.com/cert-manager/cert-manager/releases/latest/download/cert-manager.yaml
-          kubectl apply --server-side -f https://raw.githubusercontent.com/cloudnative-pg/cloudnative-pg/main/releases/cnpg-1.30.1.yaml
-          kubectl wait --for=condition=Available deployment --all -n cert-manager --timeout=5m
-          kubectl wait --for=condition=Available deployment --all -n cnpg-system --timeout=5m
-      - name: Create the secrets
-        run: |
-          mkdir -m 700 secrets
-          docker run --rm -u "$(id -u)" -v "$PWD/secrets:/secrets" storefront:0.1.0 deploy secrets /secrets
-          kubectl create namespace shop-eu
-          deploy/helm/secrets secrets | kubectl apply -n shop-eu -f -
-      - run: helm install shop deploy/helm -n shop-eu -f deploy/helm/k3s.yaml --wait --timeout 20m
-      - run: helm test shop -n shop-eu
+      - uses: mamba-org/setup-micromamba@v2
+        with: {micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none}
+      - run: deploy/helm/cluster/run ${{ matrix.test }}
       - if: failure()
-        run: kubectl get pods -A -o wide; kubectl get events -n shop-eu; kubectl logs -n shop-eu -l app.kubernetes.io/name=storefront --all-containers --prefix --tail=50
+        uses: actions/upload-artifact@v7
+        with: {name: "cluster ${{ matrix.test }}", path: /var/cache/storefront-cluster/state/log}
 
   # Outages of the regions in docs/operate/compose.md, and a restored backup
   containers:
