@@ -28,18 +28,19 @@ fn priced(method: &str) -> Value {
     };
     let own = json!([{"id": "standard", "price": dollars(0)}]);
     let days = json!({"from": 1, "to": 2});
+    let parts = json!([
+        {"skus": ["LAMP-S"], "shipping": dollars(0), "shipping_method": "standard", "shipping_methods": own, "total": dollars(1_000)},
+        {"seller": "oilmill", "name": "Oil <Mill>", "skus": [OIL], "shipping": dollars(shipping), "shipping_method": method,
+            "shipping_methods": [{"id": "oilmill_post", "price": dollars(500), "days": days}, {"id": "oilmill_express", "price": dollars(900)}],
+            "total": dollars(1_000 + shipping), "days": days, "status": "partly_shipped", "due_at": "2026-12-23T12:00:00Z",
+            "return_address": "Mill Lane 1"},
+    ]);
     json!({
         "id": CART, "cart_id": CART, "quote_id": method, "valid_until": "2030-01-01T00:00:00Z",
         "lines": [line("LAMP-S", "Lamp"), line(OIL, "Olive oil")], "discounts": [], "shipping_methods": own,
         "shipping": dollars(shipping), "shipping_method": "standard", "tax": dollars(0), "tax_included": true,
         "total": dollars(2_000 + shipping), "to_pay": dollars(2_000 + shipping),
-        "parts": [
-            {"skus": ["LAMP-S"], "shipping": dollars(0), "shipping_method": "standard", "shipping_methods": own, "total": dollars(1_000)},
-            {"seller": "oilmill", "name": "Oil <Mill>", "skus": [OIL], "shipping": dollars(shipping), "shipping_method": method,
-                "shipping_methods": [{"id": "oilmill_post", "price": dollars(500), "days": days}, {"id": "oilmill_express", "price": dollars(900)}],
-                "total": dollars(1_000 + shipping), "days": days, "status": "partly_shipped", "due_at": "2026-12-23T12:00:00Z",
-                "return_address": "Mill Lane 1"},
-        ],
+        "parts": parts,
         "status": "partly_shipped", "placed_at": "2026-12-21T12:00:00Z",
         "delivery_address": {"name": "Ann", "line1": "Street 1", "city": "Oslo", "postal_code": "1", "country": "NO"},
         "parcels": [{"number": 1, "carrier": "DHL", "lines": [{"sku": OIL, "quantity": 1}], "shipped_at": "2026-12-22T12:00:00Z"}],
