@@ -17,3 +17,4 @@ mod postgres_versions;
 mod purchase;
 mod reconcile;
 mod seller_money;
+mod sellers;

@@ -4,7 +4,7 @@
 mod bad_input;
 mod carts;
 mod catalogs;
-mod consumer_law;
+pub(crate) mod consumer_law;
 mod coupons;
 mod deliveries;
 mod digital_goods;
@@ -12,6 +12,7 @@ mod encrypted;
 mod far_regions;
 pub(crate) mod faults;
 mod flash_sale;
+mod foreign_objects;
 mod forms;
 pub(crate) mod installed;
 pub(crate) mod launcher;

@@ -16,7 +16,7 @@ use super::passkeys::{owner_link, sign_in};
 use crate::{accessibility::check, running::Running};
 
 /// Types into fields, and clicks a button.
-fn submit(page: &mut Page, fields: &[(&str, &str)], button: &str) {
+pub(super) fn submit(page: &mut Page, fields: &[(&str, &str)], button: &str) {
     for (field, text) in fields {
         let typed = format!(
             "(() => {{const field = document.querySelector({field:?}); field.value = {text:?};

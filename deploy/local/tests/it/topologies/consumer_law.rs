@@ -25,7 +25,7 @@ async fn staff(running: &Running, method: Method, path: &str, version: i64, body
     serde_json::from_str(&text).unwrap()
 }
 
-pub(super) async fn message(running: &Running, to: &str, subject: &str) -> Value {
+pub(crate) async fn message(running: &Running, to: &str, subject: &str) -> Value {
     let mailbox = &running.topology().http_of(ProcessKind::Mailbox)[0];
     let url = format!("http://{mailbox}/v1/messages?to={to}");
     eventually(&format!("{subject:?} to {to}"), async || {
