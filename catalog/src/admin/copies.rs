@@ -14,10 +14,7 @@ use super::{
     change::{created, find, product_id},
     fields::{draft, fields},
 };
-use crate::{
-    answer::{Answer, unavailable},
-    seller::goods,
-};
+use crate::answer::{Answer, unavailable};
 
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -41,13 +38,6 @@ pub(super) async fn copy(
     let original = find(&mut sql, &staff.scope(), product_id(&id)?).await?;
     let mut copy = fields(original.draft);
     copy.state = ProductState::Draft;
-    copy.handle = goods::own_handle(&owner, &copy.handle);
-    for texts in copy.translations.values_mut() {
-        texts.handle = texts
-            .handle
-            .as_ref()
-            .map(|handle| goods::own_handle(&owner, handle));
-    }
     let variants = copy.variants.into_iter().map(|(sku, variant)| {
         let own = SellerId::split_sku(&sku).map_or(sku.as_str(), |(_, own)| own);
         (own.to_owned(), variant)

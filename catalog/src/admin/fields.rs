@@ -140,8 +140,12 @@ fn product(mut fields: ProductFields, wrong: &mut Wrong) -> Draft {
     clean_names(&mut fields);
     if fields.handle.is_empty() {
         fields.handle = slug(&[&fields.title]);
-        if let Some(owner) = &fields.owner {
-            fields.handle = goods::own_handle(owner, &fields.handle);
+    }
+    if let Some(owner) = &fields.owner {
+        let translations = fields.translations.values_mut();
+        let translated = translations.filter_map(|texts| texts.handle.as_mut());
+        for handle in translated.chain([&mut fields.handle]) {
+            *handle = goods::own_handle(owner, handle);
         }
     }
     let each = fields.variants.into_iter();

@@ -16,7 +16,8 @@ pub(crate) fn whole_sku(owner: &SellerId, typed: &str) -> String {
     }
 }
 
-/// Adds the short name to a handle, because two sellers often have products with the same title.
+/// Adds the short name to a handle. Two sellers often have products with the same title, and none
+/// may take over a former address of another.
 pub(crate) fn own_handle(owner: &SellerId, handle: &str) -> String {
     let end = format!("-{owner}");
     if handle.is_empty() || handle.ends_with(&end) {

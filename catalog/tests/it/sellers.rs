@@ -69,8 +69,7 @@ impl Market {
     }
 
     async fn get(&self, who: &str, path: &str) -> Value {
-        let answer = self.send(who, Method::GET, path, &json!(0), Value::Null);
-        answer.await.1
+        self.send(who, Method::GET, path, &json!(0), Value::Null).await.1
     }
 
     async fn admit(&self, id: &str, name: &str) {
