@@ -2,6 +2,7 @@
 
 sellers = Verkäufer
 role-seller = Verkäufer
+logged-seller = den Verkäufer
 sellers-none = Andere Unternehmen können in Ihrem Shop verkaufen. Sie stellen ihre Waren ein und versenden sie, und Kunden zahlen einmal für alles.
 sellers-add = Verkäufer hinzufügen
 sellers-add-help = Auf der nächsten Seite laden Sie eine Person ein, die den Rest ausfüllt. Nur Unternehmen in der EU können verkaufen.

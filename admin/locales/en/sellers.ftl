@@ -2,6 +2,7 @@
 
 sellers = Sellers
 role-seller = seller
+logged-seller = seller
 sellers-none = Other companies can sell in your shop. They add their goods and ship them, and shoppers pay once for all.
 sellers-add = Add a seller
 sellers-add-help = On the next page, you invite a person who fills in the rest. Only companies in the EU can sell.

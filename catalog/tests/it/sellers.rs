@@ -69,7 +69,9 @@ impl Market {
     }
 
     async fn get(&self, who: &str, path: &str) -> Value {
-        self.send(who, Method::GET, path, &json!(0), Value::Null).await.1
+        self.send(who, Method::GET, path, &json!(0), Value::Null)
+            .await
+            .1
     }
 
     async fn admit(&self, id: &str, name: &str) {

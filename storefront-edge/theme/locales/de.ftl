@@ -132,6 +132,7 @@ review-pending = Danke. Wir prüfen Ihre Bewertung, bevor wir sie veröffentlich
 review-rejected = Wir haben diese Bewertung nicht veröffentlicht, weil sie gegen unsere Regeln verstößt. Hier können Sie sie ändern.
 verified-purchase = Hier gekauft
 picture-of-review = Bild von { $author }
+reply-of-seller = Antwort des Verkäufers:
 reply-of-shop = Antwort des Shops:
 made-by = von { $maker }
 stock-left = Noch { $count } da

@@ -134,6 +134,7 @@ review-pending = Thank you. We check your review before we publish it.
 review-rejected = We have not published this review, because it breaks our rules. You can change it here.
 verified-purchase = Bought here
 picture-of-review = Picture by { $author }
+reply-of-seller = Answer of the seller:
 reply-of-shop = Answer of the shop:
 made-by = by { $maker }
 stock-left = { $count } left

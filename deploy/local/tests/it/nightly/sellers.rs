@@ -6,12 +6,19 @@ use test_servers::Page;
 use uuid::Uuid;
 
 use super::merchant::submit;
-use crate::{accessibility::check, running::{Running, lamps, program}, topologies::consumer_law::message};
+use crate::{
+    accessibility::check,
+    running::{Running, lamps, program},
+    topologies::consumer_law::message,
+};
 
 /// Waits for an element of a page that has loaded.
 fn until(page: &mut Page, selector: &str) {
     let is_there = format!("!!document.querySelector({selector:?})");
-    page.wait(selector, &format!("{is_there} && document.readyState == 'complete' && !window.isOld"));
+    page.wait(
+        selector,
+        &format!("{is_there} && document.readyState == 'complete' && !window.isOld"),
+    );
 }
 
 fn open(page: &mut Page, url: &str, selector: &str) {
@@ -37,7 +44,10 @@ fn shows(page: &mut Page, url: &str, wanted: &str) {
     open(page, url, "main");
     let has_text = format!("document.body?.innerText.includes({wanted:?})");
     let reload = "(window.again ??= setTimeout(() => location.reload(), 300), false)";
-    page.wait(wanted, &format!("document.readyState == 'complete' && ({has_text} || {reload})"));
+    page.wait(
+        wanted,
+        &format!("document.readyState == 'complete' && ({has_text} || {reload})"),
+    );
 }
 
 /// Checks the page on a phone, too.
@@ -54,12 +64,17 @@ fn look(page: &mut Page) {
 fn new_owner_link(running: &Running, dashboard: &str) -> String {
     let link = |again: &[&str]| {
         let mut invite = program("accounts");
-        invite.args(["create-owner", "--admin-url", dashboard]).args(again);
+        invite
+            .args(["create-owner", "--admin-url", dashboard])
+            .args(again);
         invite.env("DATABASE_URL", &running.topology().databases["accounts"]);
         String::from_utf8(invite.output().unwrap().stdout).unwrap()
     };
     let first = Some(link(&[])).filter(|link| !link.is_empty());
-    first.unwrap_or_else(|| link(&["--again"])).trim().to_owned()
+    first
+        .unwrap_or_else(|| link(&["--again"]))
+        .trim()
+        .to_owned()
 }
 
 fn accept(link: &str) -> Page {
@@ -73,16 +88,39 @@ fn accept(link: &str) -> Page {
 fn admit(owner: &mut Page, dashboard: &str, id: &str, name: &str) -> Page {
     let email = format!("{id}@example.org");
     open(owner, &format!("{dashboard}/sellers"), "#id");
-    let company = [("#name", name), ("#id", id), ("#email", &email), ("#country", "DE")];
-    send(owner, &company, "form[action='/do/sellers'] .primary", "#person");
+    let company = [
+        ("#name", name),
+        ("#id", id),
+        ("#email", &email),
+        ("#country", "DE"),
+    ];
+    send(
+        owner,
+        &company,
+        "form[action='/do/sellers'] .primary",
+        "#person",
+    );
     look(owner);
-    send(owner, &[("#person", "Ada")], "form[action='/do/staff'] button", "#secret");
+    send(
+        owner,
+        &[("#person", "Ada")],
+        "form[action='/do/staff'] button",
+        "#secret",
+    );
     let mut seller = accept(&text(owner, "#secret"));
     look(&mut seller);
 
     send(&mut seller, &[], "main .notice.warn a", "#details");
-    submit(&mut seller, &[], "[name^='details/promises'][type=checkbox]");
-    let details = [("#address", "Mill Lane 1\n10115 Berlin"), ("#phone", "030 123456"), ("#register", "HRB 1")];
+    submit(
+        &mut seller,
+        &[],
+        "[name^='details/promises'][type=checkbox]",
+    );
+    let details = [
+        ("#address", "Mill Lane 1\n10115 Berlin"),
+        ("#phone", "030 123456"),
+        ("#register", "HRB 1"),
+    ];
     send(&mut seller, &details, ".save .primary", "#done");
     look(&mut seller);
     open(&mut seller, &format!("{dashboard}/products/new"), "#sku");
@@ -102,9 +140,23 @@ fn admit(owner: &mut Page, dashboard: &str, id: &str, name: &str) -> Page {
     send(&mut seller, &[], ".save .primary", ".head .badge.good");
     look(&mut seller);
 
-    open(owner, &format!("{dashboard}/"), "main .notice a[href^='/sellers/']");
-    send(owner, &[], "main .notice a[href^='/sellers/']", "#check-title");
-    send(owner, &[], "form[action$=identity-check] button", ".head .badge.good");
+    open(
+        owner,
+        &format!("{dashboard}/"),
+        "main .notice a[href^='/sellers/']",
+    );
+    send(
+        owner,
+        &[],
+        "main .notice a[href^='/sellers/']",
+        "#check-title",
+    );
+    send(
+        owner,
+        &[],
+        "form[action$=identity-check] button",
+        ".head .badge.good",
+    );
     seller
 }
 
@@ -113,7 +165,10 @@ fn buy(shopper: &mut Page, shop: &str, handles: &[&str]) -> String {
     for (nth, handle) in handles.iter().enumerate() {
         shows(shopper, &format!("{shop}/products/{handle}"), " left");
         submit(shopper, &[], ".buy button");
-        shopper.wait("the cart", &format!("document.cookie.includes('items={}')", nth + 1));
+        shopper.wait(
+            "the cart",
+            &format!("document.cookie.includes('items={}')", nth + 1),
+        );
     }
     open(shopper, &format!("{shop}/checkout"), "#sum .button");
     let typed = [
@@ -132,7 +187,11 @@ fn buy(shopper: &mut Page, shop: &str, handles: &[&str]) -> String {
         }
     }
     let path = shopper.run("location.pathname");
-    assert!(path.to_string().contains("/orders/"), "{}", text(shopper, "main"));
+    assert!(
+        path.to_string().contains("/orders/"),
+        "{}",
+        text(shopper, "main")
+    );
     path.as_str().unwrap().to_owned()
 }
 
@@ -149,9 +208,15 @@ async fn two_invited_sellers_sell_in_one_cart_and_ship_their_own_parcels() {
     let mut potter = admit(&mut owner, &dashboard, &pottery, "Pottery");
 
     let mut shopper = Page::open();
-    let cups = [format!("cup-of-mill-{mill}"), format!("cup-of-pottery-{pottery}")];
+    let cups = [
+        format!("cup-of-mill-{mill}"),
+        format!("cup-of-pottery-{pottery}"),
+    ];
     for (path, wanted) in [
-        (format!("/products/{}", cups[0]), "Your contract is with Mill"),
+        (
+            format!("/products/{}", cups[0]),
+            "Your contract is with Mill",
+        ),
         (format!("/de/sellers/{pottery}"), "Cup of Pottery"),
         (format!("/products?seller={mill}"), "Cup of Mill"),
         ("/ranking".to_owned(), "Who sells here"),
@@ -161,14 +226,22 @@ async fn two_invited_sellers_sell_in_one_cart_and_ship_their_own_parcels() {
     }
     let order = buy(&mut shopper, &shop, &[&cups[0], &cups[1], "calm-market"]);
 
-    for (seller, own, other) in [(&mut miller, "Mill", "Pottery"), (&mut potter, "Pottery", "Mill")] {
+    for (seller, own, other) in [
+        (&mut miller, "Mill", "Pottery"),
+        (&mut potter, "Pottery", "Mill"),
+    ] {
         open(seller, &format!("{dashboard}{order}"), "#tracking");
         let seen = text(seller, "main");
         assert!(seen.contains(&format!("Cup of {own}")), "{seen}");
         for hidden in [other, "Calm Lamp", "bob@example.com"] {
             assert!(!seen.contains(hidden), "{seen}");
         }
-        send(seller, &[("#tracking", &format!("JD{own}"))], "form[action$='/ship'] .primary", "main");
+        send(
+            seller,
+            &[("#tracking", &format!("JD{own}"))],
+            "form[action$='/ship'] .primary",
+            "main",
+        );
     }
     for number in ["JDMill", "JDPottery"] {
         shows(&mut shopper, &format!("{shop}{order}"), number);
@@ -176,15 +249,33 @@ async fn two_invited_sellers_sell_in_one_cart_and_ship_their_own_parcels() {
 
     let page = format!("{dashboard}/sellers/{mill}");
     open(&mut owner, &page, "#reason");
-    submit(&mut owner, &[("#reason", "The cups leak")], "[value=blocked]");
+    submit(
+        &mut owner,
+        &[("#reason", "The cups leak")],
+        "[value=blocked]",
+    );
     send(&mut owner, &[], "form[action$=decisions] button", "#done");
-    shows(&mut shopper, &format!("{shop}/sellers/{mill}"), "does not sell here");
+    shows(
+        &mut shopper,
+        &format!("{shop}/sellers/{mill}"),
+        "does not sell here",
+    );
     shows(&mut miller, &format!("{dashboard}/"), "The cups leak");
     let mail = message(&running, &format!("{mill}@example.org"), "blocked").await;
     assert!(mail["text"].to_string().contains("The cups leak"), "{mail}");
 
-    send(&mut owner, &[], "button[name=seller]", "form[action='/as'].notice");
+    send(
+        &mut owner,
+        &[],
+        "button[name=seller]",
+        "form[action='/as'].notice",
+    );
     open(&mut owner, &format!("{dashboard}/products"), "#list");
     assert!(!text(&mut owner, "#list").contains("Pottery"));
-    send(&mut owner, &[], "form[action='/as'] button", "a[href='/operations']");
+    send(
+        &mut owner,
+        &[],
+        "form[action='/as'] button",
+        "a[href='/operations']",
+    );
 }

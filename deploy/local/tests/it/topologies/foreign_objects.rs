@@ -84,9 +84,17 @@ impl Caller {
         let owner = Self::owner(running);
         let details = json!({"name": name, "address": "Lane 1", "country": "DE", "email": "seller@example.org", "phone": "030 123456",
             "tax_number": "DE123456789", "register_number": "HRB 1", "promises_lawful_goods": true});
-        owner.post(Catalog, "sellers", json!({"id": seller, "details": details})).await;
+        owner
+            .post(
+                Catalog,
+                "sellers",
+                json!({"id": seller, "details": details}),
+            )
+            .await;
         let check = format!("sellers/{seller}/identity-check");
-        owner.send(Catalog, Method::PUT, &check, 0, &Value::Null).await;
+        owner
+            .send(Catalog, Method::PUT, &check, 0, &Value::Null)
+            .await;
         let id = Uuid::new_v4();
         let hire = format!(
             "insert into staff (id, name, email, role, seller) values ('{id}', '{name}', '{id}@example.org', 'seller', '{seller}');
@@ -103,8 +111,19 @@ impl Caller {
     }
 
     /// Sends JSON, or a file if `body` is a text. An answer that is no JSON becomes a text.
-    async fn send(&self, service: ProcessKind, method: Method, path: &str, version: i64, body: &Value) -> (u16, Value) {
-        let (_, address) = self.addresses.iter().find(|(kind, _)| *kind == service).unwrap();
+    async fn send(
+        &self,
+        service: ProcessKind,
+        method: Method,
+        path: &str,
+        version: i64,
+        body: &Value,
+    ) -> (u16, Value) {
+        let (_, address) = self
+            .addresses
+            .iter()
+            .find(|(kind, _)| *kind == service)
+            .unwrap();
         let request = self
             .http
             .request(method, format!("http://{address}/admin/v1/{path}"))
@@ -119,7 +138,10 @@ impl Caller {
         let answer = request.send().await.unwrap();
         let status = answer.status().as_u16();
         let text = answer.text().await.unwrap();
-        (status, serde_json::from_str(&text).unwrap_or(Value::String(text)))
+        (
+            status,
+            serde_json::from_str(&text).unwrap_or(Value::String(text)),
+        )
     }
 
     async fn post(&self, service: ProcessKind, path: &str, body: Value) -> Value {
@@ -143,7 +165,10 @@ struct Objects {
 
 fn id_of(object: &Value) -> (String, i64) {
     let id = object["id"].as_str().unwrap_or_else(|| panic!("{object}"));
-    (id.to_owned(), object["version"].as_i64().unwrap_or_default())
+    (
+        id.to_owned(),
+        object["version"].as_i64().unwrap_or_default(),
+    )
 }
 
 impl Objects {
@@ -153,8 +178,18 @@ impl Objects {
         let product = json!({"title": SECRET, "tags": [SECRET], "state": "published", "manufacturer": "Kiln", "warnings": "None",
             "variants": {"CUP": {"price": price}}});
         let product = own.post(Catalog, "products", product).await;
-        own.post(Catalog, "products/import", json!(format!("Title,SKU,Price\n{SECRET},BOWL,5\n"))).await;
-        own.post(Orders, "stock/receive", json!({"sku": sku, "location": seller, "quantity": 20})).await;
+        own.post(
+            Catalog,
+            "products/import",
+            json!(format!("Title,SKU,Price\n{SECRET},BOWL,5\n")),
+        )
+        .await;
+        own.post(
+            Orders,
+            "stock/receive",
+            json!({"sku": sku, "location": seller, "quantity": 20}),
+        )
+        .await;
         let method = json!({"id": "post", "currency": "USD", "rates": [{"price": 100}]});
         let method = own.post(Orders, "shipping", method).await;
         let discount = json!({"id": "ten", "name": SECRET, "effect": {"kind": "order", "off": {"ppm": 100_000}}});
@@ -166,14 +201,23 @@ impl Objects {
         let shopper = api.register().await;
         let order = eventually("the order", async || {
             let line = json!({"sku": sku, "quantity": 5});
-            let added = api.post(0, "/v1/cart/add", &shopper, &line).send().await.unwrap();
+            let added = api
+                .post(0, "/v1/cart/add", &shopper, &line)
+                .send()
+                .await
+                .unwrap();
             added.error_for_status().ok()?;
             let bought = api.checkout(0, &shopper, &Uuid::new_v4().to_string(), "Berlin");
             Some(bought.send().await.unwrap().json::<Value>().await.unwrap())
         });
         let (order, _) = id_of(&order.await);
         let lines = json!([{"sku": sku, "quantity": 2}]);
-        own.post(Orders, &format!("orders/{order}/ship"), json!({"carrier": "DHL", "lines": lines})).await;
+        own.post(
+            Orders,
+            &format!("orders/{order}/ship"),
+            json!({"carrier": "DHL", "lines": lines}),
+        )
+        .await;
         let back = json!({"lines": [{"sku": sku, "quantity": 1}]});
         let back = api.post(0, &format!("/v1/orders/{order}/returns"), &shopper, &back);
         let back = back.header("idempotency-key", Uuid::new_v4().to_string());
@@ -181,9 +225,15 @@ impl Objects {
 
         let review = api.url(0, &format!("/v1/products/{}/review", id_of(&product).0));
         let review = api.http.put(review).bearer_auth(&shopper);
-        let review = review.json(&json!({"stars": 5, "author": "Ada"})).send().await.unwrap();
+        let review = review
+            .json(&json!({"stars": 5, "author": "Ada"}))
+            .send()
+            .await
+            .unwrap();
         let (review, _) = id_of(&review.json().await.unwrap());
-        let publish = format!("update review set state = 'published', is_verified = true where id = '{review}' returning version");
+        let publish = format!(
+            "update review set state = 'published', is_verified = true where id = '{review}' returning version"
+        );
         let version = sql(running, "catalog", &publish).parse().unwrap();
 
         let plain = |id: &str| (id.to_owned(), 0);
@@ -224,7 +274,10 @@ impl Objects {
             };
         }
         let parameters = operation.described["parameters"].as_array();
-        let in_query = parameters.into_iter().flatten().filter(|one| one["in"] == "query");
+        let in_query = parameters
+            .into_iter()
+            .flatten()
+            .filter(|one| one["in"] == "query");
         let query = in_query.filter_map(|one| match one["name"].as_str()? {
             "seller" => Some(format!("seller={}", self.seller)),
             "sku" => Some(format!("sku={}", self.sku)),
@@ -250,20 +303,26 @@ impl Objects {
             "products/{id}/pictures" => json!("no picture"),
             "products/batch" => json!({"action": "archive", "items": [{"id": ids["products"].0}]}),
             "products/names" => json!({"skus": [sku], "tags": ["trade"]}),
-            "products/import" => json!(format!("Handle,Title,SKU,Price\ntrade-secret-{seller},Jug,{sku},1\n")),
+            "products/import" => json!(format!(
+                "Handle,Title,SKU,Price\ntrade-secret-{seller},Jug,{sku},1\n"
+            )),
             "products/import/apply" => json!({"currency": "USD", "of_colleague": true}),
             "products/import/columns" => json!({"columns": {"Price": "price"}}),
             "reviews/{id}" => json!({"reply": "Thanks"}),
             "sellers/{id}" => json!({"details": {"imprint": "Other"}}),
             "sellers/{id}/decisions" => json!({"state": "paused"}),
-            "staff" => json!({"name": "Eve", "email": format!("eve@{seller}.example"), "role": "seller", "seller": seller}),
+            "staff" => {
+                json!({"name": "Eve", "email": format!("eve@{seller}.example"), "role": "seller", "seller": seller})
+            }
             "api-keys" => json!({"name": "Till", "permissions": ["stock"], "days": 1}),
             "stock/{sku}" => json!({"reorder_point": 3}),
             "stock/receive" => units,
             "stock/move" => json!({"sku": sku, "location": seller, "to": "eu-1", "quantity": 1}),
             "stock/count" => json!({"sku": sku, "location": seller, "on_hand": 30}),
             "stock/counts" => json!({"location": seller, "on_hand": {sku: 31}}),
-            "shipping" => json!({"id": "fast", "seller": seller, "currency": "USD", "rates": [{"price": 1}]}),
+            "shipping" => {
+                json!({"id": "fast", "seller": seller, "currency": "USD", "rates": [{"price": 1}]})
+            }
             "shipping/{id}" => json!({"rates": [{"price": 1}]}),
             "discounts" => json!({"id": "more", "seller": seller, "effect": effect}),
             "discounts/{id}" => json!({"effect": effect}),
@@ -271,8 +330,12 @@ impl Objects {
             "orders/{id}/cancel" | "orders/{id}/return" => json!({"lines": one}),
             "orders/{id}/refund" => json!({"amount": {"amount": 1, "currency": "USD"}}),
             "orders/{id}/parcels/{number}/track" => json!({"tracking": "JD01"}),
-            "orders/{id}/parcels/{number}/deliver" | "orders/{id}/returns/{number}/decline" => json!({"reason": "Because"}),
-            "balances/{seller}/bank-account" => json!({"iban": "DE89370400440532013000", "holder": "Eve"}),
+            "orders/{id}/parcels/{number}/deliver" | "orders/{id}/returns/{number}/decline" => {
+                json!({"reason": "Because"})
+            }
+            "balances/{seller}/bank-account" => {
+                json!({"iban": "DE89370400440532013000", "holder": "Eve"})
+            }
             "balances/{seller}/stripe" => json!({"return_url": "http://localhost/"}),
             path => panic!("add a body for {path}"),
         }
@@ -282,7 +345,9 @@ impl Objects {
         let (path, version) = self.path(operation);
         let body = self.body(operation);
         let method = operation.method.clone();
-        caller.send(operation.service, method, &path, version, &body).await
+        caller
+            .send(operation.service, method, &path, version, &body)
+            .await
     }
 
     /// All that the seller can read about its objects.
@@ -328,7 +393,9 @@ async fn no_operation_shows_or_changes_the_objects_of_another_seller() {
     let mut operations = operations();
     operations.retain(|operation| {
         let is_guarded = operation.described["x-permission"].is_string();
-        let is_sign_in = SIGN_IN.iter().any(|start| operation.path.starts_with(start));
+        let is_sign_in = SIGN_IN
+            .iter()
+            .any(|start| operation.path.starts_with(start));
         assert_ne!(is_guarded, is_sign_in, "{}", operation.path);
         is_guarded
     });
@@ -357,7 +424,10 @@ async fn no_operation_shows_or_changes_the_objects_of_another_seller() {
         }
         if operation.method == Method::GET && !operation.path.contains('{') {
             let (_, unfiltered) = caller.get(operation.service, &operation.path).await;
-            if marks.iter().any(|mark| unfiltered.to_string().contains(mark)) {
+            if marks
+                .iter()
+                .any(|mark| unfiltered.to_string().contains(mark))
+            {
                 faults.push(format!("GET {}: {unfiltered}", operation.path));
             }
         }
@@ -371,7 +441,8 @@ async fn no_operation_shows_or_changes_the_objects_of_another_seller() {
     // The refusals count only if the same requests reach these objects for their own seller.
     operations.retain(|operation| operation.is_open() && operation.path.contains('{'));
     let removes = |operation: &Operation| operation.method == Method::DELETE;
-    operations.sort_by_key(|operation| (removes(operation), std::cmp::Reverse(operation.path.len())));
+    operations
+        .sort_by_key(|operation| (removes(operation), std::cmp::Reverse(operation.path.len())));
     for operation in &operations {
         let (status, answer) = objects.call(&own, operation).await;
         if [401, 403, 404].contains(&status) {
