@@ -15,7 +15,7 @@ use storefront_types::Region;
 use tokio_util::task::TaskTracker;
 
 pub use crate::region_address::RegionAddress;
-use crate::{
+use crate::{assistants::ProfileArgs, 
     acme::AcmeArgs,
     limits::ProtectArgs,
     server::{self, Clients, PROTOCOLS},
@@ -164,6 +164,8 @@ pub struct Config {
     pub max_stock_streams_per_client: usize,
     #[command(flatten)]
     pub protect: ProtectArgs,
+    #[command(flatten)]
+    pub profiles: ProfileArgs,
     /// Redis of each region: REGION=URL, separated by commas. All their edges get the purges that
     /// operators send to this one
     #[arg(long, env = "PURGE_REDIS", value_delimiter = ',')]

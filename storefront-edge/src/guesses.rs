@@ -62,7 +62,7 @@ impl Secret {
             {
                 Some(Self::SignInCode)
             }
-            paths::COUPONS if *method == Method::POST => Some(Self::CartCode),
+            paths::COUPONS | paths::CHECK_CODE if *method == Method::POST => Some(Self::CartCode),
             _ if path.starts_with(paths::ORDERS) && has_postcode() => Some(Self::Postcode),
             _ => None,
         }

@@ -5,10 +5,13 @@
 
 mod accounts;
 mod acme;
+mod agents;
+mod assistants;
 mod catalog_feed;
 mod checkout;
 mod config;
 mod cookies;
+mod drafts;
 mod gateway;
 mod guesses;
 mod limits;
@@ -32,6 +35,7 @@ mod visit_report;
 mod visits;
 
 pub use acme::AcmeArgs;
+pub use assistants::ProfileArgs;
 pub use config::{Config, OriginUrl, ProfileName, RegionAddress};
 pub use limits::ProtectArgs;
 pub use routes::openapi;

@@ -23,6 +23,7 @@ mod download_page;
 mod forms;
 mod goods;
 mod html;
+mod link_pages;
 mod newsletter_page;
 mod order_pages;
 mod outage;
@@ -45,6 +46,7 @@ mod texts;
 mod track_page;
 mod typed;
 mod view;
+mod voice;
 mod wish_list;
 mod withdrawal_pages;
 
@@ -61,8 +63,10 @@ pub(crate) use html::{prefers_page, problem_as_page};
 pub(crate) use page_cache::PageCache;
 pub(crate) use security::secure_cookies;
 pub(crate) use site::{Site, Theme, enter, follow};
+pub(crate) use site_files::url as shop_url;
 pub(crate) use stock_stream::__path_stream;
-pub(crate) use view::is_catalog_data;
+pub(crate) use view::{encode, is_catalog_data};
+pub(crate) use voice::ShopVoice;
 
 use crate::storefront::Storefront;
 
@@ -107,6 +111,8 @@ pub(crate) fn public() -> Router<Shop> {
         .route("/sellers/{id}", get(catalog_pages::page))
         .route("/ranking", get(catalog_pages::page))
         .route("/pages/{name}", get(catalog_pages::page))
+        .route("/buy/{items}", get(link_pages::buy))
+        .route(ucp::paths::CONTINUE, get(link_pages::go_on))
         .route("/worker.js", get(assets::worker))
         .route("/manifest.webmanifest", get(site_files::manifest))
         .route("/offline", get(site_files::offline))
@@ -126,6 +132,7 @@ fn back_to(page: &'static str) -> MethodRouter<Shop> {
 pub(crate) fn personal() -> Router<Shop> {
     Router::new()
         .route("/cart", get(cart_pages::cart))
+        .route(link_pages::FILL, get(link_pages::form).post(link_pages::fill))
         .route("/cart/add", back_to("/cart").post(cart_pages::add))
         .route("/cart/again", back_to("/cart").post(order_pages::add_again))
         .route("/cart/update", back_to("/cart").post(cart_pages::update))

@@ -28,6 +28,7 @@ use uuid::Uuid;
 
 use self::documented::{Route, Service};
 use crate::{
+    agents::{self, Transport},
     gateway::{AdmissionControl, admit},
     limits::Client,
     pages::{self, Shop},
@@ -161,9 +162,13 @@ impl Handler for Front {
         // The API always answers with problem documents.
         let for_browser =
             !request.uri().path().starts_with("/v1/") && pages::prefers_page(request.headers());
+        let for_agent = Transport::at(request.uri().path())
+            .map(|transport| (transport, pages::shop_url(&self.shop, request.headers())));
         let respond = async {
             let Ok(response) = self.routes.clone().call(request).await;
-            if for_browser {
+            if let Some((transport, home)) = &for_agent {
+                transport.translate(response, home).await
+            } else if for_browser {
                 pages::problem_as_page(&self.shop, response)
             } else {
                 response
@@ -245,7 +250,7 @@ fn router(shop: Shop, admission: AdmissionControl) -> Router {
             shop.sessions.clone(),
             with_session,
         ));
-    let api = public.merge(personal).with_state(shop);
+    let api = public.merge(agents::routes()).merge(personal).with_state(shop);
     with_request_context(api.layer(middleware::from_fn(for_client)))
         .layer(middleware::from_fn_with_state(admission, admit))
 }

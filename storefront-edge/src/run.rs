@@ -11,6 +11,7 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 use crate::{
     accounts::Accounts,
     acme::Acme,
+    assistants::{Assistants, Profiles},
     catalog_feed, checkout,
     config::Config,
     gateway::{self, AdmissionControl, BODY_TIMEOUT},
@@ -111,6 +112,8 @@ pub async fn run(
         Theme::open(config.theme.as_deref())?,
         config.shop_url.as_deref(),
     );
+    let profiles = Profiles::open(&config.profiles)?;
+    let assistants = Arc::new(Assistants::new(profiles, sessions.secret()));
     let services = Storefront {
         region: config.region.clone(),
         upstream,
@@ -122,6 +125,7 @@ pub async fn run(
         database_region: config.database_region.clone(),
         sessions,
         accounts: accounts.clone(),
+        assistants,
         guesses,
         notifications,
         personal_catalog,
@@ -143,7 +147,7 @@ pub async fn run(
     };
     let readiness = Readiness::new(&["catalog"]);
     let admission =
-        AdmissionControl::new(&config.region, &config.protect).of_shop(shop.sessions.clone());
+        AdmissionControl::new(&config.region, &config.protect).of_shop(shop.sessions.clone(), shop.assistants.clone());
     let mut background = vec![
         tokio::spawn(catalog_feed::follow(shop.clone(), readiness.clone())),
         tokio::spawn(pages::follow(shop.clone())),

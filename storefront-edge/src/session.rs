@@ -15,7 +15,7 @@ use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use orders_api::{NEW_SESSION_HEADER, SESSION_COOKIE, SESSION_TOKEN_HEADER, paths};
 use storefront_service::ProblemResponse;
 use storefront_token::{Claims, SigningKeys, Verifier, bearer};
-use storefront_types::{Problem, ProblemType, Region};
+use storefront_types::{Problem, ProblemType, Region, ShopperId};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
@@ -31,10 +31,11 @@ const SIGNED_OUT: &str = "session=; Path=/; HttpOnly; SameSite=Lax; Max-Age=0";
 
 /// Requests that start a session if there is none. Codes for the sign-in belong to the browser that
 /// asked for them, so that a stranger cannot use up the attempts of others.
-const STARTS: [&str; 6] = [
+const STARTS: [&str; 7] = [
     paths::CART_ADD,
     "/cart/add",
     "/cart/again",
+    "/cart/fill",
     paths::REGISTER,
     accounts_api::paths::SIGN_IN_START,
     "/sign-in",
@@ -105,6 +106,16 @@ impl Sessions {
             |error| tracing::error!(%error, "no new session: the system has no randomness"),
         );
         Some(self.key.sign(&claims.ok()?))
+    }
+
+    /// A token for the guest that keeps the cart of an assistant. No client ever gets it.
+    pub(crate) fn token_of_guest(&self, guest: Uuid, home: &Region) -> Option<String> {
+        let claims = Claims {
+            sub: ShopperId::new(guest),
+            sid: guest,
+            ..Claims::new_guest(home, OffsetDateTime::now_utc()).ok()?
+        };
+        Some(self.key.sign(&claims))
     }
 
     /// The session of a request that passed [`with_session`].

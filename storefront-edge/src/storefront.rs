@@ -10,6 +10,7 @@ use tokio_util::task::TaskTracker;
 
 use crate::{
     accounts::Accounts,
+    assistants::Assistants,
     config::RegionAddress,
     guesses::Guesses,
     line::Line,
@@ -32,6 +33,7 @@ pub(crate) struct Storefront {
     pub(crate) database_region: Option<Region>,
     pub(crate) sessions: Arc<Sessions>,
     pub(crate) accounts: Arc<Accounts>,
+    pub(crate) assistants: Arc<Assistants>,
     pub(crate) guesses: Arc<Guesses>,
     pub(crate) notifications: Service,
     /// The catalogs, for requests that the cache must not see: reviews and recommendations for one

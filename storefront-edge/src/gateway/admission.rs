@@ -28,6 +28,7 @@ use storefront_service::{
 use storefront_types::{Problem, ProblemType, Region};
 
 use crate::{
+    assistants::Assistants,
     limits::{
         Client, ProtectArgs,
         adaptive_limit::{LagLimit, LimitSettings},
@@ -62,6 +63,7 @@ pub(crate) struct AdmissionControl {
     has_warned: Arc<AtomicBool>,
     /// Only for the edge of a shop.
     shop: Option<(Pseudonyms, Arc<Sessions>)>,
+    assistants: Option<Arc<Assistants>>,
     crowd: Arc<Crowd>,
     uploads: Arc<Clients>,
     /// Requests for pages that are under way.
@@ -90,6 +92,7 @@ impl AdmissionControl {
             proxies: args.trusted_proxies.clone().into(),
             has_warned: Arc::default(),
             shop: None,
+            assistants: None,
             crowd: Arc::new(args.crowd()),
             uploads: Clients::new(args.trusted_proxies.clone(), args.max_uploads_per_client),
             readers: Clients::new(args.trusted_proxies.clone(), args.max_requests),
@@ -102,9 +105,10 @@ impl AdmissionControl {
     }
 
     /// Knows the sessions of a shop, and tells its services whose request it is.
-    pub(crate) fn of_shop(self, sessions: Arc<Sessions>) -> Self {
+    pub(crate) fn of_shop(self, sessions: Arc<Sessions>, assistants: Arc<Assistants>) -> Self {
         Self {
             shop: Some((Pseudonyms::new(sessions.secret()), sessions)),
+            assistants: Some(assistants),
             ..self
         }
     }
@@ -215,7 +219,9 @@ impl AdmissionControl {
             return Self::overloaded(class);
         };
         let address = self.client(&request);
-        let client = Client(client_address::number(address));
+        let assistants = self.assistants.as_ref();
+        let platform = assistants.and_then(|known| known.sender_of(request.headers()));
+        let client = Client(platform.unwrap_or_else(|| client_address::number(address)));
         let remaining =
             match self
                 .crowd

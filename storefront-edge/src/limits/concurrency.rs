@@ -39,6 +39,9 @@ impl Class {
         match path {
             paths::CHECKOUT | "/checkout" if *method == Method::POST => Self::Checkout,
             "/checkout/return" => Self::Checkout,
+            // Assistants search with POST.
+            _ if is_below(path, "/ucp/v1/catalog") => Self::Browse,
+            _ if is_below(path, ucp::paths::REST) => Self::Personal,
             // Changes are more important than pages.
             _ if is_personal() || !method.is_safe() => Self::Personal,
             _ => Self::Browse,

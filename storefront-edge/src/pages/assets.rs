@@ -44,7 +44,7 @@ macro_rules! asset {
 
 const SCRIPT: &str = "text/javascript; charset=utf-8";
 
-pub(super) static ALL: [Asset; 10] = [
+pub(super) static ALL: [Asset; 11] = [
     asset!("shop", "js", "text/javascript; charset=utf-8"),
     asset!("stock", "js", "text/javascript; charset=utf-8"),
     asset!("choice", "js", "text/javascript; charset=utf-8"),
@@ -52,6 +52,7 @@ pub(super) static ALL: [Asset; 10] = [
     asset!("list", "js", "text/javascript; charset=utf-8"),
     asset!("line", "js", "text/javascript; charset=utf-8"),
     asset!("checkout", "js", "text/javascript; charset=utf-8"),
+    asset!("fill", "js", "text/javascript; charset=utf-8"),
     asset!("passkey", "js", "text/javascript; charset=utf-8"),
     asset!("push", "js", "text/javascript; charset=utf-8"),
     asset!("icon", "svg", "image/svg+xml"),

@@ -89,6 +89,21 @@ impl Held {
 }
 
 impl Said {
+    pub(super) fn about_code(shop: &Shop, headers: &HeaderMap, code: &str, problem: &Problem) -> Self {
+        let claims = shop.sessions.of(headers);
+        let is_guest = claims.is_none_or(|claims| claims.kind != Kind::Shopper);
+        Self {
+            status: html::status_of(problem),
+            refused_code: Some(RefusedCode::new(code.trim().to_owned(), problem, is_guest)),
+            ..Self::default()
+        }
+    }
+
+    /// Returns whether the cart has refused something.
+    pub(super) fn has_news(&self) -> bool {
+        self.refused_code.is_some() || !self.not_added.is_empty()
+    }
+
     pub(super) fn short(problem: Problem) -> Self {
         Self {
             held: Held::of(&problem),
@@ -192,6 +207,16 @@ struct LineForm {
     side: String,
 }
 
+pub(super) const fn why_refused(refusal: CartRefusal) -> Text {
+    match refusal {
+        CartRefusal::TooManyLines => Text("cart-full"),
+        CartRefusal::TooManySellers => Text("cart-many-sellers"),
+        CartRefusal::TooManyUnits => Text("cart-wrong-quantity"),
+        CartRefusal::NotInCart => Text("cart-not-in"),
+        CartRefusal::OtherCurrency => Text("cart-other-currency"),
+    }
+}
+
 /// Why the cart did not take a change of a line. `None` if that has nothing to do with the line.
 pub(super) fn why_not(problem: &Problem) -> Option<Text> {
     let reason = problem.members.get("reason");
@@ -202,10 +227,7 @@ pub(super) fn why_not(problem: &Problem) -> Option<Text> {
     };
     let why = match (problem.kind()?, reason) {
         (ProblemType::UnknownSku, _) => "cart-sold-no-more",
-        (ProblemType::InvalidRequest, Some(CartRefusal::TooManyLines)) => "cart-full",
-        (ProblemType::InvalidRequest, Some(CartRefusal::TooManySellers)) => "cart-many-sellers",
-        (ProblemType::InvalidRequest, Some(CartRefusal::NotInCart)) => "cart-not-in",
-        (ProblemType::InvalidRequest, Some(CartRefusal::OtherCurrency)) => "cart-other-currency",
+        (ProblemType::InvalidRequest, Some(refusal)) => return Some(why_refused(refusal)),
         (ProblemType::InvalidRequest, _) if is_quantity(problem) => "cart-wrong-quantity",
         // An `orders` of an older version gives no reason.
         (ProblemType::InvalidRequest, _) => "cart-buy-first",
@@ -333,7 +355,7 @@ impl RefusedCode {
 }
 
 /// Returns the text for a reason, and how much the cart lacks.
-fn in_words(reason: &DiscountReason, is_guest: bool) -> (&'static str, i64) {
+pub(super) fn in_words(reason: &DiscountReason, is_guest: bool) -> (&'static str, i64) {
     match reason {
         DiscountReason::UnknownCode => ("code-unknown", 0),
         DiscountReason::UsedUp => ("code-used-up", 0),
@@ -354,6 +376,21 @@ fn in_words(reason: &DiscountReason, is_guest: bool) -> (&'static str, i64) {
     }
 }
 
+pub(super) async fn enter_code(
+    shop: &Shop,
+    context: &CallContext,
+    headers: &HeaderMap,
+    code: &str,
+) -> Result<(), Problem> {
+    let code = code.trim().to_owned();
+    let request = CouponRequest { code };
+    let answer = forms::post(shop, context, paths::COUPONS, headers, &request).await?;
+    match answer.status.is_success() {
+        true => Ok(()),
+        false => Err(forms::problem_of(&answer)),
+    }
+}
+
 /// Adds or removes the code of a discount or a gift card. A refused code stays in its field.
 pub(super) async fn change_codes(
     State(shop): State<Shop>,
@@ -370,28 +407,10 @@ pub(super) async fn change_codes(
             Err(problem) => html::problem(&shop, &problem),
         };
     }
-    let code = form.code.trim().to_owned();
-    let problem = match forms::post(
-        &shop,
-        &context,
-        paths::COUPONS,
-        &headers,
-        &CouponRequest { code: code.clone() },
-    )
-    .await
-    {
-        Ok(answer) if answer.status.is_success() => return html::see_other("/cart"),
-        Ok(answer) => forms::problem_of(&answer),
-        Err(problem) => problem,
+    let Err(problem) = enter_code(&shop, &context, &headers, &form.code).await else {
+        return html::see_other("/cart");
     };
-    let claims = shop.sessions.of(&headers);
-    let is_guest = claims.is_none_or(|claims| claims.kind != Kind::Shopper);
-    let refused = RefusedCode::new(code, &problem, is_guest);
-    let said = Said {
-        status: html::status_of(&problem),
-        refused_code: Some(refused),
-        ..Said::default()
-    };
+    let said = Said::about_code(&shop, &headers, &form.code, &problem);
     let page = cart_page(&shop, &context, &headers, said).await;
     html::with_wait(page, &problem)
 }

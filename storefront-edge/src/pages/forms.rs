@@ -304,12 +304,7 @@ pub(super) async fn get<T: DeserializeOwned>(
 }
 
 pub(super) fn parse<T: DeserializeOwned>(answer: &Answer) -> Result<T, Problem> {
-    match answer.status.is_success() {
-        true => {
-            serde_json::from_slice(&answer.body).map_err(|_| Problem::new(ProblemType::BadGateway))
-        }
-        false => Err(problem_of(answer)),
-    }
+    answer.read()
 }
 
 pub(super) async fn post(

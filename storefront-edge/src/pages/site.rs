@@ -103,6 +103,16 @@ impl Site {
             .clone()
     }
 
+    /// The name of the shop.
+    pub(crate) fn name(&self) -> String {
+        self.brand().profile.name.clone()
+    }
+
+    pub(super) fn phrases(&self, language: Language) -> Option<Arc<Phrases>> {
+        let pages = self.theme.languages.get(&language)?;
+        Some(pages.phrases.clone())
+    }
+
     fn put(&self, source: Bytes, price_rules: PriceRules) {
         let brand = self.brand();
         if brand.source == source && brand.price_rules == price_rules {

@@ -25,10 +25,12 @@ const CACHE: &str = "public, max-age=3600";
 const XML: &str = "application/xml; charset=utf-8";
 
 /// Paths without anything to find.
-const PRIVATE: [&str; 6] = [
+const PRIVATE: [&str; 8] = [
     "/account",
+    "/buy/",
     "/cart",
     "/checkout",
+    "/continue/",
     "/orders",
     "/sign-in",
     "/wish-list",
@@ -46,7 +48,7 @@ fn file(media_type: &'static str, text: String) -> Response {
 }
 
 /// The shop's address. Without `--shop-url`, it is the one in the request.
-fn url(shop: &Shop, headers: &HeaderMap) -> String {
+pub(crate) fn url(shop: &Shop, headers: &HeaderMap) -> String {
     let host = headers
         .get(header::HOST)
         .and_then(|host| host.to_str().ok())

@@ -90,7 +90,7 @@ impl Phrases {
         }
     }
 
-    fn format(&self, key: &str, args: &FluentArgs<'_>) -> Result<String, Error> {
+    pub(super) fn format(&self, key: &str, args: &FluentArgs<'_>) -> Result<String, Error> {
         let pattern = self
             .bundle
             .get_message(key)

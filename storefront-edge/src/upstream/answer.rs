@@ -7,7 +7,8 @@ use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, Method, Request, StatusCode, Uri, header};
 use http_body_util::{BodyExt, Limited};
 use http_cache_policy::end_to_end;
-use storefront_types::CallContext;
+use serde::de::DeserializeOwned;
+use storefront_types::{CallContext, Problem, ProblemType};
 use tower::retry::budget::Budget;
 
 use super::{
@@ -24,6 +25,17 @@ pub(crate) struct Answer {
     pub(crate) status: StatusCode,
     pub(crate) headers: HeaderMap,
     pub(crate) body: Bytes,
+}
+
+impl Answer {
+    /// The JSON of a success, or else the problem document.
+    pub(crate) fn read<T: DeserializeOwned>(&self) -> Result<T, Problem> {
+        let unreadable = |_| Problem::new(ProblemType::BadGateway);
+        match self.status.is_success() {
+            true => serde_json::from_slice(&self.body).map_err(unreadable),
+            false => Err(serde_json::from_slice(&self.body).unwrap_or_else(unreadable)),
+        }
+    }
 }
 
 impl IntoResponse for Answer {

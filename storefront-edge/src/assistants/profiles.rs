@@ -1,0 +1,224 @@
+//! Fetches the profiles of platforms. Anybody can name an address, so everything has a bound.
+
+use std::{
+    collections::BTreeMap,
+    path::PathBuf,
+    sync::{Arc, OnceLock},
+    time::{Duration, Instant},
+};
+
+use anyhow::Context;
+use bytes::Bytes;
+use http::{Request, Uri, header};
+use quick_cache::sync::Cache;
+use serde_json::Value;
+use storefront_tls::PublicClient;
+use ucp::{Failure, Platform};
+
+use crate::limits::rate_limit::{Bucket, Buckets, Verdict};
+
+/// A profile with all capabilities and some keys has 5 KB.
+const MAX_BYTES: usize = 64 * 1024;
+const TIMEOUT: Duration = Duration::from_secs(2);
+const MAX_CACHED: usize = 1_000;
+
+/// The protocol's shortest time. So a new key works, and a removed one stops, within a minute.
+const FRESH: Duration = Duration::from_secs(60);
+
+/// A copy serves this long while the platform's server does not answer.
+const STALE: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// Ten fetches a second. The merchant's platforms have another ten, which strangers cannot use up.
+const FETCHES: Bucket = Bucket {
+    every: Duration::from_millis(100),
+    burst: 10,
+};
+
+#[derive(Clone, Debug, Default, clap::Args)]
+pub struct ProfileArgs {
+    /// JSON object with the profiles of assistants' platforms by their addresses. The edge uses
+    /// these instead of fetching them
+    #[arg(long, env = "PLATFORM_PROFILES")]
+    pub platform_profiles: Option<PathBuf>,
+    /// Fetch no profile of a platform, and serve only those of --platform-profiles
+    #[arg(long, env = "FETCH_NO_PROFILES")]
+    pub fetch_no_profiles: bool,
+}
+
+type Found = Result<Arc<Platform>, Failure>;
+
+#[derive(Clone)]
+struct Cached {
+    found: Found,
+    fetched_at: Instant,
+    /// Later than `fetched_at` if the server has not answered since.
+    tried_at: Instant,
+}
+
+pub(crate) struct Profiles {
+    listed: BTreeMap<String, Found>,
+    may_fetch: bool,
+    cache: Cache<String, Cached>,
+    /// By whether the merchant knows the platform.
+    fetches: Buckets<bool>,
+    created: Instant,
+    /// It reads the certificates of the system, which most shops never need.
+    client: OnceLock<Result<PublicClient, String>>,
+}
+
+fn https(address: &str) -> Result<Uri, Failure> {
+    let uri = address.parse::<Uri>().ok();
+    let has_user = |uri: &Uri| uri.authority().is_none_or(|at| at.as_str().contains('@'));
+    uri.filter(|uri| uri.scheme_str() == Some("https") && !has_user(uri))
+        .ok_or(Failure::InvalidProfileUrl(
+            "The address of a profile begins with https://.",
+        ))
+}
+
+impl Profiles {
+    pub(crate) fn open(args: &ProfileArgs) -> anyhow::Result<Self> {
+        let mut documents: BTreeMap<String, Value> = BTreeMap::new();
+        if let Some(path) = &args.platform_profiles {
+            let name = path.display();
+            let text = std::fs::read(path).with_context(|| format!("cannot read {name}"))?;
+            documents = serde_json::from_slice(&text).with_context(|| {
+                format!("{name} must be a JSON object with a profile for each address")
+            })?;
+        }
+        let parsed = |(address, document): (String, Value)| {
+            let platform = Platform::parse(document.to_string().as_bytes());
+            (address, platform.map(Arc::new))
+        };
+        Ok(Self {
+            listed: documents.into_iter().map(parsed).collect(),
+            may_fetch: !args.fetch_no_profiles,
+            cache: Cache::new(MAX_CACHED),
+            fetches: Buckets::new(MAX_CACHED),
+            created: Instant::now(),
+            client: OnceLock::new(),
+        })
+    }
+
+    /// `is_known`: the merchant has entered this platform.
+    pub(crate) async fn get(&self, address: &str, is_known: bool) -> Found {
+        if let Some(listed) = self.listed.get(address) {
+            return listed.clone();
+        }
+        let uri = https(address)?;
+        if !self.may_fetch {
+            let why = "it serves only the platforms that its operator has listed";
+            return Err(Failure::ProfileUnreachable(why.to_owned()));
+        }
+        self.cached(address, is_known, Instant::now(), self.fetch(uri))
+            .await
+    }
+
+    /// Follows no redirect, and connects to no private address.
+    async fn fetch(&self, uri: Uri) -> Found {
+        let client = self
+            .client
+            .get_or_init(|| PublicClient::only_public(TIMEOUT).map_err(|error| error.to_string()));
+        let client = client.clone().map_err(Failure::ProfileUnreachable)?;
+        let request = Request::get(uri)
+            .header(header::ACCEPT, "application/json")
+            .header(header::USER_AGENT, "storefront-edge")
+            .body(Bytes::new())
+            .map_err(|error| Failure::ProfileUnreachable(error.to_string()))?;
+        let answer = client.send_and_peek(request, MAX_BYTES + 1).await;
+        // The error would tell strangers which names the private network has.
+        let (status, body) = answer.map_err(|error| {
+            tracing::debug!(%error, "a platform's profile cannot be fetched");
+            let why = "no public server with a valid certificate answered within 2 seconds";
+            Failure::ProfileUnreachable(why.to_owned())
+        })?;
+        if !status.is_success() {
+            let why = format!("its server answered {status}");
+            return Err(Failure::ProfileUnreachable(why));
+        }
+        if body.len() > MAX_BYTES {
+            let why = "it has more than 64 KiB";
+            return Err(Failure::ProfileMalformed(why.to_owned()));
+        }
+        Platform::parse(&body).map(Arc::new)
+    }
+
+    async fn cached(
+        &self,
+        address: &str,
+        is_known: bool,
+        now: Instant,
+        fetch: impl Future<Output = Found>,
+    ) -> Found {
+        let cached = self.cache.get(address);
+        if let Some(fresh) = cached.as_ref().filter(|one| now < one.tried_at + FRESH) {
+            return fresh.found.clone();
+        }
+        let mut usable = cached.filter(|old| old.found.is_ok() && now < old.fetched_at + STALE);
+        let since_start = now.saturating_duration_since(self.created);
+        if let Verdict::Refused { .. } = self.fetches.take(&is_known, FETCHES, 0, since_start) {
+            let detail = "The shop fetches many profiles right now. Repeat the request.";
+            return usable.map_or_else(|| Err(Failure::unavailable(detail)), |old| old.found);
+        }
+        // Other requests use the old copy meanwhile.
+        if let Some(old) = &mut usable {
+            old.tried_at = now;
+            self.cache.insert(address.to_owned(), old.clone());
+        }
+        let found = fetch.await;
+        if let (Err(Failure::ProfileUnreachable(_)), Some(old)) = (&found, usable) {
+            return old.found;
+        }
+        let cached = Cached {
+            found: found.clone(),
+            fetched_at: now,
+            tried_at: now,
+        };
+        self.cache.insert(address.to_owned(), cached);
+        found
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// What a request at this second gets, if the platform's server is up or not.
+    async fn outcome(profiles: &Profiles, address: &str, second: u64, is_up: bool) -> &'static str {
+        let fetch = async {
+            let profile = br#"{"ucp": {"version": "2026-04-08"}}"#;
+            match is_up {
+                true => Platform::parse(profile).map(Arc::new),
+                false => Err(Failure::ProfileUnreachable(String::new())),
+            }
+        };
+        let now = profiles.created + Duration::from_secs(second);
+        let found = profiles.cached(address, address == "known", now, fetch);
+        found.await.map_or_else(|why| why.kind().0, |_| "found")
+    }
+
+    #[tokio::test]
+    async fn a_failure_counts_for_a_minute_and_a_copy_for_a_day() {
+        let profiles = Profiles::open(&ProfileArgs::default()).unwrap();
+        for (second, is_up, expected) in [
+            (0, false, "profile_unreachable"),
+            (59, true, "profile_unreachable"),
+            (60, true, "found"),
+            (86_000, false, "found"),
+            (86_460, false, "profile_unreachable"),
+        ] {
+            assert_eq!(outcome(&profiles, "a", second, is_up).await, expected);
+        }
+    }
+
+    #[tokio::test]
+    async fn strangers_cannot_use_up_the_fetches_of_known_platforms() {
+        let profiles = Profiles::open(&ProfileArgs::default()).unwrap();
+        for stranger in 0..10 {
+            let address = stranger.to_string();
+            assert_eq!(outcome(&profiles, &address, 5, true).await, "found");
+        }
+        let refused = outcome(&profiles, "eleventh", 5, true).await;
+        assert_eq!(refused, "service_unavailable");
+        assert_eq!(outcome(&profiles, "known", 5, true).await, "found");
+    }
+}
