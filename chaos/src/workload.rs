@@ -1,6 +1,7 @@
 //! Puts load on a running topology, and records what clients see.
 
 mod arrivals;
+mod assistant;
 mod catalogue;
 mod client_pool;
 mod drive;

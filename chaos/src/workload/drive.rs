@@ -23,6 +23,7 @@ use uuid::Uuid;
 use super::{
     Meter,
     arrivals::{offer, stopped},
+    assistant::Assistant,
     catalogue::offers,
     client_pool::ClientPool,
     inventory_task::{InventoryTask, receive},
@@ -144,6 +145,11 @@ pub async fn drive(
         join(clients, watch::inventory(nodes.clone(), meter, ended)).await;
     progress.set_message("looking up the results");
     let (samples, load) = meter.samples();
+    if let Some(assistant) = &shop.assistant
+        && let Err(error) = assistant.leave().await
+    {
+        eprintln!("Assistants are still switched on in the settings of the shop: {error:#}");
+    }
     let began_at = shop.began_at;
     drop(shop);
     shop_written.end().await?;
@@ -243,6 +249,10 @@ async fn open_shop(
         !offers.is_empty(),
         "the shop has no products with stock; import some with the flag --seed-catalog of the command `up`"
     );
+    // A shop of an older version knows neither links nor assistants.
+    let assistant = Assistant::admit(topology).await.inspect_err(|error| {
+        eprintln!("No shopper comes through a link or an assistant: {error:#}");
+    });
     let (writer, written) = Writer::create(&plan.shop)?;
     let began_at = OffsetDateTime::now_utc() - Duration::from_nanos(meter.now());
     Ok((
@@ -251,6 +261,7 @@ async fn open_shop(
             edges,
             offers,
             sale,
+            assistant: assistant.ok(),
             takes_payments: !topology.http_of(ProcessKind::Payments).is_empty(),
             writer,
             meter: meter.clone(),

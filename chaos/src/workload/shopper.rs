@@ -22,7 +22,7 @@ const CHECKOUT_TIMEOUT: Duration = Duration::from_secs(35);
 const LONGEST_LINE: Duration = Duration::from_secs(60);
 
 /// The header in which a client without cookies receives its session.
-const SESSION_TOKEN: &str = "session-token";
+pub(super) const SESSION_TOKEN: &str = "session-token";
 
 /// The result of a checkout, as the shopper knows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -168,6 +168,15 @@ impl Shopper {
             })?
             .to_owned();
         Ok(shopper)
+    }
+
+    /// The shopper whose session has begun with a link.
+    pub(super) const fn of_session(http: reqwest::Client, token: String) -> Self {
+        Self {
+            http,
+            token,
+            pays: false,
+        }
     }
 
     /// Pays by card, if the shop takes payments.

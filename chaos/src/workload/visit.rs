@@ -11,6 +11,7 @@ use uuid::Uuid;
 
 use super::{
     Meter, Sale, Shopper,
+    assistant::Assistant,
     catalogue::{Offer, product},
     shopper::{CheckoutResponse, CheckoutResult, ShopperError},
 };
@@ -32,6 +33,24 @@ const PATIENCE: Duration = Duration::from_millis(250);
 const ATTEMPTS: u32 = 8;
 const PAUSE: Duration = Duration::from_millis(150);
 
+/// How the goods get into the cart.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Way {
+    Guest,
+    Account,
+    Link,
+    Assistant,
+}
+
+/// A shopper with a full cart.
+struct Filled {
+    shopper: Shopper,
+    /// The checkout of the assistant that has sent the shopper.
+    checkout: Option<String>,
+    /// The number of browsers that got this checkout.
+    browsers: usize,
+}
+
 /// The data for all shoppers.
 #[derive(Debug)]
 pub(super) struct Shop {
@@ -41,6 +60,7 @@ pub(super) struct Shop {
     pub(super) offers: Vec<Offer>,
     /// While the sale is open, all shoppers want its product.
     pub(super) sale: Option<Arc<Sale>>,
+    pub(super) assistant: Option<Assistant>,
     /// Orders need a payment.
     pub(super) takes_payments: bool,
     pub(super) writer: Writer<ShopLine>,
@@ -74,7 +94,14 @@ impl Shop {
             })
             .collect();
         let call = self.meter.now();
-        let (shopper, at) = match self.fill(at, &wanted, registers).await {
+        // One in ten shoppers comes through a link, and one from an assistant.
+        let way = match nth % 10 {
+            3 => Way::Link,
+            7 => Way::Assistant,
+            _ if registers => Way::Account,
+            _ => Way::Guest,
+        };
+        let (filled, at) = match self.fill(at, &wanted, way).await {
             Ok(filled) => filled,
             Err(missing) => {
                 self.meter.note(due, home, "checkout", Some(missing));
@@ -109,13 +136,35 @@ impl Shop {
         let intended = (due + thinks[0] + thinks[1]).min(Instant::now());
         let is_impatient = random.random_range(0..10) < IMPATIENT_OF_TEN;
         let comes_back = random.random_bool(0.5);
-        self.check_out(
-            &shopper,
-            (nth, home, at, lines),
-            intended,
-            is_impatient.then_some(comes_back),
-        )
-        .await;
+        let shopper = filled.shopper.clone().paying(self.takes_payments);
+        let impatient = is_impatient.then_some(comes_back);
+        let order = self.check_out(&shopper, (nth, home, at, lines), intended, impatient);
+        let order = order.await;
+        if way == Way::Link && self.assistant.is_some() && order.is_some() {
+            self.meter.note(Instant::now(), home, "link", None);
+        }
+        self.ask_assistant(&filled, order, home, at).await;
+    }
+
+    /// The assistant must have handed its checkout to one browser, and must see that one's order.
+    async fn ask_assistant(&self, filled: &Filled, order: Option<Uuid>, home: &str, at: usize) {
+        let (Some(assistant), Some(checkout)) = (&self.assistant, &filled.checkout) else {
+            return;
+        };
+        let began = Instant::now();
+        if filled.browsers != 1 {
+            let wrong = Some("not one browser got the checkout");
+            return self.meter.note(began, home, "assistant", wrong);
+        }
+        let Some(order) = order else {
+            return;
+        };
+        // The inventory or the edge may be down by now, which says nothing about the order.
+        if let Ok(seen) = assistant.read(&self.edges[at].0, checkout).await {
+            let is_seen = seen["order"]["id"] == order.to_string();
+            let wrong = (!is_seen).then_some("the assistant does not see the order");
+            self.meter.note(began, home, "assistant", wrong);
+        }
     }
 
     /// All edges in the order in which the shopper tries them, beginning with `at`.
@@ -129,19 +178,52 @@ impl Shop {
         &self,
         at: usize,
         wanted: &[(&Offer, u32)],
-        registers: bool,
-    ) -> Result<(Shopper, usize), &'static str> {
+        way: Way,
+    ) -> Result<(Filled, usize), &'static str> {
         for at in self.from(at) {
-            match self.fill_at(&self.edges[at].0, wanted, registers).await {
-                Ok(shopper) => return Ok((shopper, at)),
+            match self.fill_at(&self.edges[at].0, wanted, way).await {
+                Ok(filled) => return Ok((filled, at)),
                 Err(error) if error.is_unavailable() => {}
                 Err(_) => break,
             }
         }
-        Err(if registers { "no session" } else { "no cart" })
+        Err(if way == Way::Account { "no session" } else { "no cart" })
     }
 
     async fn fill_at(
+        &self,
+        edge: &str,
+        wanted: &[(&Offer, u32)],
+        way: Way,
+    ) -> Result<Filled, ShopperError> {
+        let goods = wanted.iter().map(|(offer, qty)| (offer.sku.clone(), *qty));
+        let goods: Vec<_> = goods.collect();
+        let mut checkout = None;
+        let mut sessions = Vec::new();
+        match (way, &self.assistant) {
+            (Way::Link, Some(assistant)) => sessions.push(assistant.link(edge, &goods).await?),
+            (Way::Assistant, Some(assistant)) => {
+                // If the assistant says that all is sold out, the shopper tries it in the shop.
+                if let Some(prepared) = assistant.prepare(edge, &goods).await? {
+                    checkout = Some(prepared.checkout);
+                    sessions = prepared.sessions;
+                }
+            }
+            _ => {}
+        }
+        let browsers = sessions.len();
+        let shopper = match sessions.pop() {
+            Some(token) => Shopper::of_session(self.http.clone(), token),
+            None => self.add_each(edge, wanted, way == Way::Account).await?,
+        };
+        Ok(Filled {
+            shopper,
+            checkout,
+            browsers,
+        })
+    }
+
+    async fn add_each(
         &self,
         edge: &str,
         wanted: &[(&Offer, u32)],
@@ -157,7 +239,7 @@ impl Shop {
         for (offer, qty) in rest {
             shopper.add(edge, offer.sku.as_str(), *qty).await?;
         }
-        Ok(shopper.paying(self.takes_payments))
+        Ok(shopper)
     }
 
     /// One to three different products, or one unit of the product on sale.
@@ -218,14 +300,14 @@ impl Shop {
     }
 
     /// `impatient`: the shopper does not wait for the first response. If the value is true, the
-    /// shopper retries later.
+    /// shopper retries later. Returns the order.
     async fn check_out(
         &self,
         shopper: &Shopper,
         (nth, home, at, cart): (u64, &str, usize, Vec<Line>),
         intended: Instant,
         impatient: Option<bool>,
-    ) {
+    ) -> Option<Uuid> {
         let key = Uuid::new_v4().to_string();
         self.meter.awaits(intended, home, "checkout");
         for attempt in 0..ATTEMPTS {
@@ -284,17 +366,22 @@ impl Shop {
             match (out, waited, impatient) {
                 (Out::Ok | Out::Insufficient, ..) => {
                     let wrong = other.then_some("order differs from the cart");
-                    return self.meter.note(intended, home, "checkout", wrong);
+                    self.meter.note(intended, home, "checkout", wrong);
+                    return order;
                 }
                 // The shopper left for good. The result is unknown, and this is not an error of the
                 // shop.
-                (_, false, Some(false)) => return self.meter.left(intended, home, "checkout"),
+                (_, false, Some(false)) => {
+ self.meter.left(intended, home, "checkout");
+ return None;
+}
                 _ => {}
             }
             tokio::time::sleep(PAUSE * (attempt + 1)).await;
         }
         self.meter
             .note(intended, home, "checkout", Some("no answer"));
+        None
     }
 }
 
@@ -333,6 +420,7 @@ mod tests {
             edges,
             offers,
             sale: None,
+            assistant: None,
             takes_payments: false,
             writer,
             meter,
