@@ -1,6 +1,7 @@
 //! Tests that use a running topology. `cargo deploy test` runs them by this name, apart from all
 //! others.
 
+mod assistants;
 mod bad_input;
 mod carts;
 mod catalogs;

@@ -1,0 +1,10 @@
+//! Links and assistants fill carts, and their buyers pay on the shop's pages.
+
+mod browser;
+mod catalog;
+mod checkouts;
+mod conformance;
+mod guards;
+mod links;
+mod market;
+mod platform;
