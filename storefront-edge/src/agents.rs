@@ -178,7 +178,11 @@ async fn over_rest(
     run(shop, context, settings, call, (&request, &bytes)).await
 }
 
-async fn over_mcp(State(shop): State<Shop>, Context(context): Context, request: Request) -> Response {
+async fn over_mcp(
+    State(shop): State<Shop>,
+    Context(context): Context,
+    request: Request,
+) -> Response {
     let home = shop_url(&shop, request.headers());
     let read = async {
         let (request, bytes) = take_body(request).await?;
@@ -215,10 +219,15 @@ async fn run(
     let outcome = async {
         let Some(caller) = Caller::identify(shop, context, settings, &call, sent).await? else {
             let name = call.operation.capability().name();
-            let why = format!("The platform's profile lacks {name} in version {}.", ucp::VERSION);
+            let why = format!(
+                "The platform's profile lacks {name} in version {}.",
+                ucp::VERSION
+            );
             let messages = [Message::unrecoverable("capabilities_incompatible", why)];
             let home = shop_url(shop, &sent.0.headers);
-            return Ok(Reply::ok(ucp::Capabilities::default().error(&messages, &home)));
+            return Ok(Reply::ok(
+                ucp::Capabilities::default().error(&messages, &home),
+            ));
         };
         match call.operation {
             Operation::Search => catalog::search(&caller, &call).await,

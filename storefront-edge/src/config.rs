@@ -15,8 +15,9 @@ use storefront_types::Region;
 use tokio_util::task::TaskTracker;
 
 pub use crate::region_address::RegionAddress;
-use crate::{assistants::ProfileArgs, 
+use crate::{
     acme::AcmeArgs,
+    assistants::ProfileArgs,
     limits::ProtectArgs,
     server::{self, Clients, PROTOCOLS},
 };

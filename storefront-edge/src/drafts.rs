@@ -114,7 +114,9 @@ impl<'a> Drafts<'a> {
 
     pub(crate) async fn read(&mut self) -> Result<Option<Session>, Problem> {
         let target = (Method::GET, paths::DRAFT);
-        let draft = self.shop.ask_for(self.context, target, &self.headers, Bytes::new());
+        let draft = self
+            .shop
+            .ask_for(self.context, target, &self.headers, Bytes::new());
         let draft: Draft = draft.await?;
         self.version = draft.version;
         serde_json::from_value(draft.content).map_err(|_| Problem::new(ProblemType::BadGateway))
@@ -128,7 +130,9 @@ impl<'a> Drafts<'a> {
         };
         let target = (Method::PUT, paths::DRAFT);
         let headers = json_headers(&self.headers);
-        let answer = self.shop.ask_orders(self.context, target, &headers, json(&draft));
+        let answer = self
+            .shop
+            .ask_orders(self.context, target, &headers, json(&draft));
         let answer = answer.await?;
         if answer.status == StatusCode::PRECONDITION_FAILED {
             return Ok(false);

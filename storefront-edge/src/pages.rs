@@ -132,7 +132,10 @@ fn back_to(page: &'static str) -> MethodRouter<Shop> {
 pub(crate) fn personal() -> Router<Shop> {
     Router::new()
         .route("/cart", get(cart_pages::cart))
-        .route(link_pages::FILL, get(link_pages::form).post(link_pages::fill))
+        .route(
+            link_pages::FILL,
+            get(link_pages::form).post(link_pages::fill),
+        )
         .route("/cart/add", back_to("/cart").post(cart_pages::add))
         .route("/cart/again", back_to("/cart").post(order_pages::add_again))
         .route("/cart/update", back_to("/cart").post(cart_pages::update))

@@ -250,7 +250,10 @@ fn router(shop: Shop, admission: AdmissionControl) -> Router {
             shop.sessions.clone(),
             with_session,
         ));
-    let api = public.merge(agents::routes()).merge(personal).with_state(shop);
+    let api = public
+        .merge(agents::routes())
+        .merge(personal)
+        .with_state(shop);
     with_request_context(api.layer(middleware::from_fn(for_client)))
         .layer(middleware::from_fn_with_state(admission, admit))
 }

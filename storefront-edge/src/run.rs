@@ -146,8 +146,8 @@ pub async fn run(
         pages: Arc::new(pages),
     };
     let readiness = Readiness::new(&["catalog"]);
-    let admission =
-        AdmissionControl::new(&config.region, &config.protect).of_shop(shop.sessions.clone(), shop.assistants.clone());
+    let admission = AdmissionControl::new(&config.region, &config.protect)
+        .of_shop(shop.sessions.clone(), shop.assistants.clone());
     let mut background = vec![
         tokio::spawn(catalog_feed::follow(shop.clone(), readiness.clone())),
         tokio::spawn(pages::follow(shop.clone())),

@@ -166,9 +166,15 @@ impl Assistant {
     }
 
     /// Returns the session of a shopper who has opened a link with these goods.
-    pub(super) async fn link(&self, edge: &str, goods: &[(Sku, u32)]) -> Result<String, ShopperError> {
+    pub(super) async fn link(
+        &self,
+        edge: &str,
+        goods: &[(Sku, u32)],
+    ) -> Result<String, ShopperError> {
         let form = format!("items={}&via={NAME}", ucp::link::write(goods));
-        self.open(edge, &form).await?.ok_or_else(|| lost(edge, FILL))
+        self.open(edge, &form)
+            .await?
+            .ok_or_else(|| lost(edge, FILL))
     }
 
     /// Creates a checkout with twice the units, repeats that request, and corrects the checkout.
@@ -179,7 +185,8 @@ impl Assistant {
         goods: &[(Sku, u32)],
     ) -> Result<Option<Prepared>, ShopperError> {
         let wish = |times: u32| {
-            let line = |(sku, units): &(Sku, u32)| json!({"item": {"id": sku}, "quantity": units * times});
+            let line =
+                |(sku, units): &(Sku, u32)| json!({"item": {"id": sku}, "quantity": units * times});
             let method = json!({"type": "shipping", "destinations": [{"address_country": "DE"}]});
             json!({"line_items": goods.iter().map(line).collect::<Vec<_>>(), "fulfillment": {"methods": [method]}})
         };

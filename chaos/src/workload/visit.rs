@@ -187,7 +187,11 @@ impl Shop {
                 Err(_) => break,
             }
         }
-        Err(if way == Way::Account { "no session" } else { "no cart" })
+        Err(if way == Way::Account {
+            "no session"
+        } else {
+            "no cart"
+        })
     }
 
     async fn fill_at(
@@ -372,9 +376,9 @@ impl Shop {
                 // The shopper left for good. The result is unknown, and this is not an error of the
                 // shop.
                 (_, false, Some(false)) => {
- self.meter.left(intended, home, "checkout");
- return None;
-}
+                    self.meter.left(intended, home, "checkout");
+                    return None;
+                }
                 _ => {}
             }
             tokio::time::sleep(PAUSE * (attempt + 1)).await;

@@ -185,7 +185,10 @@ impl Work<'_> {
         }
         let ids = goods.iter().map(|good| good.product.to_string()).collect();
         let products = self.caller.products(ids, voice).await?;
-        let hidden = goods.iter().zip(products).filter(|(_, shown)| shown.is_none());
+        let hidden = goods
+            .iter()
+            .zip(products)
+            .filter(|(_, shown)| shown.is_none());
         Ok(hidden.map(|(good, _)| good.sku.clone()).collect())
     }
 

@@ -20,7 +20,11 @@ use crate::pages::{Shop, encode, shop_url};
 static READERS: Semaphore = Semaphore::const_new(2);
 
 /// A part of the feed, and where the next one begins.
-async fn part(shop: &Shop, home: &str, after: Option<i64>) -> Result<(Bytes, Option<i64>), Problem> {
+async fn part(
+    shop: &Shop,
+    home: &str,
+    after: Option<i64>,
+) -> Result<(Bytes, Option<i64>), Problem> {
     let mut path = format!("{}?shop_url={}", paths::GOOGLE_FEED, encode(home));
     path.extend(after.map(|after| format!("&after={after}")));
     // A large feed takes longer than any request may.
@@ -28,7 +32,11 @@ async fn part(shop: &Shop, home: &str, after: Option<i64>) -> Result<(Bytes, Opt
     let headers = HeaderMap::new();
     let catalog = &shop.personal_catalog;
     let answer = catalog.ask(&context, (Method::GET, &path), &headers, Bytes::new());
-    let Some(answer) = answer.await.ok().filter(|answer| answer.status.is_success()) else {
+    let Some(answer) = answer
+        .await
+        .ok()
+        .filter(|answer| answer.status.is_success())
+    else {
         let detail = "The shop cannot read its products now. Repeat the request in a minute.";
         return Err(Problem::new(ProblemType::Unavailable).detail(detail));
     };
@@ -52,7 +60,9 @@ pub(super) async fn google(
     }
     let Ok(permit) = READERS.try_acquire() else {
         let detail = "Others read the feed right now. Repeat the request in a minute.";
-        return Err(Problem::new(ProblemType::TooManyRequests).detail(detail).into());
+        return Err(Problem::new(ProblemType::TooManyRequests)
+            .detail(detail)
+            .into());
     };
     let home = shop_url(&shop, &headers);
     let (first, after) = part(&shop, &home, None).await?;

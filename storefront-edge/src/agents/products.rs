@@ -80,12 +80,19 @@ impl Caller<'_> {
         names: Vec<String>,
         voice: &ShopVoice,
     ) -> Result<Vec<Option<Product>>, Problem> {
-        let reads: Vec<_> = names.into_iter().map(|name| self.product(name, voice)).collect();
+        let reads: Vec<_> = names
+            .into_iter()
+            .map(|name| self.product(name, voice))
+            .collect();
         stream::iter(reads).buffered(AT_ONCE).try_collect().await
     }
 
     /// Without the SKUs that the shop does not sell.
-    pub(super) async fn goods(&self, skus: Vec<Sku>, voice: &ShopVoice) -> Result<Vec<Good>, Problem> {
+    pub(super) async fn goods(
+        &self,
+        skus: Vec<Sku>,
+        voice: &ShopVoice,
+    ) -> Result<Vec<Good>, Problem> {
         if skus.is_empty() {
             return Ok(Vec::new());
         }

@@ -89,7 +89,12 @@ impl Held {
 }
 
 impl Said {
-    pub(super) fn about_code(shop: &Shop, headers: &HeaderMap, code: &str, problem: &Problem) -> Self {
+    pub(super) fn about_code(
+        shop: &Shop,
+        headers: &HeaderMap,
+        code: &str,
+        problem: &Problem,
+    ) -> Self {
         let claims = shop.sessions.of(headers);
         let is_guest = claims.is_none_or(|claims| claims.kind != Kind::Shopper);
         Self {

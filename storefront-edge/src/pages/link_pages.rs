@@ -161,7 +161,13 @@ struct Visitor<'a> {
 
 impl Visitor<'_> {
     async fn fill(&self, request: &FillRequest) -> Result<Filled, Problem> {
-        let answer = forms::post(self.shop, self.context, paths::FILL_CART, self.headers, request);
+        let answer = forms::post(
+            self.shop,
+            self.context,
+            paths::FILL_CART,
+            self.headers,
+            request,
+        );
         answer.await?.read()
     }
 
@@ -173,12 +179,17 @@ impl Visitor<'_> {
             let why = line.refusal.map(cart_pages::why_refused);
             let title = goods.remove(line.sku.as_str()).map(|good| good.title);
             let title = title.unwrap_or_else(|| line.sku.to_string());
-            said.not_added.push((why.unwrap_or(Text("link-not-sold")), title));
+            said.not_added
+                .push((why.unwrap_or(Text("link-not-sold")), title));
         }
         if said.has_news() {
             return cart_pages::cart_page(self.shop, self.context, self.headers, said).await;
         }
-        let next = if filled.cart.changes.is_empty() { next } else { "/cart" };
+        let next = if filled.cart.changes.is_empty() {
+            next
+        } else {
+            "/cart"
+        };
         cart_pages::with_count(html::see_other(next), cart_pages::units(&filled.cart))
     }
 
@@ -227,7 +238,11 @@ impl Visitor<'_> {
     }
 
     /// A page instead of the goods, if they could otherwise be bought twice.
-    async fn refusal(&self, session: &Session, form: &FillForm) -> Result<Option<Response>, Problem> {
+    async fn refusal(
+        &self,
+        session: &Session,
+        form: &FillForm,
+    ) -> Result<Option<Response>, Problem> {
         let Some(handed) = &session.handed else {
             return Ok(None);
         };
@@ -278,7 +293,11 @@ impl Visitor<'_> {
             request.replaces.append(&mut given);
             let filled = self.fill(&request).await?;
             given = request.lines.iter().map(|(sku, _)| sku.clone()).collect();
-            if let Some(cart) = filled.cart.id.filter(|_| session.is_checkout && !form.is_copy) {
+            if let Some(cart) = filled
+                .cart
+                .id
+                .filter(|_| session.is_checkout && !form.is_copy)
+            {
                 let now = OffsetDateTime::now_utc().unix_timestamp();
                 // A checkout that has expired stays so, and its buyer can still order the goods.
                 if !session.is_over(now) {

@@ -77,7 +77,8 @@ impl Browser {
 
     async fn post(&mut self, path: &str, form: &[(&str, String)]) -> Page {
         let request = self.http.post(self.url(path)).form(form);
-        self.follow(request.header("sec-fetch-site", "same-origin")).await
+        self.follow(request.header("sec-fetch-site", "same-origin"))
+            .await
     }
 
     /// Presses the button on the page of a link.
@@ -100,7 +101,9 @@ impl Browser {
         let priced = ["cart_id", "quote_id", "quoted_method", "quoted_way", "seen"];
         let (_, html) = page.html.split_once("<main").unwrap();
         let names = shown.into_iter().chain(priced);
-        let mut form: Vec<_> = names.map(|name| (name, field(html, name).to_owned())).collect();
+        let mut form: Vec<_> = names
+            .map(|name| (name, field(html, name).to_owned()))
+            .collect();
         form.push(("shipping_method", field(html, "quoted_method").to_owned()));
         form.push(("country", country.to_owned()));
         self.post("/checkout", &form).await
@@ -108,9 +111,12 @@ impl Browser {
 
     /// The lines of the cart, as `SKU:units`.
     pub(super) async fn cart(&mut self) -> Vec<String> {
-        let cart: serde_json::Value = serde_json::from_str(&self.get("/v1/cart").await.html).unwrap();
+        let cart: serde_json::Value =
+            serde_json::from_str(&self.get("/v1/cart").await.html).unwrap();
         let lines = cart["lines"].as_array().unwrap().iter();
-        let line = |line: &serde_json::Value| format!("{}:{}", line["sku"].as_str().unwrap(), line["quantity"]);
+        let line = |line: &serde_json::Value| {
+            format!("{}:{}", line["sku"].as_str().unwrap(), line["quantity"])
+        };
         lines.map(line).collect()
     }
 }

@@ -8,7 +8,9 @@ use super::{
 };
 
 fn each<'a>(list: &'a Value, member: &str) -> Vec<&'a str> {
-    let list = list.as_array().unwrap_or_else(|| panic!("{list} is no list"));
+    let list = list
+        .as_array()
+        .unwrap_or_else(|| panic!("{list} is no list"));
     list.iter().map(|one| text(&one[member])).collect()
 }
 
@@ -21,7 +23,11 @@ async fn an_assistant_finds_products_with_their_stock_and_no_hidden_ones() {
     loop {
         let (status, page) = platform.post("/catalog/search", &search).await;
         assert_eq!(status, 200, "{page}");
-        handles.extend(each(&page["products"], "handle").into_iter().map(str::to_owned));
+        handles.extend(
+            each(&page["products"], "handle")
+                .into_iter()
+                .map(str::to_owned),
+        );
         if page["pagination"]["has_next_page"] == false {
             break;
         }
@@ -31,7 +37,9 @@ async fn an_assistant_finds_products_with_their_stock_and_no_hidden_ones() {
     assert_eq!(handles, ["ucp-gardenia", "ucp-tulips", "ucp-vase"]);
 
     let filters = json!({"categories": ["Zanthe > Cut"], "price": {"max": 1_300}});
-    let (_, found) = platform.post("/catalog/search", &json!({"filters": filters})).await;
+    let (_, found) = platform
+        .post("/catalog/search", &json!({"filters": filters}))
+        .await;
     assert_eq!(each(&found["products"], "handle"), ["ucp-tulips"]);
     let tulips = &found["products"][0];
     assert_eq!(tulips["description"], json!({"plain": "Fresh & bright"}));
@@ -48,7 +56,8 @@ async fn an_assistant_finds_products_with_their_stock_and_no_hidden_ones() {
 
     // There are no large white ones, and the color matters more.
     let selected = json!([{"name": "Size", "label": "Large"}, {"name": "Color", "label": "White"}]);
-    let wanted = json!({"id": "ucp-tulips", "selected": selected, "preferences": ["Color", "Size"]});
+    let wanted =
+        json!({"id": "ucp-tulips", "selected": selected, "preferences": ["Color", "Size"]});
     let (_, found) = platform.post("/catalog/product", &wanted).await;
     assert_eq!(each(&found["product"]["selected"], "label"), ["White"]);
     assert_eq!(each(&found["product"]["variants"], "id"), ["TULIP-white-s"]);
@@ -65,7 +74,9 @@ async fn an_assistant_finds_products_with_their_stock_and_no_hidden_ones() {
 async fn a_model_gets_from_a_search_to_a_checkout_over_mcp() {
     let market = Market::open("mcp").await;
     let platform = &market.platform;
-    let (_, hello) = platform.rpc("initialize", &json!({"protocolVersion": "2025-06-18"})).await;
+    let (_, hello) = platform
+        .rpc("initialize", &json!({"protocolVersion": "2025-06-18"}))
+        .await;
     assert_eq!(hello["result"]["protocolVersion"], "2025-06-18");
     let (_, listed) = platform.rpc("tools/list", &json!({})).await;
     assert!(each(&listed["result"]["tools"], "name").contains(&"create_cart"));
@@ -82,7 +93,9 @@ async fn a_model_gets_from_a_search_to_a_checkout_over_mcp() {
     let checkout = platform.tool("create_checkout", wish).await;
     assert_eq!(checkout["status"], "incomplete");
     assert_eq!(checkout["line_items"], cart["line_items"]);
-    let canceled = platform.tool("cancel_checkout", json!({"id": checkout["id"]})).await;
+    let canceled = platform
+        .tool("cancel_checkout", json!({"id": checkout["id"]}))
+        .await;
     assert_eq!(canceled["status"], "canceled");
 
     let nameless = json!({"name": "get_cart", "arguments": {"id": cart["id"]}});

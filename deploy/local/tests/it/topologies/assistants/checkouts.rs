@@ -34,11 +34,15 @@ async fn google_hands_a_cart_over_without_any_proof() {
     assert_eq!(cart["buyer"], Value::Null);
     assert_eq!(create(&wish).await, (201, cart.clone()));
 
-    let wish = json!({"line_items": line_items(&[("VASE", 1)]), "discounts": {"codes": ["tulip10"]}});
+    let wish =
+        json!({"line_items": line_items(&[("VASE", 1)]), "discounts": {"codes": ["tulip10"]}});
     assert_eq!(create(&wish).await.0, 409);
     let path = format!("/carts/{}", text(&cart["id"]));
     let (_, cart) = google.put(&path, &wish).await;
-    assert_eq!(totals(&cart), [("subtotal", 800), ("items_discount", -80), ("total", 720)]);
+    assert_eq!(
+        totals(&cart),
+        [("subtotal", 800), ("items_discount", -80), ("total", 720)]
+    );
 
     // The buyer may reach another region than the platform did.
     let mut buyer = Browser::at(&market.first_edge);
@@ -68,9 +72,19 @@ async fn a_buyer_pays_the_total_of_the_chat_once() {
     let group = &other["fulfillment"]["methods"][0]["groups"][0];
     assert_eq!(group["selected_option_id"], "standard");
 
-    let wish = checkout(&[("TULIP-red-s", 5), ("VASE", 1)], "fjord-express", &["FJORD"]);
+    let wish = checkout(
+        &[("TULIP-red-s", 5), ("VASE", 1)],
+        "fjord-express",
+        &["FJORD"],
+    );
     let (_, free) = platform.put(&path, &wish).await;
-    let expected = [("subtotal", 6_800), ("fulfillment", 1_000), ("discount", -1_000), ("tax", 1_700), ("total", 8_500)];
+    let expected = [
+        ("subtotal", 6_800),
+        ("fulfillment", 1_000),
+        ("discount", -1_000),
+        ("tax", 1_700),
+        ("total", 8_500),
+    ];
     assert_eq!(totals(&free), expected);
     let link = text(&free["continue_url"]);
     let mut buyer = Browser::at(&market.first_edge);
@@ -79,9 +93,17 @@ async fn a_buyer_pays_the_total_of_the_chat_once() {
     // The buyer goes back to the chat, and wants less.
     let wish = checkout(&[("TULIP-red-s", 2)], "fjord-express", &["tulip10"]);
     let (_, ready) = platform.put(&path, &wish).await;
-    let expected = [("subtotal", 2_400), ("items_discount", -240), ("fulfillment", 1_000), ("tax", 790), ("total", 3_950)];
+    let expected = [
+        ("subtotal", 2_400),
+        ("items_discount", -240),
+        ("fulfillment", 1_000),
+        ("tax", 790),
+        ("total", 3_950),
+    ];
     assert_eq!(totals(&ready), expected);
-    let (_, tried) = platform.post(&format!("{path}/complete"), &json!({"payment": {}})).await;
+    let (_, tried) = platform
+        .post(&format!("{path}/complete"), &json!({"payment": {}}))
+        .await;
     assert_eq!(tried["status"], "requires_escalation");
     assert_eq!(codes(&tried), ["payment_required"]);
 

@@ -35,7 +35,8 @@ fn address(edge: &str, name: &str) -> String {
 
 fn profiles(edge: &str) -> Value {
     let mut signing = profile();
-    signing["signing_keys"] = json!([key(), {"kid": "rsa", "kty": "RSA", "n": "AQAB", "e": "AQAB"}]);
+    signing["signing_keys"] =
+        json!([key(), {"kid": "rsa", "kty": "RSA", "n": "AQAB", "e": "AQAB"}]);
     json!({
         PROFILE: profile(),
         SUITE: profile(),
@@ -94,7 +95,9 @@ async fn spck_conformance_finds_no_deviation() {
         key: None,
     };
     eventually("the edge to know the suite", async || {
-        let (_, found) = listed.post("/catalog/product", &json!({"id": "GARDENIA"})).await;
+        let (_, found) = listed
+            .post("/catalog/product", &json!({"id": "GARDENIA"}))
+            .await;
         (found["product"]["variants"][0]["availability"]["available"] == false).then_some(())
     })
     .await;
@@ -107,11 +110,17 @@ async fn spck_conformance_finds_no_deviation() {
     python.arg(format!("http://{}", edge.replace("127.0.0.1", "localhost")));
     python.arg("--config").arg(config_file);
     let output = python.env("PYTHONPATH", suite.path()).output().unwrap();
-    let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{}", text(&output)));
+    let report: Value =
+        serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{}", text(&output)));
     let checks = report["checks"].as_array().unwrap().iter();
-    let deviations: Vec<&Value> = checks.filter(|check| check["status"] == "deviation").collect();
+    let deviations: Vec<&Value> = checks
+        .filter(|check| check["status"] == "deviation")
+        .collect();
     assert!(deviations.is_empty(), "{:#}", json!(deviations));
     let summary = &report["checks_summary"];
     println!("{summary}");
-    assert!(summary["clean"].as_u64() >= Some(FEWEST_PASSED), "{summary}");
+    assert!(
+        summary["clean"].as_u64() >= Some(FEWEST_PASSED),
+        "{summary}"
+    );
 }

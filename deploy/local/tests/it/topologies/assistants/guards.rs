@@ -106,12 +106,28 @@ async fn a_checkout_holds_no_stock_and_bad_requests_say_what_is_wrong() {
     let many: Vec<String> = (0..51).map(|nth| nth.to_string()).collect();
     let lines: Vec<(&str, u32)> = many.iter().map(|sku| (sku.as_str(), 1)).collect();
     for (path, body, advice) in [
-        ("/carts", json!({"line_items": line_items(&lines)}), "at most 50"),
-        ("/carts", json!({"line_items": line_items(&[("VASE", 0)])}), "line_items[0].quantity"),
-        ("/carts", json!({"line_items": [{"item": {"id": 5}}]}), "line_items[0].item.id"),
+        (
+            "/carts",
+            json!({"line_items": line_items(&lines)}),
+            "at most 50",
+        ),
+        (
+            "/carts",
+            json!({"line_items": line_items(&[("VASE", 0)])}),
+            "line_items[0].quantity",
+        ),
+        (
+            "/carts",
+            json!({"line_items": [{"item": {"id": 5}}]}),
+            "line_items[0].item.id",
+        ),
         ("/carts", json!([]), "JSON object"),
         ("/catalog/lookup", json!({"ids": many}), "at most 50"),
-        ("/catalog/search", json!({"query": "vase", "pagination": {"cursor": "?"}}), "cursor"),
+        (
+            "/catalog/search",
+            json!({"query": "vase", "pagination": {"cursor": "?"}}),
+            "cursor",
+        ),
     ] {
         let (status, refused) = platform.post(path, &body).await;
         assert_eq!(status, 400, "{refused}");

@@ -25,7 +25,9 @@ async fn a_link_adds_the_units_that_the_cart_lacks() {
     assert_eq!(browser.cart().await, ["TULIP-red-s:2", "VASE:3"]);
     let page = browser.open("/buy/VASE:1?continue_to=/checkout").await;
     assert_eq!(page.path, "/checkout");
-    let page = browser.open("/buy/VASE:1?continue_to=//other.example").await;
+    let page = browser
+        .open("/buy/VASE:1?continue_to=//other.example")
+        .await;
     assert_eq!(page.path, "/cart");
 
     for damaged in ["/buy/VASE:0", "/buy/VASE:1,", "/continue/co_eu_AAAA"] {
@@ -49,7 +51,11 @@ async fn google_reads_the_feed_at_a_secret_address() {
     assert!(feed.html.trim_end().ends_with("</rss>"));
     for (sku, availability) in [("VASE", "in_stock"), ("GARDENIA", "out_of_stock")] {
         let id = format!("<g:id>{sku}</g:id>");
-        let items: Vec<&str> = feed.html.lines().filter(|item| item.contains(&id)).collect();
+        let items: Vec<&str> = feed
+            .html
+            .lines()
+            .filter(|item| item.contains(&id))
+            .collect();
         assert_eq!(items.len(), 1, "{sku}");
         assert!(items[0].contains(availability), "{}", items[0]);
     }

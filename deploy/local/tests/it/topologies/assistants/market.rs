@@ -31,12 +31,38 @@ fn settings() -> [(&'static str, Value); 6] {
     let all = ["product", "order", "shipping"];
     let discount = |id: &str, code: &str, effect: Value| json!({"id": id, "code": code, "combines_with": all, "effect": effect});
     [
-        ("markets", json!({"id": "norway", "currency": "USD", "countries": ["NO"], "default_country": "NO", "language": "en", "tax_included": false, "shipping_tax": "like_goods"})),
-        ("taxes", json!({"id": "norway", "country": "NO", "rates": {"standard": 250_000}})),
-        ("shipping", json!({"id": "fjord-express", "currency": "USD", "zones": [{"country": "NO"}], "rates": [{"price": 1_000}], "days": {"from": 1, "to": 2}})),
-        ("discounts", discount("free-fjord", "FJORD", json!({"kind": "free_shipping"}))),
-        ("discounts", discount("twenty-off", "TULIP20", json!({"kind": "products", "off": {"ppm": 200_000}}))),
-        ("discounts", discount("ten-off", "TULIP10", json!({"kind": "order", "off": {"ppm": 100_000}}))),
+        (
+            "markets",
+            json!({"id": "norway", "currency": "USD", "countries": ["NO"], "default_country": "NO", "language": "en", "tax_included": false, "shipping_tax": "like_goods"}),
+        ),
+        (
+            "taxes",
+            json!({"id": "norway", "country": "NO", "rates": {"standard": 250_000}}),
+        ),
+        (
+            "shipping",
+            json!({"id": "fjord-express", "currency": "USD", "zones": [{"country": "NO"}], "rates": [{"price": 1_000}], "days": {"from": 1, "to": 2}}),
+        ),
+        (
+            "discounts",
+            discount("free-fjord", "FJORD", json!({"kind": "free_shipping"})),
+        ),
+        (
+            "discounts",
+            discount(
+                "twenty-off",
+                "TULIP20",
+                json!({"kind": "products", "off": {"ppm": 200_000}}),
+            ),
+        ),
+        (
+            "discounts",
+            discount(
+                "ten-off",
+                "TULIP10",
+                json!({"kind": "order", "off": {"ppm": 100_000}}),
+            ),
+        ),
     ]
 }
 
@@ -61,10 +87,20 @@ impl Market {
 
     /// Changes the settings for assistants, and returns the answer.
     pub(super) async fn set(running: &Running, patch: &Value) -> Value {
-        let before = Self::admin(running, Method::GET, "assistants").send().await.unwrap();
+        let before = Self::admin(running, Method::GET, "assistants")
+            .send()
+            .await
+            .unwrap();
         let change = Self::admin(running, Method::PATCH, "assistants");
         let change = change.header("if-match", &before.headers()["etag"]);
-        change.json(patch).send().await.unwrap().json().await.unwrap()
+        change
+            .json(patch)
+            .send()
+            .await
+            .unwrap()
+            .json()
+            .await
+            .unwrap()
     }
 
     /// `name` is the platform's. Wrong codes count for it, so each test has its own.

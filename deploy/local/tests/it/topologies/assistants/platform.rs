@@ -15,7 +15,11 @@ pub(super) struct Platform {
 /// Keeps an answer for `validate.py`, which has the official schemas.
 fn record(path: &str, answer: &Value) {
     if let Some(file) = env::var_os("UCP_ANSWERS") {
-        let mut file = OpenOptions::new().create(true).append(true).open(file).unwrap();
+        let mut file = OpenOptions::new()
+            .create(true)
+            .append(true)
+            .open(file)
+            .unwrap();
         let line = format!("{}\n", json!({"path": path, "answer": answer}));
         file.write_all(line.as_bytes()).unwrap();
     }
@@ -86,7 +90,9 @@ pub(super) fn line_items(lines: &[(&str, u32)]) -> Value {
 }
 
 pub(super) fn text(value: &Value) -> &str {
-    value.as_str().unwrap_or_else(|| panic!("{value} is no text"))
+    value
+        .as_str()
+        .unwrap_or_else(|| panic!("{value} is no text"))
 }
 
 /// The codes of the messages.
@@ -98,7 +104,9 @@ pub(super) fn codes(answer: &Value) -> Vec<&str> {
 /// Each type with its amount. Checks that the others add up to the total.
 pub(super) fn totals(answer: &Value) -> Vec<(&str, i64)> {
     let entries = answer["totals"].as_array();
-    let entries = entries.unwrap_or_else(|| panic!("no totals: {answer}")).iter();
+    let entries = entries
+        .unwrap_or_else(|| panic!("no totals: {answer}"))
+        .iter();
     let entries = entries.map(|entry| (text(&entry["type"]), entry["amount"].as_i64().unwrap()));
     let totals: Vec<_> = entries.collect();
     let (total, parts) = totals.split_last().unwrap();
