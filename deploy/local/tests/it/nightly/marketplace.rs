@@ -2,7 +2,6 @@
 
 use deploy::{Payments, Spec};
 use deploy_api::ProcessKind;
-use serde_json::{Value, json};
 use test_servers::Page;
 
 use super::passkeys::owner_link;
@@ -95,15 +94,13 @@ impl Person {
         .await;
     }
 
-    /// Calls an admin API with the session of this browser.
-    fn call(&mut self, method: &str, path: &str, body: &Value) -> Value {
-        let headers = "{'Content-Type': 'application/json', 'If-Match': '\"0\"', 'Idempotency-Key': crypto.randomUUID()}";
-        let answer = self.page.run(&format!(
-            "fetch('/admin/v1/{path}', {{method: '{method}', headers: {headers}, body: {body} ? JSON.stringify({body}) : undefined}})
-                .then(async (answer) => [answer.ok, await answer.json()])"
-        ));
-        assert_eq!(answer[0], true, "{path}: {answer}");
-        answer[1].clone()
+    fn enter_bank_account(&mut self, page: &str) {
+        self.open(page);
+        self.fill(&[
+            ("#iban", "DE02 1203 0000 0000 2020 51"),
+            ("#holder", "A company"),
+        ]);
+        self.press("form[action$='/bank-account'] button");
     }
 
     /// Publishes a product with five units. Sellers must name its manufacturer.
@@ -194,22 +191,14 @@ async fn buy(shopper: &mut Person) -> String {
     path.as_str().unwrap().to_owned()
 }
 
-/// The amounts of a seller's statement for this month, in cents.
-fn statement(seller: &mut Person, id: &str) -> Value {
-    let month = seller
-        .page
-        .run("new Date().toLocaleDateString('sv', {timeZone: 'Europe/Berlin'}).slice(0, 7)");
-    let path = format!("balances/{id}/statements/{}", month.as_str().unwrap());
-    let sums = &seller.call("GET", &path, &Value::Null)["sums"][0];
-    let names = [
-        "sales",
-        "refunds",
-        "commission",
-        "commission_tax",
-        "payouts",
-        "closing",
-    ];
-    json!(names.map(|name| &sums[name]["amount"]))
+/// The rows of a seller's statement for this month, after the opening balance.
+fn statement(seller: &mut Person, id: &str) -> Vec<String> {
+    seller.open(&format!("/balances/{id}"));
+    check(&mut seller.page);
+    let table = seller.read("table.sums");
+    let rows = table.lines().skip(1);
+    rows.map(|row| row.replace('\t', " ").replace('\u{2212}', "-"))
+        .collect()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -221,17 +210,19 @@ async fn two_sellers_sell_in_one_cart_ship_get_paid_and_take_back_a_return() {
     let mut owner = Person::invited(&dashboard, &owner_link(&running, &dashboard));
     let mut oilmill = admit(&mut owner, "oilmill", "Oil Mill");
     let mut potter = admit(&mut owner, "potter", "The Potter");
-    let terms = json!({"commission_ppm": 100_000, "tax_ppm": 190_000, "return_days": 0});
-    owner.call("PATCH", "seller-terms", &terms);
-    owner.call(
-        "PATCH",
-        "seller-terms/potter",
-        &json!({"commission_ppm": 125_000}),
-    );
-    let account = json!({"iban": "DE02120300000000202051", "holder": "A company"});
-    owner.call("PUT", "payouts/bank-account", &account);
-    oilmill.call("PUT", "balances/oilmill/bank-account", &account);
-    potter.call("PUT", "balances/potter/bank-account", &account);
+    owner.open("/payouts");
+    owner.fill(&[
+        ("#commission", "10"),
+        ("#commission-tax", "19"),
+        ("#return-days", "0"),
+    ]);
+    owner.press("form[action='/do/seller-terms'] .primary");
+    owner.open("/balances/potter");
+    owner.fill(&[("#commission", "12.5")]);
+    owner.press("form[action='/do/seller-terms/potter'] .primary");
+    owner.enter_bank_account("/payouts");
+    oilmill.enter_bank_account("/balances/oilmill");
+    potter.enter_bank_account("/balances/potter");
 
     for (name, price) in [("economy", "3"), ("post", "5")] {
         oilmill.open("/settings/shipping/new");
@@ -284,7 +275,8 @@ async fn two_sellers_sell_in_one_cart_ship_get_paid_and_take_back_a_return() {
         "orders",
         "update bank_account set counts_at = counts_at - interval '3 days'",
     );
-    owner.call("POST", "bank-files", &Value::Null);
+    owner.open("/payouts");
+    owner.press("form[action='/do/bank-files'] .primary");
 
     shopper.open(&format!("{order}/withdrawal"));
     let units = "document.querySelectorAll('select').forEach((units) => units.value = 0)";
@@ -299,13 +291,24 @@ async fn two_sellers_sell_in_one_cart_ship_get_paid_and_take_back_a_return() {
     oilmill.open(&order);
     oilmill.press("#refund .primary");
 
-    // 10 % of 50.00 and 12.5 % of 20.99, each with 19 % tax.
+    // The oil mill got 50.00 less 10 % with 19 % tax. The commission went back with the oil.
     assert_eq!(
         statement(&mut oilmill, "oilmill"),
-        json!([5_000, -5_000, 0, 0, -4_405, -4_405])
+        [
+            "Paid by shoppers €50.00",
+            "Refunds -€50.00",
+            "Payouts -€44.05",
+            "Balance at the end -€44.05"
+        ]
     );
     assert_eq!(
         statement(&mut potter, "potter"),
-        json!([2_099, 0, -262, -50, -1_787, 0])
+        [
+            "Paid by shoppers €20.99",
+            "Commission -€2.62",
+            "Tax on the commission -€0.50",
+            "Payouts -€17.87",
+            "Balance at the end €0.00"
+        ]
     );
 }
