@@ -78,10 +78,11 @@ pub(crate) async fn run(args: ExportArgs) -> anyhow::Result<u8> {
     if args.excel {
         out.write_all(spreadsheet::MARK)?;
     }
-    // Google must not offer what a stopped seller cannot sell.
-    let products = "select content from product where ($1::text is null or owner = $1)
-         and (not $2 or owner is null or owner in (select id from seller where is_listed)) order by number";
-    let mut products = sqlx::query(products)
+    let products = format!(
+        "select content from product where ($1::text is null or owner = $1) and (not $2 or {}) order by number",
+        google::IS_OFFERED
+    );
+    let mut products = sqlx::query(sqlx::AssertSqlSafe(products))
         .bind(args.seller.as_ref().map(|seller| seller.as_str()))
         .bind(matches!(args.format, ExportFormat::Google))
         .fetch(&pool);

@@ -20,6 +20,10 @@ use crate::{
     price_history::Reduction,
 };
 
+/// A condition on `product`. Google must not offer what a stopped seller cannot sell.
+pub(super) const IS_OFFERED: &str =
+    "(owner is null or owner in (select id from seller where is_listed))";
+
 /// Google's limits, in characters.
 const MAX_TITLE: usize = 150;
 const MAX_DESCRIPTION: usize = 5_000;

@@ -8,11 +8,11 @@ use catalog_api::FEED_AFTER_HEADER;
 use http::HeaderValue;
 use orders_api::PriceRules;
 use serde::Deserialize;
-use sqlx::{PgPool, types::Json};
+use sqlx::{AssertSqlSafe, PgPool, types::Json};
 use storefront_service::{ProblemResponse, StrictQuery};
 use storefront_types::ProblemType;
 
-use super::Writer;
+use super::{IS_OFFERED, Writer};
 use crate::{
     draft::Draft,
     export::{ProductWriter, Stock, Units},
@@ -37,13 +37,14 @@ type Products = Vec<(i64, Json<Draft>)>;
 async fn read(pool: &PgPool, after: Option<i64>) -> sqlx::Result<(Products, PriceRules)> {
     let mut sql = pool.acquire().await?;
     let rules = price_rules::read(&mut sql).await?;
-    let products = sqlx::query_as(
-        "select number, content from product where number > $1 order by number limit $2",
-    )
-    .bind(after.unwrap_or(-1))
-    .bind(i64::from(MAX_PRODUCTS))
-    .fetch_all(&mut *sql)
-    .await?;
+    let products = format!(
+        "select number, content from product where number > $1 and {IS_OFFERED} order by number limit $2"
+    );
+    let products = sqlx::query_as(AssertSqlSafe(products))
+        .bind(after.unwrap_or(-1))
+        .bind(i64::from(MAX_PRODUCTS))
+        .fetch_all(&mut *sql)
+        .await?;
     Ok((products, rules))
 }
 
