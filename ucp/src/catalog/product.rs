@@ -77,6 +77,10 @@ pub(super) fn variant(product: &Product, variant: &Variant, voice: &dyn Voice) -
     }
     if let Some(seller) = &product.seller {
         shown["seller"] = json!({"name": seller});
+        if let Some(owner) = &product.owner {
+            let page = voice.page(&format!("/sellers/{owner}"));
+            shown["seller"]["links"] = json!([{"type": "imprint", "url": page, "title": seller}]);
+        }
     }
     shown
 }

@@ -7,4 +7,5 @@ mod conformance;
 mod guards;
 mod links;
 mod market;
+mod nightly;
 mod platform;

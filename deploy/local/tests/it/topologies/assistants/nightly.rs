@@ -1,0 +1,102 @@
+//! An assistant prepares a cart with goods of the shop and of a seller.
+
+use deploy_api::ProcessKind;
+use reqwest::{Client, Method};
+use serde_json::{Value, json};
+use storefront_token::{SigningKeys, testing::seller_token};
+
+use super::{
+    browser::Browser,
+    market::{Market, checkout},
+    platform::{text, totals},
+};
+use crate::{running::eventually, stores::receive, topologies::ways_to_pay::staff};
+
+const SELLER: &str = "fjordmill";
+const OIL: &str = "seller:fjordmill:OIL";
+
+/// The seller has oil for $40, and two ways to send it. A second run finds all of it there.
+async fn admit_seller(market: &Market) {
+    let running = &market.running;
+    let details = json!({
+        "name": "Fjord Mill", "address": "Mill Lane 1\n10115 Berlin", "country": "DE", "email": "mill@example.org",
+        "phone": "030 123456", "register_number": "HRB 1", "promises_lawful_goods": true,
+    });
+    let seller = json!({"id": SELLER, "details": details});
+    staff(running, ProcessKind::Catalog, "sellers", &seller).await;
+    let send = async |kind, method, path: &str, token: String, body: &Value| {
+        let service = &running.topology().http_of(kind)[0];
+        let request = Client::new().request(method, format!("http://{service}/admin/v1/{path}"));
+        let answer = request.bearer_auth(token).json(body).send().await.unwrap();
+        let status = answer.status().as_u16();
+        assert!(
+            [200, 201, 409].contains(&status),
+            "{path}: {:?}",
+            answer.text().await
+        );
+    };
+    let check = format!("sellers/{SELLER}/identity-check");
+    let owner = running.staff_token();
+    send(ProcessKind::Catalog, Method::PUT, &check, owner, &json!({})).await;
+    let keys = running.file.with_file_name("data").join("staff-keys.json");
+    let token = || seller_token(&SigningKeys::open(&keys).unwrap(), SELLER);
+    let oil = json!({
+        "title": "Fjord Oil", "state": "published", "manufacturer": "Mill, Oslo", "warnings": "Keep cool",
+        "variants": {"OIL": {"price": {"amount": 4_000, "currency": "USD"}}},
+    });
+    send(
+        ProcessKind::Catalog,
+        Method::POST,
+        "products",
+        token(),
+        &oil,
+    )
+    .await;
+    for (id, price, days) in [("fjordmill_post", 400, 5), ("fjordmill_boat", 1_200, 2)] {
+        let method = json!({"id": id, "currency": "USD", "rates": [{"price": price}], "days": {"from": 1, "to": days}});
+        send(
+            ProcessKind::Orders,
+            Method::POST,
+            "shipping",
+            token(),
+            &method,
+        )
+        .await;
+    }
+    receive(running, OIL, 5).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn each_part_has_its_own_delivery_and_the_shop_shows_the_same_total() {
+    let market = Market::open("sellers").await;
+    admit_seller(&market).await;
+    let fastest = "fjord-express,fjordmill:fjordmill_boat";
+    let wish = checkout(&[("VASE", 1), (OIL, 1)], fastest, &["TULIP10"]);
+    let ready = eventually("the goods of the seller", async || {
+        let (_, answer) = market.platform.post("/checkout-sessions", &wish).await;
+        (answer["status"] == "requires_escalation").then_some(answer)
+    })
+    .await;
+    // The shop's discount lowers only its own goods.
+    let expected = [
+        ("subtotal", 4_800),
+        ("items_discount", -80),
+        ("fulfillment", 2_200),
+        ("tax", 1_730),
+        ("total", 8_650),
+    ];
+    assert_eq!(totals(&ready), expected);
+    let group = &ready["fulfillment"]["methods"][0]["groups"][0];
+    assert_eq!(
+        group["options"][0]["id"],
+        "standard,fjordmill:fjordmill_post"
+    );
+    assert_eq!(group["options"][0]["totals"][0]["amount"], 400);
+    assert_eq!(group["options"][1]["id"], fastest);
+    assert_eq!(group["selected_option_id"], fastest);
+
+    let mut buyer = Browser::at(&market.first_edge);
+    let page = buyer.open(text(&ready["continue_url"])).await;
+    assert_eq!(page.path, "/checkout");
+    page.has("$86.50");
+}
