@@ -229,7 +229,14 @@ async fn sellers_see_ship_and_refund_only_their_own_parts() {
     }
     assert_eq!(market.get(OWNER, &order).await["version"], version);
 
-    for who in ["potter", "oilmill", OWNER] {
+    market
+        .done(OWNER, &at("ship"), json!({"carrier": "DHL"}))
+        .await;
+    let again = market
+        .post(OWNER, &at("ship"), json!({"carrier": "DHL"}))
+        .await;
+    assert_eq!(again, 400, "the rest belongs to sellers");
+    for who in ["potter", "oilmill"] {
         market
             .done(who, &at("ship"), json!({"carrier": "DHL"}))
             .await;
@@ -237,12 +244,12 @@ async fn sellers_see_ship_and_refund_only_their_own_parts() {
     let whole = market.get(OWNER, &order).await;
     assert_eq!(
         each(&whole["order"]["parcels"], "/lines/0/sku"),
-        json!([CUP, OIL, "LAMP"])
+        json!(["LAMP", CUP, OIL])
     );
     assert_eq!(whole["order"]["status"], "shipped");
     assert_eq!(
         market
-            .post("oilmill", &at("parcels/1/deliver"), json!({}))
+            .post("oilmill", &at("parcels/2/deliver"), json!({}))
             .await,
         404
     );

@@ -155,7 +155,7 @@ impl Life {
         }
     }
 
-    /// The part that a command means if it names neither lines nor a seller: the only one, or else
+    /// The part that pays a refund which names neither lines nor a seller: the only one, or else
     /// the shop's own.
     pub(super) fn usual_part(&self) -> Option<&LifePart> {
         match &self.parts[..] {
@@ -164,14 +164,14 @@ impl Life {
         }
     }
 
-    /// What a parcel has whose lines nobody named. Staff do not ship the goods of others by mistake.
+    /// What a parcel has whose lines nobody named. Staff who ship many orders at once must not mark the
+    /// goods of sellers as shipped, because that leads to a payout.
     pub(super) fn usual_parcel(&self) -> Result<Vec<Units>, Refused> {
         let all = self.to_pack(&[])?;
         if self.parts.is_empty() {
             return Ok(all);
         }
-        let part = self.usual_part().ok_or(Refused::WhichPart)?;
-        let own = units_of(&all, part.seller.as_ref());
+        let own = units_of(&all, None);
         if own.is_empty() {
             Err(Refused::WhichPart)
         } else {
@@ -195,8 +195,19 @@ impl Life {
                     return Err(Refused::UnknownParcel { parcel: *parcel });
                 }
             }
-            Command::Ship { .. }
-            | Command::Cancel
+            Command::Ship {
+                carrier,
+                tracking,
+                lines,
+            } => {
+                part.check("ship")?;
+                return self.decide(&Command::Ship {
+                    carrier: carrier.clone(),
+                    tracking: tracking.clone(),
+                    lines: part.to_pack(lines)?,
+                });
+            }
+            Command::Cancel
             | Command::CancelUnits { .. }
             | Command::Return { .. }
             | Command::Refund(_)
@@ -206,16 +217,6 @@ impl Life {
         // The part refuses what belongs to others. The whole order gives numbers and amounts.
         match part.decide(command)? {
             None => Ok(None),
-            Some(Change::Shipped {
-                carrier,
-                tracking,
-                lines,
-                ..
-            }) => self.decide(&Command::Ship {
-                carrier,
-                tracking,
-                lines,
-            }),
             Some(Change::Cancelled { .. }) => self.decide(&Command::CancelUnits {
                 lines: part.to_ship(&[])?,
             }),
