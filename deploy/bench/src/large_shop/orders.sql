@@ -63,6 +63,6 @@ begin
 
     -- One of 10,000 cards was declined after the checkout.
     insert into payment (order_id, provider, reference, state, amount, currency, created_at, updated_at, due_at)
-    select planned.id, 'stripe', 'pi_' || nth, case when nth % 10000 = 1 then 'failed' else 'captured' end, total, currency, at, at, at
+    select planned.id, 'stripe', 'pi_' || nth, case when nth % 10000 = 1 then 'failed' else 'captured' end, original.total, currency, at, at, at
     from planned join (select * from document where order_id = any(array(select id from sample)) and kind = 'invoice' offset 0) original on order_id = planned.sample;
 end $$;
