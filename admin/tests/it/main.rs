@@ -15,6 +15,7 @@ mod monday;
 mod month;
 mod nightly;
 mod payouts;
+mod sellers;
 mod sentences;
 mod shop;
 mod texts;

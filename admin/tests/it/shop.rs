@@ -70,8 +70,9 @@ impl Shop {
             .iter()
             .map(|(request, status, answer)| ((*request).to_owned(), (*status, answer.clone())));
         let services = Services {
-            answers: answers
-                .chain([("POST token".to_owned(), (200, token))])
+            answers: [("POST token".to_owned(), (200, token))]
+                .into_iter()
+                .chain(answers)
                 .collect(),
             got: Vec::new(),
         };

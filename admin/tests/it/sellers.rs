@@ -1,0 +1,89 @@
+//! The dashboard of a seller, and that of a shop without sellers.
+
+use serde_json::{Value, json};
+use storefront_token::Permission;
+
+use super::shop::Shop;
+
+fn mill() -> Value {
+    json!({"id": "oilmill", "version": 1, "state": "active", "details": {"name": "Oil Mill", "country": "DE"},
+        "missing": ["address", "identity_check"], "is_selling": false})
+}
+
+fn oil(owner: Option<&str>, sku: &str) -> Value {
+    json!({"id": "7", "version": 1, "title": "Oil", "handle": "oil", "state": "draft", "owner": owner, "variants": {sku: {"position": 0}}})
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_seller_has_its_own_menu_and_types_skus_without_their_beginning() {
+    let token = json!({"token": "t", "expires_in_s": 600, "name": "Ada", "role": "seller", "seller": "oilmill", "permissions": Permission::OF_SELLERS});
+    let oil = oil(Some("oilmill"), "seller:oilmill:OIL");
+    let shop = Shop::start(&[
+        ("POST token", 200, token),
+        ("GET sellers", 200, json!({"items": [mill()]})),
+        ("POST products", 201, oil.clone()),
+        ("GET products/7", 200, oil),
+    ])
+    .await;
+    let home = shop.open("/").await.html;
+    assert!(
+        home.contains("the shop has: the address, the owner"),
+        "{home}"
+    );
+    assert!(home.contains("href=\"/balances/oilmill\""), "{home}");
+    for path in ["/operations", "/customers", "/accounting", "/settings"] {
+        assert!(!home.contains(&format!("href=\"{path}\"")), "{path}");
+    }
+    let typed = [
+        ("title", "Oil"),
+        ("_sku", "OIL"),
+        ("variants/$sku/price:price.$currency", "45"),
+        ("_units/$sku/$place/", "5"),
+    ];
+    shop.submit("/products/new", "/do/products", &typed).await;
+    let counted = shop.got("POST stock/counts").unwrap();
+    assert_eq!(counted["on_hand"], json!({"seller:oilmill:OIL": 5}));
+    assert!(shop.open("/products/7").await.html.contains(">OIL</a>"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_owner_blocks_a_seller_and_acts_for_it() {
+    let shop = Shop::start(&[("GET sellers/oilmill", 200, mill())]).await;
+    let decision = [("state", "blocked"), ("reason", "Fakes")];
+    let target = "/do/sellers/oilmill/decisions";
+    shop.submit("/sellers/oilmill", target, &decision).await;
+    let sent = shop.got("POST sellers/oilmill/decisions");
+    assert_eq!(sent, Some(json!({"state": "blocked", "reason": "Fakes"})));
+    let acting = shop
+        .submit("/sellers/oilmill", "/as", &[("seller", "oilmill")])
+        .await;
+    assert!(
+        acting.cookie.starts_with("staff=s~@oilmill;"),
+        "{}",
+        acting.cookie
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_shop_without_sellers_has_no_field_for_them() {
+    let shop = Shop::start(&[("GET products/7", 200, oil(None, "OIL"))]).await;
+    for path in [
+        "/",
+        "/products",
+        "/products/new",
+        "/products/7",
+        "/settings/staff",
+    ] {
+        let page = shop.open(path).await.html;
+        for field in [
+            "name=\"seller\"",
+            "name=\"owner\"",
+            "manufacturer",
+            "warnings",
+            "value=\"sellers\"",
+            "value=\"payouts\"",
+        ] {
+            assert!(!page.contains(field), "{path} has {field}");
+        }
+    }
+}
