@@ -148,7 +148,13 @@ async fn orders_are_compared_with_the_visits_of_their_period() {
         day("2026-12-02T00:00:00Z", 10)
     ]);
     let visits = json!({"visits": 1_200, "filled_carts": 90, "home": 1, "list": 2, "product": 4_321, "cart": 4, "checkout": 5});
-    let shop = Shop::start(&[("GET sales", 200, days), ("GET sales/visits", 200, visits)]).await;
+    let shop = Shop::start(&[
+        ("GET sales", 200, days),
+        ("GET sales/visits", 200, visits),
+        ("GET sales/products", 200, json!([])),
+        ("GET sales/countries", 200, json!([])),
+    ])
+    .await;
     let page = shop
         .open("/sales?from=2026-12-01&to=2026-12-02&by=day")
         .await;
