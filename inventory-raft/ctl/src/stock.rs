@@ -12,6 +12,14 @@ use crate::{
     output::{FAILED, Output, name, print},
 };
 
+/// Any node lists the stock, also one that has not heard of the others for hours.
+async fn warn_without_leader(cluster: &Cluster) {
+    let view = cluster.admin.view().await;
+    if view.is_ok_and(|view| view.leader.is_none()) {
+        eprintln!("the inventory has no leader, so these numbers may be old");
+    }
+}
+
 pub(crate) async fn stock(
     cluster: &Cluster,
     output: Output,
@@ -32,6 +40,7 @@ pub(crate) async fn stock(
             vec![found]
         }
         None => {
+            warn_without_leader(cluster).await;
             let mut found = Vec::new();
             let mut cursor = None;
             loop {
@@ -91,6 +100,7 @@ pub(crate) async fn stock(
 
 /// Prints the stock of all SKUs as a sheet that `import` reads.
 pub(crate) async fn sheet(cluster: &Cluster) -> anyhow::Result<u8> {
+    warn_without_leader(cluster).await;
     println!("SKU,Location,On hand (current),On hand (new)");
     let mut cursor = None;
     loop {

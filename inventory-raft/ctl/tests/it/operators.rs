@@ -697,6 +697,7 @@ fn a_dead_leader_is_not_named() {
     refused(listed, 4, told, &list);
     cluster.refused(4, told, &["status"]);
     cluster.refused(1, told, &["hash"]);
+    cluster.refused(0, "these numbers may be old", &["stock"]);
 }
 
 #[test]
