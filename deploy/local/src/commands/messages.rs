@@ -36,13 +36,13 @@ impl Nodes<'_> {
         let redis = self.reach_redis(&service, nth)?;
         let password = Secrets::notifications(&self.dir.data_of(""))?;
         let database = self.database_url(&service, "notifications", &password)?;
+        // No flag, because `bench --compare` also starts versions that do not know it.
+        service.environment.push(("CATALOG", catalogs));
         service.arguments.extend(texts([
             "--redis-url",
             &redis,
             "--orders",
             &orders,
-            "--catalog",
-            &catalogs,
             "--public-url",
             &public,
         ]));
