@@ -94,10 +94,13 @@ pub(super) fn run(
 async fn measure(supervisor: &Supervisor, bench: &mut Bench<'_>) -> anyhow::Result<()> {
     let topology = supervisor.topology();
     let edge = topology.http_of(ProcessKind::Edge).swap_remove(0);
+    // Debug programs register slowly, and only arrivals need more sessions than run at once.
+    let is_brief = bench.args.unoptimised && !Part::Latency.is_chosen(bench);
+    let sessions = if is_brief { AT_ONCE } else { SESSIONS };
     bench
         .progress
-        .set_message(format!("{FULL}: {SESSIONS} sessions"));
-    let shoppers = Rc::new(Shoppers::make(&edge, SESSIONS).await?);
+        .set_message(format!("{FULL}: {sessions} sessions"));
+    let shoppers = Rc::new(Shoppers::make(&edge, sessions).await?);
     receive_skus(&topology.http_of(ProcessKind::Inventory), shoppers.skus()).await?;
     if Part::Peak.is_chosen(bench) {
         at_the_peak(supervisor, &shoppers, bench).await?;
