@@ -276,7 +276,12 @@ impl Running {
     /// Returns the events in the region's stream, in order.
     pub(crate) async fn events(&self) -> Vec<Value> {
         let client = redis::Client::open(self.redis_url.as_str()).unwrap();
-        let mut redis = client.get_multiplexed_async_connection().await.unwrap();
+        // A busy machine can need more than the usual half second for thousands of events.
+        let patient = redis::AsyncConnectionConfig::new()
+            .set_connection_timeout(None)
+            .set_response_timeout(None);
+        let redis = client.get_multiplexed_async_connection_with_config(&patient);
+        let mut redis = redis.await.unwrap();
         let entries: Vec<(String, Vec<(String, String)>)> = redis::cmd("XRANGE")
             .arg("events:orders")
             .arg("-")
