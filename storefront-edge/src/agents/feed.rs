@@ -1,6 +1,8 @@
 //! The feed for Google Merchant Center. It has the whole catalog, so its address is a secret, and
 //! the edge asks for each part only when the reader has taken the one before.
 
+use std::time::Duration;
+
 use axum::{
     body::Body,
     extract::{Path, State},
@@ -19,6 +21,9 @@ use crate::pages::{Shop, encode, shop_url};
 /// Feeds that an edge sends at the same time. Google and Microsoft read theirs once a day.
 static READERS: Semaphore = Semaphore::const_new(2);
 
+/// One late part would spoil the whole feed, and its reader is patient.
+const PART_TIMEOUT: Duration = Duration::from_secs(30);
+
 /// A part of the feed, and where the next one begins.
 async fn part(
     shop: &Shop,
@@ -31,7 +36,13 @@ async fn part(
     let context = background_context();
     let headers = HeaderMap::new();
     let catalog = &shop.personal_catalog;
-    let answer = catalog.ask(&context, (Method::GET, &path), &headers, Bytes::new());
+    let answer = catalog.ask_within(
+        PART_TIMEOUT,
+        &context,
+        (Method::GET, &path),
+        &headers,
+        Bytes::new(),
+    );
     let Some(answer) = answer
         .await
         .ok()

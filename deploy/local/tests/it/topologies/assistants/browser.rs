@@ -98,7 +98,7 @@ impl Browser {
     /// Sends the checkout as the page has filled it in.
     pub(super) async fn buy(&mut self, page: &Page, country: &str) -> Page {
         let shown = ["contact", "name", "line1", "city", "postal_code"];
-        let priced = ["cart_id", "quote_id", "quoted_method", "quoted_way", "seen"];
+        let priced = ["cart_id", "quote_id", "quoted_method", "seen"];
         let (_, html) = page.html.split_once("<main").unwrap();
         let names = shown.into_iter().chain(priced);
         let mut form: Vec<_> = names

@@ -16,7 +16,7 @@ use crate::running::{eventually, text};
 const SUITE: &str = "https://spck.dev/agent";
 
 /// With fewer, the suite has skipped what it ran before.
-const FEWEST_PASSED: u64 = 75;
+const FEWEST_PASSED: u64 = 85;
 
 /// The example of RFC 7515, appendix A.3.
 fn key() -> Value {
