@@ -35,7 +35,7 @@ use crate::{
     server::{Handler, Peer, SimpleRequest},
     session::with_session,
     upstream::Caller,
-    visits::{FETCH_SITE, Opened},
+    visits::{Opened, is_arrival},
 };
 
 const X_REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
@@ -90,8 +90,8 @@ impl Handler for Front {
                 .pages
                 .get(request.target, &HeaderMap::new(), Instant::now())?;
             if let Some(opened) = Opened::at(request.target).filter(|_| !request.is_head) {
-                let site = request.header(FETCH_SITE).unwrap_or_default();
-                self.shop.visits.opened(opened, site);
+                let arrives = is_arrival(|name| request.header(name));
+                self.shop.visits.opened(opened, arrives);
             }
             page.write(
                 compress::accepted_by(request.texts("accept-encoding")),
@@ -130,8 +130,8 @@ impl Handler for Front {
         } else if matches!(*method, Method::GET | Method::HEAD) {
             let page = self.shop.pages.get(target, headers, Instant::now())?;
             if let Some(opened) = Opened::at(target).filter(|_| *method == Method::GET) {
-                let site = headers.get(FETCH_SITE).map(HeaderValue::as_bytes);
-                self.shop.visits.opened(opened, site.unwrap_or_default());
+                let arrives = is_arrival(|name| headers.get(name).map(HeaderValue::as_bytes));
+                self.shop.visits.opened(opened, arrives);
             }
             page.respond(method, headers)
         } else {
@@ -158,7 +158,8 @@ impl Handler for Front {
         let (mut request, visit) = pages::enter(&self.shop.pages.site, request);
         request.extensions_mut().insert(peer);
         let opened = Opened::at(request.uri().path()).filter(|_| *request.method() == Method::GET);
-        let site = opened.and_then(|_| request.headers().get(FETCH_SITE).cloned());
+        let arrives = opened.is_some()
+            && is_arrival(|name| request.headers().get(name).map(HeaderValue::as_bytes));
         // The API always answers with problem documents.
         let for_browser =
             !request.uri().path().starts_with("/v1/") && pages::prefers_page(request.headers());
@@ -177,8 +178,7 @@ impl Handler for Front {
         let mut response = visit.run(respond).await;
         let is_shown = matches!(response.status(), StatusCode::OK | StatusCode::NOT_MODIFIED);
         if let Some(opened) = opened.filter(|_| is_shown) {
-            let site = site.as_ref().map(HeaderValue::as_bytes);
-            self.shop.visits.opened(opened, site.unwrap_or_default());
+            self.shop.visits.opened(opened, arrives);
         }
         if peer.is_https {
             pages::secure_cookies(response.headers_mut());

@@ -6,8 +6,15 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use orders_api::VisitCounts;
 use serde::Deserialize;
 
-/// The header in which a browser says where it comes from. Most robots lack it.
-pub(crate) const FETCH_SITE: &str = "sec-fetch-site";
+/// Returns whether a browser opens a page from another site, a bookmark or its address bar. Most
+/// robots do not say where they come from.
+pub(crate) fn is_arrival<'a>(header: impl Fn(&'static str) -> Option<&'a [u8]>) -> bool {
+    match header("sec-fetch-site") {
+        // A typed address passes the shop's service worker, and then differs from a link only here.
+        Some(b"same-origin") => header("referer").is_none(),
+        site => site.is_some(),
+    }
+}
 
 /// A kind of page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -67,10 +74,9 @@ struct SmallCart {
 }
 
 impl Visits {
-    /// Counts a page. `site` is the value of [`FETCH_SITE`], or empty.
-    pub(crate) fn opened(&self, page: Opened, site: &[u8]) {
+    pub(crate) fn opened(&self, page: Opened, is_arrival: bool) {
         self.pages[page as usize].fetch_add(1, Relaxed);
-        if matches!(site, b"none" | b"cross-site" | b"same-site") {
+        if is_arrival {
             self.arrivals.fetch_add(1, Relaxed);
         }
     }
@@ -128,14 +134,22 @@ mod tests {
     #[test]
     fn a_visit_begins_with_a_page_that_a_browser_opens_from_outside() {
         let visits = Visits::default();
-        for site in ["none", "cross-site", "same-origin", ""] {
-            visits.opened(Opened::Product, site.as_bytes());
+        for (site, referer) in [
+            (Some("none"), None),
+            (Some("cross-site"), Some("https://search.example/")),
+            (Some("same-origin"), None),
+            (Some("same-origin"), Some("https://shop.example/")),
+            (None, None),
+        ] {
+            let header = |name: &str| if name == "referer" { referer } else { site };
+            let is_arrival = is_arrival(|name| header(name).map(str::as_bytes));
+            visits.opened(Opened::Product, is_arrival);
         }
         let mut counts = VisitCounts::default();
         visits.move_to(&mut counts);
         visits.move_to(&mut counts);
-        assert_eq!(counts.visits, 2);
-        assert_eq!(counts.product, 4);
+        assert_eq!(counts.visits, 3);
+        assert_eq!(counts.product, 5);
     }
 
     #[test]

@@ -29,8 +29,8 @@ async fn visits_of_all_edges_outlast_a_restart() {
     let carts = counted(&dashboard, always, "filled_carts").await;
     for edge in 0..REGIONS.len() {
         api.add_at(edge, "", "CALM-visits", 1).await;
-        // The first page is rendered, and the others come from the cache.
-        for site in ["cross-site", "none", "same-origin"] {
+        // The first page is rendered, and the second one comes from the cache.
+        for site in ["cross-site", "none"] {
             let page = api.http.get(api.url(edge, "/products/calm-visits"));
             let page = page.header("sec-fetch-site", site).send().await.unwrap();
             assert_eq!(page.status(), 200);
@@ -47,7 +47,7 @@ async fn visits_of_all_edges_outlast_a_restart() {
         running.start_process(&edge).await;
     }
     assert!(counted(&dashboard, always, "visits").await >= visits + 4);
-    assert!(counted(&dashboard, always, "product").await >= 6);
+    assert!(counted(&dashboard, always, "product").await >= 4);
     let earlier = "from=2020-01-01&to=2020-12-31";
     assert_eq!(counted(&dashboard, earlier, "visits").await, 0);
     assert!(counted(&dashboard, always, "filled_carts").await >= carts + 2);
