@@ -40,6 +40,9 @@ pub struct LedgerArgs {
     pub database: DatabaseArgs,
     #[command(flatten)]
     pub payment: PaymentArgs,
+    /// The same as for `serve`; it tells the shop's transfers from those of other shops
+    #[arg(long, env = "SHOP_URL", default_value = "http://localhost")]
+    pub shop_url: String,
     /// Book what the orders lack
     #[arg(long)]
     pub repair: bool,
@@ -152,7 +155,8 @@ async fn compare_transfers(
             });
         }
     }
-    for transfer in transfers.into_values().flatten() {
+    let unknown = transfers.into_values().flatten();
+    for transfer in unknown.filter(|transfer| transfer.is_marked) {
         let is_new =
             sqlx::query_scalar::<_, bool>("select exists (select from payout where id = $1)");
         if !is_new.bind(transfer.payout).fetch_one(&mut *sql).await? {
@@ -223,7 +227,7 @@ pub async fn compare_ledger(args: LedgerArgs) -> anyhow::Result<ExitCode> {
         report = Report::default();
         compare_orders(&mut sql, &mut report).await?;
     }
-    let links = OrderLinks::new(pool, "");
+    let links = OrderLinks::new(pool, &args.shop_url);
     if let Some(connect) = args.payment.connect(&links)? {
         links.load().await?;
         compare_transfers(&mut sql, &connect, &mut report).await?;

@@ -72,7 +72,7 @@ impl Ledger {
 
     /// Notes whether the account accepts transfers, and returns that.
     async fn look_at_account(&self, seller: &SellerId, id: &str) -> Outcome<bool> {
-        let is_ready = self.connected()?.is_ready(id, seller).await?;
+        let is_ready = self.connected()?.is_ready(id, seller).await? == Some(true);
         let note = sqlx::query(
             "with changed as (update stripe_account set is_ready = $2 where seller = $1 and is_ready <> $2 returning seller)
              update ledger_account set next_transfer_at = now() where $2 and seller in (select seller from changed)",
@@ -83,23 +83,30 @@ impl Ledger {
     }
 
     /// Returns the address of Stripe's page on which the seller signs up. The shop makes the account
-    /// itself, so nobody can enter the account of another.
+    /// itself, so nobody can enter the account of another. It replaces an account that is gone, or
+    /// that it made under another address.
     pub(crate) async fn stripe_sign_up(
         &self,
         seller: &SellerId,
         return_url: &str,
     ) -> Outcome<String> {
         let connect = self.connected()?;
-        if self.stripe_account(seller).await?.is_none() {
+        let known = self.stripe_account(seller).await?.map(|(id, _)| id);
+        let is_usable = match &known {
+            Some(id) => connect.is_ready(id, seller).await?.is_some(),
+            None => false,
+        };
+        if !is_usable {
             let details = self.seller(seller).await?.details;
             let country = details
                 .country
                 .ok_or(LedgerError::NotNow("enter the seller's country first"))?;
             let id = connect.create_account(seller, country).await?;
             let save = sqlx::query(
-                "insert into stripe_account (seller, id) values ($1, $2) on conflict do nothing",
+                "insert into stripe_account (seller, id) values ($1, $2)
+                 on conflict (seller) do update set id = $2, is_ready = false where stripe_account.id = $3",
             );
-            let save = save.bind(seller.as_str()).bind(id);
+            let save = save.bind(seller.as_str()).bind(id).bind(known);
             in_time(async { Ok(save.execute(&self.sql).await?) }).await?;
         }
         // Another request may have been faster.

@@ -40,6 +40,8 @@ pub(crate) struct Transfer {
     pub(crate) amount: Money,
     /// The part that the owner has taken back on Stripe's pages.
     pub(crate) reversed: Money,
+    /// Whether it has this shop's mark, which changes with the shop's address.
+    pub(crate) is_marked: bool,
 }
 
 pub(crate) enum Transferred {
@@ -84,9 +86,9 @@ struct SentPage {
 }
 
 impl Sent {
-    /// `None`: it belongs to no payout of this shop.
-    fn of_shop(self, shop: &str) -> Option<Transfer> {
-        self.metadata.get("shop").filter(|mark| *mark == shop)?;
+    /// `None`: it belongs to no payout.
+    fn of_payout(self, shop: &str) -> Option<Transfer> {
+        let is_marked = self.metadata.get("shop").is_some_and(|mark| mark == shop);
         let currency: Currency = self.currency.to_ascii_uppercase().parse().ok()?;
         Some(Transfer {
             id: self.id,
@@ -94,6 +96,7 @@ impl Sent {
             account: self.destination,
             amount: units::from_stripe(self.amount, currency),
             reversed: units::from_stripe(self.amount_reversed, currency),
+            is_marked,
         })
     }
 }
@@ -151,15 +154,15 @@ impl Connect {
         Ok(link.await?.url)
     }
 
-    /// Returns whether the account accepts transfers, and is the one that the shop made for this
-    /// seller.
-    pub(crate) async fn is_ready(&self, account: &str, seller: &SellerId) -> Called<bool> {
+    /// Returns whether the account accepts transfers. `None`: it is gone, or this shop did not make
+    /// it for this seller.
+    pub(crate) async fn is_ready(&self, account: &str, seller: &SellerId) -> Called<Option<bool>> {
         let shop = self.shop()?;
         let account = match bounded(self.0.get::<Account>(&path(ACCOUNTS, account, ""), &[])).await
         {
-            Err(PaymentError::Refused(_)) => return Ok(false),
+            Err(PaymentError::Refused(_)) => return Ok(None),
             // Stripe answers 403 for an account that was deleted or disconnected.
-            Err(PaymentError::Away(said)) if said.ends_with("account_invalid") => return Ok(false),
+            Err(PaymentError::Away(said)) if said.ends_with("account_invalid") => return Ok(None),
             found => found?,
         };
         let has = |name: &str, value: &str| {
@@ -172,7 +175,7 @@ impl Connect {
             .capabilities
             .get("transfers")
             .is_some_and(|state| state == "active");
-        Ok(is_active && has("seller", seller.as_str()) && has("shop", &shop))
+        Ok((has("seller", seller.as_str()) && has("shop", &shop)).then_some(is_active))
     }
 
     /// Returns the transfers of a payout. It should have one at most.
@@ -181,7 +184,7 @@ impl Connect {
         Ok(self.list(&[("transfer_group", group.as_str())]).await?.0)
     }
 
-    /// Returns the next transfers of this shop, the newest first, and the cursor for more.
+    /// Returns the next transfers for payouts, the newest first, and the cursor for more.
     pub(crate) async fn all_transfers(
         &self,
         after: Option<&str>,
@@ -199,8 +202,8 @@ impl Connect {
             .last()
             .filter(|_| page.has_more)
             .map(|last| last.id.clone());
-        let own = page.data.into_iter().filter_map(|sent| sent.of_shop(&shop));
-        Ok((own.collect(), next))
+        let transfers = page.data.into_iter().filter_map(|sent| sent.of_payout(&shop));
+        Ok((transfers.collect(), next))
     }
 
     /// Transfers once for each payout. Stripe forgets a key after a day, and a restored shop forgets
@@ -228,7 +231,7 @@ impl Connect {
             Ok(sent) => {
                 let unreadable =
                     || PaymentError::Unknown("the transfer is not this payout's".to_owned());
-                sent.of_shop(&shop)
+                sent.of_payout(&shop)
                     .map(Transferred::Done)
                     .ok_or_else(unreadable)
             }

@@ -230,9 +230,13 @@ async fn a_crash_too_little_money_and_a_wrong_account_lose_nothing() {
     })
     .await;
     assert_eq!(books.get("potter", "payouts").await["items"], json!([]));
-    assert_eq!(books.differences(&[]).await, json!([]));
+    // The shop finds its transfers under a new address too.
+    let moved = ["--shop-url", "https://moved.example"];
+    assert_eq!(books.differences(&moved).await, json!([]));
     books
         .execute("update payout set amount = amount + 1 where state = 'paid'")
         .await;
     assert_eq!(books.differences(&[]).await, json!(["wrong_transfers"]));
+    sign_up(&books, "potter", "approve").await;
+    assert_eq!(books.money_of("potter").await["stripe"], "ready");
 }
