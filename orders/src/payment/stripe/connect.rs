@@ -202,7 +202,10 @@ impl Connect {
             .last()
             .filter(|_| page.has_more)
             .map(|last| last.id.clone());
-        let transfers = page.data.into_iter().filter_map(|sent| sent.of_payout(&shop));
+        let transfers = page
+            .data
+            .into_iter()
+            .filter_map(|sent| sent.of_payout(&shop));
         Ok((transfers.collect(), next))
     }
 
