@@ -136,7 +136,10 @@ async fn skus_like(
     let mut known = Vec::new();
     // All words first, and then any of them, because the typing error is in one.
     let all = staff_search::indexed_words(typed);
-    for query in [all.clone(), all.replace(" & ", " | ")] {
+    // Most products have a word that begins with a letter such as the S of a size.
+    let longer = all.split(" & ").filter(|word| word.ends_with(":*"));
+    let any = longer.collect::<Vec<_>>().join(" | ");
+    for query in [all, any] {
         if query.is_empty() {
             return Ok(known);
         }
