@@ -4,6 +4,7 @@ use std::{
     env, fs,
     path::Path,
     process::Stdio,
+    thread,
     time::{Duration, Instant},
 };
 
@@ -22,6 +23,9 @@ const PASSWORD: &str = "test";
 
 /// nextest's report about its last run, see `.config/nextest.toml`.
 const REPORT: &str = "target/nextest/running-shop/junit.xml";
+
+/// A test of a service waits for a third of its time, so two processors have room for four of them.
+const MIN_PARALLEL_TESTS: usize = 4;
 
 fn installed(tool: &str) -> bool {
     let mut command = cargo();
@@ -108,6 +112,11 @@ impl Check {
         } else {
             &["--skip", "nightly::"]
         };
+        let processors = thread::available_parallelism().map_or(1, usize::from);
+        if env::var_os("NEXTEST_TEST_THREADS").is_none() {
+            let threads = processors.max(MIN_PARALLEL_TESTS).to_string();
+            self.environment.push(("NEXTEST_TEST_THREADS", threads));
+        }
         if nightly {
             // Tests that kill nodes of the inventory do it more often.
             self.environment
