@@ -1,8 +1,8 @@
 //! Carts and checkouts of assistants. They reserve nothing, and each response has current prices.
 
-use catalog_api::Good;
+use catalog_api::{Good, Product};
 use http::StatusCode;
-use orders_api::{CartFate, Estimate, EstimateRequest};
+use orders_api::{Cart, CartChange, CartFate, Estimate, EstimateRequest};
 use storefront_types::{Currency, Sku};
 use time::OffsetDateTime;
 use ucp::{
@@ -42,6 +42,25 @@ fn not_found(caller: &Caller<'_>) -> Reply {
     let messages = [Message::unrecoverable("not_found", why.to_owned())];
     let home = caller.voice(&Hints::default()).page("/");
     Reply::ok(caller.capabilities.error(&messages, &home))
+}
+
+/// `orders` waits only briefly for the inventory. The edge knows the stock too, and an assistant
+/// should never promise what is sold out.
+fn note_shortages(cart: &mut Cart, products: &[Product]) {
+    for line in &cart.lines {
+        let mut variants = products.iter().flat_map(|product| &product.variants);
+        let variant = variants.find(|variant| variant.sku == line.sku);
+        if let Some(stock) = variant.and_then(|variant| variant.stock.as_ref())
+            && stock.available < u64::from(line.quantity)
+        {
+            cart.changes.push(CartChange::FewerAvailable {
+                sku: line.sku.clone(),
+                title: line.title.clone(),
+                wanted: line.quantity,
+                available: stock.available,
+            });
+        }
+    }
 }
 
 fn id_of(caller: &Caller<'_>, call: &Call, kind: Kind, source: Source<'_>) -> Option<SessionId> {
@@ -178,18 +197,20 @@ impl Work<'_> {
         Ok(true)
     }
 
-    /// The SKUs of products that the merchant hides from assistants.
-    async fn hidden(&self, goods: &[Good], voice: &ShopVoice) -> Result<Vec<Sku>, Failure> {
-        if self.caller.settings.hidden_tags.is_empty() {
-            return Ok(Vec::new());
-        }
+    /// The SKUs of products that the merchant hides from assistants, and the other products.
+    async fn sort(
+        &self,
+        goods: &[Good],
+        voice: &ShopVoice,
+    ) -> Result<(Vec<Sku>, Vec<Product>), Failure> {
         let ids = goods.iter().map(|good| good.product.to_string()).collect();
         let products = self.caller.products(ids, voice).await?;
         let hidden = goods
             .iter()
-            .zip(products)
+            .zip(&products)
             .filter(|(_, shown)| shown.is_none());
-        Ok(hidden.map(|(good, _)| good.sku.clone()).collect())
+        let hidden = hidden.map(|(good, _)| good.sku.clone()).collect();
+        Ok((hidden, products.into_iter().flatten().collect()))
     }
 
     async fn price(&self, session: &mut Session, fate: &CartFate) -> Result<Priced, Failure> {
@@ -207,7 +228,8 @@ impl Work<'_> {
         session.withheld.clear();
         let skus = session.goods().into_iter().map(|(sku, _)| sku).collect();
         let goods = self.caller.goods(skus, &voice).await?;
-        session.withheld = self.hidden(&goods, &voice).await?;
+        let (hidden, products) = self.sort(&goods, &voice).await?;
+        session.withheld = hidden;
         let mut request = EstimateRequest {
             lines: session.goods(),
             codes: session.known_codes(),
@@ -224,6 +246,7 @@ impl Work<'_> {
             delivery.seller_methods.clear();
             estimate = shop.estimate(context, &request).await?;
         }
+        note_shortages(&mut estimate.cart, &products);
         let currency = match estimate.cart.lines.first() {
             Some(line) => line.unit_price.currency(),
             None => self.caller.currency(&voice).await?,
