@@ -65,7 +65,8 @@ const LINES: &str = "
         'history', (select jsonb_agg(to_jsonb(t) - 'order_id' order by version) from order_transition t where order_id = o.id),
         'effects', (select jsonb_agg(to_jsonb(t) - 'order_id') from order_effect t where order_id = o.id),
         'payment', (select to_jsonb(t) - 'order_id' from payment t where order_id = o.id),
-        'documents', (select jsonb_agg(to_jsonb(t) - 'order_id') from document t where order_id = o.id),
+        'documents', (select jsonb_agg(one - 'order_id') from (select to_jsonb(t) as one from document t where order_id = o.id union all
+                                                               select to_jsonb(t) from seller_document t where order_id = o.id) issued),
         'notes', (select jsonb_agg(to_jsonb(t) - 'order_id') from order_note t where order_id = o.id)))::text
     from shop_order o where id = any($1) order by id";
 

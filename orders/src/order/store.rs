@@ -239,7 +239,8 @@ impl OrderStore {
                  'notes', (select jsonb_agg(jsonb_build_object('order_id', order_id, 'at', at, 'text', text) order by order_id, number)
                            from order_note where order_id = any(ids.list)),
                  'payments', (select jsonb_agg(to_jsonb(payment)) from payment where order_id = any(ids.list)),
-                 'documents', (select jsonb_agg(to_jsonb(document)) from document where order_id = any(ids.list)),
+                 'documents', (select jsonb_agg(one) from (select to_jsonb(document) as one from document where order_id = any(ids.list) union all
+                                                           select to_jsonb(seller_document) from seller_document where order_id = any(ids.list)) issued),
                  'licence_keys', (select jsonb_agg(jsonb_build_object('order_id', order_id, 'sku', sku, 'content', content) order by id)
                                   from licence_key where order_id = any(ids.list)),
                  'opened_downloads', (select jsonb_agg(to_jsonb(opened) order by at) from opened_download opened where order_id = any(ids.list)),

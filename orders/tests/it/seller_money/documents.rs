@@ -1,10 +1,11 @@
 //! Invoices in the names of sellers, those for the commission, and the yearly report.
 
-use serde_json::json;
+use serde_json::{Value, json};
 use time::{Duration, OffsetDateTime};
+use uuid::Uuid;
 
-use super::books::{Books, CUP, OIL, OWNER, VASE, euros, month_of};
-use crate::running::eventually;
+use super::books::{Books, CUP, OIL, OWNER, VASE, each, euros, month_of};
+use crate::running::{answer, eventually};
 
 /// The numbers of the documents on a page, and those that they correct.
 fn numbers(page: &str) -> Vec<&str> {
@@ -24,6 +25,18 @@ async fn document(books: &Books, who: &str, order: &str, name: &str) -> (u16, St
         Some(books.file(who, &path).await).filter(|(status, _)| *status != 503)
     })
     .await
+}
+
+/// What the shopper of an order gets who asks for its data.
+async fn customer_data(books: &Books, order: &str) -> Value {
+    let running = &books.shop.running;
+    let mut sql = running.sql().await;
+    let shopper = sqlx::query_scalar::<_, Uuid>(
+        "select shopper_id from shop_order where id = $1::text::uuid",
+    );
+    let shopper = shopper.bind(order).fetch_one(&mut sql).await.unwrap();
+    let url = format!("{}/internal/v1/customer-data/{shopper}", books.orders.url());
+    answer(running.http.get(url)).await.1
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -81,6 +94,8 @@ async fn each_seller_invoices_its_part_and_the_shop_counts_only_its_own() {
     let (status, pdf) = document(&books, OWNER, &second, "invoice.pdf").await;
     assert_eq!(status, 200);
     assert!(pdf.starts_with("%PDF"));
+    let data = customer_data(&books, &second).await;
+    assert_eq!(each(&data["documents"], "/number"), json!([2, 2]));
 
     books.ship("oilmill", &second).await;
     books.take_back(&second, OIL).await;
