@@ -16,7 +16,7 @@ mod verdict;
 pub mod workload;
 
 /// The command that starts this program, for messages. `cargo run` sets the variable.
-pub fn program() -> &'static str {
+pub fn command_name() -> &'static str {
     if deploy_api::installation::installed().is_some() {
         "storefront chaos"
     } else if std::env::var_os("CARGO").is_some() {

@@ -65,7 +65,7 @@ fn list(output: Output) {
     }
     println!(
         "{table}\n{} inject process.kill --target leader --for 10s",
-        crate::program()
+        crate::command_name()
     );
 }
 

@@ -172,7 +172,7 @@ fn list(output: Output) {
     for (drill, expects) in rows {
         table.add_row([drill.name, &expects]);
     }
-    println!("{table}\n{} run leader-loss", crate::program());
+    println!("{table}\n{} run leader-loss", crate::command_name());
 }
 
 /// Reads a drill, a file, or the experiment of an earlier run.
@@ -375,7 +375,7 @@ async fn one(
     let is_json = args.output == Output::Json;
     let command = format!(
         "{} run {}{}",
-        crate::program(),
+        crate::command_name(),
         folder.path().join("run.json").display(),
         args.topology_flags()
     );

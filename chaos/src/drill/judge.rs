@@ -94,7 +94,7 @@ pub(super) fn judge(
         }));
     let active = format!(
         "some faults are still active; `{} heal` tries again",
-        crate::program()
+        crate::command_name()
     );
     run.checks.extend(
         orchestrated

@@ -37,7 +37,7 @@ struct Holder {
 pub enum RunLockError {
     #[error(
         "the experiment {experiment:?} runs on this topology (process {pid}). Stop it with `{} heal`",
-        crate::program()
+        crate::command_name()
     )]
     Busy { experiment: String, pid: u32 },
     #[error("another run starts or ends now ({path} is locked). Try again")]

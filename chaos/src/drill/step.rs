@@ -71,7 +71,7 @@ impl fmt::Display for Event {
             Self::Unhealed { why } => write!(
                 f,
                 "SOME FAULTS ARE STILL ACTIVE: {why}. Try `{} heal`",
-                crate::program()
+                crate::command_name()
             ),
             Self::LookingUp => f.write_str("looking up every order and every unit"),
         }
