@@ -53,3 +53,23 @@ fn replace(path: &Path, mode: u32, text: &str) -> anyhow::Result<()> {
     let written = write().inspect_err(|_| drop(fs::remove_file(&new)));
     written.with_context(|| format!("cannot write {}", path.display()))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_with_a_similar_name_stays() {
+        let folder = tempfile::tempdir().unwrap();
+        let own = folder.path().join("keys.new");
+        fs::write(&own, "notes").unwrap();
+        let args = CreateKeyArgs {
+            kind: KeyKind::Shopper,
+            private: folder.path().join("keys.json"),
+            public: folder.path().join("keys.list"),
+        };
+        create_key(&args).unwrap();
+        assert_eq!(fs::read_to_string(own).unwrap(), "notes");
+        assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 3);
+    }
+}

@@ -80,3 +80,19 @@ mod nightly {
         assert!(checked.status.success(), "{}", text(&checked));
     }
 }
+
+/// Another release of Debian sorts texts differently, and images from PostgreSQL 18 on have another
+/// folder for the data.
+#[test]
+fn compose_names_the_system_and_the_folder_of_postgresql() {
+    let compose = fs::read_to_string(Path::new(CHART).join("../compose.yaml")).unwrap();
+    let (_, image) = compose.split_once("library/postgres:").unwrap();
+    let tag = image.split('}').next().unwrap();
+    assert!(tag.contains('-'), "{tag} names no release of Debian");
+    let (_, rest) = compose.split_once("PGDATA: ").unwrap();
+    let folder = rest.split('}').next().unwrap();
+    assert!(
+        compose.contains(&format!(":{folder}")),
+        "{folder} is no volume"
+    );
+}

@@ -64,7 +64,11 @@ fn postfix(package: &Path, folder: &Path, address: SocketAddr, rules: &str) -> T
     main.set_modified(std::time::UNIX_EPOCH).unwrap();
     let services = format!("{}{address} inet n - n - - smtpd\n", read("master.cf"));
     fs::write(folder.join("master.cf"), services).unwrap();
-    let mut master = guarded(&libraries.join("sbin/master"), None, "TERM");
+    // Postfix changes its user, and then gets no signal at the end of the test. The shell gets one,
+    // and ends its own process group.
+    let mut master = guarded(Path::new("sh"), None, "TERM");
+    master.args(["-c", "trap 'kill -KILL 0' TERM; \"$@\" & wait", "sh"]);
+    master.arg(libraries.join("sbin/master"));
     master.args(["-d", "-s", "-c"]).arg(folder);
     master.env("LD_LIBRARY_PATH", libraries);
     TestServer::start(master, address.port(), &folder.join("log"))
