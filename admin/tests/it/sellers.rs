@@ -27,7 +27,7 @@ async fn a_seller_has_its_own_menu_and_types_skus_without_their_beginning() {
     .await;
     let home = shop.open("/").await.html;
     assert!(
-        home.contains("the shop has: the address, the owner"),
+        home.contains("the shop has: the address; the owner"),
         "{home}"
     );
     assert!(home.contains("href=\"/balances/oilmill\""), "{home}");
