@@ -62,15 +62,19 @@ async fn follows(replica: u16) {
     .await;
 }
 
-/// Buys the cart, and waits until the primary has the event.
-async fn buys_its_cart(running: &Running, shopper: &Shopper, lines: usize) {
+/// Buys a cart with two lines, and waits until the primary has the event.
+async fn buys_its_cart(running: &Running, shopper: &Shopper, after: &str) {
     let order = eventually("an order", async || {
         let (status, order) = shopper.check_out().await;
         assert!([201, 503].contains(&status), "{order}");
         (status == 201).then_some(order)
     })
     .await;
-    assert_eq!(order["lines"].as_array().unwrap().len(), lines, "{order}");
+    assert_eq!(
+        order["lines"].as_array().unwrap().len(),
+        2,
+        "{after}: {order}"
+    );
     let id = order["id"].as_str().unwrap();
     eventually("the event of the order", async || {
         running.has_event_of(id).await.then_some(())
@@ -102,14 +106,14 @@ async fn carts_and_events_survive_a_planned_failover_and_a_crash() {
     follows(first.port).await;
     assert_eq!(primary(sentinel).await, Some(second.port));
     ann.fill(&[("LAMP", 1)]).await;
-    buys_its_cart(&running, &ann, 2).await;
+    buys_its_cart(&running, &ann, "after the planned failover").await;
 
     let bob = Shopper::guest(&running, &orders);
     bob.fill(&[("MUG", 1)]).await;
-    // Replication is asynchronous, so a crash can lose the last moment.
-    ask::<()>(second.port, "SET last 1").await.unwrap();
-    eventually("the last change", async || {
-        ask::<Option<u8>>(first.port, "GET last").await.flatten()
+    // A crash loses the changes of the last half second.
+    eventually("PostgreSQL to have the cart", async || {
+        let unsaved: u8 = ask(second.port, "EXISTS carts-unsaved").await?;
+        (unsaved == 0).then_some(())
     })
     .await;
     second.kill();
@@ -118,5 +122,5 @@ async fn carts_and_events_survive_a_planned_failover_and_a_crash() {
     })
     .await;
     bob.fill(&[("LAMP", 1)]).await;
-    buys_its_cart(&running, &bob, 2).await;
+    buys_its_cart(&running, &bob, "after the crash").await;
 }
