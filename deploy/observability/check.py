@@ -4,7 +4,8 @@
     apt-get install prometheus && deploy/observability/check.py
 
 Starts a shop of its own, buys something, and lets Prometheus evaluate every query. A query without data fails, unless only events are missing that
-did not happen, such as a failed payment. Then the script plants their metrics, and asks again.
+did not happen, such as a failed payment. Then the script plants their metrics, and asks again. No panel may need that, because
+operators cannot tell an empty panel from a broken one.
 """
 
 import http.server
@@ -133,6 +134,14 @@ def without_data(api, queries):
     return [query for query in queries if not has_data(query)]
 
 
+def queries_of(panel):
+    return [target["expr"].replace("$region", ".*").replace("$__rate_interval", "1m") for target in panel["targets"]]
+
+
+def empty_panels(api, panels):
+    return [f"the panel {panel['title']}" for panel in panels if without_data(api, queries_of(panel)) == queries_of(panel)]
+
+
 def plant(selector):
     """Adds a time series that the selector matches."""
     name, labels = SELECTOR.fullmatch(selector).groups()
@@ -156,12 +165,14 @@ def check(processes, planting, folder):
 
         threading.Thread(target=keep_buying, args=(edge, stop)).start()
         panels = [panel for path in HERE.glob("dashboards/*.json") for panel in json.loads(path.read_text())["panels"]]
-        queries = [target["expr"] for panel in panels for target in panel["targets"]]
-        queries = [query.replace("$region", ".*").replace("$__rate_interval", "1m") for query in queries]
+        queries = [query for panel in panels for query in queries_of(panel)]
         rules = [rule for group in request(f"{api}/rules")[1]["data"]["groups"] for rule in group["rules"]]
         selectors = {match.group() for text in queries + [rule["query"] for rule in rules] for match in SELECTOR.finditer(text)}
         eventually("all processes are scraped", lambda: not without_data(api, ["min(max_over_time(up[1m])) == 1"]))
         time.sleep(10)
+        deadline = time.monotonic() + 20
+        while (empty := empty_panels(api, panels)) and time.monotonic() < deadline:
+            time.sleep(2)
         for selector in sorted(without_data(api, selectors)):
             print(f"planted: {selector}")
             plant(selector)
@@ -172,7 +183,7 @@ def check(processes, planting, folder):
         rules = [rule for group in request(f"{api}/rules")[1]["data"]["groups"] for rule in group["rules"]]
         missing += [f"{rule['name']}: {rule.get('lastError')}" for rule in rules if rule["health"] != "ok"]
         print(f"{len(queries) - len(missing)} of {len(queries)} queries of dashboards have data, and {len(rules)} rules were evaluated")
-        return missing
+        return empty + missing
     finally:
         stop.set()
         server.terminate()
