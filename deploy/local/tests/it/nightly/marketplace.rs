@@ -155,7 +155,7 @@ fn admit(owner: &mut Person, id: &str, name: &str) -> Person {
 
 /// Buys the goods of all three with one payment. Returns the page of the order.
 async fn buy(shopper: &mut Person) -> String {
-    for handle in ["lamp", "oil", "cup"] {
+    for handle in ["lamp", "oil-oilmill", "cup-potter"] {
         shopper
             .sees(&format!("/products/{handle}"), "Add to cart")
             .await;
