@@ -9,6 +9,7 @@ use deploy_api::ProcessKind::{self, Accounts, Catalog, Notifications, Orders};
 use reqwest::{Client, Method};
 use serde_json::{Value, json};
 use storefront_token::{Claims, Kind, Permission, SigningKeys};
+use storefront_types::ShopperId;
 use time::OffsetDateTime;
 use uuid::Uuid;
 
@@ -59,6 +60,14 @@ fn operations() -> Vec<Operation> {
     all
 }
 
+fn sign(running: &Running, kind: &str, claims: &Claims) -> String {
+    let keys = running
+        .file
+        .with_file_name("data")
+        .join(format!("{kind}-keys.json"));
+    SigningKeys::open(&keys).unwrap().sign(claims)
+}
+
 /// The colleague of a seller, or the owner.
 struct Caller {
     id: Uuid,
@@ -101,12 +110,11 @@ impl Caller {
              insert into staff_session (hash, staff_id, id) values (uuid_send('{id}'), '{id}', '{id}')"
         );
         sql(running, "accounts", &hire);
-        let keys = running.file.with_file_name("data").join("staff-keys.json");
         let permissions = Permission::ALL.iter().copied().collect();
         let now = OffsetDateTime::now_utc();
         let claims = Claims::of_staff(Kind::Staff, id, permissions, &"eu".parse().unwrap(), now);
         let claims = claims.for_seller(seller.parse().unwrap());
-        let token = SigningKeys::open(&keys).unwrap().sign(&claims);
+        let token = sign(running, "staff", &claims);
         Self { id, token, ..owner }
     }
 
@@ -224,7 +232,13 @@ impl Objects {
         back.send().await.unwrap().error_for_status().unwrap();
 
         let review = api.url(0, &format!("/v1/products/{}/review", id_of(&product).0));
-        let review = api.http.put(review).bearer_auth(&shopper);
+        let account = ShopperId::new(Uuid::new_v4());
+        let now = OffsetDateTime::now_utc();
+        let author = Claims::of_shopper(account, Uuid::new_v4(), &"eu".parse().unwrap(), now);
+        let review = api
+            .http
+            .put(review)
+            .bearer_auth(sign(running, "shopper", &author));
         let review = review
             .json(&json!({"stars": 5, "author": "Ada"}))
             .send()
@@ -327,7 +341,10 @@ impl Objects {
             "discounts" => json!({"id": "more", "seller": seller, "effect": effect}),
             "discounts/{id}" => json!({"effect": effect}),
             "orders/{id}/ship" => json!({"carrier": "DHL", "lines": one}),
-            "orders/{id}/cancel" | "orders/{id}/return" => json!({"lines": one}),
+            "orders/{id}/cancel" => json!({"lines": one}),
+            "orders/{id}/return" => {
+                json!({"lines": [{"sku": sku, "quantity": 1, "restock": true}]})
+            }
             "orders/{id}/refund" => json!({"amount": {"amount": 1, "currency": "USD"}}),
             "orders/{id}/parcels/{number}/track" => json!({"tracking": "JD01"}),
             "orders/{id}/parcels/{number}/deliver" | "orders/{id}/returns/{number}/decline" => {
@@ -375,6 +392,7 @@ fn remove_times(value: &mut Value) {
     match value {
         Value::Object(fields) => {
             fields.remove("as_of");
+            fields.remove("log_index");
             fields.values_mut().for_each(remove_times);
         }
         Value::Array(items) => items.iter_mut().for_each(remove_times),
@@ -417,7 +435,11 @@ async fn no_operation_shows_or_changes_the_objects_of_another_seller() {
             _ => status < 500,
         };
         let shown = answer.to_string();
-        let marks = [SECRET, &other, &objects.ids["orders"].0];
+        let mut marks = vec![SECRET, objects.ids["orders"].0.as_str()];
+        // The report quotes the SKU in the caller's own file.
+        if !operation.path.starts_with("products/import") {
+            marks.push(&other);
+        }
         let reveals = |mark: &&str| shown.contains(mark) && !request.contains(mark);
         if !is_right || marks.iter().any(reveals) || answer["items"].to_string().contains(&other) {
             faults.push(format!("{request}: {status} {answer}"));
@@ -445,7 +467,8 @@ async fn no_operation_shows_or_changes_the_objects_of_another_seller() {
         .sort_by_key(|operation| (removes(operation), std::cmp::Reverse(operation.path.len())));
     for operation in &operations {
         let (status, answer) = objects.call(&own, operation).await;
-        if [401, 403, 404].contains(&status) {
+        // The shop invoices its commission only after the end of a month.
+        if [401, 403, 404].contains(&status) && !operation.path.ends_with("{month}/invoice") {
             faults.push(format!("{} {}: {answer}", operation.method, operation.path));
         }
     }
