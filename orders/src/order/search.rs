@@ -16,9 +16,25 @@ const SHORT_CALLING_CODES: &str = "1 7 20 27 30 31 32 33 34 36 39 40 41 43 44 45
 const LONG_CALLING_CODES: &str =
     "21 22 23 24 25 26 29 35 37 38 42 50 59 67 68 69 80 85 87 88 96 97 99";
 
+/// Phone numbers in one query. The work of the index grows with the square of this number: all 550
+/// in one query take 140 ms among two million orders, and 25 ms in groups.
+const NUMBERS_AT_ONCE: usize = 16;
+
+/// Returns queries of which an order must fit one. There are none if the text has no word.
+pub(super) fn queries(search: &str) -> Vec<String> {
+    match &groups(&clean::line(search))[..] {
+        [word] => {
+            let meanings = meanings(word);
+            let some = meanings.chunks(NUMBERS_AT_ONCE);
+            some.map(|meanings| meanings.join(" | ")).collect()
+        }
+        _ => words(search).into_iter().collect(),
+    }
+}
+
 /// Returns the query for [`order_words`](../../migrations/0004_dashboard.sql), or `None` if the
 /// text has no word.
-pub(super) fn words(search: &str) -> Option<String> {
+fn words(search: &str) -> Option<String> {
     let text = clean::line(search);
     let terms: Vec<String> = groups(&text).iter().map(|group| term(group)).collect();
     if terms.is_empty() {
@@ -81,14 +97,18 @@ fn digits(text: &str) -> String {
     text.chars().filter(char::is_ascii_digit).collect()
 }
 
-fn term(word: &str) -> String {
+/// Returns what a word can be: the beginning of a word, an order number, or a phone number.
+fn meanings(word: &str) -> Vec<String> {
     let begins = format!("{}:*", quoted(&word.to_lowercase()));
-    let numbers = phone_numbers(word);
-    let others = order_digits(word).into_iter().chain(numbers);
-    let others: Vec<String> = others.map(|other| quoted(&other)).collect();
-    match others[..] {
-        [] => begins,
-        _ => format!("({begins} | {})", others.join(" | ")),
+    let others = order_digits(word).into_iter().chain(phone_numbers(word));
+    let others = others.map(|other| quoted(&other));
+    std::iter::once(begins).chain(others).collect()
+}
+
+fn term(word: &str) -> String {
+    match &meanings(word)[..] {
+        [begins] => begins.clone(),
+        all => format!("({})", all.join(" | ")),
     }
 }
 
@@ -195,6 +215,8 @@ mod tests {
         ] {
             let query = words(typed).unwrap();
             assert!(query.contains("'+4930123456'"), "{typed:?}: {query}");
+            let all = queries(typed).concat();
+            assert!(all.contains("'+4930123456'"), "{typed:?}: {all}");
         }
         // Italian numbers keep their zero.
         assert!(words("06 1234567").unwrap().contains("'+39061234567'"));

@@ -55,8 +55,8 @@ pub(crate) async fn index_new_words(sql: Connections) {
 /// A condition on rows of `shop_order` that has an index without their times.
 #[derive(Clone, Debug)]
 pub(super) enum Sieve {
-    /// Orders with the words of this query, and further ones.
-    Words(String, Vec<Uuid>),
+    /// Orders with the words of one of these queries, and further ones.
+    Words(Vec<String>, Vec<Uuid>),
     Tag(String),
 }
 
@@ -86,13 +86,13 @@ pub(super) fn push_tag(query: &mut QueryBuilder<Postgres>, tag: &str) {
 impl Sieve {
     /// Orders of the people, or with the number, that a text names. `None` if it has no word.
     pub(super) fn of_people(text: &str) -> Option<Self> {
-        search::words(text).map(|words| Self::Words(words, Vec::new()))
+        let words = search::queries(text);
+        (!words.is_empty()).then(|| Self::Words(words, Vec::new()))
     }
 
     /// Like [`Self::of_people`], and also the orders of an SKU.
     pub(super) async fn of_search(sql: &Connections, text: &str) -> Result<Self, DatabaseError> {
-        // No order fits an empty query.
-        let words = search::words(text).unwrap_or_default();
+        let words = search::queries(text);
         let sku = clean::line(text);
         let of_sku = sqlx::query_scalar::<_, Uuid>(ORDERS_OF_SKU)
             .persistent(false)
@@ -106,8 +106,8 @@ impl Sieve {
     fn push(&self, query: &mut QueryBuilder<Postgres>) {
         match self {
             Self::Words(words, others) => {
-                query.push("order_words(id, contact, delivery_address) @@ ");
-                query.push_bind(words.clone()).push("::tsquery");
+                query.push("order_words(id, contact, delivery_address) @@ any(");
+                query.push_bind(words.clone()).push("::tsquery[])");
                 if !others.is_empty() {
                     query.push(" or id = any(");
                     query.push_bind(others.clone()).push(")");
