@@ -17,7 +17,7 @@ use super::reconcile::beside_orders;
 use crate::{
     running::{Running, eventually},
     shop::Api,
-    stores::receive,
+    stores::{receive, stores_agree},
 };
 
 const ORDERS: i64 = 24;
@@ -131,6 +131,12 @@ impl Owner<'_> {
             "variants": {sku(seller): {"price": euros(1_000)}}});
         self.done(Catalog, Method::POST, "products", product).await;
         receive(self.running, &sku(seller), 1_000).await;
+        let path = format!("balances/{seller}");
+        eventually("the catalog to know the seller", async || {
+            let (status, _) = self.send(Orders, Method::GET, &path, Value::Null).await;
+            (status == 200).then_some(())
+        })
+        .await;
     }
 
     async fn open_accounts(&self) {
@@ -240,18 +246,22 @@ async fn buy(owner: &Owner<'_>, api: &Api, shopper: &str) -> String {
     }
     let address = json!({"name": "Ada", "line1": "1 Main St", "city": "Berlin", "postal_code": "10115", "country": "DE"});
     let wanted = json!({"delivery_address": address, "payment_method": "pm_card_visa"});
-    let checkout = api.post(0, "/v1/orders/checkout", shopper, &wanted);
-    let bought = checkout
-        .header("idempotency-key", Uuid::new_v4().to_string())
-        .send()
-        .await;
-    let order: Value = bought.unwrap().json().await.unwrap();
+    let key = Uuid::new_v4().to_string();
+    let bought = eventually("a checkout", async || {
+        let checkout = api.post(0, "/v1/orders/checkout", shopper, &wanted);
+        let answer = checkout.header("idempotency-key", &key).send().await.ok()?;
+        (answer.status() != 429 && !answer.status().is_server_error()).then_some(answer)
+    })
+    .await;
+    let order: Value = bought.json().await.unwrap();
     let id = order["id"]
         .as_str()
         .unwrap_or_else(|| panic!("{order}"))
         .to_owned();
     eventually("the payment", async || {
-        (owner.get(&format!("orders/{id}")).await["is_paid"] == true).then_some(())
+        let path = format!("orders/{id}");
+        let (_, order) = owner.send(Orders, Method::GET, &path, Value::Null).await;
+        (order["is_paid"] == true).then_some(())
     })
     .await;
     id
@@ -298,6 +308,8 @@ async fn crashes_during_payouts_and_refunds_lose_no_cent() {
         .map(|orders| owner.work_on(orders));
     tokio::join!(join_all(desks), owner.kill());
     assert!(owner.repeated.load(Relaxed) > 0, "no kill hit a command");
+    // A transfer that a crash has cut off would wait for its next attempt.
+    execute(&running, "update payout set next_attempt_at = now()");
     let payouts = eventually("the last payouts", async || {
         owner.pay_out().await;
         let balances = owner.get("balances").await["items"].clone();
@@ -336,6 +348,7 @@ async fn crashes_during_payouts_and_refunds_lose_no_cent() {
     assert_eq!(compared["differences"], json!([]));
     assert_eq!(compared["orders"], ORDERS);
     assert_ne!(compared["transfers"], 0);
+    stores_agree(&running).await;
     assert_eq!(
         report(&mut running.chaos(&["audit"]))["differences"],
         json!([])
