@@ -198,10 +198,6 @@ impl Objects {
             json!({"sku": sku, "location": seller, "quantity": 20}),
         )
         .await;
-        let method = json!({"id": "post", "currency": "USD", "rates": [{"price": 100}]});
-        let method = own.post(Orders, "shipping", method).await;
-        let discount = json!({"id": "ten", "name": SECRET, "effect": {"kind": "order", "off": {"ppm": 100_000}}});
-        let discount = own.post(Orders, "discounts", discount).await;
         let key = json!({"name": SECRET, "permissions": ["stock"], "days": 1});
         let key = own.post(Accounts, "api-keys", key).await;
 
@@ -230,6 +226,12 @@ impl Objects {
         let back = api.post(0, &format!("/v1/orders/{order}/returns"), &shopper, &back);
         let back = back.header("idempotency-key", Uuid::new_v4().to_string());
         back.send().await.unwrap().error_for_status().unwrap();
+
+        // Before the checkout, these could change its price.
+        let method = json!({"id": "post", "currency": "USD", "rates": [{"price": 100}]});
+        let method = own.post(Orders, "shipping", method).await;
+        let discount = json!({"id": "ten", "name": SECRET, "effect": {"kind": "order", "off": {"ppm": 100_000}}});
+        let discount = own.post(Orders, "discounts", discount).await;
 
         let review = api.url(0, &format!("/v1/products/{}/review", id_of(&product).0));
         let account = ShopperId::new(Uuid::new_v4());
