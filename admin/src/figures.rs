@@ -107,7 +107,15 @@ pub(crate) async fn file(
     let mut query: Vec<(String, String)> = form_urlencoded::parse(query.as_bytes())
         .into_owned()
         .collect();
-    period::complete(&mut query, period::last_weeks(OffsetDateTime::now_utc()));
+    let reader = Reader {
+        services: &services,
+        context: &context,
+        staff,
+        values: BTreeMap::new(),
+    };
+    let zone = reader.zone().await;
+    let now = zone.local(OffsetDateTime::now_utc());
+    period::complete(&mut query, period::last_weeks(now));
     let chosen = |name: &str| {
         let found = query.iter().find(|(known, _)| known == name);
         found.map_or("", |(_, value)| value.as_str())
@@ -116,16 +124,6 @@ pub(crate) async fn file(
     let [first, last, step] =
         [from, to, by].map(|text| utf8_percent_encode(text, NON_ALPHANUMERIC).to_string());
     let compared = Days::parse(from, to).map_or_else(String::new, |days| days.compared());
-    let reader = Reader {
-        services: &services,
-        context: &context,
-        staff,
-        values: BTreeMap::new(),
-    };
-    let business = reader.part("business").await;
-    let zone: Zone = business
-        .and_then(|business| business["zone"].as_str()?.parse().ok())
-        .unwrap_or_default();
     let groups = [
         (Group::Time(by, &zone), format!("sales?by={step}")),
         (

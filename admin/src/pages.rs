@@ -707,6 +707,18 @@ impl Reader<'_> {
         Some(answer.1).filter(|_| answer.0.is_success())
     }
 
+    /// The time zone of the shop, or UTC if `orders` does not answer.
+    pub(crate) async fn zone(&self) -> Zone {
+        let business = self.part("business").await;
+        let zone = business.and_then(|business| business["zone"].as_str()?.parse().ok());
+        zone.unwrap_or_default()
+    }
+
+    /// The time on the clocks of the shop, whose day can be another one than that of UTC.
+    async fn now(&self) -> OffsetDateTime {
+        self.zone().await.local(OffsetDateTime::now_utc())
+    }
+
     /// Reads what a list has about the SKUs. `None` if a part is missing, because its SKUs would
     /// look like new ones.
     async fn of_skus(&self, list: &str, skus: &[&str]) -> Option<Json> {
@@ -837,10 +849,16 @@ pub(crate) async fn show(
             query.push(("sort".to_owned(), "-placed_at".to_owned()));
         }
     }
+    let mut reader = Reader {
+        services: &services,
+        context: &context,
+        staff,
+        values: BTreeMap::new(),
+    };
     let missing = match page.path {
-        ACCOUNTING => period::last_month(OffsetDateTime::now_utc()),
-        BALANCE => period::this_month(OffsetDateTime::now_utc()),
-        SALES => period::last_weeks(OffsetDateTime::now_utc()),
+        ACCOUNTING => period::last_month(reader.now().await),
+        BALANCE => period::this_month(reader.now().await),
+        SALES => period::last_weeks(reader.now().await),
         _ => Vec::new(),
     };
     period::complete(&mut query, missing);
@@ -857,12 +875,7 @@ pub(crate) async fn show(
         values.insert("before_to".to_owned(), days.before_to.to_string());
         values.insert("compared".to_owned(), days.compared());
     }
-    let reader = Reader {
-        services: &services,
-        context: &context,
-        staff,
-        values,
-    };
+    reader.values = values;
     let is_search = query.iter().any(|(name, _)| name == "q");
     let main = async {
         match page.main {

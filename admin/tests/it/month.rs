@@ -170,6 +170,27 @@ async fn orders_are_compared_with_the_visits_of_their_period() {
 }
 
 #[tokio::test]
+async fn the_sales_end_with_the_day_of_the_shop() {
+    // At any time, one of these zones has another day than UTC.
+    for name in ["Pacific/Kiritimati", "Pacific/Pago_Pago"] {
+        let zone: texts::zone::Zone = name.parse().unwrap();
+        let today = || {
+            format!(
+                "name=\"to\" value=\"{}\"",
+                zone.local(time::OffsetDateTime::now_utc()).date()
+            )
+        };
+        let lists = ["GET sales", "GET sales/products", "GET sales/countries"];
+        let mut answers = lists.map(|list| (list, 200, json!([]))).to_vec();
+        answers.push(("GET business", 200, json!({"zone": name})));
+        let shop = Shop::start(&answers).await;
+        let before = today();
+        let html = shop.open("/sales").await.html;
+        assert!(html.contains(&before) || html.contains(&today()), "{html}");
+    }
+}
+
+#[tokio::test]
 async fn a_large_month_is_printed_day_by_day() {
     let money = json!({"amount": 500, "currency": "EUR"});
     for (credit_notes, is_large) in [(0, false), (1, true)] {
