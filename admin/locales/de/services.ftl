@@ -291,7 +291,6 @@ service-no-money-from-order = dieser Verkäufer hat aus dieser Bestellung kein G
 service-only-can-be-charged = vom Anteil des Verkäufers an dieser Bestellung lassen sich nur { $amount } belasten
 service-amount-above-zero = geben Sie einen Betrag über null ein, der nicht zu hoch ist
 service-only-charge-names-order = nur eine Belastung nennt eine Bestellung
-service-no-order-has-number = keine Bestellung hat diese Nummer
 service-tell-seller-reason = nennen Sie dem Verkäufer den Grund
 service-too-little-at-stripe = der Shop hat zu wenig Geld bei Stripe
 service-stripe-restricted-account = Stripe hat das Konto des Verkäufers eingeschränkt

@@ -295,7 +295,6 @@ service-no-money-from-order = this seller got no money in this currency from thi
 service-only-can-be-charged = only { $amount } of the seller's part of this order can be charged
 service-amount-above-zero = enter an amount above zero that is not too high
 service-only-charge-names-order = only a charge names an order
-service-no-order-has-number = no order has this number
 service-tell-seller-reason = tell the seller the reason
 service-too-little-at-stripe = the shop has too little money at Stripe
 service-stripe-restricted-account = Stripe has restricted the seller's account
