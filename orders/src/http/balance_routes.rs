@@ -164,18 +164,19 @@ async fn money_of(desk: &Desk, seller: SellerId) -> Answer {
         Some(_) => Some(ledger.stripe_state(&seller).await?),
         None => None,
     };
+    let has_tax_number = !details.tax_number.is_empty();
+    let waiting_documents = match has_tax_number {
+        true => Ok(0),
+        false => desk.documents.waiting_of(&seller).await,
+    };
     let money = SellerMoney {
         name: details.name,
         balances: ledger.balances(std::slice::from_ref(&seller)).await?,
         terms: ledger.terms(Some(&seller)).await?.in_force,
         bank_account: ledger.bank_account(Some(&seller)).await?,
         stripe,
-        has_tax_number: !details.tax_number.is_empty(),
-        waiting_documents: desk
-            .documents
-            .waiting_of(&seller)
-            .await
-            .map_err(database_unavailable)?,
+        has_tax_number,
+        waiting_documents: waiting_documents.map_err(database_unavailable)?,
         seller,
     };
     Ok(private(StatusCode::OK, &money))
