@@ -230,8 +230,8 @@ mod tests {
             ),
             ("use 1 to 2000", "verwenden Sie einen Wert von 1 bis 2.000"),
             (
-                "sale needs 1200.50 EUR more.",
-                "Für sale fehlen noch 1.200,50\u{a0}€.",
+                "the order has 1200.50 EUR left to refund",
+                "es lassen sich nur noch 1.200,50\u{a0}€ erstatten",
             ),
             ("use 1 to 3 new things", "use 1 to 3 new things"),
             (
