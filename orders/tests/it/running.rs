@@ -110,7 +110,18 @@ impl Running {
         let request = self
             .http
             .post(format!("http://{}/admin/v1/products", self.catalog));
-        self.write_product(request, product).await
+        let product = self.write_product(request, product).await;
+        if supply == "gift_card" {
+            // The catalog tells the inventory a moment later that these need no stock.
+            let sku = Sku::parse(sku).unwrap();
+            eventually("gift cards for sale", async || {
+                let known = Consistency::Linearizable;
+                let stock = self.inventory.stock(&context(), &sku, known).await;
+                (stock.ok()??.available() > 0).then_some(())
+            })
+            .await;
+        }
+        product
     }
 
     /// Admits a seller, and publishes a product of it.
