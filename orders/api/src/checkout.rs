@@ -1,13 +1,13 @@
 //! Checkouts and orders.
 
 use serde::{Deserialize, Serialize};
-use storefront_types::{Money, OrderId, Sku, enum_names};
+use storefront_types::{Money, OrderId, Sku};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
 use crate::{
-    Address, Contact, Cost, DigitalGood, OrderPayment, Parcel, PickUp, Refund, ReturnRequest,
-    WayToPay, Withdrawal, WithdrawalRight,
+    Address, Contact, Cost, DigitalGood, OrderPayment, OrderStatus, Parcel, PickUp, Refund,
+    ReturnRequest, WayToPay, Withdrawal, WithdrawalRight,
 };
 
 /// `POST /v1/orders/checkout`. `cart_id`, `quote_id` or the header `Idempotency-Key` names what the
@@ -34,40 +34,6 @@ pub struct CheckoutRequest {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub way_to_pay: Option<WayToPay>,
 }
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum OrderStatus {
-    /// Confirmed in the inventory's log, not yet recorded in PostgreSQL.
-    Accepted,
-    /// Recorded.
-    Placed,
-    Paid,
-    /// A warehouse is chosen for each item.
-    Allocated,
-    PartlyShipped,
-    Shipped,
-    /// All its parcels arrived.
-    Delivered,
-    /// Cancelled before anything was shipped.
-    Cancelled,
-    PartlyReturned,
-    Returned,
-}
-
-enum_names!(
-    OrderStatus,
-    Accepted = "accepted",
-    Placed = "placed",
-    Paid = "paid",
-    Allocated = "allocated",
-    PartlyShipped = "partly_shipped",
-    Shipped = "shipped",
-    Delivered = "delivered",
-    Cancelled = "cancelled",
-    PartlyReturned = "partly_returned",
-    Returned = "returned"
-);
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct OrderLine {

@@ -21,12 +21,15 @@ mod found_order;
 mod internal;
 mod life;
 mod order_batch;
+mod order_status;
 mod part;
+mod part_work;
 mod payment;
 mod pick_up;
 mod prepared_cart;
 mod price_rules;
 mod quote;
+mod shipping_offer;
 mod visits;
 mod way_to_pay;
 mod withdrawal;
@@ -44,7 +47,7 @@ pub use cart::{
 };
 pub use checkout::{
     CheckoutRequest, CheckoutState, CheckoutStatus, NUMBER_DIGITS, NextAction, Order, OrderHistory,
-    OrderLine, OrderStatus, order_number,
+    OrderLine, order_number,
 };
 pub use consumer_rules::ConsumerRules;
 pub use contact::Contact;
@@ -67,7 +70,9 @@ pub use life::{
     ShipCommand, TIME_LIMIT, TrackCommand, TrackedOrder, UnitsFrom,
 };
 pub use order_batch::{BatchedOrder, OrderBatch};
-pub use part::{CancelCommand, LatePart, MAX_CART_SELLERS, OrderPart, PartForSeller, PartGoods};
+pub use order_status::OrderStatus;
+pub use part::{MAX_CART_SELLERS, OrderPart, PartGoods};
+pub use part_work::{CancelCommand, LatePart, PartForSeller};
 pub use payment::{PaymentPhase, PaymentSummary};
 pub use pick_up::{PickUp, PickUpPlace};
 pub use prepared_cart::{
@@ -76,9 +81,10 @@ pub use prepared_cart::{
 };
 pub use price_rules::{PriceRule, PriceRules};
 pub use quote::{
-    CheckoutQuote, Cost, CouponRequest, Deduction, Delivery, DeliveryDays, DeliveryMethod,
-    Destination, NO_SHIPPING, QuoteRequest, QuotedLine, ShippingOffer,
+    CheckoutQuote, Cost, CouponRequest, Deduction, Delivery, DeliveryMethod, Destination,
+    NO_SHIPPING, QuoteRequest, QuotedLine,
 };
+pub use shipping_offer::{DeliveryDays, ShippingOffer};
 pub use visits::{
     MAX_REPORTED_QUARTERS, QUARTER_SECONDS, VisitCounts, VisitReport, VisitsOfQuarter,
 };

@@ -1,11 +1,11 @@
 //! What one seller, or the shop itself, delivers of a cart or an order.
 
 use serde::{Deserialize, Serialize};
-use storefront_types::{Money, OrderId, SellerId, Sku};
+use storefront_types::{Money, SellerId, Sku};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
-use crate::{DeliveryDays, OrderDetail, OrderStatus, ShippingOffer, UnitsOf};
+use crate::{DeliveryDays, OrderStatus, ShippingOffer};
 
 /// Sellers in one cart. The order's memo has room for their delivery, taxes and commission.
 pub const MAX_CART_SELLERS: usize = 20;
@@ -77,48 +77,4 @@ pub struct OrderPart {
     /// Where the shopper sends goods of this part back, in lines. Only while some are expected.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub return_address: String,
-}
-
-/// One row of `GET /admin/v1/late-parts`: a seller has not shipped in the promised time.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct LatePart {
-    pub order_id: OrderId,
-    pub number: String,
-    pub seller: SellerId,
-    /// The seller's name at the time of the purchase.
-    pub name: String,
-    #[serde(with = "time::serde::rfc3339")]
-    #[schema(value_type = String, format = DateTime)]
-    pub due_at: OffsetDateTime,
-}
-
-/// `POST /admin/v1/orders/{id}/cancel`. Without `lines` and `seller`, it cancels all units of the
-/// caller that were not shipped.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct CancelCommand {
-    /// Cancels only these units. Needs an `Idempotency-Key`.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schema(max_items = 50)]
-    pub lines: Vec<UnitsOf>,
-    /// Cancels only units of this seller.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub seller: Option<SellerId>,
-    /// At most 500 characters.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<crate::life::CommandReason>)]
-    pub reason: Option<String>,
-}
-
-/// `GET /internal/v1/orders/{id}/parts/{seller}`: what a message to a seller needs.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PartForSeller {
-    /// The order as this seller sees it.
-    pub detail: OrderDetail,
-    /// Empty if the seller has entered none.
-    pub email: String,
-    /// Such as `de`. Empty if the seller has chosen none.
-    pub language: String,
-    /// The time zone of the shop, such as `Europe/Berlin`.
-    pub time_zone: String,
 }

@@ -7,7 +7,7 @@ use storefront_types::{Country, Money, OrderId, SellerId, Sku};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
-use crate::{ConsumerRules, OrderPart, PaymentFee, PaymentOffer, PickUpPlace, WayToPay};
+use crate::{ConsumerRules, OrderPart, PaymentFee, PaymentOffer, ShippingOffer, WayToPay};
 
 /// The part of the price that a discount takes off or a gift card pays.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -96,28 +96,6 @@ pub struct QuotedLine {
 
 /// The shipping method of an order with nothing but digital goods.
 pub const NO_SHIPPING: &str = "electronic";
-
-/// A way to ship the cart.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct ShippingOffer {
-    pub id: String,
-    pub price: Money,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub days: Option<DeliveryDays>,
-    /// Shoppers pick up the goods here.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub pick_up: Option<PickUpPlace>,
-}
-
-/// Working days until a parcel arrives, or until goods wait for their shopper.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct DeliveryDays {
-    #[schema(maximum = 99)]
-    pub from: u8,
-    #[schema(maximum = 99)]
-    pub to: u8,
-}
 
 /// `GET /v1/delivery`: what the shop says about delivery before a cart exists.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
