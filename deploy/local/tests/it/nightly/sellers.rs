@@ -180,6 +180,12 @@ fn buy(shopper: &mut Page, shop: &str, handles: &[&str]) -> String {
         ("[name=country]", "DE"),
     ];
     submit(shopper, &typed, "[name=contact]");
+    shopper.run("document.querySelector('[name=country]').dispatchEvent(new Event('change', {bubbles: true}))");
+    let address = "document.querySelector('#address').innerText";
+    shopper.wait(
+        "the form of German addresses",
+        &format!("{address}.indexOf('Postal') < {address}.indexOf('City')"),
+    );
     // The first press can only show the total for this address.
     for _ in 0..2 {
         if shopper.run("!!document.querySelector('#sum')") == true {

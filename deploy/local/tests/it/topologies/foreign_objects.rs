@@ -421,7 +421,13 @@ async fn no_operation_shows_or_changes_the_objects_of_another_seller() {
     });
     assert!(operations.len() > 140, "{}", operations.len());
 
-    let before = objects.as_seen_by(&own, &operations).await;
+    // The shop issues the invoice of the order in the background.
+    let before = eventually("the invoice", async || {
+        let seen = objects.as_seen_by(&own, &operations).await;
+        let sales = seen["balances/{seller}/statements/{month}/sales"].to_string();
+        sales.contains("-INV-").then_some(seen)
+    })
+    .await;
     let mut faults = Vec::new();
     for operation in &operations {
         let (status, answer) = objects.call(&caller, operation).await;
