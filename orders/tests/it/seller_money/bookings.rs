@@ -140,15 +140,22 @@ async fn a_gift_card_pays_a_seller_and_a_debt_pauses_one() {
         (answer(shopper.post("/v1/cart/coupons", &code)).await.0 == 200).then_some(())
     })
     .await;
+    eventually("the balance of the card", async || {
+        let wanted = json!({"delivery_address": {"country": "DE"}});
+        let (_, quote) = answer(shopper.post("/v1/checkout/quote", &wanted)).await;
+        (quote["to_pay"] == euros(0)).then_some(())
+    })
+    .await;
     let order = books.check_out(&shopper).await;
     let expected = json!([
         ["paid", null, [5_000, -5_000, 0, 0, 0, 0, 0, 0]],
         ["paid", "oilmill", [-5_000, 0, 0, 500, 95, 4_405, 0, 0]],
     ]);
-    eventually("the bookings", async || {
-        (rows(&books, OWNER, &order).await == expected).then_some(())
+    let booked = eventually("the bookings", async || {
+        Some(rows(&books, OWNER, &order).await).filter(|rows| *rows != json!([]))
     })
     .await;
+    assert_eq!(booked, expected);
 
     books
         .change("seller-terms/oilmill", json!({"debt_limit": euros(2_000)}))
