@@ -25,3 +25,8 @@ pub fn command_name() -> &'static str {
         "chaos"
     }
 }
+
+/// The released name of [`command_name`].
+pub fn program() -> &'static str {
+    command_name()
+}
