@@ -2,7 +2,9 @@
 //! program contains them.
 
 use std::{
+    collections::BTreeSet,
     fs,
+    os::unix::fs::symlink,
     path::{Path, PathBuf},
     process::Command,
     sync::{Mutex, PoisonError},
@@ -17,6 +19,9 @@ use crate::{
     topology::LATE,
 };
 
+/// The program that contains all services and tools.
+pub(crate) const WHOLE_SHOP: &str = "storefront";
+pub(crate) const BENCHMARKS: &str = "deploy-bench";
 const DISK_FAULTS_LIBRARY: &str = "libdisk_faults_preload.so";
 
 /// The directory of built programs.
@@ -108,8 +113,18 @@ fn provide(names: &[&str], flags: &[&str], release: bool) -> anyhow::Result<Prog
         }
         return Ok(programs);
     }
-    let selection: Vec<&str> = names.iter().flat_map(|name| ["--bin", name]).collect();
-    build(&[&selection, flags].concat(), release)
+    // Each optimised program takes minutes to link, so links to one of them stand for the others.
+    let is_link = |name: &str| release && ![WHOLE_SHOP, BENCHMARKS].contains(&name);
+    let files: BTreeSet<&str> = names
+        .iter()
+        .map(|&name| if is_link(name) { WHOLE_SHOP } else { name })
+        .collect();
+    let selection: Vec<&str> = files.into_iter().flat_map(|name| ["--bin", name]).collect();
+    let programs = build(&[&selection, flags].concat(), release)?;
+    for name in names.iter().filter(|name| is_link(name)) {
+        replace(&programs.path(name), |new| symlink(WHOLE_SHOP, new))?;
+    }
+    Ok(programs)
 }
 
 fn build(selection: &[&str], release: bool) -> anyhow::Result<Programs> {

@@ -11,7 +11,7 @@ use deploy_api::{
 use rustix::process::nice;
 
 use crate::{
-    build::Programs,
+    build::{self, Programs},
     check, container_secrets, control, demo_orders, detached, logs,
     package::Package,
     seed,
@@ -433,9 +433,9 @@ fn start_late(
 fn bench(arguments: &[OsString]) -> anyhow::Result<u8> {
     let programs = match arguments.iter().any(|argument| argument == "--unoptimised") {
         true => Programs::built(false),
-        false => Programs::build(&["deploy-bench"], true)?,
+        false => Programs::build(&[build::BENCHMARKS], true)?,
     };
-    let program = programs.path("deploy-bench");
+    let program = programs.path(build::BENCHMARKS);
     let status = process::Command::new(&program).args(arguments).status();
     let status = status.with_context(|| {
         format!(

@@ -12,12 +12,11 @@ use clap::{Args, ValueEnum};
 use deploy_api::installation;
 
 use crate::{
-    build::Programs,
+    build::{Programs, WHOLE_SHOP},
     cargo::{WORKSPACE, cargo},
     show::{say, step},
 };
 
-const PROGRAM: &str = "storefront";
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -81,7 +80,7 @@ impl Package {
     pub(crate) fn run(&self) -> anyhow::Result<u8> {
         // A missing tool is reported before minutes of compiling.
         let kinds = self.kinds()?;
-        let programs = Programs::build(&[PROGRAM], !self.unoptimised)?;
+        let programs = Programs::build(&[WHOLE_SHOP], !self.unoptimised)?;
         let files = collect_files(&programs)?;
         let default = || installation::home().join("packages");
         let out = std::path::absolute(self.out.clone().unwrap_or_else(default))?;
@@ -136,7 +135,13 @@ impl Package {
         step("Packing", &name);
         let package = out.join(name);
         command
-            .args(["--package", PROGRAM, "--no-build", "--no-strip", "--quiet"])
+            .args([
+                "--package",
+                WHOLE_SHOP,
+                "--no-build",
+                "--no-strip",
+                "--quiet",
+            ])
             .args(["--compress-type", "gz", "--output"])
             .arg(&package)
             .env("CARGO_TARGET_DIR", installation::home())
@@ -165,9 +170,9 @@ fn collect_files(programs: &Programs) -> anyhow::Result<PathBuf> {
     if files.exists() {
         fs::remove_dir_all(&files).with_context(|| files.display().to_string())?;
     }
-    let program = programs.path(PROGRAM);
+    let program = programs.path(WHOLE_SHOP);
     run_to_end(Command::new(&program).arg("package-files").arg(&files))?;
-    let stripped = files.join("programs").join(PROGRAM);
+    let stripped = files.join("programs").join(WHOLE_SHOP);
     run_to_end(Command::new("strip").arg("-o").arg(stripped).arg(program))?;
     Ok(files)
 }
