@@ -25,8 +25,11 @@ use crate::{
 /// Names in one request. A discount has fewer.
 const MAX_NAMES: usize = 1_000;
 
-/// SKUs that are compared with a misspelt one.
-const MAX_SIMILAR: i64 = 5_000;
+/// SKUs that are compared with a text whose words their products all have.
+const MAX_WITH_ALL_WORDS: i64 = 5_000;
+
+/// Further SKUs that are compared with a misspelt one. A word of more says little about it.
+const MAX_WITH_ANY_WORD: i64 = 2_000;
 
 /// Tags of the whole shop. Search engines count facets of some thousand at most.
 const MAX_TAGS: i64 = 20_000;
@@ -123,38 +126,52 @@ fn find_category(typed: &str, known: &[(String, Vec<String>)]) -> Named {
     }
 }
 
-/// Returns the SKUs of products that share a word with one of the texts.
+/// Returns the SKUs of products whose words fit a query.
+async fn skus_by_words(
+    sql: &mut PgConnection,
+    scope: &Scope,
+    query: &str,
+    limit: i64,
+) -> Result<Vec<String>, sqlx::Error> {
+    if query.is_empty() {
+        return Ok(Vec::new());
+    }
+    // Without `materialized`, PostgreSQL may read all products for a word that none has.
+    let find = "with found as materialized (
+            select content from product where with_initials(words) @@ to_tsquery('simple', $1) and ($3::text is null or owner = $3))
+        select variant ->> 'sku' from found, jsonb_array_elements(content -> 'variants') variant limit $2";
+    let found = sqlx::query_scalar(find).persistent(false);
+    let found = found.bind(query).bind(limit).bind(scope.as_argument());
+    found.fetch_all(sql).await
+}
+
+/// Returns the SKUs that a text names in its own, in small or in capital letters. If there are none,
+/// returns those of products that share words with it.
 async fn skus_like(
     sql: &mut PgConnection,
     scope: &Scope,
     typed: &str,
-) -> Result<Vec<String>, sqlx::Error> {
-    let find = "select distinct variant ->> 'sku' from (
-            select variant from (select content from product where with_initials(words) @@ to_tsquery('simple', $1)
-                                     and ($3::text is null or owner = $3) offset 0) found,
-                jsonb_array_elements(content -> 'variants') variant limit $2) variants";
-    let mut known = Vec::new();
-    // All words first, and then any of them, because the typing error is in one.
+) -> Result<BTreeSet<String>, sqlx::Error> {
+    let exact = "with found as materialized (select content from product where product_skus(content) && $1 and ($2::text is null or owner = $2))
+        select distinct variant ->> 'sku' from found, jsonb_array_elements(content -> 'variants') variant where variant ->> 'sku' = any($1)";
+    let exact = sqlx::query_scalar::<_, String>(exact).persistent(false);
+    let exact = exact.bind(staff_search::spellings(typed, None));
+    let exact = exact.bind(scope.as_argument()).fetch_all(&mut *sql).await?;
+    if !exact.is_empty() {
+        return Ok(exact.into_iter().collect());
+    }
     let all = staff_search::indexed_words(typed);
-    // Most products have a word that begins with a letter such as the S of a size.
+    let mut known: BTreeSet<String> = BTreeSet::new();
+    known.extend(skus_by_words(sql, scope, &all, MAX_WITH_ALL_WORDS).await?);
+    let wanted = code::fold(typed);
+    if known.iter().any(|sku| code::fold(sku) == wanted) {
+        return Ok(known);
+    }
+    // The typing error is in one of the words. Most products have a word that begins with a letter
+    // such as the S of a size.
     let longer = all.split(" & ").filter(|word| word.ends_with(":*"));
     let any = longer.collect::<Vec<_>>().join(" | ");
-    for query in [all, any] {
-        if query.is_empty() {
-            return Ok(known);
-        }
-        let found = sqlx::query_scalar(find).persistent(false);
-        known = found
-            .bind(query)
-            .bind(MAX_SIMILAR)
-            .bind(scope.as_argument())
-            .fetch_all(&mut *sql)
-            .await?;
-        let found = lookup::find(typed, known.iter().map(String::as_str));
-        if matches!(found, Found::Known(_)) {
-            break;
-        }
-    }
+    known.extend(skus_by_words(sql, scope, &any, MAX_WITH_ANY_WORD).await?);
     Ok(known)
 }
 
@@ -174,10 +191,11 @@ async fn tags_like(
         .fetch_all(&mut *sql)
         .await?;
     let older: Vec<&String> = typed.iter().filter(|tag| !known.contains(tag)).collect();
-    // Without `offset 0`, PostgreSQL would read all products for a tag that none has.
+    // Without `materialized`, PostgreSQL may read all products for a tag that none has.
     let find = "select distinct tag from unnest($1::text[]) typed,
-        lateral (select content from (select content from product where lower(content ->> 'tags')::jsonb ? lower(btrim(typed))
-                                          and ($2::text is null or owner = $2) offset 0) tagged limit $3) found,
+        lateral (with tagged as materialized (
+                     select content from product where lower(content ->> 'tags')::jsonb ? lower(btrim(typed)) and ($2::text is null or owner = $2))
+                 select content from tagged limit $3) found,
         jsonb_array_elements_text(content -> 'tags') tag where lower(tag) = lower(btrim(typed))";
     let found = sqlx::query_scalar::<_, String>(find).persistent(false);
     let found = found.bind(older).bind(scope.as_argument()).bind(MAX_TAGGED);
