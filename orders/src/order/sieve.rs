@@ -22,6 +22,13 @@ const COMMON: i64 = 10_000;
 /// the tag of last year's sale.
 const MAX_READ: i64 = 20_000;
 
+/// Orders that a search reads first, for each one of its page. They have enough of a first name or a
+/// letter, and take a tenth of the time of counting [`COMMON`] orders.
+const GLANCE_AT_WORDS: u32 = 20;
+
+/// The same for a tag, which is quicker to compare than words.
+const GLANCE_AT_TAGS: u32 = 80;
+
 /// A search for an SKU finds this many of its latest orders.
 const MAX_ORDERS_OF_SKU: i64 = 1_000;
 
@@ -123,6 +130,10 @@ impl Sieve {
         sql: &Connections,
         wanted: &Wanted<impl Fn(&mut QueryBuilder<Postgres>)>,
     ) -> Result<Vec<Uuid>, DatabaseError> {
+        let page = self.glance(sql, wanted).await?;
+        if page.len() == wanted.orders as usize {
+            return Ok(page);
+        }
         let (count, page) = self.sorted(sql, wanted, Some(COMMON)).await?;
         if count < COMMON {
             return Ok(page);
@@ -132,6 +143,35 @@ impl Sieve {
             return Ok(page);
         }
         Ok(self.sorted(sql, wanted, None).await?.1)
+    }
+
+    /// Returns what the first few of all orders have of the page. It applies the conditions to them
+    /// afterwards, so that a rare one does not make it read more.
+    async fn glance(
+        &self,
+        sql: &Connections,
+        wanted: &Wanted<impl Fn(&mut QueryBuilder<Postgres>)>,
+    ) -> Result<Vec<Uuid>, DatabaseError> {
+        let for_each = match self {
+            // Only a phone number needs several queries, and few orders have it.
+            Self::Words(queries, _) if queries.len() > 1 => return Ok(Vec::new()),
+            Self::Words(..) => GLANCE_AT_WORDS,
+            Self::Tag(_) => GLANCE_AT_TAGS,
+        };
+        let order = wanted.order();
+        let orders = wanted.orders;
+        let read = orders * for_each;
+        let mut query = QueryBuilder::<Postgres>::new("select id from (select * from shop_order ");
+        query.push(format_args!("{order} limit {read}) shop_order where ("));
+        self.push(&mut query);
+        query.push(")");
+        (wanted.conditions)(&mut query);
+        query.push(format_args!(" {order} limit {orders}"));
+        within(async {
+            let found = query.build_query_scalar::<Uuid>();
+            found.persistent(false).fetch_all(sql).await
+        })
+        .await
     }
 
     /// Sorts what the index finds, up to `most` orders. Returns their number, and the page.
