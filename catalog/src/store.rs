@@ -12,7 +12,7 @@ use uuid::Uuid;
 use crate::{
     draft::{Draft, category_path},
     in_advance, price_history, rules,
-    staff_search::Wanted,
+    staff_search::{HEAD_START, Wanted},
 };
 
 /// The kind of products in the audit log.
@@ -475,22 +475,22 @@ pub(crate) async fn read(
     }))
 }
 
-/// A page of products, the newest first. `wanted` asks for one more than `limit`.
+/// A page of products, by their rank. `wanted` asks for one more than `limit`.
 pub(crate) async fn list(
     pool: &PgPool,
     wanted: &Wanted<'_>,
     limit: u32,
 ) -> Result<Page<AdminListItem>, sqlx::Error> {
-    let find = "select id, version, updated_at, number, state, owner, handle, left(content ->> 'title', 500) as title, left(content ->> 'category', 500) as category,
+    let find = "select id, version, updated_at, rank, state, owner, handle, left(content ->> 'title', 500) as title, left(content ->> 'category', 500) as category,
              content -> 'images' -> 0 as image, jsonb_array_length(content -> 'variants')::bigint as variants
-         from product where number = any($1) order by number desc";
-    let numbers = wanted.numbers(pool).await?;
-    let mut rows = sqlx::query(find).bind(numbers).fetch_all(pool).await?;
+         from unnest($1::bigint[]) ranks (rank) join product on number = rank % $2 order by rank desc";
+    let find = sqlx::query(find).bind(wanted.ranks(pool).await?);
+    let mut rows = find.bind(HEAD_START).fetch_all(pool).await?;
     let has_more = rows.len() > limit as usize;
     rows.truncate(limit as usize);
     let last = rows
         .last()
-        .map(|row| row.try_get::<i64, _>("number"))
+        .map(|row| row.try_get::<i64, _>("rank"))
         .transpose()?;
     let items = rows.iter().map(list_item).collect::<Result<_, _>>()?;
     Ok(Page {

@@ -54,7 +54,8 @@ const MAX_BODY_BYTES: usize = 1024 * 1024;
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct ListQuery {
-    /// Words, or their beginnings, of the title, handle, vendor or a SKU.
+    /// Words, or their beginnings, of the title, handle, vendor or a SKU. Products with exactly this
+    /// SKU come first.
     q: Option<String>,
     state: Option<ProductState>,
     /// Only the products of this seller. A seller always gets its own ones.

@@ -16,7 +16,7 @@ use crate::{
     draft::DraftVariant,
     rules,
     seller::goods,
-    staff_search::{Wanted, words},
+    staff_search::{HEAD_START, Wanted, spellings, words},
 };
 
 /// Longest search text, in characters.
@@ -30,7 +30,8 @@ const MAX_SKUS: usize = 100;
 #[into_params(parameter_in = Query)]
 pub(super) struct VariantQuery {
     /// Words, or their beginnings, of the product's title, handle, vendor or SKUs. If they fit
-    /// some variants of a product, the list leaves out its others.
+    /// some variants of a product, the list leaves out its others. Variants with exactly this SKU
+    /// come first.
     q: Option<String>,
     state: Option<ProductState>,
     /// Only the products of this seller. A seller always gets its own ones.
@@ -72,10 +73,10 @@ pub(super) fn search(typed: Option<String>) -> Result<Option<String>, ProblemRes
     Ok(typed.map(|q| clean::line(&q)))
 }
 
-/// The number of a product, and the position of its variant.
+/// The rank of a product, and the position of its variant.
 fn parse_cursor(cursor: &str) -> Option<(i64, i64)> {
-    let (number, position) = cursor.split_once('.')?;
-    Some((number.parse().ok()?, position.parse().ok()?))
+    let (rank, position) = cursor.split_once('.')?;
+    Some((rank.parse().ok()?, position.parse().ok()?))
 }
 
 fn listed(row: &PgRow) -> Result<ListedVariant, sqlx::Error> {
@@ -158,36 +159,41 @@ pub(super) async fn list_variants(
         search: search.as_deref(),
         state: query.state,
         owner: scope.seller().or(query.seller.as_ref()),
-        before: after.map(|(number, _)| number.saturating_add(1)),
+        before: after.map(|(rank, _)| rank.saturating_add(1)),
         needs_variants: true,
         products: limit + 2,
     };
     // A search for one variant, such as a scanned SKU, leaves out the others of its product. Their
-    // words are those of the column `words`, with only their own SKU.
+    // words are those of the column `words`, with only their own SKU. The variant with exactly
+    // this SKU gets a position before all others.
     let find = "with variants as (
-             select id, number, nth, state, title, image, variant,
-                 $5::text is null or to_tsvector('simple', translate(names || ' ' || (variant ->> 'sku'), '-+./@_<&', repeat(' ', 8)))
+             select id, rank, state, title, image, variant,
+                 case when variant ->> 'sku' = any($7) then nth - jsonb_array_length(variants) else nth end as nth,
+                 $5::text is null or variant ->> 'sku' = any($7) or to_tsvector('simple', translate(names || ' ' || (variant ->> 'sku'), '-+./@_<&', repeat(' ', 8)))
                      @@ to_tsquery('simple', $5) as fits
-             from (select id, number, state, left(content ->> 'title', 500) as title, content -> 'images' -> 0 as image, content -> 'variants' as variants,
+             from (select id, rank, state, left(content ->> 'title', 500) as title, content -> 'images' -> 0 as image, content -> 'variants' as variants,
                        left(concat_ws(' ', content ->> 'title', handle, content ->> 'vendor'), 2000) as names
-                   from product where number = any($1) offset 0) product
+                   from unnest($1::bigint[]) ranks (rank) join product on number = rank % $6 offset 0) product
                  cross join jsonb_array_elements(variants) with ordinality as of_product (variant, nth))
          select * from variants
-         where (fits or number not in (select number from variants where fits)) and ($2::bigint is null or number < $2 or nth > $3)
-         order by number desc, nth limit $4 + 1";
+         where (fits or rank not in (select rank from variants where fits)) and ($2::bigint is null or rank < $2 or nth > $3)
+         order by rank desc, nth limit $4 + 1";
+    let skus = wanted.search.map(|typed| spellings(typed, wanted.owner));
     let find = sqlx::query(find)
-        .bind(wanted.numbers(&pool).await.map_err(unavailable)?)
-        .bind(after.map(|(number, _)| number))
+        .bind(wanted.ranks(&pool).await.map_err(unavailable)?)
+        .bind(after.map(|(rank, _)| rank))
         .bind(after.map(|(_, position)| position))
         .bind(i64::from(limit))
-        .bind(search.as_deref().map(words));
+        .bind(search.as_deref().map(words))
+        .bind(HEAD_START)
+        .bind(skus.unwrap_or_default());
     let mut rows = find.fetch_all(&pool).await.map_err(unavailable)?;
     let has_more = rows.len() > limit as usize;
     rows.truncate(limit as usize);
     let place = |row: &PgRow| -> Result<String, sqlx::Error> {
-        let number: i64 = row.try_get("number")?;
+        let rank: i64 = row.try_get("rank")?;
         let position: i64 = row.try_get("nth")?;
-        Ok(format!("{number}.{position}"))
+        Ok(format!("{rank}.{position}"))
     };
     let last = rows.last().filter(|_| has_more).map(place).transpose();
     let items: Result<Vec<ListedVariant>, sqlx::Error> = rows.iter().map(listed).collect();

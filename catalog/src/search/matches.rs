@@ -38,8 +38,8 @@ pub(super) fn find(
     let words = TextQuery::parse(snapshot, text, language);
     let number = by_number(snapshot, text);
     // `501` is a SKU, and the name of other trousers too. `t-shirt` is a word, and a SKU only if no
-    // product has the word.
-    let is_number = text.chars().any(char::is_numeric);
+    // product has the word. No word has the signs of `shirt:blue` or `shirt_blue`.
+    let is_number = text.chars().any(char::is_numeric) || text.contains([':', '_']);
     let mut stages = match cursor {
         Some(cursor) => vec![cursor.stage],
         None => STAGES.to_vec(),

@@ -155,7 +155,7 @@ async fn a_name_in_other_letters_is_found() {
     lamp["category"] = json!("Home > Kitchen");
     let created = staff.create(&lamp).await;
     assert_eq!(created.status(), StatusCode::CREATED);
-    let typed = json!({"skus": ["lamp", "LMAP desk"], "tags": ["sale", "oak, oiled", "sales"], "categories": ["Kitchen", "Kichen"]});
+    let typed = json!({"skus": ["lamp", "LMAP desk", "LAM"], "tags": ["sale", "oak, oiled", "sales"], "categories": ["Kitchen", "Kichen"]});
     let request = staff.request(Method::POST, "/admin/v1/products/names");
     let names: Value = request
         .json(&typed)
@@ -177,6 +177,7 @@ async fn a_name_in_other_letters_is_found() {
         assert_eq!(names[kind][typed]["name"], name, "{typed}: {names}");
     }
     assert_eq!(names["tags"]["sales"]["like"], json!(["Sale"]));
+    assert_eq!(names["skus"]["LAM"]["like"], json!(["LAMP"]));
     let tags = staff.request(Method::GET, "/admin/v1/products/tags");
     let tags: Value = tags.send().await.unwrap().json().await.unwrap();
     assert_eq!(tags["items"], json!(["Sale", "oak, oiled"]));
@@ -248,6 +249,29 @@ async fn variants_are_found_by_words_and_by_skus() {
     assert_eq!(named["items"][0]["variant"], "");
     let wrong = staff.request(Method::GET, &format!("{path}?cursor=x"));
     assert_eq!(wrong.send().await.unwrap().status(), 400);
+
+    // An exact SKU comes before newer products and earlier variants that contain it, on no page twice.
+    let old = json!({"title": "Old", "options": ["Size"], "variants": {"CAP-XL": variant(0, "XL"), "CAP-X": variant(1, "X")}});
+    let new =
+        json!({"title": "New", "options": ["Size"], "variants": {"RED-CAP-X": variant(0, "X")}});
+    for product in [&old, &new] {
+        assert_eq!(staff.create(product).await.status(), StatusCode::CREATED);
+    }
+    for (list, field, expected) in [
+        (path.as_str(), "sku", &["CAP-X", "CAP-XL", "RED-CAP-X"][..]),
+        (PRODUCTS, "title", &["Old", "New"]),
+    ] {
+        let mut found = Vec::new();
+        let mut cursor = Some(String::new());
+        while let Some(after) = cursor {
+            let page = staff.json(&format!("{list}?q=cap-x&limit=1{after}")).await;
+            found.push(page["items"][0][field].clone());
+            assert!(found.len() <= expected.len(), "{found:?}");
+            let next = page["next_cursor"].as_str();
+            cursor = next.map(|next| format!("&cursor={next}"));
+        }
+        assert_eq!(found, expected);
+    }
 }
 
 #[tokio::test]

@@ -289,6 +289,7 @@ async fn a_text_is_a_word_first_and_also_a_sku() {
         "jeans,501 Jeans,90,J-1",
         "other-jeans,501 Jeans black,80,501",
         "bowl,Bowl,5,fc–60",
+        "belt,Belt,5,jeans:black",
     ];
     let (_, server) = titled("en", "", &rows).await;
     for text in ["t-shirt", "T-Shirts", "t shirt", "tshirt"] {
@@ -305,6 +306,7 @@ async fn a_text_is_a_word_first_and_also_a_sku() {
         found(&server, &[("q", "501"), ("sort", "price_desc")]).await,
         ["jeans", "other-jeans"]
     );
+    assert_eq!(found(&server, &[("q", "jeans:black")]).await[0], "belt");
     assert_eq!(found(&server, &[("q", "a-2")]).await, ["two"]);
     assert_eq!(found(&server, &[("q", "ＦＣ-60")]).await, ["bowl"]);
     let cheap = [("q", "501"), ("max_price", "8500")];
