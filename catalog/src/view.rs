@@ -270,6 +270,7 @@ pub(crate) fn quote(
         tags: content.tags.clone(),
         discountable: content.discountable.unwrap_or(true) && !is_money,
         seller: sellers.name_for(content),
+        owner: content.owner.clone(),
         supply: variant.supply,
         no_withdrawal: content.no_withdrawal,
     };

@@ -372,6 +372,10 @@ pub struct PricingAttributes {
     /// The seller, if it is not the shop itself.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub seller: Option<String>,
+    /// The short name of the seller who delivers. The shop's own goods have none, also if an earlier
+    /// version gave them a SKU that begins with `seller:`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub owner: Option<SellerId>,
     #[serde(skip_serializing_if = "Supply::is_counted")]
     pub supply: Supply,
     /// Shoppers have no right to withdraw from the purchase.
@@ -396,6 +400,7 @@ impl Default for PricingAttributes {
             tags,
             discountable: true,
             seller: None,
+            owner: None,
             supply: Supply::Counted,
             no_withdrawal: false,
         }

@@ -62,10 +62,10 @@ pub(super) fn add(
     if others.any(|price| price.currency() != currency) {
         return Err(CartRefusal::OtherCurrency);
     }
-    if let Some(seller) = quote.sku.seller() {
-        let known = lines.iter().filter_map(|line| line.sku.seller());
+    if let Some(seller) = &quote.attributes.owner {
+        let known = lines.iter().filter_map(|line| line.attributes.owner.as_ref());
         let known: BTreeSet<_> = known.collect();
-        if known.len() >= MAX_CART_SELLERS && !known.contains(&seller) {
+        if known.len() >= MAX_CART_SELLERS && !known.contains(seller) {
             return Err(CartRefusal::TooManySellers);
         }
     }
@@ -154,7 +154,10 @@ pub(crate) mod tests {
     pub(crate) fn quote(sku: &str, amount: i64, currency: Currency) -> PriceQuote {
         let unit_price = Money::new(amount, currency);
         let title = format!("Title of {sku}");
-        let attributes = PricingAttributes::default();
+        let attributes = PricingAttributes {
+            owner: Sku::parse(sku).unwrap().seller(),
+            ..PricingAttributes::default()
+        };
         PriceQuote {
             sku: Sku::parse(sku).unwrap(),
             title,

@@ -588,13 +588,22 @@ impl CartRecord {
         Cart {
             id,
             lines,
-            parts: PartGoods::of(sellers),
+            parts: match self.has_goods_of_sellers() {
+                true => PartGoods::of(sellers),
+                false => Vec::new(),
+            },
             discounts: Vec::new(),
             codes: self.codes.clone(),
             gift_cards,
             total: self.total(),
             changes,
         }
+    }
+
+    /// A shop without sellers can have old SKUs that begin with `seller:`. It gets its first seller
+    /// only when they are gone, so the SKUs decide in every other cart.
+    pub(crate) fn has_goods_of_sellers(&self) -> bool {
+        self.lines.iter().any(|line| line.attributes.owner.is_some())
     }
 }
 

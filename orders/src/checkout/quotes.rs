@@ -232,6 +232,7 @@ fn no_quote(error: PricingError, input: &Cart, cart: &CartRecord) -> NoQuote {
 
 /// The lines with their prices and everything that discounts, taxes and shipping depend on.
 pub(crate) fn lines(cart: &CartRecord) -> Vec<Line> {
+    let is_own = !cart.has_goods_of_sellers();
     let line = |line: &CartLine| {
         Some(Line {
             sku: line.sku.clone(),
@@ -243,6 +244,7 @@ pub(crate) fn lines(cart: &CartRecord) -> Vec<Line> {
             tags: line.attributes.tags.clone(),
             discountable: line.attributes.discountable,
             supply: line.attributes.supply,
+            is_own,
         })
     };
     cart.lines.iter().filter_map(line).collect()
@@ -370,5 +372,27 @@ pub(crate) fn shown(
         cost,
         to_pay: priced.to_pay(),
         valid_until: ends_at,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use storefront_types::Currency;
+
+    use super::*;
+    use crate::cart::tests::quote;
+
+    #[test]
+    fn an_old_sku_that_looks_like_that_of_a_seller_sells_as_the_shops_own() {
+        let settings = Arc::new(Settings::default());
+        let mut old = quote("seller:old:1", 500, Currency::EUR);
+        for (owner, parts) in [(old.sku.seller(), 1), (None, 0)] {
+            old.attributes.owner = owner;
+            let mut cart = CartRecord::default();
+            cart.add(&old, 1, 10).unwrap();
+            assert_eq!(cart.shown().parts.len(), parts);
+            let input = arrange(&settings, &cart, None).unwrap();
+            assert_eq!(pricing::quote(&input).unwrap().parts.len(), parts);
+        }
     }
 }

@@ -139,6 +139,9 @@ pub struct Line {
     /// Digital goods need no shipping.
     #[serde(default)]
     pub supply: Supply,
+    /// The catalog says that the shop sells this itself, whatever the SKU says.
+    #[serde(skip)]
+    pub is_own: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -255,12 +258,12 @@ impl Cart {
     /// The sellers of the lines, without the shop.
     pub(super) fn sellers(&self) -> BTreeSet<SellerId> {
         let lines = self.lines.iter();
-        lines.filter_map(|line| line.sku.seller()).collect()
+        lines.filter_map(Line::seller).collect()
     }
 
     /// The seller of a cart with one part.
     pub(super) fn seller(&self) -> Option<SellerId> {
-        self.lines.first()?.sku.seller()
+        self.lines.first()?.seller()
     }
 
     /// Returns whether the shopper gets a parcel, or picks something up.
@@ -270,6 +273,10 @@ impl Cart {
 }
 
 impl Line {
+    fn seller(&self) -> Option<SellerId> {
+        self.sku.seller().filter(|_| !self.is_own)
+    }
+
     /// A gift card is money for a later order. Its tax is due there, and only there does it count
     /// towards free shipping or a discount. Otherwise, the same money would count again and again.
     pub(super) fn is_money(&self) -> bool {
