@@ -91,7 +91,7 @@ pub use visits::{
 pub use way_to_pay::{
     AwaitedPayment, OrderPayment, PayBackCommand, PaymentFee, PaymentOffer, WayToPay,
 };
-pub use withdrawal::{Withdrawal, WithdrawalRequest, WithdrawalRight};
+pub use withdrawal::{Withdrawal, WithdrawalPeriod, WithdrawalRequest, WithdrawalRight};
 
 /// Paths, in the notation of the router. Public at an edge unless they start with `/internal/`.
 pub mod paths {

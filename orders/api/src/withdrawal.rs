@@ -1,6 +1,7 @@
 //! The right to withdraw from the contract (Directive 2011/83/EU, articles 9 to 16).
 
 use serde::{Deserialize, Serialize};
+use storefront_types::SellerId;
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
@@ -18,6 +19,20 @@ pub struct WithdrawalRight {
     )]
     #[schema(value_type = Option<String>, format = DateTime)]
     pub until: Option<OffsetDateTime>,
+    /// Each part of an order is a contract with a period of its own. Has the delivered ones.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub parts: Vec<WithdrawalPeriod>,
+}
+
+/// The end of the period for the goods of one seller, or for those of the shop.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct WithdrawalPeriod {
+    /// Absent for the shop's own goods.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seller: Option<SellerId>,
+    #[serde(with = "time::serde::rfc3339")]
+    #[schema(value_type = String, format = DateTime)]
+    pub until: OffsetDateTime,
 }
 
 /// The shopper withdrew from the contract about these units.

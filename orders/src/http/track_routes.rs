@@ -227,6 +227,7 @@ impl Shop {
             order.withdrawal = Some(WithdrawalRight {
                 lines: order.lines.iter().filter_map(units).collect(),
                 until: None,
+                parts: Vec::new(),
             });
         }
         order
@@ -324,9 +325,12 @@ impl Desk {
         let now = OffsetDateTime::now_utc();
         let units = dossier.life.withdrawable(&excluded, now);
         let lines: Vec<_> = units.into_iter().filter_map(units_of).collect();
+        let mut parts = dossier.life.withdrawal_periods();
+        parts.retain(|part| lines.iter().any(|units| units.sku.seller() == part.seller));
         (!lines.is_empty()).then(|| WithdrawalRight {
             lines,
             until: dossier.life.withdrawal_ends(),
+            parts,
         })
     }
 }

@@ -581,6 +581,7 @@ cart-many-sellers = Wir konnten { $title } nicht hinzufügen, weil Produkte von 
 withdraw-here = Vertrag widerrufen
 withdraw-until = Sie können vor dem { $date } widerrufen.
 withdraw-open = Sie können bis 14 Tage nach der letzten Lieferung widerrufen.
+withdraw-by-part = Für die Artikel jedes Verkäufers können Sie bis 14 Tage nach dessen letzter Lieferung widerrufen.
 withdrawn = Ihr Widerruf ist am { $date } eingegangen. Wir haben Ihnen eine Bestätigung geschickt.
 withdraw-title = Vertrag widerrufen
 withdraw-why = Sie brauchen keinen Grund. Was wir noch nicht verschickt haben, stornieren und erstatten wir. Den Rest senden Sie bitte innerhalb von 14 Tagen zurück, und wir erstatten ihn, sobald er hier ist.

@@ -593,6 +593,7 @@ cart-many-sellers = We could not add { $title }, because your cart has products 
 withdraw-here = Withdraw from contract here
 withdraw-until = You can withdraw before { $date }.
 withdraw-open = You can withdraw until 14 days after the last delivery.
+withdraw-by-part = For the goods of each seller, you can withdraw until 14 days after its last delivery.
 withdrawn = We received your withdrawal on { $date }, and sent you a confirmation.
 withdraw-title = Withdraw from the contract
 withdraw-why = You need no reason. We cancel and refund what we have not sent yet. Please send back the rest within 14 days, and we refund it when it is here.

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use orders_api::Contact;
-use storefront_types::Sku;
+use orders_api::{Contact, WithdrawalPeriod};
+use storefront_types::{SellerId, Sku};
 use time::{Duration, OffsetDateTime, Weekday};
 
 use super::{Life, LifeLine};
@@ -70,6 +70,19 @@ impl Life {
         delivered?.into_iter().max().map(end_of_period)
     }
 
+    /// The periods of the parts that were delivered. Each part is a contract of its own, so a slow
+    /// seller does not lengthen the periods of the others.
+    pub(crate) fn withdrawal_periods(&self) -> Vec<WithdrawalPeriod> {
+        let period = |seller: &Option<SellerId>| {
+            Some(WithdrawalPeriod {
+                until: self.of_part(seller.as_ref())?.withdrawal_ends()?,
+                seller: seller.clone(),
+            })
+        };
+        let parts = self.parts.iter();
+        parts.filter_map(|part| period(&part.seller)).collect()
+    }
+
     /// Units that the shopper can withdraw from now. `excluded` are goods without this right.
     pub(crate) fn withdrawable(&self, excluded: &BTreeSet<Sku>, now: OffsetDateTime) -> Vec<Units> {
         if self.is_cancelled || self.withdrawal_ends().is_some_and(|end| end <= now) {
@@ -79,10 +92,15 @@ impl Life {
             sku: line.sku.clone(),
             quantity: line.left() + self.returnable(line, true).saturating_sub(line.used),
         };
+        let periods = self.withdrawal_periods();
+        let is_over = |line: &LifeLine| {
+            let mut periods = periods.iter();
+            periods.any(|period| period.until <= now && period.seller == line.sku.seller())
+        };
         let lines = self
             .lines
             .iter()
-            .filter(|line| !excluded.contains(&line.sku));
+            .filter(|line| !excluded.contains(&line.sku) && !is_over(line));
         lines
             .map(units)
             .filter(|units| units.quantity > 0)

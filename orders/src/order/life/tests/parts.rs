@@ -98,3 +98,28 @@ fn the_delivery_goes_back_with_the_last_unit_of_its_part() {
     assert_eq!(carry_out(&mut life, &Command::Cancel), 2_100 + 495);
     assert_eq!(life.status(), OrderStatus::Cancelled);
 }
+
+#[test]
+fn the_withdrawal_period_of_a_part_begins_with_its_own_delivery() {
+    let mut life = with_sellers();
+    let oilmill = sku(SKUS[1]).seller();
+    let ship = Command::Ship {
+        carrier: "DHL".to_owned(),
+        tracking: None,
+        lines: Vec::new(),
+    };
+    carry_out(&mut life, &Command::Allocate { lines: Vec::new() });
+    carry_out(&mut life, &ship.for_seller(oilmill.as_ref()));
+    assert!(life.withdrawal_periods().is_empty());
+    carry_out(&mut life, &Command::Deliver { parcel: 1 });
+    let periods = life.withdrawal_periods();
+    assert_eq!(periods.len(), 1);
+    assert_eq!(periods[0].seller, oilmill);
+    let possible = |at| -> Vec<Sku> {
+        let units = life.withdrawable(&std::collections::BTreeSet::new(), at);
+        units.into_iter().map(|units| units.sku).collect()
+    };
+    let end = periods[0].until;
+    assert_eq!(possible(end - time::Duration::SECOND), SKUS.map(sku));
+    assert_eq!(possible(end), [sku(SKUS[0]), sku(SKUS[2])]);
+}
