@@ -45,6 +45,8 @@ sellers-ends-on = Der letzte Tag des Vertrags ist der { $day }.
 sellers-first-product = Sie haben noch keine Produkte.
 sellers-waits-for-check = <b>{ $name }</b> kann verkaufen, sobald Sie die Identität geprüft haben.
 sellers-all = Alle Verkäufer
+sellers-ship-the-rest = Wartet auf Verkäufer
+sellers-download-products = Herunterladen
 sellers-colleagues-help = Jedes Teammitglied darf alles, was Sie dürfen.
 
 ## Products
@@ -105,6 +107,8 @@ service-seller-short-name = verwenden Sie 2 bis { $most } Kleinbuchstaben, Ziffe
 service-seller-taken = ein anderer Verkäufer hat diesen Kurznamen; wählen Sie einen anderen
 service-seller-too-many = ein Shop hat höchstens 1.000 Verkäufer
 service-seller-reserved = das Produkt „{ $title }“ hat die SKU { $sku }, und SKUs, die mit seller: beginnen, würden einem Verkäufer gehören; geben Sie ihm zuerst eine andere SKU
+service-seller-category = wählen Sie eine Kategorie des Shops; neue legt nur der Shop an
+service-seller-other-category = der Shop hat diese Kategorie nicht, deshalb bekommt das Produkt die übergeordnete oder behält seine bisherige
 service-seller-unknown = der Shop hat keinen solchen Verkäufer
 service-seller-needs-reason = nennen Sie den Grund; der Verkäufer hat ein Recht darauf und erhält ihn per E-Mail
 service-seller-long-reason = verwenden Sie höchstens 2.000 Zeichen

@@ -45,6 +45,8 @@ sellers-ends-on = The last day of the contract is { $day }.
 sellers-first-product = You have no products yet.
 sellers-waits-for-check = <b>{ $name }</b> can sell as soon as you have checked its identity.
 sellers-all = All sellers
+sellers-ship-the-rest = Waits for sellers
+sellers-download-products = Download
 sellers-colleagues-help = Each colleague can do everything that you can.
 
 ## Products
@@ -106,6 +108,8 @@ service-seller-taken = another seller has this short name; choose another one
 service-seller-too-many = a shop has at most 1,000 sellers
 service-seller-reserved = the product "{ $title }" has the SKU { $sku }, and SKUs that begin with seller: would belong to a seller; give it another SKU first
 service-seller-unknown = the shop has no such seller
+service-seller-category = choose one of the shop's categories; only the shop adds new ones
+service-seller-other-category = the shop has no such category, so the product gets the one above it or keeps its own
 service-seller-needs-reason = give the reason; the seller has a right to it, and receives it by e-mail
 service-seller-long-reason = use at most 2,000 characters
 service-seller-no-date = only the end of a contract has a date

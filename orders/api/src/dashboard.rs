@@ -32,6 +32,9 @@ pub struct OrderSummary {
     /// The goods leave after a bank transfer, which has not come yet.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub waits_for_transfer: bool,
+    /// Only sellers have something left to ship.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub waits_for_sellers: bool,
 }
 
 /// Somebody who ordered, with the latest order. One row of `GET /admin/v1/buyers`.
@@ -97,7 +100,8 @@ pub struct SalesOfHour {
 /// `GET /admin/v1/tasks`: work that waits for staff. Counts stop at 1,001.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Tasks {
-    /// Orders that can leave now. Those that wait for a bank transfer do not count.
+    /// Orders that can leave now. Those that wait for a bank transfer, or only for sellers, do not
+    /// count.
     pub to_ship: u64,
     #[serde(default, with = "time::serde::rfc3339::option")]
     #[schema(value_type = Option<String>, format = DateTime)]

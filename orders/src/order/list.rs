@@ -21,6 +21,10 @@ const OPEN_RETURNS: &str = "select order_id from open_return where at > now() - 
 /// Whether goods wait for a bank transfer. The column with the id of the order, and `)`, follow.
 pub(super) const WAITS: &str = "exists (select from awaited_payment where way = 'bank_transfer' and missing > 0 and order_id = ";
 
+/// Whether only sellers have something to ship. It continues like [`WAITS`].
+const WAITS_FOR_SELLERS: &str =
+    "exists (select from seller_part where due_at is not null and not shop_ships and order_id = ";
+
 /// Which orders to list. An empty filter lists all of them.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct OrderFilter {
@@ -41,7 +45,9 @@ fn query(filter: &OrderFilter, sifted: Option<&[Uuid]>, limit: u32) -> QueryBuil
     let mut query = QueryBuilder::new("select o.*, items.units, items.title, ");
     query
         .push(WAITS)
-        .push("o.id) as waits from (select * from (");
+        .push("o.id) as waits, ")
+        .push(WAITS_FOR_SELLERS)
+        .push("o.id) as waits_for_sellers from (select * from (");
     // PostgreSQL chooses the right index for a single status whose name it knows, but not for a
     // list of them.
     let is_one_part = filter.statuses.is_empty() || sifted.is_some();
@@ -146,6 +152,7 @@ fn summary(row: &PgRow) -> Result<OrderSummary, sqlx::Error> {
         placed_at: row.try_get("placed_at")?,
         tags: row.try_get("tags")?,
         waits_for_transfer: row.try_get("waits")?,
+        waits_for_sellers: row.try_get("waits_for_sellers")?,
     })
 }
 
@@ -218,6 +225,8 @@ impl LifeStore {
         counts
             .push("('placed', 'paid', 'allocated', 'partly_shipped') and not ")
             .push(WAITS)
+            .push("shop_order.id) and not ")
+            .push(WAITS_FOR_SELLERS)
             .push("shop_order.id) limit ")
             .push_bind(MAX_COUNT)
             .push(") x) as to_ship, ");
@@ -230,7 +239,9 @@ impl LifeStore {
             .push(" limit ");
         counts
             .push_bind(MAX_COUNT)
-            .push(") x) as returns, (select min(placed_at) from shop_order where status = 'paid') as oldest, ");
+            .push(") x) as returns, (select placed_at from shop_order where status = 'paid' and not ")
+            .push(WAITS_FOR_SELLERS)
+            .push("shop_order.id) order by placed_at limit 1) as oldest, ");
         counts
             .push("(select count(*) from (select from reorder_point where available < units limit ")
             .push_bind(MAX_COUNT);

@@ -16,8 +16,8 @@ use crate::database::{DatabaseError, within};
 macro_rules! insert {
     ($on_conflict:literal) => {
         concat!(
-            "insert into seller_part (order_id, seller, name, number, placed_at, status, total, units, title, due_at, expects_return)
-             values ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11) on conflict (order_id, seller) do ",
+            "insert into seller_part (order_id, seller, name, number, placed_at, status, total, units, title, due_at, expects_return, shop_ships)
+             values ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12) on conflict (order_id, seller) do ",
             $on_conflict
         )
     };
@@ -34,7 +34,7 @@ pub(super) async fn follow(sql: &mut PgConnection, order: &Dossier) -> sqlx::Res
     if order.life.parts.is_empty() {
         return Ok(());
     }
-    let upsert = insert!("update set status = $6, due_at = $10, expects_return = $11");
+    let upsert = insert!("update set status = $6, due_at = $10, expects_return = $11, shop_ships = $12");
     write(sql, order, upsert).await
 }
 
@@ -44,6 +44,8 @@ async fn write(
     statement: &'static str,
 ) -> sqlx::Result<()> {
     let order = dossier.order();
+    let mut parts = order.cost.parts.iter();
+    let shop_ships = parts.any(|part| part.goods.seller.is_none() && part.due_at.is_some());
     for part in &order.cost.parts {
         let Some(seller) = &part.goods.seller else {
             continue;
@@ -68,6 +70,7 @@ async fn write(
             .bind(title)
             .bind(part.due_at)
             .bind(expects_return)
+            .bind(shop_ships)
             .execute(&mut *sql)
             .await?;
     }
@@ -114,7 +117,7 @@ impl LifeStore {
         );
         query
             .push(WAITS)
-            .push("o.id) as waits from seller_part part join shop_order o on o.id = part.order_id where part.seller = ")
+            .push("o.id) as waits, false as waits_for_sellers from seller_part part join shop_order o on o.id = part.order_id where part.seller = ")
             .push_bind(seller.to_string());
         if !filter.statuses.is_empty() {
             let statuses = filter.statuses.iter();

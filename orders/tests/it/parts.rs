@@ -341,6 +341,17 @@ async fn the_owner_cancels_a_late_part_and_sellers_keep_to_their_stock_and_setti
         .await;
     market.has_given_back(&id, &[1_000, 5_000]).await;
 
+    // After the lamp, only the potter has work.
+    assert_eq!(market.get(OWNER, "tasks").await["to_ship"], 1);
+    let lamp = json!({"lines": [{"sku": "LAMP", "quantity": 1}]});
+    market.done(OWNER, &cancel, lamp).await;
+    let tasks = market.get(OWNER, "tasks").await;
+    assert_eq!(tasks["to_ship"], 0);
+    assert_eq!(tasks["oldest_to_ship"], Value::Null);
+    assert_eq!(market.get("potter", "tasks").await["to_ship"], 1);
+    let listed = market.get(OWNER, "orders").await;
+    assert_eq!(listed["items"][0]["waits_for_sellers"], true);
+
     let stock = market.get("oilmill", "stock").await;
     assert_eq!(each(&stock["items"], "/sku"), json!([OIL]));
     assert_eq!(stock["locations"], json!(["oilmill"]));
