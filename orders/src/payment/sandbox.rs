@@ -54,6 +54,10 @@ pub struct SandboxArgs {
     /// days
     #[arg(long, default_value_t = 7 * 24 * 60 * 60)]
     pub authorisation_s: u32,
+    /// Make the money of a payment available for transfers this many seconds after its capture.
+    /// Stripe needs up to 7 days in the EU
+    #[arg(long, env = "PAYMENT_PENDING_S", default_value_t = 7 * 24 * 60 * 60)]
+    pub pending_s: u32,
 }
 
 /// Serves until `shutdown`.
@@ -78,6 +82,7 @@ pub async fn serve_sandbox(
         key_lifetime_s: args.key_lifetime_s,
         search_delay_s: args.search_delay_s,
         authorisation_s: args.authorisation_s,
+        pending_s: args.pending_s,
     };
     let store = Shared::new(Store::open(args.file.as_deref(), times, webhooks)?.into());
     let clock = tokio::spawn(advance(store.clone()));

@@ -240,9 +240,10 @@ fn change(store: &mut Store, intent: Value, from: &[&str], to: &str) -> Response
 
 async fn capture(State(store): State<Shared>, Path(id): Path<String>) -> Response {
     let mut store = store.lock().await;
-    let Some(intent) = store.get(&id) else {
+    let Some(mut intent) = store.get(&id) else {
         return store.respond(Reply::missing("intent"));
     };
+    intent["captured_at"] = json!(now());
     let is_lost =
         has_status(&intent, &["requires_capture"]) && was_paid_with(&intent, Outcome::CaptureLost);
     let response = change(&mut store, intent, &["requires_capture"], "succeeded");

@@ -70,7 +70,10 @@ const fn refunded(id: &'static str, refunding: Refunding) -> Card {
     }
 }
 
-pub(super) const CARDS: [Card; 16] = [
+/// Its money is available for transfers at once.
+pub(super) const BYPASS_PENDING: &str = "pm_card_bypassPending";
+
+pub(super) const CARDS: [Card; 17] = [
     card(
         "pm_card_visa",
         Outcome::Approved,
@@ -96,6 +99,7 @@ pub(super) const CARDS: [Card; 16] = [
         Outcome::Timeout,
         "The page never answers",
     ),
+    card(BYPASS_PENDING, Outcome::Approved, ""),
     card("pm_card_pending", Outcome::Pending, ""),
     card("pm_card_fails", Outcome::Fails, ""),
     card("pm_card_silent", Outcome::Silent, ""),

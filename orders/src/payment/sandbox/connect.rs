@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 use super::{
     amounts,
     api::{amount, base_url, break_off, nested, retrieve},
+    cards::BYPASS_PENDING,
     pages::{Choice, Page, go, gone},
     store::{Form, REPLAYED, Reply, Shared, Store, new_id, now},
 };
@@ -195,7 +196,8 @@ async fn sign_up(
     go(&mut store, vec![account, link], &shop)
 }
 
-/// The shop's money: captured payments without fees, refunds and transfers.
+/// The shop's money: captured payments that are no longer pending, without fees, refunds and
+/// transfers. <https://docs.stripe.com/payments/balances>
 fn available(store: &Store, currency: &str) -> i64 {
     let sum = |kind: &str, worth: &dyn Fn(&Value) -> Option<i64>| -> i64 {
         let objects = store
@@ -204,9 +206,11 @@ fn available(store: &Store, currency: &str) -> i64 {
         objects.filter_map(worth).sum()
     };
     let paid = sum("pi_", &|intent| {
+        let is_pending = intent["captured_at"].as_i64() > Some(store.available_until())
+            && intent["payment_method"] != BYPASS_PENDING;
         let received = intent["amount_received"]
             .as_i64()
-            .filter(|received| *received > 0)?;
+            .filter(|received| *received > 0 && !is_pending)?;
         Some(received - received * FEE_PER_MILLE / 1_000 - FIXED_FEE)
     });
     let refunded = sum("re_", &|refund| {

@@ -124,7 +124,8 @@ fn shared(kind: &str) -> Value {
 }
 
 /// Members that this provider needs, and Stripe's objects lack.
-const OWN: [&str; 5] = [
+const OWN: [&str; 6] = [
+    "captured_at",
     "is_settled",
     "loses_answers",
     "next_at",

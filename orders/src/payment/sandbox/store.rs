@@ -107,6 +107,7 @@ pub(super) struct Times {
     pub(super) key_lifetime_s: u32,
     pub(super) search_delay_s: u32,
     pub(super) authorisation_s: u32,
+    pub(super) pending_s: u32,
 }
 
 pub(super) struct Store {
@@ -263,6 +264,11 @@ impl Store {
     /// Returns the time of the newest payment that the search finds.
     pub(super) fn searchable_until(&self) -> i64 {
         now() - i64::from(self.times.search_delay_s)
+    }
+
+    /// Returns the time of the newest capture whose money is available.
+    pub(super) fn available_until(&self) -> i64 {
+        now() - i64::from(self.times.pending_s)
     }
 
     pub(super) fn get(&self, id: &str) -> Option<Value> {

@@ -178,11 +178,15 @@ impl Books {
         shopper
     }
 
-    /// Buys the cart, and returns the id of the paid order.
+    /// Buys the cart, and returns the id of the paid order. Its money is available at once.
     pub(super) async fn check_out(&self, shopper: &Shopper) -> String {
+        self.pay_with(shopper, "pm_card_bypassPending").await
+    }
+
+    pub(super) async fn pay_with(&self, shopper: &Shopper, card: &str) -> String {
         let wanted = json!({"delivery_address": {"country": "DE"}});
         let (_, quote) = answer(shopper.post("/v1/checkout/quote", &wanted)).await;
-        let wanted = json!({"quote_id": quote["quote_id"], "payment_method": "pm_card_visa"});
+        let wanted = json!({"quote_id": quote["quote_id"], "payment_method": card});
         let bought = answer(shopper.checkout(wanted)).await;
         let id = order_of(&bought).to_owned();
         eventually("the payment", async || {

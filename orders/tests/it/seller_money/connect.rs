@@ -183,19 +183,9 @@ async fn only_an_approved_account_gets_money_and_only_once() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_crash_too_little_money_and_a_wrong_account_lose_nothing() {
     let mut books = open().await;
-    let order = books.buy(&[(OIL, 1), (CUP, 1)]).await;
-    // The owner has refunded most of the payment on Stripe's pages.
-    let payment = books
-        .shop
-        .provider
-        .payments(&books.shop.running, &order)
-        .await[0]["id"]
-        .clone();
-    books
-        .shop
-        .provider
-        .refund(&books.shop.running, payment.as_str().unwrap(), 2_000)
-        .await;
+    // The money of a usual card is pending for some days.
+    let shopper = books.shopper(&[(OIL, 1), (CUP, 1)]).await;
+    let order = books.pay_with(&shopper, "pm_card_visa").await;
     books.ship("oilmill", &order).await;
     sign_up(&books, "oilmill", "approve").await;
     let failed = payout(&books, "oilmill", "failed").await;

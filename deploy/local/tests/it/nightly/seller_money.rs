@@ -245,7 +245,7 @@ async fn buy(owner: &Owner<'_>, api: &Api, shopper: &str) -> String {
         .await;
     }
     let address = json!({"name": "Ada", "line1": "1 Main St", "city": "Berlin", "postal_code": "10115", "country": "DE"});
-    let wanted = json!({"delivery_address": address, "payment_method": "pm_card_visa"});
+    let wanted = json!({"delivery_address": address, "payment_method": "pm_card_bypassPending"});
     let key = Uuid::new_v4().to_string();
     let bought = eventually("a checkout", async || {
         let checkout = api.post(0, "/v1/orders/checkout", shopper, &wanted);
