@@ -73,7 +73,7 @@ pub(crate) async fn file(
     .await
 }
 
-/// Sends a file of `orders` to be saved under a name, or shows why there is none.
+/// Sends a file of a service to be saved under a name, or shows why there is none.
 pub(crate) async fn attachment(
     services: &Services,
     context: &CallContext,

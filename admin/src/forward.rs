@@ -54,8 +54,12 @@ const KEEP_TOKEN: Duration = Duration::from_secs(540);
 /// Sessions and API keys whose tokens are remembered.
 const REMEMBERED: usize = 10_000;
 
+/// The catalog sends it with the profile of a shop that has sellers.
+pub(crate) const HAS_SELLERS: &str = "has-sellers";
+
 /// Headers that services and clients may see.
-const FORWARDED: [HeaderName; 9] = [
+const FORWARDED: [HeaderName; 10] = [
+    HeaderName::from_static(HAS_SELLERS),
     header::USER_AGENT,
     HeaderName::from_static(ADDRESS_HEADER),
     header::CONTENT_TYPE,
@@ -217,7 +221,7 @@ impl Services {
         }
     }
 
-    /// Begins to receive a long file of `orders`.
+    /// Begins to receive a long file.
     pub(crate) async fn download(
         &self,
         context: &CallContext,
@@ -229,11 +233,11 @@ impl Services {
             .header(header::AUTHORIZATION, format!("Bearer {token}"))
             .body(Bytes::new())
             .map_err(|_| Problem::new(ProblemType::NotFound))?;
-        self.orders
+        self.owner_of(path)
             .download(context, &request)
             .await
             .map_err(|error| {
-                tracing::info!(%error, "orders sends no file");
+                tracing::info!(%error, "a service sends no file");
                 let detail = "no instance of the service answers; try again in a few seconds";
                 Problem::new(ProblemType::Unavailable).detail(detail).into()
             })

@@ -1,4 +1,5 @@
-//! The files about the money of sellers. They pass through while `orders` writes them.
+//! The files about the money and the products of sellers. They pass through while a service writes
+//! them.
 
 use std::sync::Arc;
 
@@ -17,6 +18,7 @@ use crate::{accounting::attachment, export::language, forward::Services, session
 pub(crate) const BANK_FILE: &str = "/bank-files/{id}";
 pub(crate) const OF_MONTH: &str = "/balances/{id}/{month}/{file}";
 pub(crate) const INCOME: &str = "/seller-income.csv";
+pub(crate) const PRODUCTS: &str = "/sellers/{id}/products.csv";
 
 #[derive(Deserialize)]
 pub(crate) struct Year {
@@ -28,7 +30,7 @@ fn encoded(text: &str) -> String {
     utf8_percent_encode(text, NON_ALPHANUMERIC).to_string()
 }
 
-/// `orders` checks the permission, and refuses a seller the files of others.
+/// The service checks the permission, and refuses a seller the files of others.
 async fn send(
     services: &Services,
     context: &CallContext,
@@ -109,4 +111,16 @@ pub(crate) async fn income(
         &format!("seller-income-{year}.csv"),
     )
     .await
+}
+
+pub(crate) async fn products(
+    State(services): State<Arc<Services>>,
+    Context(context): Context,
+    Path(seller): Path<String>,
+    headers: HeaderMap,
+) -> Response {
+    let language = language(&headers);
+    let path = format!("sellers/{}/products?language={language}", encoded(&seller));
+    let name = format!("{seller}-products.csv");
+    send(&services, &context, &headers, &path, &name).await
 }

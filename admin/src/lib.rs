@@ -83,6 +83,7 @@ pub async fn run(
         .route(ledger::BANK_FILE, get(ledger::bank_file))
         .route(ledger::OF_MONTH, get(ledger::of_month))
         .route(ledger::INCOME, get(ledger::income))
+        .route(ledger::PRODUCTS, get(ledger::products))
         .route("/operations/drills/{name}", get(pages::drill))
         .route("/images/{name}", get(pages::picture))
         .route("/sign-in", get(pages::sign_in))

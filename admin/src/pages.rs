@@ -15,7 +15,7 @@ use axum::{
     response::{Html, IntoResponse, Redirect, Response},
 };
 use bytes::Bytes;
-use futures_util::future::join_all;
+use futures_util::{FutureExt, future::join_all};
 use http::{HeaderMap, Method, StatusCode, Uri, header};
 use minijinja::{Environment, Value, context, value::Serde};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
@@ -29,7 +29,7 @@ use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 
 use crate::{
     chart, cookie, discount,
-    forward::{Call, Services},
+    forward::{Call, HAS_SELLERS, Services},
     goods,
     period::{self, Days},
     picking::{self, Place},
@@ -109,8 +109,11 @@ const DISCOUNT: &str = "/discounts/{id}";
 
 const STAFF: (&str, &str) = ("colleagues", "staff");
 const SELLERS: (&str, &str) = ("sellers", "sellers");
-/// Says whether the shop has sellers. A seller gets its own record. Every page shows it.
-const FIRST_SELLER: (&str, &str) = ("first_seller", "sellers?limit=1");
+const LATE_PARTS: (&str, &str) = ("late", "late-parts");
+/// A shop without sellers sends none of these requests.
+const ABOUT_SELLERS: [(&str, &str); 2] = [SELLERS, LATE_PARTS];
+/// The record of the seller who has signed in. Each of its pages shows the name.
+const OWN_SELLER: (&str, &str) = ("own_record", "sellers?limit=1");
 const MARKETS: (&str, &str) = ("markets", "markets?limit=200");
 const CATEGORIES: (&str, &str) = ("categories", "categories");
 /// Its answer has the locations of the whole stock.
@@ -139,7 +142,7 @@ pub(crate) const ALL: &[Page] = &[
             ("webhooks", "webhooks"),
             ("newest", "products?limit=1"),
             SELLERS,
-            ("late", "late-parts"),
+            LATE_PARTS,
             BUSY,
             UNDELIVERED,
         ],
@@ -618,6 +621,9 @@ impl Reader<'_> {
             .and_then(|etag| etag.to_str().ok()?.trim_matches('"').parse::<i64>().ok());
         if let (Json::Object(fields), Some(version)) = (&mut body, version) {
             fields.insert("version".to_owned(), version.into());
+            if answer.headers.contains_key(HAS_SELLERS) {
+                fields.insert("has_sellers".to_owned(), true.into());
+            }
         }
         Ok((answer.status, body))
     }
@@ -890,19 +896,34 @@ pub(crate) async fn show(
     let parts = join_all(
         page.parts
             .iter()
-            .chain([&WORK, &FIRST_SELLER])
+            .filter(|part| !ABOUT_SELLERS.contains(part))
+            .chain([&WORK])
+            .chain(reader.staff.seller.as_ref().map(|_| &OWN_SELLER))
             .map(|(name, path)| async { (*name, reader.part(path).await) }),
     );
+    let shop = async {
+        let shop = reader.part("shop").await;
+        let has_sellers = reader.staff.seller.is_some()
+            || shop.as_ref().is_some_and(|shop| shop["has_sellers"] == true);
+        let mut requests = Vec::new();
+        for part in page.parts {
+            if has_sellers && ABOUT_SELLERS.contains(part) {
+                let (name, path) = *part;
+                requests.push(reader.part(path).map(move |answer| (name, answer)));
+            }
+        }
+        (shop, has_sellers, join_all(requests).await)
+    };
     let operations = async {
         match page.path {
             "/operations" => Some(services.operations.read(&context).await),
             _ => None,
         }
     };
-    let (main, parts, shop, business, operations) = tokio::join!(
+    let (main, parts, (shop, has_sellers, about_sellers), business, operations) = tokio::join!(
         main,
         parts,
-        reader.part("shop"),
+        shop,
         reader.part("business"),
         operations
     );
@@ -930,7 +951,7 @@ pub(crate) async fn show(
         PACKING_SLIPS => reader.picking(&main).await,
         _ => None,
     };
-    let mut parts: BTreeMap<_, _> = parts.into_iter().collect();
+    let mut parts: BTreeMap<_, _> = parts.into_iter().chain(about_sellers).collect();
     if [PRODUCT, PRODUCT_TABLE, STOCK].contains(&page.path) {
         parts.extend(reader.goods(page.path, &main).await);
     }
@@ -977,8 +998,6 @@ pub(crate) async fn show(
         .iter()
         .find(|(name, _)| *name == "id")
         .map(|(_, id)| id.to_owned());
-    let first_seller = parts.get(FIRST_SELLER.0).and_then(Option::as_ref);
-    let has_sellers = first_seller.is_some_and(|first| first["items"][0].is_object());
     // The forms of a shop without sellers have no permissions for them.
     let mut grantable = reader.staff.all_permissions();
     grantable.retain(|permission| {

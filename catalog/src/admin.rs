@@ -9,6 +9,7 @@ mod names;
 mod picture_copies;
 mod routes;
 mod search_settings;
+mod seller_products;
 mod sellers;
 mod shop;
 mod variants;

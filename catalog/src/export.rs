@@ -14,8 +14,8 @@ use futures_util::TryStreamExt;
 use inventory_api::InventoryClient;
 use sqlx::{Row, types::Json};
 use storefront_service::{background_context, command_output};
-use storefront_types::{Money, Sku};
-use texts::spreadsheet;
+use storefront_types::{Currency, Money, Sku};
+use texts::spreadsheet::{self, Dialect};
 
 pub(crate) use google::feed_part;
 
@@ -90,12 +90,10 @@ pub(crate) async fn run(args: ExportArgs) -> anyhow::Result<u8> {
         ExportFormat::Shopify => {
             let usual = store::usual_currency(&pool).await;
             let usual = usual.context("PostgreSQL does not answer")?.parse()?;
-            Box::new(shopify::Writer::new(
-                out,
-                usual,
-                args.excel,
-                args.seller.is_some(),
-            )?)
+            let dialect = args.excel.then(|| Dialect::of("en"));
+            let mut writer = shopify::Writer::new(out, usual, dialect, args.seller.is_some());
+            writer.add_header()?;
+            Box::new(writer)
         }
         ExportFormat::Google => {
             let rules = price_rules::read(&mut *pool.acquire().await?).await?;
@@ -112,6 +110,30 @@ pub(crate) async fn run(args: ExportArgs) -> anyhow::Result<u8> {
     }
     writer.finish()?;
     Ok(0)
+}
+
+/// Writes products of a seller for a spreadsheet, without their stock. `is_first`: they begin the
+/// file.
+pub(crate) fn sheet_of_seller<'a>(
+    products: impl Iterator<Item = &'a Draft>,
+    usual: Currency,
+    dialect: Dialect,
+    is_first: bool,
+) -> anyhow::Result<Vec<u8>> {
+    let mut out = Vec::new();
+    if is_first {
+        out.extend_from_slice(spreadsheet::MARK);
+    }
+    let mut writer = shopify::Writer::new(&mut out, usual, Some(dialect), true);
+    if is_first {
+        writer.add_header()?;
+    }
+    for product in products {
+        writer.add(product, None)?;
+    }
+    writer.finish()?;
+    drop(writer);
+    Ok(out)
 }
 
 /// Writes one format.

@@ -21,6 +21,7 @@ async fn a_seller_has_its_own_menu_and_types_skus_without_their_beginning() {
     let shop = Shop::start(&[
         ("POST token", 200, token),
         ("GET sellers", 200, json!({"items": [mill()]})),
+        ("GET sellers/oilmill/products", 200, json!("Handle")),
         ("POST products", 201, oil.clone()),
         ("GET products/7", 200, oil),
     ])
@@ -44,6 +45,9 @@ async fn a_seller_has_its_own_menu_and_types_skus_without_their_beginning() {
     let counted = shop.got("POST stock/counts").unwrap();
     assert_eq!(counted["on_hand"], json!({"seller:oilmill:OIL": 5}));
     assert!(shop.open("/products/7").await.html.contains(">OIL</a>"));
+    let file = "/sellers/oilmill/products.csv";
+    assert!(shop.open("/products").await.html.contains(file));
+    assert_eq!(shop.open(file).await.html, "\"Handle\"");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -85,5 +89,8 @@ async fn a_shop_without_sellers_has_no_field_for_them() {
         ] {
             assert!(!page.contains(field), "{path} has {field}");
         }
+    }
+    for request in ["GET sellers", "GET late-parts"] {
+        assert_eq!(shop.got(request), None, "{request}");
     }
 }

@@ -105,6 +105,7 @@ pub mod paths {
         pub const SELLER: &str = "/admin/v1/sellers/{id}";
         pub const SELLER_DECISIONS: &str = "/admin/v1/sellers/{id}/decisions";
         pub const SELLER_CHECK: &str = "/admin/v1/sellers/{id}/identity-check";
+        pub const SELLER_PRODUCTS: &str = "/admin/v1/sellers/{id}/products";
         pub const SELLER_RULES: &str = "/admin/v1/seller-rules";
         pub const AUDIT: &str = "/admin/v1/audit";
     }

@@ -20,7 +20,7 @@ use super::{
 use crate::{
     answer::{Answer, unavailable},
     draft::Draft,
-    seller::goods,
+    seller::{Categories, goods},
     store::{self, Conflict, PRODUCT as KIND, Saved},
 };
 
@@ -40,11 +40,23 @@ pub(super) async fn find(
     Ok(saved.ok_or(ProblemType::NotFound)?)
 }
 
+/// Writes the category as the shop does. Only the shop's own products can bring a new one.
+async fn categorize(sql: &mut PgConnection, product: &mut Draft) -> Result<(), ProblemResponse> {
+    let written = categories::write_as_known(sql, &mut product.category).await;
+    written.map_err(unavailable)?;
+    if product.owner.is_some()
+        && let Some(path) = product.category.as_ref().filter(|path| !path.is_empty())
+        && Categories::read(sql).await.map_err(unavailable)?.find(path).is_none()
+    {
+        let reason = "choose one of the shop's categories; only the shop adds new ones";
+        return Err(invalid("category", reason));
+    }
+    Ok(())
+}
+
 /// Stores a new product, and commits the SQL transaction.
 pub(super) async fn created(mut sql: PgTransaction<'_>, mut product: Draft) -> Answer {
-    categories::write_as_known(&mut sql, &mut product.category)
-        .await
-        .map_err(unavailable)?;
+    categorize(&mut sql, &mut product).await?;
     let (id, conflict) = store::create(&mut sql, &product)
         .await
         .map_err(not_written)?;
@@ -79,9 +91,7 @@ pub(super) async fn patched(
     let before = content(current.clone())?;
     let mut product = draft(merged(before.clone(), patch)?, Some(&current))?;
     if product.category != current.category {
-        categories::write_as_known(&mut sql, &mut product.category)
-            .await
-            .map_err(unavailable)?;
+        categorize(&mut sql, &mut product).await?;
     }
     refuse_conflict(
         &store::replace(&mut sql, id, &current, &product)

@@ -35,7 +35,7 @@ use super::{
     },
     copies,
     fields::draft,
-    names, picture_copies, search_settings, sellers, shop, variants,
+    names, picture_copies, search_settings, seller_products, sellers, shop, variants,
 };
 use crate::{
     answer::{Answer, OutdatedVersion, unavailable},
@@ -109,6 +109,7 @@ fn documented() -> OpenApiRouter<StaffApi> {
         .routes(routes!(sellers::list, sellers::create))
         .routes(routes!(sellers::show, sellers::change))
         .routes(routes!(sellers::decide))
+        .routes(routes!(seller_products::download_products))
         .routes(routes!(sellers::confirm_identity))
         .routes(routes!(sellers::rules, sellers::set_rules))
         .routes(routes!(audit_log))

@@ -7,7 +7,7 @@ use axum::{body::Bytes, extract::State, response::Response};
 use catalog_api::{
     Block, BlockKind, OwnPage, ShopProfile, Texts, UploadedPicture, paths::admin as paths,
 };
-use http::{HeaderMap, StatusCode};
+use http::{HeaderMap, HeaderValue, StatusCode};
 use serde_json::Value;
 use sqlx::PgPool;
 use storefront_service::{
@@ -24,6 +24,7 @@ use crate::{
     database,
     picture::Pictures,
     rules::is_line,
+    seller,
     store::SHOP,
 };
 
@@ -43,14 +44,20 @@ const MAX_PARTS: usize = 6;
 /// Characters of a text in a block. Longer ones have a page of their own.
 const MAX_BLOCK_TEXT: usize = 2_000;
 
-/// Returns the shop's name, look, languages and own pages.
+/// Returns the shop's name, look, languages and own pages. A shop with sellers also sends the header
+/// `Has-Sellers: true`.
 #[utoipa::path(get, path = paths::SHOP, extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))), responses((status = 200, body = ShopProfile)))]
 pub(super) async fn show(State(pool): State<PgPool>) -> Answer {
     let mut sql = pool.acquire().await.map_err(unavailable)?;
     let (version, shop) = read::<ShopProfile>(&mut sql, SHOP)
         .await
         .map_err(unavailable)?;
-    Ok(versioned(&shop, version))
+    let mut response = versioned(&shop, version);
+    if seller::store::count(&mut sql).await.map_err(unavailable)? > 0 {
+        let yes = HeaderValue::from_static("true");
+        response.headers_mut().insert("has-sellers", yes);
+    }
+    Ok(response)
 }
 
 /// Changes the shop with a JSON merge patch. `{"pages": {"imprint": null}}` deletes a page.

@@ -5,7 +5,7 @@ use std::io::Write;
 use catalog_api::{ContentsUnit, Image, ProductState, Supply, TAX_EXEMPT};
 
 use storefront_types::{Currency, Money, SellerId};
-use texts::spreadsheet;
+use texts::spreadsheet::{self, Dialect};
 
 use super::{ProductWriter, Stock, decimal};
 use crate::{
@@ -57,8 +57,8 @@ pub(super) struct Writer<W: Write> {
     csv: csv::Writer<W>,
     /// An import takes it for prices without a currency, so the file names only the others.
     usual: Currency,
-    /// The file is for a spreadsheet, which would run a text such as `=1+1`.
-    guards_texts: bool,
+    /// The file is for a spreadsheet of this language, which would run a text such as `=1+1`.
+    dialect: Option<Dialect>,
     is_for_seller: bool,
 }
 
@@ -66,18 +66,21 @@ impl<W: Write> Writer<W> {
     pub(super) fn new(
         out: W,
         usual: Currency,
-        guards_texts: bool,
+        dialect: Option<Dialect>,
         is_for_seller: bool,
-    ) -> anyhow::Result<Self> {
-        let mut csv = csv::Writer::from_writer(out);
-        let more = OF_SELLERS.iter().filter(|_| is_for_seller);
-        csv.write_record(HEADER.iter().chain(more))?;
-        Ok(Self {
-            csv,
+    ) -> Self {
+        let separator = dialect.map_or(b',', Dialect::separator);
+        Self {
+            csv: csv::WriterBuilder::new().delimiter(separator).from_writer(out),
             usual,
-            guards_texts,
+            dialect,
             is_for_seller,
-        })
+        }
+    }
+
+    pub(super) fn add_header(&mut self) -> csv::Result<()> {
+        let more = OF_SELLERS.iter().filter(|_| self.is_for_seller);
+        self.csv.write_record(HEADER.iter().chain(more))
     }
 }
 
@@ -91,7 +94,8 @@ impl<W: Write> ProductWriter for Writer<W> {
             } else {
                 vec![String::new(); 7]
             });
-            row.extend(variant(product, product.variants.get(nth), stock, nth == 0));
+            let amount = |price: Money| self.dialect.map_or_else(|| decimal(price), |dialect| dialect.amount(price));
+            row.extend(variant(product, product.variants.get(nth), stock, nth == 0, amount));
             row.extend(image(product.images.get(nth), nth));
             row.extend(rest(product.variants.get(nth)));
             let price = product.variants.get(nth).and_then(|variant| variant.price);
@@ -108,7 +112,7 @@ impl<W: Write> ProductWriter for Writer<W> {
                 let texts = [&product.manufacturer, &product.warnings];
                 row.extend(texts.map(|text| text.clone().filter(|_| nth == 0).unwrap_or_default()));
             }
-            if self.guards_texts {
+            if self.dialect.is_some() {
                 row = row.iter().map(|cell| spreadsheet::text(cell)).collect();
             }
             self.csv.write_record(&row)?;
@@ -149,6 +153,7 @@ fn variant(
     variant: Option<&DraftVariant>,
     stock: Option<&Stock>,
     is_first: bool,
+    amount: impl Fn(Money) -> String,
 ) -> Vec<String> {
     let Some(variant) = variant else {
         return vec![String::new(); 14];
@@ -185,8 +190,8 @@ fn variant(
         variant.sku.to_string(),
         variant.weight_g.to_string(),
         units.unwrap_or_default(),
-        variant.price.map(decimal).unwrap_or_default(),
-        variant.compare_at_price.map(decimal).unwrap_or_default(),
+        variant.price.map(&amount).unwrap_or_default(),
+        variant.compare_at_price.map(&amount).unwrap_or_default(),
         is_taxed.to_string(),
         if is_taxed && product.tax_category != catalog_api::STANDARD_TAX {
             product.tax_category.clone()

@@ -9,7 +9,7 @@ use super::{
     listing::Listing,
     merge::{Merged, Shop, merge},
 };
-use crate::{draft::Draft, seller::goods, store};
+use crate::{draft::Draft, seller::{Categories, goods}, store};
 
 /// Gives the SKUs of a file their beginning, so that they find only products of this seller.
 pub(super) fn complete_skus(listing: &mut Listing, owner: &SellerId) {
@@ -39,6 +39,29 @@ pub(super) async fn own_handles(
         }
     }
     Ok(())
+}
+
+/// Keeps the product of a seller in the shop's categories. The file of another shop has other ones,
+/// which is no reason to refuse its rows.
+pub(super) fn categorize(
+    merged: &mut Merged,
+    listing: &Listing,
+    before: Option<&Draft>,
+    known: &Categories,
+) {
+    let former = before.and_then(|before| before.category.as_ref());
+    let draft = &mut merged.draft;
+    let is_new = |path: &String| draft.owner.is_some() && former != Some(path);
+    let Some(path) = draft.category.clone().filter(is_new) else {
+        return;
+    };
+    let found = known.find(&path);
+    draft.category = found.or_else(|| known.above(&path)).or(former).cloned();
+    if found.is_none() {
+        let remark = "the shop has no such category, so the product gets the one above it or keeps its own";
+        let first = listing.rows.first();
+        merged.remarks.extend(first.map(|row| row.remark(remark)));
+    }
 }
 
 /// Merges a listing with the SKUs as the seller knows them, and then gives them their beginning.

@@ -27,7 +27,7 @@ use super::{
 use crate::{
     draft::{Draft, slug},
     rules::MAX_HANDLE_BYTES,
-    seller::goods,
+    seller::{Categories, goods},
     store::{self, Stored},
 };
 
@@ -83,7 +83,7 @@ struct Outcome {
 }
 
 impl Product {
-    fn merge(&self, shop: Shop<'_>) -> Option<Outcome> {
+    fn merge(&self, shop: Shop<'_>, categories: &Categories) -> Option<Outcome> {
         let mut outcome: Option<Outcome> = None;
         for (file, listing) in &self.listings {
             let stored = self.stored.as_ref().map(|stored| &stored.draft);
@@ -92,6 +92,7 @@ impl Product {
                 Some(owner) => seller::merge_for(owner, listing, &self.handle, before, shop),
                 None => merge(listing, &self.handle, before, shop),
             };
+            seller::categorize(&mut merged, listing, before, categories);
             if let Some(row) = listing.rows.first() {
                 let mistakes = goods::mistakes(&merged.draft, before).into_iter();
                 let refused = mistakes.map(|mistake| row.refuse("SKU", mistake.reason));
@@ -258,7 +259,12 @@ impl Writer {
             copies: &copies,
             profile: &profile,
         };
-        let merge = |product: Product| Some((product.merge(shop)?, product));
+        let mut stored = products.iter().filter_map(|product| product.stored.as_ref());
+        let categories = match self.owner.is_some() || stored.any(|one| one.draft.owner.is_some()) {
+            true => Categories::read(&mut sql).await?,
+            false => Categories::default(),
+        };
+        let merge = |product: Product| Some((product.merge(shop, &categories)?, product));
         let merged: Vec<(Outcome, Product)> = products.into_iter().filter_map(merge).collect();
         let drafts = merged.iter().map(|(outcome, _)| &outcome.draft);
         let sellers = store::sellers(&mut sql, drafts).await?;

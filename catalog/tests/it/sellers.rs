@@ -120,6 +120,7 @@ async fn shoppers_see_who_sells_until_the_seller_is_blocked() {
     market.sells("seller:pottery:OIL-1", true).await;
     let quote = market.sells("seller:oilmill:OIL-1", true).await;
     assert_eq!(quote["attributes"]["seller"], "Oil Mill Ltd");
+    assert_eq!(quote["attributes"]["owner"], "oilmill");
     let product = market.server.json("/v1/products/olive-oil-oilmill").await;
     assert_eq!(product["owner"], "oilmill");
     assert_eq!(product["manufacturer"], "Mill, Berlin");
@@ -277,8 +278,13 @@ async fn each_sku_belongs_to_the_owner_of_its_product() {
             .await
     };
     assert_eq!(change(1, json!({"title": "Old Oil"})).await.0, 200);
+    let quote = market.sells("seller:old:1", true).await;
+    assert_eq!(quote["attributes"].get("owner"), None);
+    let file = "Handle,Title,SKU,Price\nolive-oil,Old Oil,seller:old:1,46.00\n";
+    let report = market.import("owner", file).await;
+    assert_eq!(report["changed"], 1, "{report}");
     let renamed = json!({"variants": {"seller:old:1": null, "OIL-1": oil()["variants"]["OIL-1"]}});
-    assert_eq!(change(2, renamed).await.0, 200);
+    assert_eq!(change(3, renamed).await.0, 200);
     market.admit("oilmill", "Oil Mill").await;
 
     for who in ["owner", "oilmill"] {
@@ -293,7 +299,7 @@ async fn each_sku_belongs_to_the_owner_of_its_product() {
         "warnings"
     );
     assert_eq!(
-        wrong_field(&change(3, json!({"owner": "oilmill"})).await),
+        wrong_field(&change(4, json!({"owner": "oilmill"})).await),
         "owner"
     );
     let copies = format!("{path}/copies");
@@ -356,4 +362,27 @@ async fn the_same_file_gives_each_seller_its_own_products() {
         "{exported}"
     );
     assert_eq!(market.import("oilmill", &exported).await["changed"], 0);
+
+    let download = async |who: &str| {
+        let path = "admin/v1/sellers/oilmill/products?language=de";
+        let request = market.server.http.get(format!("{}/{path}", market.server.base));
+        request.bearer_auth(KEYS.seller_token(who)).send().await.unwrap()
+    };
+    assert_eq!(download("pottery").await.status(), 404);
+    let german = download("oilmill").await.text().await.unwrap();
+    assert!(german.contains(";CUP-1;0;;7,00;"), "{german}");
+    let report = market.import("oilmill", &german).await;
+    assert_eq!(report["unchanged"], 2, "{report}");
+
+    market.post("owner", "categories", json!({"path": "Home"})).await;
+    let mut tea = oil();
+    tea["category"] = json!("Teas");
+    let refused = market.post("oilmill", "products", tea).await;
+    assert_eq!(wrong_field(&refused), "category");
+    let moved = "Handle,Title,SKU,Product Category\ncup,Cup,CUP-1,home > Cups\n";
+    assert_eq!(market.import("oilmill", moved).await["changed"], 1);
+    let moved = download("oilmill").await.text().await.unwrap();
+    assert!(moved.contains(";Home;"), "{moved}");
+    let categories = market.get("owner", "categories").await;
+    assert_eq!(categories["items"].as_array().unwrap().len(), 1);
 }
