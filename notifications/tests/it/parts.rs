@@ -67,3 +67,31 @@ async fn a_seller_hears_of_its_own_goods_and_the_shopper_where_they_go_back() {
     assert_eq!(running.outcomes(5).await, ["sent"; 5]);
     assert_eq!(running.received("oilmill@example.org").await.len(), 2);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_seller_waits_for_a_bank_transfer_and_hears_of_a_cancellation() {
+    let running = Running::start().await;
+    let _service = running.notifications("eu").await;
+    let order = running.order(email("ada@example.org"));
+    running.change(&order, |detail| {
+        with_oil(detail);
+        detail["is_paid"] = json!(false);
+        detail["order"]["status"] = json!("placed");
+        detail["order"]["parts"][1]["due_at"] = Value::Null;
+    });
+    let hears = async |kind: &str, sequence: u32, data: Value, words: &str| {
+        running.publish_data(kind, &order, sequence, data).await;
+        text_with(&running, "oilmill@example.org", words).await
+    };
+    let oils = |quantity: u32| json!({"order_id": order, "lines": [{"sku": OIL, "quantity": quantity}]});
+    hears("order-placed", 1, oils(3), "zahlt per Überweisung").await;
+
+    running.change(&order, |detail| detail["is_paid"] = json!(true));
+    let paid = json!({"order_id": order, "waiting_sellers": ["oilmill"]});
+    let text = hears("order-paid", 2, paid, "Bitte versenden Sie sie jetzt").await;
+    assert!(text.contains("3 × Olive oil"), "{text}");
+    for (kind, units) in [("order-partly-cancelled", 1), ("order-cancelled", 2)] {
+        let text = hears(kind, 2 + units, oils(units), &format!("{units} × Olive oil")).await;
+        assert!(text.contains("Bitte versenden Sie diese Artikel nicht"), "{text}");
+    }
+}
