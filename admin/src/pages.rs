@@ -904,7 +904,9 @@ pub(crate) async fn show(
     let shop = async {
         let shop = reader.part("shop").await;
         let has_sellers = reader.staff.seller.is_some()
-            || shop.as_ref().is_some_and(|shop| shop["has_sellers"] == true);
+            || shop
+                .as_ref()
+                .is_some_and(|shop| shop["has_sellers"] == true);
         let mut requests = Vec::new();
         for part in page.parts {
             if has_sellers && ABOUT_SELLERS.contains(part) {
@@ -920,13 +922,8 @@ pub(crate) async fn show(
             _ => None,
         }
     };
-    let (main, parts, (shop, has_sellers, about_sellers), business, operations) = tokio::join!(
-        main,
-        parts,
-        shop,
-        reader.part("business"),
-        operations
-    );
+    let (main, parts, (shop, has_sellers, about_sellers), business, operations) =
+        tokio::join!(main, parts, shop, reader.part("business"), operations);
     // Without an answer, the page shows UTC, and says so where staff enter times.
     let zone: Zone = business
         .as_ref()

@@ -46,7 +46,11 @@ async fn categorize(sql: &mut PgConnection, product: &mut Draft) -> Result<(), P
     written.map_err(unavailable)?;
     if product.owner.is_some()
         && let Some(path) = product.category.as_ref().filter(|path| !path.is_empty())
-        && Categories::read(sql).await.map_err(unavailable)?.find(path).is_none()
+        && Categories::read(sql)
+            .await
+            .map_err(unavailable)?
+            .find(path)
+            .is_none()
     {
         let reason = "choose one of the shop's categories; only the shop adds new ones";
         return Err(invalid("category", reason));

@@ -71,7 +71,11 @@ pub(super) struct SellersQuery {
 }
 
 /// Locks a seller that the caller may see.
-pub(super) async fn find(sql: &mut PgConnection, staff: &Staff, id: &str) -> Result<Stored, ProblemResponse> {
+pub(super) async fn find(
+    sql: &mut PgConnection,
+    staff: &Staff,
+    id: &str,
+) -> Result<Stored, ProblemResponse> {
     let id = id.parse::<SellerId>().ok();
     let id = id.filter(|id| staff.scope().covers(Some(id)));
     let found = store::lock(sql, &id.ok_or(ProblemType::NotFound)?).await;

@@ -71,7 +71,9 @@ impl<W: Write> Writer<W> {
     ) -> Self {
         let separator = dialect.map_or(b',', Dialect::separator);
         Self {
-            csv: csv::WriterBuilder::new().delimiter(separator).from_writer(out),
+            csv: csv::WriterBuilder::new()
+                .delimiter(separator)
+                .from_writer(out),
             usual,
             dialect,
             is_for_seller,
@@ -94,8 +96,17 @@ impl<W: Write> ProductWriter for Writer<W> {
             } else {
                 vec![String::new(); 7]
             });
-            let amount = |price: Money| self.dialect.map_or_else(|| decimal(price), |dialect| dialect.amount(price));
-            row.extend(variant(product, product.variants.get(nth), stock, nth == 0, amount));
+            let amount = |price: Money| {
+                self.dialect
+                    .map_or_else(|| decimal(price), |dialect| dialect.amount(price))
+            };
+            row.extend(variant(
+                product,
+                product.variants.get(nth),
+                stock,
+                nth == 0,
+                amount,
+            ));
             row.extend(image(product.images.get(nth), nth));
             row.extend(rest(product.variants.get(nth)));
             let price = product.variants.get(nth).and_then(|variant| variant.price);

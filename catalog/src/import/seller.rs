@@ -9,7 +9,11 @@ use super::{
     listing::Listing,
     merge::{Merged, Shop, merge},
 };
-use crate::{draft::Draft, seller::{Categories, goods}, store};
+use crate::{
+    draft::Draft,
+    seller::{Categories, goods},
+    store,
+};
 
 /// Gives the SKUs of a file their beginning, so that they find only products of this seller.
 pub(super) fn complete_skus(listing: &mut Listing, owner: &SellerId) {
@@ -58,7 +62,8 @@ pub(super) fn categorize(
     let found = known.find(&path);
     draft.category = found.or_else(|| known.above(&path)).or(former).cloned();
     if found.is_none() {
-        let remark = "the shop has no such category, so the product gets the one above it or keeps its own";
+        let remark =
+            "the shop has no such category, so the product gets the one above it or keeps its own";
         let first = listing.rows.first();
         merged.remarks.extend(first.map(|row| row.remark(remark)));
     }

@@ -259,7 +259,9 @@ impl Writer {
             copies: &copies,
             profile: &profile,
         };
-        let mut stored = products.iter().filter_map(|product| product.stored.as_ref());
+        let mut stored = products
+            .iter()
+            .filter_map(|product| product.stored.as_ref());
         let categories = match self.owner.is_some() || stored.any(|one| one.draft.owner.is_some()) {
             true => Categories::read(&mut sql).await?,
             false => Categories::default(),

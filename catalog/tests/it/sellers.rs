@@ -365,8 +365,15 @@ async fn the_same_file_gives_each_seller_its_own_products() {
 
     let download = async |who: &str| {
         let path = "admin/v1/sellers/oilmill/products?language=de";
-        let request = market.server.http.get(format!("{}/{path}", market.server.base));
-        request.bearer_auth(KEYS.seller_token(who)).send().await.unwrap()
+        let request = market
+            .server
+            .http
+            .get(format!("{}/{path}", market.server.base));
+        request
+            .bearer_auth(KEYS.seller_token(who))
+            .send()
+            .await
+            .unwrap()
     };
     assert_eq!(download("pottery").await.status(), 404);
     let german = download("oilmill").await.text().await.unwrap();
@@ -374,7 +381,9 @@ async fn the_same_file_gives_each_seller_its_own_products() {
     let report = market.import("oilmill", &german).await;
     assert_eq!(report["unchanged"], 2, "{report}");
 
-    market.post("owner", "categories", json!({"path": "Home"})).await;
+    market
+        .post("owner", "categories", json!({"path": "Home"}))
+        .await;
     let mut tea = oil();
     tea["category"] = json!("Teas");
     let refused = market.post("oilmill", "products", tea).await;

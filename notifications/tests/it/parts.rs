@@ -83,7 +83,8 @@ async fn a_seller_waits_for_a_bank_transfer_and_hears_of_a_cancellation() {
         running.publish_data(kind, &order, sequence, data).await;
         text_with(&running, "oilmill@example.org", words).await
     };
-    let oils = |quantity: u32| json!({"order_id": order, "lines": [{"sku": OIL, "quantity": quantity}]});
+    let oils =
+        |quantity: u32| json!({"order_id": order, "lines": [{"sku": OIL, "quantity": quantity}]});
     hears("order-placed", 1, oils(3), "zahlt per Überweisung").await;
 
     running.change(&order, |detail| detail["is_paid"] = json!(true));
@@ -91,7 +92,16 @@ async fn a_seller_waits_for_a_bank_transfer_and_hears_of_a_cancellation() {
     let text = hears("order-paid", 2, paid, "Bitte versenden Sie sie jetzt").await;
     assert!(text.contains("3 × Olive oil"), "{text}");
     for (kind, units) in [("order-partly-cancelled", 1), ("order-cancelled", 2)] {
-        let text = hears(kind, 2 + units, oils(units), &format!("{units} × Olive oil")).await;
-        assert!(text.contains("Bitte versenden Sie diese Artikel nicht"), "{text}");
+        let text = hears(
+            kind,
+            2 + units,
+            oils(units),
+            &format!("{units} × Olive oil"),
+        )
+        .await;
+        assert!(
+            text.contains("Bitte versenden Sie diese Artikel nicht"),
+            "{text}"
+        );
     }
 }

@@ -63,7 +63,9 @@ pub(super) fn add(
         return Err(CartRefusal::OtherCurrency);
     }
     if let Some(seller) = &quote.attributes.owner {
-        let known = lines.iter().filter_map(|line| line.attributes.owner.as_ref());
+        let known = lines
+            .iter()
+            .filter_map(|line| line.attributes.owner.as_ref());
         let known: BTreeSet<_> = known.collect();
         if known.len() >= MAX_CART_SELLERS && !known.contains(seller) {
             return Err(CartRefusal::TooManySellers);

@@ -603,7 +603,9 @@ impl CartRecord {
     /// A shop without sellers can have old SKUs that begin with `seller:`. It gets its first seller
     /// only when they are gone, so the SKUs decide in every other cart.
     pub(crate) fn has_goods_of_sellers(&self) -> bool {
-        self.lines.iter().any(|line| line.attributes.owner.is_some())
+        self.lines
+            .iter()
+            .any(|line| line.attributes.owner.is_some())
     }
 }
 

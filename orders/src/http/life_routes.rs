@@ -37,7 +37,9 @@ impl Desk {
             right
                 .lines
                 .retain(|units| units.sku.seller().as_ref() == Some(&seller));
-            right.parts.retain(|part| part.seller.as_ref() == Some(&seller));
+            right
+                .parts
+                .retain(|part| part.seller.as_ref() == Some(&seller));
             right.until = right.parts.first().map(|own| own.until);
             (!right.lines.is_empty()).then_some(right)
         });

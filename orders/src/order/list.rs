@@ -239,7 +239,9 @@ impl LifeStore {
             .push(" limit ");
         counts
             .push_bind(MAX_COUNT)
-            .push(") x) as returns, (select placed_at from shop_order where status = 'paid' and not ")
+            .push(
+                ") x) as returns, (select placed_at from shop_order where status = 'paid' and not ",
+            )
             .push(WAITS_FOR_SELLERS)
             .push("shop_order.id) order by placed_at limit 1) as oldest, ");
         counts

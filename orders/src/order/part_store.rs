@@ -34,7 +34,8 @@ pub(super) async fn follow(sql: &mut PgConnection, order: &Dossier) -> sqlx::Res
     if order.life.parts.is_empty() {
         return Ok(());
     }
-    let upsert = insert!("update set status = $6, due_at = $10, expects_return = $11, shop_ships = $12");
+    let upsert =
+        insert!("update set status = $6, due_at = $10, expects_return = $11, shop_ships = $12");
     write(sql, order, upsert).await
 }
 

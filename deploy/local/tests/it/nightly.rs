@@ -17,4 +17,3 @@ mod postgres_versions;
 mod purchase;
 mod reconcile;
 mod seller_money;
-mod sellers;

@@ -2,13 +2,14 @@
 
 use deploy::{Payments, Spec};
 use deploy_api::ProcessKind;
+use serde_json::json;
 use test_servers::Page;
 
 use super::passkeys::owner_link;
 use crate::{
     accessibility::check,
     running::{Running, eventually},
-    topologies::sql,
+    topologies::{consumer_law::message, sql},
 };
 
 const OIL: &str = "seller:oilmill:OIL";
@@ -94,6 +95,17 @@ impl Person {
         .await;
     }
 
+    /// Checks that the page fits on a phone, and that everybody can use it.
+    fn look(&mut self) {
+        let page = &mut self.page;
+        let phone = json!({"width": 360, "height": 740, "deviceScaleFactor": 1, "mobile": false});
+        page.send("Emulation.setDeviceMetricsOverride", phone);
+        let is_wider = page.run("document.documentElement.scrollWidth > 360 && location.href");
+        assert_eq!(is_wider, false);
+        page.send("Emulation.clearDeviceMetricsOverride", json!({}));
+        check(page);
+    }
+
     fn enter_bank_account(&mut self, page: &str) {
         self.open(page);
         self.fill(&[
@@ -155,6 +167,14 @@ fn admit(owner: &mut Person, id: &str, name: &str) -> Person {
 
 /// Buys the goods of all three with one payment. Returns the page of the order.
 async fn buy(shopper: &mut Person) -> String {
+    for (path, text) in [
+        ("/products/oil-oilmill", "Your contract is with Oil Mill"),
+        ("/de/sellers/potter", "The Potter Lane 1"),
+        ("/ranking", "Who sells here"),
+    ] {
+        shopper.sees(path, text).await;
+        shopper.look();
+    }
     for handle in ["lamp", "oil-oilmill", "cup-potter"] {
         shopper
             .sees(&format!("/products/{handle}"), "Add to cart")
@@ -165,7 +185,7 @@ async fn buy(shopper: &mut Person) -> String {
     shopper
         .sees("/cart", "Your contract is with The Potter.")
         .await;
-    check(&mut shopper.page);
+    shopper.look();
     shopper.open("/checkout");
     shopper.fill(&[
         ("[name=contact]", "ada@example.org"),
@@ -181,12 +201,12 @@ async fn buy(shopper: &mut Person) -> String {
     shopper
         .page
         .wait("the price with the oil by post", is_priced);
-    check(&mut shopper.page);
+    shopper.look();
     shopper.press("#sum .button");
     shopper.find("[name=choice]");
     shopper.click("button");
     shopper.find("#goods");
-    check(&mut shopper.page);
+    shopper.look();
     let path = shopper.page.run("location.pathname");
     path.as_str().unwrap().to_owned()
 }
@@ -194,11 +214,33 @@ async fn buy(shopper: &mut Person) -> String {
 /// The rows of a seller's statement for this month, after the opening balance.
 fn statement(seller: &mut Person, id: &str) -> Vec<String> {
     seller.open(&format!("/balances/{id}"));
-    check(&mut seller.page);
+    seller.look();
     let table = seller.read("table.sums");
     let rows = table.lines().skip(1);
     rows.map(|row| row.replace('\t', " ").replace('\u{2212}', "-"))
         .collect()
+}
+
+/// The owner blocks the oil mill, and then acts for it.
+async fn block(running: &Running, owner: &mut Person, oilmill: &mut Person, shopper: &mut Person) {
+    let reason = "The bottles leak";
+    owner.open("/sellers/oilmill");
+    owner.look();
+    owner.fill(&[("#reason", reason)]);
+    owner.click("[value=blocked]");
+    owner.press("form[action$=decisions] button");
+    shopper.sees("/sellers/oilmill", "does not sell here").await;
+    oilmill.sees("/", reason).await;
+    let mail = message(running, "oilmill@example.org", "blocked").await;
+    assert!(mail["text"].to_string().contains(reason), "{mail}");
+
+    owner.press("button[name=seller]");
+    owner.open("/products");
+    let products = owner.read("#list");
+    assert!(products.contains("Oil"), "{products}");
+    assert!(!products.contains("Cup"), "{products}");
+    owner.press("form[action='/as'].notice button");
+    owner.find("a[href='/operations']");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -252,7 +294,7 @@ async fn two_sellers_sell_in_one_cart_ship_get_paid_and_take_back_a_return() {
             .sees("/orders?status=paid&status=allocated", own)
             .await;
         seller.press("#list tbody a");
-        check(&mut seller.page);
+        seller.look();
         let seen = seller.read("main");
         for hidden in [others, "Lamp", "ada@example.org", "130.99"] {
             assert!(!seen.contains(hidden), "{hidden}: {seen}");
@@ -262,7 +304,7 @@ async fn two_sellers_sell_in_one_cart_ship_get_paid_and_take_back_a_return() {
     }
     shopper.sees(&order, "Parcel 2").await;
     owner.sees(&order, "Who ships").await;
-    check(&mut owner.page);
+    owner.look();
 
     // A new IBAN counts three days after its seller got a message about it.
     eventually("the messages about the IBANs", async || {
@@ -311,4 +353,5 @@ async fn two_sellers_sell_in_one_cart_ship_get_paid_and_take_back_a_return() {
             "Balance at the end €0.00"
         ]
     );
+    block(&running, &mut owner, &mut oilmill, &mut shopper).await;
 }
