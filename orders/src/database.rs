@@ -39,14 +39,9 @@ const LOCK_MS: &str = "1000";
 /// locks.
 const IDLE_MS: &str = "5000";
 
-/// PostgreSQL closes the connection of an unreachable client after 20 s, which releases its locks.
-/// By default, the operating system would take two hours.
-const NOTICED_WHEN_GONE: [(&str, &str); 4] = [
-    ("tcp_keepalives_idle", "5"),
-    ("tcp_keepalives_interval", "5"),
-    ("tcp_keepalives_count", "3"),
-    ("tcp_user_timeout", "20000"),
-];
+/// PostgreSQL also closes a connection whose client acknowledges no result for 20 s, which releases
+/// its locks. The probes of every [`Session`] only notice a client that vanished between statements.
+const NOTICED_WHEN_GONE: [(&str, &str); 1] = [("tcp_user_timeout", "20000")];
 
 /// All calls of this process share one circuit breaker.
 static CIRCUIT_BREAKER: Mutex<CircuitBreaker> = Mutex::new(CircuitBreaker::new());

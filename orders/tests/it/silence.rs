@@ -231,6 +231,10 @@ async fn the_pool_of_the_other_services_replaces_connections_that_a_network_fail
     let pool = storefront_service::database::pool(&proxy.url(&direct), "test", limits).unwrap();
     let ask = async || sqlx::query("select 1").execute(&pool).await;
     ask().await.unwrap();
+    // Without its probes, PostgreSQL would keep the locks of the abandoned session for two hours.
+    let probes = sqlx::query_scalar("show tcp_keepalives_idle");
+    let first_probe_s: String = probes.fetch_one(&pool).await.unwrap();
+    assert_eq!(first_probe_s, "5");
 
     proxy.drop_packets();
     let given_up = timeout(Duration::from_millis(100), ask()).await;

@@ -19,6 +19,14 @@ const RETURN_LIMIT: Duration = Duration::from_secs(5);
 /// Pause between two attempts to migrate the schema.
 const RETRY: Duration = Duration::from_secs(1);
 
+/// PostgreSQL ends the session of a machine that vanished after 20 s, which releases its locks and
+/// its place among the connections. By default, the operating system would take two hours.
+const NOTICED_WHEN_GONE: [(&str, &str); 3] = [
+    ("tcp_keepalives_idle", "5"),
+    ("tcp_keepalives_interval", "5"),
+    ("tcp_keepalives_count", "3"),
+];
+
 #[derive(Clone, Debug, clap::Args)]
 pub struct DatabaseArgs {
     /// PostgreSQL URL
@@ -54,7 +62,7 @@ impl Session {
             coalesce(current_setting('storefront.in_use', true) = 'yes', false), \
             set_config('storefront.in_use', 'yes', false)"
             .to_owned();
-        for (name, value) in settings {
+        for (name, value) in settings.into_iter().chain(NOTICED_WHEN_GONE) {
             statement.push_str(&format!(", set_config('{name}', '{value}', false)"));
         }
         Self(statement)
