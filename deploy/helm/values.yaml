@@ -154,6 +154,8 @@ ingress:
   annotations:
     # Pictures have up to 15 MB, and ingress-nginx would refuse more than 1 MB
     nginx.ingress.kubernetes.io/proxy-body-size: 16m
+    # The edges of a lost machine count as ready for 50 s. After this many seconds, instead of 5, ingress-nginx tries another one
+    nginx.ingress.kubernetes.io/proxy-connect-timeout: "2"
 
 # Makes services visible to other clusters (Multi-Cluster Services API)
 serviceExports: false

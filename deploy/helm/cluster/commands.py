@@ -30,7 +30,9 @@ def shell(script: str, stdin: str = "") -> str:
 
 
 def resources(path: str) -> list[Resource]:
-    with urllib.request.urlopen(f"{API}/{path}", timeout=30) as response:
+    """Reads from the cache of the API server, which would otherwise decode each resource from etcd."""
+    separator = "&" if "?" in path else "?"
+    with urllib.request.urlopen(f"{API}/{path}{separator}resourceVersion=0", timeout=30) as response:
         return list(json.load(response)["items"])
 
 

@@ -1,13 +1,16 @@
-"""Buys while random faults follow each other: half of the time in one region on three nodes, and the other half in three regions."""
+#!/usr/bin/env -S python3 -Bu
+"""Buys while random faults follow each other: half of the time in three regions, and the other half in one region on three nodes."""
 
 import argparse
+import functools
+import itertools
 import math
 import os
 import random
 import time
 
 import installation
-from commands import resources, shell
+from commands import eventually, expect, resources, shell
 from shoppers import Shop
 
 # Kubernetes notices a lost node after 50 s. Some come back before that, and some after.
@@ -18,13 +21,21 @@ def report(fault: str) -> None:
     print(time.strftime("%T"), fault)
 
 
+def kill(namespace: str, name: str) -> None:
+    """Kills the program of a pod. Even `kubectl delete --force` would first send it SIGTERM."""
+    [pod] = resources(f"api/v1/namespaces/{namespace}/pods?fieldSelector=metadata.name={name}")
+    status = pod["status"]["containerStatuses"][0]
+    expect("running" in status["state"], f"{name} does not run")
+    shell(f"machine kill-container {pod['spec']['nodeName'].removeprefix('node-')} {status['containerID'].removeprefix('containerd://')}")
+    report(f"{name} in {namespace} is killed")
+
+
 def kill_pods(choice: random.Random) -> None:
-    """Kills the programs of two pods. Even `kubectl delete --force` would first send them SIGTERM."""
     pods = resources("api/v1/pods?fieldSelector=status.phase=Running")
-    for pod in choice.sample(pods, 2):
-        report(f"{pod['metadata']['name']} in {pod['metadata']['namespace']} is killed")
-        container = pod["status"]["containerStatuses"][0]["containerID"].removeprefix("containerd://")
-        shell(f"machine kill-container {pod['spec']['nodeName'].removeprefix('node-')} {container}")
+    names = sorted((pod["metadata"]["namespace"], pod["metadata"]["name"]) for pod in pods if "deletionTimestamp" not in pod["metadata"])
+    for namespace, name in choice.sample(names, 2):
+        # After a short outage of its node, a pod may still name its old container.
+        eventually(functools.partial(kill, namespace, name))
     time.sleep(OUTAGE_S[0])
 
 
@@ -38,17 +49,18 @@ def crash_node(choice: random.Random) -> None:
 
 
 def torment(shop: Shop, seconds: float, choice: random.Random) -> None:
-    end = time.monotonic() + seconds
+    began = time.monotonic()
+    faults = itertools.cycle([kill_pods, crash_node])
     with shop.load():
-        while time.monotonic() < end:
-            for fault in kill_pods, crash_node:
-                fault(choice)
-                installation.recovery(shop)
+        while time.monotonic() < began + seconds:
+            next(faults)(choice)
+            installation.recovery(shop)
+            report(f"the shop is whole, after {(time.monotonic() - began) / 60:.1f} minutes with {len(shop.accepted)} orders")
     shop.has_every_order()
 
 
 def main() -> None:
-    shops = {"one_region": installation.one_region, "three_regions": installation.three_regions}
+    shops = {"three_regions": installation.three_regions, "one_region": installation.one_region}
     parser = argparse.ArgumentParser("run faults")
     parser.add_argument("minutes", type=float)
     parser.add_argument("--only", choices=shops)
@@ -60,7 +72,8 @@ def main() -> None:
     print(f"SEED={seed}")
     choice = random.Random(seed)
     for install in installs:
-        torment(install(), arguments.minutes * 60 / len(installs), choice)
+        with installation.installed(install) as shop:
+            torment(shop, arguments.minutes * 60 / len(installs), choice)
 
 
 if __name__ == "__main__":

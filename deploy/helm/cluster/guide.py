@@ -1,3 +1,4 @@
+#!/usr/bin/env -S python3 -Bu
 """Follows the guides to Kubernetes, upgrades and backups while shoppers buy."""
 
 import contextlib
@@ -11,12 +12,14 @@ from collections.abc import Callable, Iterator
 import installation
 from commands import Failure, eventually, expect, resources, shell
 from installation import follow, quote, recovery
-from shoppers import Browser, Shop, edge_of
+from shoppers import Browser, Shop, visitor
 
 # As in the test of Compose
 MAX_PAUSE_S = 20
 # Longer than the pause. Otherwise, no outage could exceed it.
 OUTAGE_S = 25
+# Of the purchases during the loss of a node or region. Those that were under way there fail.
+MIN_SHARE = 0.9
 
 
 @contextlib.contextmanager
@@ -79,8 +82,7 @@ def drain(shop: Shop) -> None:
 
 def lost_node(shop: Shop) -> None:
     number = node_without_postgres().removeprefix("node-")
-    # Until Kubernetes notices the loss after 50 s, it sends every second request to the pods of that node.
-    with shop.load(max_pause_s=2 * MAX_PAUSE_S):
+    with shop.load(max_pause_s=MAX_PAUSE_S, min_share=MIN_SHARE):
         shell(f"machine crash {number}")
         shell("kubectl wait statefulset/inventory --for=jsonpath={.status.readyReplicas}=2 --timeout=5m")
         refused("helm upgrade shop deploy/helm --reset-then-reuse-values --set inventory.heartbeatMs=90", "only 2 of 3 inventory nodes are ready")
@@ -97,7 +99,7 @@ def lost_volume(shop: Shop) -> None:
 def restore(shop: Shop) -> None:
     follow("backup", "backup.enabled=true")
     saved = set(shop.accepted)
-    later = shop.buy(Browser(edge_of("eu")))["id"]
+    later = shop.buy(visitor("eu"))["id"]
     script = "\n".join(quote("backup", words) for words in ["restore.yaml", "currentPrimary", "snapshot restore", "add-learner"])
     shell(re.sub(r"backup=/data/.*", "backup=/data/$(kubectl exec backups -- ls /data | tail -n 1)", script))
     shop.accepted = saved
@@ -111,14 +113,14 @@ def orders_shown_in(region: str) -> int:
 
 
 def database_region(shop: Shop) -> None:
-    browser = Browser(edge_of("ap"))
+    browser = visitor("ap")
     order = shop.buy(browser)
     eventually(lambda: expect(json.loads(browser.send(f"/v1/orders/{order['id']}"))["number"] == order["number"], "the edge shows another order"))
     expect(orders_shown_in("eu") and not orders_shown_in("ap"), "the edge of ap did not ask the `orders` beside PostgreSQL")
 
 
 def lost_region(shop: Shop) -> None:
-    with shop.load("us", "ap", max_pause_s=MAX_PAUSE_S):
+    with shop.load("us", "ap", max_pause_s=MAX_PAUSE_S, min_share=MIN_SHARE):
         shell("machine crash 1")
         time.sleep(OUTAGE_S)
         shell("kubectl rollout restart -n shop-us deployment/orders; kubectl rollout status -n shop-us deployment/orders --timeout=5m")
@@ -141,12 +143,12 @@ def main() -> None:
     if unknown := set(chosen) - set(names):
         raise Failure(f"there is no step {', '.join(unknown)}. Choose from {', '.join(names)}")
     for install, steps in STEPS.items():
-        shop = None
-        for step in (step for step in steps if step.__name__ in chosen):
-            shop = shop or install()
-            print(time.strftime("%T"), step.__name__)
-            step(shop)
-            shop.has_every_order()
+        if wanted := [step for step in steps if step.__name__ in chosen]:
+            with installation.installed(install) as shop:
+                for step in wanted:
+                    print(time.strftime("%T"), step.__name__)
+                    step(shop)
+                    shop.has_every_order()
 
 
 if __name__ == "__main__":

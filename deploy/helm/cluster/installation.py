@@ -1,10 +1,13 @@
 """Installs the shop with the commands that the guides print, so that a wrong guide fails the test."""
 
+import contextlib
+import pickle
 import re
 import shutil
 import sys
 import textwrap
-from collections.abc import Callable
+import time
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 from commands import Failure, eventually, expect, resources, shell
@@ -12,6 +15,8 @@ from shoppers import Shop
 
 GUIDES = Path(__file__).parents[3] / "docs/operate"
 NODE_OF_REGION = {"eu": 1, "us": 2, "ap": 3}
+# The kind of the installed shop, and the orders that it has accepted
+LAST_SHOP = Path("shop.pickle")
 
 
 def quote(page: str, words: str) -> str:
@@ -28,6 +33,7 @@ def follow(page: str, *commands: str) -> str:
 
 def begin() -> None:
     """Deletes the shop of an earlier step, and creates the secrets. The cluster has no Docker, so `deploy` runs outside of its image."""
+    LAST_SHOP.unlink(missing_ok=True)
     shell("kubectl delete namespace shop-eu shop-us shop-ap --ignore-not-found")
     shutil.rmtree("secrets", ignore_errors=True)
     shell(re.sub(r"docker run .* deploy secrets /secrets", '"$STATE/programs/deploy" secrets secrets', quote("kubernetes", "deploy secrets")))
@@ -57,13 +63,29 @@ def recovery(shop: Shop) -> None:
     """Kubernetes calls the pods of a crashed node ready for 50 s, so the shop itself is asked, too."""
 
     def is_whole() -> None:
-        shell("kubectl exec inventory-0 -- inventoryctl status")
         for pod in resources("api/v1/pods?fieldSelector=status.phase!=Succeeded,status.phase!=Failed"):
             conditions = {condition["type"]: condition["status"] for condition in pod["status"].get("conditions", [])}
             expect(conditions.get("Ready") == "True", f"{pod['metadata']['name']} is not ready")
+        shell("kubectl exec inventory-0 -- inventoryctl status")
 
     eventually(is_whole)
     shop.sells_everywhere()
+
+
+@contextlib.contextmanager
+def installed(install: Callable[[], Shop]) -> Iterator[Shop]:
+    """Goes on with the shop of an earlier command in this cluster if it is of the same kind. A failed step may have left a node down."""
+    shell("for number in 1 2 3; do machine boot $number; done")
+    last: dict[str, Shop] = pickle.loads(LAST_SHOP.read_bytes()) if LAST_SHOP.exists() else {}
+    if shop := last.get(install.__name__):
+        recovery(shop)
+    else:
+        print(time.strftime("%T"), install.__name__)
+        shop = install()
+    try:
+        yield shop
+    finally:
+        LAST_SHOP.write_bytes(pickle.dumps({install.__name__: shop}))
 
 
 def explain_failure(test: Callable[[], None]) -> None:
