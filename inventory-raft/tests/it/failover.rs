@@ -1,8 +1,12 @@
 //! The life of reservations, and clusters that lose processes.
 
+use std::time::Duration;
+
+use axum::{Json, Router, http::StatusCode, routing::get};
 use inventory_api::{
-    BatchRequest, ClientError, CommandRequest, Consistency, ExtendRequest, MAX_WITHOUT_MEMOS, Memo,
-    OutcomeCode, ReservationState, ReserveRequest, Stock, StockChange,
+    BatchRequest, ClientError, ClusterView, CommandRequest, Consistency, ExtendRequest,
+    InventoryClient, Leader, MAX_WITHOUT_MEMOS, Memo, NodeState, OutcomeCode, ReservationState,
+    ReserveRequest, Stock, StockChange, paths,
 };
 use storefront_types::{Problem, ProblemType, ReservationId};
 use tokio_stream::StreamExt;
@@ -453,4 +457,36 @@ async fn followers_replace_a_dead_leader_before_the_election_timeout() {
             .await
             .unwrap()
     ));
+}
+
+/// A new connection to another continent takes longer than the search waits for a node.
+#[tokio::test]
+async fn a_client_finds_a_leader_that_answers_late() {
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    let view = ClusterView {
+        cluster_id: "test".to_owned(),
+        node_id: 1,
+        state: NodeState::Leader,
+        term: 1,
+        leader: Some(Leader {
+            id: 1,
+            address: address.clone(),
+        }),
+        members: Vec::new(),
+        last_log_index: 0,
+        applied_index: 0,
+    };
+    let late = move || async move {
+        tokio::time::sleep(Duration::from_millis(660)).await;
+        Json(view)
+    };
+    let node = Router::new()
+        .route(paths::CLUSTER, get(late))
+        .fallback(|| async { StatusCode::NOT_FOUND });
+    tokio::spawn(async move { axum::serve(listener, node).await });
+    let stock = InventoryClient::new(vec![address])
+        .stock(&context(), &sku("shirt"), Consistency::Linearizable)
+        .await;
+    assert!(stock.unwrap().is_none());
 }

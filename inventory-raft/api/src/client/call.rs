@@ -24,7 +24,7 @@ const LONGEST_PAUSE: Duration = Duration::from_millis(160);
 /// its connections.
 const SLOW: Duration = Duration::from_millis(500);
 
-/// Time limit for a node to name the leader, and the pause before the next node.
+/// How long the search waits for a node to name the leader, and the pause before the next node.
 const SEARCH_TIMEOUT: Duration = Duration::from_millis(300);
 const SEARCH_PAUSE: Duration = Duration::from_millis(30);
 
@@ -176,32 +176,48 @@ impl InventoryClient {
         }
     }
 
-    /// Waits for a leader other than `old`. Only one call at a time searches, because many would
-    /// slow down the election.
+    /// Waits for a leader other than `old`.
     async fn find_another_leader(&self, context: &CallContext, old: &LeaderView) {
+        tokio::select! {
+            biased;
+            () = self.members.another_leader(old) => {}
+            () = self.search(context) => {}
+        }
+    }
+
+    /// Asks one node after the other for the leader, and never returns. Only one call at a time
+    /// searches, because many would slow down the election.
+    async fn search(&self, context: &CallContext) {
         let _search = self.members.search.lock().await;
         for nth in 0.. {
-            let leader = self.members.leader();
-            if leader.address.is_some() && leader != *old {
-                return;
-            }
-            match self
-                .attempt(
-                    context,
-                    &self.members.nth(nth),
-                    paths::CLUSTER,
-                    None,
-                    SEARCH_TIMEOUT,
-                )
+            let address = self.members.nth(nth);
+            // A late answer still counts. Otherwise, the client would never find a leader that is
+            // busy or far away, because each question would abandon its new connection.
+            let question = self
+                .clone()
+                .ask_for_leader(context.clone(), address.clone());
+            if timeout(SEARCH_TIMEOUT, tokio::spawn(question))
                 .await
+                .is_err()
             {
-                Attempt::Answered(_, bytes) => {
-                    drop(serde_json::from_slice(&bytes).map(|view| self.members.learn(&view)))
-                }
-                Attempt::Untrusted(reason) => self.members.note_untrusted(reason),
-                Attempt::NotExecuted | Attempt::Unknown => {}
+                self.members.failed(&address);
             }
             tokio::time::sleep(SEARCH_PAUSE).await;
+        }
+    }
+
+    async fn ask_for_leader(self, context: CallContext, address: String) {
+        let Ok(request) = request(&context, &address, paths::CLUSTER, None) else {
+            return self.members.failed(&address);
+        };
+        match timeout(ATTEMPT_TIMEOUT, self.exchange(&address, request)).await {
+            Ok(Attempt::Answered(_, bytes)) => {
+                if let Ok(view) = serde_json::from_slice(&bytes) {
+                    self.members.learn(&view);
+                }
+            }
+            Ok(Attempt::Untrusted(reason)) => self.members.note_untrusted(reason),
+            Ok(Attempt::NotExecuted | Attempt::Unknown) | Err(_) => {}
         }
     }
 

@@ -2,6 +2,8 @@
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use tokio::sync::Notify;
+
 use crate::{ClusterView, NodeState};
 
 /// The last known leader. Only a leader with a higher term replaces it.
@@ -30,6 +32,7 @@ pub(super) struct Members {
     inner: Mutex<Inner>,
     /// Held by the one call that looks for the leader.
     pub(super) search: tokio::sync::Mutex<()>,
+    new_leader: Notify,
 }
 
 impl Members {
@@ -44,6 +47,7 @@ impl Members {
         Self {
             inner: Mutex::new(inner),
             search: tokio::sync::Mutex::default(),
+            new_leader: Notify::new(),
         }
     }
 
@@ -53,6 +57,18 @@ impl Members {
 
     pub(super) fn leader(&self) -> LeaderView {
         self.lock().leader.clone()
+    }
+
+    /// Waits until a leader other than `old` is known.
+    pub(super) async fn another_leader(&self, old: &LeaderView) {
+        loop {
+            let new_leader = self.new_leader.notified();
+            let leader = self.leader();
+            if leader.address.is_some() && leader != *old {
+                return;
+            }
+            new_leader.await;
+        }
     }
 
     /// The node for requests that every node answers.
@@ -105,6 +121,7 @@ impl Members {
             && inner.addresses.iter().any(|known| known == address)
         {
             (inner.leader, inner.gone, inner.untrusted) = (leader, None, None);
+            self.new_leader.notify_waiters();
         }
     }
 
