@@ -18,7 +18,7 @@ use storefront_types::{CommandId, LocationId, Sku};
 use uuid::Uuid;
 
 use crate::{
-    cluster::{Cluster, context, stock_of},
+    cluster::{Cluster, context},
     count_sheet::{self, Errors, Row, RowError, Sheet},
     new_locations,
     output::{FAILED, Output, name, print},
@@ -166,8 +166,9 @@ fn stale(row: &Row, expected: u64, found: u64) -> RowError {
 }
 
 /// The units on hand for each row. `None` for an unknown SKU.
-async fn on_hand(client: &InventoryClient, rows: &[Row]) -> anyhow::Result<Vec<Option<u64>>> {
-    let stock: Vec<Option<Stock>> = stock_of(client, rows.iter().map(|row| &row.sku))
+async fn on_hand(cluster: &Cluster, rows: &[Row]) -> anyhow::Result<Vec<Option<u64>>> {
+    let stock: Vec<Option<Stock>> = cluster
+        .stock_of(rows.iter().map(|row| &row.sku))
         .try_collect()
         .await?;
     let at = |(row, stock): (&Row, &Option<Stock>)| {
@@ -186,7 +187,7 @@ async fn preview(
 ) -> anyhow::Result<Report> {
     let mut report = Report::begin(&mut sheet);
     for rows in sheet.rows.chunks(BATCH) {
-        for (row, found) in rows.iter().zip(on_hand(&cluster.client, rows).await?) {
+        for (row, found) in rows.iter().zip(on_hand(cluster, rows).await?) {
             let found = report.found(row, found);
             match row.current {
                 _ if found == row.new => report.unchanged += 1,
@@ -250,7 +251,7 @@ async fn set(
     for rows in sheet.rows.chunks(BATCH) {
         let before: Vec<u64> = rows
             .iter()
-            .zip(on_hand(client, rows).await?)
+            .zip(on_hand(cluster, rows).await?)
             .map(|(row, found)| report.found(row, found))
             .collect();
         // Without a current value, each import sets the new one.

@@ -10,7 +10,7 @@ use storefront_types::{CommandId, LocationId, Quantity, Sku};
 use uuid::Uuid;
 
 use crate::{
-    cluster::{Cluster, context, stock_of},
+    cluster::{Cluster, context},
     new_locations,
     output::Output,
 };
@@ -49,7 +49,9 @@ pub(crate) async fn run(
     new_locations::report(client, locations.iter(), only_known_locations).await?;
     let mut commands = Vec::new();
     let mut received = 0;
-    let mut known = stock_of(client, lines.iter().map(|line| &line.sku)).boxed_local();
+    let mut known = cluster
+        .stock_of(lines.iter().map(|line| &line.sku))
+        .boxed_local();
     for line in &lines {
         if let Some(stock) = known.next().await
             && stock?.is_some()
