@@ -15,7 +15,10 @@ use std::{
 };
 
 use sqlx::{ConnectOptions, migrate::MigrateError, postgres::PgConnectOptions};
-use storefront_service::{database::Session, in_database_span};
+use storefront_service::{
+    database::{CONNECT_LIMIT, Session},
+    in_database_span,
+};
 
 pub(crate) use batcher::{Batched, Batcher};
 use circuit_breaker::{CircuitBreaker, PROBE_EVERY};
@@ -73,15 +76,24 @@ pub(crate) fn lasting_session() -> Session {
 /// Applies the missing migrations, one instance at a time. It opens its own connection, because a
 /// migration may exceed the pool's statement timeout.
 pub(crate) async fn migrate(url: &str) -> Result<(), DatabaseError> {
+    migrate_connecting_within(url, CONNECT_LIMIT).await
+}
+
+/// Like [`migrate`], but notices an outage as early as a request does.
+pub(crate) async fn migrate_unless_slow(url: &str) -> Result<(), DatabaseError> {
+    migrate_connecting_within(url, DEADLINE).await
+}
+
+async fn migrate_connecting_within(url: &str, limit: Duration) -> Result<(), DatabaseError> {
     let options = url
         .parse::<PgConnectOptions>()?
         .application_name("orders migration");
-    let mut sql = tokio::time::timeout(DEADLINE, options.connect())
+    let mut sql = tokio::time::timeout(limit, options.connect())
         .await
-        .map_err(|_| DatabaseError::NoAnswer { after: DEADLINE })??;
-    tokio::time::timeout(DEADLINE, lasting_session().begin(&mut sql))
+        .map_err(|_| DatabaseError::NoAnswer { after: limit })??;
+    tokio::time::timeout(limit, lasting_session().begin(&mut sql))
         .await
-        .map_err(|_| DatabaseError::NoAnswer { after: DEADLINE })??;
+        .map_err(|_| DatabaseError::NoAnswer { after: limit })??;
     // During a rolling upgrade, an older instance may restart after a newer one has migrated the
     // schema.
     sqlx::migrate!()

@@ -309,7 +309,7 @@ impl SchemaKeeper {
     async fn run(self) {
         let mut sells_without_schema = false;
         let mut logged = String::new();
-        while let Err(error) = self.migrate().await {
+        while let Err(error) = self.migrate(logged.is_empty()).await {
             let reason = format!("the schema is not migrated yet: {error}");
             if logged != reason {
                 tracing::info!("{reason}");
@@ -333,8 +333,13 @@ impl SchemaKeeper {
         database::keep_months_ahead(self.sql).await;
     }
 
-    async fn migrate(&self) -> Result<(), DatabaseError> {
-        database::migrate(&self.url).await?;
+    async fn migrate(&self, is_first_attempt: bool) -> Result<(), DatabaseError> {
+        // During an outage, the instance sells only after the first attempt has failed.
+        if is_first_attempt {
+            database::migrate_unless_slow(&self.url).await?;
+        } else {
+            database::migrate(&self.url).await?;
+        }
         database::make_months(&self.sql, OffsetDateTime::now_utc()).await?;
         SettingStore::new(self.sql.clone()).add_defaults().await?;
         self.links.load().await

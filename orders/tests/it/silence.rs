@@ -242,3 +242,19 @@ async fn the_pool_of_the_other_services_replaces_connections_that_a_network_fail
     proxy.heal();
     eventually("a new connection", async || ask().await.ok()).await;
 }
+
+/// On a starved machine, each handshake takes longer than a request may wait.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_migration_gets_a_connection_that_the_pool_would_abandon() {
+    let url = test_servers::database("starved").await;
+    let limits = PoolLimits {
+        connections: 1,
+        patience: Duration::ZERO,
+        statement: None,
+    };
+    let pool = storefront_service::database::pool(&url, "test", limits).unwrap();
+    assert!(pool.acquire().await.is_err());
+    let migrations = sqlx::migrate::Migrator::with_migrations(Vec::new());
+    let migrated = storefront_service::database::migrate(&pool, migrations).await;
+    assert!(migrated.is_ok(), "{migrated:?}");
+}

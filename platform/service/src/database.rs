@@ -16,6 +16,10 @@ const PING_AFTER: Duration = Duration::from_secs(1);
 /// Longest wait for a connection that returns to the pool. A service cancels its statements earlier.
 const RETURN_LIMIT: Duration = Duration::from_secs(5);
 
+/// Time limit for the connection of a migration. Nobody waits for it, and a starved machine needs
+/// longer for the handshake than a request may take.
+pub const CONNECT_LIMIT: Duration = Duration::from_secs(10);
+
 /// Pause between two attempts to migrate the schema.
 const RETRY: Duration = Duration::from_secs(1);
 
@@ -150,7 +154,27 @@ fn require_primary(is_standby: bool) -> Result<(), sqlx::Error> {
 pub async fn migrate(pool: &PgPool, mut migrations: Migrator) -> Result<(), MigrateError> {
     // During a rolling upgrade, an older instance may restart after a newer one has migrated the
     // schema.
-    migrations.set_ignore_missing(true).run(pool).await
+    let migrations = migrations.set_ignore_missing(true);
+    match pool.acquire().await {
+        Ok(mut connection) => migrations.run_direct(None, &mut *connection, false).await,
+        // The pool abandons a handshake that takes longer than a request may wait.
+        Err(sqlx::Error::PoolTimedOut) => {
+            let options = pool.connect_options();
+            let mut connection = connect_patiently(&options).await?;
+            migrations.run_direct(None, &mut connection, false).await
+        }
+        Err(error) => Err(error.into()),
+    }
+}
+
+async fn connect_patiently(options: &PgConnectOptions) -> Result<PgConnection, sqlx::Error> {
+    let opening = async {
+        let mut connection = PgConnection::connect_with(options).await?;
+        refuse_standby(&mut connection).await?;
+        Ok(connection)
+    };
+    let opened = tokio::time::timeout(CONNECT_LIMIT, opening).await;
+    opened.unwrap_or(Err(sqlx::Error::PoolTimedOut))
 }
 
 /// Repeats `prepare` until it succeeds. The condition `database` of `readiness` says why not.
