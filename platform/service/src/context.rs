@@ -18,7 +18,7 @@ use storefront_types::{CallContext, ProblemType, RequestId, new_trace};
 use tracing::Instrument;
 use uuid::Uuid;
 
-use crate::{ProblemResponse, deadline, request_metrics, spans};
+use crate::{ProblemResponse, deadline, failing_routes, request_metrics, spans};
 
 const X_REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
 
@@ -26,6 +26,14 @@ tokio::task_local! {
     /// Context of the request that this task serves. Log lines read their ids from here. A span
     /// would cost time for each request, so only sampled requests have one.
     static CURRENT: CallContext;
+
+    /// Set while the task handles a request to a route whose failure the log has already.
+    static FAILS_AGAIN: ();
+}
+
+/// Returns whether a warning of this task would repeat what the log says about an outage.
+pub(crate) fn repeats_a_failure() -> bool {
+    FAILS_AGAIN.try_with(|()| ()).is_ok()
 }
 
 /// Returns the context of the request that this task serves.
@@ -100,6 +108,7 @@ pub fn context_of(headers: &HeaderMap) -> CallContext {
 async fn observe(mut request: Request, next: Next) -> Response {
     let context = context_of(request.headers());
     let route = request.extensions().get::<MatchedPath>().cloned();
+    let route = route.as_ref().map_or("unmatched", MatchedPath::as_str);
     let method = request.method().clone();
     let left = deadline::deadline_of(request.headers());
     let work = async move {
@@ -113,16 +122,14 @@ async fn observe(mut request: Request, next: Next) -> Response {
             }
             request.extensions_mut().insert(context);
         }
-        next.run(request).await
+        let handler = next.run(request);
+        if failing_routes::contains(route) {
+            return FAILS_AGAIN.scope((), handler).await;
+        }
+        handler.await
     };
     let work = deadline::respond_in_time(left, method.clone(), work);
-    observed(
-        &method,
-        route.as_ref().map_or("unmatched", MatchedPath::as_str),
-        context,
-        work,
-    )
-    .await
+    observed(&method, route, context, work).await
 }
 
 /// Runs the work of one request with the features of [`with_request_context`], for requests that
@@ -165,7 +172,8 @@ pub async fn observed(
 fn log(method: &Method, route: &str, status: StatusCode, duration_us: u128) {
     // A busy shop would fill its log with successful requests, and metrics count them.
     // RUST_LOG=storefront_service=debug logs each.
-    match status.is_server_error() {
+    let is_repeated = failing_routes::note(route, status);
+    match status.is_server_error() && !is_repeated {
         true => {
             tracing::warn!(%method, route, status = status.as_u16(), duration_us, "request failed")
         }

@@ -15,6 +15,7 @@ pub mod database;
 mod deadline;
 #[cfg(feature = "events")]
 pub mod events;
+mod failing_routes;
 mod json;
 mod listen;
 mod logging;

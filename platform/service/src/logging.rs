@@ -2,7 +2,7 @@
 
 use std::{fmt::Result, fs, process};
 
-use tracing::{Event, Subscriber};
+use tracing::{Event, Level, Subscriber};
 use tracing_subscriber::{
     EnvFilter, fmt,
     fmt::{
@@ -103,6 +103,9 @@ where
         let Some(request) = context::current() else {
             return self.0.format_event(scope, out, event);
         };
+        if *event.metadata().level() == Level::WARN && context::repeats_a_failure() {
+            return Ok(());
+        }
         let mut line = String::new();
         self.0.format_event(scope, Writer::new(&mut line), event)?;
         let fields = line.strip_prefix('{').unwrap_or(&line);

@@ -51,14 +51,17 @@ async fn no_process_repeats_a_line_while_others_are_down() {
     for (process, before) in left.iter().zip(before) {
         for line in log(&process.name)[before..].lines() {
             let line: Value = serde_json::from_str(line).unwrap_or_default();
-            // Each failed request has its lines, and sqlx writes one for each broken connection.
+            // sqlx writes a line for each broken connection.
             let is_of_sqlx = line["target"]
                 .as_str()
                 .is_some_and(|of| of.starts_with("sqlx"));
-            if line["request_id"].is_string() || is_of_sqlx {
+            if is_of_sqlx {
                 continue;
             }
-            let key = (process.name.as_str(), line["message"].to_string());
+            let key = (
+                process.name.as_str(),
+                format!("{} {}", line["message"], line["route"]),
+            );
             *counts.entry(key).or_default() += 1;
         }
     }
