@@ -103,7 +103,7 @@ pub enum OutboxCommand {
     Forget {
         #[arg(long)]
         sink: String,
-        /// Also if an instance still sends to it. This deletes its parked events
+        /// Do not ask if an instance still sends to it. The sink loses its parked events
         #[arg(long)]
         force: bool,
     },

@@ -1,5 +1,7 @@
 //! The command `orders outbox`, with which operators inspect the outbox and resolve parked events.
 
+use std::io::{self, IsTerminal};
+
 use anyhow::{Context, ensure};
 use serde::Serialize;
 use sqlx::{Connection, PgConnection};
@@ -70,11 +72,9 @@ pub async fn outbox_tool(args: OutboxArgs) -> anyhow::Result<()> {
         }
         OutboxCommand::Drop { sink, row } => drop_one(&mut sql, &sink, row).await?,
         OutboxCommand::Forget { sink, force } => {
-            ensure!(
-                force || rows::lock(&mut sql, &sink).await?,
-                "an instance of `orders` still sends to {sink:?}. Remove the sink from its options, \
-                 or add --force"
-            );
+            if !force && !rows::lock(&mut sql, &sink).await? {
+                confirm_forgetting(&sink)?;
+            }
             let mut transaction = sql.begin().await?;
             sqlx::query!("delete from outbox_parked where sink = $1", sink)
                 .execute(&mut *transaction)
@@ -91,6 +91,23 @@ pub async fn outbox_tool(args: OutboxArgs) -> anyhow::Result<()> {
         }
     };
     println!("{output}");
+    Ok(())
+}
+
+/// Asks a person about a sink in use. A script gets only the warning, because it may remove the sink
+/// from the options in its next step.
+fn confirm_forgetting(sink: &str) -> anyhow::Result<()> {
+    eprintln!(
+        "An instance of `orders` still sends to {sink:?}. The sink loses its parked events, and \
+         returns unless you remove it from the options of that instance."
+    );
+    if io::stdin().is_terminal() && io::stdout().is_terminal() {
+        eprint!("Forget it? [y/N] ");
+        let mut answer = String::new();
+        io::stdin().read_line(&mut answer)?;
+        let is_yes = ["y", "yes"].contains(&answer.trim().to_lowercase().as_str());
+        ensure!(is_yes, "the sink stays");
+    }
     Ok(())
 }
 

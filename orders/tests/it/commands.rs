@@ -44,12 +44,35 @@ async fn outbox_commands_can_be_repeated_and_spare_a_sink_that_works() {
         ("outbox replay --sink redis:xx", 1, "unknown sink"),
         ("outbox drop --sink redis:xx --row 1", 1, "unknown sink"),
         ("outbox drop --sink redis:eu --row 1", 0, "Nothing to drop"),
-        ("outbox forget --sink redis:eu", 1, "still sends"),
         ("outbox forget --sink redis:us", 0, ""),
         ("outbox forget --sink redis:us", 0, "Nothing to forget"),
     ] {
         says(&running.database_url, line, code, part);
     }
-    let sinks = &running.outbox(&["list"])["sinks"];
-    assert_eq!(sinks.as_array().unwrap().len(), 1, "{sinks}");
+    let sinks = || running.outbox(&["list"])["sinks"].as_array().unwrap().len();
+    assert_eq!(sinks(), 1);
+
+    let forget = "outbox forget --sink redis:eu";
+    let asked = in_a_terminal(&running.database_url, forget, "n");
+    assert!(asked.contains("the sink stays"), "{asked}");
+    assert_eq!(sinks(), 1);
+    let asked = in_a_terminal(&running.database_url, forget, "y");
+    assert!(asked.contains(r#""unchanged":false"#), "{asked}");
+    // Scripts get no question.
+    says(&running.database_url, forget, 0, "still sends");
+}
+
+/// What a person sees who types a command and then the answer to its question.
+fn in_a_terminal(url: &str, line: &str, answer: &str) -> String {
+    let session = r#"echo "$ANSWER" | script --quiet --command '"$ORDERS" $LINE' /dev/null"#;
+    let output = Command::new("sh")
+        .args(["-c", session])
+        .env("SHELL", "/bin/sh")
+        .env("ORDERS", env!("CARGO_BIN_EXE_orders"))
+        .env("LINE", line)
+        .env("ANSWER", answer)
+        .env("DATABASE_URL", url)
+        .output()
+        .unwrap();
+    String::from_utf8_lossy(&output.stdout).into_owned()
 }
