@@ -1,10 +1,12 @@
-//! Installs programs and libraries that only tests need, each into a temporary folder.
+//! Installs programs and libraries that only tests need, each into a folder of its own.
 //!
 //! All functions panic if the installation fails, with the output of the package manager.
 
 use std::{
+    env,
     fs::{self, Permissions},
     os::unix::fs::PermissionsExt,
+    path::Path,
     process::Command,
 };
 
@@ -119,4 +121,17 @@ pub fn from_debian(packages: &[&str]) -> TempDir {
         succeed(unpack.arg("--extract").arg(archive).arg(folder.path()));
     }
     folder
+}
+
+/// Compiles a program of crates.io into `root/bin`, unless that folder has this version. Takes the
+/// arguments of `cargo install`.
+pub fn from_crates(root: &Path, arguments: &[&str]) {
+    let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    cargo.args(["install", "--locked", "--debug", "--quiet", "--root"]);
+    cargo.arg(root).args(arguments);
+    // The lints of this project do not apply to it.
+    cargo
+        .env_remove("RUSTFLAGS")
+        .env_remove("RUSTC_WORKSPACE_WRAPPER");
+    succeed(cargo.env("CARGO_PROFILE_DEV_DEBUG", "none"));
 }

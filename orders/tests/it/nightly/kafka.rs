@@ -1,6 +1,7 @@
-//! The Kafka sink, tested against the mock cluster of librdkafka.
+//! The Kafka sink, tested against the broker Tansu, and during an outage against the mock cluster of
+//! librdkafka.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{collections::BTreeSet, path::Path, process::Command, time::Duration};
 
 use rdkafka::{
     ClientConfig, Message, Offset, TopicPartitionList,
@@ -8,6 +9,10 @@ use rdkafka::{
     mocking::MockCluster,
 };
 use serde_json::Value;
+use test_servers::{
+    TestServer, free_port, guarded,
+    tools::{from_crates, succeed},
+};
 use uuid::Uuid;
 
 use crate::{
@@ -57,6 +62,65 @@ fn consumer(brokers: &str) -> StreamConsumer {
     consumer
 }
 
+/// The sequence numbers of an order's events, without repetitions.
+fn sequences_of(id: Uuid, all: &[(String, Value)]) -> Vec<u32> {
+    let own = all
+        .iter()
+        .filter(|(key, event)| *key == id.to_string() && event["subject"] == key.as_str());
+    let mut sequences: Vec<u32> = own
+        .map(|(_, event)| event["sequence"].as_str().unwrap().parse().unwrap())
+        .collect();
+    sequences.dedup();
+    sequences
+}
+
+/// Starts a broker that keeps the topic in its memory.
+fn start_tansu(port: u16, folder: &Path) -> TestServer {
+    // The build takes ten minutes, so later runs use it again.
+    let root = Path::new(env!("CARGO_TARGET_TMPDIR")).join("tansu");
+    from_crates(&root, &["tansu@0.6.0", "--features", "dynostore"]);
+    let tansu = root.join("bin/tansu");
+    let url = format!("tcp://127.0.0.1:{port}");
+    let mut broker = guarded(&tansu, None, "KILL");
+    broker
+        .args(["broker", "--storage-engine", "memory://tansu/"])
+        .args(["--listener-url", &url, "--advertised-listener-url", &url]);
+    let broker = TestServer::start(broker, port, &folder.join("tansu.log"));
+    let mut create = Command::new(tansu);
+    create.args(["topic", "create", "--broker", &url, TOPIC]);
+    succeed(create.args(["--partitions", &PARTITIONS.to_string()]));
+    broker
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_real_broker_gets_the_events_of_each_order_in_their_order() {
+    let folder = tempfile::tempdir().unwrap();
+    let port = free_port().unwrap();
+    let _broker = start_tansu(port, folder.path());
+    let brokers = format!("127.0.0.1:{port}");
+    let running = Running::start().await;
+    let mut sql = running.sql().await;
+    let ids: Vec<Uuid> = (0..10).map(|_| Uuid::new_v4()).collect();
+    // The second instance is a new producer, which continues the partitions.
+    for sequences in [1..=3, 4..=5] {
+        let _orders = running.orders(None, &["--events-kafka", &brokers]).await;
+        for sequence in sequences {
+            for id in &ids {
+                write(&mut sql, *id, sequence, "{}").await;
+            }
+        }
+        eventually("the broker to confirm all events", async || {
+            let sink = &running.outbox(&["list"])["sinks"][0];
+            (sink["sink"] == "kafka" && sink["waiting"] == 0).then_some(())
+        })
+        .await;
+    }
+    let all = read(&consumer(&brokers), 50).await;
+    for id in ids {
+        assert_eq!(sequences_of(id, &all), [1, 2, 3, 4, 5]);
+    }
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn brokers_get_every_event_with_its_order_id_as_key_even_after_an_outage() {
     let cluster = MockCluster::new(3).unwrap();
@@ -95,16 +159,9 @@ async fn brokers_get_every_event_with_its_order_id_as_key_even_after_an_outage()
         all.extend(read(&new_consumer, 1).await);
     }
     for id in &ids {
-        let own = all
-            .iter()
-            .filter(|(key, event)| *key == id.to_string() && event["subject"] == key.as_str());
-        let mut sequences: Vec<u32> = own
-            .map(|(_, event)| event["sequence"].as_str().unwrap().parse().unwrap())
-            .collect();
-        sequences.dedup();
         let expected = if *id == ids[0] { 6 } else { 5 };
         assert_eq!(
-            sequences,
+            sequences_of(*id, &all),
             (1..=expected).collect::<Vec<_>>(),
             "the events arrive in order, and none is lost"
         );
