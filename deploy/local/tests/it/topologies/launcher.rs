@@ -144,6 +144,24 @@ fn ctrl_c_stops_a_topology_that_starts() {
     assert!(!up.wait().unwrap().success());
 }
 
+/// A script that tries again must not meet the PostgreSQL or the ports of the failed start.
+fn a_failed_start_leaves_no_process(name: &str, up: &[&str]) {
+    let folder = tempfile::tempdir().unwrap();
+    let export = folder.path().join("products.csv");
+    std::fs::write(&export, "no,export\n").unwrap();
+    let import = ["--seed-catalog", export.to_str().unwrap()];
+    let failed = text(&run(name, &[up, &import].concat()));
+    assert!(failed.contains("cannot import the catalog"), "{failed}");
+    let file = deploy::TopologyDir::of(name).unwrap().topology_file();
+    let left: Topology = serde_json::from_slice(&std::fs::read(file).unwrap()).unwrap();
+    for process in left.processes {
+        assert_eq!(process.pid, None, "{}", process.name);
+        if let (ProcessKind::Postgres, Some(data)) = (process.kind, &process.data_dir) {
+            assert_eq!(test_servers::postmaster(data), None);
+        }
+    }
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn up_kill_start_down_and_up_again_keeps_the_data() {
     let named = Named(format!("launcher-{}", std::process::id()));
@@ -188,6 +206,7 @@ async fn up_kill_start_down_and_up_again_keeps_the_data() {
     // The next start has the old data, so this mistake must not delete it.
     let typo = text(&run(name, &["up", "--fresh", "--seed-catalog", "typo.csv"]));
     assert!(typo.contains("cannot read typo.csv"), "{typo}");
+    a_failed_start_leaves_no_process(name, &up);
     assert!(run(name, &up).status.success());
     let again = status(name).unwrap();
     assert_eq!(
