@@ -25,8 +25,17 @@ enum Kind {
     Archive,
     /// A package for Debian and Ubuntu, with systemd units
     Deb,
-    /// An image in the store of Docker or Podman
+    /// An image for Docker, Podman and Kubernetes, as a .tar and in the store of its builder
     Image,
+}
+
+/// The programs that build an image from deploy/docker/Dockerfile.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Builder {
+    Docker,
+    Podman,
+    /// Needs no engine for containers
+    Buildah,
 }
 
 #[derive(Clone, Debug, Args)]
@@ -40,29 +49,52 @@ pub(crate) struct Package {
     /// Pack the program of a development build, to try the packages quickly
     #[arg(long)]
     unoptimised: bool,
+    /// What builds the image; default: the first of these that works
+    #[arg(long, value_enum)]
+    builder: Option<Builder>,
+    /// The Debian in the image, which must not be older than this machine; default: debian:12-slim
+    #[arg(long, value_name = "IMAGE")]
+    base_image: Option<String>,
 }
 
-impl Kind {
-    /// The tool that this machine lacks to build it.
-    fn lacks(self) -> Option<&'static str> {
+impl Builder {
+    fn program(self) -> &'static str {
         match self {
-            Self::Archive => None,
-            Self::Deb => (!works("dpkg-shlibdeps", "--version")).then_some("dpkg-dev"),
-            Self::Image => container_engine().is_none().then_some("Docker or Podman"),
+            Self::Docker => "docker",
+            Self::Podman => "podman",
+            Self::Buildah => "buildah",
         }
+    }
+
+    fn build_flags(self) -> &'static [&'static str] {
+        // The default format of Podman and Buildah drops the health check.
+        match self {
+            Self::Docker => &[],
+            Self::Podman => &["--format=docker"],
+            Self::Buildah => &["--format=docker", "--isolation=chroot"],
+        }
+    }
+
+    fn save(self, tag: &str, file: &Path) -> anyhow::Result<()> {
+        // Podman and Buildah refuse to replace an archive.
+        if file.exists() {
+            fs::remove_file(file).with_context(|| file.display().to_string())?;
+        }
+        let mut save = Command::new(self.program());
+        match self {
+            Self::Docker => save.args(["save", tag, "--output"]).arg(file),
+            Self::Podman | Self::Buildah => {
+                let archive = format!("docker-archive:{}:{tag}", file.display());
+                save.args(["push", "--quiet", tag, &archive])
+            }
+        };
+        run_to_end(&mut save)
     }
 }
 
 fn works(program: &str, argument: &str) -> bool {
     let output = Command::new(program).arg(argument).output();
     output.is_ok_and(|output| output.status.success())
-}
-
-/// `info` fails if only Docker's client is installed.
-fn container_engine() -> Option<&'static str> {
-    ["docker", "podman"]
-        .into_iter()
-        .find(|engine| works(engine, "info"))
 }
 
 fn run_to_end(command: &mut Command) -> anyhow::Result<()> {
@@ -86,11 +118,12 @@ impl Package {
         let out = std::path::absolute(self.out.clone().unwrap_or_else(default))?;
         fs::create_dir_all(&out).with_context(|| out.display().to_string())?;
         for kind in kinds {
-            say(match kind {
-                Kind::Archive => self.archive(&files, &out)?.display().to_string(),
-                Kind::Deb => self.deb(&out)?.display().to_string(),
-                Kind::Image => image(&files)?,
-            });
+            let file = match kind {
+                Kind::Archive => self.archive(&files, &out)?,
+                Kind::Deb => self.deb(&out)?,
+                Kind::Image => self.image(&files, &out)?,
+            };
+            say(file.display());
         }
         Ok(0)
     }
@@ -102,7 +135,7 @@ impl Package {
             if !is_named && !self.kinds.is_empty() {
                 continue;
             }
-            let Some(tool) = kind.lacks() else {
+            let Some(tool) = self.lacks(kind) else {
                 kinds.push(kind);
                 continue;
             };
@@ -111,6 +144,26 @@ impl Package {
             step("Skipping", format!("the {name}, because it needs {tool}"));
         }
         Ok(kinds)
+    }
+
+    /// The tool that this machine lacks to build a kind.
+    fn lacks(&self, kind: Kind) -> Option<&'static str> {
+        match kind {
+            Kind::Archive => None,
+            Kind::Deb => (!works("dpkg-shlibdeps", "--version")).then_some("dpkg-dev"),
+            Kind::Image if self.working_builder().is_some() => None,
+            Kind::Image => Some(
+                self.builder
+                    .map_or("Docker, Podman or Buildah", Builder::program),
+            ),
+        }
+    }
+
+    /// `info` fails if only Docker's client is installed.
+    fn working_builder(&self) -> Option<Builder> {
+        let all = Builder::value_variants().iter().copied();
+        all.filter(|builder| self.builder.is_none_or(|chosen| chosen == *builder))
+            .find(|builder| works(builder.program(), "info"))
     }
 
     fn archive(&self, files: &Path, out: &Path) -> anyhow::Result<PathBuf> {
@@ -147,10 +200,35 @@ impl Package {
             .env("CARGO_TARGET_DIR", installation::home())
             .current_dir(WORKSPACE);
         if self.unoptimised {
-            command.args(["--profile", "dev", "--fast"]);
+            command.arg("--fast");
         }
         run_to_end(command.arg("--compress-system"))?;
         Ok(package)
+    }
+
+    fn image(&self, files: &Path, out: &Path) -> anyhow::Result<PathBuf> {
+        let name = format!("storefront-v{VERSION}-image-{}.tar", architecture());
+        step("Packing", &name);
+        let builder = self
+            .working_builder()
+            .context("no builder of images answers")?;
+        let tag = format!("storefront:{VERSION}");
+        let programs = format!("programs={}", files.join("programs").display());
+        let mut build = Command::new(builder.program());
+        build.arg("build").args(builder.build_flags()).args([
+            "--tag",
+            &tag,
+            "--build-context",
+            &programs,
+        ]);
+        if let Some(base) = &self.base_image {
+            build.arg(format!("--build-arg=BASE_IMAGE={base}"));
+        }
+        build.args(["--file", "deploy/docker/Dockerfile", "."]);
+        run_to_end(build.current_dir(WORKSPACE))?;
+        let image = out.join(name);
+        builder.save(&tag, &image)?;
+        Ok(image)
     }
 }
 
@@ -165,8 +243,8 @@ fn architecture() -> &'static str {
 
 /// Returns a folder with the files of all packages.
 fn collect_files(programs: &Programs) -> anyhow::Result<PathBuf> {
-    // deploy/storefront/Cargo.toml names this folder.
-    let files = programs.path("package");
+    // deploy/storefront/Cargo.toml names this folder, whatever the profile of the build.
+    let files = Programs::built(true).path("package");
     if files.exists() {
         fs::remove_dir_all(&files).with_context(|| files.display().to_string())?;
     }
@@ -193,18 +271,4 @@ fn cargo_deb() -> anyhow::Result<PathBuf> {
         run_to_end(&mut install)?;
     }
     Ok(program)
-}
-
-fn image(files: &Path) -> anyhow::Result<String> {
-    let tag = format!("storefront:{VERSION}");
-    step("Packing", &tag);
-    let engine = container_engine().context("Docker and Podman do not answer")?;
-    let programs = format!("programs={}", files.join("programs").display());
-    let mut build = Command::new(engine);
-    build
-        .args(["build", "--tag", &tag, "--build-context", &programs])
-        .args(["--file", "deploy/docker/Dockerfile", "."])
-        .current_dir(WORKSPACE);
-    run_to_end(&mut build)?;
-    Ok(tag)
 }

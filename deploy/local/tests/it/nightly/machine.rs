@@ -36,8 +36,10 @@ id merchant >/dev/null 2>&1 || useradd --uid 4000 --create-home merchant
 chown -R merchant /data
 as_merchant() { setpriv --reuid merchant --regid merchant --init-groups env HOME=/home/merchant "$@"; }
 keep_data_in() { as_merchant mkdir -p "$1" && mount --bind /data "$1"; }
-# Without these variables, packages would start servers on the ports of this machine.
-export RUNLEVEL=1 DEBIAN_FRONTEND=noninteractive
+# Otherwise, packages would start servers on the ports of the real machine.
+printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d
+chmod +x /usr/sbin/policy-rc.d
+export DEBIAN_FRONTEND=noninteractive
 "#;
 
 /// What the person does then. The launcher names the command that installs the missing servers, and

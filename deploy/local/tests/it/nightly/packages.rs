@@ -2,7 +2,10 @@
 
 use std::{fs, path::Path, process::Command};
 
-use super::machine::{Machine, create};
+use super::{
+    images::Images,
+    machine::{Machine, create},
+};
 use crate::running::{program, text};
 
 const ARCHIVE: &str = r#"
@@ -14,29 +17,42 @@ deploy() { as_merchant /home/merchant/shop/storefront "$@"; }
 
 const DEB: &str = r#"
 apt-get update
-apt-get install --yes --no-install-recommends /brought/storefront_*.deb
+apt-get install --yes --no-install-recommends /brought/storefront_*.deb systemd man-db
 id storefront
 inventoryctl --version
 zgrep -q 'DATABASE.*URL' /usr/share/man/man1/storefront-orders-serve.1.gz
 bash -c '. /usr/share/bash-completion/completions/storefront && complete -p storefront'
-test -f /usr/lib/systemd/system/storefront@.service
+# It only warns about most mistakes.
+mistakes=$(systemd-analyze verify storefront.service storefront@orders.service 2>&1) || mistakes="failed: $mistakes"
+echo "$mistakes"
+test -z "$mistakes"
 keep_data_in /home/merchant/.local/share/storefront/deploy
 deploy() { as_merchant storefront "$@"; }
 "#;
 
-/// The Debian package continues the shop of the archive.
-async fn the_archive_and_the_package_sell_on(release: &str) {
+/// The image has neither PostgreSQL nor Redis, so the person installs them into its files.
+const IMAGE: &str = r#"
+test "$(stat -c %u /secrets/orders)" = 10001
+keep_data_in /home/merchant/.local/share/storefront/deploy
+deploy() { as_merchant /usr/local/bin/deploy "$@"; }
+"#;
+
+/// Each package continues the shop of the one before.
+async fn all_packages_sell_on(release: &str) {
     if !rustix::process::geteuid().is_root() {
         return eprintln!("NOT TESTED: an empty Debian. Only root can create one");
     }
-    let packages = tempfile::tempdir().unwrap();
-    let packed = program("deploy")
-        .args(["package", "archive", "deb", "--unoptimised", "--out"])
-        .arg(packages.path())
-        .output()
-        .unwrap();
-    assert!(packed.status.success(), "{}", text(&packed));
     let root = create(release);
+    let images = Images::new();
+    let base = images.add(root.path());
+    let packages = tempfile::tempdir().unwrap();
+    let mut package = program("deploy");
+    package
+        .args(["package", "archive", "deb", "image", "--unoptimised"])
+        .args(["--builder", "buildah", "--base-image", base, "--out"])
+        .arg(packages.path());
+    let listed = images.run(&mut package);
+    let image = listed.lines().last().unwrap();
     let data = tempfile::tempdir().unwrap();
 
     let machine = Machine::start(root.path(), data.path(), packages.path(), ARCHIVE);
@@ -50,16 +66,22 @@ async fn the_archive_and_the_package_sell_on(release: &str) {
     machine.buyer.has_order(&shopper, &order).await;
     machine.buyer.buy_once().await;
     machine.stop();
+
+    let unpacked = images.unpack(image);
+    let machine = Machine::start(&unpacked, data.path(), packages.path(), IMAGE);
+    machine.buyer.has_order(&shopper, &order).await;
+    machine.buyer.buy_once().await;
+    machine.stop();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_archive_and_the_package_sell_on_debian_12() {
-    the_archive_and_the_package_sell_on("bookworm").await;
+async fn all_packages_sell_on_debian_12() {
+    all_packages_sell_on("bookworm").await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_archive_and_the_package_sell_on_debian_13() {
-    the_archive_and_the_package_sell_on("trixie").await;
+async fn all_packages_sell_on_debian_13() {
+    all_packages_sell_on("trixie").await;
 }
 
 /// Installs the last commit, not the files of the work tree.
@@ -82,6 +104,8 @@ async fn cargo_installs_a_whole_shop_from_git() {
         // Neither the settings of the checkout nor its build may help.
         .current_dir(root.path())
         .env_remove("SQLX_OFFLINE")
+        // The shell of an operator often has this variable.
+        .env("DATABASE_URL", "postgres://127.0.0.1:1/orders")
         .env_remove("CARGO_TARGET_DIR")
         .output()
         .unwrap();
