@@ -2,7 +2,7 @@
 //! new colleague. The test counts clicks and typed fields, so that no task becomes longer unnoticed.
 
 use deploy_api::ProcessKind;
-use reqwest::{RequestBuilder, StatusCode};
+use reqwest::{RequestBuilder, Response, StatusCode};
 use serde_json::{Value, json};
 use test_servers::Page;
 use uuid::Uuid;
@@ -126,6 +126,15 @@ impl Merchant {
     }
 }
 
+/// Repeats a request while the shop asks for that, as it does on a busy machine.
+async fn answered(request: RequestBuilder) -> Response {
+    eventually("an answer other than 503", async || {
+        let answer = request.try_clone().unwrap().send().await.unwrap();
+        (answer.status() != StatusCode::SERVICE_UNAVAILABLE).then_some(answer)
+    })
+    .await
+}
+
 /// The admin API of `orders`, which says what really happened.
 struct Books {
     api: Api,
@@ -135,7 +144,7 @@ struct Books {
 
 impl Books {
     async fn answer(&self, request: RequestBuilder) -> Value {
-        let answer = request.bearer_auth(&self.token).send().await.unwrap();
+        let answer = answered(request.bearer_auth(&self.token)).await;
         answer.error_for_status().unwrap().json().await.unwrap()
     }
 
@@ -159,7 +168,7 @@ impl Books {
         let body = json!({"delivery_address": address("Berlin"), "contact": contact});
         let request = self.api.post(0, "/v1/orders/checkout", &guest, &body);
         let request = request.header("idempotency-key", Uuid::new_v4().to_string());
-        let answer = request.send().await.unwrap();
+        let answer = answered(request).await;
         let status = answer.status();
         let order: Value = answer.json().await.unwrap();
         assert_eq!(status, StatusCode::CREATED, "{order}");
@@ -307,7 +316,7 @@ fn refund_for_a_late_parcel(merchant: &mut Merchant) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_monday_with_thirty_orders_needs_few_clicks() {
-    let running = Running::start(deploy::Spec::read(None).unwrap()).await;
+    let running = Running::start(deploy::Spec::one_region().unwrap()).await;
     running.sell(PRODUCTS).await;
     let topology = running.topology();
     let books = Books {
