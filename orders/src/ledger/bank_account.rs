@@ -1,7 +1,8 @@
 //! The bank accounts of the sellers and of the shop.
 //!
 //! A thief with a seller's sign-in would enter another IBAN. So a new one counts only three days
-//! after the seller got a message about it, and the seller's money waits until then.
+//! after the seller got a message about it, and the seller's money waits until then. The thief
+//! could also change the e-mail address, so the one from the time of the last IBAN gets a copy.
 
 use orders_api::BankAccountNotice;
 use serde::{Deserialize, Serialize};
@@ -80,9 +81,11 @@ impl Ledger {
                 "enter the name that the bank has for this account",
             ));
         }
-        if let Some(seller) = seller
-            && self.seller(seller).await?.details.email.is_empty()
-        {
+        let email = match seller {
+            Some(seller) => self.seller(seller).await?.details.email,
+            None => String::new(),
+        };
+        if seller.is_some() && email.is_empty() {
             return Err(LedgerError::NotNow(
                 "the seller gets a message about a new IBAN, so enter the seller's e-mail address first",
             ));
@@ -93,14 +96,16 @@ impl Ledger {
             let mut sql = self.sql.acquire().await?;
             let mut transaction = sql.begin().await?;
             let save = sqlx::query(
-                "insert into bank_account as old (seller, iban, holder, change_id, counts_at)
-                 values ($1, $2, $3, $4, case when $1 = '' then now() end)
+                "insert into bank_account as old (seller, iban, holder, change_id, counts_at, email)
+                 values ($1, $2, $3, $4, case when $1 = '' then now() end, $5)
                  on conflict (seller) do update set iban = excluded.iban, holder = excluded.holder,
+                     email = case when old.iban = excluded.iban then old.email else excluded.email end,
+                     former_email = case when old.counts_at <= now() or old.former_email = '' then old.email else old.former_email end,
                      change_id = case when old.iban = excluded.iban then old.change_id else excluded.change_id end,
                      counts_at = case when old.iban = excluded.iban then old.counts_at else excluded.counts_at end",
             );
             let save = save.bind(key_of(seller)).bind(&iban).bind(&holder);
-            save.bind(Uuid::now_v7()).execute(&mut *transaction).await?;
+            save.bind(Uuid::now_v7()).bind(&email).execute(&mut *transaction).await?;
             let object = ("bank_account", seller.map_or("*", SellerId::as_str));
             let after = json!({"iban": iban, "holder": holder});
             let before = before.as_ref().map(|before| (0, before));
@@ -113,7 +118,7 @@ impl Ledger {
     /// Returns new IBANs whose sellers have got no message yet.
     pub(crate) async fn bank_account_notices(&self) -> Outcome<Vec<BankAccountNotice>> {
         let untold = sqlx::query(
-            "select seller, change_id, right(iban, 4) as ending from bank_account where counts_at is null order by change_id limit $1",
+            "select seller, change_id, former_email, right(iban, 4) as ending from bank_account where counts_at is null order by change_id limit $1",
         );
         let rows = in_time(async { Ok(untold.bind(MAX_NOTICES).fetch_all(&self.sql).await?) });
         let mut notices = Vec::new();
@@ -123,14 +128,24 @@ impl Ledger {
                 Err(LedgerError::NotFound) => continue,
                 found => found?.details,
             };
-            notices.push(BankAccountNotice {
+            let notice = BankAccountNotice {
                 id: row.try_get("change_id")?,
                 name: details.name,
                 email: details.email,
                 language: details.language,
                 ending: row.try_get("ending")?,
                 days: WAIT_DAYS.unsigned_abs(),
-            });
+            };
+            let former: String = row.try_get("former_email")?;
+            if !former.is_empty() && former != notice.email {
+                // The copy comes first, because the notice itself takes both off the list.
+                notices.push(BankAccountNotice {
+                    id: Uuid::from_u128(notice.id.as_u128() ^ 1),
+                    email: former,
+                    ..notice.clone()
+                });
+            }
+            notices.push(notice);
         }
         Ok(notices)
     }

@@ -7,6 +7,7 @@ use serde_json::json;
 use test_servers::tools::{from_pypi, succeed};
 
 use super::books::{Books, CUP, IBAN, OIL, OWNER, each, euros};
+use crate::running::{answer, eventually};
 
 const SHOP_IBAN: &str = "AT611904300234573201";
 
@@ -113,6 +114,23 @@ async fn money_goes_out_once_after_the_return_window_and_to_a_known_iban() {
     books.done(OWNER, "payouts/resume", json!({})).await;
     assert_eq!(make_file(&books).await.1["total"], euros(8_369));
     assert_eq!(books.differences(&[]).await, json!([]));
+
+    // A thief changes the e-mail address first, and then the IBAN twice.
+    let thief = json!({"details": {"email": "thief@example.org"}});
+    books.change("sellers/oilmill", thief).await;
+    let url = format!("http://{}/v1/sellers/oilmill", books.shop.running.catalog);
+    eventually("the other address", async || {
+        let (_, seller) = answer(books.shop.running.http.get(&url)).await;
+        (seller["details"]["email"] == "thief@example.org").then_some(())
+    })
+    .await;
+    for iban in [SHOP_IBAN, "DE02120300000000202051"] {
+        assert_eq!(books.set_account("oilmill", iban, "Oil Mill").await.0, 200);
+    }
+    assert_eq!(
+        each(&books.tell_sellers().await, "/email"),
+        json!(["oilmill@example.org", "thief@example.org"])
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
