@@ -228,11 +228,11 @@ pub(crate) async fn goods(
     let goods = catalog.read(move |snapshot, _| {
         let reader = Reader::new(&snapshot.state, language.as_deref());
         let shop = &snapshot.state.shop;
-        let good = |sku: &Sku| {
-            let mut product = snapshot.by_sku(sku.as_str())?;
+        let good = |id: &Sku| {
+            let (mut product, sku) = snapshot.by_feed_id(id.as_str())?;
             let content = &mut product.content;
             option_words::translate(content, reader.language, shop);
-            view::good(&product, sku, reader)
+            view::good(&product, &sku, reader)
         };
         skus.iter().filter_map(good).collect()
     });

@@ -1,15 +1,16 @@
-//! Asks `orders` about the carts that links and assistants prepare.
+//! Asks the services about the carts that links and assistants prepare.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
+use catalog_api::{Good, Goods, GoodsRequest};
 use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use orders_api::{
     Assistants as Settings, CartFate, CouponRequest, Draft, Estimate, EstimateRequest,
     StoredAssistants, paths,
 };
 use serde::{Serialize, de::DeserializeOwned};
-use storefront_types::{CallContext, Problem, ProblemType};
+use storefront_types::{CallContext, Problem, ProblemType, Sku};
 use ucp::{CodeState, Session, SessionId};
 
 use crate::{sign_in::json_headers, storefront::Storefront};
@@ -17,6 +18,9 @@ use crate::{sign_in::json_headers, storefront::Storefront};
 /// Attempts to change a session that other requests change at the same time. Each time, one of them
 /// succeeds.
 pub(crate) const ATTEMPTS: usize = 6;
+
+/// The catalog answers from its memory.
+const GOODS_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl Storefront {
     async fn ask_for<T: DeserializeOwned>(
@@ -47,6 +51,28 @@ impl Storefront {
             }
         };
         self.assistants.settings(read).await
+    }
+
+    /// What the shop sells of these SKUs, which may be shortened as in the feed.
+    pub(crate) async fn goods(
+        &self,
+        context: &CallContext,
+        skus: Vec<Sku>,
+        language: Option<&str>,
+    ) -> Result<Vec<Good>, Problem> {
+        if skus.is_empty() {
+            return Ok(Vec::new());
+        }
+        let language = language.map(str::to_owned);
+        let body = json(&GoodsRequest { skus, language });
+        let target = (Method::POST, catalog_api::paths::GOODS);
+        let headers = json_headers(&HeaderMap::new());
+        let catalog = &self.personal_catalog;
+        let answer = catalog.ask_within(GOODS_TIMEOUT, context, target, &headers, body);
+        let answer = answer.await.map_err(|problem| {
+            problem.detail("The catalog does not respond. Repeat the request in a moment.")
+        })?;
+        Ok(answer.read::<Goods>()?.goods)
     }
 
     pub(crate) async fn estimate(

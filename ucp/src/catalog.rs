@@ -3,10 +3,10 @@
 mod product;
 mod selection;
 
-use catalog_api::{Category, Product, ProductPage, Variant};
+use catalog_api::{Category, Product, ProductPage, Variant, named_sku};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use storefront_types::{Currency, Money};
+use storefront_types::{Currency, Money, Sku};
 use texts::{clean, code::fold};
 
 use crate::{
@@ -90,6 +90,11 @@ fn is_meant(category: &Category, named: &str) -> bool {
     names.into_iter().any(|name| fold(name) == fold(named))
 }
 
+/// The variant that an id names. `None` for the id of the whole product.
+fn variant_sku<'a>(product: &'a Product, id: &str) -> Option<&'a Sku> {
+    named_sku(id, product.variants.iter().map(|variant| &variant.sku))
+}
+
 impl Query {
     fn read(call: &Call) -> Result<Self, Failure> {
         let query: Self = call.read()?;
@@ -137,7 +142,7 @@ impl Query {
         Ok(query)
     }
 
-    /// Ids of products, their handles, or SKUs.
+    /// Ids of products, their handles, or SKUs, also as the feed shortens them.
     pub fn ids(&self) -> &[String] {
         &self.ids
     }
@@ -260,14 +265,17 @@ impl Shelf<'_> {
 
     /// Only the variants that an id leads to, each with these ids.
     fn resolved(&self, product: &Product, ids: &[&str]) -> Option<Value> {
-        let is_sku = |id: &str| product.variants.iter().any(|one| one.sku.as_str() == id);
+        let named: Vec<_> = ids
+            .iter()
+            .map(|id| (id, variant_sku(product, id)))
+            .collect();
         let mut variants = Vec::new();
         for (nth, variant) in self.query.variants(product).into_iter().enumerate() {
-            let input = |id: &&str| match *id == variant.sku.as_str() {
-                true => Some(json!({"id": id, "match": "exact"})),
-                false => (nth == 0 && !is_sku(id)).then(|| json!({"id": id, "match": "featured"})),
-            };
-            let inputs: Vec<Value> = ids.iter().filter_map(input).collect();
+            let inputs = named.iter().filter_map(|(id, sku)| match sku {
+                Some(sku) => (**sku == variant.sku).then(|| json!({"id": id, "match": "exact"})),
+                None => (nth == 0).then(|| json!({"id": id, "match": "featured"})),
+            });
+            let inputs: Vec<Value> = inputs.collect();
             if !inputs.is_empty() {
                 let mut shown = product::variant(product, variant, self.voice);
                 shown["inputs"] = json!(inputs);
@@ -304,17 +312,15 @@ impl Shelf<'_> {
     fn details(&self, product: &Product) -> Option<Value> {
         let query = self.query;
         let allowed = query.variants(product);
-        let named = product
-            .variants
-            .iter()
-            .find(|one| one.sku.as_str() == query.id);
+        let sku = variant_sku(product, &query.id);
+        let named = product.variants.iter().find(|one| Some(&one.sku) == sku);
         let selected = match named {
             Some(variant) => selection::of(variant),
             None => selection::relaxed(&query.selected, &query.preferences, &allowed),
         };
         let mut variants = allowed;
         variants.retain(|variant| selection::fits(variant, &selected));
-        variants.sort_by_key(|variant| variant.sku.as_str() != query.id);
+        variants.sort_by_key(|variant| Some(&variant.sku) != sku);
         let featured = *variants.first()?;
         let selected = match selected.is_empty() && query.selected.is_empty() {
             true => selection::of(featured),

@@ -7,14 +7,19 @@ use storefront_types::Sku;
 /// A SKU with other characters than letters, digits, `.`, `_` and `-` follows it in base64url.
 const ENCODED: char = '~';
 
+/// A program may name a SKU once for each unit.
+const MAX_ITEMS: usize = 1_000;
+
+/// Programs such as Google's insert a SKU as it is, and it can have a colon itself.
+fn split_quantity(item: &str) -> Option<(&str, &str)> {
+    let (name, digits) = item.rsplit_once(':')?;
+    let is_number = digits.bytes().all(|byte| byte.is_ascii_digit());
+    is_number.then_some((name, digits))
+}
+
 fn line(item: &str) -> Option<(Sku, u32)> {
-    // Programs such as Google's insert a SKU as it is, and it can have a colon itself.
-    let (name, quantity) = match item.rsplit_once(':') {
-        Some((name, digits)) if digits.bytes().all(|byte| byte.is_ascii_digit()) => {
-            (name, digits.parse().ok()?)
-        }
-        _ => (item, 1),
-    };
+    let (name, digits) = split_quantity(item).unwrap_or((item, "1"));
+    let quantity: u32 = digits.parse().ok()?;
     let sku = match name.strip_prefix(ENCODED) {
         Some(encoded) => {
             let bytes = URL_SAFE_NO_PAD.decode(encoded).ok()?;
@@ -25,21 +30,36 @@ fn line(item: &str) -> Option<(Sku, u32)> {
     Some((sku.ok()?, quantity)).filter(|_| quantity > 0)
 }
 
-/// `None` if the text is damaged, or has more than a cart takes. Units of the same SKU add up.
-pub fn read(items: &str) -> Option<Vec<(Sku, u32)>> {
+/// Each SKU once, with all its units.
+pub fn added_up(all: impl IntoIterator<Item = (Sku, u32)>) -> Vec<(Sku, u32)> {
     let mut lines: Vec<(Sku, u32)> = Vec::new();
-    for item in items.split(',') {
-        let (sku, quantity) = line(item)?;
+    for (sku, quantity) in all {
         match lines.iter_mut().find(|(known, _)| *known == sku) {
             Some((_, units)) => *units = units.saturating_add(quantity),
             None => lines.push((sku, quantity)),
         }
-        if lines.len() > MAX_CART_LINES {
-            return None;
-        }
     }
-    let fits = lines.iter().all(|(_, units)| *units <= MAX_LINE_QUANTITY);
+    lines
+}
+
+/// `None` if the text is damaged, or has more than a cart takes. Units of the same SKU add up.
+pub fn read(items: &str) -> Option<Vec<(Sku, u32)>> {
+    let mut items = items.split(',');
+    let named = items.by_ref().take(MAX_ITEMS).map(line);
+    let lines = added_up(named.collect::<Option<Vec<_>>>()?);
+    let fits = items.next().is_none()
+        && lines.len() <= MAX_CART_LINES
+        && lines.iter().all(|(_, units)| *units <= MAX_LINE_QUANTITY);
     fits.then_some(lines)
+}
+
+/// Reads the text as one SKU with its quantity, because Google also inserts one that has a comma or
+/// begins with `~` as it is. This counts only if the shop sells that SKU.
+pub fn read_verbatim(items: &str) -> Option<(Sku, u32)> {
+    let (name, digits) = split_quantity(items)?;
+    let quantity: u32 = digits.parse().ok()?;
+    let fits = (1..=MAX_LINE_QUANTITY).contains(&quantity);
+    fits.then_some((Sku::parse(name).ok()?, quantity))
 }
 
 /// The text that follows `/buy/`.

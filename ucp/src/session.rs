@@ -1,6 +1,9 @@
 //! What the shop remembers of a cart and its checkout between two requests. It has no prices,
 //! because each response computes them anew.
 
+use std::collections::BTreeMap;
+
+use catalog_api::{Good, named_sku};
 use orders_api::{Address, BoughtCart, CartFate, FillRequest, QuoteRequest};
 use serde::{Deserialize, Serialize};
 use storefront_types::{Country, OrderId, SellerId, ShopperId, Sku};
@@ -9,6 +12,7 @@ use texts::{code::fold, region};
 use crate::{
     call::{Call, Kind},
     failure::Failure,
+    link,
     request::{Destination, Hints, Personal, Wish},
 };
 
@@ -72,6 +76,8 @@ pub struct Session {
     /// Goods that the merchant hides from assistants.
     pub withheld: Vec<Sku>,
     pub(crate) lines: Vec<(String, u32)>,
+    /// The SKUs of the items that the platform names as the feed shortens them.
+    long_skus: BTreeMap<String, Sku>,
     pub(crate) personal: Personal,
     /// Hashes of idempotency keys, each with the hash of its request.
     requests: Vec<(String, String)>,
@@ -179,13 +185,37 @@ impl Session {
         self.is_canceled || now >= self.expires_at()
     }
 
+    /// What to ask the catalog for.
+    pub fn items(&self) -> Vec<Sku> {
+        let items = self.lines.iter().map(|(item, _)| Sku::parse(item));
+        items.flatten().collect()
+    }
+
+    /// Notes the SKUs that the catalog has found for [`Self::items`].
+    pub fn resolve(&mut self, goods: &[Good]) {
+        let long = |(item, _): &(String, u32)| {
+            let sku = named_sku(item, goods.iter().map(|good| &good.sku))?;
+            (sku.as_str() != item).then(|| (item.clone(), sku.clone()))
+        };
+        self.long_skus = self.lines.iter().filter_map(long).collect();
+    }
+
+    pub(crate) fn sku_of(&self, item: &str) -> Option<Sku> {
+        let long = self.long_skus.get(item).cloned();
+        long.or_else(|| Sku::parse(item).ok())
+    }
+
+    /// The id by which the platform knows a SKU.
+    pub(crate) fn item_of<'a>(&'a self, sku: &'a Sku) -> &'a str {
+        let found = self.long_skus.iter().find(|(_, long)| *long == sku);
+        found.map_or(sku.as_str(), |(item, _)| item.as_str())
+    }
+
     /// The lines whose items can be SKUs, without hidden goods.
     pub fn goods(&self) -> Vec<(Sku, u32)> {
-        let line = |(item, units): &(String, u32)| Some((Sku::parse(item).ok()?, *units));
+        let line = |(item, units): &(String, u32)| Some((self.sku_of(item)?, *units));
         let goods = self.lines.iter().filter_map(line);
-        goods
-            .filter(|(sku, _)| !self.withheld.contains(sku))
-            .collect()
+        link::added_up(goods.filter(|(sku, _)| !self.withheld.contains(sku)))
     }
 
     /// The codes of discounts, as the merchant writes them.
@@ -285,7 +315,7 @@ impl Session {
                 city: None,
             },
             shipping_method: None,
-            seller_methods: std::collections::BTreeMap::new(),
+            seller_methods: BTreeMap::new(),
             way_to_pay: None,
         };
         for (seller, method) in self.methods() {

@@ -84,15 +84,20 @@ impl View<'_> {
     fn line_messages(&self, rows: &[Row]) -> Vec<Message> {
         let mut messages = Vec::new();
         for (item, _) in &self.session.lines {
-            let Some(nth) = rows.iter().position(|row| row.sku.as_str() == item) else {
+            let sku = self.session.sku_of(item);
+            let is_meant = |other: &Sku| sku.as_ref() == Some(other);
+            let Some(nth) = rows.iter().position(|row| is_meant(&row.sku)) else {
                 let mut left_out = self.estimate.left_out.iter();
-                let found = left_out.find(|line| line.sku.as_str() == item);
+                let found = left_out.find(|line| is_meant(&line.sku));
                 let why = Phrase::LeftOut(item, found.and_then(|line| line.refusal));
                 let message = Message::recoverable("item_unavailable", self.voice.say(why));
                 messages.push(message.at("$.line_items"));
                 continue;
             };
-            if let Some(available) = self.available(&rows[nth].sku) {
+            // Two ids can name the same line.
+            if self.session.item_of(&rows[nth].sku) == item
+                && let Some(available) = self.available(&rows[nth].sku)
+            {
                 let title = &rows[nth].title;
                 let content = self.voice.say(Phrase::UnitsLeft { title, available });
                 let message = Message::recoverable("out_of_stock", content);
@@ -115,7 +120,8 @@ impl View<'_> {
     /// The members that every cart and checkout has, except for its totals.
     fn common(&self, rows: &[Row], currency: Currency) -> Value {
         let line_item = |row: &Row| {
-            let mut item = json!({"id": row.sku, "title": row.title, "price": row.unit_price});
+            let id = self.session.item_of(&row.sku);
+            let mut item = json!({"id": id, "title": row.title, "price": row.unit_price});
             if let Some(image) = self.good(&row.sku).and_then(|good| good.image.as_ref()) {
                 item["image_url"] = json!(self.voice.picture(&image.src));
             }

@@ -4,6 +4,7 @@
 mod admin;
 mod block;
 mod client;
+mod feed_id;
 mod product;
 mod review;
 mod seller;
@@ -16,6 +17,7 @@ pub use admin::{
 };
 pub use block::{Block, BlockKind, BlockPart};
 pub use client::{CatalogClient, ClientError};
+pub use feed_id::{feed_id, named_sku};
 pub use product::{
     CatalogChange, Category, CategoryFacet, Facets, Good, Goods, GoodsRequest, Image, ListItem,
     MAX_LOOKS, Matched, NextStep, OptionFacet, PriceFacet, PriceQuote, PriceQuotes, PriceUnit,

@@ -427,7 +427,7 @@ pub struct PriceQuotes {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct GoodsRequest {
-    /// At most [`crate::MAX_PRICE_SKUS`].
+    /// At most [`crate::MAX_PRICE_SKUS`]. A [`crate::feed_id`] finds the good with the whole SKU.
     pub skus: Vec<Sku>,
     /// Language of the texts, such as `de`. By default, the shop's first language.
     #[serde(default)]

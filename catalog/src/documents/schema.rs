@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use catalog_api::{Rating, SitemapProduct};
+use catalog_api::{Rating, SitemapProduct, feed_id};
 use serde::{Deserialize, Serialize};
 use storefront_types::{Money, ProductId};
 use tantivy::{
@@ -310,8 +310,11 @@ pub(crate) fn document(
         let numbers = numbers
             .into_iter()
             .chain([variant.original_sku.as_deref(), own]);
-        let keys = numbers.flatten().flat_map(sku_keys);
-        keys.for_each(|key| document.add_text(fields.sku, key));
+        let mut keys: BTreeSet<String> = numbers.flatten().flat_map(sku_keys).collect();
+        keys.insert(feed_id(variant.sku.as_str()).to_lowercase());
+        for key in keys {
+            document.add_text(fields.sku, key);
+        }
         document.add_u64(fields.stock_key, key(variant.sku.as_str()));
     }
     for number in values

@@ -7,11 +7,11 @@ use std::{
     time::Instant,
 };
 
-use catalog_api::{Rating, ShopProfile, SitemapProduct};
+use catalog_api::{Rating, ShopProfile, SitemapProduct, named_sku};
 use orders_api::PriceRules;
 use quick_cache::{Weighter, sync::Cache};
 use serde::{Deserialize, Serialize};
-use storefront_types::{ProductId, SellerId};
+use storefront_types::{ProductId, SellerId, Sku};
 use tantivy::{
     DocAddress, DocId, DocSet, Index, IndexMeta, IndexReader, Searcher, SegmentReader, TERMINATED,
     Term,
@@ -132,8 +132,9 @@ pub(crate) struct CommitState {
 /// Version of what the documents contain. An index with another one is created again. Version 0
 /// lacked the extras and the time of the last change, and had texts of any length. Version 1 had
 /// words only as they stand between spaces. Version 2 had only the products' own prices.
-/// Version 3 split compounds only in the language of their text.
-pub(crate) const CONTENT: u32 = 4;
+/// Version 3 split compounds only in the language of their text. Version 4 lacked the SKUs as the
+/// feed shortens them.
+pub(crate) const CONTENT: u32 = 5;
 
 impl CommitState {
     /// The merchant's order of a category. Lower positions come first.
@@ -427,6 +428,18 @@ impl Snapshot {
 
     pub(crate) fn addresses_by_sku(&self, sku: &str) -> Vec<DocAddress> {
         self.find(&Term::from_field_text(self.fields.sku, &sku.to_lowercase()))
+    }
+
+    /// The product that sells a SKU, and that SKU in full. `id` may be shortened as in the feed.
+    pub(crate) fn by_feed_id(&self, id: &str) -> Option<(IndexedProduct, Sku)> {
+        let addresses = self.addresses_by_sku(id).into_iter();
+        let products = addresses.filter_map(|address| self.product(address));
+        let found = products.filter_map(|product| {
+            let variants = product.content.variants.iter();
+            let sku = named_sku(id, variants.map(|variant| &variant.sku))?.clone();
+            Some((product, sku))
+        });
+        found.min_by_key(|(_, sku)| sku.as_str() != id)
     }
 
     /// The product that sells a SKU.

@@ -6,7 +6,7 @@ mod parts;
 use std::io::Write;
 
 use anyhow::Context;
-use catalog_api::ProductState;
+use catalog_api::{ProductState, feed_id};
 use html2text::render::TrivialDecorator;
 use orders_api::PriceRules;
 use storefront_types::Money;
@@ -27,10 +27,6 @@ pub(super) const IS_OFFERED: &str =
 /// Google's limits, in characters.
 const MAX_TITLE: usize = 150;
 const MAX_DESCRIPTION: usize = 5_000;
-const MAX_ID: usize = 50;
-
-/// A longer id ends with this many digits of its hash. They keep a billion ids apart.
-const HASH_DIGITS: usize = 16;
 
 /// Lines of a description that reach this width are broken. The feed joins them again.
 const LINE_WIDTH: usize = 200;
@@ -68,16 +64,6 @@ fn escape(text: &str, most: usize) -> String {
         }
     }
     escaped
-}
-
-/// Shortens an id for Google. Different ids stay different.
-fn short_id(id: &str) -> String {
-    if id.chars().count() <= MAX_ID {
-        return id.to_owned();
-    }
-    let start: String = id.chars().take(MAX_ID - HASH_DIGITS - 1).collect();
-    let hash = blake3::hash(id.as_bytes()).to_hex();
-    format!("{start}-{}", &hash[..HASH_DIGITS])
 }
 
 /// The text of HTML on one line.
@@ -180,7 +166,7 @@ impl<W: Write> Writer<W> {
         let full = reduction.map_or(price, |reduction| reduction.from);
         let sale = reduction.map(|_| price);
         let mut elements = vec![
-            ("id", short_id(variant.sku.as_str())),
+            ("id", feed_id(variant.sku.as_str())),
             ("title", title.chars().take(MAX_TITLE).collect()),
             ("description", plain(&product.description)),
             ("link", link.unwrap_or_default()),
@@ -210,7 +196,7 @@ impl<W: Write> Writer<W> {
         let gtin = variant.barcode.as_deref().and_then(gtin::parse);
         elements.extend(gtin.map(|gtin| ("gtin", gtin)));
         if is_one_of_many {
-            elements.push(("item_group_id", short_id(&product.handle)));
+            elements.push(("item_group_id", feed_id(&product.handle)));
         }
         for option in &variant.options {
             let known = OPTIONS
@@ -287,17 +273,6 @@ mod tests {
         let address = below.address("/images/a.jpg").unwrap();
         assert_eq!(address, "https://example.org/shop/images/a.jpg");
         assert!(Writer::new(Vec::new(), "shop", PriceRules::default()).is_err());
-    }
-
-    #[test]
-    fn long_ids_stay_different() {
-        let long = "x".repeat(60);
-        let one = short_id(&format!("{long}1"));
-        let other = short_id(&format!("{long}2"));
-        assert_eq!(one.chars().count(), MAX_ID);
-        assert_ne!(one, other);
-        let just_right = "ü".repeat(MAX_ID);
-        assert_eq!(short_id(&just_right), just_right);
     }
 
     #[test]

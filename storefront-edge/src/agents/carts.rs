@@ -225,9 +225,8 @@ impl Work<'_> {
                 voice,
             });
         }
-        session.withheld.clear();
-        let skus = session.goods().into_iter().map(|(sku, _)| sku).collect();
-        let goods = self.caller.goods(skus, &voice).await?;
+        let goods = self.caller.goods(session.items(), &voice).await?;
+        session.resolve(&goods);
         let (hidden, products) = self.sort(&goods, &voice).await?;
         session.withheld = hidden;
         let mut request = EstimateRequest {

@@ -1,6 +1,6 @@
 //! Search, lookup and the details of a product.
 
-use catalog_api::{Category, Product};
+use catalog_api::{Category, Product, named_sku};
 use storefront_types::Sku;
 use ucp::{
     Call, Failure, Reply,
@@ -49,7 +49,8 @@ impl Asked {
         let skus = ids.iter().filter_map(|id| Sku::parse(id).ok()).collect();
         let goods = caller.goods(skus, &self.voice).await?;
         let name = |id: &String| {
-            let good = goods.iter().find(|good| good.sku.as_str() == id);
+            let sku = named_sku(id, goods.iter().map(|good| &good.sku));
+            let good = goods.iter().find(|good| Some(&good.sku) == sku);
             good.map_or_else(|| id.clone(), |good| good.product.to_string())
         };
         let names = ids.iter().map(name).collect();

@@ -1,25 +1,19 @@
 //! Reads products for a platform, from the same cache as the pages.
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
-use catalog_api::{Category, Good, Goods, GoodsRequest, Product, ProductPage, paths};
+use catalog_api::{Category, Good, Product, ProductPage, paths};
 use futures_util::{StreamExt, TryStreamExt, stream};
-use http::{HeaderMap, Method};
+use http::HeaderMap;
 use serde::de::DeserializeOwned;
 use storefront_types::{Currency, Problem, Sku};
 use texts::code::fold;
 
 use super::identity::Caller;
-use crate::{
-    pages::{ShopVoice, encode},
-    sign_in::json_headers,
-};
+use crate::pages::{ShopVoice, encode};
 
 /// Products that one request asks the catalog for at the same time.
 const AT_ONCE: usize = 8;
-
-/// The catalog answers from its memory.
-const GOODS_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl Caller<'_> {
     async fn read<T: DeserializeOwned>(&self, path: &str) -> Result<T, Problem> {
@@ -93,18 +87,8 @@ impl Caller<'_> {
         skus: Vec<Sku>,
         voice: &ShopVoice,
     ) -> Result<Vec<Good>, Problem> {
-        if skus.is_empty() {
-            return Ok(Vec::new());
-        }
-        let language = Some(voice.language().to_owned());
-        let body = serde_json::to_vec(&GoodsRequest { skus, language }).unwrap_or_default();
-        let target = (Method::POST, paths::GOODS);
-        let headers = json_headers(&HeaderMap::new());
-        let catalog = &self.shop.personal_catalog;
-        let answer = catalog.ask_within(GOODS_TIMEOUT, self.context, target, &headers, body.into());
-        let answer = answer.await.map_err(|problem| {
-            problem.detail("The catalog does not respond. Repeat the request in a moment.")
-        })?;
-        Ok(answer.read::<Goods>()?.goods)
+        self.shop
+            .goods(self.context, skus, Some(voice.language()))
+            .await
     }
 }

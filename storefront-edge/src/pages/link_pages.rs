@@ -8,12 +8,13 @@ use axum::{
     extract::{Path, RawQuery, Request, State},
     response::Response,
 };
+use catalog_api::named_sku;
 use http::{HeaderMap, StatusCode};
 use minijinja::{context, value::Serde};
 use orders_api::{CartFate, FillRequest, Filled, paths};
 use serde::{Deserialize, Serialize};
 use storefront_service::Context;
-use storefront_types::{CallContext, Problem, ProblemType};
+use storefront_types::{CallContext, Problem, ProblemType, Sku};
 use time::OffsetDateTime;
 use ucp::{Handed, Kind, Session, link};
 
@@ -100,6 +101,7 @@ pub(super) async fn form(State(shop): State<Shop>, RawQuery(query): RawQuery) ->
     let form = FillForm::of_query(query.as_deref());
     match link::read(&form.items) {
         Some(_) => sends_itself(&shop, &form),
+        None if link::read_verbatim(&form.items).is_some() => sends_itself(&shop, &form),
         None if form.items.is_empty() => html::see_other("/cart"),
         None => damaged(&shop),
     }
@@ -202,8 +204,25 @@ impl Visitor<'_> {
         settings.platforms.contains_key(&name).then_some(name)
     }
 
+    /// The goods that a link names, with their whole SKUs. `None` if it is damaged.
+    async fn lines(&self, items: &str) -> Result<Option<Vec<(Sku, u32)>>, Problem> {
+        let listed = link::read(items);
+        let verbatim = link::read_verbatim(items);
+        let named = listed.iter().flatten().chain(&verbatim);
+        let ids = named.map(|(id, _)| id.clone()).collect();
+        let goods = self.shop.goods(self.context, ids, None).await?;
+        let sold = |id: &Sku| named_sku(id.as_str(), goods.iter().map(|good| &good.sku)).cloned();
+        if let Some((id, units)) = verbatim
+            && let Some(sku) = sold(&id)
+        {
+            return Ok(Some(vec![(sku, units)]));
+        }
+        let whole = |(id, units): (Sku, u32)| (sold(&id).unwrap_or(id), units);
+        Ok(listed.map(|lines| link::added_up(lines.into_iter().map(whole))))
+    }
+
     async fn take_items(&self, form: FillForm) -> Result<Response, Problem> {
-        let Some(lines) = link::read(&form.items) else {
+        let Some(lines) = self.lines(&form.items).await? else {
             return Ok(damaged(self.shop));
         };
         let request = FillRequest {

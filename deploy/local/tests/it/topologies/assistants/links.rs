@@ -2,8 +2,48 @@
 
 use serde_json::json;
 
-use super::{browser::Browser, market::Market, platform::text};
+use super::{
+    browser::Browser,
+    market::Market,
+    platform::{codes, line_items, text},
+};
 use crate::running::eventually;
+
+/// It is too long for Google, and another SKU begins like it.
+const GREY_HOUSE: &str = "GREENHOUSE-aluminium-frame-polycarbonate-panels-250x190-grey";
+
+/// Sends the ids of the feed back, as Google does.
+async fn ids_name_their_goods(market: &Market, feed: &str) {
+    let mut items = feed.lines();
+    let item = items.find(|item| item.contains(GREY_HOUSE)).unwrap();
+    let (_, rest) = item.split_once("<g:id>").unwrap();
+    let (id, _) = rest.split_once('<').unwrap();
+    assert_eq!(id.len(), 50);
+    let google = market.platform.without_key();
+
+    let (_, found) = google.post("/catalog/lookup", &json!({"ids": [id]})).await;
+    let variant = &found["products"][0]["variants"][0];
+    assert_eq!(variant["id"], GREY_HOUSE);
+    assert_eq!(variant["inputs"], json!([{"id": id, "match": "exact"}]));
+    let (_, found) = google.post("/catalog/product", &json!({"id": id})).await;
+    assert_eq!(found["product"]["variants"][0]["id"], GREY_HOUSE);
+
+    let mut buyer = Browser::at(&google.edge);
+    buyer.open(&format!("/buy/{id}:1")).await;
+    buyer.open("/buy/CAN-1%2C5l:1").await;
+    let house = |units: u32| format!("{GREY_HOUSE}:{units}");
+    assert_eq!(buyer.cart().await, [house(1), "CAN-1,5l:1".to_owned()]);
+
+    let wish = |units| json!({"line_items": line_items(&[(id, units), (GREY_HOUSE, 1)])});
+    let (_, cart) = google.post("/carts", &wish(2)).await;
+    assert_eq!(cart["line_items"][0]["item"]["id"], id);
+    assert_eq!(cart["line_items"][0]["quantity"], 3);
+    assert_eq!(codes(&cart), [""; 0]);
+    buyer.open(text(&cart["continue_url"])).await;
+    assert_eq!(buyer.cart().await[0], house(3));
+    let (_, greedy) = google.post("/carts", &wish(9_000)).await;
+    assert_eq!(codes(&greedy), ["out_of_stock"]);
+}
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_link_adds_the_units_that_the_cart_lacks() {
@@ -59,6 +99,7 @@ async fn google_reads_the_feed_at_a_secret_address() {
         assert_eq!(items.len(), 1, "{sku}");
         assert!(items[0].contains(availability), "{}", items[0]);
     }
+    ids_name_their_goods(&market, &feed.html).await;
     assert_eq!(google.get("/feeds/0123/google.xml").await.status, 404);
 
     Market::set(&market.running, &json!({"has_feed": false})).await;

@@ -18,6 +18,9 @@ ucp-tulips,,,,,,White,,Small,TULIP-white-s,50,14.00
 ucp-gardenia,Zanthe Gardenia,,Zanthe > Cut,,Title,Default Title,,,GARDENIA,0,20.00
 ucp-shears,Zanthe Shears,,Zanthe > Tools,Blades,Title,Default Title,,,SHEARS,50,30.00
 ucp-vase,Zanthe Vase,,Zanthe > Tools,,Title,Default Title,,,VASE,50,8.00
+ucp-can,Quorle Can,,Quorle,,Title,Default Title,,,\"CAN-1,5l\",50,9.00
+ucp-house,Quorle Greenhouse,,Quorle,,Color,Green,,,GREENHOUSE-aluminium-frame-polycarbonate-panels-250x190-green,50,300.00
+ucp-house,,,,,,Grey,,,GREENHOUSE-aluminium-frame-polycarbonate-panels-250x190-grey,50,310.00
 ";
 
 pub(super) struct Market {
