@@ -87,8 +87,8 @@ fn applied(saving: &Saving, rows: &[Row], has_shipping: bool, voice: &dyn Voice)
         Some(code) => applied["code"] = json!(code),
         None => applied["automatic"] = json!(true),
     }
-    // A discount is either for goods or for shipping.
-    if on_goods == amount {
+    // The protocol counts a discount with allocations as one on products.
+    if on_goods == amount && !saving.is_for_order {
         applied["allocations"] = json!(allocations);
     }
     (amount > 0).then_some(applied)

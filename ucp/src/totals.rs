@@ -13,7 +13,7 @@ pub(crate) struct Row {
     pub(crate) title: String,
     pub(crate) quantity: u32,
     pub(crate) unit_price: i64,
-    /// What discounts take off.
+    /// What discounts on products take off.
     pub(crate) saved: i64,
 }
 
@@ -33,27 +33,50 @@ impl Row {
     }
 }
 
-/// Without `cost`, the total has only the goods. It is exact only if the address is known.
-pub(crate) fn of_cart(
-    rows: &[Row],
-    cost: Option<&Cost>,
-    is_exact: bool,
-    voice: &dyn Voice,
-) -> Vec<Value> {
-    let mut totals = Vec::new();
-    let mut add = |kind: &str, phrase: Phrase<'_>, amount: i64| {
-        totals.push(json!({"type": kind, "display_text": voice.say(phrase), "amount": amount}));
-    };
-    let subtotal: i64 = rows.iter().map(Row::subtotal).sum();
-    let saved: i64 = rows.iter().map(|row| row.saved).sum();
-    add("subtotal", Phrase::Subtotal, subtotal);
+fn entry(kind: &str, phrase: Phrase<'_>, amount: i64, voice: &dyn Voice) -> Value {
+    json!({"type": kind, "display_text": voice.say(phrase), "amount": amount})
+}
+
+fn saved(rows: &[Row]) -> i64 {
+    rows.iter().map(|row| row.saved).sum()
+}
+
+fn subtotal(rows: &[Row]) -> i64 {
+    rows.iter().map(Row::subtotal).sum()
+}
+
+fn of_rows(rows: &[Row], voice: &dyn Voice) -> Vec<Value> {
+    let mut totals = vec![entry("subtotal", Phrase::Subtotal, subtotal(rows), voice)];
+    let saved = saved(rows);
     if saved > 0 {
-        add("items_discount", Phrase::Discount(None), -saved);
+        totals.push(entry(
+            "items_discount",
+            Phrase::Discount(None),
+            -saved,
+            voice,
+        ));
     }
-    let Some(cost) = cost else {
-        add("total", Phrase::Estimate, subtotal - saved);
-        return totals;
+    totals
+}
+
+/// An estimate without shipping and tax. `on_order` is what discounts take off the sum of the rows.
+pub(crate) fn of_goods(rows: &[Row], on_order: i64, voice: &dyn Voice) -> Vec<Value> {
+    let mut totals = of_rows(rows, voice);
+    if on_order > 0 {
+        totals.push(entry("discount", Phrase::Discount(None), -on_order, voice));
+    }
+    let total = subtotal(rows) - saved(rows) - on_order;
+    totals.push(entry("total", Phrase::Estimate, total, voice));
+    totals
+}
+
+/// The total is exact only if the address is known.
+pub(crate) fn of_cost(rows: &[Row], cost: &Cost, is_exact: bool, voice: &dyn Voice) -> Vec<Value> {
+    let mut totals = of_rows(rows, voice);
+    let mut add = |kind: &str, phrase: Phrase<'_>, amount: i64| {
+        totals.push(entry(kind, phrase, amount, voice));
     };
+    let saved = saved(rows);
     if cost.shipping_method != NO_SHIPPING {
         add("fulfillment", Phrase::Delivery, cost.shipping.amount());
     }

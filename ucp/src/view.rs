@@ -59,7 +59,8 @@ impl View<'_> {
 
     fn rows(&self) -> Vec<Row> {
         let row = |line: &CartLine| {
-            let parts = self.estimate.savings.iter().flat_map(|one| &one.lines);
+            let savings = self.estimate.savings.iter().filter(|one| !one.is_for_order);
+            let parts = savings.flat_map(|one| &one.lines);
             let own = parts.filter(|(sku, _)| *sku == line.sku);
             Row {
                 sku: line.sku.clone(),
@@ -70,6 +71,12 @@ impl View<'_> {
             }
         };
         self.estimate.cart.lines.iter().map(row).collect()
+    }
+
+    /// What discounts take off the sum of all goods.
+    fn saved_on_order(&self) -> i64 {
+        let savings = self.estimate.savings.iter().filter(|one| one.is_for_order);
+        savings.map(|one| one.amount).sum()
     }
 
     fn available(&self, of: &Sku) -> Option<u64> {
@@ -160,7 +167,7 @@ impl View<'_> {
         let rows: Vec<Row> = bought.lines.iter().map(row).collect();
         let mut body = self.common(&rows, bought.cost.total.currency());
         body["status"] = json!("completed");
-        body["totals"] = json!(totals::of_cart(&rows, Some(&bought.cost), true, self.voice));
+        body["totals"] = json!(totals::of_cost(&rows, &bought.cost, true, self.voice));
         // The page needs the buyer's session, so the platform does not learn what the buyer typed.
         let page = self.voice.page(&format!("/orders/{}", bought.order));
         let label = order_number(bought.order);
@@ -210,9 +217,11 @@ impl View<'_> {
         let rows = self.rows();
         let mut body = self.common(&rows, self.currency);
         let mut messages = self.line_messages(&rows);
-        let cost = self.estimate.quote.as_ref().map(|quote| &quote.cost);
         let is_exact = self.kind == Kind::Checkout && self.session.has_exact_place();
-        body["totals"] = json!(totals::of_cart(&rows, cost, is_exact, self.voice));
+        body["totals"] = json!(match &self.estimate.quote {
+            Some(quote) => totals::of_cost(&rows, &quote.cost, is_exact, self.voice),
+            None => totals::of_goods(&rows, self.saved_on_order(), self.voice),
+        });
         if self.capabilities.has(Capability::Discount) {
             let codes = &self.session.codes;
             body["discounts"] = discounts::shown(codes, self.estimate, &rows, self.voice);

@@ -59,6 +59,9 @@ pub struct Saving {
     /// Includes its part of the shipping.
     pub amount: i64,
     pub lines: Vec<(Sku, i64)>,
+    /// It lowers the sum of all goods. `lines` only says how the tax divides it.
+    #[serde(default)]
+    pub is_for_order: bool,
 }
 
 /// Puts goods into the shopper's cart in one change. A repetition changes nothing.
@@ -105,6 +108,6 @@ pub struct BoughtLine {
     pub sku: Sku,
     pub quantity: u32,
     pub unit_price: i64,
-    /// All units after discounts.
+    /// All units after the discounts on products, and before those on the whole order.
     pub amount: i64,
 }

@@ -8,8 +8,14 @@ use super::{
 };
 use crate::{
     cart::CartRecord,
-    pricing::{Priced, QuoteLine, Settings},
+    pricing::{Effect, Priced, QuoteLine, Settings},
 };
+
+/// Returns whether a discount lowers the sum of all goods, and not certain products.
+pub(super) fn is_for_order(settings: &Settings, id: &str) -> bool {
+    let discount = settings.discount(id);
+    discount.is_some_and(|discount| matches!(discount.effect, Effect::Order { .. }))
+}
 
 fn savings(priced: &Priced, settings: &Settings) -> Vec<Saving> {
     let saving = |discount: orders_api::Deduction| {
@@ -24,6 +30,7 @@ fn savings(priced: &Priced, settings: &Settings) -> Vec<Saving> {
             code: known.and_then(|known| known.code.clone()),
             amount: discount.amount.amount(),
             lines,
+            is_for_order: is_for_order(settings, &discount.id),
             id: discount.id,
         }
     };

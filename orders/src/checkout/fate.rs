@@ -9,20 +9,26 @@ use uuid::Uuid;
 
 use super::{
     checkouts::{Checkouts, ids},
+    estimate::is_for_order,
     purchase::Services,
 };
 use crate::{
     database::{Connections, DatabaseError, within},
     order::AcceptedOrder,
-    pricing::{Priced, QuoteLine},
+    pricing::{Priced, QuoteLine, Settings},
 };
 
-fn bought(order: OrderId, priced: &Priced) -> CartFate {
+fn bought(order: OrderId, priced: &Priced, settings: &Settings) -> CartFate {
+    let on_order = |line: &QuoteLine| -> i64 {
+        let parts = line.discounts.iter();
+        let parts = parts.filter(|part| is_for_order(settings, part.id.as_str()));
+        parts.map(|part| part.amount).sum()
+    };
     let line = |line: &QuoteLine| BoughtLine {
         sku: line.sku.clone(),
         quantity: line.quantity,
         unit_price: line.unit_price,
-        amount: line.amount,
+        amount: line.amount + on_order(line),
     };
     CartFate::Bought(Box::new(BoughtCart {
         order,
@@ -32,20 +38,25 @@ fn bought(order: OrderId, priced: &Priced) -> CartFate {
 }
 
 /// The first of these orders, whoever bought it. The shopper may have signed in since.
-async fn recorded(sql: &Connections, ids: &[OrderId]) -> Result<Option<CartFate>, DatabaseError> {
+async fn recorded(
+    sql: &Connections,
+    ids: &[OrderId],
+    settings: &Settings,
+) -> Result<Option<CartFate>, DatabaseError> {
     let ids: Vec<Uuid> = ids.iter().map(|id| id.uuid()).collect();
     let query = sqlx::query_as::<_, (Uuid, Json<Priced>)>(
         "select id, price from shop_order where id = any($1) order by array_position($1, id) limit 1",
     );
     let found = within(query.bind(ids).fetch_optional(sql)).await?;
-    Ok(found.map(|(id, Json(priced))| bought(OrderId::new(id), &priced)))
+    Ok(found.map(|(id, Json(priced))| bought(OrderId::new(id), &priced, settings)))
 }
 
 impl Checkouts {
     /// `None` if the services that would know do not answer.
     pub(crate) async fn fate(&self, sql: &Connections, cart: OrderId) -> Option<CartFate> {
         let ids = ids(cart);
-        if let Ok(Some(fate)) = recorded(sql, &ids).await {
+        let settings = self.quotes.settings.get().await?;
+        if let Ok(Some(fate)) = recorded(sql, &ids, &settings).await {
             return Some(fate);
         }
         let reservations = join_all(ids.iter().map(|id| self.services.reservation(*id))).await;
@@ -56,10 +67,16 @@ impl Checkouts {
             match reservation.state {
                 ReservationState::Reserved => return Some(CartFate::Paying),
                 ReservationState::Confirmed => {
-                    return Some(bought(*id, &AcceptedOrder::of(&reservation)?.priced));
+                    return Some(bought(
+                        *id,
+                        &AcceptedOrder::of(&reservation)?.priced,
+                        &settings,
+                    ));
                 }
                 // PostgreSQL got the order after the first look.
-                ReservationState::Acknowledged => return recorded(sql, &[*id]).await.ok()?,
+                ReservationState::Acknowledged => {
+                    return recorded(sql, &[*id], &settings).await.ok()?;
+                }
                 ReservationState::Released | ReservationState::Expired => {}
             }
         }

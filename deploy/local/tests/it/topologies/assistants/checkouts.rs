@@ -34,21 +34,25 @@ async fn google_hands_a_cart_over_without_any_proof() {
     assert_eq!(cart["buyer"], Value::Null);
     assert_eq!(create(&wish).await, (201, cart.clone()));
 
-    let wish =
-        json!({"line_items": line_items(&[("VASE", 1)]), "discounts": {"codes": ["tulip10"]}});
+    let wish = json!({"line_items": line_items(&[("VASE", 1)]), "discounts": {"codes": ["tulip10", "TULIP20"]}});
     assert_eq!(create(&wish).await.0, 409);
     let path = format!("/carts/{}", text(&cart["id"]));
     let (_, cart) = google.put(&path, &wish).await;
     assert_eq!(
         totals(&cart),
-        [("subtotal", 800), ("items_discount", -80), ("total", 720)]
+        [
+            ("subtotal", 800),
+            ("items_discount", -160),
+            ("discount", -64),
+            ("total", 576)
+        ]
     );
 
     // The buyer may reach another region than the platform did.
     let mut buyer = Browser::at(&market.first_edge);
     let page = buyer.open(text(&cart["continue_url"])).await;
     assert_eq!(page.path, "/cart");
-    page.has("$7.20");
+    page.has("$5.76");
 
     let (_, canceled) = google.post(&format!("{path}/cancel"), &json!({})).await;
     assert_eq!(canceled["line_items"], cart["line_items"]);
@@ -95,8 +99,8 @@ async fn a_buyer_pays_the_total_of_the_chat_once() {
     let (_, ready) = platform.put(&path, &wish).await;
     let expected = [
         ("subtotal", 2_400),
-        ("items_discount", -240),
         ("fulfillment", 1_000),
+        ("discount", -240),
         ("tax", 790),
         ("total", 3_950),
     ];

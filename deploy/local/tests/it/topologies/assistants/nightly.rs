@@ -80,8 +80,8 @@ async fn each_part_has_its_own_delivery_and_the_shop_shows_the_same_total() {
     // The shop's discount lowers only its own goods.
     let expected = [
         ("subtotal", 4_800),
-        ("items_discount", -80),
         ("fulfillment", 2_200),
+        ("discount", -80),
         ("tax", 1_730),
         ("total", 8_650),
     ];
