@@ -189,6 +189,13 @@ fn personal(buyer: Buyer, methods: Vec<Method>) -> Result<Personal, Failure> {
     let ships = |method: &Method| method.kind.as_deref().is_none_or(|kind| kind == "shipping");
     let mut method = methods.into_iter().find(ships).unwrap_or_default();
     at_most(MAX_DESTINATIONS, method.destinations.len(), "destinations")?;
+    let selected = &method.selected_destination_id;
+    let is_other = |to: &Destination| !to.id.is_empty() && to.id != *selected;
+    let has_choice = !selected.is_empty() && !method.destinations.is_empty();
+    if has_choice && method.destinations.iter().all(is_other) {
+        let why = "fulfillment.methods: selected_destination_id must be the id of a destination";
+        return Err(Failure::InvalidRequest(why.to_owned()));
+    }
     for (nth, destination) in method.destinations.iter_mut().enumerate() {
         if destination.id.is_empty() {
             destination.id = format!("destination_{}", nth + 1);

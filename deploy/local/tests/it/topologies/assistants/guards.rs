@@ -105,7 +105,12 @@ async fn a_checkout_holds_no_stock_and_bad_requests_say_what_is_wrong() {
 
     let many: Vec<String> = (0..51).map(|nth| nth.to_string()).collect();
     let lines: Vec<(&str, u32)> = many.iter().map(|sku| (sku.as_str(), 1)).collect();
+    let mut elsewhere = greedy.clone();
+    let method = &mut elsewhere["fulfillment"]["methods"][0];
+    method["destinations"][0]["id"] = json!("home");
+    method["selected_destination_id"] = json!("office");
     for (path, body, advice) in [
+        ("/checkout-sessions", elsewhere, "selected_destination_id"),
         (
             "/carts",
             json!({"line_items": line_items(&lines)}),
