@@ -14,11 +14,8 @@ use url::Url;
 
 use crate::database::{Connections, DatabaseError, within};
 
-/// The copy in memory serves only while PostgreSQL is unavailable.
-const COPY_EVERY: Duration = Duration::from_secs(60);
-
-/// Pause after an error. A new database gets its tables in a moment.
-const RETRY: Duration = Duration::from_secs(2);
+/// Edges get a copy in memory, so that no assistant waits for PostgreSQL in another region.
+const COPY_EVERY: Duration = Duration::from_secs(2);
 
 /// The object in the log of changes.
 const OBJECT: (&str, &str) = ("assistants", "shop");
@@ -67,8 +64,12 @@ impl AssistantStore {
             Some((Json(settings), version)) => self.shown(settings, version),
             None => StoredAssistants::default(),
         };
+        Ok(self.keep(stored))
+    }
+
+    fn keep(&self, stored: StoredAssistants) -> StoredAssistants {
         *self.last.write().unwrap_or_else(PoisonError::into_inner) = Some(stored.clone());
-        Ok(stored)
+        stored
     }
 
     /// The settings as of the last answer of PostgreSQL.
@@ -104,7 +105,9 @@ impl AssistantStore {
             transaction.commit().await?;
             Ok(version)
         });
-        Ok(saved.await?.map(|version| self.shown(settings, version)))
+        Ok(saved
+            .await?
+            .map(|version| self.keep(self.shown(settings, version))))
     }
 
     /// Explains why the settings no longer have the version `seen`.
@@ -120,8 +123,10 @@ impl AssistantStore {
     /// Keeps [`Self::last`] current. Never ends.
     pub(crate) async fn follow(self) {
         loop {
-            let is_read = self.read().await.is_ok();
-            tokio::time::sleep(if is_read { COPY_EVERY } else { RETRY }).await;
+            if let Err(error) = self.read().await {
+                tracing::debug!(%error, "the settings for assistants stay as they are");
+            }
+            tokio::time::sleep(COPY_EVERY).await;
         }
     }
 }

@@ -120,6 +120,7 @@ fn service_routes() -> Router<Arc<Shop>> {
             paths::DRAFT,
             get(prepared_cart_routes::read_draft).put(prepared_cart_routes::write_draft),
         )
+        .route(paths::NEW_DRAFT, get(prepared_cart_routes::read_new_draft))
         .route(paths::CHECK_CODE, post(prepared_cart_routes::check_code))
         .route(paths::ESTIMATE, post(prepared_cart_routes::estimate))
         .route(paths::FILL_CART, post(prepared_cart_routes::fill))

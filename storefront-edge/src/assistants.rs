@@ -22,7 +22,7 @@ pub(crate) const API_KEY_HEADER: &str = "x-api-key";
 /// A change in the dashboard counts after this time. An edge without such requests never asks.
 const FRESH: Duration = Duration::from_secs(2);
 
-/// Longest wait for newer settings while the edge has older ones. It is enough for PostgreSQL on
+/// Longest wait for newer settings while the edge has older ones. It is enough for `orders` on
 /// another continent.
 const PATIENCE: Duration = Duration::from_secs(1);
 

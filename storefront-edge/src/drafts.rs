@@ -139,7 +139,16 @@ impl<'a> Drafts<'a> {
     }
 
     pub(crate) async fn read(&mut self) -> Result<Option<Session>, Problem> {
-        let target = (Method::GET, paths::DRAFT);
+        self.read_at(paths::DRAFT).await
+    }
+
+    /// For a request that creates a session. It finds one if it is a repetition.
+    pub(crate) async fn read_new(&mut self) -> Result<Option<Session>, Problem> {
+        self.read_at(paths::NEW_DRAFT).await
+    }
+
+    async fn read_at(&mut self, path: &str) -> Result<Option<Session>, Problem> {
+        let target = (Method::GET, path);
         let draft = self
             .shop
             .ask_for(self.context, target, &self.headers, Bytes::new());

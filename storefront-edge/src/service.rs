@@ -38,6 +38,7 @@ fn stays_in_region(target: &str) -> bool {
         account_paths::PUSH_KEY,
         account_paths::ENDED_SESSIONS,
         catalog_api::paths::PRODUCTS,
+        catalog_api::paths::GOODS,
     ];
     let with_address = [
         account_paths::PASSKEY_START,

@@ -45,13 +45,21 @@ impl Ids {
         hash
     }
 
-    /// The guest of a request that creates a session. A repetition finds the same one. Somebody who
-    /// only claims a platform's name finds another one.
-    pub fn guest_of_key(&self, platform: &str, is_proved: bool, kind: Kind, key: &str) -> Uuid {
+    /// The guest of a request that creates a session. A repetition in the same region finds the
+    /// same one. Somebody who only claims a platform's name finds another one.
+    pub fn guest_of_key(
+        &self,
+        platform: &str,
+        is_proved: bool,
+        kind: Kind,
+        home: &Region,
+        key: &str,
+    ) -> Uuid {
         let hash = self.hash(&[
             platform.as_bytes(),
             &[u8::from(is_proved)],
             prefix(kind).as_bytes(),
+            home.as_str().as_bytes(),
             key.as_bytes(),
         ]);
         Builder::from_custom_bytes(hash).into_uuid()
@@ -89,10 +97,11 @@ mod tests {
     #[test]
     fn nobody_can_change_a_part_of_an_id() {
         let ids = Ids::new(&[1; 32]);
+        let home: Region = "eu".parse().unwrap();
         let id = SessionId {
             kind: Kind::Cart,
-            home: "eu".parse().unwrap(),
-            guest: ids.guest_of_key("https://a.example", false, Kind::Cart, "1"),
+            guest: ids.guest_of_key("https://a.example", false, Kind::Cart, &home, "1"),
+            home,
         };
         let text = ids.write(&id);
         assert_eq!(ids.read(&text), Some(id));

@@ -131,6 +131,8 @@ pub mod paths {
     pub const ASSISTANTS: &str = "/internal/v1/assistants";
     /// `GET` and `PUT` [`crate::Draft`] with the token of a guest.
     pub const DRAFT: &str = "/internal/v1/draft";
+    /// `GET` like [`DRAFT`], for a request that creates one. It asks no other region.
+    pub const NEW_DRAFT: &str = "/internal/v1/new-draft";
     /// `POST` [`crate::CouponRequest`]: returns the code as the merchant writes it, or `409`.
     pub const CHECK_CODE: &str = "/internal/v1/code-checks";
     /// `POST` [`crate::EstimateRequest`].

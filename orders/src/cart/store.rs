@@ -30,6 +30,9 @@ const NEW_GUEST: Duration = Duration::from_secs(10);
 /// After a failure of Redis, `orders` may write carts to PostgreSQL for this time.
 const AFTER_FAILURE_S: i64 = 1;
 
+/// Assistants repeat a request that got no answer within this time.
+const REPEATED_WITHIN_S: i64 = 60;
+
 /// After this time, a look at a cart compares it with PostgreSQL.
 const CHECK_AFTER_S: i64 = 60;
 
@@ -85,6 +88,7 @@ pub(crate) struct Carts {
     pub(super) table: CartTable,
     sql: Connections,
     pub(crate) region: Region,
+    is_of_new_guest: bool,
 }
 
 impl Carts {
@@ -94,6 +98,16 @@ impl Carts {
             table: CartTable::new(sql.clone()),
             sql,
             region,
+            is_of_new_guest: false,
+        }
+    }
+
+    /// For a guest whose id has no time, and who has a cart only if the request is a repetition.
+    /// Redis knows about that, unless it has just failed.
+    pub(crate) fn of_new_guest(&self) -> Self {
+        Self {
+            is_of_new_guest: now() > self.redis.failed_at() + REPEATED_WITHIN_S,
+            ..self.clone()
         }
     }
 
@@ -172,7 +186,7 @@ impl Carts {
                 copied: None,
             },
         };
-        if self.is_new(shopper) {
+        if self.is_of_new_guest || self.is_new(shopper) {
             return empty;
         }
         // While PostgreSQL is unavailable, the shopper starts with an empty cart.

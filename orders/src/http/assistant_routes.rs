@@ -48,7 +48,10 @@ fn refuse(wrong: Vec<InvalidParam>) -> Result<(), ProblemResponse> {
 /// The settings for an edge.
 pub(super) async fn for_edge(State(shop): State<Arc<Shop>>) -> Answer {
     let store = &shop.desk.assistants;
-    let stored = store.read().await.ok().or_else(|| store.last());
+    let stored = match store.last() {
+        Some(stored) => Some(stored),
+        None => store.read().await.ok(),
+    };
     let stored = stored.ok_or_else(|| {
         unavailable("the shop cannot read its settings now; try again in a few seconds")
     })?;

@@ -14,7 +14,7 @@ use storefront_types::{CallContext, OrderId, Problem, ProblemType, Sku};
 
 use super::checkout_routes::not_bought;
 use crate::{
-    cart::{CartRecord, Owner, WantedCurrency, now},
+    cart::{CartRecord, Carts, Owner, WantedCurrency, now},
     state::{Answer, Shop, unavailable},
 };
 
@@ -37,10 +37,18 @@ async fn prices(
     })
 }
 
-pub(super) async fn read_draft(State(shop): State<Arc<Shop>>, headers: HeaderMap) -> Answer {
-    let owner = Owner::from(&*shop.sessions.needed(&headers)?);
-    let draft = shop.checkouts.carts.load(&owner).await?.record.draft;
+async fn draft_in(carts: &Carts, shop: &Shop, headers: &HeaderMap) -> Answer {
+    let owner = Owner::from(&*shop.sessions.needed(headers)?);
+    let draft = carts.load(&owner).await?.record.draft;
     Ok(private(StatusCode::OK, &draft.unwrap_or_default()))
+}
+
+pub(super) async fn read_draft(State(shop): State<Arc<Shop>>, headers: HeaderMap) -> Answer {
+    draft_in(&shop.checkouts.carts, &shop, &headers).await
+}
+
+pub(super) async fn read_new_draft(State(shop): State<Arc<Shop>>, headers: HeaderMap) -> Answer {
+    draft_in(&shop.checkouts.carts.of_new_guest(), &shop, &headers).await
 }
 
 pub(super) async fn write_draft(
@@ -49,7 +57,10 @@ pub(super) async fn write_draft(
     StrictJson(draft): StrictJson<Draft>,
 ) -> Answer {
     let owner = Owner::from(&*shop.sessions.needed(&headers)?);
-    let carts = &shop.checkouts.carts;
+    let carts = match draft.version {
+        0 => shop.checkouts.carts.of_new_guest(),
+        _ => shop.checkouts.carts.clone(),
+    };
     let change = carts.change(&owner, |cart| Ok(cart.replace_draft(&draft)));
     let (cart, is_replaced) = change.await?;
     let status = match is_replaced {

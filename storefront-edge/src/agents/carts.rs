@@ -72,11 +72,13 @@ fn id_of(caller: &Caller<'_>, call: &Call, kind: Kind, source: Source<'_>) -> Op
             Some(SessionId { kind, ..cart })
         }
         Source::New => {
-            let of_key = |key| ids.guest_of_key(&call.agent.profile, caller.is_proved, kind, key);
+            let home = &caller.shop.region;
+            let platform = &call.agent.profile;
+            let of_key = |key| ids.guest_of_key(platform, caller.is_proved, kind, home, key);
             let guest = call.idempotency_key.as_deref().map(of_key);
             Some(SessionId {
                 kind,
-                home: caller.shop.region.clone(),
+                home: home.clone(),
                 guest: guest.unwrap_or_else(Uuid::now_v7),
             })
         }
@@ -135,7 +137,11 @@ impl Work<'_> {
         let now = self.now.unix_timestamp();
         let platform = &self.call.agent.profile;
         let mut drafts = Drafts::of(shop, context, &self.id, self.caller.client.clone())?;
-        let mut session = match drafts.read().await? {
+        let stored = match self.is_new {
+            true => drafts.read_new().await?,
+            false => drafts.read().await?,
+        };
+        let mut session = match stored {
             Some(session) if session.platform == *platform => session,
             None if self.is_new => Session::new(platform, now),
             _ => return Ok(Some(not_found(self.caller))),
