@@ -180,6 +180,10 @@ impl InventoryClient {
         consistency: Consistency,
     ) -> Called<Option<Stock>> {
         let path = paths::STOCK.replace("{sku}", &encode(sku.as_str()));
+        // Readers of many pages stay with their node, because another one may lag behind it.
+        if consistency == Consistency::Local {
+            self.return_to_first(context);
+        }
         let query = match consistency {
             Consistency::Linearizable => "",
             Consistency::Local => "?consistency=local",

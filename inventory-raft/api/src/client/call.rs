@@ -176,6 +176,22 @@ impl InventoryClient {
         }
     }
 
+    /// Returns to the first node, which is the nearest one, once it knows a leader again. No call
+    /// waits for that, because the node may be frozen.
+    pub(super) fn return_to_first(&self, context: &CallContext) {
+        let Some(first) = self.members.left_first(Instant::now()) else {
+            return;
+        };
+        let client = self.clone();
+        let context = context.clone();
+        tokio::spawn(async move {
+            let view = client.view_of(&context, &first).await;
+            if view.is_some_and(|view| view.leader.is_some()) {
+                client.members.use_first();
+            }
+        });
+    }
+
     /// Waits for a leader other than `old`.
     async fn find_another_leader(&self, context: &CallContext, old: &LeaderView) {
         tokio::select! {

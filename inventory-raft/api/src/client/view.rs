@@ -1,10 +1,16 @@
 //! The known nodes and the leader.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::{
+    sync::{Mutex, MutexGuard, PoisonError},
+    time::{Duration, Instant},
+};
 
 use tokio::sync::Notify;
 
 use crate::{ClusterView, NodeState};
+
+/// Pause between two looks at the first node while the client uses another one.
+const RETURN_EVERY: Duration = Duration::from_secs(5);
 
 /// The last known leader. Only a leader with a higher term replaces it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -23,6 +29,8 @@ struct Inner {
     gone: Option<LeaderView>,
     /// Index of the node for requests that every node answers.
     next: usize,
+    /// The last time that [`Members::left_first`] named the first node.
+    first_tried_at: Option<Instant>,
     /// The TLS error of the last search for the leader.
     untrusted: Option<String>,
 }
@@ -42,6 +50,7 @@ impl Members {
             leader: LeaderView::default(),
             gone: None,
             next: 0,
+            first_tried_at: None,
             untrusted: None,
         };
         Self {
@@ -89,6 +98,24 @@ impl Members {
     pub(super) fn rotate(&self) {
         let mut inner = self.lock();
         inner.next = (inner.next + 1) % inner.addresses.len().max(1);
+    }
+
+    /// The first node, if the client has left it and should look whether it works again.
+    pub(super) fn left_first(&self, now: Instant) -> Option<String> {
+        let mut inner = self.lock();
+        if inner.next == 0
+            || inner
+                .first_tried_at
+                .is_some_and(|at| now < at + RETURN_EVERY)
+        {
+            return None;
+        }
+        inner.first_tried_at = Some(now);
+        inner.addresses.first().cloned()
+    }
+
+    pub(super) fn use_first(&self) {
+        self.lock().next = 0;
     }
 
     /// Call this if a node does not respond or does not lead. The client then uses other nodes.
@@ -168,6 +195,20 @@ mod tests {
         assert_eq!(members.leader(), leader(2, "a"));
         members.hint(3, "b");
         assert_eq!(members.leader(), leader(3, "b"));
+    }
+
+    #[test]
+    fn the_first_node_is_tried_again_from_time_to_time() {
+        let members = Members::new(vec!["a".into(), "b".into()]);
+        let now = Instant::now();
+        assert_eq!(members.left_first(now), None);
+        members.failed("a");
+        assert_eq!(members.left_first(now).as_deref(), Some("a"));
+        assert_eq!(members.left_first(now), None);
+        assert_eq!(members.any(), "b");
+        assert_eq!(members.left_first(now + RETURN_EVERY).as_deref(), Some("a"));
+        members.use_first();
+        assert_eq!(members.any(), "a");
     }
 
     #[test]
