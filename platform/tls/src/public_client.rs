@@ -1,6 +1,6 @@
 //! Requests to servers of other companies.
 
-use std::time::Duration;
+use std::{path::Path, time::Duration};
 
 use bytes::Bytes;
 use http::{Request, Response, StatusCode};
@@ -33,7 +33,12 @@ pub struct PublicClient {
 impl PublicClient {
     /// `limit`: the time limit of each request.
     pub fn new(limit: Duration) -> Result<Self, TlsError> {
-        let encrypted = HttpClient::new(Connector::public(None)?.within(CONNECT_LIMIT));
+        Self::trusting(None, limit)
+    }
+
+    /// Like [`Self::new`]. With `ca`, it trusts only the certificate authorities in that file.
+    pub fn trusting(ca: Option<&Path>, limit: Duration) -> Result<Self, TlsError> {
+        let encrypted = HttpClient::new(Connector::public(ca)?.within(CONNECT_LIMIT));
         Ok(Self {
             encrypted,
             plain: HttpClient::new(Connector::plaintext()),

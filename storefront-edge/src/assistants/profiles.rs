@@ -139,6 +139,11 @@ impl Profiles {
             let why = "it has more than 64 KiB";
             return Err(Failure::ProfileMalformed(why.to_owned()));
         }
+        // A broken connection must not replace a good copy.
+        if serde_json::from_slice::<Value>(&body).is_err_and(|error| error.is_eof()) {
+            let why = "its server sent only a part of it";
+            return Err(Failure::ProfileUnreachable(why.to_owned()));
+        }
         Platform::parse(&body).map(Arc::new)
     }
 
@@ -180,14 +185,95 @@ impl Profiles {
 
 #[cfg(test)]
 mod tests {
+    use std::path::Path;
+
+    use rustls::{ServerConfig, pki_types::PrivatePkcs8KeyDer};
+    use tokio::{
+        io::{AsyncBufReadExt, AsyncWriteExt, BufReader},
+        net::TcpListener,
+    };
+    use tokio_rustls::TlsAcceptor;
+
     use super::*;
+
+    const PROFILE: &str = r#"{"ucp": {"version": "2026-04-08"}}"#;
+
+    fn response_to(request_line: &str) -> String {
+        let large = format!("{PROFILE}{}", " ".repeat(MAX_BYTES));
+        let (head, length, body) = match request_line.split(' ').nth(1).unwrap() {
+            "/profile" => ("200 OK", PROFILE.len(), PROFILE),
+            "/cut" => ("200 OK", PROFILE.len(), &PROFILE[..10]),
+            "/large" => ("200 OK", large.len(), large.as_str()),
+            "/page" => ("200 OK", 6, "<html>"),
+            "/moved" => ("302 Found\r\nlocation: /profile", 0, ""),
+            _ => ("404 Not Found", 0, ""),
+        };
+        format!("HTTP/1.1 {head}\r\ncontent-length: {length}\r\nconnection: close\r\n\r\n{body}")
+    }
+
+    /// Serves HTTPS as `localhost`, and writes its certificate to `ca`. Returns the port.
+    async fn platform_server(ca: &Path) -> u16 {
+        let made = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
+        std::fs::write(ca, made.cert.pem()).unwrap();
+        let key = PrivatePkcs8KeyDer::from(made.signing_key.serialize_der());
+        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let config = ServerConfig::builder_with_provider(provider)
+            .with_safe_default_protocol_versions()
+            .unwrap()
+            .with_no_client_auth()
+            .with_single_cert(vec![made.cert.der().clone()], key.into())
+            .unwrap();
+        let acceptor = TlsAcceptor::from(Arc::new(config));
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let port = listener.local_addr().unwrap().port();
+        tokio::spawn(async move {
+            while let Ok((stream, _)) = listener.accept().await {
+                let Ok(mut stream) = acceptor.accept(stream).await else {
+                    continue;
+                };
+                let mut line = String::new();
+                BufReader::new(&mut stream)
+                    .read_line(&mut line)
+                    .await
+                    .unwrap();
+                // The client hangs up when it has read enough.
+                let _ = stream.write_all(response_to(&line).as_bytes()).await;
+                let _ = stream.shutdown().await;
+            }
+        });
+        port
+    }
+
+    /// An edge connects to no loopback address, so the test gives it a client that does.
+    #[tokio::test]
+    async fn a_profile_comes_whole_from_a_server_with_the_right_certificate() {
+        let folder = tempfile::tempdir().unwrap();
+        let ca = folder.path().join("ca.pem");
+        let port = platform_server(&ca).await;
+        let profiles = Profiles::open(&ProfileArgs::default()).unwrap();
+        let client = PublicClient::trusting(Some(&ca), Duration::from_secs(30)).unwrap();
+        profiles.client.set(Ok(client)).unwrap();
+        for (host, path, expected) in [
+            ("localhost", "profile", "found"),
+            ("127.0.0.1", "profile", "valid certificate"),
+            ("localhost", "moved", "302"),
+            ("localhost", "gone", "404"),
+            ("localhost", "cut", "only a part"),
+            ("localhost", "large", "64 KiB"),
+            ("localhost", "page", "not valid"),
+        ] {
+            let address = format!("https://{host}:{port}/{path}");
+            let found = profiles.get(&address, false).await;
+            let said = found.map_or_else(|why| why.to_string(), |_| "found".to_owned());
+            assert!(said.contains(expected), "{address}: {said}");
+        }
+    }
 
     /// What a request at this second gets, if the platform's server is up or not.
     async fn outcome(profiles: &Profiles, address: &str, second: u64, is_up: bool) -> &'static str {
         let fetch = async {
-            let profile = br#"{"ucp": {"version": "2026-04-08"}}"#;
             match is_up {
-                true => Platform::parse(profile).map(Arc::new),
+                true => Platform::parse(PROFILE.as_bytes()).map(Arc::new),
                 false => Err(Failure::ProfileUnreachable(String::new())),
             }
         };
