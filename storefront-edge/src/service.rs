@@ -99,7 +99,8 @@ impl Service {
         };
         let addresses: Vec<&str> = addresses.iter().map(String::as_str).collect();
         // All instances use the same database, so another one would send the same error.
-        let repeat = if target.0.is_safe() {
+        let only_reads = target.0.is_safe() || target.1 == catalog_api::paths::GOODS;
+        let repeat = if only_reads {
             Repeat::IfUnanswered
         } else {
             Repeat::IfUnsent
