@@ -187,6 +187,8 @@ impl View<'_> {
             let message = Message::recoverable("missing", self.voice.say(Phrase::EmptyCart));
             messages.push(message.at("$.line_items"));
         }
+        // The message about the payment points here, and platforms read it without a check.
+        body["payment"] = json!({"instruments": []});
         messages.extend(shipping.contact_mistake());
         // Without the extension, the buyer enters the address in the shop.
         if self.capabilities.has(Capability::Fulfillment) {

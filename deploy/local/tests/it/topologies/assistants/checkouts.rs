@@ -110,6 +110,7 @@ async fn a_buyer_pays_the_total_of_the_chat_once() {
         .await;
     assert_eq!(tried["status"], "requires_escalation");
     assert_eq!(codes(&tried), ["payment_required"]);
+    assert_eq!(tried["payment"], json!({"instruments": []}));
 
     let mut second = Browser::at(&platform.edge);
     let elsewhere = second.open(link).await;
