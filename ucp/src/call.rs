@@ -167,13 +167,30 @@ pub struct Call {
     pub body: Value,
 }
 
+/// JSON Schema counts `2.0` as an integer, and programs that have only floats write it so.
+fn without_zero_fractions(value: &mut Value) {
+    match value {
+        Value::Array(list) => list.iter_mut().for_each(without_zero_fractions),
+        Value::Object(members) => members.values_mut().for_each(without_zero_fractions),
+        Value::Number(number) => {
+            let text = number.to_string();
+            if let Some(Ok(whole)) = text.strip_suffix(".0").map(str::parse::<i64>) {
+                *number = whole.into();
+            }
+        }
+        Value::Null | Value::Bool(_) | Value::String(_) => {}
+    }
+}
+
 impl Call {
     /// Reads the body. An error names the wrong field.
     pub fn read<T: DeserializeOwned>(&self) -> Result<T, Failure> {
         if !self.body.is_object() {
             return Err(Failure::InvalidRequest("Send a JSON object.".to_owned()));
         }
-        serde_path_to_error::deserialize(&self.body)
+        let mut body = self.body.clone();
+        without_zero_fractions(&mut body);
+        serde_path_to_error::deserialize(&body)
             .map_err(|error| Failure::InvalidRequest(error.to_string()))
     }
 }

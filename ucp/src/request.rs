@@ -3,7 +3,7 @@
 
 use orders_api::{MAX_CART_CODES, MAX_CART_LINES, MAX_CART_SELLERS, MAX_LINE_QUANTITY};
 use serde::{Deserialize, Deserializer, Serialize};
-use texts::clean;
+use texts::{clean, term};
 
 use crate::{
     call::{Call, Kind},
@@ -175,6 +175,16 @@ fn lines(items: Vec<LineItem>) -> Result<Vec<(String, u32)>, Failure> {
     Ok(lines)
 }
 
+/// The protocol also allows the code with three letters, and the name. An unknown text stays, so that
+/// a message can point to it.
+fn write_as_code(country: &mut String) {
+    if !country.is_empty()
+        && let Some(known) = term::known_country(country)
+    {
+        known.as_str().clone_into(country);
+    }
+}
+
 fn codes(typed: &[String]) -> Result<Vec<String>, Failure> {
     at_most(MAX_CART_CODES, typed.len(), "codes")?;
     let codes = typed.iter().map(|code| clean::line(code));
@@ -197,6 +207,7 @@ fn personal(buyer: Buyer, methods: Vec<Method>) -> Result<Personal, Failure> {
         return Err(Failure::InvalidRequest(why.to_owned()));
     }
     for (nth, destination) in method.destinations.iter_mut().enumerate() {
+        write_as_code(&mut destination.address_country);
         if destination.id.is_empty() {
             destination.id = format!("destination_{}", nth + 1);
         }
@@ -230,6 +241,7 @@ impl Wish {
         if !capabilities.has(Capability::Fulfillment) {
             request.fulfillment.methods.clear();
         }
+        write_as_code(&mut request.context.address_country);
         Ok(Self {
             cart_id,
             lines: lines(request.line_items.unwrap_or_default())?,

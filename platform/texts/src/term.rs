@@ -36,6 +36,29 @@ const OTHER_COUNTRIES: [(&str, &str); 9] = [
     ("UAE", "AE"),
 ];
 
+/// The codes of ISO 3166-1 with three letters, each with that of two.
+const LONG_CODES: &str = "\
+    ABW:AW AFG:AF AGO:AO AIA:AI ALA:AX ALB:AL AND:AD ARE:AE ARG:AR ARM:AM ASM:AS ATA:AQ ATF:TF \
+    ATG:AG AUS:AU AUT:AT AZE:AZ BDI:BI BEL:BE BEN:BJ BES:BQ BFA:BF BGD:BD BGR:BG BHR:BH BHS:BS \
+    BIH:BA BLM:BL BLR:BY BLZ:BZ BMU:BM BOL:BO BRA:BR BRB:BB BRN:BN BTN:BT BVT:BV BWA:BW CAF:CF \
+    CAN:CA CCK:CC CHE:CH CHL:CL CHN:CN CIV:CI CMR:CM COD:CD COG:CG COK:CK COL:CO COM:KM CPV:CV \
+    CRI:CR CUB:CU CUW:CW CXR:CX CYM:KY CYP:CY CZE:CZ DEU:DE DJI:DJ DMA:DM DNK:DK DOM:DO DZA:DZ \
+    ECU:EC EGY:EG ERI:ER ESH:EH ESP:ES EST:EE ETH:ET FIN:FI FJI:FJ FLK:FK FRA:FR FRO:FO FSM:FM \
+    GAB:GA GBR:GB GEO:GE GGY:GG GHA:GH GIB:GI GIN:GN GLP:GP GMB:GM GNB:GW GNQ:GQ GRC:GR GRD:GD \
+    GRL:GL GTM:GT GUF:GF GUM:GU GUY:GY HKG:HK HMD:HM HND:HN HRV:HR HTI:HT HUN:HU IDN:ID IMN:IM \
+    IND:IN IOT:IO IRL:IE IRN:IR IRQ:IQ ISL:IS ISR:IL ITA:IT JAM:JM JEY:JE JOR:JO JPN:JP KAZ:KZ \
+    KEN:KE KGZ:KG KHM:KH KIR:KI KNA:KN KOR:KR KWT:KW LAO:LA LBN:LB LBR:LR LBY:LY LCA:LC LIE:LI \
+    LKA:LK LSO:LS LTU:LT LUX:LU LVA:LV MAC:MO MAF:MF MAR:MA MCO:MC MDA:MD MDG:MG MDV:MV MEX:MX \
+    MHL:MH MKD:MK MLI:ML MLT:MT MMR:MM MNE:ME MNG:MN MNP:MP MOZ:MZ MRT:MR MSR:MS MTQ:MQ MUS:MU \
+    MWI:MW MYS:MY MYT:YT NAM:NA NCL:NC NER:NE NFK:NF NGA:NG NIC:NI NIU:NU NLD:NL NOR:NO NPL:NP \
+    NRU:NR NZL:NZ OMN:OM PAK:PK PAN:PA PCN:PN PER:PE PHL:PH PLW:PW PNG:PG POL:PL PRI:PR PRK:KP \
+    PRT:PT PRY:PY PSE:PS PYF:PF QAT:QA REU:RE ROU:RO RUS:RU RWA:RW SAU:SA SDN:SD SEN:SN SGP:SG \
+    SGS:GS SHN:SH SJM:SJ SLB:SB SLE:SL SLV:SV SMR:SM SOM:SO SPM:PM SRB:RS SSD:SS STP:ST SUR:SR \
+    SVK:SK SVN:SI SWE:SE SWZ:SZ SXM:SX SYC:SC SYR:SY TCA:TC TCD:TD TGO:TG THA:TH TJK:TJ TKL:TK \
+    TKM:TM TLS:TL TON:TO TTO:TT TUN:TN TUR:TR TUV:TV TWN:TW TZA:TZ UGA:UG UKR:UA UMI:UM URY:UY \
+    USA:US UZB:UZ VAT:VA VCT:VC VEN:VE VGB:VG VIR:VI VNM:VN VUT:VU WLF:WF WSM:WS YEM:YE ZAF:ZA \
+    ZMB:ZM ZWE:ZW";
+
 /// The currencies of ISO 4217 that people pay with.
 const CURRENCIES: &str = "AED AFN ALL AMD ANG AOA ARS AUD AWG AZN BAM BBD BDT BGN BHD BIF BMD BND BOB BRL BSD BTN BWP BYN BZD CAD CDF CHF \
     CLP CNY COP CRC CUP CVE CZK DJF DKK DOP DZD EGP ERN ETB EUR FJD FKP GBP GEL GHS GIP GMD GNF GTQ GYD HKD HNL HTG HUF IDR ILS INR IQD IRR \
@@ -133,12 +156,21 @@ fn find<'a, T>(text: &str, kind: &'static str, names: &'a Names<T>) -> Result<&'
     })
 }
 
-/// Returns the country for `DE`, `de`, `Germany` or `Deutschland`.
+/// Returns the country for `DE`, `de`, `DEU`, `Germany` or `Deutschland`. It looks for no similar
+/// name, so it is quick also for a text that is none.
+pub fn known_country(text: &str) -> Option<Country> {
+    let text = code::fold(text);
+    let mut codes = LONG_CODES
+        .split(' ')
+        .filter_map(|both| both.split_once(':'));
+    let short = codes.find(|(long, _)| *long == text);
+    let by_code = short.map_or(text.as_str(), |(_, short)| short).parse().ok();
+    by_code.or_else(|| COUNTRIES.get(&text).map(|(country, _)| *country))
+}
+
+/// Like [`known_country`], and the error names similar countries.
 pub fn country(text: &str) -> Result<Country, UnknownTerm> {
-    match code::fold(text).parse() {
-        Ok(country) => Ok(country),
-        Err(_) => find(text, "country", &COUNTRIES).copied(),
-    }
+    known_country(text).map_or_else(|| find(text, "country", &COUNTRIES).copied(), Ok)
 }
 
 /// Returns the codes and names of all countries, in the order of their names.
@@ -198,6 +230,8 @@ mod tests {
             ("United Kingdom", "GB"),
             ("USA", "US"),
             ("united states", "US"),
+            ("sgp", "SG"),
+            ("AUT", "AT"),
             ("\u{65e5}\u{672c}", "JP"),
             ("\u{d6}sterreich", "AT"),
         ] {

@@ -30,7 +30,10 @@ pub(super) const fn payload(operation: Operation) -> Option<&'static str> {
 
 const fn purpose(operation: Operation) -> &'static str {
     match operation {
-        Operation::Search => "Searches products. The id of a variant is the item of a cart.",
+        Operation::Search => {
+            "Searches products by a few words. Put a limit for the price into filters, not into the query. \
+             The id of a variant is the item of a cart."
+        }
         Operation::Lookup => {
             "Returns products with prices and stock, by ids of products or variants."
         }

@@ -95,7 +95,9 @@ async fn a_buyer_pays_the_total_of_the_chat_once() {
     buyer.open(link).await.has("$85.00");
 
     // The buyer goes back to the chat, and wants less.
-    let wish = checkout(&[("TULIP-red-s", 2)], "fjord-express", &["tulip10"]);
+    let mut wish = checkout(&[("TULIP-red-s", 2)], "fjord-express", &["tulip10"]);
+    wish["line_items"][0]["quantity"] = json!(2.0);
+    wish["fulfillment"]["methods"][0]["destinations"][0]["address_country"] = json!("NOR");
     let (_, ready) = platform.put(&path, &wish).await;
     let expected = [
         ("subtotal", 2_400),
