@@ -17,6 +17,10 @@ fn split_quantity(item: &str) -> Option<(&str, &str)> {
     is_number.then_some((name, digits))
 }
 
+fn ends_with_quantity(items: &str) -> bool {
+    split_quantity(items).is_some_and(|(_, digits)| !digits.is_empty())
+}
+
 fn line(item: &str) -> Option<(Sku, u32)> {
     let (name, digits) = split_quantity(item).unwrap_or((item, "1"));
     let quantity: u32 = digits.parse().ok()?;
@@ -44,7 +48,11 @@ pub fn added_up(all: impl IntoIterator<Item = (Sku, u32)>) -> Vec<(Sku, u32)> {
 
 /// `None` if the text is damaged, or has more than a cart takes. Units of the same SKU add up.
 pub fn read(items: &str) -> Option<Vec<(Sku, u32)>> {
-    let mut items = items.split(',');
+    // Mail programs take the end of a sentence into the link.
+    let bare = items
+        .strip_suffix('.')
+        .filter(|bare| ends_with_quantity(bare));
+    let mut items = bare.unwrap_or(items).split(',').map(str::trim);
     let named = items.by_ref().take(MAX_ITEMS).map(line);
     let lines = added_up(named.collect::<Option<Vec<_>>>()?);
     let fits = items.next().is_none()
@@ -87,6 +95,8 @@ mod tests {
         let plain = |text: &str| read(text).map(|lines| write(&lines));
         assert_eq!(plain("A:2,B,A:1").as_deref(), Some("A:3,B:1"));
         assert_eq!(plain("a:b:2").as_deref(), Some("~YTpi:2"));
+        assert_eq!(plain("A:1, B:2.").as_deref(), Some("A:1,B:2"));
+        assert_eq!(plain("No.").as_deref(), Some("No.:1"));
         for damaged in [
             "", "A:", "A:0", "A:10001", "A:1,", "~_w:1", "~YR:1", "~Cg:1",
         ] {
