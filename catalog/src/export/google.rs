@@ -165,10 +165,12 @@ impl<W: Write> Writer<W> {
         let reduction = Reduction::of(variant, price, &self.price_rules);
         let full = reduction.map_or(price, |reduction| reduction.from);
         let sale = reduction.map(|_| price);
+        // Google refuses an item without a description.
+        let description = Some(plain(&product.description)).filter(|text| !text.is_empty());
         let mut elements = vec![
             ("id", feed_id(variant.sku.as_str())),
             ("title", title.chars().take(MAX_TITLE).collect()),
-            ("description", plain(&product.description)),
+            ("description", description.unwrap_or(title)),
             ("link", link.unwrap_or_default()),
             (
                 "availability",

@@ -88,6 +88,7 @@ async fn google_reads_the_feed_at_a_secret_address() {
     })
     .await;
     assert_eq!(feed.html.matches("<rss ").count(), 1);
+    feed.has("<g:description>Zanthe Vase</g:description>");
     assert!(feed.html.trim_end().ends_with("</rss>"));
     for (sku, availability) in [("VASE", "in_stock"), ("GARDENIA", "out_of_stock")] {
         let id = format!("<g:id>{sku}</g:id>");
