@@ -1,7 +1,7 @@
 //! What a platform wants in a cart or a checkout. No type has a field for a price, so a price in a
 //! request changes nothing.
 
-use orders_api::{MAX_CART_CODES, MAX_CART_LINES, MAX_CART_SELLERS, MAX_LINE_QUANTITY};
+use orders_api::{MAX_CART_CODES, MAX_CART_LINES, MAX_CART_SELLERS};
 use serde::{Deserialize, Deserializer, Serialize};
 use texts::{clean, term};
 
@@ -163,8 +163,8 @@ fn lines(items: Vec<LineItem>) -> Result<Vec<(String, u32)>, Failure> {
         }
         let known = lines.iter().position(|(id, _)| *id == item.id);
         let units = quantity.saturating_add(known.map_or(0, |at| lines[at].1));
-        if quantity == 0 || units > MAX_LINE_QUANTITY {
-            return Err(wrong(&format!("quantity: use 1 to {MAX_LINE_QUANTITY}")));
+        if quantity == 0 {
+            return Err(wrong("quantity: use at least 1"));
         }
         match known {
             Some(at) => lines[at].1 = units,

@@ -103,6 +103,11 @@ async fn a_checkout_holds_no_stock_and_bad_requests_say_what_is_wrong() {
     let (_, second) = platform.post("/checkout-sessions", &greedy).await;
     assert_eq!(second["messages"], first["messages"]);
 
+    let lines = line_items(&[("VASE", 1), ("TULIP-red-s", u32::MAX)]);
+    let (status, cart) = platform.post("/carts", &json!({"line_items": lines})).await;
+    assert_eq!(status, 201, "{cart}");
+    assert_eq!(codes(&cart), ["item_unavailable"]);
+
     let many: Vec<String> = (0..51).map(|nth| nth.to_string()).collect();
     let lines: Vec<(&str, u32)> = many.iter().map(|sku| (sku.as_str(), 1)).collect();
     let mut elsewhere = greedy.clone();
