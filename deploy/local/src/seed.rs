@@ -6,6 +6,7 @@ use std::{
     io::{BufRead, BufReader, Read},
     path::{Path, PathBuf},
     process::{Command, Stdio},
+    time::Duration,
 };
 
 use anyhow::{Context, ensure};
@@ -21,6 +22,10 @@ use crate::{
 
 /// Commands in one request.
 const BATCH: usize = 500;
+
+/// Time limit for one request with its repetitions. A busy machine needs longer than a shopper would
+/// wait, and a failure would end the start.
+const DEADLINE: Duration = Duration::from_secs(60);
 
 /// Size of the demo catalog.
 const DEMO_PRODUCTS: &str = "300";
@@ -131,7 +136,7 @@ fn receive(supervisor: &Supervisor, stock: &Path, again: bool) -> anyhow::Result
         .lines()
         .collect::<Result<_, _>>()?;
     step("Receiving", format!("stock of {} SKUs", lines.len()));
-    let client = supervisor.topology().inventory()?;
+    let client = supervisor.topology().inventory()?.with_deadline(DEADLINE);
     let context = CallContext::background(Uuid::new_v4());
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
