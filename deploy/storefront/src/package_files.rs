@@ -44,7 +44,14 @@ pub(crate) fn write(folder: &Path) -> io::Result<()> {
     }
     let mut command = command_line::command().disable_help_subcommand(true);
     command.build();
-    write_manuals(&command, &made("share/man/man1")?)
+    let manuals = made("share/man/man1")?;
+    for name in ON_PATH.into_iter().filter(|name| *name != NAME) {
+        symlink(
+            format!("{NAME}-{name}.1.gz"),
+            manuals.join(format!("{name}.1.gz")),
+        )?;
+    }
+    write_manuals(&command, &manuals)
 }
 
 /// Writes a page for the command, and one for each command below it.

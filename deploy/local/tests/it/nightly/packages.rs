@@ -20,6 +20,7 @@ apt-get update
 apt-get install --yes --no-install-recommends /brought/storefront_*.deb systemd man-db
 id storefront
 inventoryctl --version
+man --where inventoryctl inventory-raft storefront-edge
 zgrep -q 'DATABASE.*URL' /usr/share/man/man1/storefront-orders-serve.1.gz
 bash -c '. /usr/share/bash-completion/completions/storefront && complete -p storefront'
 # It only warns about most mistakes.
