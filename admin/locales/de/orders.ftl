@@ -244,7 +244,7 @@ order-cancel-order = Bestellung stornieren
 ## order_new.html
 
 order-new-order = Neue Bestellung
-order-sku-or-name = SKU oder Name des Produkts
+order-sku-or-name = SKU oder Name
 order-any-currency = beliebig
 order-cheapest = Der günstigste
 order-as-agreed = Wie vereinbart

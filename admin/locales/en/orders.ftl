@@ -244,7 +244,7 @@ order-cancel-order = Cancel the order
 ## order_new.html
 
 order-new-order = New order
-order-sku-or-name = SKU, or name of the product
+order-sku-or-name = SKU or name
 order-any-currency = any
 order-cheapest = The cheapest
 order-as-agreed = As agreed
