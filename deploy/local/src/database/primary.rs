@@ -96,25 +96,21 @@ pub(crate) fn wait_for_primary(members: &[Member], password: &str) -> anyhow::Re
 
 /// Creates a role and a database for each service. `port` is that of the primary.
 pub(crate) fn create_databases(port: u16, secrets: &Secrets, data: &Path) -> anyhow::Result<()> {
+    // The server's log shows slow and failed statements, and these have passwords.
+    let mut script =
+        "set log_min_duration_statement = -1; set log_min_error_statement = panic;\n".to_owned();
+    // One psql does it all, because the services wait. `\gexec` runs the statement that a query
+    // returns.
     for (name, password) in secrets.databases(data)? {
-        let ask = |sql: String| Postgres::query(port, &secrets.postgres, &sql);
-        if ask(format!("select 1 from pg_roles where rolname = '{name}'"))?.is_empty() {
-            // The server's log shows slow and failed statements, and this one has a password.
-            let silence =
-                "set log_min_duration_statement = -1; set log_min_error_statement = panic;";
-            ask(format!(
-                "{silence} create role {name} login password '{}'",
-                password_hash(&password)
-            ))?;
-        }
-        if ask(format!(
-            "select 1 from pg_database where datname = '{name}'"
-        ))?
-        .is_empty()
-        {
-            ask(format!("create database {name} owner {name}"))?;
-        }
+        let hash = password_hash(&password);
+        script.push_str(&format!(
+            "select 'create role {name} login password ''{hash}''' \
+                 where not exists (select from pg_roles where rolname = '{name}') \\gexec\n\
+             select 'create database {name} owner {name}' \
+                 where not exists (select from pg_database where datname = '{name}') \\gexec\n"
+        ));
     }
+    Postgres::query(port, &secrets.postgres, &script)?;
     Ok(())
 }
 
