@@ -2,7 +2,7 @@
 
 use std::{
     sync::atomic::{AtomicUsize, Ordering},
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use futures_util::{Stream, StreamExt, stream};
@@ -18,9 +18,16 @@ const ADMIN_TIMEOUT: Duration = Duration::from_secs(30);
 /// Reads in progress. The leader answers many of them together.
 const READS: usize = 64;
 
-/// The first read is alone, and each of these many answers lets another one run beside it. Each
-/// needs a connection, and on a busy machine 64 handshakes at once would all be too slow.
+/// The first read is alone, and each of these many quick answers lets another one run beside it.
+/// Each needs a connection, and on a busy machine 64 handshakes at once would all be too slow.
 const ANSWERS_PER_READ: usize = 16;
+
+/// After a slower answer, one read less runs. The others would only wait at a busy leader, until
+/// they fail. From another continent, an answer takes half of this time.
+const QUICK: Duration = Duration::from_secs(1);
+
+/// Time limit for one of many reads with its repetitions. Its failure would end the whole command.
+const READ_DEADLINE: Duration = Duration::from_secs(30);
 
 #[derive(Debug)]
 pub(crate) struct Cluster {
@@ -28,7 +35,8 @@ pub(crate) struct Cluster {
     /// The client that services also use.
     pub(crate) client: InventoryClient,
     reads: Semaphore,
-    answers: AtomicUsize,
+    /// Quick answers, less those that a slow one has cancelled.
+    quick_answers: AtomicUsize,
 }
 
 impl Cluster {
@@ -38,7 +46,7 @@ impl Cluster {
             admin: AdminClient::new(endpoints, tls, ADMIN_TIMEOUT),
             client,
             reads: Semaphore::new(1),
-            answers: AtomicUsize::new(0),
+            quick_answers: AtomicUsize::new(0),
         }
     }
 
@@ -52,13 +60,25 @@ impl Cluster {
     }
 
     async fn read(&self, sku: &Sku) -> Result<Option<Stock>, ClientError> {
-        let _turn = self.reads.acquire().await;
-        let context = context();
-        let asked = self.client.stock(&context, sku, Consistency::Linearizable);
-        let stock = asked.await?;
-        let answers = self.answers.fetch_add(1, Ordering::Relaxed) + 1;
-        if answers.is_multiple_of(ANSWERS_PER_READ) {
-            self.reads.add_permits(1);
+        let turn = self.reads.acquire().await;
+        let began = Instant::now();
+        let client = self.client.clone().with_deadline(READ_DEADLINE);
+        let stock = client
+            .stock(&context(), sku, Consistency::Linearizable)
+            .await?;
+        let change = |change: fn(usize) -> Option<usize>| {
+            self.quick_answers
+                .fetch_update(Ordering::Relaxed, Ordering::Relaxed, change)
+        };
+        if began.elapsed() < QUICK {
+            let before = change(|count| (count < READS * ANSWERS_PER_READ).then_some(count + 1));
+            if before.is_ok_and(|count| (count + 1).is_multiple_of(ANSWERS_PER_READ)) {
+                self.reads.add_permits(1);
+            }
+        } else if let Ok(turn) = turn
+            && change(|count| count.checked_sub(ANSWERS_PER_READ)).is_ok()
+        {
+            turn.forget();
         }
         Ok(stock)
     }
