@@ -130,6 +130,8 @@ async fn read(
     let read = sqlx::query_as(
         "select id, kind, data ->> 'text' as text, data ->> 'by' as by, data ->> 'order_id' as order_id, recipient, created_at, outcome from message
          where (id = $1 or split_part(event_id, ':', 1) = $2::text or recipient = $3) and channel <> 'push'
+             -- An old SKU of the shop can look like that of a seller.
+             and not (starts_with(kind, 'part-') and outcome is not distinct from 'no-order')
          order by created_at desc limit 200",
     );
     let to = about.to.as_deref().and_then(Target::stored);

@@ -1,6 +1,8 @@
 //! Messages about an order with goods of the shop and of a seller.
 
+use reqwest::Method;
 use serde_json::{Value, json};
+use storefront_token::Permission;
 
 use super::running::{Running, email, eventually};
 
@@ -31,7 +33,7 @@ async fn text_with(running: &Running, to: &str, words: &str) -> String {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_seller_hears_of_its_own_goods_and_the_shopper_where_they_go_back() {
     let running = Running::start().await;
-    let _service = running.notifications("eu").await;
+    let service = running.notifications("eu").await;
     let order = running.order(email("ada@example.org"));
     running.change(&order, with_oil);
     let lines = json!([{"sku": "LAMP", "quantity": 2}, {"sku": OIL, "quantity": 3}]);
@@ -66,6 +68,23 @@ async fn a_seller_hears_of_its_own_goods_and_the_shopper_where_they_go_back() {
     running.publish("order-partly-cancelled", &order, 3).await;
     assert_eq!(running.outcomes(5).await, ["sent"; 5]);
     assert_eq!(running.received("oilmill@example.org").await.len(), 2);
+
+    // An order without parts has only goods of the shop, whatever its SKUs say.
+    let own = running.order(email("bob@example.org"));
+    let placed = json!({"order_id": own, "lines": [{"sku": "seller:old:1", "quantity": 1}]});
+    running.publish_data("order-placed", &own, 1, placed).await;
+    running.outcomes(7).await;
+    let path = format!("messages?order_id={own}");
+    let listed = running
+        .staff(
+            &service,
+            Permission::Messages,
+            Method::GET,
+            &path,
+            Value::Null,
+        )
+        .await;
+    assert_eq!(listed["items"].as_array().unwrap().len(), 1, "{listed}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -88,7 +88,9 @@ async fn part(
     let prefix = format!("seller:{seller}:");
     let lines = detail["order"]["lines"].as_array_mut().unwrap();
     lines.retain(|line| line["sku"].as_str().unwrap().starts_with(&prefix));
-    let parts = detail["order"]["parts"].as_array_mut().unwrap();
+    let parts = detail["order"]["parts"]
+        .as_array_mut()
+        .ok_or(StatusCode::NOT_FOUND)?;
     parts.retain(|part| part["seller"] == seller);
     let email = format!("{seller}@example.org");
     Ok(Json(
