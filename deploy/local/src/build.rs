@@ -115,10 +115,10 @@ fn provide(names: &[&str], flags: &[&str], release: bool) -> anyhow::Result<Prog
     }
     // Each optimised program takes minutes to link, so links to one of them stand for the others.
     let is_link = |name: &str| release && ![WHOLE_SHOP, BENCHMARKS].contains(&name);
-    let files: BTreeSet<&str> = names
-        .iter()
-        .map(|&name| if is_link(name) { WHOLE_SHOP } else { name })
-        .collect();
+    let files = names.iter().copied().filter(|name| !is_link(name));
+    // Also for the benchmarks alone. One of the shop's dependencies is a C library too, which changes
+    // how cargo compiles libc and others. Without it, a hundred crates would be compiled twice.
+    let files: BTreeSet<&str> = files.chain(release.then_some(WHOLE_SHOP)).collect();
     let selection: Vec<&str> = files.into_iter().flat_map(|name| ["--bin", name]).collect();
     let programs = build(&[&selection, flags].concat(), release)?;
     for name in names.iter().filter(|name| is_link(name)) {
