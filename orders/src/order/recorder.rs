@@ -73,10 +73,10 @@ async fn insert(sql: &Connections, batch: &[NewOrder]) -> Result<(), sqlx::Error
         items,
         payments,
     } = columns(batch)?;
+    // `other` looks up each id alone. For a list of ids, PostgreSQL reads all orders of the month
+    // as long as it has no statistics about them.
     let others = sqlx::query!(
-        r#"with other as (
-             select id, placed_at from shop_order where id = any($1) and placed_at <> ($8::timestamptz[])[array_position($1, id)]
-         ), placed as (
+        r#"with placed as (
              insert into shop_order
                  (id, shopper_id, idempotency_key, total_amount, currency, contact, delivery_address, price, placed_at)
              select id, shopper_id, idempotency_key, total_amount, currency, contact::jsonb, address::jsonb, price::jsonb, placed_at
@@ -85,6 +85,10 @@ async fn insert(sql: &Connections, batch: &[NewOrder]) -> Result<(), sqlx::Error
              where (select pg_logical_emit_message(true, 'orders', 'recorded')) is not null
              on conflict do nothing
              returning id
+         ), other as (
+             select distinct id, known.placed_at from unnest($1::uuid[], $8::timestamptz[]) as line (id, placed_at),
+                 lateral (select placed_at from shop_order where id = line.id limit 1) known
+             where id not in (select id from placed) and known.placed_at <> line.placed_at
          ), items as (
              insert into order_item (order_id, position, sku, title, quantity, unit_amount)
              select placed.id, position, sku, title, quantity, unit_amount

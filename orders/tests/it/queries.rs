@@ -219,3 +219,32 @@ async fn no_query_scans_a_large_table_and_queries_by_id_read_one_partition() {
         "the test saw {read} reads of large tables and {pruned} queries by id"
     );
 }
+
+/// A new shop and the first day of a month have no statistics.
+#[tokio::test(flavor = "multi_thread")]
+async fn recording_reads_orders_only_by_their_ids_in_a_new_month() {
+    let url = migrated("new_month").await;
+    let mut sql = PgConnection::connect(&url).await.unwrap();
+    let is_recorder = |query: &Query| query.sql.contains("insert into shop_order");
+    let recorder = queries().into_iter().find(is_recorder).unwrap();
+    let kinds = recorder.described["parameters"]["Left"].as_array().unwrap();
+    let mut values: Vec<String> = kinds
+        .iter()
+        .map(|kind| value(kind.as_str().unwrap()))
+        .collect();
+    values[0] = format!("array[{}]", ["first_id(now())"; 40].join(", "));
+    let prepare = format!(
+        "select make_months('shop_order', 'id', now(), 1);
+         set enable_seqscan = off;
+         prepare record as {}",
+        recorder.sql
+    );
+    sql.execute(AssertSqlSafe(prepare)).await.unwrap();
+    let explain = AssertSqlSafe(format!("explain execute record({})", values.join(", ")));
+    let plan = sqlx::query_scalar(explain).fetch_all(&mut sql).await;
+    let plan: Vec<String> = plan.unwrap();
+    let is_scan = |line: &&String| line.contains("Index") && line.contains(" shop_order_");
+    let scans: Vec<&String> = plan.iter().filter(is_scan).collect();
+    assert!(!scans.is_empty(), "{plan:#?}");
+    assert!(scans.iter().all(|scan| scan.contains("_pkey")), "{scans:#?}");
+}
