@@ -72,7 +72,7 @@ pub(crate) async fn checkout(
             }
         }
     };
-    let answered = shop.work.spawn(in_current_context(work)).await;
+    let answered = shop.work.spawn(in_current_context(Box::pin(work))).await;
     let answered = answered.unwrap_or_else(|_| Err(Problem::new(ProblemType::Internal)));
     let status = answered
         .as_ref()

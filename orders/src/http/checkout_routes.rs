@@ -80,7 +80,8 @@ pub(super) async fn checkout(
     checkouts.language = language(&headers);
     let running = tokio::spawn(in_current_context(async move {
         let _running = RunningCheckout::begin();
-        checkouts.run(&owner, key, body).await
+        // The state of a checkout is large, and each wrapper would hold a copy.
+        Box::pin(checkouts.run(&owner, key, body)).await
     }));
     let mut result = running
         .await

@@ -246,5 +246,8 @@ async fn recording_reads_orders_only_by_their_ids_in_a_new_month() {
     let is_scan = |line: &&String| line.contains("Index") && line.contains(" shop_order_");
     let scans: Vec<&String> = plan.iter().filter(is_scan).collect();
     assert!(!scans.is_empty(), "{plan:#?}");
-    assert!(scans.iter().all(|scan| scan.contains("_pkey")), "{scans:#?}");
+    assert!(
+        scans.iter().all(|scan| scan.contains("_pkey")),
+        "{scans:#?}"
+    );
 }
