@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use catalog_api::{Contents, Image, ProductState, Supply, TranslationFields, VariantOption};
 use serde::{Deserialize, Serialize};
-use storefront_types::{Currency, Money, SellerId, Sku};
+use storefront_types::{Currency, Money, SELLER_PREFIX, SellerId, Sku};
 use time::OffsetDateTime;
 use unicode_normalization::char::is_combining_mark;
 
@@ -150,6 +150,15 @@ pub(crate) fn variant_title(values: &[&str]) -> String {
         "Default".to_owned()
     } else {
         values.join(" / ")
+    }
+}
+
+/// The whole SKU for one that a seller typed. One that names a seller stays as it is.
+pub(crate) fn whole_sku(owner: &SellerId, typed: &str) -> String {
+    if typed.is_empty() || typed.starts_with(SELLER_PREFIX) {
+        typed.to_owned()
+    } else {
+        format!("{}{typed}", owner.sku_prefix())
     }
 }
 

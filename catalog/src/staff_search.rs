@@ -11,7 +11,7 @@ use catalog_api::ProductState;
 use sqlx::{PgPool, Postgres, QueryBuilder};
 use storefront_types::SellerId;
 
-use crate::seller::goods;
+use crate::draft::whole_sku;
 
 /// Higher than the number of any product.
 pub(crate) const HEAD_START: i64 = 1 << 52;
@@ -51,7 +51,7 @@ pub(crate) fn spellings(typed: &str, owner: Option<&SellerId>) -> Vec<String> {
     let typed = typed.trim();
     let mut skus = vec![typed.to_owned(), typed.to_lowercase(), typed.to_uppercase()];
     if let Some(owner) = owner {
-        let whole = skus.iter().map(|sku| goods::whole_sku(owner, sku));
+        let whole = skus.iter().map(|sku| whole_sku(owner, sku));
         skus = whole.collect();
     }
     skus.sort_unstable();

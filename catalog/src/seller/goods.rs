@@ -2,19 +2,11 @@
 
 use storefront_types::{SELLER_PREFIX, SellerId};
 
+pub(crate) use crate::draft::whole_sku;
 use crate::{
     draft::Draft,
     rules::{MAX_HANDLE_BYTES, Mistake, Place},
 };
-
-/// The whole SKU for one that a seller typed. One that names a seller stays as it is.
-pub(crate) fn whole_sku(owner: &SellerId, typed: &str) -> String {
-    if typed.is_empty() || typed.starts_with(SELLER_PREFIX) {
-        typed.to_owned()
-    } else {
-        format!("{}{typed}", owner.sku_prefix())
-    }
-}
 
 /// Adds the short name to a handle. Two sellers often have products with the same title, and none
 /// may take over a former address of another.
