@@ -19,21 +19,28 @@ use crate::{
 };
 
 fn bought(order: OrderId, priced: &Priced, settings: &Settings) -> CartFate {
-    let on_order = |line: &QuoteLine| -> i64 {
-        let parts = line.discounts.iter();
-        let parts = parts.filter(|part| is_for_order(settings, part.id.as_str()));
-        parts.map(|part| part.amount).sum()
-    };
+    let cost = priced.cost();
+    let discounts = cost.discounts.iter();
+    let discounts = discounts.filter(|discount| is_for_order(settings, &discount.id));
+    let on_order: i64 = discounts.map(|discount| discount.amount.amount()).sum();
+    let lines = priced.quote.lines.iter();
+    let on_lines: i64 = lines.map(|line| line.subtotal - line.amount).sum();
+    // An order does not keep which discount has lowered which line.
+    let has_list_prices = on_order == on_lines;
     let line = |line: &QuoteLine| BoughtLine {
         sku: line.sku.clone(),
         quantity: line.quantity,
         unit_price: line.unit_price,
-        amount: line.amount + on_order(line),
+        amount: if has_list_prices {
+            line.subtotal
+        } else {
+            line.amount
+        },
     };
     CartFate::Bought(Box::new(BoughtCart {
         order,
         lines: priced.quote.lines.iter().map(line).collect(),
-        cost: priced.cost(),
+        cost,
     }))
 }
 
