@@ -38,11 +38,13 @@ def refused(script: str, reason: str) -> None:
 
 
 def node_without_postgres() -> str:
-    """Returns the name of a node, and makes its inventory the leader. Without both Redis and PostgreSQL, nobody could buy."""
+    """Returns the name of a node, with an edge if possible, and makes its inventory the leader. Without both Redis and PostgreSQL, nobody could buy."""
     pods = {pod["metadata"]["name"]: pod for pod in resources("api/v1/namespaces/shop-eu/pods")}
     ids = shell("kubectl get configmap inventory-members -o jsonpath={.data.NODE_IDS}").split()
     nodes = {str(pods[f"inventory-{nth}"]["spec"]["nodeName"]): id for nth, id in enumerate(ids)}
-    node = min(nodes.keys() - {pods["postgres-0"]["spec"]["nodeName"]})
+    candidates = nodes.keys() - {pods["postgres-0"]["spec"]["nodeName"]}
+    with_edge = {pod["spec"].get("nodeName") for name, pod in pods.items() if name.startswith("edge-")}
+    node = min(candidates & with_edge or candidates)
     shell(f"kubectl exec inventory-0 -- inventoryctl transfer-leader --to {nodes[node]}")
     return node
 
