@@ -18,8 +18,8 @@ from shoppers import Browser, Shop, visitor
 MAX_PAUSE_S = 20
 # Longer than the pause. Otherwise, no outage could exceed it.
 OUTAGE_S = 25
-# Of the purchases during the loss of a node or region. Those that were under way there fail.
-MIN_SHARE = 0.9
+# Of the purchases during the loss of a node or region. Those fail that are under way there, or that an edge sends to a dead `orders`: up to nine of about 60.
+MIN_SHARE = 0.8
 
 
 @contextlib.contextmanager
