@@ -92,6 +92,12 @@ impl Page {
     }
 
     pub fn send(&mut self, method: &str, params: Value) -> Value {
+        let answer = self.exchange(method, params);
+        assert!(answer["error"].is_null(), "{method}: {answer}");
+        answer["result"].clone()
+    }
+
+    fn exchange(&mut self, method: &str, params: Value) -> Value {
         self.last += 1;
         let mut message = json!({"id": self.last, "method": method, "params": params});
         if let Some(session) = &self.session {
@@ -108,23 +114,25 @@ impl Page {
             );
             let answer: Value = serde_json::from_slice(&answer[..answer.len() - 1]).unwrap();
             if answer["id"] == self.last {
-                assert!(answer["error"].is_null(), "{method}: {answer}");
-                return answer["result"].clone();
+                return answer;
             }
         }
     }
 
     pub fn run(&mut self, script: &str) -> Value {
-        let result = self.send(
-            "Runtime.evaluate",
-            json!({"expression": script, "returnByValue": true, "awaitPromise": true}),
-        );
+        let result = self.send("Runtime.evaluate", evaluation(script));
         result["result"]["value"].clone()
+    }
+
+    /// False also if Chromium leaves the page while it evaluates the condition.
+    fn holds(&mut self, condition: &str) -> bool {
+        let answer = self.exchange("Runtime.evaluate", evaluation(condition));
+        answer["result"]["result"]["value"] == true
     }
 
     pub fn wait(&mut self, what: &str, condition: &str) {
         let began = Instant::now();
-        while self.run(condition) != true {
+        while !self.holds(condition) {
             assert!(
                 began.elapsed() < PATIENCE,
                 "{what} did not happen: {}",
@@ -137,4 +145,8 @@ impl Page {
     pub fn visit(&mut self, url: &str) {
         self.send("Page.navigate", json!({"url": url}));
     }
+}
+
+fn evaluation(script: &str) -> Value {
+    json!({"expression": script, "returnByValue": true, "awaitPromise": true})
 }
