@@ -322,6 +322,7 @@ async fn the_link_to_a_file_ends_with_a_withdrawal() {
         &json!("text"),
     )
     .await;
+    running.until_for_sale("BOOK").await;
     let operator = Operator::at(&running, &orders);
     for withdraws in [false, true] {
         let shopper = Shopper::guest(&running, &orders);

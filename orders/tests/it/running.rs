@@ -112,16 +112,20 @@ impl Running {
             .post(format!("http://{}/admin/v1/products", self.catalog));
         let product = self.write_product(request, product).await;
         if supply == "gift_card" {
-            // The catalog tells the inventory a moment later that these need no stock.
-            let sku = Sku::parse(sku).unwrap();
-            eventually("gift cards for sale", async || {
-                let known = Consistency::Linearizable;
-                let stock = self.inventory.stock(&context(), &sku, known).await;
-                (stock.ok()??.available() > 0).then_some(())
-            })
-            .await;
+            self.until_for_sale(sku).await;
         }
         product
+    }
+
+    /// The catalog tells the inventory a moment later that a SKU needs no stock.
+    pub(crate) async fn until_for_sale(&self, sku: &str) {
+        let sku = Sku::parse(sku).unwrap();
+        eventually("goods without stock for sale", async || {
+            let known = Consistency::Linearizable;
+            let stock = self.inventory.stock(&context(), &sku, known).await;
+            (stock.ok()??.available() > 0).then_some(())
+        })
+        .await;
     }
 
     /// Admits a seller, and publishes a product of it.
