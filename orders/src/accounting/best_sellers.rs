@@ -63,7 +63,8 @@ const CANDIDATES: &str = "
     select sku from sold_goods where taxed_at >= $1 and taxed_at < $2 or taxed_at >= $3 and taxed_at < $4
     group by sku, currency having sum(total) >= (select amount from share)";
 
-/// The sums of the SKUs `$5`, the highest first, in at most `$6` rows.
+/// The sums of the SKUs `$5`, the highest first, in at most `$6` rows. With `= any($5)`, PostgreSQL
+/// would estimate each SKU, which takes a second for 100,000 of them.
 const SUMS: &str = "
     select sku, currency, sum(units)::bigint as units, sum(total)::bigint as total, max(last) as last
     from (select days.* from unnest($5) wanted (sku), lateral (
@@ -71,7 +72,7 @@ const SUMS: &str = "
               where sku = wanted.sku and day >= $2 and day < $3 group by sku, currency) days
           union all
           select sku, currency, units, total, taxed_at from sold_goods
-          where sku = any($5) and (taxed_at >= $1 and taxed_at < $2 or taxed_at >= $3 and taxed_at < $4)) sold
+          where sku in (select unnest($5)) and (taxed_at >= $1 and taxed_at < $2 or taxed_at >= $3 and taxed_at < $4)) sold
     group by 1, 2 order by 4 desc, 1, 2 limit $6";
 
 fn skus(sold: &[Sold]) -> Vec<String> {

@@ -59,16 +59,20 @@ fn query(filter: &OrderFilter, sifted: Option<&[Uuid]>, limit: u32) -> QueryBuil
         query.push(if nth == 0 { "" } else { " union all " });
         query.push(
             "(select id, status, version, shopper_id, total_amount, currency, placed_at, tags, delivery_address ->> 'name' as name,
-                delivery_address ->> 'city' as city from shop_order where true",
+                delivery_address ->> 'city' as city from ",
         );
         match sifted {
             Some(ids) => {
-                query
-                    .push(" and id = any(")
-                    .push_bind(ids.to_vec())
-                    .push(")");
+                // With `id = any(…)`, a stored plan can read all orders by time to find these.
+                query.push("(select known.* from unnest(");
+                query.push_bind(ids.to_vec()).push(
+                    ") wanted (id), lateral (select * from shop_order where id = wanted.id limit 1) known) sifted",
+                );
             }
-            None => add_conditions(&mut query, filter, statuses),
+            None => {
+                query.push("shop_order where true");
+                add_conditions(&mut query, filter, statuses);
+            }
         }
         query
             .push(format_args!(" order by placed_at{order}, id{order} limit "))
