@@ -8,7 +8,7 @@ use storefront_token::{SigningKeys, testing::seller_token};
 use super::{
     browser::Browser,
     market::{Market, checkout},
-    platform::{text, totals},
+    platform::{Platform, text, totals},
 };
 use crate::{running::eventually, stores::receive, topologies::ways_to_pay::staff};
 
@@ -72,11 +72,21 @@ async fn each_part_has_its_own_delivery_and_the_shop_shows_the_same_total() {
     admit_seller(&market).await;
     let fastest = "fjord-express,fjordmill:fjordmill_boat";
     let wish = checkout(&[("VASE", 1), (OIL, 1)], fastest, &["TULIP10"]);
-    let ready = eventually("the goods of the seller", async || {
-        let (_, answer) = market.platform.post("/checkout-sessions", &wish).await;
-        (answer["status"] == "requires_escalation").then_some(answer)
-    })
-    .await;
+    // Each region learns the seller's methods within two seconds, also that of the buyer.
+    let beside_buyer = Platform {
+        edge: market.first_edge.clone(),
+        ..market.platform.clone()
+    };
+    let mut ready = Value::Null;
+    for platform in [&beside_buyer, &market.platform] {
+        ready = eventually("the goods and methods of the seller", async || {
+            let (_, answer) = platform.post("/checkout-sessions", &wish).await;
+            let group = &answer["fulfillment"]["methods"][0]["groups"][0];
+            let is_chosen = group["selected_option_id"] == fastest;
+            (is_chosen && answer["status"] == "requires_escalation").then_some(answer)
+        })
+        .await;
+    }
     // The shop's discount lowers only its own goods.
     let expected = [
         ("subtotal", 4_800),
@@ -93,7 +103,6 @@ async fn each_part_has_its_own_delivery_and_the_shop_shows_the_same_total() {
     );
     assert_eq!(group["options"][0]["totals"][0]["amount"], 400);
     assert_eq!(group["options"][1]["id"], fastest);
-    assert_eq!(group["selected_option_id"], fastest);
 
     let mut buyer = Browser::at(&market.first_edge);
     let page = buyer.open(text(&ready["continue_url"])).await;
