@@ -21,6 +21,7 @@ mod package;
 mod postgres_data;
 mod process_runner;
 mod quorum;
+mod scheduling;
 mod secrets;
 mod seed;
 mod show;

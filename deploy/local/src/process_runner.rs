@@ -15,10 +15,10 @@ use std::{
 };
 
 use deploy_api::{ProcessKind, children};
-use rustix::process::{Pid, Signal, kill_process, setpriority_process};
+use rustix::process::{Pid, Signal, kill_process};
 use test_servers::{Etcd, Haproxy, Patroni, Postgres, Redis, guarded, postmaster, readiness};
 
-use crate::build::Programs;
+use crate::{build::Programs, scheduling};
 
 /// Time limit for a process to stop after a signal. An edge drains connections for 30 s, and its
 /// admin port for one more.
@@ -26,11 +26,6 @@ pub(crate) const STOP_LIMIT: Duration = Duration::from_secs(35);
 
 /// A process deletes its log at the start if the file is larger than this.
 const MAX_LOG_BYTES: u64 = 64 * 1024 * 1024;
-
-/// The priority of all processes except the inventory and its links, as for the command `nice`.
-/// Otherwise, a restart that takes all processors of a small machine would delay Raft's heartbeats,
-/// and the leader would change again and again.
-const LOWER_PRIORITY: i32 = 5;
 
 /// The command line and the addresses of a service.
 #[derive(Clone, Debug)]
@@ -96,7 +91,13 @@ impl ProcessRunner {
         let waiting = stops.clone();
         thread::Builder::new()
             .name(name.to_owned())
-            .spawn(move || run_requests(&kind, &log, &shared, &waiting, &received))?;
+            .spawn(move || {
+                scheduling::prepare_thread(match &kind {
+                    Kind::Service(service, _) => Some(service.program),
+                    _ => None,
+                });
+                run_requests(&kind, &log, &shared, &waiting, &received);
+            })?;
         Ok(Self {
             requests,
             pid,
@@ -260,14 +261,6 @@ fn start(
         }
     };
     let started = child.insert(started);
-    let is_urgent = matches!(kind, Kind::Service(service, _) if ["inventory-raft", "fault-proxy"].contains(&service.program));
-    if let (false, Some(pid)) = (
-        is_urgent,
-        i32::try_from(started.id()).ok().and_then(Pid::from_raw),
-    ) {
-        // Ignore errors: the process may have ended, and it works with any priority.
-        let _ = setpriority_process(Some(pid), LOWER_PRIORITY);
-    }
     // Publish the id now, because a fault may affect the process before it is ready.
     *pid.lock().unwrap_or_else(PoisonError::into_inner) = Some(started.id());
     let waits = until == Until::Ready || matches!(kind, Kind::Service(..));
