@@ -20,7 +20,7 @@ use storefront_service::{
     in_database_span,
 };
 
-pub(crate) use batcher::{Batched, Batcher};
+pub(crate) use batcher::{Batched, Batcher, Timing};
 use circuit_breaker::{CircuitBreaker, PROBE_EVERY};
 pub(crate) use connections::Connections;
 pub(crate) use error::DatabaseError;

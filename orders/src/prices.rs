@@ -12,15 +12,18 @@ use catalog_api::{CatalogClient, ClientError, MAX_PRICE_SKUS, PriceQuote, PriceQ
 use storefront_types::{CallContext, Sku};
 use time::OffsetDateTime;
 
-use crate::database::Batcher;
+use crate::database::{Batcher, Timing};
 use recent::RecentPrices;
 
 /// Calls that share a request. If they name more SKUs than one request may have, they need several
 /// requests.
 const MAX_BATCH: usize = 128;
 
-/// A request that takes longer holds up no further calls.
-const OVERLAP_AFTER: Duration = Duration::from_millis(100);
+const TIMING: Timing = Timing {
+    // A request that takes longer holds up no further calls.
+    overlap_after: Duration::from_millis(100),
+    spacing: Duration::ZERO,
+};
 
 /// Enough requests at once for the 2 s in which the client gives up a catalog.
 const LANES: usize = 24;
@@ -60,7 +63,7 @@ impl Catalog {
             }
         };
         Self {
-            calls: Batcher::overlapping("prices", MAX_BATCH, LANES, OVERLAP_AFTER, ask),
+            calls: Batcher::timed("prices", MAX_BATCH, LANES, TIMING, ask),
             recent: Arc::new(Mutex::new(RecentPrices::new(Instant::now()))),
         }
     }

@@ -9,13 +9,16 @@ use inventory_api::{
 };
 use storefront_types::{CallContext, ReservationId};
 
-use crate::database::{Batcher, DatabaseError};
+use crate::database::{Batcher, DatabaseError, Timing};
 
 /// Commands of one request. With usual orders, that is far below the inventory's limit of 1 MiB.
 const MAX_BATCH: usize = 64;
 
-/// Longest wait for the request before. So a leader on another continent costs one round trip.
-const OVERLAP_AFTER: Duration = Duration::from_millis(20);
+const TIMING: Timing = Timing {
+    // So a leader on another continent costs one round trip.
+    overlap_after: Duration::from_millis(20),
+    spacing: Duration::from_millis(12),
+};
 
 /// Enough requests at once that none waits while the others try for 5 s to find a leader.
 const LANES: usize = 256;
@@ -54,8 +57,7 @@ impl Commands {
                 outcomes.into_iter().map(Ok).collect()
             }
         };
-        let start =
-            |name| Batcher::overlapping(name, MAX_BATCH, LANES, OVERLAP_AFTER, send.clone());
+        let start = |name| Batcher::timed(name, MAX_BATCH, LANES, TIMING, send.clone());
         Self {
             purchases: start("purchase"),
             confirmations: start("confirm"),

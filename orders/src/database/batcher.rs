@@ -4,7 +4,10 @@ use std::{future::Future, panic::AssertUnwindSafe, sync::Arc, time::Duration};
 
 use futures_util::FutureExt;
 use storefront_service::in_database_span;
-use tokio::sync::{mpsc, oneshot};
+use tokio::{
+    sync::{Mutex, mpsc, oneshot},
+    time::{Instant, sleep_until},
+};
 
 use super::DatabaseError;
 
@@ -20,6 +23,38 @@ type Waiting<Q, A> = (Q, oneshot::Sender<Result<A, DatabaseError>>);
 
 /// The results of a batch, in the order of its calls.
 pub(crate) type Batched<A> = Vec<Result<A, DatabaseError>>;
+
+/// When the next batch begins. By default, at once.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Timing {
+    /// It waits until the last batch has ended, or has run for this time. So batches are large, and
+    /// one that hangs holds up nobody else.
+    pub(crate) overlap_after: Duration,
+    /// After a batch of several calls, it begins this much later at the earliest. Otherwise, a fast
+    /// server gets many small batches, whose commits take all its processors. Calls that come one
+    /// after the other never wait.
+    pub(crate) spacing: Duration,
+}
+
+/// The calls without a batch. The lane that holds this begins the next one.
+struct Turn<Q, A> {
+    waiting: mpsc::Receiver<Waiting<Q, A>>,
+    not_before: Option<Instant>,
+}
+
+impl<Q, A> Turn<Q, A> {
+    /// Returns no calls after the end of the batcher.
+    async fn next_batch(&mut self, max: usize, spacing: Duration) -> Vec<Waiting<Q, A>> {
+        let is_early = |at: &Instant| *at > Instant::now() && self.waiting.len() < max;
+        if let Some(at) = self.not_before.filter(is_early) {
+            sleep_until(at).await;
+        }
+        let mut batch = Vec::new();
+        self.waiting.recv_many(&mut batch, max).await;
+        self.not_before = (batch.len() > 1).then(|| Instant::now() + spacing);
+        batch
+    }
+}
 
 /// Cheap to clone. The tasks that run batches end after the last clone is dropped.
 pub(crate) struct Batcher<Q, A> {
@@ -41,16 +76,15 @@ impl<Q: Send + Sync + 'static, A: Send + 'static> Batcher<Q, A> {
         F: Fn(Arc<Vec<Q>>) -> W + Clone + Send + 'static,
         W: Future<Output = Batched<A>> + Send + 'static,
     {
-        Self::overlapping(name, max, lanes, Duration::ZERO, run)
+        Self::timed(name, max, lanes, Timing::default(), run)
     }
 
-    /// Like [`Self::start`], but the next batch gathers its calls until the last one has ended, or
-    /// has run for `after`. So batches are large, and one that hangs holds up nobody else.
-    pub(crate) fn overlapping<F, W>(
+    /// Like [`Self::start`], but a batch gathers its calls for some time.
+    pub(crate) fn timed<F, W>(
         name: &'static str,
         max: usize,
         lanes: usize,
-        after: Duration,
+        timing: Timing,
         run: F,
     ) -> Self
     where
@@ -58,9 +92,12 @@ impl<Q: Send + Sync + 'static, A: Send + 'static> Batcher<Q, A> {
         W: Future<Output = Batched<A>> + Send + 'static,
     {
         let (queue, waiting) = mpsc::channel(QUEUE);
-        let waiting = Arc::new(tokio::sync::Mutex::new(waiting));
+        let turn = Arc::new(Mutex::new(Turn {
+            waiting,
+            not_before: None,
+        }));
         for _ in 0..lanes {
-            tokio::spawn(lane(name, max, after, waiting.clone(), run.clone()));
+            tokio::spawn(lane(name, max, timing, turn.clone(), run.clone()));
         }
         Self { queue }
     }
@@ -90,26 +127,26 @@ impl<Q: Send + Sync + 'static, A: Send + 'static> Batcher<Q, A> {
 async fn lane<Q, A, F, W>(
     name: &'static str,
     max: usize,
-    overlap_after: Duration,
-    waiting: Arc<tokio::sync::Mutex<mpsc::Receiver<Waiting<Q, A>>>>,
+    timing: Timing,
+    turn: Arc<Mutex<Turn<Q, A>>>,
     run: F,
 ) where
     Q: Send + Sync + 'static,
     F: Fn(Arc<Vec<Q>>) -> W,
     W: Future<Output = Batched<A>>,
 {
-    let mut batch = Vec::new();
     loop {
-        let mut turn = waiting.lock().await;
-        if turn.recv_many(&mut batch, max).await == 0 {
+        let mut turn = turn.lock().await;
+        let batch = turn.next_batch(max, timing.spacing).await;
+        if batch.is_empty() {
             return;
         }
         metrics::histogram!("orders_batched_calls", "call" => name).record(batch.len() as f64);
-        let (calls, answers): (Vec<Q>, Vec<_>) = batch.drain(..).unzip();
+        let (calls, answers): (Vec<Q>, Vec<_>) = batch.into_iter().unzip();
         let count = calls.len();
         // After a panic, the next batches still run. The box keeps idle lanes small.
         let mut running = Box::pin(AssertUnwindSafe(run(Arc::new(calls))).catch_unwind());
-        let early = tokio::time::timeout(overlap_after, &mut running).await;
+        let early = tokio::time::timeout(timing.overlap_after, &mut running).await;
         drop(turn);
         let ended = match early {
             Ok(ended) => ended,
@@ -191,9 +228,36 @@ mod tests {
             numbers.iter().map(|number| Ok(*number)).collect()
         };
         let moment = Duration::from_millis(10);
-        let batcher = Batcher::overlapping("hanging", 1, 2, moment, hangs_at_13);
+        let timing = Timing {
+            overlap_after: moment,
+            ..Timing::default()
+        };
+        let batcher = Batcher::timed("hanging", 1, 2, timing, hangs_at_13);
         assert!(batcher.load_within(13, moment).await.is_err());
         assert_eq!(batcher.load(14).await.unwrap(), 14);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn batches_keep_their_distance_only_while_calls_come_together() {
+        let spacing = Duration::from_millis(10);
+        let timing = Timing {
+            spacing,
+            ..Timing::default()
+        };
+        let sizes =
+            |calls: Arc<Vec<()>>| async move { calls.iter().map(|()| Ok(calls.len())).collect() };
+        let batcher = Batcher::timed("sizes", 100, 1, timing, sizes);
+        let after = async |ms| {
+            tokio::time::sleep(Duration::from_millis(ms)).await;
+            batcher.load(()).await.unwrap()
+        };
+        let began = Instant::now();
+        for _ in 0..3 {
+            assert_eq!(batcher.load(()).await.unwrap(), 1);
+        }
+        assert_eq!(began.elapsed(), Duration::ZERO);
+        let sizes = futures_util::future::join_all([1, 1, 3, 5, 9].map(after)).await;
+        assert_eq!(sizes, [2, 2, 3, 3, 3]);
     }
 
     #[tokio::test]

@@ -14,7 +14,7 @@ use super::{
     part_store, provision,
 };
 use crate::{
-    database::{Batched, Connections, DatabaseError, within},
+    database::{Batched, Connections, DatabaseError, Timing, within},
     outbox::ORDER_PLACED,
 };
 
@@ -24,6 +24,12 @@ const CAPTURE_AFTER: Duration = Duration::from_secs(10);
 /// Orders of one transaction. 256 orders are about half a megabyte and take PostgreSQL some
 /// milliseconds.
 pub(super) const MAX_BATCH: usize = 256;
+
+/// A statement costs PostgreSQL as much as several orders in it do.
+pub(super) const TIMING: Timing = Timing {
+    overlap_after: Duration::ZERO,
+    spacing: Duration::from_millis(12),
+};
 
 /// Records each order once. A repetition changes nothing, except that it adds a missing payment
 /// reference.

@@ -40,7 +40,7 @@ impl OrderStore {
         // One batch at a time. A second one at the same time would halve the batches.
         Self {
             sql,
-            new: Batcher::start("record", recorder::MAX_BATCH, 1, record),
+            new: Batcher::timed("record", recorder::MAX_BATCH, 1, recorder::TIMING, record),
         }
     }
 
