@@ -54,18 +54,21 @@ static WRITE: LazyLock<Script> = LazyLock::new(|| {
     )
 });
 
-/// Notes that PostgreSQL has a version. Arguments: version, shopper.
+/// Notes that PostgreSQL has a version of each cart. The first key is [`UNSAVED`]. Arguments: the
+/// time for which an idle cart stays, and then the version and the shopper of each cart.
 ///
 /// If Redis is full, it refuses `hset` unless the script has already changed something. So the
 /// commands that let it evict the cart come first.
 static SAVED: LazyLock<Script> = LazyLock::new(|| {
     Script::new(
-        "if redis.call('exists', KEYS[1]) == 0 then return redis.call('srem', KEYS[2], ARGV[2]) end
-         if redis.call('hget', KEYS[1], 'version') == ARGV[1] then
-             redis.call('expire', KEYS[1], ARGV[3])
-             redis.call('srem', KEYS[2], ARGV[2])
+        "local bases = {}
+         for n = 2, #KEYS do
+             local saved, live = ARGV[2 * n - 2], redis.call('hget', KEYS[n], 'version')
+             if live == saved then redis.call('expire', KEYS[n], ARGV[1]) end
+             if live == saved or not live then redis.call('srem', KEYS[1], ARGV[2 * n - 1]) end
+             if live then bases[KEYS[n]] = saved end
          end
-         redis.call('hset', KEYS[1], 'base', ARGV[1])
+         for cart, base in pairs(bases) do redis.call('hset', cart, 'base', base) end
          return 1",
     )
 });
@@ -321,22 +324,22 @@ impl RedisStore {
         Ok(names.iter().filter_map(|name| name.parse().ok()).collect())
     }
 
-    /// PostgreSQL has this version now.
-    pub(super) async fn saved(
-        &self,
-        shopper: ShopperId,
-        version: i64,
-    ) -> Result<(), RedisUnavailable> {
+    /// PostgreSQL has these versions now.
+    pub(super) async fn saved(&self, carts: &[(ShopperId, i64)]) -> Result<(), RedisUnavailable> {
+        if carts.is_empty() {
+            return Ok(());
+        }
         let mut redis = self.redis.clone();
         let saved = async move {
-            let mut script = SAVED.key(key(shopper));
-            script
-                .key(UNSAVED)
-                .arg(version)
-                .arg(shopper.to_string())
-                .arg(IDLE_S)
-                .invoke_async(&mut redis)
-                .await
+            let mut script = SAVED.key(UNSAVED);
+            script.arg(IDLE_S);
+            for (shopper, version) in carts {
+                script
+                    .key(key(*shopper))
+                    .arg(version)
+                    .arg(shopper.to_string());
+            }
+            script.invoke_async(&mut redis).await
         };
         self.change::<()>(saved).await
     }
@@ -418,10 +421,13 @@ mod tests {
         let store = RedisStore::new(redis.clone());
         let shopper = ShopperId::new(Uuid::new_v4());
         assert!(store.write(shopper, 0, &cart(1), Some(0)).await.unwrap());
+        let changed = ShopperId::new(Uuid::new_v4());
+        assert!(store.write(changed, 0, &cart(2), Some(0)).await.unwrap());
         ask::<()>(&redis, "CONFIG SET maxmemory 1").await;
         assert!(store.write(shopper, 1, &cart(2), None).await.is_err());
-        store.saved(shopper, 1).await.unwrap();
-        assert_eq!(store.unsaved(1).await, Ok(vec![]));
+        store.saved(&[(changed, 1), (shopper, 1)]).await.unwrap();
+        assert_eq!(store.unsaved(2).await, Ok(vec![changed]));
+        assert_eq!(store.read(changed).await.unwrap().unwrap().base, 1);
     }
 
     #[tokio::test]
@@ -438,7 +444,7 @@ mod tests {
         let shopper = ShopperId::new(Uuid::new_v4());
         assert!(store.write(shopper, 0, &cart(1), Some(0)).await.unwrap());
         // PostgreSQL gets version 1 after a request read the cart, and before it changes the cart.
-        store.saved(shopper, 1).await.unwrap();
+        store.saved(&[(shopper, 1)]).await.unwrap();
         assert!(store.write(shopper, 1, &cart(2), None).await.unwrap());
         assert_eq!(store.read(shopper).await.unwrap().unwrap().base, 1);
         assert!(

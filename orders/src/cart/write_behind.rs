@@ -49,7 +49,7 @@ pub(super) async fn save(
     for (shopper, live) in shoppers.iter().zip(live) {
         // A cart that Redis lost has no unsaved changes any more.
         let Some(LiveCart { record, base }) = live? else {
-            redis.saved(*shopper, 0).await?;
+            redis.saved(&[(*shopper, 0)]).await?;
             continue;
         };
         saves.push(Save {
@@ -65,15 +65,8 @@ pub(super) async fn save(
     let (saved, changed): (Vec<Save>, Vec<Save>) = saves
         .into_iter()
         .partition(|save| saved.contains(&save.shopper));
-    for saved in join_all(
-        saved
-            .iter()
-            .map(|save| redis.saved(save.shopper, save.record.version)),
-    )
-    .await
-    {
-        saved?;
-    }
+    let versions = saved.iter().map(|save| (save.shopper, save.record.version));
+    redis.saved(&versions.collect::<Vec<_>>()).await?;
     if changed.is_empty() {
         return Ok(());
     }
@@ -86,7 +79,7 @@ pub(super) async fn save(
     {
         match rows.get(&shopper) {
             // Another instance saved it.
-            Some(row) if *row == record => redis.saved(shopper, record.version).await?,
+            Some(row) if *row == record => redis.saved(&[(shopper, record.version)]).await?,
             Some(row) => {
                 redis
                     .write(
