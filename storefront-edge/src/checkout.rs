@@ -151,7 +151,10 @@ async fn send(
         if began.elapsed() + pause >= deadline {
             break;
         }
-        tokio::time::sleep(pause).await;
+        // Even a pause of zero would last until the timer's next millisecond.
+        if !pause.is_zero() {
+            tokio::time::sleep(pause).await;
+        }
         let answer = shop
             .upstream
             .first_answer(&instances, Repeat::IfUnanswered, ask)

@@ -1,6 +1,6 @@
 //! The services behind the edge, and requests to `orders` in the shopper's home region.
 
-use std::{sync::Arc, time::Duration};
+use std::{pin::pin, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use http::{HeaderMap, Method};
@@ -76,7 +76,7 @@ impl Storefront {
     ) -> Result<Answer, Problem> {
         let asked = (&target.0.clone(), target.1);
         let added = (target.1 == paths::CART_ADD).then(|| body.clone());
-        let answer = self.ask_any_orders(context, target, headers, body);
+        let answer = pin!(self.ask_any_orders(context, target, headers, body));
         let answer = self.guesses.limit(asked, headers, answer).await?;
         if let Some(added) = added.filter(|_| answer.status.is_success()) {
             self.visits.added(&added, &answer.body);

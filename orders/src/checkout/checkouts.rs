@@ -126,13 +126,9 @@ impl From<CartError> for NotBought {
 
 impl Checkouts {
     pub(crate) fn with_context(&self, context: CallContext) -> Self {
-        Self {
-            services: LiveServices {
-                context,
-                ..self.services.clone()
-            },
-            ..self.clone()
-        }
+        let mut checkouts = self.clone();
+        checkouts.services.context = context;
+        checkouts
     }
 
     /// For a signed-in shopper, prices contain the discounts for customers.

@@ -78,7 +78,7 @@ impl Quotes {
             let used = match refused.iter().any(|refused| refused.sku == limit.sku) {
                 true => limit.uses,
                 false => {
-                    let stock = self.stock_of(context, &limit.sku).await;
+                    let stock = Box::pin(self.stock_of(context, &limit.sku)).await;
                     // Without an answer, the purchase decides.
                     let used = stock.ok().flatten().map_or(0, |stock| used(&stock));
                     u32::try_from(used).unwrap_or(u32::MAX)
@@ -92,7 +92,8 @@ impl Quotes {
         }
         if limits.iter().any(|limit| limit.is_first_order) && customer.orders == 0 {
             // Nobody gets this discount while PostgreSQL cannot say whether there are earlier orders.
-            let has_ordered = self.orders.has_ordered(shopper).await.unwrap_or(true);
+            let has_ordered = Box::pin(self.orders.has_ordered(shopper));
+            let has_ordered = has_ordered.await.unwrap_or(true);
             customer.orders = u32::from(has_ordered);
         }
         (customer, limits)

@@ -207,10 +207,9 @@ impl Quotes {
             return Some(refused.available);
         }
         let inventory = self.inventory.clone().with_deadline(PATIENCE);
-        let stock = inventory
-            .stock(context, sku, Consistency::Local)
-            .await
-            .ok()?;
+        // Few carts need this, and the box keeps the state of the others small.
+        let stock = Box::pin(inventory.stock(context, sku, Consistency::Local));
+        let stock = stock.await.ok()?;
         Some(stock.map_or(0, |stock| stock.available()))
     }
 }

@@ -134,9 +134,7 @@ impl Shop {
             .inventory
             .clone()
             .with_deadline(LEADER_TIMEOUT);
-        let stock = inventory
-            .stock(context, sku, Consistency::Linearizable)
-            .await;
+        let stock = Box::pin(inventory.stock(context, sku, Consistency::Linearizable)).await;
         if stock.is_ok() {
             LEADER_ANSWERED_AT.store(now(), Ordering::Relaxed);
         }
@@ -232,7 +230,10 @@ pub(super) async fn add(
             .invalid_param("sku", "not on sale")
             .into());
     };
-    let quote = currency.map_or_else(|| quote.clone(), |currency| quote.in_currency(currency));
+    let quote = match currency {
+        Some(currency) => quote.in_currency(currency),
+        None => quote,
+    };
     shop.check_new_cart(&context, &owner, &sku).await?;
     let add = async || {
         let carts = &shop.checkouts.carts;
@@ -248,7 +249,8 @@ pub(super) async fn add(
         }
     {
         let wanted = WantedCurrency::Given(currency);
-        let changed = shop.current(&context, &owner, wanted).await;
+        // The box keeps this rare case out of the state that each request copies.
+        let changed = Box::pin(shop.current(&context, &owner, wanted)).await;
         added = match added {
             // The units are in the cart, whatever its currency is.
             Ok(cart) => Ok(changed.unwrap_or(cart)),

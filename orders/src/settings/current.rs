@@ -36,6 +36,9 @@ impl CurrentSettings {
 
     /// `None` if no store has answered since the start of the process.
     pub(crate) async fn get(&self) -> Option<Arc<Settings>> {
+        if let Some(settings) = &*self.settings.borrow() {
+            return Some(settings.clone());
+        }
         let mut settings = self.settings.subscribe();
         let known = tokio::time::timeout(PATIENCE, settings.wait_for(Option::is_some)).await;
         known.ok()?.ok()?.clone()

@@ -1,7 +1,7 @@
 //! Request ids and W3C trace context. Every request gets both, and every log line and response
 //! carries them.
 
-use std::{any::Any, future::Future, panic::AssertUnwindSafe, time::Instant};
+use std::{any::Any, future::Future, panic::AssertUnwindSafe, pin::pin, time::Instant};
 
 use axum::{
     Router,
@@ -9,7 +9,7 @@ use axum::{
     middleware::{self, Next},
     response::{IntoResponse, Response},
 };
-use futures_util::FutureExt;
+use futures_util::{FutureExt, future::Either};
 use http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, request::Parts};
 use opentelemetry::{propagation::TextMapPropagator, trace::TraceContextExt};
 use opentelemetry_http::HeaderExtractor;
@@ -43,15 +43,10 @@ pub(crate) fn current() -> Option<CallContext> {
 
 /// Wraps work that runs in its own task, so that it keeps the request's ids and deadline.
 pub fn in_current_context<F: Future + Send>(work: F) -> impl Future<Output = F::Output> + Send {
-    let context = current();
-    let deadline = deadline::current();
-    let work = work.in_current_span();
-    async move {
-        let work = deadline::within(deadline, work);
-        match context {
-            Some(context) => CURRENT.scope(context, work).await,
-            None => work.await,
-        }
+    let work = deadline::within(deadline::current(), work.in_current_span());
+    match current() {
+        Some(context) => Either::Left(CURRENT.scope(context, work)),
+        None => Either::Right(work),
     }
 }
 
@@ -122,13 +117,15 @@ async fn observe(mut request: Request, next: Next) -> Response {
             }
             request.extensions_mut().insert(context);
         }
-        let handler = next.run(request);
+        let handler = pin!(next.run(request));
         if failing_routes::contains(route) {
             return FAILS_AGAIN.scope((), handler).await;
         }
         handler.await
     };
-    let work = deadline::respond_in_time(left, method.clone(), work);
+    // An async function holds each future that it gets twice, so the wrappers get references.
+    let work = pin!(work);
+    let work = pin!(deadline::respond_in_time(left, method.clone(), work));
     observed(&method, route, context, work).await
 }
 

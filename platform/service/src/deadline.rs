@@ -7,6 +7,7 @@
 use std::{future::Future, time::Duration};
 
 use axum::response::{IntoResponse, Response};
+use futures_util::future::Either;
 use http::{HeaderMap, Method};
 use storefront_types::{Problem, ProblemType};
 use tokio::time::{Instant, timeout_at};
@@ -34,10 +35,13 @@ pub(crate) fn current() -> Option<Instant> {
 }
 
 /// Runs work with a deadline, or without one.
-pub(crate) async fn within<F: Future>(deadline: Option<Instant>, work: F) -> F::Output {
+pub(crate) fn within<F: Future>(
+    deadline: Option<Instant>,
+    work: F,
+) -> impl Future<Output = F::Output> {
     match deadline {
-        Some(at) => DEADLINE.scope(at, work).await,
-        None => work.await,
+        Some(at) => Either::Left(DEADLINE.scope(at, work)),
+        None => Either::Right(work),
     }
 }
 

@@ -361,8 +361,8 @@ impl Visit {
             .unwrap_or_else(|_| Self::new(site, "/"))
     }
 
-    pub(crate) async fn run<T>(self, work: impl Future<Output = T>) -> T {
-        VISIT.scope(self, work).await
+    pub(crate) fn run<T>(self, work: impl Future<Output = T>) -> impl Future<Output = T> {
+        VISIT.scope(self, work)
     }
 }
 

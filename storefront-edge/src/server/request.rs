@@ -12,7 +12,7 @@ use axum::body::Body;
 use bytes::Bytes;
 use http::{HeaderValue, Method, Request, Response, StatusCode, Version, header};
 use http_body_util::{Either, Full};
-use http_cache_policy::{end_to_end, http_date};
+use http_cache_policy::{end_to_end, http_date, remove_hop_by_hop};
 use storefront_types::{Problem, ProblemType};
 use tokio::sync::mpsc;
 
@@ -72,7 +72,7 @@ pub(super) async fn answer<H: Handler>(
         Version::HTTP_2 => convert_from_http2(&mut request),
         // Now, because a client could otherwise remove headers that the edge adds later. It would
         // only have to name them in `Connection`.
-        _ => *request.headers_mut() = end_to_end(request.headers()),
+        _ => remove_hop_by_hop(request.headers_mut()),
     }
     let mut answer = pin!(handler.handle(request, peer));
     let mut left = MAX_INTERIM;

@@ -1,12 +1,12 @@
 //! Sends requests to services, and reads their whole responses.
 
-use std::time::Duration;
+use std::{pin::pin, time::Duration};
 
 use axum::{body::Body, response::IntoResponse};
 use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, Method, Request, StatusCode, Uri, header};
 use http_body_util::{BodyExt, Limited};
-use http_cache_policy::end_to_end;
+use http_cache_policy::{end_to_end, remove_hop_by_hop};
 use serde::de::DeserializeOwned;
 use storefront_types::{CallContext, Problem, ProblemType};
 use tower::retry::budget::Budget;
@@ -72,13 +72,14 @@ impl Upstream {
         };
         let request = request(context, address, (method, path), headers, body, timeout)
             .map_err(|_| no_answer())?;
-        let exchange = async {
+        let exchange = pin!(async {
             let answer = self
                 .client
                 .request(request)
                 .await
                 .map_err(|error| failure(&error, &instance, timeout))?;
-            let (parts, body) = answer.into_parts();
+            let (mut parts, body) = answer.into_parts();
+            remove_hop_by_hop(&mut parts.headers);
             let body = Limited::new(body, MAX_ANSWER_BYTES)
                 .collect()
                 .await
@@ -86,13 +87,13 @@ impl Upstream {
                 .to_bytes();
             Ok(Answer {
                 status: parts.status,
-                headers: end_to_end(&parts.headers),
+                headers: parts.headers,
                 body,
             })
-        };
+        });
         let answered = tokio::select! {
             answered = tokio::time::timeout(timeout, exchange) => answered.ok(),
-            () = instance.pulse.until_silent(SILENCE, || self.responds(address)), if call.class == Class::Checkout => None,
+            () = instance.pulse.until_silent(SILENCE, || Box::pin(self.responds(address))), if call.class == Class::Checkout => None,
         };
         let Some(answered) = answered else {
             call.timed_out();
@@ -133,7 +134,7 @@ fn request(
         headers.remove(name);
     }
     for (name, value) in context.headers() {
-        if let Ok(value) = HeaderValue::from_str(&value) {
+        if let Ok(value) = HeaderValue::try_from(value) {
             headers.insert(name, value);
         }
     }

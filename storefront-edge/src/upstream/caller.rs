@@ -23,12 +23,15 @@ impl Caller {
     }
 
     /// Sends all requests of `work` for this client.
-    pub(crate) async fn run_as<F: Future>(client: Option<Client>, work: F) -> F::Output {
+    pub(crate) fn run_as<F: Future>(
+        client: Option<Client>,
+        work: F,
+    ) -> impl Future<Output = F::Output> {
         let caller = Self {
             client: client.map_or(0, |client| client.0),
             is_optional: false,
         };
-        CALLER.scope(caller, work).await
+        CALLER.scope(caller, work)
     }
 
     /// Sends all requests of `work` for a part that a page can do without.

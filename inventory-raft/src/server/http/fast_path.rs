@@ -4,7 +4,12 @@
 //! They have the same handlers, errors, metrics and log lines as in the router, whose own work is
 //! most of their cost. The router gets all other requests.
 
-use std::{convert::Infallible, future::Future, pin::Pin, sync::Arc};
+use std::{
+    convert::Infallible,
+    future::Future,
+    pin::{Pin, pin},
+    sync::Arc,
+};
 
 use axum::body::Body;
 use http::{HeaderMap, Method, Request, Response, header, request::Parts};
@@ -83,19 +88,19 @@ async fn answer(api: Arc<Api>, path: FastPath, head: Parts, body: Incoming) -> R
     let context = context_of(&head.headers);
     match path {
         FastPath::Purchase => {
-            let work = command(&api, body, CommandRequest::Purchase);
+            let work = pin!(command(&api, body, CommandRequest::Purchase));
             observed(&head.method, paths::PURCHASES, context, work).await
         }
         FastPath::Reserve => {
-            let work = command(&api, body, CommandRequest::Reserve);
+            let work = pin!(command(&api, body, CommandRequest::Reserve));
             observed(&head.method, paths::RESERVATIONS, context, work).await
         }
         FastPath::Stock(sku) => {
-            let work = async {
+            let work = pin!(async {
                 query_routes::linearizable_stock(&api, &sku)
                     .await
                     .unwrap_or_else(|refusal| refusal)
-            };
+            });
             observed(&head.method, paths::STOCK, context, work).await
         }
     }

@@ -6,7 +6,7 @@ use http::{HeaderMap, HeaderName, header};
 use crate::{Directives, list};
 
 /// These headers concern only one connection.
-const HOP_BY_HOP: [HeaderName; 10] = [
+static HOP_BY_HOP: [HeaderName; 10] = [
     header::CONNECTION,
     HeaderName::from_static("keep-alive"),
     HeaderName::from_static("proxy-connection"),
@@ -19,23 +19,26 @@ const HOP_BY_HOP: [HeaderName; 10] = [
     header::UPGRADE,
 ];
 
-/// Removes the headers that concern only one connection, and those that `Connection` names.
+/// A copy of the headers after [`remove_hop_by_hop`].
 pub fn end_to_end(headers: &HeaderMap) -> HeaderMap {
     let mut kept = headers.clone();
-    for line in headers.get_all(header::CONNECTION) {
-        for name in
-            list::split(&list::text(line)).filter_map(|name| name.parse::<HeaderName>().ok())
-        {
-            // A client must not remove the name of the site.
-            if name != header::HOST {
-                kept.remove(name);
-            }
-        }
-    }
-    for name in HOP_BY_HOP {
-        kept.remove(name);
-    }
+    remove_hop_by_hop(&mut kept);
     kept
+}
+
+/// Removes the headers that concern only one connection, and those that `Connection` names.
+pub fn remove_hop_by_hop(headers: &mut HeaderMap) {
+    let mut named: Vec<HeaderName> = Vec::new();
+    for line in headers.get_all(header::CONNECTION) {
+        named.extend(list::split(&list::text(line)).filter_map(|name| name.parse().ok()));
+    }
+    // A client must not remove the name of the site.
+    named.retain(|name| name != header::HOST);
+    let unnamed = headers.keys().filter(|name| HOP_BY_HOP.contains(name));
+    named.extend(unnamed.cloned());
+    for name in named {
+        headers.remove(name);
+    }
 }
 
 /// Removes the headers that `no-cache="..."` or `private="..."` names (sections 5.2.2.4 and

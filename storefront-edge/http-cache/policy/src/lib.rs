@@ -26,7 +26,7 @@ pub use conditional::{
 };
 pub use date::{http_date, parse_http_date};
 pub use directives::Directives;
-pub use fields::{end_to_end, without_unstorable};
+pub use fields::{end_to_end, remove_hop_by_hop, without_unstorable};
 pub use freshen::{freshened, head_agrees, selected_by_304};
 pub use freshness::{Lifetime, Times};
 pub use invalidate::invalidated;
