@@ -17,7 +17,7 @@ const MAX_BATCH: usize = 64;
 const TIMING: Timing = Timing {
     // So a leader on another continent costs one round trip.
     overlap_after: Duration::from_millis(20),
-    spacing: Duration::from_millis(12),
+    spacing: Duration::from_millis(25),
 };
 
 /// Enough requests at once that none waits while the others try for 5 s to find a leader.

@@ -18,6 +18,10 @@ const QUEUE: usize = 4_096;
 /// Longest wait of a call. It covers the running batch and the call's own batch.
 const PATIENCE: Duration = Duration::from_millis(2_500);
 
+/// What each call of a batch adds to the distance to the next one. So batches grow until they reach
+/// [`Timing::spacing`] if more than 500 calls a second arrive, and shrink otherwise.
+const SPACING_PER_CALL: Duration = Duration::from_millis(2);
+
 /// A call and the channel for its result.
 type Waiting<Q, A> = (Q, oneshot::Sender<Result<A, DatabaseError>>);
 
@@ -30,9 +34,9 @@ pub(crate) struct Timing {
     /// It waits until the last batch has ended, or has run for this time. So batches are large, and
     /// one that hangs holds up nobody else.
     pub(crate) overlap_after: Duration,
-    /// After a batch of several calls, it begins this much later at the earliest. Otherwise, a fast
-    /// server gets many small batches, whose commits take all its processors. Calls that come one
-    /// after the other never wait.
+    /// After a batch of several calls, it begins up to this much later. Otherwise, a fast server
+    /// gets many small batches, whose commits take its processors. Calls that come one after the
+    /// other never wait.
     pub(crate) spacing: Duration,
 }
 
@@ -51,7 +55,9 @@ impl<Q, A> Turn<Q, A> {
         }
         let mut batch = Vec::new();
         self.waiting.recv_many(&mut batch, max).await;
-        self.not_before = (batch.len() > 1).then(|| Instant::now() + spacing);
+        let calls = u32::try_from(batch.len()).unwrap_or(u32::MAX);
+        let distance = SPACING_PER_CALL.saturating_mul(calls).min(spacing);
+        self.not_before = (calls > 1).then(|| Instant::now() + distance);
         batch
     }
 }
@@ -169,6 +175,7 @@ async fn lane<Q, A, F, W>(
 mod tests {
     use std::sync::Mutex;
 
+    use futures_util::future::join_all;
     use tokio::sync::Semaphore;
 
     use super::*;
@@ -256,8 +263,12 @@ mod tests {
             assert_eq!(batcher.load(()).await.unwrap(), 1);
         }
         assert_eq!(began.elapsed(), Duration::ZERO);
-        let sizes = futures_util::future::join_all([1, 1, 3, 5, 9].map(after)).await;
-        assert_eq!(sizes, [2, 2, 3, 3, 3]);
+        let sizes = join_all([1, 1, 1, 1, 3, 5, 8].map(after)).await;
+        assert_eq!(sizes, [4, 4, 4, 4, 3, 3, 3]);
+        join_all([100; 50].map(after)).await;
+        let began = Instant::now();
+        batcher.load(()).await.unwrap();
+        assert_eq!(began.elapsed(), spacing);
     }
 
     #[tokio::test]

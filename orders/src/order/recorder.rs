@@ -28,7 +28,7 @@ pub(super) const MAX_BATCH: usize = 256;
 /// A statement costs PostgreSQL as much as several orders in it do.
 pub(super) const TIMING: Timing = Timing {
     overlap_after: Duration::ZERO,
-    spacing: Duration::from_millis(12),
+    spacing: Duration::from_millis(25),
 };
 
 /// Records each order once. A repetition changes nothing, except that it adds a missing payment
