@@ -21,7 +21,7 @@ pub(crate) struct Found {
     pub(crate) is_mixed: bool,
 }
 
-/// Reads the file once, and returns to its start.
+/// Reads the whole file, and returns to its start.
 pub(crate) fn encoding<R: Read + Seek>(input: &mut R) -> io::Result<Found> {
     let mut buffer = vec![0; CHUNK];
     let length = crate::read_start(input, &mut buffer)?;
@@ -98,19 +98,15 @@ impl Accents {
     }
 }
 
-fn guessed(input: &mut impl Read, buffer: &mut [u8]) -> io::Result<Found> {
-    let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
+fn guessed(input: &mut (impl Read + Seek), buffer: &mut [u8]) -> io::Result<Found> {
     let mut decoder = UTF_8.new_decoder_without_bom_handling();
     let mut text = vec![0; CHUNK];
     let mut foreign = 0_u64;
     let mut malformed = 0_u64;
     let mut has_mark = false;
-    let mut accents = Accents::default();
     loop {
         let length = input.read(buffer)?;
         let is_last = length == 0;
-        detector.feed(&buffer[..length], is_last);
-        accents.count(&buffer[..length]);
         has_mark |= buffer[..length].windows(2).any(|pair| pair == MARK);
         let mut rest = &buffer[..length];
         loop {
@@ -133,12 +129,30 @@ fn guessed(input: &mut impl Read, buffer: &mut [u8]) -> io::Result<Found> {
     Ok(Found {
         encoding: match is_utf8 {
             true => UTF_8,
-            false => accents
-                .encoding()?
-                .unwrap_or_else(|| detector.guess(None, Utf8Detection::Deny)),
+            false => older_encoding(input, buffer)?,
         },
         is_mixed: is_utf8 && malformed > 0,
     })
+}
+
+/// Reads the file a second time. The detector manages only some megabytes a second, so files in
+/// UTF-8 never reach it.
+fn older_encoding(
+    input: &mut (impl Read + Seek),
+    buffer: &mut [u8],
+) -> io::Result<&'static Encoding> {
+    input.seek(SeekFrom::Start(0))?;
+    let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
+    let mut accents = Accents::default();
+    loop {
+        let length = input.read(buffer)?;
+        detector.feed(&buffer[..length], length == 0);
+        accents.count(&buffer[..length]);
+        if length == 0 {
+            let guess = || detector.guess(None, Utf8Detection::Deny);
+            return Ok(accents.encoding()?.unwrap_or_else(guess));
+        }
+    }
 }
 
 /// Counts the characters outside of ASCII.
