@@ -8,6 +8,7 @@ mod header;
 mod listing;
 mod merge;
 mod owners;
+mod read_ahead;
 mod report;
 mod row;
 mod sale;
@@ -42,6 +43,7 @@ use crate::{
     database, store,
 };
 pub(crate) use file::{FileError, Products};
+use read_ahead::ReadAhead;
 pub(crate) use report::Report;
 pub(crate) use source::assigned;
 use stock::Stock;
@@ -53,9 +55,6 @@ pub(crate) const IMPORT: (&str, &str) = ("import", "products");
 
 /// Exit code if the report lists refused rows, or says why the import archived nothing.
 const INCOMPLETE: u8 = 4;
-
-/// Products between two updates of the progress bar.
-const STEP: u64 = 100;
 
 pub(crate) async fn run(args: ImportArgs) -> anyhow::Result<u8> {
     let columns = args.column.iter().map(String::as_str);
@@ -87,7 +86,7 @@ pub(crate) async fn run(args: ImportArgs) -> anyhow::Result<u8> {
     for path in &args.files {
         let shown = path.display();
         let file = File::open(path).with_context(|| format!("cannot read {shown}"))?;
-        let mut products =
+        let products =
             Products::open(file, currency, &columns).with_context(|| path.display().to_string())?;
         report.begin(&products, Some(path));
         if args.archive_missing && report.not_archived.is_none() {
@@ -98,14 +97,13 @@ pub(crate) async fn run(args: ImportArgs) -> anyhow::Result<u8> {
         let style = ProgressStyle::with_template("{wide_msg} {pos}/{len} products {bar:30}")?;
         let progress = ProgressBar::new(products.count as u64).with_style(style);
         progress.set_message(format!("importing {shown}"));
-        let mut done = 0;
-        while let Some(listing) = products.next()? {
-            writer
-                .take(path.clone(), listing, &mut report, &mut stock)
-                .await?;
-            done += 1;
-            if done % STEP == 0 {
-                progress.set_position(done);
+        let mut products = ReadAhead::of(products);
+        while let Some(some) = products.next().await? {
+            progress.inc(some.len() as u64);
+            for listing in some {
+                writer
+                    .take(path.clone(), listing, &mut report, &mut stock)
+                    .await?;
             }
         }
         progress.finish_and_clear();
@@ -145,12 +143,15 @@ pub(crate) async fn upload(
         ..Report::default()
     };
     let mut writer = Writer::new(pool, owner, dry_run, false, may_uncount);
-    let mut products = Products::open(file, currency, columns)?;
+    let products = Products::open(file, currency, columns)?;
     report.begin(&products, None);
-    while let Some(listing) = products.next()? {
-        writer
-            .take(PathBuf::from("file"), listing, &mut report, &mut stock)
-            .await?;
+    let mut products = ReadAhead::of(products);
+    while let Some(some) = products.next().await? {
+        for listing in some {
+            writer
+                .take(PathBuf::from("file"), listing, &mut report, &mut stock)
+                .await?;
+        }
     }
     writer.finish(false, &mut report, &mut stock).await?;
     Ok((report, stock.finish()?))

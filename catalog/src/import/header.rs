@@ -1,6 +1,6 @@
 //! The columns of a file, under the names that its source gives them in English.
 
-use std::{collections::HashMap, sync::Arc};
+use std::{borrow::Cow, collections::HashMap, sync::Arc};
 
 use tables::StringRecord;
 use texts::{clean, currency};
@@ -30,9 +30,13 @@ fn written(cell: Option<&str>) -> &str {
 /// The plain form of a column's name: lower-case words and numbers, with one space between them.
 /// `Option1 Value` and `option 1 (value)` are the same.
 pub(super) fn plain(name: &str) -> String {
-    let mut plain = String::new();
+    let name: Cow<'_, str> = match name.is_ascii() {
+        true => name.into(),
+        false => name.nfkc().collect(),
+    };
+    let mut plain = String::with_capacity(name.len());
     let mut last = ' ';
-    for c in name.nfkc().flat_map(char::to_lowercase) {
+    for c in name.chars().flat_map(char::to_lowercase) {
         let is_word = c.is_alphanumeric();
         let changes = last.is_ascii_digit() != c.is_ascii_digit();
         if is_word && !plain.is_empty() && (!last.is_alphanumeric() || changes) {

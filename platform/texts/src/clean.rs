@@ -56,6 +56,11 @@ fn without_idle_joiners(word: &str) -> Cow<'_, str> {
 /// A text of one line, such as a name or a street: composed letters, one space between two words,
 /// and no invisible marks.
 pub fn line(text: &str) -> String {
+    // Most of the million cells of an import need no change.
+    let is_word = |word: &str| !word.is_empty() && word.bytes().all(|byte| byte.is_ascii_graphic());
+    if text.is_empty() || text.split(' ').all(is_word) {
+        return text.to_owned();
+    }
     let visible: String = text.chars().filter(|c| !is_invisible(*c)).collect();
     let words: Vec<Cow<'_, str>> = visible
         .split(is_blank)

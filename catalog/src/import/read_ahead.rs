@@ -1,0 +1,43 @@
+//! Reads the next products of a file on another thread, while PostgreSQL stores the last ones.
+
+use tokio::{sync::mpsc, task::JoinHandle};
+
+use super::{FileError, Products, listing::Listing};
+
+/// Products that the thread hands over at once.
+const SOME: usize = 100;
+
+/// Together, these are the products of one transaction.
+const WAITING: usize = 10;
+
+pub(super) struct ReadAhead {
+    read: mpsc::Receiver<Vec<Listing>>,
+    reader: JoinHandle<Result<(), FileError>>,
+}
+
+impl ReadAhead {
+    /// The thread ends when this value is dropped.
+    pub(super) fn of(mut products: Products) -> Self {
+        let (sender, read) = mpsc::channel(WAITING);
+        let reader = tokio::task::spawn_blocking(move || {
+            loop {
+                let some = std::iter::from_fn(|| products.next().transpose()).take(SOME);
+                let some: Vec<Listing> = some.collect::<Result<_, _>>()?;
+                if some.is_empty() || sender.blocking_send(some).is_err() {
+                    return Ok(());
+                }
+            }
+        });
+        Self { read, reader }
+    }
+
+    /// The next products, or `None` after the last one of the file. Do not call it again then.
+    pub(super) async fn next(&mut self) -> anyhow::Result<Option<Vec<Listing>>> {
+        let some = self.read.recv().await;
+        if some.is_none() {
+            // A failure must not look like the end, or the import would archive the other products.
+            (&mut self.reader).await??;
+        }
+        Ok(some)
+    }
+}
