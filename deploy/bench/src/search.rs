@@ -231,7 +231,7 @@ async fn measure(
         .push(figure("import into PostgreSQL", imported, "s"));
     bench.figures.push(
         figure("import until all products are searchable", searchable, "s")
-            .at_most(180.0 * millions),
+            .at_most(120.0 * millions),
     );
     bench
         .figures

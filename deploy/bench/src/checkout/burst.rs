@@ -31,7 +31,7 @@ const UNITS: u64 = 500;
 const WITHIN: Duration = Duration::from_secs(1);
 
 /// Target on a machine with two cores: all shoppers have a final response by then.
-const LONGEST_S: f64 = 15.0;
+const LONGEST_S: f64 = 10.0;
 
 /// Request timeout. An edge keeps a checkout in the waiting line for up to 15 s, and then processes
 /// it for up to 15 s.
