@@ -39,14 +39,13 @@ impl Buyer {
 
     /// Orders one unit of a product that the shop has. Returns the id of the order.
     pub(crate) async fn buy(&self, shopper: &str) -> Value {
-        let products: Value = self
-            .api
-            .get(0, "/v1/products?available=true", "")
-            .await
-            .json()
-            .await
-            .unwrap();
-        let handle = products["items"][0]["handle"].as_str().unwrap();
+        // The catalog of a new shop learns of its products and their stock a moment after the start.
+        let handle = eventually("a product with stock", async || {
+            let answer = self.api.get(0, "/v1/products?available=true", "").await;
+            let products: Value = answer.json().await.ok()?;
+            products["items"][0]["handle"].as_str().map(str::to_owned)
+        })
+        .await;
         let path = format!("/v1/products/{handle}");
         let product: Value = self.api.get(0, &path, "").await.json().await.unwrap();
         let variants = product["variants"].as_array().unwrap();
