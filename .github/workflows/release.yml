@@ -79,6 +79,7 @@ jobs:
       - name: The tag is the version in Cargo.toml
         run: grep -qxF "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
       - run: cargo deploy package archive deb
+        env: {CARGO_PROFILE_RELEASE_LTO: thin}
       - uses: actions/upload-artifact@v7
         with: {name: "programs-${{ matrix.runner }}", path: target/packages}
 
