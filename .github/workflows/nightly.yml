@@ -61,13 +61,15 @@ jobs:
       # The nodes need control groups, a module of the kernel, and a disk that is no overlay.
       options: --privileged --cgroupns=host
       volumes: ["/lib/modules:/lib/modules:ro", /var/cache/storefront-cluster]
-    timeout-minutes: 150
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v7
         with: {persist-credentials: false}
       - uses: mamba-org/setup-micromamba@v2
         with: {micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none}
-      - run: deploy/helm/cluster/run ${{ matrix.test }}
+      # Unoptimised programs of three regions need more processors than the runner has.
+      - run: cargo build --release --bin storefront
+      - run: PROGRAMS=target/release deploy/helm/cluster/run ${{ matrix.test }}
       - if: failure()
         uses: actions/upload-artifact@v7
         with: {name: "cluster ${{ matrix.test }}", path: /var/cache/storefront-cluster/state/log}
