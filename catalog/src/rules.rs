@@ -89,21 +89,21 @@ pub(crate) struct Mistake {
 struct Found(Vec<Mistake>);
 
 impl Found {
-    fn check(&mut self, is_good: bool, place: Place, reason: impl Into<String>) {
+    fn check(&mut self, is_good: bool, place: Place, reason: impl fmt::Display) {
         if !is_good && !self.0.iter().any(|known| known.place == place) {
-            let reason = reason.into();
+            let reason = reason.to_string();
             self.0.push(Mistake { place, reason });
         }
     }
 
     fn line(&mut self, place: Place, text: &str) {
-        let reason = format!("use 1 to {MAX_TEXT} characters on one line");
+        let reason = format_args!("use 1 to {MAX_TEXT} characters on one line");
         self.check(is_line(text), place, reason);
     }
 
     fn description(&mut self, place: Place, html: &str) {
         let is_good = html.chars().count() <= MAX_DESCRIPTION && !html.contains('\0');
-        let reason = format!("use at most {MAX_DESCRIPTION} characters, without NUL");
+        let reason = format_args!("use at most {MAX_DESCRIPTION} characters, without NUL");
         self.check(is_good, place, reason);
     }
 
@@ -114,21 +114,21 @@ impl Found {
     }
 
     fn handle(&mut self, place: Place, handle: &str) {
-        let reason = format!("use 1 to {MAX_HANDLE_BYTES} bytes without '/'");
+        let reason = format_args!("use 1 to {MAX_HANDLE_BYTES} bytes without '/'");
         self.check(is_handle(handle), place, reason);
     }
 
-    fn image(&mut self, place: impl Fn(&'static str) -> Place, image: &Image) {
-        self.line(place("src"), &image.src);
+    fn image(&mut self, src: Place, alt: Place, image: &Image) {
+        self.line(src.clone(), &image.src);
         let reason = "use https://..., http://..., or a path that begins with /";
-        self.check(is_address(&image.src), place("src"), reason);
-        if let Some(alt) = &image.alt {
-            self.line(place("alt"), alt);
+        self.check(is_address(&image.src), src, reason);
+        if let Some(text) = &image.alt {
+            self.line(alt, text);
         }
     }
 
     fn count(&mut self, name: &'static str, count: usize, most: usize) {
-        let reason = format!("use at most {most}");
+        let reason = format_args!("use at most {most}");
         self.check(count <= most, Place::Field(name), reason);
     }
 }
@@ -217,20 +217,21 @@ pub(crate) fn mistakes(product: &Draft) -> Vec<Mistake> {
             found.handle(place("handle"), handle);
         }
     }
-    let reason = format!("use 1 to {MAX_TAX_CATEGORY_BYTES} bytes on one line, such as standard");
+    let reason =
+        format_args!("use 1 to {MAX_TAX_CATEGORY_BYTES} bytes on one line, such as standard");
     let is_good = is_tax_category(&product.tax_category);
     found.check(is_good, Place::Field("tax_category"), reason);
     found.count("tags", product.tags.len(), MAX_ITEMS);
     found.count("images", product.images.len(), MAX_ITEMS);
     found.count("options", product.options.len(), MAX_OPTIONS);
     let is_good = product.variants.len() <= MAX_VARIANTS;
-    let reason = format!("a product has at most {MAX_VARIANTS} variants");
+    let reason = format_args!("a product has at most {MAX_VARIANTS} variants");
     found.check(is_good, Place::Field("variants"), reason);
     for (nth, tag) in product.tags.iter().enumerate() {
         found.line(Place::Tag(nth), tag);
     }
     for (nth, image) in product.images.iter().enumerate() {
-        found.image(|field| Place::Image(nth, field), image);
+        found.image(Place::Image(nth, "src"), Place::Image(nth, "alt"), image);
     }
     for (nth, option) in product.options.iter().enumerate() {
         found.line(Place::Option(nth), option);
@@ -240,41 +241,46 @@ pub(crate) fn mistakes(product: &Draft) -> Vec<Mistake> {
     let reason = "each option needs its own name";
     found.check(is_good, Place::Field("options"), reason);
     for (nth, variant) in product.variants.iter().enumerate() {
-        check_variant(&mut found, nth, variant);
+        for Mistake { place, reason } in variant_mistakes(variant) {
+            let place = Place::Variant(nth, variant.sku.to_string(), place.to_string());
+            found.0.push(Mistake { place, reason });
+        }
     }
     found.0
 }
 
-fn check_variant(found: &mut Found, nth: usize, variant: &DraftVariant) {
-    let place = |field: &str| Place::Variant(nth, variant.sku.to_string(), field.to_owned());
+/// Their places are fields of the variant.
+fn variant_mistakes(variant: &DraftVariant) -> Vec<Mistake> {
+    let mut found = Found::default();
+    let place = Place::Field;
     if let Some(image) = &variant.image {
-        found.image(|field| place(&format!("image.{field}")), image);
+        found.image(place("image.src"), place("image.alt"), image);
     }
     for (nth, option) in variant.options.iter().enumerate() {
-        found.line(place(&format!("options[{nth}]")), &option.value);
+        found.line(Place::Option(nth), &option.value);
     }
-    let limit = format!("use 0 to {MAX_PRICE} minor units");
+    let limit = format_args!("use 0 to {MAX_PRICE} minor units");
     for (name, money) in [
         ("price.amount", variant.price),
         ("compare_at_price.amount", variant.compare_at_price),
     ] {
         let is_good = money.is_none_or(|money| is_price(money.amount()));
-        found.check(is_good, place(name), limit.clone());
+        found.check(is_good, place(name), limit);
     }
     let is_good = variant.prices.values().all(|amount| is_price(*amount));
     found.check(is_good, place("prices"), limit);
-    let reason = format!("use 0 to {MAX_WEIGHT_G} grams");
+    let reason = format_args!("use 0 to {MAX_WEIGHT_G} grams");
     found.check(variant.weight_g <= MAX_WEIGHT_G, place("weight_g"), reason);
     let is_good = variant.original_sku.as_deref().is_none_or(is_line);
-    let reason = format!("use 1 to {MAX_TEXT} characters on one line");
+    let reason = format_args!("use 1 to {MAX_TEXT} characters on one line");
     found.check(is_good, place("original_sku"), reason);
     let is_good = variant.barcode.as_deref().is_none_or(is_barcode);
-    let reason = format!("use 1 to {MAX_BARCODE} characters on one line");
+    let reason = format_args!("use 1 to {MAX_BARCODE} characters on one line");
     found.check(is_good, place("barcode"), reason);
     let is_good = variant
         .contents
         .is_none_or(|contents| (1..=MAX_CONTENTS).contains(&contents.amount));
-    let reason = format!("use 1 to {MAX_CONTENTS}");
+    let reason = format_args!("use 1 to {MAX_CONTENTS}");
     found.check(is_good, place("contents.amount"), reason);
     if let Some(before) = variant.compare_at_price {
         let is_higher = variant.price.is_some_and(|now| {
@@ -283,6 +289,7 @@ fn check_variant(found: &mut Found, nth: usize, variant: &DraftVariant) {
         let reason = "use a former price that is higher than the price, in the same currency";
         found.check(is_higher, place("compare_at_price"), reason);
     }
+    found.0
 }
 
 /// Cuts a text to `most` characters, and puts it on one line. `otherwise` replaces an empty one.
