@@ -5,6 +5,7 @@ mod facet_counts;
 mod facet_values;
 pub(crate) mod foreign;
 mod heads;
+mod known_words;
 mod letters;
 mod option_order;
 mod plurals;

@@ -85,6 +85,15 @@ pub(crate) struct Terms {
     pub(crate) parts: String,
 }
 
+impl Terms {
+    pub(super) fn append(&mut self, more: &Self) {
+        self.words.push_str(&more.words);
+        self.stems.push_str(&more.stems);
+        self.codes.push_str(&more.codes);
+        self.parts.push_str(&more.parts);
+    }
+}
+
 /// Marks the stem of the last word of a compound: `-lamp` for `tischlampe`. No other stem begins so.
 pub(crate) const HEAD: char = '-';
 

@@ -14,9 +14,10 @@ use tantivy::{
 use time::OffsetDateTime;
 
 use super::{
-    analyzer::{Analyzer, Terms, fold},
+    analyzer::{Terms, fold},
     facet_values::{FacetValue, FacetValues},
     foreign,
+    known_words::KnownWords,
     prices::Currencies,
 };
 use crate::draft::{Draft, DraftVariant, category_path};
@@ -216,8 +217,17 @@ fn no_product(fields: &Fields, json: &[u8]) -> TantivyDocument {
 
 /// Languages of a shop: how to split the texts of each.
 pub(crate) struct Analyzers {
-    pub(crate) own: Analyzer,
-    pub(crate) others: HashMap<String, Analyzer>,
+    own: KnownWords,
+    others: HashMap<String, KnownWords>,
+}
+
+impl Analyzers {
+    pub(crate) fn new(language: &str) -> Self {
+        Self {
+            own: KnownWords::new(language),
+            others: HashMap::new(),
+        }
+    }
 }
 
 /// The document of a product. Registers new facet values and currencies.
@@ -277,7 +287,7 @@ pub(crate) fn document(
     }
     let mut languages = content.translations.keys();
     if !languages.any(|language| foreign::is_spoken_in(language)) {
-        foreign::add(&analyzers.own, &content.title, &mut terms);
+        analyzers.own.add_foreign(&content.title, &mut terms);
     }
     analyzers
         .own
@@ -289,7 +299,7 @@ pub(crate) fn document(
         let analyzer = analyzers
             .others
             .entry(language.clone())
-            .or_insert_with(|| Analyzer::new(&[language]));
+            .or_insert_with(|| KnownWords::new(language));
         if let Some(title) = &translation.title {
             analyzer.add_with_parts(title, &mut terms);
         }

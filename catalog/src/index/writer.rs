@@ -10,8 +10,8 @@ use uuid::Uuid;
 
 use super::{folder::OpenIndex, load::Loaded};
 use crate::documents::{
-    self, Analyzer, Analyzers, CONTENT, CommitState, FacetValues, Fields, Snapshot, definition,
-    document, extras_key, key,
+    self, Analyzers, CONTENT, CommitState, FacetValues, Fields, Snapshot, definition, document,
+    extras_key, key,
 };
 use crate::seller::Sellers;
 
@@ -56,10 +56,7 @@ impl Writer {
         let values = snapshot
             .map(|snapshot| FacetValues::clone(&snapshot.values))
             .unwrap_or_default();
-        let analyzers = Analyzers {
-            own: Analyzer::new(&[language]),
-            others: HashMap::new(),
-        };
+        let analyzers = Analyzers::new(language);
         Ok(Self {
             writer,
             fields: open.fields,
