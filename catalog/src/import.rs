@@ -23,6 +23,7 @@ mod testing;
 mod tests;
 mod values;
 mod write;
+mod write_behind;
 
 use std::{
     collections::{BTreeMap, HashMap},

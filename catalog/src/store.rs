@@ -1,5 +1,7 @@
 //! Whole products in PostgreSQL. Each change gets a sequence number and notifies the servers.
 
+mod bunch;
+
 use std::collections::{BTreeSet, HashMap, HashSet};
 
 use catalog_api::{AdminListItem, Image, ProductState, Revision, ShopProfile};
@@ -14,6 +16,7 @@ use crate::{
     in_advance, price_history, rules,
     staff_search::{HEAD_START, Wanted},
 };
+pub(crate) use bunch::Bunch;
 
 /// The kind of products in the audit log.
 pub(crate) const PRODUCT: &str = "product";
@@ -319,61 +322,6 @@ pub(crate) async fn sellers<'a>(
         .fetch_all(sql)
         .await?;
     Ok(found.into_iter().collect())
-}
-
-/// Creates or replaces products. Each may occur once. Fails if others sell their SKUs.
-pub(crate) async fn import(
-    sql: &mut PgConnection,
-    changes: Vec<(Option<Stored>, Draft)>,
-) -> Result<Vec<Uuid>, sqlx::Error> {
-    let (stored, mut drafts): (Vec<Option<Stored>>, Vec<Draft>) = changes.into_iter().unzip();
-    let before: Vec<Option<&Draft>> = stored
-        .iter()
-        .map(|stored| stored.as_ref().map(|stored| &stored.draft))
-        .collect();
-    price_history::record(sql, &before, &mut drafts).await?;
-    let known: Vec<Uuid> = stored.iter().flatten().map(|stored| stored.id).collect();
-    if !known.is_empty() {
-        release_skus(sql, &known).await?;
-    }
-    let ids = upsert(sql, &drafts).await?;
-    let taken = claim_skus(sql, &ids.iter().copied().zip(&drafts).collect::<Vec<_>>()).await?;
-    match taken.iter().flatten().next() {
-        // The import has looked before, so a colleague was faster.
-        Some(sku) => Err(sqlx::Error::Protocol(format!(
-            "a colleague put {sku} on sale at the same time; import the file again"
-        ))),
-        None => Ok(ids),
-    }
-}
-
-async fn upsert(sql: &mut PgConnection, drafts: &[Draft]) -> Result<Vec<Uuid>, sqlx::Error> {
-    let fresh: Vec<Uuid> = drafts.iter().map(|_| Uuid::now_v7()).collect();
-    let hashes: Vec<Vec<u8>> = drafts
-        .iter()
-        .map(|draft| draft.content_hash().to_vec())
-        .collect();
-    let contents: Vec<Json<&Draft>> = drafts.iter().map(Json).collect();
-    let upsert = "insert into product (id, content_hash, content, owner)
-         select *, content ->> 'owner' from unnest($1::uuid[], $2::bytea[], $3::jsonb[]) as listed (id, content_hash, content)
-         on conflict (handle) do update set content_hash = excluded.content_hash, content = product.content || excluded.content,
-             version = product.version + 1, updated_at = now()
-         where product.owner is not distinct from excluded.owner
-         returning id, handle";
-    let mut ids: HashMap<String, Uuid> = HashMap::new();
-    for row in sqlx::query(upsert)
-        .bind(fresh)
-        .bind(hashes)
-        .bind(contents)
-        .fetch_all(sql)
-        .await?
-    {
-        ids.insert(row.try_get("handle")?, row.try_get("id")?);
-    }
-    drafts
-        .iter()
-        .map(|draft| ids.remove(&draft.handle).ok_or(sqlx::Error::RowNotFound))
-        .collect()
 }
 
 /// Gives up the SKUs that products sold until now.

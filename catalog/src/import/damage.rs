@@ -47,7 +47,8 @@ fn other_rows(cells: &Cells<'_>, separator: char) -> Found {
             false => lines.iter().any(|line| is_row(line)),
         }
     };
-    let (at, _) = cells.row.cells.iter().enumerate().find(has_rows)?;
+    let all = cells.row.cells.iter().enumerate();
+    let (at, _) = all.filter(|(_, cell)| cell.contains('\n')).find(has_rows)?;
     let reason = format!(
         "the cell contains other rows; is a quotation mark missing in row {}?",
         cells.row.number

@@ -115,7 +115,7 @@ fn text(cell: Option<&Cell>) -> Option<&str> {
 }
 
 /// The first text in a column. An empty cell of the product's first row removes the field.
-fn change(rows: &[Row], pick: fn(&Row) -> &Option<Cell>) -> Change<String> {
+fn change(rows: &[&Row], pick: fn(&Row) -> &Option<Cell>) -> Change<String> {
     let cells = || rows.iter().filter_map(|row| pick(row).as_ref());
     match cells().find(|cell| !cell.is_empty()) {
         Some(cell) => Change::Set(cell.text.clone()),
@@ -153,10 +153,9 @@ impl Listing {
             let remarks = row.remarks.iter().map(|text| row.remark(text));
             listing.remarks.extend(remarks);
         }
-        let about: Vec<Row> = rows
+        let about: Vec<&Row> = rows
             .iter()
             .filter(|row| row.part != Part::Variant)
-            .cloned()
             .collect();
         let damages = rows.iter().filter_map(|row| {
             let damage = row.damage.as_ref()?;
@@ -226,7 +225,7 @@ impl Listing {
     }
 
     /// A missing column or an empty cell keeps the stage. New products are on sale.
-    fn read_state(&mut self, rows: &[Row]) {
+    fn read_state(&mut self, rows: &[&Row]) {
         let find = |pick: fn(&Row) -> &Option<Cell>| {
             let found = |row: &Row| pick(row).clone().filter(|cell| !cell.is_empty());
             rows.iter().find_map(|row| Some((row, found(row)?)))

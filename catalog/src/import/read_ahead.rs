@@ -18,10 +18,16 @@ pub(super) struct ReadAhead {
 impl ReadAhead {
     /// The thread ends when this value is dropped.
     pub(super) fn of(mut products: Products) -> Self {
+        Self::start(std::iter::from_fn(move || products.next().transpose()))
+    }
+
+    fn start(
+        mut products: impl Iterator<Item = Result<Listing, FileError>> + Send + 'static,
+    ) -> Self {
         let (sender, read) = mpsc::channel(WAITING);
         let reader = tokio::task::spawn_blocking(move || {
             loop {
-                let some = std::iter::from_fn(|| products.next().transpose()).take(SOME);
+                let some = products.by_ref().take(SOME);
                 let some: Vec<Listing> = some.collect::<Result<_, _>>()?;
                 if some.is_empty() || sender.blocking_send(some).is_err() {
                     return Ok(());
@@ -39,5 +45,26 @@ impl ReadAhead {
             (&mut self.reader).await??;
         }
         Ok(some)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_failure_is_not_the_end_of_the_file() {
+        let failures: [fn() -> Result<Listing, FileError>; 2] = [
+            || Err(io::Error::other("a broken disk").into()),
+            || panic!("a mistake of the reader"),
+        ];
+        for failure in failures {
+            let good = std::iter::repeat_with(|| Ok(Listing::default())).take(SOME);
+            let mut products = ReadAhead::start(good.chain(std::iter::once_with(failure)));
+            assert_eq!(products.next().await.unwrap().unwrap().len(), SOME);
+            assert!(products.next().await.is_err());
+        }
     }
 }

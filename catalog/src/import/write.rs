@@ -9,7 +9,7 @@ use std::{
 use anyhow::Context;
 use catalog_api::ProductState;
 use futures_util::TryStreamExt;
-use sqlx::{PgConnection, PgPool, Row as _};
+use sqlx::{PgConnection, PgPool, PgTransaction, Row as _};
 use storefront_types::{SellerId, Sku};
 use texts::code;
 use uuid::Uuid;
@@ -23,12 +23,13 @@ use super::{
     row::Row,
     seller,
     stock::Stock,
+    write_behind::WriteBehind,
 };
 use crate::{
     draft::{Draft, slug},
     rules::MAX_HANDLE_BYTES,
     seller::{Categories, goods},
-    store::{self, Stored},
+    store::{self, Bunch, Stored},
 };
 
 /// Products of one SQL transaction. With fewer, syncs would take most of the time. With more, the
@@ -54,6 +55,7 @@ pub(crate) struct Writer {
     /// Products with a SKU that another product sells. That product may give it up later in the same
     /// import.
     conflicting: Vec<(PathBuf, Listing)>,
+    behind: WriteBehind,
     owners: Owners,
     /// Handles of all products in the files.
     handles: HashSet<Key>,
@@ -99,7 +101,7 @@ impl Product {
                 merged.refused.extend(refused);
             }
             let outcome = outcome.get_or_insert_with(|| Outcome {
-                draft: merged.draft.clone(),
+                draft: Draft::default(),
                 refused: Vec::new(),
                 remarks: Vec::new(),
                 lost: Vec::new(),
@@ -161,6 +163,7 @@ impl Writer {
             may_uncount,
             waiting: Vec::with_capacity(BUNCH),
             conflicting: Vec::new(),
+            behind: WriteBehind::default(),
             owners: Owners::default(),
             handles: HashSet::new(),
             titles: HashMap::new(),
@@ -192,6 +195,7 @@ impl Writer {
         stock: &mut Stock,
     ) -> anyhow::Result<()> {
         self.flush(false, report, stock).await?;
+        self.behind.finish().await?;
         if archives {
             self.archive_missing(report).await?;
         }
@@ -202,6 +206,7 @@ impl Writer {
                 break;
             }
             self.flush(true, report, stock).await?;
+            self.behind.finish().await?;
         }
         if !self.dry_run {
             // PostgreSQL writes its log in order, so this commit also saves all earlier ones.
@@ -224,6 +229,14 @@ impl Writer {
         if listings.is_empty() {
             return Ok(());
         }
+        let may_be_unstored = |(_, listing): &(PathBuf, Listing)| {
+            let handle = listing.handle.as_deref();
+            handle.is_none_or(|handle| self.behind.has(handle))
+        };
+        // The handles of a seller's products depend on those that exist.
+        if self.owner.is_some() || listings.iter().any(may_be_unstored) {
+            self.behind.finish().await?;
+        }
         let mut sql = self
             .pool
             .begin()
@@ -238,7 +251,7 @@ impl Writer {
             .execute(&mut *sql)
             .await?;
         self.name(&mut sql, &mut listings).await?;
-        let mut products = read(&mut sql, listings, !self.dry_run).await?;
+        let mut products = self.read(&mut sql, listings).await?;
         products.retain(
             |product| match product.refuse_foreign(self.owner.as_ref()) {
                 Some(refused) => {
@@ -326,6 +339,22 @@ impl Writer {
         if self.dry_run || changes.is_empty() {
             return Ok(());
         }
+        self.write(sql, changes, &moved).await
+    }
+
+    /// `moved`: SKUs that the files give to other products, with the handles that have them now.
+    async fn write(
+        &mut self,
+        mut sql: PgTransaction<'static>,
+        mut changes: Vec<(Option<Stored>, Draft)>,
+        moved: &[(String, Sku)],
+    ) -> anyhow::Result<()> {
+        if moved.is_empty() && changes.iter().all(|(stored, _)| stored.is_none()) {
+            let drafts = changes.into_iter().map(|(_, draft)| draft);
+            let bunch = Bunch::of_new(drafts.collect())?;
+            return self.behind.begin(sql, bunch).await;
+        }
+        self.behind.finish().await?;
         let owners: Vec<&str> = moved
             .iter()
             .map(|(owner, _)| owner.as_str())
@@ -338,17 +367,38 @@ impl Writer {
             let draft = stored.draft.clone();
             changes.push((Some(stored), draft));
         }
-        for (owner, sku) in &moved {
+        for (owner, sku) in moved {
             let owner = changes.iter_mut().find(|(_, draft)| draft.handle == *owner);
             if let Some((_, draft)) = owner {
                 give_up(draft, sku);
             }
         }
-        let ids = store::import(&mut sql, changes)
-            .await
-            .context("cannot write products")?;
-        store::publish(&mut sql, &ids).await?;
+        let bunch = Bunch::of_changes(&mut sql, changes).await?;
+        let written = bunch.write(&mut sql).await;
+        written.context("cannot write products")?;
         sql.commit().await.context("PostgreSQL does not answer")
+    }
+
+    /// Reads the stored products, and puts listings of the same one together.
+    async fn read(
+        &mut self,
+        sql: &mut PgConnection,
+        listings: Vec<(PathBuf, Listing)>,
+    ) -> anyhow::Result<Vec<Product>> {
+        let handles: Vec<&str> = listings
+            .iter()
+            .filter_map(|(_, listing)| listing.handle.as_deref())
+            .collect();
+        let are_new =
+            self.behind.is_busy() && store::by_handles(sql, &handles, false).await?.is_empty();
+        if are_new {
+            return Ok(group(listings, HashMap::new()));
+        }
+        self.behind.finish().await?;
+        let known = store::by_handles(sql, &handles, !self.dry_run)
+            .await
+            .context("PostgreSQL does not answer")?;
+        Ok(group(listings, known))
     }
 
     /// Finds the handles of products that the file names by their SKU or title only.
@@ -505,18 +555,8 @@ fn give_up(draft: &mut Draft, sku: &Sku) {
     }
 }
 
-/// Reads the stored products, and puts listings of the same one together.
-async fn read(
-    sql: &mut PgConnection,
-    listings: Vec<(PathBuf, Listing)>,
-    locks: bool,
-) -> anyhow::Result<Vec<Product>> {
-    let handles = listings
-        .iter()
-        .filter_map(|(_, listing)| listing.handle.as_deref());
-    let mut known = store::by_handles(sql, &handles.collect::<Vec<_>>(), locks)
-        .await
-        .context("PostgreSQL does not answer")?;
+/// `known`: the stored products by their handles.
+fn group(listings: Vec<(PathBuf, Listing)>, mut known: HashMap<String, Stored>) -> Vec<Product> {
     let mut products: Vec<Product> = Vec::new();
     let mut places: HashMap<String, usize> = HashMap::new();
     for (file, listing) in listings {
@@ -531,5 +571,5 @@ async fn read(
         });
         products[at].listings.push((file, listing));
     }
-    Ok(products)
+    products
 }

@@ -1,0 +1,55 @@
+//! Lets PostgreSQL store new products while the import prepares the next ones.
+//!
+//! Other connections do not see these products yet. So the import has to wait for them before it
+//! looks for one of them, and before it locks or writes anything.
+
+use std::collections::HashSet;
+
+use anyhow::Context;
+use sqlx::PgTransaction;
+use tokio_util::task::AbortOnDropHandle;
+
+use crate::store::Bunch;
+
+#[derive(Default)]
+pub(super) struct WriteBehind {
+    task: Option<AbortOnDropHandle<anyhow::Result<()>>>,
+    handles: HashSet<String>,
+}
+
+impl WriteBehind {
+    pub(super) fn is_busy(&self) -> bool {
+        self.task.is_some()
+    }
+
+    /// Returns whether this product may not be stored yet.
+    pub(super) fn has(&self, handle: &str) -> bool {
+        self.handles.contains(handle)
+    }
+
+    /// Begins after the last products, so that all keep the order of their file.
+    pub(super) async fn begin(
+        &mut self,
+        mut sql: PgTransaction<'static>,
+        bunch: Bunch,
+    ) -> anyhow::Result<()> {
+        let handles = bunch.handles().map(str::to_owned).collect();
+        self.finish().await?;
+        self.handles = handles;
+        self.task = Some(AbortOnDropHandle::new(tokio::spawn(async move {
+            let written = bunch.write(&mut sql).await;
+            written.context("cannot write products")?;
+            sql.commit().await.context("PostgreSQL does not answer")
+        })));
+        Ok(())
+    }
+
+    /// Waits until all products are stored.
+    pub(super) async fn finish(&mut self) -> anyhow::Result<()> {
+        self.handles.clear();
+        match self.task.take() {
+            Some(task) => task.await?,
+            None => Ok(()),
+        }
+    }
+}
