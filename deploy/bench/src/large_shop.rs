@@ -23,6 +23,7 @@ use super::{
     figures::Figure,
 };
 use copies::Copies;
+pub(crate) use copies::{copy_products, prepare_session};
 
 const PAUSE: Duration = Duration::from_millis(200);
 

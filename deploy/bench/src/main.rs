@@ -105,8 +105,8 @@ struct BenchArgs {
     /// Number of products for `search`, `dashboard` and `restart`
     #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u32).range(1_000..=20_000_000))]
     products: u32,
-    /// Import only this many products of a large shop, and copy the others in PostgreSQL, which is
-    /// faster. Only staff find the copies, and they have no stock
+    /// Import only this many products, and copy the others in PostgreSQL, which is faster. In
+    /// `search`, only shoppers find the copies. Elsewhere only staff do, and they have no stock
     #[arg(long, value_parser = clap::value_parser!(u32).range(1_000..))]
     imported: Option<u32>,
     /// Keep the large shop in target/deploy, and use it again in the next run of the same size

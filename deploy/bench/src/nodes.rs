@@ -38,17 +38,25 @@ fn address() -> anyhow::Result<String> {
     Ok(format!("127.0.0.1:{}", free_port()?))
 }
 
-/// Resident memory of a process in bytes (`VmRSS` of proc_pid_status(5)).
+pub(super) const MIB: f64 = 1_048_576.0;
+
+/// Resident memory of a process in bytes.
 pub(super) fn resident(pid: u32) -> anyhow::Result<u64> {
+    memory(pid, "VmRSS")
+}
+
+/// Memory of a process in bytes. `kind` is a field of proc_pid_status(5).
+pub(super) fn memory(pid: u32, kind: &str) -> anyhow::Result<u64> {
     let status = fs::read_to_string(format!("/proc/{pid}/status"))?;
     let kib = status.lines().find_map(|line| {
-        line.strip_prefix("VmRSS:")?
+        line.strip_prefix(kind)?
+            .strip_prefix(':')?
             .trim()
             .strip_suffix(" kB")?
             .parse::<u64>()
             .ok()
     });
-    Ok(kib.context("no VmRSS")? * 1024)
+    Ok(kib.with_context(|| format!("no {kind}"))? * 1024)
 }
 
 impl Nodes {

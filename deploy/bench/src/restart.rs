@@ -9,10 +9,15 @@ use deploy_api::ProcessKind;
 use sqlx::Executor;
 use test_servers::postgres_client;
 
-use super::{Bench, colleague::database, figures::Figure, large_shop, nodes::resident};
+use super::{
+    Bench,
+    colleague::database,
+    figures::Figure,
+    large_shop,
+    nodes::{MIB, resident},
+};
 
 const NAME: &str = "restart";
-const MIB: f64 = 1_048_576.0;
 
 fn seconds(work: impl FnOnce() -> anyhow::Result<()>) -> anyhow::Result<f64> {
     let began = Instant::now();

@@ -1,10 +1,12 @@
 //! `search`: the catalog's search over HTTP, beside the full-text search of PostgreSQL with the
 //! same products and queries.
 
+mod catalog;
+mod fill;
+
 use std::{
     cell::RefCell,
-    path::{Path, PathBuf},
-    process::Child,
+    path::Path,
     rc::Rc,
     time::{Duration, Instant},
 };
@@ -12,8 +14,8 @@ use std::{
 use anyhow::{Context, ensure};
 use deploy::{Programs, target_directory};
 use sqlx::{Connection, Executor, PgConnection, Row};
-use storefront_token::{Permission, testing::TestKeys};
-use test_servers::{Postgres, ensure_installed, free_port, guarded};
+use storefront_token::Permission;
+use test_servers::{Postgres, ensure_installed, free_port};
 
 use super::{
     Bench,
@@ -22,6 +24,8 @@ use super::{
     table::Measured,
     wire::{Wire, get},
 };
+use catalog::Catalog;
+use fill::Shop;
 
 const PASSWORD: &str = "bench";
 const NAME: &str = "search/mix";
@@ -45,104 +49,6 @@ struct Query {
     words: String,
     category: Option<String>,
     max_price: Option<i64>,
-}
-
-struct Catalog {
-    process: Child,
-    address: String,
-    admin: String,
-    data: PathBuf,
-    keys: TestKeys,
-}
-
-impl Drop for Catalog {
-    fn drop(&mut self) {
-        let _ = self.process.kill();
-        let _ = self.process.wait();
-    }
-}
-
-impl Catalog {
-    fn start(programs: &Programs, folder: &Path, url: &str, name: &str) -> anyhow::Result<Self> {
-        let address = format!("127.0.0.1:{}", free_port()?);
-        let admin = format!("127.0.0.1:{}", free_port()?);
-        let data = folder.join(name);
-        std::fs::create_dir_all(&data)?;
-        let keys = TestKeys::new();
-        keys.write(&data);
-        let log = std::fs::File::create(folder.join(format!("{name}.log")))?;
-        let mut command = guarded(&programs.path("catalog"), None, "TERM");
-        command.args([
-            "serve",
-            "--listen",
-            &address,
-            "--admin",
-            &admin,
-            "--region",
-            name,
-            "--database-url",
-            url,
-        ]);
-        command
-            .arg("--token-keys-file")
-            .arg(data.join("token-keys"))
-            .arg("--data-dir")
-            .arg(&data);
-        let process = command.stdout(log.try_clone()?).stderr(log).spawn()?;
-        Ok(Self {
-            process,
-            address,
-            admin,
-            data,
-            keys,
-        })
-    }
-
-    /// Products in the index, or `None` while there is no index.
-    async fn products(&self) -> Option<u64> {
-        let mut wire = Wire::open(&self.admin).await.ok()?;
-        let (status, body) = wire.exchange(&get("/metrics")).await.ok()?;
-        let text = std::str::from_utf8(body).ok().filter(|_| status == 200)?;
-        let line = text
-            .lines()
-            .find_map(|line| line.strip_prefix("catalog_products "))?;
-        line.parse().ok()
-    }
-
-    async fn wait_for(&self, products: u64) {
-        while self.products().await != Some(products) {
-            tokio::time::sleep(Duration::from_millis(200)).await;
-        }
-    }
-
-    /// Memory without the page cache, in MiB.
-    fn memory_mib(&self) -> anyhow::Result<f64> {
-        let pid = std::fs::read_dir("/proc")?.flatten().find_map(|entry| {
-            let command = std::fs::read_to_string(entry.path().join("cmdline")).ok()?;
-            let name = command.split('\0').next()?.ends_with("/catalog");
-            (name && command.contains(&self.address)).then(|| entry.path())
-        });
-        let status = std::fs::read_to_string(pid.context("the catalog ended")?.join("status"))?;
-        let line = status
-            .lines()
-            .find(|line| line.starts_with("RssAnon"))
-            .context("no RssAnon")?;
-        Ok(line
-            .split_whitespace()
-            .nth(1)
-            .context("no number")?
-            .parse::<f64>()?
-            / 1024.0)
-    }
-
-    fn disk_gb(&self) -> anyhow::Result<f64> {
-        let files = std::fs::read_dir(self.data.join("index"))?.flatten();
-        let bytes: u64 = files
-            .filter_map(|file| file.metadata().ok())
-            .map(|file| file.len())
-            .sum();
-        Ok(bytes as f64 / 1e9)
-    }
 }
 
 pub(super) fn run(
@@ -176,74 +82,32 @@ pub(super) fn run(
     measured
 }
 
-/// Runs a subcommand of the catalog and returns its time in seconds.
-fn timed(programs: &Programs, arguments: &[&str]) -> anyhow::Result<f64> {
-    let began = Instant::now();
-    let output = std::process::Command::new(programs.path("catalog"))
-        .args(arguments)
-        .output()?;
-    ensure!(
-        output.status.success(),
-        "catalog {arguments:?} failed: {}",
-        String::from_utf8_lossy(&output.stderr)
-    );
-    Ok(began.elapsed().as_secs_f64())
-}
-
 async fn measure(
     programs: &Programs,
     folder: &Path,
     url: &str,
     bench: &mut Bench<'_>,
 ) -> anyhow::Result<()> {
-    let count = u64::from(bench.args.products);
-    let file = folder.join("products.csv").to_string_lossy().into_owned();
-    bench
-        .progress
-        .set_message(format!("generating {count} products"));
-    timed(
+    let count = bench.args.products;
+    let shop = Shop {
         programs,
-        &["generate", "--products", &count.to_string(), "--out", &file],
-    )?;
-
-    let catalog = Catalog::start(programs, folder, url, "one")?;
-    catalog.wait_for(0).await;
-    bench
-        .progress
-        .set_message(format!("importing {count} products"));
-    let import = ["import", &file, "--database-url", url, "--output", "json"];
-    let began = Instant::now();
-    let imported = timed(programs, &import)?;
-    catalog.wait_for(count).await;
-    let searchable = began.elapsed().as_secs_f64();
-    bench.progress.set_message("importing the same file again");
-    let again = timed(programs, &import)?;
-    std::fs::remove_file(&file)?;
-    let millions = (count as f64 / 1e6).max(1.0);
-    let figure = |name: &'static str, value: f64, unit: &'static str| {
-        Figure::new("search/import", name, value, unit)
+        folder,
+        url,
     };
-    bench
-        .figures
-        .push(figure("products", count as f64, "products"));
-    bench
-        .figures
-        .push(figure("import into PostgreSQL", imported, "s"));
-    bench.figures.push(
-        figure("import until all products are searchable", searchable, "s")
-            .at_most(120.0 * millions),
-    );
-    bench
-        .figures
-        .push(figure("import of the same file again", again, "s").at_most(60.0 * millions));
+    let imported = bench.args.imported.filter(|imported| *imported < count);
+    let catalog = match imported {
+        Some(imported) => shop.copy(imported, bench).await?,
+        None => shop.import(bench).await?,
+    };
 
     bench
         .progress
         .set_message("copying the index to a second region");
     let began = Instant::now();
     let second = Catalog::start(programs, folder, url, "two")?;
-    second.wait_for(count).await;
-    bench.figures.push(figure(
+    second.wait_for(count).await?;
+    bench.figures.push(Figure::new(
+        "search/import",
         "copy of the index to a second region",
         began.elapsed().as_secs_f64(),
         "s",
@@ -253,11 +117,15 @@ async fn measure(
 
     let mut sql = PgConnection::connect(url).await?;
     let queries: Rc<Vec<Query>> = Rc::new(queries(&mut sql).await?);
-    search_as_staff(&catalog, &queries, bench).await?;
-    bench
-        .progress
-        .set_message("indexing the same products in PostgreSQL");
-    peer(&mut sql).await?;
+    // Copies lack the words that PostgreSQL would search.
+    let has_peer = imported.is_none();
+    if has_peer {
+        search_as_staff(&catalog, &queries, bench).await?;
+        bench
+            .progress
+            .set_message("indexing the same products in PostgreSQL");
+        peer(&mut sql).await?;
+    }
     let time = Duration::from_secs(bench.args.seconds);
     for (name, callers) in [("search/mix-one-caller", 1), (NAME, CALLERS)] {
         let mut ours = Vec::new();
@@ -276,6 +144,9 @@ async fn measure(
                 ));
             }
             ours.push(round(clients, time).await?);
+            if !has_peer {
+                continue;
+            }
             let mut clients = Vec::new();
             for _ in 0..callers {
                 clients.push(search_postgres(
@@ -287,9 +158,11 @@ async fn measure(
             theirs.push(round(clients, time).await?);
         }
         bench.measured.push(Measured::of(name, "ours", &ours)?);
-        bench
-            .measured
-            .push(Measured::of(name, "postgresql", &theirs)?);
+        if has_peer {
+            bench
+                .measured
+                .push(Measured::of(name, "postgresql", &theirs)?);
+        }
     }
     bench.figures.push(
         Figure::new(
@@ -309,9 +182,13 @@ async fn measure(
 /// The mix of searches: 20 % known products, 25 % broad words, 20 % incomplete words, 10 % typos,
 /// 20 % categories and 5 % SKUs.
 async fn queries(sql: &mut PgConnection) -> anyhow::Result<Vec<Query>> {
+    // With equal steps, all samples could be copies of a few products.
     let sample =
         "select content ->> 'title' as title, content ->> 'category' as category, content -> 'variants' -> 0 ->> 'sku' as sku
-         from product where number % greatest(1, (select max(number) from product) / $1) = 0 limit $1";
+         from product where number = any(array(
+             select nth * step - nth * 7919 % step
+             from (select greatest(1, max(number) / $1) as step from product) as steps, generate_series(1, $1) as nth))
+         order by number";
     let rows = sqlx::query(sample).bind(SAMPLED).fetch_all(sql).await?;
     let mut queries = Vec::new();
     for (nth, row) in rows.iter().enumerate() {

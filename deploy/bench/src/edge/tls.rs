@@ -37,7 +37,7 @@ use crate::{
 const NAME: &str = "localhost";
 
 /// Our throughput, relative to nginx.
-const AT_LEAST: f64 = 1.2;
+const AT_LEAST: f64 = 1.5;
 
 /// Connections that open at the same time.
 const HANDSHAKES_AT_ONCE: u32 = 16;

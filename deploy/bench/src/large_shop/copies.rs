@@ -2,6 +2,7 @@
 
 use std::{
     cell::Cell,
+    ops::RangeInclusive,
     time::{Duration, Instant},
 };
 
@@ -53,6 +54,29 @@ pub(super) struct Copies<'a> {
     until: OffsetDateTime,
     /// Orders that a connection has begun to write.
     begun: Cell<i64>,
+}
+
+/// Creates the functions that the statements of this module call.
+pub(crate) async fn prepare_session(sql: &mut PgConnection) -> sqlx::Result<()> {
+    sql.execute(SESSION).await?;
+    sql.execute(PEOPLE).await.map(drop)
+}
+
+/// Copies the imported products. The numbers of the copies begin with 1.
+pub(crate) async fn copy_products(
+    sql: &mut PgConnection,
+    imported: i64,
+    copies: RangeInclusive<i64>,
+    reserves_skus: bool,
+) -> sqlx::Result<()> {
+    sqlx::query(PRODUCTS)
+        .bind(imported)
+        .bind(copies.start())
+        .bind(copies.end())
+        .bind(reserves_skus)
+        .execute(sql)
+        .await
+        .map(drop)
 }
 
 /// Returns the statements that make the indexes again.
@@ -123,8 +147,7 @@ impl<'a> Copies<'a> {
 
     async fn connect(&self, name: &str) -> anyhow::Result<PgConnection> {
         let mut sql = database(self.topology, name).await?;
-        sql.execute(SESSION).await?;
-        sql.execute(PEOPLE).await?;
+        prepare_session(&mut sql).await?;
         Ok(sql)
     }
 
@@ -134,10 +157,9 @@ impl<'a> Copies<'a> {
         sql.execute("alter table sku_for_sale drop constraint sku_for_sale_pkey")
             .await?;
         indexes.push("alter table sku_for_sale add primary key (sku)".to_owned());
-        sqlx::query(PRODUCTS)
-            .bind(self.products)
-            .execute(&mut sql)
-            .await?;
+        let imported = sqlx::query_scalar("select count(*) from product");
+        let imported: i64 = imported.fetch_one(&mut sql).await?;
+        copy_products(&mut sql, imported, 1..=self.products - imported, true).await?;
         let reviews = sqlx::query(REVIEWS).bind(self.orders / ORDERS_PER_REVIEW);
         reviews.execute(&mut sql).await?;
         finish(&mut sql, indexes).await?;

@@ -58,3 +58,16 @@ fn each_page_of_a_generated_shop_has_its_results() {
         "{figures:?}"
     );
 }
+
+#[test]
+fn shoppers_find_imported_products_and_their_copies() {
+    let search = ["search", "--rounds", "1", "--for", "1s"];
+    for size in [
+        &["--products", "1000"][..],
+        &["--products", "3000", "--imported", "1000"],
+    ] {
+        let figures = figures(&[&search[..], size].concat());
+        assert!(figure(&figures, "most memory of the catalog") > 1.0);
+        assert!(figure(&figures, "size of the index") > 0.0);
+    }
+}
