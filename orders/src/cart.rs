@@ -16,6 +16,7 @@ mod sold;
 mod store;
 mod table;
 mod write_behind;
+mod written;
 
 pub(crate) use clock::now;
 pub(crate) use error::CartError;
@@ -29,5 +30,5 @@ pub(crate) use record::ids_to_check;
 pub(crate) use record::{
     CartQuote, CartRecord, Decision, EnteredCard, Named, Registered, Shortage, WantedCurrency,
 };
-pub(crate) use store::{Carts, Known, Owner};
+pub(crate) use store::{Carts, Owner};
 pub(crate) use table::delete_idle;

@@ -1,8 +1,9 @@
 //! Live carts in the Redis of the region.
 //!
-//! A cart is a hash: `version`, `record` (JSON), and `base`, the version that PostgreSQL has. Only
-//! scripts write it, so a change that does not know the last version is refused. The set
-//! [`UNSAVED`] names the carts that PostgreSQL does not have in their last version.
+//! A cart is a hash: `version`, `record` (JSON), `base`, the version that PostgreSQL has, and the
+//! `stamp` of the last write. Only scripts write it, so a change that does not know the last version
+//! is refused. The set [`UNSAVED`] names the carts that PostgreSQL does not have in their last
+//! version.
 
 use std::{
     sync::{
@@ -17,8 +18,12 @@ use redis::{
 };
 use storefront_service::reconnect_redis;
 use storefront_types::ShopperId;
+use uuid::Uuid;
 
-use super::CartRecord;
+use super::{
+    CartRecord,
+    written::{Written, WrittenCarts},
+};
 
 const UNSAVED: &str = "carts-unsaved";
 
@@ -37,11 +42,13 @@ const SHORT_PAUSE: Duration = Duration::from_millis(50);
 /// A key without a meaning, to see whether Redis writes again.
 const PROBE: &str = "cart-probe";
 
-/// Arguments: expected version, new version, record, base (empty: unchanged), shopper.
+/// Arguments: expected version, new version, record, base (empty: unchanged), shopper, the time for
+/// which an idle cart stays, expected stamp (empty: any), new stamp.
 static WRITE: LazyLock<Script> = LazyLock::new(|| {
     Script::new(
-        "if (redis.call('hget', KEYS[1], 'version') or '0') ~= ARGV[1] then return 0 end
-         redis.call('hset', KEYS[1], 'version', ARGV[2], 'record', ARGV[3])
+        "local live = redis.call('hmget', KEYS[1], 'version', 'stamp')
+         if (live[1] or '0') ~= ARGV[1] or (ARGV[7] ~= '' and live[2] ~= ARGV[7]) then return 0 end
+         redis.call('hset', KEYS[1], 'version', ARGV[2], 'record', ARGV[3], 'stamp', ARGV[8])
          if ARGV[4] ~= '' then redis.call('hset', KEYS[1], 'base', ARGV[4]) end
          if ARGV[2] == ARGV[4] then
              redis.call('expire', KEYS[1], ARGV[6])
@@ -100,6 +107,9 @@ pub(super) struct RedisStore {
     /// The last failure, or the start of the process, in seconds since the Unix epoch. PostgreSQL
     /// may have newer versions of carts that were checked before.
     failed_at: Arc<AtomicI64>,
+    pub(super) written: WrittenCarts,
+    /// Begins at random, so that no two instances use the same stamp.
+    next_stamp: Arc<AtomicU64>,
 }
 
 fn key(shopper: ShopperId) -> String {
@@ -116,6 +126,8 @@ impl RedisStore {
             refusing_since_ms: Arc::default(),
             next_attempt_ms: Arc::default(),
             failed_at,
+            written: WrittenCarts::new(),
+            next_stamp: Arc::new(AtomicU64::new(Uuid::new_v4().as_u64_pair().1)),
         }
     }
 
@@ -283,25 +295,48 @@ impl RedisStore {
         record: &CartRecord,
         base: Option<i64>,
     ) -> Result<bool, RedisUnavailable> {
+        self.replace(shopper, (expected, None), record, base).await
+    }
+
+    /// Like [`Self::write`]. With a stamp, replaces only what was written with this one.
+    pub(super) async fn replace(
+        &self,
+        shopper: ShopperId,
+        (expected, expected_stamp): (i64, Option<u64>),
+        record: &CartRecord,
+        base: Option<i64>,
+    ) -> Result<bool, RedisUnavailable> {
         let mut redis = self.redis.clone();
-        let version = record.version;
-        let record = serde_json::to_string(record).unwrap_or_default();
+        let json = serde_json::to_string(record).unwrap_or_default();
+        let json_bytes = json.len();
         let base = base.map(|base| base.to_string()).unwrap_or_default();
+        let expected_stamp = expected_stamp.map(|stamp| stamp.to_string());
+        let stamp = self.next_stamp.fetch_add(1, Ordering::Relaxed);
         let write = async move {
             let mut script = WRITE.key(key(shopper));
             script
                 .key(UNSAVED)
                 .arg(expected)
-                .arg(version)
-                .arg(record)
+                .arg(record.version)
+                .arg(json)
                 .arg(base);
             script
                 .arg(shopper.to_string())
                 .arg(IDLE_S)
+                .arg(expected_stamp.unwrap_or_default())
+                .arg(stamp)
                 .invoke_async(&mut redis)
                 .await
         };
         let written = self.change(write).await;
+        if written == Ok(true) {
+            let written = Written {
+                record: record.clone(),
+                stamp,
+                json_bytes,
+            };
+            self.written.keep(shopper, written);
+        }
         if written.is_err() && !self.is_lost() {
             // A refusal comes at once. Without a pause, the caller would repeat its change in vain
             // until it gives up, before carts come from PostgreSQL.
@@ -347,8 +382,6 @@ impl RedisStore {
 
 #[cfg(test)]
 mod tests {
-    use uuid::Uuid;
-
     use super::*;
 
     /// The drill `redis-loss` allows an outage of 2 s, and a checkout needs some of this time.
@@ -428,6 +461,27 @@ mod tests {
         store.saved(&[(changed, 1), (shopper, 1)]).await.unwrap();
         assert_eq!(store.unsaved(2).await, Ok(vec![changed]));
         assert_eq!(store.read(changed).await.unwrap().unwrap().base, 1);
+    }
+
+    #[tokio::test]
+    async fn a_remembered_cart_replaces_no_other_one_with_the_same_version() {
+        let folder = tempfile::tempdir().unwrap();
+        let server = start_redis(folder.path());
+        let redis = storefront_service::connect_redis(&server.url(), PAUSE).unwrap();
+        let [one, other] = [(); 2].map(|()| RedisStore::new(redis.clone()));
+        let shopper = ShopperId::new(Uuid::new_v4());
+        let change = async |store: &RedisStore| {
+            let stamp = store.written.get(shopper).unwrap().stamp;
+            let replaced = store
+                .replace(shopper, (1, Some(stamp)), &cart(2), None)
+                .await;
+            replaced.unwrap()
+        };
+        assert!(one.write(shopper, 0, &cart(1), None).await.unwrap());
+        ask::<()>(&redis, "FLUSHALL").await;
+        assert!(other.write(shopper, 0, &cart(1), None).await.unwrap());
+        assert!(!change(&one).await);
+        assert!(change(&other).await);
     }
 
     #[tokio::test]

@@ -74,13 +74,6 @@ pub(crate) struct Loaded {
     place: Place,
 }
 
-/// A cart as a request has read or written it a moment ago.
-pub(crate) struct Known {
-    pub(crate) record: CartRecord,
-    /// A time before that, in seconds since the Unix epoch.
-    pub(crate) since: i64,
-}
-
 /// Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Carts {
@@ -234,18 +227,8 @@ impl Carts {
             Place::Redis {
                 version, copied, ..
             } => {
-                match self
-                    .redis
-                    .write(owner.shopper, version, &record, copied)
+                self.write(owner.shopper, (version, None), &record, copied)
                     .await
-                {
-                    Ok(is_stored) => is_stored,
-                    // Redis may have stored the cart, although its response was lost.
-                    Err(RedisUnavailable) => {
-                        let now = self.redis.read(owner.shopper).await;
-                        now.is_ok_and(|now| now.is_some_and(|now| now.record == record))
-                    }
-                }
             }
             Place::Database { version } => {
                 let save = Save {
@@ -266,6 +249,9 @@ impl Carts {
         owner: &Owner,
         mut change: impl FnMut(&mut CartRecord) -> Result<T, CartRefusal>,
     ) -> Result<(CartRecord, T), CartError> {
+        if let Some(changed) = self.change_unread(owner, &mut change).await {
+            return Ok(changed);
+        }
         for _ in 0..ATTEMPTS {
             let loaded = self.load(owner).await?;
             let mut record = loaded.record.clone();
@@ -279,29 +265,45 @@ impl Carts {
         ))
     }
 
-    /// Changes a cart without reading it again. Returns false if it may have another version now,
-    /// and the caller has to use [`Self::change`].
-    pub(crate) async fn change_known(
+    /// Changes the cart as this instance wrote it last, without reading it. Returns `None` if Redis
+    /// has another cart by now. Only a write finds that out, so a refusal and a change without an
+    /// effect also return `None`.
+    async fn change_unread<T>(
         &self,
         owner: &Owner,
-        known: Known,
-        change: impl FnOnce(&mut CartRecord),
+        change: impl FnOnce(&mut CartRecord) -> Result<T, CartRefusal>,
+    ) -> Option<(CartRecord, T)> {
+        if self.may_lack_changes(owner) {
+            return None;
+        }
+        let written = self.redis.written.get(owner.shopper)?;
+        let mut record = written.record.clone();
+        let result = change(&mut record).ok()?;
+        if record == written.record {
+            return None;
+        }
+        record.version = record.version.max(written.record.version) + 1;
+        let expected = (written.record.version, Some(written.stamp));
+        let is_stored = self.write(owner.shopper, expected, &record, None).await;
+        is_stored.then_some((record, result))
+    }
+
+    /// Returns whether Redis has stored the record in the place of the expected version and stamp.
+    async fn write(
+        &self,
+        shopper: ShopperId,
+        expected: (i64, Option<u64>),
+        record: &CartRecord,
+        base: Option<i64>,
     ) -> bool {
-        // After a failure of Redis, the same version can stand for other content.
-        if self.may_lack_changes(owner) || self.redis.failed_at() + AFTER_FAILURE_S >= known.since {
-            return false;
+        match self.redis.replace(shopper, expected, record, base).await {
+            Ok(is_stored) => is_stored,
+            // Redis may have stored the cart, although its response was lost.
+            Err(RedisUnavailable) => {
+                let now = self.redis.read(shopper).await;
+                now.is_ok_and(|now| now.is_some_and(|now| now.record == *record))
+            }
         }
-        let mut record = known.record.clone();
-        change(&mut record);
-        if record == known.record {
-            return false;
-        }
-        let expected = known.record.version;
-        record.version = expected + 1;
-        self.redis
-            .write(owner.shopper, expected, &record, None)
-            .await
-            == Ok(true)
     }
 
     /// Returns whether this instance reads the cart from PostgreSQL, which gets changes half a

@@ -11,7 +11,7 @@ use super::{
     purchase::{Purchase, Service, purchase},
 };
 use crate::{
-    cart::{CartLine, CartRecord, Decision, Known, Named, Owner, Shortage, now},
+    cart::{CartLine, CartRecord, Decision, Named, Owner, Shortage, now},
     fault,
     order::{AcceptedOrder, NewOrder, PaymentChoice},
     pricing::{Priced, is_redemption},
@@ -43,7 +43,6 @@ impl Checkouts {
         key: Option<IdempotencyKey>,
         request: CheckoutRequest,
     ) -> Outcome {
-        let since = now();
         let named = self.carts.change(owner, |cart| {
             Ok(cart.name_checkout(request.cart_id, request.quote_id.as_deref(), key.as_ref()))
         });
@@ -58,10 +57,6 @@ impl Checkouts {
             Named::Nothing => return Err(NotBought::Unnamed),
         }
         let named = cart.id;
-        let known = Known {
-            record: cart.clone(),
-            since,
-        };
         if now() - cart.checked_at > CHECK_AFTER_S {
             cart = self.carts.check(owner).await?;
         }
@@ -94,7 +89,7 @@ impl Checkouts {
         }
         let result = purchase(&self.services, cart.id, &order).await;
         self.follow_unpaid(cart.id, &order, &result).await;
-        self.finish(owner, &request, &cart, known, result).await
+        self.finish(owner, &request, &cart, result).await
     }
 
     async fn check_limits(&self, cart: &CartRecord) -> Result<(), NotBought> {
@@ -173,7 +168,6 @@ impl Checkouts {
         owner: &Owner,
         request: &CheckoutRequest,
         cart: &CartRecord,
-        known: Known,
         result: Purchase,
     ) -> Outcome {
         let first = cart.id;
@@ -189,20 +183,8 @@ impl Checkouts {
                     content: *order,
                     reference,
                 };
-                let sold = Decision {
-                    first,
-                    last: id,
-                    sold: Some(new.content.units()),
-                };
-                let settled = async {
-                    let quickly = self
-                        .carts
-                        .change_known(owner, known, |cart| cart.settle(&sold));
-                    if !quickly.await {
-                        self.settle(owner, sold.clone()).await;
-                    }
-                };
-                let ((), bought) = tokio::join!(settled, self.record(new));
+                let settled = settle(id, Some(new.content.units()));
+                let (_, bought) = tokio::join!(settled, self.record(new));
                 return Ok(bought);
             }
             Purchase::Recorded { id } => {

@@ -155,6 +155,35 @@ async fn a_refused_cart_can_be_bought_with_fewer_lines_or_after_new_stock() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn two_instances_of_a_region_see_the_changes_of_each_other() {
+    let (running, orders) = Running::with_stock().await;
+    let second = running.orders(None, &[]).await;
+    let here = Shopper::guest(&running, &orders);
+    let there = Shopper {
+        base: second.url(),
+        ..here.clone()
+    };
+    let set_mugs = async |shopper: &Shopper, quantity: u32| {
+        let body = json!({"sku": "MUG", "quantity": quantity});
+        let (status, cart) = answer(shopper.post("/v1/cart/update", &body)).await;
+        assert_eq!(status, 200, "{cart}");
+    };
+    here.fill(&[("LAMP", 1)]).await;
+    there.fill(&[("MUG", 1)]).await;
+    // The cart that this instance wrote last has no such line.
+    set_mugs(&here, 2).await;
+    set_mugs(&there, 5).await;
+    // That cart has two mugs already.
+    set_mugs(&here, 2).await;
+    there.fill(&[("LAMP", 2)]).await;
+    assert_eq!(here.check_out().await.0, 201);
+    assert_eq!(sold(&running, "LAMP").await, 3);
+    assert_eq!(sold(&running, "MUG").await, 2);
+    there.fill(&[("MUG", 1)]).await;
+    assert_eq!(units(&cart(&here).await), [("MUG".to_owned(), 1)]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn two_regions_sell_one_cart_once() {
     let (running, home) = Running::with_stock().await;
     let folder = tempfile::tempdir().unwrap();
