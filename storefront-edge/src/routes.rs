@@ -4,7 +4,7 @@ mod api_routes;
 mod documented;
 mod openapi;
 
-use std::time::Instant;
+use std::{sync::Arc, time::Instant};
 
 use accounts_api::paths as account_paths;
 use axum::{
@@ -254,6 +254,8 @@ fn router(shop: Shop, admission: AdmissionControl) -> Router {
         .merge(agents::routes())
         .merge(personal)
         .with_state(shop);
+    // axum clones the state of a layer several times for each request.
+    let admission = Arc::new(admission);
     with_request_context(api.layer(middleware::from_fn(for_client)))
         .layer(middleware::from_fn_with_state(admission, admit))
 }

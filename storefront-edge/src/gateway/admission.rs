@@ -264,7 +264,7 @@ fn add_limit(response: &mut Response, policy: (&str, Limit), remaining: u32, res
 /// Admits or refuses a request of a shopper, and tells the services whose request it is. Adds the
 /// region of the edge to every response.
 pub(crate) async fn admit(
-    State(control): State<AdmissionControl>,
+    State(control): State<Arc<AdmissionControl>>,
     mut request: Request,
     next: Next,
 ) -> Response {
