@@ -102,6 +102,9 @@ async fn measure(supervisor: &Supervisor, bench: &mut Bench<'_>) -> anyhow::Resu
         .set_message(format!("{FULL}: {sessions} sessions"));
     let shoppers = Rc::new(Shoppers::make(&edge, sessions).await?);
     receive_skus(&topology.http_of(ProcessKind::Inventory), shoppers.skus()).await?;
+    if !bench.args.unoptimised {
+        processor::until_quiet(&topology).await;
+    }
     if Part::Peak.is_chosen(bench) {
         at_the_peak(supervisor, &shoppers, bench).await?;
     }

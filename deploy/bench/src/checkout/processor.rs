@@ -4,11 +4,33 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use deploy_api::{Topology, cpu_time};
+use tokio::time::{Instant, sleep};
 
 use crate::figures::Figure;
 
 /// The figure with the sum.
 pub(crate) const OF_ALL_PROGRAMS: &str = "processor time of a checkout: all programs";
+
+/// A shop is quiet if it uses at most `QUIET` of processor time within `LOOK`.
+const LOOK: Duration = Duration::from_millis(500);
+const QUIET: Duration = Duration::from_millis(100);
+
+/// On a slow machine, even an idle shop may never be that quiet.
+const LONGEST_WAIT: Duration = Duration::from_secs(15);
+
+/// Waits for the work that the preparation has caused, such as a message for each registration. It
+/// would count as work for the first checkouts.
+pub(super) async fn until_quiet(topology: &Topology) {
+    let used = || ProcessorTime::read(topology).0.values().sum::<Duration>();
+    let began = Instant::now();
+    while began.elapsed() < LONGEST_WAIT {
+        let before = used();
+        sleep(LOOK).await;
+        if used().saturating_sub(before) <= QUIET {
+            return;
+        }
+    }
+}
 
 /// The processor time of each kind of process so far.
 pub(super) struct ProcessorTime(BTreeMap<String, Duration>);
