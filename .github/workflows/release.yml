@@ -16,7 +16,7 @@ jobs:
           - {arch: amd64, runner: ubuntu-24.04}
           - {arch: arm64, runner: ubuntu-24.04-arm}
     runs-on: ${{ matrix.runner }}
-    timeout-minutes: 120
+    timeout-minutes: 180
     permissions: {contents: read, packages: write}
     steps:
       - uses: actions/checkout@v7
@@ -72,14 +72,14 @@ jobs:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
     runs-on: ${{ matrix.runner }}
     container: rust:1.95-bookworm
-    timeout-minutes: 120
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v7
         with: {persist-credentials: false}
       - name: The tag is the version in Cargo.toml
         run: grep -qxF "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
       - run: cargo deploy package archive deb
-        env: {CARGO_PROFILE_RELEASE_LTO: thin}
+        env: {CARGO_PROFILE_RELEASE_LTO: thin, CARGO_PROFILE_RELEASE_OPT_LEVEL: "3"}
       - uses: actions/upload-artifact@v7
         with: {name: "programs-${{ matrix.runner }}", path: target/packages}
 
