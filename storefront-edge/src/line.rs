@@ -104,7 +104,7 @@ impl Line {
     fn send_away(&self, session: Uuid, arrived_ms: u64) -> SentAway {
         metrics::counter!("edge_checkouts_sent_away_total").increment(1);
         SentAway {
-            outlook: self.lock().outlook(arrived_ms),
+            outlook: self.lock().outlook(self.now_ms(), arrived_ms),
             ticket: self.key.issue(session, arrived_ms),
         }
     }

@@ -20,6 +20,13 @@ const MAX_RETRY_AFTER_S: u64 = 30;
 /// If more shoppers have tickets, they ask less often, so that at most this many ask in a second.
 const RETRIES_PER_SECOND: u64 = 500;
 
+/// Checkouts are slowest while a crowd arrives, so their pace says little at that time. The first
+/// wait of a shopper assumes at least this pace. In a slower shop, that costs one more request.
+const HOPED_PER_SECOND: u64 = 1_000;
+
+/// No wait is shorter, so a shopper who arrived within this time has not waited yet.
+const SHORTEST_WAIT_MS: u64 = 1_000;
+
 /// A checkout takes longer than this only if the services behind this edge are overloaded, or
 /// during an outage. Then fewer run at once. Otherwise all of them would run into their timeouts,
 /// and the shop would sell nothing. A slow PostgreSQL costs at most 2.5 s, and is no reason,
@@ -218,12 +225,16 @@ impl<W> Queue<W> {
         self.places.clear();
     }
 
-    pub(super) fn outlook(&self, arrived_ms: u64) -> Outlook {
+    pub(super) fn outlook(&self, now_ms: u64, arrived_ms: u64) -> Outlook {
         let position = self.arrivals.position(arrived_ms);
         let beyond = position.saturating_sub(self.capacity() as u64);
+        let mut per_second = self.pace.per_second();
+        if now_ms.saturating_sub(arrived_ms) < SHORTEST_WAIT_MS {
+            per_second = per_second.max(HOPED_PER_SECOND);
+        }
         // Half of the expected time, because an empty line wastes more than a request that comes
         // too early.
-        let expected_s = beyond.div_ceil(2 * self.pace.per_second());
+        let expected_s = beyond.div_ceil(2 * per_second);
         let longest_s = MAX_RETRY_AFTER_S.max(position / RETRIES_PER_SECOND);
         Outlook {
             position,
@@ -343,7 +354,7 @@ mod tests {
         let outlooks: Vec<_> = (0..20_000_u64)
             .filter_map(
                 |nth| match queue.enter(nth / 10, session(nth.into()), None, ()) {
-                    Entered::Full(arrived) => Some(queue.outlook(arrived)),
+                    Entered::Full(arrived) => Some(queue.outlook(nth / 10, arrived)),
                     _ => None,
                 },
             )
@@ -351,12 +362,28 @@ mod tests {
         assert!(outlooks.is_sorted_by_key(|outlook| (outlook.position, outlook.retry_after_s)));
         let last = outlooks.last().unwrap();
         assert!(
-            (19_700..=20_000).contains(&last.position) && last.retry_after_s > 10,
+            (19_700..=20_000).contains(&last.position) && last.retry_after_s >= 10,
             "{last:?}"
         );
         queue.close();
         assert_eq!(queue.waiting.len(), 0);
         assert_eq!(finish(&mut queue, 0), None);
+    }
+
+    #[test]
+    fn a_slow_start_of_a_rush_sends_nobody_away_for_long() {
+        let mut queue = Queue::new(1, 10_000);
+        for nth in 0..10_000_u64 {
+            let now_ms = nth / 10;
+            queue.enter(now_ms, session(nth.into()), None, ());
+            if nth % 100 == 0 {
+                finish(&mut queue, now_ms);
+            }
+        }
+        assert!(queue.pace.per_second() <= 300);
+        assert_eq!(queue.outlook(999, 999).retry_after_s, 4);
+        // The shop is still slow when the shopper returns.
+        assert!(queue.outlook(4_999, 999).retry_after_s > 10);
     }
 
     #[derive(Clone, Debug)]
