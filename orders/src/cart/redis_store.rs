@@ -13,9 +13,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use redis::{
-    AsyncCommands, FromRedisValue, RedisError, Script, ScriptInvocation, aio::ConnectionManager,
-};
+use redis::{FromRedisValue, RedisError, Script, ScriptInvocation, aio::ConnectionManager};
 use storefront_service::reconnect_redis;
 use storefront_types::ShopperId;
 use uuid::Uuid;
@@ -253,23 +251,29 @@ impl RedisStore {
         self.call(script.invoke_async(&mut redis)).await
     }
 
-    /// Reads a cart. Fails only if Redis is lost.
-    pub(super) async fn read(
+    /// Reads fields of a cart. Fails only if Redis is lost.
+    async fn fields<T: FromRedisValue>(
         &self,
         shopper: ShopperId,
-    ) -> Result<Option<LiveCart>, RedisUnavailable> {
+        names: &[&str],
+    ) -> Result<T, RedisUnavailable> {
+        let mut read = redis::cmd("HMGET");
+        read.arg(key(shopper)).arg(names);
         loop {
-            match self.try_read(shopper).await {
+            match self.call(read.query_async(&mut self.redis.clone())).await {
                 Err(RedisUnavailable) if !self.is_lost() => tokio::time::sleep(SHORT_PAUSE).await,
                 result => return result,
             }
         }
     }
 
-    async fn try_read(&self, shopper: ShopperId) -> Result<Option<LiveCart>, RedisUnavailable> {
-        let mut redis = self.redis.clone();
-        let read = async move { redis.hmget(key(shopper), &["record", "base"]).await };
-        let (record, base): (Option<String>, Option<i64>) = self.call(read).await?;
+    /// Reads a cart. Fails only if Redis is lost.
+    pub(super) async fn read(
+        &self,
+        shopper: ShopperId,
+    ) -> Result<Option<LiveCart>, RedisUnavailable> {
+        let (record, base): (Option<String>, Option<i64>) =
+            self.fields(shopper, &["record", "base"]).await?;
         let record = record.and_then(|text| match serde_json::from_str(&text) {
             Ok(record) => Some(record),
             Err(error) => {
@@ -295,23 +299,45 @@ impl RedisStore {
         record: &CartRecord,
         base: Option<i64>,
     ) -> Result<bool, RedisUnavailable> {
-        self.replace(shopper, (expected, None), record, base).await
+        let stamp = self.next_stamp.fetch_add(1, Ordering::Relaxed);
+        self.try_write(shopper, (expected, None), record, base, stamp)
+            .await
     }
 
-    /// Like [`Self::write`]. With a stamp, replaces only what was written with this one.
+    /// Returns whether Redis has stored the record in the place of the expected version. With a
+    /// stamp, replaces only what was written with this one.
     pub(super) async fn replace(
+        &self,
+        shopper: ShopperId,
+        expected: (i64, Option<u64>),
+        record: &CartRecord,
+        base: Option<i64>,
+    ) -> bool {
+        let stamp = self.next_stamp.fetch_add(1, Ordering::Relaxed);
+        match self.try_write(shopper, expected, record, base, stamp).await {
+            Ok(is_stored) => is_stored,
+            // Redis may have stored the cart, although its response was lost. Equal content would
+            // not prove that: another request may have made the same change.
+            Err(RedisUnavailable) => {
+                let live = self.fields::<(Option<u64>,)>(shopper, &["stamp"]).await;
+                live == Ok((Some(stamp),))
+            }
+        }
+    }
+
+    async fn try_write(
         &self,
         shopper: ShopperId,
         (expected, expected_stamp): (i64, Option<u64>),
         record: &CartRecord,
         base: Option<i64>,
+        stamp: u64,
     ) -> Result<bool, RedisUnavailable> {
         let mut redis = self.redis.clone();
         let json = serde_json::to_string(record).unwrap_or_default();
         let json_bytes = json.len();
         let base = base.map(|base| base.to_string()).unwrap_or_default();
         let expected_stamp = expected_stamp.map(|stamp| stamp.to_string());
-        let stamp = self.next_stamp.fetch_add(1, Ordering::Relaxed);
         let write = async move {
             let mut script = WRITE.key(key(shopper));
             script
@@ -334,6 +360,7 @@ impl RedisStore {
                 record: record.clone(),
                 stamp,
                 json_bytes,
+                at: Instant::now(),
             };
             self.written.keep(shopper, written);
         }
@@ -472,16 +499,44 @@ mod tests {
         let shopper = ShopperId::new(Uuid::new_v4());
         let change = async |store: &RedisStore| {
             let stamp = store.written.get(shopper).unwrap().stamp;
-            let replaced = store
+            store
                 .replace(shopper, (1, Some(stamp)), &cart(2), None)
-                .await;
-            replaced.unwrap()
+                .await
         };
         assert!(one.write(shopper, 0, &cart(1), None).await.unwrap());
         ask::<()>(&redis, "FLUSHALL").await;
         assert!(other.write(shopper, 0, &cart(1), None).await.unwrap());
         assert!(!change(&one).await);
         assert!(change(&other).await);
+    }
+
+    /// Two tabs add the same product, and the second one loses its connection.
+    #[tokio::test]
+    async fn a_failed_write_does_not_take_an_equal_change_of_another_request_as_its_own() {
+        let folder = tempfile::tempdir().unwrap();
+        let server = start_redis(folder.path());
+        let connect = || storefront_service::connect_redis(&server.url(), PAUSE).unwrap();
+        let [one, other] = [(); 2].map(|()| RedisStore::new(connect()));
+        let shopper = ShopperId::new(Uuid::new_v4());
+        assert!(one.write(shopper, 0, &cart(1), None).await.unwrap());
+        assert!(other.replace(shopper, (1, None), &cart(2), None).await);
+
+        let killed: i64 = ask(&other.redis, "CLIENT KILL TYPE normal").await;
+        assert!(killed > 0);
+        assert!(!one.replace(shopper, (1, None), &cart(2), None).await);
+    }
+
+    #[tokio::test]
+    async fn a_write_counts_although_its_response_came_too_late() {
+        let folder = tempfile::tempdir().unwrap();
+        let server = start_redis(folder.path());
+        let redis = storefront_service::connect_redis(&server.url(), PAUSE).unwrap();
+        let store = RedisStore::new(redis.clone());
+        let shopper = ShopperId::new(Uuid::new_v4());
+        assert!(store.write(shopper, 0, &cart(1), None).await.unwrap());
+
+        ask::<()>(&redis, "CLIENT PAUSE 700").await;
+        assert!(store.replace(shopper, (1, None), &cart(2), None).await);
     }
 
     #[tokio::test]

@@ -104,9 +104,13 @@ impl Carts {
         }
     }
 
-    /// Writes carts to PostgreSQL after the response. Never ends.
+    /// Writes carts to PostgreSQL after the response, and forgets old ones. Never ends.
     pub(crate) async fn write_behind(self) {
-        write_behind::run(self.redis, self.table).await;
+        let written = self.redis.written.clone();
+        tokio::join!(
+            write_behind::run(self.redis, self.table),
+            written.keep_forgetting()
+        );
     }
 
     /// Reads a cart. Somebody without a cart has an empty one.
@@ -227,7 +231,8 @@ impl Carts {
             Place::Redis {
                 version, copied, ..
             } => {
-                self.write(owner.shopper, (version, None), &record, copied)
+                self.redis
+                    .replace(owner.shopper, (version, None), &record, copied)
                     .await
             }
             Place::Database { version } => {
@@ -284,26 +289,8 @@ impl Carts {
         }
         record.version = record.version.max(written.record.version) + 1;
         let expected = (written.record.version, Some(written.stamp));
-        let is_stored = self.write(owner.shopper, expected, &record, None).await;
-        is_stored.then_some((record, result))
-    }
-
-    /// Returns whether Redis has stored the record in the place of the expected version and stamp.
-    async fn write(
-        &self,
-        shopper: ShopperId,
-        expected: (i64, Option<u64>),
-        record: &CartRecord,
-        base: Option<i64>,
-    ) -> bool {
-        match self.redis.replace(shopper, expected, record, base).await {
-            Ok(is_stored) => is_stored,
-            // Redis may have stored the cart, although its response was lost.
-            Err(RedisUnavailable) => {
-                let now = self.redis.read(shopper).await;
-                now.is_ok_and(|now| now.is_some_and(|now| now.record == *record))
-            }
-        }
+        let is_stored = self.redis.replace(owner.shopper, expected, &record, None);
+        is_stored.await.then_some((record, result))
     }
 
     /// Returns whether this instance reads the cart from PostgreSQL, which gets changes half a
