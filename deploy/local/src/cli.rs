@@ -19,7 +19,7 @@ use crate::{
     sqlx_prepare,
     supervisor::{self, Supervisor},
     topology::{Payments, Spec},
-    topology_dir::TopologyDir,
+    topology_dir::{TopologyDir, without_other_shop},
 };
 
 /// The services of the shop have a niceness of 5 at most.
@@ -436,7 +436,8 @@ fn bench(arguments: &[OsString]) -> anyhow::Result<u8> {
         false => Programs::build(&[build::BENCHMARKS], true)?,
     };
     let program = programs.path(build::BENCHMARKS);
-    let status = process::Command::new(&program).args(arguments).status();
+    let mut command = process::Command::new(&program);
+    let status = without_other_shop(&mut command).args(arguments).status();
     let status = status.with_context(|| {
         format!(
             "cannot run {}; `cargo build --bins` builds it",

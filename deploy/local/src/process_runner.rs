@@ -18,7 +18,7 @@ use deploy_api::{ProcessKind, children};
 use rustix::process::{Pid, Signal, kill_process};
 use test_servers::{Etcd, Haproxy, Patroni, Postgres, Redis, guarded, postmaster, readiness};
 
-use crate::{build::Programs, scheduling};
+use crate::{build::Programs, scheduling, topology_dir::without_other_shop};
 
 /// Time limit for a process to stop after a signal. An edge drains connections for 30 s, and its
 /// admin port for one more.
@@ -285,7 +285,7 @@ fn spawn(service: &Service, programs: &Programs, log: &PathBuf) -> std::io::Resu
     let output = fs::OpenOptions::new().create(true).append(true).open(log)?;
     let errors = output.try_clone()?;
     let mut command = guarded(&programs.path(service.program), None, "KILL");
-    command.args(&service.arguments);
+    without_other_shop(&mut command).args(&service.arguments);
     command.envs(
         service
             .environment

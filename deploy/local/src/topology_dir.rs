@@ -6,6 +6,7 @@ use std::{
     io,
     net::{Ipv4Addr, Ipv6Addr, TcpListener},
     path::{Path, PathBuf},
+    process::Command,
 };
 
 use anyhow::{Context, ensure};
@@ -17,6 +18,15 @@ use test_servers::free_listener;
 
 /// The port that the first edge prefers. The edges of the other regions prefer the next ones.
 const FIRST_EDGE_PORT: u16 = 8080;
+
+/// Removes the variables that [`TopologyDir::write_environment`] sets. A shell may have sourced
+/// those of another shop, and they would contradict the flags of a program that the launcher starts.
+pub(crate) fn without_other_shop(command: &mut Command) -> &mut Command {
+    for name in ["ENDPOINTS", "PLAINTEXT", "TLS_CA", "TLS_CERT", "TLS_KEY"] {
+        command.env_remove(format!("INVENTORY_{name}"));
+    }
+    command
+}
 
 /// The directories of one topology.
 #[derive(Clone, Debug)]

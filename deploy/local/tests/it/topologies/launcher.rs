@@ -22,6 +22,8 @@ fn run(name: &str, arguments: &[&str]) -> Output {
     Command::new(env!("CARGO_BIN_EXE_deploy"))
         .args(arguments)
         .args(["--name", name])
+        // A shell keeps this after it has sourced the `env` of another shop.
+        .env("INVENTORY_PLAINTEXT", "true")
         .output()
         .unwrap()
 }
