@@ -67,8 +67,11 @@ impl LeaderFailureDetector {
                 continue;
             }
             let (_, lease) = election_timeouts(election_timeout);
-            sleep_until(seen + lease + leader.turn * (election_timeout / TURNS_PER_TIMEOUT)).await;
-            if LeaderInfo::of(&raft, node_id).is_some_and(|now| now.vote == leader.vote) {
+            for turn in leader.turns {
+                sleep_until(seen + lease + turn * (election_timeout / TURNS_PER_TIMEOUT)).await;
+                if LeaderInfo::of(&raft, node_id).is_none_or(|now| now.vote != leader.vote) {
+                    break;
+                }
                 tracing::info!(
                     leader = leader.id,
                     "the leader's process has ended; starting an election"
@@ -84,8 +87,10 @@ struct LeaderInfo {
     id: u64,
     address: String,
     vote: Vote,
-    /// Position of this node among the other voters, from 0.
-    turn: u32,
+    /// The turns of this node among the other voters, from 0. A first round can fail: a distant
+    /// voter got the leader's last message later, so its lease lasts longer. It may also lack the
+    /// last entries, and then cannot win itself.
+    turns: [u32; 2],
 }
 
 impl LeaderInfo {
@@ -106,7 +111,7 @@ impl LeaderInfo {
             id: leader,
             address,
             vote: metrics.vote,
-            turn: u32::try_from(turn).unwrap_or(u32::MAX),
+            turns: [turn, turn + voters.len()].map(|turn| u32::try_from(turn).unwrap_or(u32::MAX)),
         })
     }
 }
