@@ -24,9 +24,9 @@ const MAX_WAITING: i64 = 2_000_000;
 /// address of a stranger.
 const MAX_DAILY: i64 = 10;
 
-/// No relay sends an event again after 7 days.
+/// No relay sends an event again after 7 days. The first condition lets PostgreSQL use an index.
 const DELETE_EXPIRED: [&str; 3] = [
-    "delete from message where done_at < now() - case kind when 'message' then interval '1 year' else interval '7 days' end",
+    "delete from message where done_at < now() - interval '7 days' and (kind <> 'message' or done_at < now() - interval '1 year')",
     "delete from stock_alert where created_at < now() - interval '180 days'",
     "delete from newsletter where asked_at < now() - interval '30 days' and (confirmed_at is null or ended_at < now() - interval '30 days')",
 ];
