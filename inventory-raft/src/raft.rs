@@ -18,6 +18,7 @@ mod node;
 mod peer_auth;
 mod peer_reports;
 mod preferred_leader;
+mod shortcut;
 mod state_machine;
 mod view;
 
@@ -30,9 +31,10 @@ pub(crate) use state_machine::SharedState;
 pub(crate) use view::View;
 #[cfg(feature = "simulation")]
 pub(crate) use {
-    append_stream::{Answer, Unanswered, answers, begun, request_body, serve},
+    append_stream::{Answer, TimedRequest, Unanswered, answers, begun, request_body, serve},
     network::{PeerServer, unreachable_peer},
     node::Contacts,
     peer_auth::Sender,
     peer_reports::Report,
+    shortcut::Shortcut,
 };

@@ -42,7 +42,7 @@ use super::{
     peer_auth::Sender,
     state_machine::{Raft, SharedState},
 };
-use crate::storage::{TypeConfig, limits::MAX_MESSAGE_BYTES};
+use crate::storage::{LogId, TypeConfig, limits::MAX_MESSAGE_BYTES};
 
 /// Requests without a result. A follower that is up to date has about four entries and some
 /// heartbeats. The rest is for one that catches up.
@@ -60,7 +60,7 @@ const COMMIT_DELAY: Duration = Duration::from_millis(1);
 pub(crate) type Answer = Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>;
 pub(super) type Request = AppendEntriesRequest<TypeConfig>;
 /// A request, and when openraft made it.
-pub(super) type TimedRequest = (Request, Instant);
+pub(crate) type TimedRequest = (Request, Instant);
 
 /// Refuses messages above [`MAX_MESSAGE_BYTES`] in both directions.
 fn codec() -> LengthDelimitedCodec {
@@ -124,6 +124,11 @@ pub(crate) struct QuorumContact {
 impl QuorumContact {
     pub(super) fn follow(&self, raft: &Raft) {
         self.metrics.get_or_init(|| raft.metrics());
+    }
+
+    /// The last entry that this node has applied.
+    pub(crate) fn last_applied(&self) -> Option<LogId> {
+        self.metrics.get()?.borrow_watched().last_applied
     }
 
     /// A time at which a quorum certainly followed this node. `None` if this node does not lead, or
@@ -392,7 +397,7 @@ mod tests {
     use super::*;
     use crate::{
         raft::RaftNode,
-        storage::{LogEntry, LogId, Membership, Vote},
+        storage::{LogEntry, Membership, Vote},
     };
 
     fn request(entries: u64) -> Request {

@@ -51,6 +51,7 @@ use super::{
     heartbeat_stream::HeartbeatStream,
     leader_failure_detector::LeaderFailureDetector,
     peer_auth::{PeerAuth, Sender, authenticate, refuse},
+    shortcut::Shortcut,
     state_machine::{Raft, SharedState},
 };
 use crate::storage::{
@@ -122,6 +123,7 @@ impl NetworkFactory {
             is_failing,
             target,
             address,
+            shortcut: Shortcut::to(self.contact.last_applied()),
             heartbeats: None,
             is_retry: false,
         }
@@ -172,6 +174,8 @@ pub(super) struct PeerLink {
     is_failing: Arc<AtomicBool>,
     target: u64,
     address: String,
+    /// Only for entries.
+    shortcut: Shortcut,
     /// Only for heartbeats.
     heartbeats: Option<HeartbeatStream>,
     /// Only for snapshots. True after the first attempt to send one.
@@ -371,7 +375,13 @@ impl RaftNetworkV2<TypeConfig> for PeerLink {
                 Some(heartbeats) => {
                     futures_util::stream::iter(heartbeats.send(input, append).await).boxed()
                 }
-                None => append(input).await?,
+                None => {
+                    let counted = |requests| {
+                        metrics::counter!("inventory_append_streams_total").increment(1);
+                        append(requests)
+                    };
+                    self.shortcut.append(input, counted).await?
+                }
             };
             Ok(answers)
         })

@@ -32,8 +32,8 @@ use crate::{
     clock,
     ledger::{COMMAND_SET, LogTime},
     raft::{
-        Answer, Contacts, PeerServer, Report, Sender, Unanswered, answers, begun, request_body,
-        serve, unreachable_peer,
+        Answer, Contacts, PeerServer, Report, Sender, Shortcut, TimedRequest, Unanswered, answers,
+        begun, request_body, serve, unreachable_peer,
     },
     storage::{Peer, SnapshotFile, SnapshotMeta, TypeConfig, Vote},
 };
@@ -56,15 +56,18 @@ impl RaftNetworkFactory<TypeConfig> for Links {
         Link {
             links: self.clone(),
             target,
+            shortcut: Shortcut::to(self.contacts.quorum.last_applied()),
             is_retry: false,
         }
     }
 }
 
 /// A link to one peer.
+#[derive(Clone)]
 pub(super) struct Link {
     links: Links,
     target: u64,
+    shortcut: Shortcut,
     /// As in production, only for snapshots.
     is_retry: bool,
 }
@@ -87,6 +90,21 @@ impl Link {
         let mut answers = StreamReader::new(answers);
         self.record(answers.read_u64().await?, asked);
         Ok(ReaderStream::new(answers).boxed())
+    }
+
+    async fn append(
+        self,
+        requests: BoxStream<'static, TimedRequest>,
+        ttl: Duration,
+    ) -> Answered<BoxStream<'static, Answer>> {
+        let unanswered = Unanswered::new(self.target, self.links.contacts.quorum.clone());
+        let requests = request_body(requests, unanswered.clone());
+        let opened = timeout(ttl * LONG_TTLS, self.open(requests.boxed()))
+            .await
+            .map_err(io::Error::from)
+            .flatten();
+        let body = opened.map_err(|error| unreachable_peer(&error))?;
+        Ok(answers(body, unanswered, ttl).boxed())
     }
 
     /// Each response begins with the peer's clock.
@@ -142,17 +160,9 @@ impl RaftNetworkV2<TypeConfig> for Link {
     where
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
     {
-        Box::pin(async move {
-            let unanswered = Unanswered::new(self.target, self.links.contacts.quorum.clone());
-            let requests = request_body(begun(input).await, unanswered.clone());
-            let opened = timeout(option.soft_ttl() * LONG_TTLS, self.open(requests.boxed()))
-                .await
-                .map_err(io::Error::from)
-                .flatten();
-            let body = opened.map_err(|error| unreachable_peer(&error))?;
-            let answers: BoxStream<'s, _> = answers(body, unanswered, option.soft_ttl()).boxed();
-            Ok(answers)
-        })
+        let link = self.clone();
+        let append = move |requests| link.append(requests, option.soft_ttl());
+        Box::pin(async move { self.shortcut.append(begun(input).await, append).await })
     }
 
     async fn vote(

@@ -303,7 +303,7 @@ impl Cluster {
         })
     }
 
-    async fn metrics(&self, at: usize) -> String {
+    pub(crate) async fn metrics(&self, at: usize) -> String {
         let url = format!("http://{}/metrics", self.nodes[at].admin);
         self.http
             .get(url)

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use axum::{Json, Router, http::StatusCode, routing::get};
 use inventory_api::{
-    BatchRequest, ClientError, ClusterView, CommandRequest, Consistency, ExtendRequest,
-    InventoryClient, Leader, MAX_WITHOUT_MEMOS, Memo, NodeState, OutcomeCode, ReservationState,
-    ReserveRequest, Stock, StockChange, paths,
+    AdminClient, BatchRequest, ClientError, ClusterView, CommandRequest, Consistency,
+    ExtendRequest, InventoryClient, Leader, MAX_WITHOUT_MEMOS, Memo, NodeState, OutcomeCode,
+    ReservationState, ReserveRequest, Stock, StockChange, paths,
 };
 use storefront_types::{Problem, ProblemType, ReservationId};
 use tokio_stream::StreamExt;
@@ -457,6 +457,43 @@ async fn followers_replace_a_dead_leader_before_the_election_timeout() {
             .await
             .unwrap()
     ));
+}
+
+/// Each stream is a round trip before the first sale, perhaps to another continent.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_new_leader_finds_the_end_of_a_long_log_without_a_search() {
+    let slow = ["--heartbeat-ms", "500", "--election-ms", "6000"];
+    let cluster = Cluster::with(&slow, false).await;
+    let client = cluster.client();
+    for _ in 0..1_200 {
+        receive(&client, "cup", 1).await;
+    }
+    cluster.level().await;
+    let next = (cluster.leader().await + 1) % 3;
+    let streams = async || -> u32 {
+        let metrics = cluster.metrics(next).await;
+        let value = |line: &str| {
+            line.strip_prefix("inventory_append_streams_total ")?
+                .parse()
+                .ok()
+        };
+        metrics.lines().find_map(value).unwrap_or(0)
+    };
+    let before = streams().await;
+    let admin = AdminClient::connect(cluster.addresses(), None).unwrap();
+    admin
+        .transfer_leader(&cluster.addresses()[next])
+        .await
+        .unwrap();
+    eventually("the new leader", async || {
+        (cluster.leader().await == next).then_some(())
+    })
+    .await;
+    receive(&client, "cup", 1).await;
+    cluster.level().await;
+    let opened = streams().await - before;
+    // The whole search needs eight or nine for each follower.
+    assert!((2..=10).contains(&opened), "{opened} streams");
 }
 
 /// A new connection to another continent takes longer than the search waits for a node.
