@@ -28,4 +28,5 @@ pub use no_oversell::{NO_OVERSELL, no_oversell};
 pub use orders::{OrderRecord, ReservationSummary, compare, lines};
 pub use recovered::{Observed, RECOVERED, RecoveryLimits, recovered};
 pub use sold_out::{SOLD_OUT, sold_out};
+pub(crate) use stale::with_later_leaders;
 pub use stale::{BOUNDED_STALENESS, bounded_staleness};

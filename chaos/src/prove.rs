@@ -3,7 +3,7 @@
 use crate::{
     check::{
         Observed, RecoveryLimits, StoreTotals, Verdict, balance, bounded_staleness, exactly_once,
-        linearizable, no_lost_ack, no_oversell, recovered,
+        linearizable, no_lost_ack, no_oversell, recovered, with_later_leaders,
     },
     experiment::{Experiment, Invariant},
     history::{Operation, ShopLine},
@@ -100,7 +100,7 @@ pub fn prove(evidence: &Evidence<'_>, run: &Run, expected: &Expected) -> Proof {
         bounded_staleness(
             shop,
             expected.stale_ms.saturating_mul(1_000_000),
-            &run.faults,
+            &with_later_leaders(faults, leader_terms),
         ),
         in_time,
     ];

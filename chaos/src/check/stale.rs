@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use crate::verdict::{Outcome, Verdict, Violation};
 use crate::{
     history::{Level, Look, ShopLine},
-    run::Fault,
+    run::{Fault, LeaderTerm},
 };
 
 pub const BOUNDED_STALENESS: &str = "bounded_staleness";
@@ -20,6 +20,22 @@ const IN_LOG_NS: u64 = 4_000_000_000;
 
 /// After a fault heals, an edge may need this long to reconnect to the stock feed.
 const CATCHES_UP_NS: u64 = 10_000_000_000;
+
+/// Lets a fault affect all regions if its target was the leader when it began. A drill asks for the
+/// leader before it injects a fault, and the leadership can move to the target in between.
+pub(crate) fn with_later_leaders(faults: &[Fault], leader_terms: &[LeaderTerm]) -> Vec<Fault> {
+    let mut faults = faults.to_vec();
+    for fault in &mut faults {
+        let term = leader_terms
+            .iter()
+            .rfind(|term| term.at_ms <= fault.from_ms);
+        let leader = term.and_then(|term| term.leader.as_deref());
+        if fault.target.split(", ").any(|name| Some(name) == leader) {
+            fault.regions.clear();
+        }
+    }
+    faults
+}
 
 /// `bound_ns`: the allowed age of the stock that an edge shows. While a fault affects the edge's
 /// region, and until the edge follows the stock again, the stock may be older by the duration of
@@ -242,6 +258,40 @@ mod tests {
                 .contains("older than the edge reported"),
             "{dishonest:?}"
         );
+    }
+
+    #[test]
+    fn a_fault_of_a_node_that_has_just_become_the_leader_affects_all_regions() {
+        let faults = [Fault {
+            target: "inventory-us".to_owned(),
+            regions: vec!["us".to_owned()],
+            from_ms: 14_000,
+            to_ms: Some(19_000),
+            ..Fault::default()
+        }];
+        for (leaders, outcome) in [
+            (
+                [(0, "inventory-ap"), (13_500, "inventory-us")],
+                Outcome::Pass,
+            ),
+            (
+                [(0, "inventory-us"), (13_500, "inventory-ap")],
+                Outcome::Fail,
+            ),
+            (
+                [(0, "inventory-ap"), (20_000, "inventory-us")],
+                Outcome::Fail,
+            ),
+        ] {
+            let terms = leaders.map(|(at_ms, leader)| LeaderTerm {
+                at_ms,
+                term: at_ms,
+                leader: Some(leader.to_owned()),
+            });
+            let faults = with_later_leaders(&faults, &terms);
+            let verdict = bounded_staleness(&shop(8, 14, 28), 2 * SECOND, &faults);
+            assert_eq!(verdict.outcome, outcome, "{leaders:?}");
+        }
     }
 
     #[test]
