@@ -9,7 +9,11 @@ use deploy::Programs;
 use serde_json::json;
 
 use super::{
-    Bench, BenchArgs, Output, checkout::processor::OF_ALL_PROGRAMS, measure, table::median,
+    BenchArgs, Output,
+    checkout::processor::OF_ALL_PROGRAMS,
+    figures::Figure,
+    measure,
+    table::{Measured, median},
 };
 
 pub(super) fn build(
@@ -43,18 +47,23 @@ impl Pair {
     }
 }
 
-fn values(results: &Bench<'_>) -> Vec<(Name, f64)> {
+/// A peer has rows of its own. Their ratios show how much the machine changed between the runs.
+fn values(measured: &[Measured], figures: &[Figure]) -> Vec<(Name, f64)> {
     let mut values = Vec::new();
-    for one in &results.measured {
+    for one in measured {
+        let bench = match one.system {
+            "ours" => one.bench.to_owned(),
+            peer => format!("{} ({peer})", one.bench),
+        };
         for (figure, value, unit) in [
             ("throughput", one.ops_per_s, "/s"),
             ("p50", one.p50_us as f64, "us"),
             ("p99", one.p99_us as f64, "us"),
         ] {
-            values.push(((one.bench.to_owned(), figure.to_owned(), unit), value));
+            values.push(((bench.clone(), figure.to_owned(), unit), value));
         }
     }
-    for one in &results.figures {
+    for one in figures {
         let name = (one.bench.to_owned(), one.figure.to_string(), one.unit);
         values.push((name, one.value));
     }
@@ -70,7 +79,8 @@ pub(super) fn run(args: &BenchArgs, older: &Programs, today: &Programs) -> anyho
         order.rotate_left(usize::from(turn % 2 == 1));
         for is_today in order {
             let programs = if is_today { today } else { older };
-            for (name, value) in values(&measure(args, 1, programs)?) {
+            let results = measure(args, 1, programs)?;
+            for (name, value) in values(&results.measured, &results.figures) {
                 let pair = pairs.entry(name).or_default();
                 if is_today {
                     pair.today.push(value);
@@ -152,6 +162,24 @@ fn print(pairs: &BTreeMap<Name, Pair>) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::drive::Round;
+
+    #[test]
+    fn the_figures_of_a_peer_do_not_mix_with_ours() {
+        let measured = [("ours", 900.0), ("postgresql", 300.0)].map(|(system, ops_per_s)| {
+            let round = Round {
+                ops_per_s,
+                p50_us: 1,
+                p99_us: 2,
+                errors: 0,
+            };
+            Measured::of("search/mix", system, &[round]).unwrap()
+        });
+        let values: BTreeMap<Name, f64> = values(&measured, &[]).into_iter().collect();
+        let throughput = |bench: &str| values[&(bench.to_owned(), "throughput".to_owned(), "/s")];
+        assert_eq!(throughput("search/mix"), 900.0);
+        assert_eq!(throughput("search/mix (postgresql)"), 300.0);
+    }
 
     #[test]
     fn a_tenth_more_processor_time_in_most_turns_fails() {
