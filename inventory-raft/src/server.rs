@@ -10,7 +10,7 @@ mod read_index;
 use std::{sync::Arc, time::Duration};
 
 use anyhow::Context;
-use storefront_service::{Listeners, PortAccess, Readiness, routed, serve_connections, serve_http};
+use storefront_service::{Listeners, PortAccess, Readiness, serve_http, serve_routes};
 use storefront_tls::{ExpectedPeer, Tls};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
@@ -93,11 +93,11 @@ pub async fn run(
     // Peers stay connected until the client port has drained, because pending proposals need their
     // answers.
     let raft_access = access(tls.as_ref(), ExpectedPeer::OtherNode, "raft");
-    let peers = tokio::spawn(serve_connections(
+    let peers = tokio::spawn(serve_routes(
         raft.0,
         raft_access,
-        routed(peers),
-        std::future::pending(),
+        peers,
+        CancellationToken::new(),
     ));
     let client_access = access(tls.as_ref(), ExpectedPeer::Member, "client");
     let served = tokio::select! {

@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use futures_util::{FutureExt, future::BoxFuture};
 use storefront_service::Readiness;
 use tokio::time::{Instant, sleep};
 use tokio_util::task::AbortOnDropHandle;
@@ -43,7 +44,9 @@ impl Background {
         S: Clone + Send + 'static,
         W: Future<Output = ()> + Send + 'static,
     {
-        let run = move || work(state.clone());
+        // With one type for all tasks, their supervision is compiled once.
+        let run: Box<dyn FnMut() -> BoxFuture<'static, ()> + Send> =
+            Box::new(move || work(state.clone()).boxed());
         let supervised = supervise(
             name.into(),
             self.readiness.clone(),

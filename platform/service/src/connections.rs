@@ -6,6 +6,7 @@
 use std::{convert::Infallible, future::Future, net::SocketAddr, time::Duration};
 
 use axum::{Router, body::Body};
+use futures_util::{FutureExt, future::BoxFuture};
 use http::{Request, Response};
 use hyper::{
     body::Incoming,
@@ -76,6 +77,19 @@ impl PortAccess {
     pub fn of_services() -> Self {
         storefront_tls::service_acceptor().map_or(Self::Public, Self::Authenticated)
     }
+}
+
+/// Like [`serve_connections`], for a router.
+///
+/// Rust compiles an async function in each crate that awaits it, here with the whole server of
+/// hyper. A boxed future is compiled once.
+pub fn serve_routes(
+    listener: TcpListener,
+    access: PortAccess,
+    routes: Router,
+    stop: CancellationToken,
+) -> BoxFuture<'static, ()> {
+    serve_connections(listener, access, routed(routes), stop.cancelled_owned()).boxed()
 }
 
 /// Serves connections until `stop` resolves, then waits for open requests.

@@ -37,7 +37,9 @@ mod versions;
 
 pub use admin::install_metrics;
 pub use closed_output::{command_output, end_with_closed_output};
-pub use connections::{HttpService, PortAccess, RemoteAddress, routed, serve_connections};
+pub use connections::{
+    HttpService, PortAccess, RemoteAddress, routed, serve_connections, serve_routes,
+};
 pub use context::{
     Context, background_context, context_of, in_current_context, observed, with_request_context,
 };

@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use axum::Router;
-use futures_util::FutureExt;
+use futures_util::{FutureExt, future::BoxFuture};
 use tokio::{net::TcpListener, time::timeout};
 use tokio_util::sync::CancellationToken;
 
 use crate::{
     Listeners, Readiness, admin,
-    connections::{HttpService, PortAccess, routed, serve_connections},
+    connections::{HttpService, PortAccess, routed, serve_connections, serve_routes},
     install_metrics, spans, with_request_context,
 };
 
@@ -22,15 +22,17 @@ pub const DRAIN_LIMIT: Duration = Duration::from_secs(10);
 ///
 /// The admin port stays open during that time, so that operators can watch it. It needs no
 /// certificate, because probes have none.
-pub async fn serve(
+///
+/// The future is boxed for the same reason as that of [`serve_routes`].
+pub fn serve(
     access: PortAccess,
     listeners: Listeners,
     routes: Router,
     readiness: Readiness,
     shutdown: CancellationToken,
-) -> anyhow::Result<()> {
+) -> BoxFuture<'static, anyhow::Result<()>> {
     let app = routed(with_request_context(routes));
-    serve_http(access, listeners, app, readiness, shutdown).await
+    serve_http(access, listeners, app, readiness, shutdown).boxed()
 }
 
 /// Like [`serve`], for a service that reads its requests itself.
@@ -74,12 +76,11 @@ pub async fn serve_with_admin_routes(
     install_metrics();
     tracing::info!(admin = %admin.local_addr()?, "listening");
     let admin_done = CancellationToken::new();
-    let admin_app = routed(admin::router(readiness).merge(more));
-    let admin_server = tokio::spawn(serve_connections(
+    let admin_server = tokio::spawn(serve_routes(
         admin,
         PortAccess::Public,
-        admin_app,
-        admin_done.clone().cancelled_owned(),
+        admin::router(readiness).merge(more),
+        admin_done.clone(),
     ));
     let drained = async {
         shutdown.cancelled().await;
