@@ -10,7 +10,7 @@ use accounts_api::paths as account_paths;
 use axum::{
     Json, Router,
     body::Body,
-    middleware::{self, Next},
+    middleware,
     routing::{MethodRouter, get, on},
 };
 use bytes::Bytes;
@@ -30,11 +30,9 @@ use self::documented::{Route, Service};
 use crate::{
     agents::{self, Transport},
     gateway::{AdmissionControl, admit},
-    limits::Client,
     pages::{self, Shop},
     server::{Handler, Peer, SimpleRequest},
     session::with_session,
-    upstream::Caller,
     visits::{Opened, is_arrival},
 };
 
@@ -256,12 +254,5 @@ fn router(shop: Shop, admission: AdmissionControl) -> Router {
         .with_state(shop);
     // axum clones the state of a layer several times for each request.
     let admission = Arc::new(admission);
-    with_request_context(api.layer(middleware::from_fn(for_client)))
-        .layer(middleware::from_fn_with_state(admission, admit))
-}
-
-/// Requests to the services are sent for the client that the admission has found.
-async fn for_client(request: Request<Body>, next: Next) -> Response<Body> {
-    let client = request.extensions().get::<Client>().copied();
-    Caller::run_as(client, next.run(request)).await
+    with_request_context(api).layer(middleware::from_fn_with_state(admission, admit))
 }

@@ -8,10 +8,7 @@ use std::{
 
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD as BASE64};
 use quick_cache::sync::Cache;
-use ring::{
-    digest,
-    signature::{ED25519, UnparsedPublicKey},
-};
+use ring::signature::{ED25519, UnparsedPublicKey};
 use serde::Deserialize;
 use time::OffsetDateTime;
 
@@ -46,7 +43,7 @@ struct Keys {
     read_at: Instant,
 }
 
-/// Claims by the SHA-256 of their token, with the time of the verification.
+/// Claims by the BLAKE3 hash of their token, with the time of the verification.
 type Verified = Cache<[u8; 32], (Arc<Claims>, Instant)>;
 
 /// Cheap to clone.
@@ -123,8 +120,7 @@ impl Verifier {
         if token.len() > MAX_BYTES {
             return Err(TokenError::Invalid);
         }
-        let mut hash = [0; 32];
-        hash.copy_from_slice(digest::digest(&digest::SHA256, token.as_bytes()).as_ref());
+        let hash = *blake3::hash(token.as_bytes()).as_bytes();
         let known = self
             .verified
             .get(&hash)

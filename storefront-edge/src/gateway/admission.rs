@@ -38,6 +38,7 @@ use crate::{
     },
     server::{Clients, CountedClient, Peer},
     session::Sessions,
+    upstream::Caller,
 };
 use pseudonym::Pseudonyms;
 
@@ -275,12 +276,12 @@ pub(crate) async fn admit(
     let named = |mut request: Request| {
         // Only the edge may set it.
         request.headers_mut().remove(CLIENT_HEADER);
-        let client = request.extensions().get::<Client>();
+        let client = request.extensions().get::<Client>().copied();
         if let (Some((names, _)), Some(client)) = (&control.shop, client) {
             let name = names.of(client.0);
             request.headers_mut().insert(CLIENT_HEADER, name);
         }
-        next.run(request)
+        Caller::run_as(client, next.run(request))
     };
     let mut response = control.run(class, request, named).await;
     let headers = response.headers_mut();
