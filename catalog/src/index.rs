@@ -1,6 +1,7 @@
 //! Keeps the search index current. One catalog writes it from PostgreSQL, and the others copy its
 //! files.
 
+mod commits;
 mod copy;
 mod folder;
 mod lease;
@@ -34,6 +35,7 @@ use crate::{
     store,
     store::SHOP,
 };
+use commits::MAX_PENDING;
 use copy::Follower;
 pub(crate) use copy::{Copies, FILE, LIST, file, list};
 use folder::OpenIndex;
@@ -52,17 +54,8 @@ const CHECK: Duration = Duration::from_secs(1);
 /// The writer looks for changes this often, even without a notification, because one can be lost.
 const LOOK: Duration = Duration::from_millis(500);
 
-/// From this number of products, changes wait for each other up to [`BULK_INTERVAL`]. An import
-/// would otherwise cause a commit each second.
-const BULK: usize = 1_000;
-const BULK_INTERVAL: Duration = Duration::from_secs(15);
-
 /// Changed products loaded at once.
 const CHANGES: i64 = 2_000;
-
-/// Products of one commit during an import or a new build. More would need disk space for
-/// uncompressed copies.
-const MAX_PENDING: usize = 500_000;
 
 /// Longest wait for the names of changed products. Without them, caches drop all products.
 const NAMES: Duration = Duration::from_secs(2);
@@ -328,6 +321,7 @@ impl IndexKeeper {
         let mut watch = seller::Watch::default();
         let mut is_shown = false;
         let mut committed_at = Instant::now();
+        let mut changed_at = Instant::now();
         while !lost.is_cancelled() {
             let as_of = OffsetDateTime::now_utc();
             store::publish_scheduled(&self.pool).await?;
@@ -336,8 +330,7 @@ impl IndexKeeper {
             let changes = load::changes(&self.pool, &settings, sequence, CHANGES).await?;
             let is_current = changes.ids.is_empty();
             let next = changes.sequence;
-            let is_late = committed_at.elapsed() > BULK_INTERVAL;
-            let committed = self.with(&writer, move |writer| {
+            let written = self.with(&writer, move |writer| {
                 let new_settings =
                     writer.set(settings.synonyms, settings.shop, settings.price_rules);
                 let new_sellers = writer.set_sellers(sellers);
@@ -355,17 +348,19 @@ impl IndexKeeper {
                     .on_sale
                     .iter()
                     .try_for_each(|product| writer.add(product))?;
-                let is_bulk = writer.pending >= BULK && !is_current;
+                let since_change = match is_current {
+                    true => changed_at.elapsed(),
+                    false => Duration::ZERO,
+                };
                 let is_due = new_settings
                     || new_sellers
-                    || (writer.pending > 0 && (!is_bulk || is_late))
-                    || writer.pending >= MAX_PENDING;
+                    || commits::is_due(writer.pending, committed_at.elapsed(), since_change);
                 if is_due {
                     writer.commit(Some(next))?;
                 }
-                Ok(is_due)
+                Ok((is_due, writer.pending))
             });
-            let committed = committed.await?;
+            let (committed, pending) = written.await?;
             sequence = next;
             if committed || !is_shown {
                 committed_at = Instant::now();
@@ -374,15 +369,19 @@ impl IndexKeeper {
                     is_shown = true;
                 }
             }
-            if is_current {
+            if !is_current {
+                changed_at = Instant::now();
+                continue;
+            }
+            if pending == 0 {
                 self.current.confirm(as_of);
                 self.copies.confirm(as_of);
-                tokio::select! {
-                    // After a timeout, look for changes anyway. An error means that the connection
-                    // is broken.
-                    heard = timeout(LOOK, listener.recv()) => drop(heard.map_or(Ok(None), |heard| heard.map(Some))?),
-                    () = lost.cancelled() => {}
-                }
+            }
+            tokio::select! {
+                // After a timeout, look for changes anyway. An error means that the connection is
+                // broken.
+                heard = timeout(LOOK, listener.recv()) => drop(heard.map_or(Ok(None), |heard| heard.map(Some))?),
+                () = lost.cancelled() => {}
             }
         }
         Ok(())

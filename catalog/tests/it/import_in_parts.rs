@@ -8,7 +8,7 @@ use std::{
 
 use sqlx::{Connection, Executor, PgConnection};
 
-use super::setup::{Database, eventually, report};
+use super::setup::{Database, Server, eventually, report};
 
 const HEADER: &str = "Handle,Title,Variant SKU,Variant Price\n";
 
@@ -47,6 +47,19 @@ async fn products_keep_their_order_and_their_skus() {
     assert_eq!(report["refused"][0]["line"], 2_102, "{report}");
     let expected: Vec<_> = (1..=2_100).map(|nth| (format!("mug-{nth}"), 500)).collect();
     assert_eq!(stored(&database).await, expected);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn shoppers_find_the_last_products_of_an_import() {
+    let database = Database::create().await;
+    let server = Server::start(&database).await;
+    let folder = tempfile::tempdir().unwrap();
+    let file = save(folder.path(), "mugs.csv", &mugs(3_000));
+    assert_eq!(report(&database.import(&file, &[]))["new"], 3_000);
+    eventually("all products in the index", async || {
+        (server.json("/v1/products").await["facets"]["total"] == 3_000).then_some(())
+    })
+    .await;
 }
 
 #[tokio::test]
