@@ -106,30 +106,6 @@ impl Draft {
             .iter()
             .all(|variant| variant.price.is_none() || variant.price_in(currency).is_some())
     }
-
-    /// Equal for equal content of an export, so that a second import of the same file changes
-    /// nothing.
-    pub(crate) fn content_hash(&self) -> [u8; 32] {
-        let mut exported = Self {
-            former_handles: Vec::new(),
-            discountable: None,
-            no_withdrawal: false,
-            seller: None,
-            translations: BTreeMap::new(),
-            publish_at: None,
-            ..self.clone()
-        };
-        // An export has no state for it.
-        if self.state == ProductState::Scheduled {
-            exported.state = ProductState::Draft;
-        }
-        exported
-            .variants
-            .iter_mut()
-            .for_each(|variant| variant.lowest_price = None);
-        // Plain data always serialises.
-        *blake3::hash(&serde_json::to_vec(&exported).unwrap_or_default()).as_bytes()
-    }
 }
 
 impl DraftVariant {

@@ -31,6 +31,10 @@ pub(crate) const SHOP: &str = "shop";
 /// The name of the copy of the rules for prices in the table `search_setting`.
 pub(crate) const PRICE_RULES: &str = "price-rules";
 
+/// The `content_hash` of each product that no import has archived. The column is empty for the
+/// others. Only the first released version reads more from it, and writes the product again.
+const NOT_MISSING: &[u8] = &[1];
+
 /// The shop's own settings, such as its languages and categories.
 pub(crate) async fn profile(sql: &mut PgConnection) -> Result<ShopProfile, sqlx::Error> {
     let find = "select content from search_setting where name = $1";
@@ -90,7 +94,7 @@ pub(crate) async fn create(
     );
     insert
         .bind(id)
-        .bind(draft.content_hash())
+        .bind(NOT_MISSING)
         .bind(Json(draft))
         .execute(&mut *sql)
         .await?;
@@ -140,7 +144,7 @@ pub(crate) async fn replace(
     let [draft] = draft;
     sqlx::query(update)
         .bind(id.uuid())
-        .bind(draft.content_hash())
+        .bind(NOT_MISSING)
         .bind(Json(&draft))
         .execute(&mut *sql)
         .await?;

@@ -364,23 +364,14 @@ impl Products {
     }
 
     fn read(&mut self, offset: u64) -> io::Result<Vec<Row>> {
-        let Spooled {
-            number,
-            cells,
-            damage,
-        } = self.rows.read(offset)?;
-        let row = tables::Row {
-            number,
-            cells: cells.into(),
-            is_damaged: false,
-        };
+        let (row, damage) = self.rows.read(offset)?.into_row();
         let cells = Cells {
             header: &self.header,
             row: &row,
         };
         let mut rows = (self.source.rows)(&cells);
         for made in &mut rows {
-            made.number = number;
+            made.number = row.number;
             made.damage.clone_from(&damage);
         }
         Ok(rows)
@@ -389,25 +380,43 @@ impl Products {
 
 /// A row in the temporary file.
 #[derive(Serialize, Deserialize)]
-struct Spooled {
+struct Spooled<'a> {
     number: u64,
-    cells: Vec<String>,
+    #[serde(borrow)]
+    cells: Vec<&'a str>,
     damage: Option<Damage>,
 }
 
-impl Spooled {
+impl<'a> Spooled<'a> {
     /// Returns the number of bytes.
-    fn write(row: &tables::Row, damage: Option<Damage>, out: &mut impl Write) -> io::Result<u64> {
+    fn write(
+        row: &'a tables::Row,
+        damage: Option<Damage>,
+        out: &mut impl Write,
+    ) -> io::Result<u64> {
         let spooled = Self {
             number: row.number,
-            cells: row.cells.iter().map(str::to_owned).collect(),
+            cells: row.cells.iter().collect(),
             damage,
         };
-        let bytes = postcard::to_allocvec(&spooled).map_err(io::Error::other)?;
+        let bytes = Vec::with_capacity(2 * row.cells.as_slice().len());
+        let bytes = postcard::to_extend(&spooled, bytes).map_err(io::Error::other)?;
         let length = bytes.len() as u64;
         out.write_all(&length.to_le_bytes())?;
         out.write_all(&bytes)?;
         Ok(length + size_of::<u64>() as u64)
+    }
+
+    fn into_row(self) -> (tables::Row, Option<Damage>) {
+        let bytes = self.cells.iter().map(|cell| cell.len()).sum();
+        let mut cells = StringRecord::with_capacity(bytes, self.cells.len());
+        cells.extend(self.cells);
+        let row = tables::Row {
+            number: self.number,
+            cells,
+            is_damaged: false,
+        };
+        (row, self.damage)
     }
 }
 
@@ -416,6 +425,8 @@ impl Spooled {
 struct Spool {
     file: BufReader<SpooledTempFile>,
     position: i64,
+    /// The row that was read last.
+    row: Vec<u8>,
 }
 
 impl Spool {
@@ -424,21 +435,22 @@ impl Spool {
         Ok(Self {
             file: BufReader::new(file),
             position: 0,
+            row: Vec::new(),
         })
     }
 
     /// Rows that follow each other are read from the buffer.
-    fn read(&mut self, offset: u64) -> io::Result<Spooled> {
+    fn read(&mut self, offset: u64) -> io::Result<Spooled<'_>> {
         let offset = i64::try_from(offset).map_err(io::Error::other)?;
         self.file.seek_relative(offset - self.position)?;
         let mut length = [0; size_of::<u64>()];
         self.file.read_exact(&mut length)?;
         let length = usize::try_from(u64::from_le_bytes(length)).map_err(io::Error::other)?;
-        let mut bytes = vec![0; length];
-        self.file.read_exact(&mut bytes)?;
+        self.row.resize(length, 0);
+        self.file.read_exact(&mut self.row)?;
         let read = i64::try_from(size_of::<u64>() + length).map_err(io::Error::other)?;
         self.position = offset + read;
-        postcard::from_bytes(&bytes).map_err(io::Error::other)
+        postcard::from_bytes(&self.row).map_err(io::Error::other)
     }
 }
 

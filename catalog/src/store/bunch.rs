@@ -6,12 +6,12 @@ use sqlx::{Connection, PgConnection};
 use storefront_types::SellerId;
 use uuid::Uuid;
 
-use super::{Stored, claim_skus, publish, release_skus};
+use super::{NOT_MISSING, Stored, claim_skus, publish, release_skus};
 use crate::{draft::Draft, price_history};
 
 const INSERT: &str = "insert into product (id, content_hash, content, owner)
-     select id, content_hash, content::jsonb, owner
-     from unnest($1::uuid[], $2::bytea[], $3::text[], $4::text[]) as listed (id, content_hash, content, owner)";
+     select id, $2, content::jsonb, owner
+     from unnest($1::uuid[], $3::text[], $4::text[]) as listed (id, content, owner)";
 
 const OR_REPLACE: &str = "on conflict (handle) do update
      set content_hash = excluded.content_hash, content = product.content || excluded.content, version = product.version + 1, updated_at = now()
@@ -20,7 +20,6 @@ const OR_REPLACE: &str = "on conflict (handle) do update
 /// Products in the form that PostgreSQL gets. Each may occur once.
 pub(crate) struct Bunch {
     drafts: Vec<Draft>,
-    hashes: Vec<[u8; 32]>,
     contents: Vec<String>,
     are_new: bool,
 }
@@ -30,7 +29,6 @@ impl Bunch {
     pub(crate) fn of_new(drafts: Vec<Draft>) -> anyhow::Result<Self> {
         let contents = drafts.iter().map(serde_json::to_string);
         Ok(Self {
-            hashes: drafts.iter().map(Draft::content_hash).collect(),
             contents: contents.collect::<Result<_, _>>()?,
             drafts,
             are_new: true,
@@ -104,7 +102,7 @@ impl Bunch {
         let statement = format!("{INSERT} {on_conflict} returning handle, id");
         let written: Vec<(String, Uuid)> = sqlx::query_as(sqlx::AssertSqlSafe(statement))
             .bind(fresh)
-            .bind(&self.hashes)
+            .bind(NOT_MISSING)
             .bind(&self.contents)
             .bind(owners)
             .fetch_all(sql)

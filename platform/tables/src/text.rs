@@ -20,6 +20,10 @@ use crate::{
 /// Largest row. A missing quotation mark can make one row of the whole file.
 pub(crate) const MAX_ROW_BYTES: usize = 16 * 1024 * 1024;
 
+/// A row of this size needs no larger buffer.
+const USUAL_ROW_BYTES: usize = 512;
+const USUAL_CELLS: usize = 32;
+
 /// Part of the text in which the separator and the header are searched.
 const SAMPLE: usize = 256 * 1024;
 
@@ -187,7 +191,7 @@ impl<R: Read + Seek> Rows<R> {
 impl<R: Read> Rows<R> {
     pub(crate) fn next(&mut self) -> Result<Option<Row>, TableError> {
         self.read.store(0, Ordering::Relaxed);
-        let mut cells = StringRecord::new();
+        let mut cells = StringRecord::with_capacity(USUAL_ROW_BYTES, USUAL_CELLS);
         let first_line = self.reader.position().line();
         match self.reader.read_record(&mut cells) {
             Ok(true) => {}

@@ -57,8 +57,8 @@ fn without_idle_joiners(word: &str) -> Cow<'_, str> {
 /// and no invisible marks.
 pub fn line(text: &str) -> String {
     // Most of the million cells of an import need no change.
-    let is_word = |word: &str| !word.is_empty() && word.bytes().all(|byte| byte.is_ascii_graphic());
-    if text.is_empty() || text.split(' ').all(is_word) {
+    let is_plain = text.bytes().all(|byte| matches!(byte, b' '..=b'~'));
+    if is_plain && text.trim_ascii().len() == text.len() && !text.contains("  ") {
         return text.to_owned();
     }
     let visible: String = text.chars().filter(|c| !is_invisible(*c)).collect();
@@ -122,6 +122,10 @@ mod tests {
                 "\u{5d3}\u{5e0}\u{5d4}",
             ),
             ("A\0da", "Ada"),
+            ("A\u{7f}da", "Ada"),
+            (" Ada", "Ada"),
+            ("Ada ", "Ada"),
+            ("Ada  Lovelace", "Ada Lovelace"),
             ("Jose\u{301}", "Jos\u{e9}"),
             ("\u{3000}\u{6771}\u{4eac}\u{3000}", "\u{6771}\u{4eac}"),
             ("\u{3164}", ""),

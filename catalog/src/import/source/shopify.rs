@@ -213,13 +213,20 @@ fn keys(cells: &Cells<'_>) -> Vec<String> {
     found.into_iter().collect()
 }
 
+/// The columns with the name and the value of each option.
+const NUMBERED_OPTIONS: [[&str; 2]; 3] = [
+    ["option 1 name", "option 1 value"],
+    ["option 2 name", "option 2 value"],
+    ["option 3 name", "option 3 value"],
+];
+
 /// Options whose column has their name.
 const NAMED_OPTIONS: [&str; 3] = ["color", "size", "variation"];
 
 fn options(cells: &Cells<'_>) -> Vec<OptionCells> {
-    let numbered = (1..=3).map(|nth| OptionCells {
-        name: cells.get(&format!("option {nth} name")),
-        value: cells.get(&format!("option {nth} value")),
+    let numbered = NUMBERED_OPTIONS.iter().map(|[name, value]| OptionCells {
+        name: cells.get(name),
+        value: cells.get(value),
     });
     let has_any = |option: &OptionCells| option.name.is_some() || option.value.is_some();
     let options: Vec<OptionCells> = numbered.filter(has_any).collect();
