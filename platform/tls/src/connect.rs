@@ -3,6 +3,7 @@
 use std::{
     future::Future,
     io,
+    net::SocketAddr,
     path::Path,
     pin::Pin,
     sync::Arc,
@@ -99,7 +100,8 @@ impl Connector {
         tls.map_or_else(Self::plaintext, |tls| Self::tls(tls, wanted))
     }
 
-    /// Replaces the time limit of the TCP connection. The handshake gets twice as long.
+    /// Replaces the time limit of the lookup, and that of the TCP connection. The handshake gets
+    /// twice as long.
     #[must_use]
     pub fn within(self, limit: Duration) -> Self {
         Self { limit, ..self }
@@ -116,31 +118,34 @@ impl Connector {
         }
     }
 
-    async fn connect_tcp(&self, host: &str, port: u16) -> io::Result<TcpStream> {
+    async fn addresses_of(&self, host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
         let (host, port) = via::route(host, port);
         if !self.by_host {
-            return TcpStream::connect(&*addresses(host, port, self.tls.is_some()).await?).await;
+            return addresses(host, port, self.tls.is_some()).await;
         }
+        let found = lookup_host((host, port)).await?;
         if !self.only_public {
-            return TcpStream::connect((host, port)).await;
+            return Ok(found.collect());
         }
-        // Connect to the checked addresses. A second DNS query could return others.
-        let addresses: Vec<_> = lookup_host((host, port))
-            .await?
-            .filter(|address| is_public(address.ip()))
-            .collect();
+        let addresses: Vec<_> = found.filter(|address| is_public(address.ip())).collect();
         if addresses.is_empty() {
             return Err(io::Error::new(
                 io::ErrorKind::PermissionDenied,
                 format!("{host} has no public address"),
             ));
         }
-        TcpStream::connect(&addresses[..]).await
+        Ok(addresses)
     }
 
     async fn connect(self, host: String, port: u16) -> io::Result<Stream> {
         let late = |_| io::Error::from(io::ErrorKind::TimedOut);
-        let tcp = timeout(self.limit, self.connect_tcp(&host, port))
+        // The lookup has its own limit. A busy process sees its result late, and would otherwise
+        // leave the server no time.
+        let addresses = timeout(self.limit, self.addresses_of(&host, port))
+            .await
+            .map_err(late)??;
+        // Connect to the checked addresses. A second DNS query could return others.
+        let tcp = timeout(self.limit, TcpStream::connect(&*addresses))
             .await
             .map_err(late)??;
         tcp.set_nodelay(true)?;
@@ -268,5 +273,20 @@ impl AsyncWrite for Stream {
             Self::Plain(stream) => Pin::new(stream).poll_shutdown(cx),
             Self::Tls(stream) => Pin::new(stream).poll_shutdown(cx),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_busy_caller_still_connects() {
+        let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let port = server.local_addr().unwrap().port();
+        // This task runs before the lookup, on the only thread.
+        tokio::spawn(async { std::thread::sleep(DEFAULT_LIMIT + Duration::from_millis(50)) });
+        let connected = Connector::plaintext().connect("127.0.0.1".to_owned(), port);
+        connected.await.unwrap();
     }
 }

@@ -140,7 +140,8 @@ async fn requests_for_carts_wait_in_a_rush() {
     .await;
     let asking: Vec<_> = (0..CROWD).map(|_| edge.asking(CART)).collect();
     for asked in asking {
-        assert_eq!(asked.await.unwrap().0, 200);
+        let (status, body) = asked.await.unwrap();
+        assert_eq!(status, 200, "{body}");
     }
 }
 
