@@ -1,13 +1,14 @@
 //! The ports of a process.
 
-use std::net::SocketAddr;
+use std::{io, net::SocketAddr};
 
 use anyhow::Context as _;
 use tokio::net::{TcpListener, TcpSocket};
 
 use crate::TraceArgs;
 
-/// Connections that may wait in the kernel. `net.core.somaxconn` can lower this limit.
+/// Connections that may wait in the kernel. In a rush, each edge opens hundreds at once, and Tokio's
+/// default is 128. `net.core.somaxconn` can lower this limit.
 const BACKLOG: u32 = 4096;
 
 /// Addresses of a process. Port 0 selects a free port.
@@ -26,40 +27,46 @@ pub struct ListenArgs {
 impl ListenArgs {
     /// Opens both listeners.
     pub async fn bind(&self) -> anyhow::Result<Listeners> {
-        let open = async |address: SocketAddr| {
-            TcpListener::bind(address)
-                .await
-                .with_context(|| format!("cannot listen on {address}; is the port taken?"))
-        };
-        Ok(Listeners {
-            http: open(self.listen).await?,
-            admin: open(self.admin).await?,
-        })
+        self.open(own_listener).await
     }
 
     /// Opens both listeners, and lets other listeners share the service's address (`SO_REUSEPORT`):
     /// one for each thread, and one for the next process during a restart. Another program of the
     /// same user could then take the address too, without an error.
     pub async fn bind_shared(&self) -> anyhow::Result<Listeners> {
-        let http = shared_listener(self.listen)
-            .with_context(|| format!("cannot listen on {}; is the port taken?", self.listen))?;
+        self.open(shared_listener).await
+    }
+
+    async fn open(
+        &self,
+        http: fn(SocketAddr) -> io::Result<TcpListener>,
+    ) -> anyhow::Result<Listeners> {
+        let taken = |address| format!("cannot listen on {address}; is the port taken?");
+        let http = http(self.listen).with_context(|| taken(self.listen))?;
         let admin = TcpListener::bind(self.admin).await;
-        let admin = admin
-            .with_context(|| format!("cannot listen on {}; is the port taken?", self.admin))?;
+        let admin = admin.with_context(|| taken(self.admin))?;
         Ok(Listeners { http, admin })
     }
 }
 
 /// Opens a listener that can share its address (`SO_REUSEPORT`). The kernel distributes new
 /// connections.
-pub fn shared_listener(address: SocketAddr) -> std::io::Result<TcpListener> {
+pub fn shared_listener(address: SocketAddr) -> io::Result<TcpListener> {
+    listener(address, true)
+}
+
+fn own_listener(address: SocketAddr) -> io::Result<TcpListener> {
+    listener(address, false)
+}
+
+fn listener(address: SocketAddr, is_shared: bool) -> io::Result<TcpListener> {
     let socket = if address.is_ipv4() {
         TcpSocket::new_v4()?
     } else {
         TcpSocket::new_v6()?
     };
     socket.set_reuseaddr(true)?;
-    socket.set_reuseport(true)?;
+    socket.set_reuseport(is_shared)?;
     socket.bind(address)?;
     socket.listen(BACKLOG)
 }
@@ -84,11 +91,40 @@ impl Listeners {
         .await
     }
 
-    pub fn http_addr(&self) -> std::io::Result<SocketAddr> {
+    pub fn http_addr(&self) -> io::Result<SocketAddr> {
         self.http.local_addr()
     }
 
-    pub fn admin_addr(&self) -> std::io::Result<SocketAddr> {
+    pub fn admin_addr(&self) -> io::Result<SocketAddr> {
         self.admin.local_addr()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::{net::TcpStream, time::Duration};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn connections_of_a_rush_wait_until_the_service_accepts_them() {
+        let any = SocketAddr::from(([127, 0, 0, 1], 0));
+        let args = ListenArgs {
+            listen: any,
+            admin: any,
+            traces: TraceArgs::default(),
+        };
+        let listeners = args.bind().await.unwrap();
+        let address = listeners.http_addr().unwrap();
+        for nth in 0..1_000 {
+            // A closed connection keeps its place in the kernel.
+            let connected = TcpStream::connect_timeout(&address, Duration::from_secs(5));
+            assert!(connected.is_ok(), "connection {nth}: {connected:?}");
+        }
+        let again = ListenArgs {
+            listen: address,
+            ..args
+        };
+        assert!(again.bind().await.is_err(), "the port is not shared");
     }
 }
