@@ -1,9 +1,9 @@
 //! Live carts in the Redis of the region.
 //!
-//! A cart is a hash: `version`, `record` (JSON), `base`, the version that PostgreSQL has, and the
-//! `stamp` of the last write. Only scripts write it, so a change that does not know the last version
-//! is refused. The set [`UNSAVED`] names the carts that PostgreSQL does not have in their last
-//! version.
+//! A cart is a hash: `version`, `record` (JSON), `base`, the version that PostgreSQL has, the `stamp`
+//! of the last write, and the `earlier` stamps. Only scripts write it, so a change that does not know
+//! the last version is refused. The set [`UNSAVED`] names the carts that PostgreSQL does not have in
+//! their last version.
 
 use std::{
     sync::{
@@ -42,11 +42,14 @@ const PROBE: &str = "cart-probe";
 
 /// Arguments: expected version, new version, record, base (empty: unchanged), shopper, the time for
 /// which an idle cart stays, expected stamp (empty: any), new stamp.
+///
+/// A stamp has at most 20 digits, so `earlier` keeps at least eight.
 static WRITE: LazyLock<Script> = LazyLock::new(|| {
     Script::new(
-        "local live = redis.call('hmget', KEYS[1], 'version', 'stamp')
+        "local live = redis.call('hmget', KEYS[1], 'version', 'stamp', 'earlier')
          if (live[1] or '0') ~= ARGV[1] or (ARGV[7] ~= '' and live[2] ~= ARGV[7]) then return 0 end
-         redis.call('hset', KEYS[1], 'version', ARGV[2], 'record', ARGV[3], 'stamp', ARGV[8])
+         local earlier = string.sub((live[2] or '') .. ' ' .. (live[3] or ''), 1, 8 * 21)
+         redis.call('hset', KEYS[1], 'version', ARGV[2], 'record', ARGV[3], 'stamp', ARGV[8], 'earlier', earlier)
          if ARGV[4] ~= '' then redis.call('hset', KEYS[1], 'base', ARGV[4]) end
          if ARGV[2] == ARGV[4] then
              redis.call('expire', KEYS[1], ARGV[6])
@@ -318,11 +321,17 @@ impl RedisStore {
             Ok(is_stored) => is_stored,
             // Redis may have stored the cart, although its response was lost. Equal content would
             // not prove that: another request may have made the same change.
-            Err(RedisUnavailable) => {
-                let live = self.fields::<(Option<u64>,)>(shopper, &["stamp"]).await;
-                live == Ok((Some(stamp),))
-            }
+            Err(RedisUnavailable) => self.has_written(shopper, stamp).await,
         }
+    }
+
+    /// Returns whether one of the last writes of a cart had this stamp. Other requests may have
+    /// changed the cart since.
+    async fn has_written(&self, shopper: ShopperId, stamp: u64) -> bool {
+        let fields = self.fields::<Vec<Option<String>>>(shopper, &["stamp", "earlier"]);
+        let fields = fields.await.unwrap_or_default();
+        let mut stamps = fields.iter().flatten().flat_map(|field| field.split(' '));
+        stamps.any(|known| known.parse() == Ok(stamp))
     }
 
     async fn try_write(
@@ -537,6 +546,27 @@ mod tests {
 
         ask::<()>(&redis, "CLIENT PAUSE 700").await;
         assert!(store.replace(shopper, (1, None), &cart(2), None).await);
+    }
+
+    /// One tab waits in vain for its response, while another one goes on shopping.
+    #[tokio::test]
+    async fn a_write_is_still_known_after_eight_others() {
+        let folder = tempfile::tempdir().unwrap();
+        let server = start_redis(folder.path());
+        let redis = storefront_service::connect_redis(&server.url(), PAUSE).unwrap();
+        let [one, other] = [(); 2].map(|()| RedisStore::new(redis.clone()));
+        let shopper = ShopperId::new(Uuid::new_v4());
+        assert!(one.write(shopper, 0, &cart(1), None).await.unwrap());
+        let stamp = one.written.get(shopper).unwrap().stamp;
+        for version in 1..=20 {
+            let next = cart(version + 1);
+            assert!(other.replace(shopper, (version, None), &next, None).await);
+            assert!(version > 8 || one.has_written(shopper, stamp).await);
+        }
+        assert!(
+            !one.has_written(shopper, stamp).await,
+            "the list is bounded"
+        );
     }
 
     #[tokio::test]
