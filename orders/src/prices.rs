@@ -8,9 +8,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-use catalog_api::{CatalogClient, ClientError, MAX_PRICE_SKUS, PriceQuote, PriceQuotes};
+use catalog_api::{CatalogClient, ClientError, MAX_PRICE_SKUS, PriceQuote};
 use storefront_types::{CallContext, Sku};
-use time::OffsetDateTime;
 
 use crate::database::{Batcher, Timing};
 use recent::RecentPrices;
@@ -40,7 +39,7 @@ struct Call {
 /// Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Catalog {
-    calls: Batcher<Call, Result<PriceQuotes, String>>,
+    calls: Batcher<Call, Result<Vec<PriceQuote>, String>>,
     recent: Arc<Mutex<RecentPrices>>,
 }
 
@@ -52,11 +51,11 @@ impl Catalog {
                 let heard = ask(&client, &asked)
                     .await
                     .map_err(|error| error.to_string());
-                let heard = heard.map(|(as_of, quotes)| (as_of, by_sku(quotes)));
+                let heard = heard.map(by_sku);
                 let each = |asked: &Call| {
                     Ok(heard
                         .as_ref()
-                        .map(|(as_of, quotes)| of(asked, *as_of, quotes))
+                        .map(|quotes| of(asked, quotes))
                         .map_err(Clone::clone))
                 };
                 asked.iter().map(each).collect()
@@ -85,7 +84,7 @@ impl Catalog {
             return Ok(known);
         }
         let mut prices = self.prices(context, std::slice::from_ref(sku)).await?;
-        let quote = prices.quotes.pop();
+        let quote = prices.pop();
         Ok(quote.inspect(|quote| self.recent().keep(quote, asked)))
     }
 
@@ -94,7 +93,7 @@ impl Catalog {
         &self,
         context: &CallContext,
         skus: &[Sku],
-    ) -> Result<PriceQuotes, ClientError> {
+    ) -> Result<Vec<PriceQuote>, ClientError> {
         let call = Call {
             context: context.clone(),
             skus: skus.to_vec(),
@@ -106,24 +105,18 @@ impl Catalog {
     }
 }
 
-/// The quotes, with the time of the oldest response.
-async fn ask(
-    client: &CatalogClient,
-    asked: &[Call],
-) -> Result<(OffsetDateTime, Vec<PriceQuote>), ClientError> {
+async fn ask(client: &CatalogClient, asked: &[Call]) -> Result<Vec<PriceQuote>, ClientError> {
     let skus: BTreeSet<&Sku> = asked.iter().flat_map(|one| &one.skus).collect();
     let skus: Vec<Sku> = skus.into_iter().cloned().collect();
-    let mut as_of = OffsetDateTime::now_utc();
     let mut quotes = Vec::with_capacity(skus.len());
     let Some(first) = asked.first() else {
-        return Ok((as_of, quotes));
+        return Ok(quotes);
     };
     for some in skus.chunks(MAX_PRICE_SKUS) {
         let heard = client.prices(&first.context, some).await?;
-        as_of = as_of.min(heard.as_of);
         quotes.extend(heard.quotes);
     }
-    Ok((as_of, quotes))
+    Ok(quotes)
 }
 
 fn by_sku(quotes: Vec<PriceQuote>) -> HashMap<Sku, PriceQuote> {
@@ -133,13 +126,7 @@ fn by_sku(quotes: Vec<PriceQuote>) -> HashMap<Sku, PriceQuote> {
         .collect()
 }
 
-fn of(asked: &Call, as_of: OffsetDateTime, quotes: &HashMap<Sku, PriceQuote>) -> PriceQuotes {
-    PriceQuotes {
-        as_of,
-        quotes: asked
-            .skus
-            .iter()
-            .filter_map(|sku| quotes.get(sku).cloned())
-            .collect(),
-    }
+fn of(asked: &Call, quotes: &HashMap<Sku, PriceQuote>) -> Vec<PriceQuote> {
+    let quote = |sku| quotes.get(sku).cloned();
+    asked.skus.iter().filter_map(quote).collect()
 }

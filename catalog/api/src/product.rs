@@ -417,7 +417,7 @@ impl PricingAttributes {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PriceQuotes {
     pub quotes: Vec<PriceQuote>,
-    /// Time of the last comparison with the database. `orders` refuses prices that are too old.
+    /// Time of the last comparison with the database. Later changes of a price may be missing.
     #[serde(with = "time::serde::rfc3339")]
     #[schema(value_type = String, format = DateTime)]
     pub as_of: OffsetDateTime,

@@ -263,7 +263,7 @@ impl Checkouts {
         }
         let skus: Vec<Sku> = cart.lines.iter().map(|line| line.sku.clone()).collect();
         let quotes = match self.catalog.prices(&self.services.context, &skus).await {
-            Ok(prices) => prices.quotes,
+            Ok(quotes) => quotes,
             Err(error) if age < PRICES_VALID_WITHOUT_CATALOG => {
                 tracing::debug!(%error, "a checkout uses the prices in the cart");
                 return Ok(false);

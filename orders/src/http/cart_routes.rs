@@ -94,9 +94,7 @@ impl Shop {
         let skus: Vec<Sku> = cart.lines.iter().map(|line| line.sku.clone()).collect();
         match self.checkouts.catalog.prices(context, &skus).await {
             Ok(prices) => Ok(carts
-                .change(owner, |cart| {
-                    Ok(cart.reprice(&prices.quotes, wanted, now()))
-                })
+                .change(owner, |cart| Ok(cart.reprice(&prices, wanted, now())))
                 .await?
                 .0),
             Err(error) => {

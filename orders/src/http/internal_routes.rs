@@ -68,7 +68,7 @@ pub(super) async fn stock(
             })
         }
     };
-    let mut items: Vec<SkuOnSale> = stream::iter(prices.quotes)
+    let mut items: Vec<SkuOnSale> = stream::iter(prices)
         .map(look)
         .buffered(AT_ONCE)
         .filter_map(std::future::ready)

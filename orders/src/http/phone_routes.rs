@@ -132,7 +132,7 @@ impl Desk {
             })?;
         let mut cart = CartRecord::default();
         for (at, (sku, quantity)) in lines.iter().enumerate() {
-            let quote = prices.quotes.iter().find(|quote| quote.sku == *sku);
+            let quote = prices.iter().find(|quote| quote.sku == *sku);
             let quote = quote.map(|quote| {
                 currency.map_or_else(|| quote.clone(), |currency| quote.in_currency(currency))
             });

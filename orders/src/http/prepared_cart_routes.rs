@@ -31,7 +31,7 @@ async fn prices(
     }
     let skus: Vec<Sku> = lines.iter().map(|(sku, _)| sku.clone()).collect();
     let prices = shop.checkouts.catalog.prices(context, &skus).await;
-    prices.map(|prices| prices.quotes).map_err(|error| {
+    prices.map_err(|error| {
         tracing::warn!(%error, "no catalog answers");
         unavailable("the shop does not know its prices now; try again in a few seconds")
     })

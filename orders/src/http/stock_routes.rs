@@ -345,7 +345,7 @@ impl Desk {
         let catalog = &self.checkouts.catalog;
         let skus = std::slice::from_ref(sku);
         let prices = catalog.prices(&background_context(), skus).await.ok()?;
-        let quote = prices.quotes.first()?;
+        let quote = prices.first()?;
         Some(quote.attributes.supply)
     }
 
