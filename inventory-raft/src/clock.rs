@@ -29,7 +29,6 @@ static AHEAD_MS: AtomicI64 = AtomicI64::new(0);
 
 /// Reads the clock offset from the file every 200 ms. Without a number in the file, the offset is
 /// 0.
-#[cfg(feature = "simulation")]
 pub(crate) async fn follow_offset(file: std::path::PathBuf) {
     const READ_EVERY: std::time::Duration = std::time::Duration::from_millis(200);
     loop {

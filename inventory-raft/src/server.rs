@@ -54,7 +54,6 @@ pub async fn run(
         .map(|files| Tls::open_node(files, &config.cluster_id, config.node_id))
         .transpose()?
         .map(Tls::reloading);
-    #[cfg(feature = "simulation")]
     if let Some(file) = config.clock_offset_file.clone() {
         tokio::spawn(crate::clock::follow_offset(file));
     }

@@ -74,7 +74,6 @@ pub struct Config {
     pub max_memory_bytes: u64,
     /// For drills: a file with the offset of this node's clock in milliseconds. A positive offset
     /// puts it ahead. The node follows changes of the file
-    #[cfg(feature = "simulation")]
     #[arg(long, env = "CLOCK_OFFSET_FILE")]
     pub clock_offset_file: Option<PathBuf>,
     /// Threads for clients and peers. The default is half of the processors. The log, snapshots and
