@@ -83,7 +83,7 @@ pub fn bounded_staleness(shop: &[ShopLine], bound_ns: u64, faults: &[Fault]) -> 
             oldest = oldest.max(age);
         }
         match levels.get(look.sku.as_str()) {
-            Some(levels) => violations.extend(wrong(look, levels, bound)),
+            Some(levels) => violations.extend(wrong(look, levels, bound, early_ns(look, faults))),
             None => unknown += 1,
         }
     }
@@ -112,8 +112,22 @@ pub fn bounded_staleness(shop: &[ShopLine], bound_ns: u64, faults: &[Fault]) -> 
     Verdict::new(BOUNDED_STALENESS, outcome, summary, violations)
 }
 
+/// How much too early the time of a change before this look can be. While the leader's clock is
+/// behind, the time of the log stands still.
+fn early_ns(look: &Look, faults: &[Fault]) -> u64 {
+    let stood_still = faults
+        .iter()
+        .filter(|fault| fault.name == "clock.skew" && fault.regions.is_empty())
+        .filter(|fault| {
+            let ends = |to_ms: u64| to_ms * 1_000_000 + IN_LOG_NS;
+            fault.to_ms.is_none_or(|to_ms| look.as_of <= ends(to_ms))
+        })
+        .map(|fault| look.as_of.saturating_sub(fault.from_ms * 1_000_000));
+    IN_LOG_NS + stood_still.max().unwrap_or_default()
+}
+
 /// `levels` is sorted by version.
-fn wrong(look: &Look, levels: &[&Level], bound_ns: u64) -> Option<Violation> {
+fn wrong(look: &Look, levels: &[&Level], bound_ns: u64, early_ns: u64) -> Option<Violation> {
     let said = |what: String| {
         let call = look.call / 1_000_000;
         let ret = look.ret / 1_000_000;
@@ -153,7 +167,7 @@ fn wrong(look: &Look, levels: &[&Level], bound_ns: u64) -> Option<Violation> {
             age_ns / 1_000_000
         ));
     }
-    if !was(look.as_of, look.ret, IN_LOG_NS) {
+    if !was(look.as_of, look.ret, early_ns) {
         return said("the stock is older than the edge reported".to_owned());
     }
     None
@@ -292,6 +306,25 @@ mod tests {
             let verdict = bounded_staleness(&shop(8, 14, 28), 2 * SECOND, &faults);
             assert_eq!(verdict.outcome, outcome, "{leaders:?}");
         }
+    }
+
+    #[test]
+    fn a_change_can_be_later_than_its_time_while_the_clock_of_the_leader_is_wrong() {
+        let outcome = |from_s: u64, to_s: u64, regions: &[&str]| {
+            let faults = [Fault {
+                name: "clock.skew".to_owned(),
+                from_ms: from_s * 1_000,
+                to_ms: Some(to_s * 1_000),
+                regions: regions.iter().map(|&region| region.to_owned()).collect(),
+                ..Fault::default()
+            }];
+            // The next change has the time 20 s, and the edge still shows 8 units at 28 s.
+            bounded_staleness(&shop(8, 28, 28), 10 * SECOND, &faults).outcome
+        };
+        assert_eq!(outcome(20, 30, &[]), Outcome::Pass);
+        assert_eq!(outcome(20, 30, &["eu"]), Outcome::Fail, "only a follower");
+        assert_eq!(outcome(27, 30, &[]), Outcome::Fail, "it began too late");
+        assert_eq!(outcome(20, 22, &[]), Outcome::Fail, "it ended too soon");
     }
 
     #[test]
