@@ -1,4 +1,4 @@
-//! The admin port: health checks and metrics.
+//! The admin port: health checks, metrics and jobs.
 
 use std::{sync::OnceLock, time::Duration};
 
@@ -44,7 +44,9 @@ pub(crate) async fn upkeep() {
 }
 
 pub(crate) fn router(readiness: Readiness) -> Router {
-    Router::new()
+    readiness
+        .jobs
+        .admin_routes()
         .route("/livez", get(|| async { "ok\n" }))
         .route("/readyz", get(move || async move { readyz(&readiness) }))
         .route("/metrics", get(|| async { metrics_text() }))

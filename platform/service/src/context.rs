@@ -43,7 +43,14 @@ pub(crate) fn current() -> Option<CallContext> {
 
 /// Wraps work that runs in its own task, so that it keeps the request's ids and deadline.
 pub fn in_current_context<F: Future + Send>(work: F) -> impl Future<Output = F::Output> + Send {
-    let work = deadline::within(deadline::current(), work.in_current_span());
+    in_current_trace(deadline::within(deadline::current(), work))
+}
+
+/// Like [`in_current_context`], without the deadline.
+pub(crate) fn in_current_trace<F: Future + Send>(
+    work: F,
+) -> impl Future<Output = F::Output> + Send {
+    let work = work.in_current_span();
     match current() {
         Some(context) => Either::Left(CURRENT.scope(context, work)),
         None => Either::Right(work),
@@ -145,7 +152,7 @@ pub async fn observed(
         let response = AssertUnwindSafe(work)
             .catch_unwind()
             .await
-            .unwrap_or_else(|panic| panic_response(&panic));
+            .unwrap_or_else(|panic| panic_response(&*panic));
         let status = response.status();
         let elapsed = began.elapsed();
         log(method, route, status, elapsed.as_micros());
@@ -178,15 +185,16 @@ fn log(method: &Method, route: &str, status: StatusCode, duration_us: u128) {
     }
 }
 
-fn panic_response(panic: &Box<dyn Any + Send>) -> Response {
-    let text = panic
+pub(crate) fn panic_text(panic: &(dyn Any + Send)) -> &str {
+    panic
         .downcast_ref::<&str>()
         .copied()
-        .or_else(|| panic.downcast_ref::<String>().map(String::as_str));
-    tracing::error!(
-        panic = text.unwrap_or("not a string"),
-        "a request handler panicked"
-    );
+        .or_else(|| panic.downcast_ref::<String>().map(String::as_str))
+        .unwrap_or("not a string")
+}
+
+fn panic_response(panic: &(dyn Any + Send)) -> Response {
+    tracing::error!(panic = panic_text(panic), "a request handler panicked");
     ProblemResponse::from(ProblemType::Internal).into_response()
 }
 

@@ -106,11 +106,9 @@ pub fn pool_with(
     let limit = limits.statement.map(|limit| limit.as_millis().to_string());
     let limit = limit.as_deref().map(|limit| ("statement_timeout", limit));
     let session = Session::new(settings.iter().copied().chain(limit));
-    let pool = PgPoolOptions::new()
+    let pool = pool_options(session)
         .max_connections(limits.connections)
-        .acquire_timeout(limits.patience)
-        .test_before_acquire(false)
-        .after_connect(move |connection, _| Box::pin(session.clone().begin(connection)));
+        .acquire_timeout(limits.patience);
     // A question before each query would be a third of the work of a small request.
     let pool = pool.before_acquire(|connection, metadata| {
         Box::pin(async move {
@@ -120,17 +118,36 @@ pub fn pool_with(
             Ok(true)
         })
     });
-    // sqlx pings each connection that returns, and waits without a limit. If a machine vanished,
-    // its connections would fill the pool for 15 minutes.
-    let pool = pool.after_release(|connection, _| {
-        Box::pin(async move {
-            match tokio::time::timeout(RETURN_LIMIT, connection.ping()).await {
-                Ok(answered) => answered.map(|()| true),
-                Err(_) => Err(sqlx::Error::PoolTimedOut),
-            }
-        })
-    });
     Ok(pool.connect_lazy_with(options))
+}
+
+/// The base of every pool. It closes a connection that returns inside a transaction: the next user
+/// would take its writes for committed, and lose them with the next rollback.
+pub fn pool_options(session: Session) -> PgPoolOptions {
+    PgPoolOptions::new()
+        .test_before_acquire(false)
+        .after_connect(move |connection, _| Box::pin(session.clone().begin(connection)))
+        .after_release(|connection, _| {
+            Box::pin(async move {
+                // sqlx waits without a limit. If a machine vanished, its connections would fill the
+                // pool for 15 minutes.
+                let is_idle = tokio::time::timeout(RETURN_LIMIT, is_idle(connection)).await;
+                is_idle.unwrap_or(Err(sqlx::Error::PoolTimedOut))
+            })
+        })
+}
+
+/// Asks the server, because the driver's own count of transactions can be wrong. In the simple query
+/// protocol, both times are equal only for the first statement of a transaction. A failed
+/// transaction refuses the statement, which closes the connection too.
+async fn is_idle(connection: &mut PgConnection) -> Result<bool, sqlx::Error> {
+    let is_first = connection.fetch_one("select transaction_timestamp() = statement_timestamp()");
+    let is_first: bool = is_first.await?.try_get(0)?;
+    let is_idle = is_first && !connection.is_in_transaction();
+    if !is_idle {
+        tracing::error!("closing a connection that returned to its pool inside a transaction");
+    }
+    Ok(is_idle)
 }
 
 /// Fails if the server is a standby, which only reads. After a failover, the address can still lead

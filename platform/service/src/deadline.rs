@@ -1,5 +1,5 @@
-//! Deadlines: a request states how long its caller waits, and the service stops its work at that
-//! time.
+//! Deadlines: a request states how long its caller waits, and the service responds by that time. A
+//! read stops then, and a write continues (`writes.rs`).
 //!
 //! The header carries a duration and not a time of day, so clocks need not agree. Network latency
 //! is not subtracted.

@@ -1,6 +1,5 @@
 //! The shared frame of every service: logs, request ids, problem documents, bounded request bodies,
-//! an admin port, health checks and a graceful shutdown. It knows no service and keeps no state
-//! between requests.
+//! an admin port, health checks, background jobs and a graceful shutdown. It knows no service.
 
 mod admin;
 #[cfg(feature = "audit")]
@@ -16,6 +15,7 @@ mod deadline;
 #[cfg(feature = "events")]
 pub mod events;
 mod failing_routes;
+pub mod jobs;
 mod json;
 mod listen;
 mod logging;
@@ -34,6 +34,7 @@ mod staff;
 mod start;
 pub mod testing;
 mod versions;
+mod writes;
 
 pub use admin::install_metrics;
 pub use closed_output::{command_output, end_with_closed_output};

@@ -5,12 +5,15 @@ use std::{
     sync::{Arc, Mutex, PoisonError},
 };
 
+use crate::jobs::routes::Registry;
+
 /// Named conditions that must all hold. Every condition starts as unmet.
 #[derive(Clone)]
 pub struct Readiness {
     conditions: Arc<Mutex<BTreeMap<&'static str, Result<(), String>>>>,
     /// Problems that are no reason to send traffic elsewhere.
     problems: Arc<Mutex<BTreeMap<String, String>>>,
+    pub(crate) jobs: Registry,
 }
 
 impl Readiness {
@@ -19,6 +22,7 @@ impl Readiness {
         Self {
             conditions: Arc::new(Mutex::new(names.iter().map(unmet).collect())),
             problems: Arc::default(),
+            jobs: Registry::default(),
         }
     }
 

@@ -2,15 +2,16 @@
 
 use std::time::Duration;
 
-use axum::Router;
+use axum::{Router, middleware};
 use futures_util::{FutureExt, future::BoxFuture};
 use tokio::{net::TcpListener, time::timeout};
-use tokio_util::sync::CancellationToken;
+use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use crate::{
     Listeners, Readiness, admin,
     connections::{HttpService, PortAccess, routed, serve_connections, serve_routes},
     install_metrics, spans, with_request_context,
+    writes::finish_writes,
 };
 
 /// Default time limit for open requests after a shutdown signal. It exceeds every request deadline.
@@ -18,7 +19,8 @@ use crate::{
 pub const DRAIN_LIMIT: Duration = Duration::from_secs(10);
 
 /// Serves the routes of a service and its admin port until `shutdown`, then waits up to 10 s for
-/// open requests. Each request has a context with its ids.
+/// open requests. Each request has a context with its ids. A request that writes runs to its end,
+/// also if its client leaves.
 ///
 /// The admin port stays open during that time, so that operators can watch it. It needs no
 /// certificate, because probes have none.
@@ -31,8 +33,16 @@ pub fn serve(
     readiness: Readiness,
     shutdown: CancellationToken,
 ) -> BoxFuture<'static, anyhow::Result<()>> {
+    let abandoned = TaskTracker::new();
+    let routes =
+        routes
+            .merge(readiness.jobs.service_routes())
+            .layer(middleware::from_fn_with_state(
+                abandoned.clone(),
+                finish_writes,
+            ));
     let app = routed(with_request_context(routes));
-    serve_http(access, listeners, app, readiness, shutdown).boxed()
+    serve_and_drain(access, listeners, app, readiness, shutdown, abandoned).boxed()
 }
 
 /// Like [`serve`], for a service that reads its requests itself.
@@ -43,6 +53,25 @@ pub async fn serve_http(
     readiness: Readiness,
     shutdown: CancellationToken,
 ) -> anyhow::Result<()> {
+    serve_and_drain(
+        access,
+        listeners,
+        app,
+        readiness,
+        shutdown,
+        TaskTracker::new(),
+    )
+    .await
+}
+
+async fn serve_and_drain(
+    access: PortAccess,
+    listeners: Listeners,
+    app: impl HttpService,
+    readiness: Readiness,
+    shutdown: CancellationToken,
+    abandoned: TaskTracker,
+) -> anyhow::Result<()> {
     tracing::info!(http = %listeners.http_addr()?, "listening");
     let server = serve_connections(
         listeners.http,
@@ -50,7 +79,11 @@ pub async fn serve_http(
         app,
         shutdown.clone().cancelled_owned(),
     )
-    .map(Ok);
+    .then(|()| async move {
+        abandoned.close();
+        abandoned.wait().await;
+        Ok(())
+    });
     let no_routes = Router::new();
     serve_with_admin_routes(
         no_routes,

@@ -15,9 +15,11 @@ use storefront_service::{
 use storefront_types::{Problem, ProblemType};
 use tokio_util::sync::CancellationToken;
 
+mod jobs;
 mod metric_names;
 mod peers;
 mod traces;
+mod writes;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]

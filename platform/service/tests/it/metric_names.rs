@@ -3,7 +3,8 @@
 use std::{collections::HashSet, path::Path, process::Command};
 
 /// Metrics start with the name of their service or protocol.
-const METRIC: &str = "(accounts|catalog|edge|http|inventory|notifications|orders|tls)_[a-z0-9_]+";
+const METRIC: &str =
+    "(accounts|background|catalog|edge|http|inventory|notifications|orders|tls)_[a-z0-9_]+";
 
 /// Folders and guides with queries or tables of metrics.
 const GUIDES: [&str; 5] = [

@@ -1,0 +1,281 @@
+//! One job: the results of its passes, and the pauses between them.
+
+use std::{
+    fmt::Display,
+    future::pending,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
+
+use outage::Outage;
+use serde::{Deserialize, Serialize};
+use time::OffsetDateTime;
+use tokio::sync::{Notify, oneshot};
+
+/// A pass that takes longer hangs. The longest one, an import of a million products, takes minutes.
+const STALLED_AFTER: Duration = Duration::from_secs(30 * 60);
+
+/// An error can quote what a user wrote, so a status keeps only its beginning.
+const MAX_ERROR_CHARS: usize = 500;
+
+tokio::task_local! {
+    static CURRENT: Job;
+}
+
+/// Ordered from good to bad.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum JobState {
+    Running,
+    /// The last pass failed, or one of its items.
+    Failing,
+    /// The current pass does not end.
+    Stalled,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct JobStatus {
+    pub name: String,
+    pub state: JobState,
+    #[serde(with = "time::serde::rfc3339::option")]
+    pub last_success: Option<OffsetDateTime>,
+    #[serde(with = "time::serde::rfc3339::option")]
+    pub last_failure: Option<OffsetDateTime>,
+    /// The reason of the last failure.
+    pub error: Option<String>,
+}
+
+/// What a pass has left to do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Progress {
+    Done,
+    /// The next pass begins without a pause.
+    More,
+}
+
+impl Progress {
+    pub fn more_if(has_more: bool) -> Self {
+        if has_more { Self::More } else { Self::Done }
+    }
+}
+
+impl From<()> for Progress {
+    fn from((): ()) -> Self {
+        Self::Done
+    }
+}
+
+struct State {
+    status: JobStatus,
+    outage: Outage,
+    /// When the job counts as stalled. `None` for work without passes.
+    deadline: Option<OffsetDateTime>,
+    /// The error of the first item that the current pass has skipped.
+    skipped: Option<String>,
+    /// Callers of [`Job::run_now`] who wait for the next pass, and for the current one.
+    next_pass: Vec<oneshot::Sender<()>>,
+    this_pass: Vec<oneshot::Sender<()>>,
+}
+
+/// Cheap to clone.
+#[derive(Clone)]
+pub struct Job {
+    name: &'static str,
+    state: Arc<Mutex<State>>,
+    wake: Arc<Notify>,
+}
+
+/// Returns the result of one item of a pass. After an error, the caller goes on with the next item,
+/// and the pass counts as failed. Outside of a job, the error is a warning.
+pub fn skip_failed<T>(item: impl Display, result: Result<T, impl Display>) -> Option<T> {
+    result
+        .map_err(|error| note_skipped(format!("{item}: {error:#}")))
+        .ok()
+}
+
+fn note_skipped(error: String) {
+    match CURRENT.try_with(Job::clone) {
+        Ok(job) => {
+            job.state().skipped.get_or_insert(error);
+        }
+        Err(_) => tracing::warn!(error, "an item is tried again later"),
+    }
+}
+
+impl Job {
+    pub(super) fn new(name: &'static str, consequence: &'static str) -> Self {
+        let state = State {
+            status: JobStatus {
+                name: name.to_owned(),
+                state: JobState::Running,
+                last_success: None,
+                last_failure: None,
+                error: None,
+            },
+            outage: Outage::of(name, consequence),
+            deadline: None,
+            skipped: None,
+            next_pass: Vec::new(),
+            this_pass: Vec::new(),
+        };
+        Self {
+            name,
+            state: Arc::new(Mutex::new(state)),
+            wake: Arc::default(),
+        }
+    }
+
+    /// Runs `pass` now, and again after each pause. Never returns.
+    pub async fn every<F, P, E>(&self, pause: Duration, mut pass: impl FnMut() -> F)
+    where
+        F: Future<Output = Result<P, E>>,
+        P: Into<Progress>,
+        E: Display,
+    {
+        self.expect_pass_in(Duration::ZERO);
+        loop {
+            let progress = self.note(pass().await).map(Into::into);
+            if progress != Some(Progress::More) {
+                self.pause(pause).await;
+            }
+        }
+    }
+
+    /// Ends a pass, and returns its value. For jobs with a loop of their own.
+    pub fn note<T>(&self, result: Result<T, impl Display>) -> Option<T> {
+        self.end_pass(result.as_ref().err().map(|error| format!("{error:#}")));
+        result.ok()
+    }
+
+    /// A job that follows a stream calls this for each heartbeat.
+    pub fn succeeded(&self) {
+        self.end_pass(None);
+    }
+
+    pub fn failed(&self, error: impl Display) {
+        self.end_pass(Some(format!("{error:#}")));
+    }
+
+    /// Waits between two passes. "Run now" ends the wait.
+    pub async fn pause(&self, pause: Duration) {
+        self.pause_until(pause, pending()).await;
+    }
+
+    /// Like [`Self::pause`], but `woken` ends the wait too.
+    pub async fn pause_until(&self, pause: Duration, woken: impl Future<Output = ()>) {
+        self.expect_pass_in(pause);
+        let asked = self.wake.notified();
+        if !self.state().begin_pass() {
+            tokio::select! {
+                () = tokio::time::sleep(pause) => {}
+                () = woken => {}
+                () = asked => {}
+            }
+            self.state().begin_pass();
+        }
+    }
+
+    /// Returns after a whole pass that began after this call.
+    pub(super) async fn run_now(&self) {
+        let (caller, ended) = oneshot::channel();
+        {
+            let mut state = self.state();
+            state.next_pass.retain(|caller| !caller.is_closed());
+            state.next_pass.push(caller);
+        }
+        self.wake.notify_waiters();
+        // The end of the pass drops the sender.
+        let _ = ended.await;
+    }
+
+    pub(super) fn name(&self) -> &'static str {
+        self.name
+    }
+
+    pub(super) fn status(&self, now: OffsetDateTime) -> JobStatus {
+        let state = self.state();
+        let mut status = state.status.clone();
+        if state.deadline.is_some_and(|deadline| deadline < now) {
+            status.state = JobState::Stalled;
+        }
+        status
+    }
+
+    pub(super) fn scope<F: Future>(&self, work: F) -> impl Future<Output = F::Output> + use<F> {
+        CURRENT.scope(self.clone(), work)
+    }
+
+    /// Work without passes reports no success, so it would count as failing for ever.
+    pub(super) fn restarted(&self) {
+        let mut state = self.state();
+        state.status.state = JobState::Running;
+        state.deadline = None;
+        self.deadline_gauge().set(f64::INFINITY);
+    }
+
+    fn end_pass(&self, error: Option<String>) {
+        self.expect_pass_in(Duration::ZERO);
+        let now = OffsetDateTime::now_utc();
+        let mut state = self.state();
+        let error = error.or(state.skipped.take());
+        state.outage.note(error.as_ref().map_or(Ok(()), Err));
+        let status = &mut state.status;
+        if let Some(error) = error {
+            status.state = JobState::Failing;
+            status.last_failure = Some(now);
+            status.error = Some(error.chars().take(MAX_ERROR_CHARS).collect());
+        } else {
+            status.state = JobState::Running;
+            // Failures before the first success belong to the start of the shop.
+            if status.last_success.replace(now).is_none() {
+                status.last_failure = None;
+                status.error = None;
+            }
+            metrics::gauge!("background_last_success_timestamp_seconds", "work" => self.name)
+                .set(now.unix_timestamp() as f64);
+        }
+        state.this_pass.clear();
+        state.begin_pass();
+    }
+
+    fn expect_pass_in(&self, pause: Duration) {
+        let deadline = OffsetDateTime::now_utc() + pause + STALLED_AFTER;
+        self.state().deadline = Some(deadline);
+        self.deadline_gauge().set(deadline.unix_timestamp() as f64);
+    }
+
+    fn deadline_gauge(&self) -> metrics::Gauge {
+        metrics::gauge!("background_deadline_timestamp_seconds", "work" => self.name)
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl State {
+    /// Returns whether somebody waits for the pass.
+    fn begin_pass(&mut self) -> bool {
+        self.this_pass.append(&mut self.next_pass);
+        self.this_pass.retain(|caller| !caller.is_closed());
+        !self.this_pass.is_empty()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::FutureExt;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_pass_that_hangs_is_stalled_and_a_long_pause_is_not() {
+        let later = OffsetDateTime::now_utc() + 2 * STALLED_AFTER;
+        let job = Job::new("hourly", "late");
+        job.pause(2 * STALLED_AFTER).now_or_never();
+        assert_eq!(job.status(later).state, JobState::Running);
+        job.every(Duration::ZERO, pending::<Result<(), String>>)
+            .now_or_never();
+        assert_eq!(job.status(later).state, JobState::Stalled);
+    }
+}

@@ -1,0 +1,80 @@
+//! Lists the jobs of a process, and runs one on request.
+
+use std::{
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
+
+use axum::{
+    Json, Router,
+    extract::{Path, State},
+    routing::{get, post},
+};
+use storefront_types::{Problem, ProblemType};
+use time::OffsetDateTime;
+
+use super::job::{Job, JobStatus};
+use crate::ProblemResponse;
+
+/// The list on the admin port.
+pub const ADMIN_PATH: &str = "/jobs";
+
+/// The same list for the dashboard, which knows only the main port of a service.
+pub const SERVICE_PATH: &str = "/internal/v1/jobs";
+
+/// Longest wait of "run now". Most passes take milliseconds.
+const RUN_TIMEOUT: Duration = Duration::from_secs(30);
+
+#[derive(Clone, Default)]
+pub(crate) struct Registry(Arc<Mutex<Vec<Job>>>);
+
+impl Registry {
+    pub(super) fn add(&self, job: Job) {
+        self.jobs().push(job);
+    }
+
+    pub(crate) fn admin_routes(&self) -> Router {
+        Router::new()
+            .route(ADMIN_PATH, get(list))
+            .route("/jobs/{name}/run", post(run_now))
+            .with_state(self.clone())
+    }
+
+    pub(crate) fn service_routes(&self) -> Router {
+        if self.jobs().is_empty() {
+            return Router::new();
+        }
+        Router::new()
+            .route(SERVICE_PATH, get(list))
+            .with_state(self.clone())
+    }
+
+    fn jobs(&self) -> MutexGuard<'_, Vec<Job>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+async fn list(State(registry): State<Registry>) -> Json<Vec<JobStatus>> {
+    let now = OffsetDateTime::now_utc();
+    Json(registry.jobs().iter().map(|job| job.status(now)).collect())
+}
+
+async fn run_now(
+    State(registry): State<Registry>,
+    Path(name): Path<String>,
+) -> Result<Json<JobStatus>, ProblemResponse> {
+    let job = registry
+        .jobs()
+        .iter()
+        .find(|job| job.name() == name)
+        .cloned();
+    let job = job.ok_or_else(|| {
+        Problem::new(ProblemType::NotFound).detail("this process has no such job; see GET /jobs")
+    })?;
+    let ended = tokio::time::timeout(RUN_TIMEOUT, job.run_now()).await;
+    ended.map_err(|_| {
+        Problem::new(ProblemType::UnknownOutcome)
+            .detail("the job has not finished a pass yet; watch GET /jobs")
+    })?;
+    Ok(Json(job.status(OffsetDateTime::now_utc())))
+}
