@@ -3,8 +3,10 @@
 use std::time::Duration;
 
 use sqlx::{PgPool, migrate::MigrateError};
-use storefront_service::database::{self, PoolLimits};
-use tokio::time::sleep;
+use storefront_service::{
+    database::{self, PoolLimits},
+    jobs::{Job, Progress, skip_failed},
+};
 
 const LIMITS: PoolLimits = PoolLimits {
     connections: 16,
@@ -28,7 +30,7 @@ pub(crate) async fn migrate(pool: &PgPool) -> Result<(), MigrateError> {
 }
 
 /// Deletes what has expired. Never ends.
-pub(crate) async fn sweep(pool: PgPool) {
+pub(crate) async fn sweep(pool: PgPool, job: Job) {
     const EXPIRED: [&str; 8] = [
         "delete from sign_in_code where address in (select address from sign_in_code where expires_at < now() limit $1)",
         "delete from browser_code where (address, browser) in
@@ -45,20 +47,14 @@ pub(crate) async fn sweep(pool: PgPool) {
         // Somebody with many addresses could fill the log with refusals.
         "delete from access_entry where id in (select id from access_entry order by id desc offset 100000 limit $1)",
     ];
-    loop {
-        let mut is_done = true;
+    let pass = || async {
+        let mut has_more = false;
         for statement in EXPIRED {
-            match sqlx::query(statement)
-                .bind(DELETE_AT_ONCE)
-                .execute(&pool)
-                .await
-            {
-                Ok(done) => is_done &= done.rows_affected() < DELETE_AT_ONCE.unsigned_abs(),
-                Err(error) => tracing::debug!(%error, "expired rows are deleted later"),
-            }
+            let done = sqlx::query(statement).bind(DELETE_AT_ONCE).execute(&pool);
+            has_more |= skip_failed("expired rows", done.await)
+                .is_some_and(|done| done.rows_affected() >= DELETE_AT_ONCE.unsigned_abs());
         }
-        if is_done {
-            sleep(SWEEP_EVERY).await;
-        }
-    }
+        anyhow::Ok(Progress::more_if(has_more))
+    };
+    job.every(SWEEP_EVERY, pass).await;
 }

@@ -7,7 +7,10 @@ use http::StatusCode;
 use notifications_api::{Addresses, NotificationsClient, Recipient};
 use orders_api::{EraseRequest, paths};
 use sqlx::{PgConnection, PgPool};
-use storefront_service::background_context;
+use storefront_service::{
+    background_context,
+    jobs::{Job, Progress, skip_failed},
+};
 use storefront_tls::Peers;
 use storefront_types::ShopperId;
 use uuid::Uuid;
@@ -38,6 +41,7 @@ pub(crate) struct OtherServices {
     pub(crate) notifications: Peers,
 }
 
+#[derive(Clone)]
 pub(crate) struct Erasures {
     pub(crate) sql: PgPool,
     pub(crate) notifications: NotificationsClient,
@@ -71,17 +75,16 @@ pub(crate) fn addresses(contacts: &[String]) -> Addresses {
 
 impl Erasures {
     /// Never returns.
-    pub(crate) async fn run(self) {
-        loop {
-            match self.next().await {
-                Ok(Some(task)) => self.finish(&task).await,
-                Ok(None) => tokio::time::sleep(LOOK_EVERY).await,
-                Err(error) => {
-                    tracing::debug!(%error, "the data of erased accounts is deleted later");
-                    tokio::time::sleep(LOOK_EVERY).await;
-                }
-            }
-        }
+    pub(crate) async fn run(self, job: Job) {
+        job.every(LOOK_EVERY, || self.pass()).await;
+    }
+
+    async fn pass(&self) -> Result<Progress, sqlx::Error> {
+        let Some(task) = self.next().await? else {
+            return Ok(Progress::Done);
+        };
+        skip_failed(&task.service, self.finish(&task).await);
+        Ok(Progress::More)
     }
 
     /// Takes a task for a minute. If this process crashes, another one repeats the task.
@@ -94,7 +97,7 @@ impl Erasures {
         next.fetch_optional(&self.sql).await
     }
 
-    async fn finish(&self, task: &Task) {
+    async fn finish(&self, task: &Task) -> anyhow::Result<()> {
         let done = match task.service.as_str() {
             ORDERS => self.erase(&self.others.orders, task).await,
             CATALOG => self.erase(&self.others.catalogs, task).await,
@@ -106,22 +109,14 @@ impl Erasures {
             Ok(false) => {
                 "update erasure set next_at = now() + interval '1 day' where account_id = $1 and service = $2"
             }
-            Err(error) => {
-                return tracing::warn!(
-                    error,
-                    service = task.service,
-                    "the data of an erased account is deleted later"
-                );
-            }
+            Err(error) => anyhow::bail!(error),
         };
-        if let Err(error) = sqlx::query(note)
+        sqlx::query(note)
             .bind(task.account_id)
             .bind(&task.service)
             .execute(&self.sql)
-            .await
-        {
-            tracing::info!(%error, "the deletion of an account's data is repeated");
-        }
+            .await?;
+        Ok(())
     }
 
     /// Returns false if the shopper has open orders.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use notifications_api::NotificationsClient;
-use storefront_service::{Listeners, PortAccess, Readiness, database::until_prepared};
+use storefront_service::{Listeners, PortAccess, Readiness, database::until_prepared, jobs::Jobs};
 use storefront_tls::Peers;
 use storefront_token::{SigningKeys, Verifier};
 use tokio_util::sync::CancellationToken;
@@ -57,18 +57,27 @@ pub async fn serve(
     };
     let readiness = Readiness::new(&["database"]);
     let ready = readiness.clone();
-    let background = tokio::spawn(async move {
-        until_prepared(&ready, || database::migrate(&pool)).await;
-        tokio::join!(database::sweep(pool), erasures.run());
-    });
-    let served = storefront_service::serve(
+    let sql = pool.clone();
+    let mut jobs = Jobs::new(&readiness);
+    jobs.wait_for(async move { until_prepared(&ready, || database::migrate(&sql)).await });
+    jobs.start(
+        "sweep",
+        "expired codes and sessions are not deleted",
+        &pool,
+        database::sweep,
+    );
+    jobs.start(
+        "erasures",
+        "the data of an erased account is deleted later",
+        &erasures,
+        Erasures::run,
+    );
+    storefront_service::serve(
         PortAccess::of_services(),
         listeners,
         http::router(Arc::new(accounts)),
         readiness,
         shutdown,
     )
-    .await;
-    background.abort();
-    served
+    .await
 }

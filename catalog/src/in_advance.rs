@@ -10,9 +10,11 @@ use catalog_api::Supply;
 use inventory_api::{
     BatchRequest, CommandRequest, InAdvanceRequest, InventoryClient, MAX_IN_ADVANCE, OutcomeCode,
 };
-use outage::Outage;
 use sqlx::{PgConnection, PgPool};
-use storefront_service::background_context;
+use storefront_service::{
+    background_context,
+    jobs::{Job, skip_failed},
+};
 use storefront_types::{CommandId, Sku};
 use uuid::Uuid;
 
@@ -82,15 +84,8 @@ pub(crate) async fn want(
 }
 
 /// Runs until the program stops. Several catalogs may do this at the same time.
-pub(crate) async fn follow(pool: PgPool, inventory: InventoryClient) {
-    let mut outage = Outage::of(
-        "in_advance",
-        "the inventory learns later what the shop sells in advance",
-    );
-    loop {
-        tokio::time::sleep(EVERY).await;
-        outage.note(pass(&pool, &inventory).await);
-    }
+pub(crate) async fn follow((pool, inventory): (PgPool, InventoryClient), job: Job) {
+    job.every(EVERY, || pass(&pool, &inventory)).await;
 }
 
 /// A command for the inventory.
@@ -109,10 +104,15 @@ async fn pass(pool: &PgPool, inventory: &InventoryClient) -> anyhow::Result<()> 
         if due.is_empty() {
             return Ok(());
         }
-        let commands: anyhow::Result<Vec<_>> = due.iter().map(command).collect();
+        let commands = due
+            .iter()
+            .filter_map(|due| skip_failed(&due.0, command(due)));
         let batch = BatchRequest {
-            commands: commands?,
+            commands: commands.collect(),
         };
+        if batch.commands.is_empty() {
+            return Ok(());
+        }
         let outcomes = inventory.batch(&background_context(), &batch).await?;
         let refused = outcomes
             .iter()

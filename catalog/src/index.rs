@@ -18,12 +18,11 @@ use std::{
     time::Duration,
 };
 
-use outage::Outage;
 use sqlx::{PgPool, postgres::PgListener};
-use storefront_service::Readiness;
+use storefront_service::{Readiness, jobs::Job};
 use time::OffsetDateTime;
 use tokio::time::{Instant, sleep, timeout};
-use tokio_util::sync::CancellationToken;
+use tokio_util::{sync::CancellationToken, task::AbortOnDropHandle};
 use uuid::Uuid;
 
 use crate::{
@@ -72,6 +71,18 @@ pub(crate) struct CurrentIndex {
 }
 
 impl CurrentIndex {
+    /// Runs work that only the writer of the index does.
+    pub(crate) async fn if_writer<T: Default, E>(
+        &self,
+        work: impl Future<Output = Result<T, E>>,
+    ) -> Result<T, E> {
+        if self.is_writer() {
+            work.await
+        } else {
+            Ok(T::default())
+        }
+    }
+
     pub(crate) fn new() -> Self {
         Self {
             snapshot: RwLock::default(),
@@ -104,6 +115,8 @@ impl CurrentIndex {
 }
 
 pub(crate) struct IndexKeeper {
+    /// Cancelled when the schema is current.
+    pub(crate) is_migrated: CancellationToken,
     pub(crate) pool: PgPool,
     pub(crate) folder: PathBuf,
     /// `host:port` at which the other catalogs reach this one.
@@ -119,7 +132,9 @@ pub(crate) struct IndexKeeper {
 
 impl IndexKeeper {
     /// Runs until the program stops.
-    pub(crate) async fn run(self) {
+    pub(crate) async fn run(&self, job: &Job) {
+        // The last run may have ended with a panic.
+        self.current.is_writer.store(false, Relaxed);
         // The index of the last run serves shoppers until PostgreSQL or another catalog has a newer
         // one.
         if let Err(error) = self.open_last().await {
@@ -127,26 +142,21 @@ impl IndexKeeper {
         }
         let mut follower = Follower::new(self.folder.clone());
         let mut writer: Option<String> = None;
-        let mut is_migrated = false;
-        let mut outage = Outage::of(
-            "index",
-            "the search index is not current; searches use the last one",
-        );
         while !self.stopping.is_cancelled() {
-            let claim = self.claim(&mut is_migrated);
+            let claim = self.claim();
             let Some(claim) = self.stopping.run_until_cancelled(claim).await else {
                 break;
             };
             let outcome = match claim {
                 Ok(Lease::Own) => {
                     let lost = self.stopping.child_token();
-                    let renewal = tokio::spawn(lease::renew(
+                    let renewal = AbortOnDropHandle::new(tokio::spawn(lease::renew(
                         self.pool.clone(),
                         self.address.clone(),
                         lost.clone(),
-                    ));
+                    )));
                     // A query on a broken connection would never end.
-                    let outcome = lost.run_until_cancelled(self.write(&lost)).await;
+                    let outcome = lost.run_until_cancelled(self.write(&lost, job)).await;
                     let outcome = outcome.unwrap_or(Ok(()));
                     renewal.abort();
                     self.current.is_writer.store(false, Relaxed);
@@ -165,18 +175,18 @@ impl IndexKeeper {
                     None => Err(error),
                 },
             };
-            if outage.note(outcome).is_none() {
+            if job.note(outcome).is_none() {
                 metrics::counter!("catalog_index_errors_total").increment(1);
-                tokio::select! { () = sleep(RETRY) => {} () = self.stopping.cancelled() => {} }
+                job.pause_until(RETRY, self.stopping.cancelled()).await;
             }
         }
         let _ = timeout(RETRY, lease::release(&self.pool, &self.address)).await;
     }
 
-    async fn claim(&self, is_migrated: &mut bool) -> anyhow::Result<Lease> {
-        if !*is_migrated {
+    async fn claim(&self) -> anyhow::Result<Lease> {
+        if !self.is_migrated.is_cancelled() {
             database::migrate(&self.pool).await?;
-            *is_migrated = true;
+            self.is_migrated.cancel();
         }
         Ok(lease::claim(&self.pool, &self.address).await?)
     }
@@ -280,7 +290,7 @@ impl IndexKeeper {
     }
 
     /// Writes the index until another catalog has the lease.
-    async fn write(&self, lost: &CancellationToken) -> anyhow::Result<()> {
+    async fn write(&self, lost: &CancellationToken, job: &Job) -> anyhow::Result<()> {
         let mut listener = PgListener::connect_with(&self.pool).await?;
         // Listen before the first read, so that no change falls between the two.
         listener.listen("catalog").await?;
@@ -323,6 +333,9 @@ impl IndexKeeper {
         let mut committed_at = Instant::now();
         let mut changed_at = Instant::now();
         while !lost.is_cancelled() {
+            if is_shown {
+                job.succeeded();
+            }
             let as_of = OffsetDateTime::now_utc();
             store::publish_scheduled(&self.pool).await?;
             let sellers = watch.current(&self.pool).await?;

@@ -7,7 +7,7 @@ use axum::{extract::State, response::Response};
 use http::HeaderMap;
 use orders_api::{PriceRules, paths};
 use sqlx::{PgConnection, PgPool, types::Json};
-use storefront_service::{ProblemResponse, background_context};
+use storefront_service::{ProblemResponse, background_context, jobs::Job};
 use storefront_tls::Peers;
 
 use crate::{
@@ -30,20 +30,10 @@ pub(crate) async fn read(sql: &mut PgConnection) -> Result<PriceRules, sqlx::Err
 }
 
 /// Keeps the copy current while this catalog is the writer. Never returns.
-pub(crate) async fn follow(pool: PgPool, orders: Peers, index: Arc<CurrentIndex>) {
-    loop {
-        tokio::time::sleep(INTERVAL).await;
-        if !index.is_writer() {
-            continue;
-        }
-        if let Err(error) = update(&pool, &orders).await {
-            // An older `orders` does not know the question, so the copy stays as it is.
-            tracing::debug!(
-                error = format!("{error:#}"),
-                "the rules for prices are read later"
-            );
-        }
-    }
+pub(crate) async fn follow((pool, orders, index): (PgPool, Peers, Arc<CurrentIndex>), job: Job) {
+    job.pause(INTERVAL).await;
+    job.every(INTERVAL, || index.if_writer(update(&pool, &orders)))
+        .await;
 }
 
 async fn update(pool: &PgPool, orders: &Peers) -> anyhow::Result<()> {

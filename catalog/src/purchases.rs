@@ -2,12 +2,15 @@
 
 use std::{sync::Arc, time::Duration};
 
-use outage::Outage;
 use serde::Deserialize;
 use sqlx::{PgPool, Row};
-use storefront_service::events::{Event, EventStream, Place, Position};
+use storefront_service::{
+    events::{Event, EventStream, Place, Position},
+    jobs::Job,
+};
 use storefront_types::{OrderId, ShopperId, Sku};
 use time::OffsetDateTime;
+use tokio::sync::Mutex;
 use uuid::Uuid;
 
 use crate::index::CurrentIndex;
@@ -79,22 +82,16 @@ impl Purchases {
 
 /// Stores the purchases of new events while this catalog is the writer. Never returns.
 pub(crate) async fn follow(
-    pool: PgPool,
-    mut events: EventStream,
+    (pool, index): (PgPool, Arc<CurrentIndex>),
+    events: Arc<Mutex<EventStream>>,
     region: String,
-    index: Arc<CurrentIndex>,
+    job: Job,
 ) {
-    let mut outage = Outage::of("purchases", "new purchases count later");
+    let mut events = events.lock().await;
     loop {
-        if !index.is_writer() {
-            tokio::time::sleep(PAUSE).await;
-            continue;
-        }
-        if outage
-            .note(step(&pool, &mut events, &region).await)
-            .is_none()
-        {
-            tokio::time::sleep(PAUSE).await;
+        let done = index.if_writer(step(&pool, &mut events, &region)).await;
+        if job.note(done).is_none() || !index.is_writer() {
+            job.pause(PAUSE).await;
         }
     }
 }

@@ -15,7 +15,7 @@ use catalog_api::{BuyAgain, ListItem, Related, paths};
 use futures_util::TryStreamExt;
 use http::{HeaderMap, header};
 use sqlx::{PgPool, Row};
-use storefront_service::{ProblemResponse, StrictQuery};
+use storefront_service::{ProblemResponse, StrictQuery, jobs::Job};
 use storefront_types::{Problem, ProblemType};
 use uuid::Uuid;
 
@@ -126,18 +126,10 @@ pub(crate) async fn buy_again(
 }
 
 /// Computes everything again each hour while this catalog is the writer. Never returns.
-pub(crate) async fn refresh_regularly(pool: PgPool, index: Arc<CurrentIndex>) {
+pub(crate) async fn refresh_regularly((pool, index): (PgPool, Arc<CurrentIndex>), job: Job) {
     loop {
-        tokio::time::sleep(REFRESH).await;
-        if !index.is_writer() {
-            continue;
-        }
-        if let Err(error) = refresh(&pool).await {
-            tracing::warn!(
-                error = format!("{error:#}"),
-                "the recommendations are computed later"
-            );
-        }
+        job.pause(REFRESH).await;
+        job.note(index.if_writer(refresh(&pool)).await);
     }
 }
 

@@ -3,9 +3,12 @@
 use std::{sync::Arc, time::Duration};
 
 use inventory_api::InventoryClient;
-use storefront_service::{Listeners, PortAccess, Readiness, events::EventStream};
+use storefront_service::{
+    DRAIN_LIMIT, Listeners, PortAccess, Readiness, events::EventStream, jobs::Jobs,
+};
 use storefront_tls::Peers;
 use storefront_token::Verifier;
+use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 
 use crate::{
@@ -64,33 +67,6 @@ pub async fn serve(
         Some(address) => address,
         None => listeners.http_addr()?.to_string(),
     };
-    let mut background = vec![
-        tokio::spawn(recommendation::refresh_regularly(
-            pool.clone(),
-            Arc::clone(&index),
-        )),
-        tokio::spawn(review::verify_purchases(pool.clone(), orders.clone())),
-        tokio::spawn(price_rules::follow(
-            pool.clone(),
-            orders.clone(),
-            Arc::clone(&index),
-        )),
-        tokio::spawn(admin::run_imports(pool.clone(), Arc::clone(&index))),
-        tokio::spawn(copier.run(Arc::clone(&index))),
-    ];
-    if let Some(inventory) = &inventory {
-        let follow = in_advance::follow(pool.clone(), inventory.clone());
-        background.push(tokio::spawn(follow));
-    }
-    if let Some(url) = &args.redis_url {
-        let follow = purchases::follow(
-            pool.clone(),
-            EventStream::new(url, &args.region, &args.orders)?,
-            args.region.clone(),
-            Arc::clone(&index),
-        );
-        background.push(tokio::spawn(follow));
-    }
     let staff = admin::router(
         StaffApi {
             pool: pool.clone(),
@@ -100,12 +76,13 @@ pub async fn serve(
     );
     let shoppers = ShopperApi {
         catalog: catalog.clone(),
-        sql: pool,
+        sql: pool.clone(),
         verifier,
         pictures,
-        orders,
+        orders: orders.clone(),
         copies: Arc::clone(&copies),
     };
+    let is_migrated = CancellationToken::new();
     let keeper = IndexKeeper {
         // If many requests waited for the same connections, this catalog could lose the lease for
         // the index.
@@ -113,17 +90,89 @@ pub async fn serve(
         folder,
         address,
         language: args.language,
-        current: index,
+        current: Arc::clone(&index),
+        is_migrated: is_migrated.clone(),
         copies,
         stock,
         feed,
         readiness: readiness.clone(),
         stopping: shutdown.clone(),
     };
-    let keeper = tokio::spawn(keeper.run());
-    background.extend(
-        inventory.map(|inventory| tokio::spawn(stock_feed::follow_stock(catalog, inventory))),
+    let mut jobs = Jobs::new(&readiness);
+    let has_stopped = CancellationToken::new();
+    jobs.start(
+        "index",
+        "the search index is not current; searches use the last one",
+        &(Arc::new(keeper), has_stopped.clone()),
+        |(keeper, has_stopped), job| async move {
+            keeper.run(&job).await;
+            has_stopped.cancel();
+            std::future::pending().await
+        },
     );
+    if let Some(inventory) = &inventory {
+        jobs.start(
+            "stock",
+            "cannot follow the stock; pages show the last known units and their age",
+            &(catalog, inventory.clone()),
+            stock_feed::follow_stock,
+        );
+    }
+    jobs.wait_for(is_migrated.cancelled_owned());
+    let writer = (pool.clone(), Arc::clone(&index));
+    jobs.start(
+        "recommendations",
+        "the recommendations are computed later",
+        &writer,
+        recommendation::refresh_regularly,
+    );
+    jobs.start(
+        "imports",
+        "an import of products is tried again",
+        &writer,
+        admin::run_imports,
+    );
+    jobs.start(
+        "pictures",
+        "pictures of other shops are copied later",
+        &(copier, Arc::clone(&index)),
+        Copier::run,
+    );
+    if !args.orders.is_empty() {
+        jobs.start(
+            "reviews",
+            "purchases of reviewers are verified later",
+            &(pool.clone(), orders.clone()),
+            review::verify_purchases,
+        );
+        jobs.start(
+            "price-rules",
+            "pages use the last known rules for prices",
+            &(pool.clone(), orders, index),
+            price_rules::follow,
+        );
+    }
+    if let Some(inventory) = inventory {
+        jobs.start(
+            "in_advance",
+            "the inventory learns of changed backorder limits later",
+            &(pool, inventory),
+            in_advance::follow,
+        );
+    }
+    if let Some(url) = &args.redis_url {
+        let events = Arc::new(Mutex::new(EventStream::new(
+            url,
+            &args.region,
+            &args.orders,
+        )?));
+        jobs.start(
+            "purchases",
+            "new purchases count later",
+            &(writer, events, args.region),
+            |(writer, events, region), job| purchases::follow(writer, events, region, job),
+        );
+    }
     let served = storefront_service::serve(
         PortAccess::of_services(),
         listeners,
@@ -132,9 +181,8 @@ pub async fn serve(
         shutdown.clone(),
     )
     .await;
-    background.iter().for_each(tokio::task::JoinHandle::abort);
     shutdown.cancel();
-    // It gives up the lease for the index, so that another catalog takes over at once.
-    keeper.await?;
+    // The keeper gives up the lease for the index, so that another catalog takes over at once.
+    let _ = tokio::time::timeout(DRAIN_LIMIT, has_stopped.cancelled()).await;
     served
 }

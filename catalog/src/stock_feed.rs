@@ -4,8 +4,7 @@ use std::{collections::BTreeSet, time::Duration};
 
 use futures_util::StreamExt;
 use inventory_api::{InventoryClient, StockChange};
-use outage::Outage;
-use storefront_service::background_context;
+use storefront_service::{background_context, jobs::Job};
 use storefront_types::{ProductId, Sku};
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
@@ -29,18 +28,11 @@ const PAGE: u32 = 200;
 const SILENCE: Duration = Duration::from_secs(5);
 
 /// Runs until the program stops.
-pub(crate) async fn follow_stock(catalog: Catalog, client: InventoryClient) {
-    let mut outage = Outage::of(
-        "stock",
-        "cannot follow the stock; pages show the last known units and their age",
-    );
-    loop {
-        outage.note(stock(&catalog, &client).await);
-        tokio::time::sleep(RETRY).await;
-    }
+pub(crate) async fn follow_stock((catalog, client): (Catalog, InventoryClient), job: Job) {
+    job.every(RETRY, || stock(&catalog, &client, &job)).await;
 }
 
-async fn stock(catalog: &Catalog, client: &InventoryClient) -> anyhow::Result<()> {
+async fn stock(catalog: &Catalog, client: &InventoryClient, job: &Job) -> anyhow::Result<()> {
     let context = background_context();
     let mut cursor: Option<String> = None;
     let mut token: Option<String> = None;
@@ -69,6 +61,7 @@ async fn stock(catalog: &Catalog, client: &InventoryClient) -> anyhow::Result<()
                     // The node does not know yet how old its stock is.
                     Some(Ok(StockChange::Heartbeat { as_of: None, .. })) => {}
                     Some(Ok(StockChange::Heartbeat { as_of: Some(as_of), .. })) => {
+                        job.succeeded();
                         if catalog.stock.confirm(as_of) {
                             // Until now, products without stock had an unknown stock. Now they are
                             // sold out, so cached pages are outdated.

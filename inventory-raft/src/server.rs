@@ -10,7 +10,7 @@ mod read_index;
 use std::{sync::Arc, time::Duration};
 
 use anyhow::Context;
-use storefront_service::{Listeners, PortAccess, Readiness, serve_http, serve_routes};
+use storefront_service::{Listeners, PortAccess, Readiness, jobs::Jobs, serve_http, serve_routes};
 use storefront_tls::{ExpectedPeer, Tls};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
@@ -129,6 +129,8 @@ pub(crate) struct Duties {
 impl Duties {
     /// Never returns.
     pub(crate) async fn run(mut self, node: Arc<RaftNode>, batcher: Batcher, readiness: Readiness) {
+        let job =
+            Jobs::new(&readiness).register("expiry", "expired reservations still hold their units");
         let mut tick = tokio::time::interval(TICK);
         tick.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
         loop {
@@ -160,10 +162,10 @@ impl Duties {
             } else {
                 Vec::new()
             };
-            if !expire.is_empty()
-                && let Err(error) = batcher.submit(expire).await
-            {
-                tracing::debug!(%error, "cannot end expired reservations; retrying");
+            if expire.is_empty() {
+                job.succeeded();
+            } else {
+                job.note(batcher.submit(expire).await);
             }
         }
     }

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use orders_api::{MAX_STOCK_SKUS, SkuOnSale};
-use outage::Outage;
 use serde::{Deserialize, Serialize};
 use sqlx::types::Json;
+use storefront_service::jobs::{Job, skip_failed};
 use storefront_types::Sku;
 
 use crate::{kind::BACK_IN_STOCK, orders::Orders, queue::Queue, recipient::Target};
@@ -89,15 +89,8 @@ impl Queue {
 }
 
 /// Never returns.
-pub(crate) async fn watch_stock(queue: &Queue, orders: &Orders) {
-    let mut outage = Outage::of(
-        "stock_alerts",
-        "shoppers hear later that a product is back in stock",
-    );
-    loop {
-        outage.note(look(queue, orders).await);
-        tokio::time::sleep(LOOK_EVERY).await;
-    }
+pub(crate) async fn watch_stock(queue: &Queue, orders: &Orders, job: Job) {
+    job.every(LOOK_EVERY, || look(queue, orders)).await;
 }
 
 async fn look(queue: &Queue, orders: &Orders) -> Result<(), String> {
@@ -115,10 +108,7 @@ async fn look(queue: &Queue, orders: &Orders) -> Result<(), String> {
         .into_iter()
         .filter(|product| product.available > 0)
     {
-        queue
-            .product_is_back(product)
-            .await
-            .map_err(|error| error.to_string())?;
+        skip_failed(product.sku.clone(), queue.product_is_back(product).await);
     }
     Ok(())
 }

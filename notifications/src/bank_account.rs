@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use notifications_api::Recipient;
-use outage::Outage;
 use sqlx::types::Json;
+use storefront_service::jobs::{Job, skip_failed};
 
 use crate::{orders::Orders, queue::Queue, recipient::Target};
 
@@ -16,12 +16,8 @@ pub(crate) const NEW_IBAN: &str = "new-iban";
 const LOOK: Duration = Duration::from_secs(10);
 
 /// Never returns.
-pub(crate) async fn watch_bank_accounts(queue: &Queue, orders: &Orders) {
-    let mut outage = Outage::of("bank-accounts", "sellers hear of a new IBAN later");
-    loop {
-        outage.note(add_new(queue, orders).await);
-        tokio::time::sleep(LOOK).await;
-    }
+pub(crate) async fn watch_bank_accounts(queue: &Queue, orders: &Orders, job: Job) {
+    job.every(LOOK, || add_new(queue, orders)).await;
 }
 
 /// All instances ask for the same changes, and the id of each makes it one message.
@@ -39,11 +35,10 @@ async fn add_new(queue: &Queue, orders: &Orders) -> Result<(), String> {
             .bind(to.as_str())
             .bind(&notice.language)
             .bind(Json(&notice));
-        add.execute(&queue.sql)
-            .await
-            .map_err(|error| error.to_string())?;
-        queue.bell.notify_waiters();
-        orders.bank_account_told(notice.id).await?;
+        if skip_failed(notice.id, add.execute(&queue.sql).await).is_some() {
+            queue.bell.notify_waiters();
+            skip_failed(notice.id, orders.bank_account_told(notice.id).await);
+        }
     }
     Ok(())
 }

@@ -5,11 +5,11 @@
 
 use std::time::Duration;
 
-use outage::Outage;
 use serde::Deserialize;
 use storefront_service::{
     Readiness,
     events::{Event, EventStream, ReadError},
+    jobs::Job,
 };
 use time::OffsetDateTime;
 
@@ -87,13 +87,12 @@ enum EventError {
 
 impl Events {
     /// Never returns.
-    pub(crate) async fn follow(mut self) {
-        let mut outage = Outage::of("events", "messages about new orders are late");
+    pub(crate) async fn follow(&mut self, job: Job) {
         loop {
             let done = self.step().await;
             let problem = done.as_ref().err().map(ToString::to_string);
-            if outage.note(done).is_none() {
-                tokio::time::sleep(PAUSE).await;
+            if job.note(done).is_none() {
+                job.pause(PAUSE).await;
             }
             self.readiness.report_problem("events", problem);
         }

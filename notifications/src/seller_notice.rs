@@ -6,7 +6,10 @@ use std::time::Duration;
 use catalog_api::{CatalogClient, SellerNotice};
 use notifications_api::Recipient;
 use sqlx::types::Json;
-use storefront_service::background_context;
+use storefront_service::{
+    background_context,
+    jobs::{Job, skip_failed},
+};
 
 use crate::{queue::Queue, recipient::Target};
 
@@ -16,18 +19,9 @@ pub(crate) const SELLER_NOTICE: &str = "seller-notice";
 /// Pause between two questions to the catalog. The dashboard shows a decision at once.
 const LOOK: Duration = Duration::from_secs(10);
 
-/// Never returns, unless the service has no address of a catalog.
-pub(crate) async fn watch_sellers(queue: &Queue, catalogs: &[String]) {
-    if catalogs.is_empty() {
-        return;
-    }
-    let catalog = CatalogClient::new(catalogs);
-    loop {
-        if let Err(error) = add_new(queue, &catalog).await {
-            tracing::debug!(%error, "sellers get their messages later");
-        }
-        tokio::time::sleep(LOOK).await;
-    }
+/// Never returns.
+pub(crate) async fn watch_sellers((queue, catalog): (Queue, CatalogClient), job: Job) {
+    job.every(LOOK, || add_new(&queue, &catalog)).await;
 }
 
 /// All instances ask for the same decisions, and the id of each makes it one message.
@@ -47,8 +41,8 @@ async fn add_new(queue: &Queue, catalog: &CatalogClient) -> anyhow::Result<()> {
             .bind(&notice.language)
             .bind(Json(&notice))
             .execute(&queue.sql)
-            .await?;
-        if added.rows_affected() > 0 {
+            .await;
+        if skip_failed(notice.decision.id, added).is_some_and(|added| added.rows_affected() > 0) {
             queue.bell.notify_waiters();
         }
     }

@@ -2,13 +2,17 @@
 
 use std::{sync::Arc, time::Duration};
 
-use anyhow::{Context, bail};
-use outage::Outage;
+use anyhow::Context;
+use catalog_api::CatalogClient;
 use storefront_service::{
-    Listeners, PortAccess, Readiness, database::until_prepared, events::EventStream,
+    Listeners, PortAccess, Readiness,
+    database::until_prepared,
+    events::EventStream,
+    jobs::{Job, Jobs},
 };
 use storefront_token::Verifier;
-use tokio_util::{sync::CancellationToken, task::AbortOnDropHandle};
+use tokio::sync::Mutex;
+use tokio_util::sync::CancellationToken;
 
 use crate::{
     alert::watch_stock,
@@ -99,19 +103,9 @@ pub async fn serve(
         )),
         None => http::router(api),
     };
-    let work = AbortOnDropHandle::new(tokio::spawn(work(
-        delivery,
-        events,
-        webhooks,
-        args.catalog.clone(),
-        readiness.clone(),
-    )));
+    let _jobs = start_jobs(&delivery, events, &webhooks, &args.catalog, &readiness);
     let access = PortAccess::of_services();
-    tokio::select! {
-        served = storefront_service::serve(access, listeners, app, readiness, shutdown) => served,
-        // It ends only with a defect. Whoever supervises this process starts it again.
-        ended = work => bail!("the delivery of messages ended: {ended:?}"),
-    }
+    storefront_service::serve(access, listeners, app, readiness, shutdown).await
 }
 
 fn providers(args: &ServeArgs, push: Arc<PushServices>) -> anyhow::Result<Providers> {
@@ -133,24 +127,57 @@ fn providers(args: &ServeArgs, push: Arc<PushServices>) -> anyhow::Result<Provid
     Ok(Providers { mail, sms, push })
 }
 
-/// Never returns.
-async fn work(
-    delivery: Arc<Delivery>,
+fn start_jobs(
+    delivery: &Arc<Delivery>,
     events: Events,
-    webhooks: Webhooks,
-    catalogs: Vec<String>,
-    readiness: Readiness,
-) {
-    until_prepared(&readiness, || prepare(&delivery)).await;
-    tokio::join!(
-        events.follow(),
-        webhooks.work(),
-        tidy(&delivery.queue),
-        watch_stock(&delivery.queue, &delivery.orders),
-        watch_sellers(&delivery.queue, &catalogs),
-        watch_bank_accounts(&delivery.queue, &delivery.orders),
-        run_workers(&delivery)
+    webhooks: &Webhooks,
+    catalogs: &[String],
+    readiness: &Readiness,
+) -> Jobs {
+    let mut jobs = Jobs::new(readiness);
+    let readiness = readiness.clone();
+    let prepared = delivery.clone();
+    jobs.wait_for(async move { until_prepared(&readiness, || prepare(&prepared)).await });
+    jobs.start(
+        "events",
+        "messages about new orders are late",
+        &Arc::new(Mutex::new(events)),
+        |events, job| async move { events.lock().await.follow(job).await },
     );
+    jobs.start(
+        "messages",
+        "cannot read messages; they are late",
+        delivery,
+        |delivery, job| async move { run_workers(&delivery, job).await },
+    );
+    jobs.start(
+        "webhooks",
+        "cannot read the events for webhooks; they are late",
+        webhooks,
+        Webhooks::work,
+    );
+    jobs.start(
+        "tidy",
+        "cannot count the waiting messages",
+        &delivery.queue,
+        tidy,
+    );
+    jobs.start(
+        "stock_alerts",
+        "shoppers hear later that a product is back in stock",
+        delivery,
+        |delivery, job| async move { watch_stock(&delivery.queue, &delivery.orders, job).await },
+    );
+    jobs.start("bank-accounts", "sellers hear of a new IBAN later", delivery, |delivery, job| async move { watch_bank_accounts(&delivery.queue, &delivery.orders, job).await });
+    if !catalogs.is_empty() {
+        jobs.start(
+            "seller-notices",
+            "sellers get their messages later",
+            &(delivery.queue.clone(), CatalogClient::new(catalogs)),
+            watch_sellers,
+        );
+    }
+    jobs
 }
 
 async fn prepare(delivery: &Delivery) -> anyhow::Result<()> {
@@ -159,10 +186,6 @@ async fn prepare(delivery: &Delivery) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn tidy(queue: &Queue) {
-    let mut outage = Outage::of("tidy", "cannot count the waiting messages");
-    loop {
-        outage.note(queue.tidy().await);
-        tokio::time::sleep(TIDY).await;
-    }
+async fn tidy(queue: Queue, job: Job) {
+    job.every(TIDY, || queue.tidy()).await;
 }

@@ -10,9 +10,9 @@ use base64::{Engine, engine::general_purpose::STANDARD};
 use bytes::Bytes;
 use futures_util::future::join_all;
 use http::Request;
-use outage::Outage;
 use ring::hmac;
 use sqlx::PgPool;
+use storefront_service::jobs::{Job, skip_failed};
 use storefront_tls::{PublicClient, TlsError};
 use time::OffsetDateTime;
 use tokio::time::{Instant, sleep};
@@ -55,26 +55,22 @@ impl Webhooks {
     }
 
     /// Never returns. Each webhook has its own task, so a slow receiver delays no other one.
-    pub(crate) async fn work(&self) {
+    pub(crate) async fn work(self, job: Job) {
         let mut tasks = HashMap::new();
-        let mut outage = Outage::of(
-            "webhooks",
-            "cannot read the events for webhooks; they are late",
-        );
         loop {
             tasks.retain(|_, task: &mut AbortOnDropHandle<()>| !task.is_finished());
-            let due = outage.note(store::due(&self.sql).await);
+            let due = job.note(store::due(&self.sql).await);
             for id in due.unwrap_or_default() {
                 tasks.entry(id).or_insert_with(|| {
                     AbortOnDropHandle::new(tokio::spawn(self.clone().deliver_due(id)))
                 });
             }
-            sleep(POLL).await;
+            job.pause(POLL).await;
         }
     }
 
     async fn deliver_due(self, webhook: Uuid) {
-        while let Ok(batch) = store::claim(&self.sql, webhook).await
+        while let Some(batch) = skip_failed(webhook, store::claim(&self.sql, webhook).await)
             && !batch.is_empty()
         {
             let answers = join_all(batch.iter().map(|event| self.deliver(event))).await;

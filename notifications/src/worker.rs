@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use futures_util::{StreamExt, future::join_all, stream::FuturesUnordered};
-use outage::Outage;
+use storefront_service::jobs::Job;
 use tokio::{
     sync::mpsc,
-    time::{Instant, sleep, timeout, timeout_at},
+    time::{Instant, timeout_at},
 };
 
 use crate::{
@@ -55,22 +55,21 @@ fn pause_after(attempts: i32) -> Duration {
 }
 
 /// Never returns.
-pub(crate) async fn run_workers(delivery: &Delivery) {
-    join_all(WORKERS.map(|(lane, batch)| work(delivery, lane, batch))).await;
+pub(crate) async fn run_workers(delivery: &Delivery, job: Job) {
+    join_all(WORKERS.map(|(lane, batch)| work(delivery, lane, batch, &job))).await;
 }
 
-async fn work(delivery: &Delivery, lane: Lane, batch: u32) {
-    let mut outage = Outage::of("messages", "cannot read messages; they are late");
+async fn work(delivery: &Delivery, lane: Lane, batch: u32, job: &Job) {
     loop {
         let mut woken = std::pin::pin!(delivery.queue.bell.notified());
         // A message that arrives after the next query wakes this worker too.
         woken.as_mut().enable();
-        match outage.note(delivery.queue.claim(lane, batch, delivery.lease).await) {
+        match job.note(delivery.queue.claim(lane, batch, delivery.lease).await) {
             Some(messages) if messages.is_empty() => {
-                let _ = timeout(POLL, woken).await;
+                job.pause_until(POLL, woken).await;
             }
             Some(messages) => deliver_all(delivery, messages).await,
-            None => sleep(DATABASE_PAUSE).await,
+            None => job.pause(DATABASE_PAUSE).await,
         }
     }
 }

@@ -10,7 +10,10 @@ use accounts_api::{EndedSessions, REGION_HEADER, paths};
 use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use orders_api::SESSION_TOKEN_HEADER;
-use storefront_service::background_context;
+use storefront_service::{
+    background_context,
+    jobs::{Job, Progress},
+};
 use storefront_types::{CallContext, Problem, Region};
 use uuid::Uuid;
 
@@ -163,13 +166,15 @@ impl Accounts {
     }
 
     /// Follows the list of ended sessions. Never ends.
-    pub(crate) async fn follow(&self) {
-        loop {
-            let is_complete = self.read_ended().await.unwrap_or(true);
-            if is_complete {
-                tokio::time::sleep(FOLLOW_EVERY).await;
-            }
-        }
+    pub(crate) async fn follow(&self, job: Job) {
+        let pass = || async {
+            let is_complete = self
+                .read_ended()
+                .await
+                .ok_or("no instance of `accounts` lists the ended sessions");
+            is_complete.map(|is_complete| Progress::more_if(!is_complete))
+        };
+        job.every(FOLLOW_EVERY, pass).await;
     }
 
     /// Returns whether the list had no new entry. `None` if `accounts` does not answer.

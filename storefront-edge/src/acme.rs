@@ -28,7 +28,7 @@ use instant_acme::{
 };
 use p256::{SecretKey, pkcs8::EncodePrivateKey};
 use sha2::{Digest, Sha256};
-use storefront_service::shared_listener;
+use storefront_service::{jobs::Job, shared_listener};
 use storefront_tls::{Connector, HttpClient, PublicTls};
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer, pem::PemObject};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
@@ -171,11 +171,12 @@ impl Acme {
 
     /// Renews the certificate whenever it is due. Never ends. The server loads the new file by
     /// itself.
-    pub(crate) async fn renew(self: Arc<Self>) {
+    pub(crate) async fn renew(self: Arc<Self>, job: Job) {
         loop {
             let pause = self.time_to_renewal();
             if !pause.is_zero() {
-                tokio::time::sleep(pause.min(CHECK_INTERVAL)).await;
+                job.succeeded();
+                job.pause(pause.min(CHECK_INTERVAL)).await;
                 continue;
             }
             let ordered = tokio::time::timeout(ORDER_TIMEOUT, self.order()).await;
@@ -186,11 +187,8 @@ impl Acme {
                     tracing::info!(domains = ?self.args.acme_domains, "got a new certificate")
                 }
                 Err(error) => {
-                    tracing::error!(
-                        error = format!("{error:#}"),
-                        "cannot get a certificate; check that port 80 of the domains is public, and restart this edge, or wait an hour"
-                    );
-                    tokio::time::sleep(RETRY_PAUSE).await;
+                    job.failed(error);
+                    job.pause(RETRY_PAUSE).await;
                 }
             }
         }

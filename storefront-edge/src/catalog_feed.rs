@@ -9,7 +9,7 @@ use std::{
 use catalog_api::{CatalogChange, CatalogClient, ClientError};
 use futures_util::{Stream, StreamExt};
 use http_cache::Purge;
-use storefront_service::{Readiness, background_context};
+use storefront_service::{Readiness, background_context, jobs::Job};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use crate::pages::Shop;
@@ -42,7 +42,7 @@ struct Source {
 }
 
 /// Never returns.
-pub(crate) async fn follow(shop: Shop, readiness: Readiness) {
+pub(crate) async fn follow((shop, readiness): (Shop, Readiness), job: Job) {
     let addresses = shop.catalog.servers.addresses();
     let source = |address: &String| Source {
         client: CatalogClient::new(std::slice::from_ref(address)),
@@ -52,7 +52,7 @@ pub(crate) async fn follow(shop: Shop, readiness: Readiness) {
     let mut position: Position = None;
     let mut current = 0;
     let mut next_return = Instant::now();
-    loop {
+    'connect: loop {
         // Start with the current catalog. If only the connection broke, the edge continues after
         // its last purge, and nothing becomes stale.
         let others = (0..sources.len()).filter(|nth| *nth != current);
@@ -67,12 +67,14 @@ pub(crate) async fn follow(shop: Shop, readiness: Readiness) {
             }
             current = nth;
             tokio::select! {
-                () = apply_all(&shop, &mut position, feed) => tracing::info!(catalog = addresses[nth], "the catalog's feed ended"),
+                () = apply_all(&shop, &mut position, feed, &job) => tracing::info!(catalog = addresses[nth], "the catalog's feed ended"),
                 nearer = nearer_catalog(&sources[..nth], &mut next_return) => current = nearer,
             }
-            break;
+            sleep(RETRY).await;
+            continue 'connect;
         }
-        sleep(RETRY).await;
+        job.failed("no catalog sends its changes");
+        job.pause(RETRY).await;
     }
 }
 
@@ -99,10 +101,11 @@ impl Source {
 }
 
 /// Returns when the feed ends or is silent.
-async fn apply_all(shop: &Shop, position: &mut Position, mut feed: Feed) {
+async fn apply_all(shop: &Shop, position: &mut Position, mut feed: Feed, job: &Job) {
     while let Ok(Some(Ok(change))) = timeout(MAX_SILENCE, feed.next()).await {
         apply(shop, position, change);
         shop.catalog.servers.followed();
+        job.succeeded();
     }
 }
 

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use http::{HeaderValue, Request, Response, header};
 use http_cache::{Cache, CacheConfig, Lookup, OwnResponse, ResponseBody};
 use storefront_service::{
-    DRAIN_LIMIT, Listeners, Readiness, install_metrics, serve_with_admin_routes,
+    DRAIN_LIMIT, Listeners, Readiness, install_metrics, jobs::Jobs, serve_with_admin_routes,
 };
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
@@ -85,8 +85,15 @@ pub(crate) async fn run(
         vec![origin.address.clone()],
     );
     let cache = Cache::new(cache_config, servers, purge::second_tier(config)?);
-    let (admin, following) = purge::start(config, &cache)?;
-    let reporting = tokio::spawn(cache.clone().report_metrics());
+    let readiness = Readiness::new(&[]);
+    let mut jobs = Jobs::new(&readiness);
+    let admin = purge::start(config, &cache, &mut jobs)?;
+    jobs.start(
+        "cache-metrics",
+        "the metrics of the cache are old",
+        &cache,
+        |cache, _| cache.report_metrics(),
+    );
     tracing::info!(http = %listeners.http_addr()?, origin = origin.address, "listening");
     let admission = AdmissionControl::new(&config.region, &config.protect);
     // Each server thread calls this within its runtime.
@@ -100,20 +107,15 @@ pub(crate) async fn run(
         }
     };
     let server = server::serve(settings, listeners.http, make, shutdown.clone());
-    let served = serve_with_admin_routes(
+    serve_with_admin_routes(
         admin,
         DRAIN_LIMIT,
         listeners.admin,
-        Readiness::new(&[]),
+        readiness,
         shutdown,
         server,
     )
-    .await;
-    following
-        .iter()
-        .chain([&reporting])
-        .for_each(tokio::task::JoinHandle::abort);
-    served
+    .await
 }
 
 struct Proxy {

@@ -13,11 +13,10 @@ use http::Uri;
 use http_cache::{Cache, FOLLOW_TIMEOUT, Purge, PurgeLog, SecondTier, url_tag};
 use serde::{Deserialize, Serialize};
 use storefront_service::{
-    ProblemResponse, Staff, StaffGuard, StrictJson, connect_redis, require_permission,
+    ProblemResponse, Staff, StaffGuard, StrictJson, connect_redis, jobs::Jobs, require_permission,
 };
 use storefront_token::{Permission, Verifier};
 use storefront_types::{Problem, ProblemType, Region};
-use tokio::task::JoinHandle;
 
 use crate::config::{Config, ProfileName};
 
@@ -79,7 +78,8 @@ pub(crate) fn second_tier(config: &Config) -> anyhow::Result<Option<SecondTier>>
 pub(crate) fn start(
     config: &Config,
     cache: &Arc<Cache>,
-) -> anyhow::Result<(Router, Option<JoinHandle<()>>)> {
+    jobs: &mut Jobs,
+) -> anyhow::Result<Router> {
     let name = cache_name(config);
     let own = config.protect.redis.as_ref();
     let mut regions: BTreeMap<_, _> = config
@@ -98,10 +98,15 @@ pub(crate) fn start(
         .into_iter()
         .map(connect)
         .collect::<anyhow::Result<_>>()?;
-    let following = own.map(|url| {
+    if let Some(url) = own {
         let log = PurgeLog::new(&name, connect_redis(url, FOLLOW_TIMEOUT)?);
-        anyhow::Ok(tokio::spawn(log.follow(cache.clone())))
-    });
+        jobs.start(
+            "purges",
+            "purges of other edges do not reach this one",
+            &(log, cache.clone()),
+            |(log, cache), _| log.follow(cache),
+        );
+    }
     let admin = Admin {
         cache: cache.clone(),
         logs,
@@ -112,7 +117,7 @@ pub(crate) fn start(
         .as_deref()
         .map(Verifier::open)
         .transpose()?;
-    Ok((router(admin, verifier), following.transpose()?))
+    Ok(router(admin, verifier))
 }
 
 fn router(admin: Admin, verifier: Option<Verifier>) -> Router {

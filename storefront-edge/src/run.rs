@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use http::uri::Scheme;
 use http_cache::{Cache, CacheConfig, Profile};
-use storefront_service::{Listeners, Readiness, serve_with_admin_routes};
+use storefront_service::{Listeners, Readiness, jobs::Jobs, serve_with_admin_routes};
 use storefront_token::Verifier;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
@@ -148,23 +148,56 @@ pub async fn run(
     let readiness = Readiness::new(&["catalog"]);
     let admission = AdmissionControl::new(&config.region, &config.protect)
         .of_shop(shop.sessions.clone(), shop.assistants.clone());
-    let mut background = vec![
-        tokio::spawn(catalog_feed::follow(shop.clone(), readiness.clone())),
-        tokio::spawn(pages::follow(shop.clone())),
-        tokio::spawn(stock::follow(
+    let mut jobs = Jobs::new(&readiness);
+    jobs.start(
+        "catalog-feed",
+        "cached pages may be stale",
+        &(shop.clone(), readiness.clone()),
+        catalog_feed::follow,
+    );
+    jobs.start(
+        "shop-profile",
+        "pages use the last known name and look of the shop",
+        &shop,
+        pages::follow,
+    );
+    jobs.start(
+        "stock",
+        "pages show the last known stock",
+        &(
             stock.clone(),
             config.region.clone(),
             config.inventory.clone(),
             tls,
-        )),
-        tokio::spawn(stock.clone().publish_changes()),
-        tokio::spawn(cache.clone().report_metrics()),
-    ];
+        ),
+        |(stock, region, nodes, tls), job| stock::follow(stock, region, nodes, tls, job),
+    );
+    jobs.start(
+        "stock-streams",
+        "open pages do not update their stock",
+        &stock,
+        |stock, _| stock.publish_changes(),
+    );
+    jobs.start(
+        "cache-metrics",
+        "the metrics of the cache are old",
+        &cache,
+        |cache, _| cache.report_metrics(),
+    );
     if !config.accounts.is_empty() {
-        background.push(tokio::spawn(async move { accounts.follow().await }));
+        jobs.start(
+            "ended-sessions",
+            "sessions that ended elsewhere stay valid here",
+            &accounts,
+            |accounts, job| async move { accounts.follow(job).await },
+        );
     }
+    let mut background = Vec::new();
     if let Some(acme) = acme {
-        background.push(tokio::spawn(acme.clone().renew()));
+        let consequence = "cannot get a certificate; check that port 80 of the domains is public, and restart this edge, or wait an hour";
+        jobs.start("certificate", consequence, &acme, |acme, job| {
+            acme.renew(job)
+        });
         let plaintext = acme.serve_plaintext(settings.clients.clone(), shutdown.clone())?;
         background.push(tokio::spawn(async move {
             if let Err(error) = plaintext.await {
@@ -172,10 +205,23 @@ pub async fn run(
             }
         }));
     }
-    let (admin, following) = purge::start(&config, &cache)?;
-    background.extend(following);
+    let admin = purge::start(&config, &cache, &mut jobs)?;
     let is_drained = CancellationToken::new();
-    let mut reporter = tokio::spawn(visit_report::run(shop.services.clone(), is_drained.clone()));
+    let has_reported = CancellationToken::new();
+    jobs.start(
+        "visits",
+        "visits are counted later",
+        &(
+            shop.services.clone(),
+            is_drained.clone(),
+            has_reported.clone(),
+        ),
+        |(shop, is_drained, has_reported), job| async move {
+            visit_report::run(shop, is_drained, job).await;
+            has_reported.cancel();
+            std::future::pending().await
+        },
+    );
     let front = Front::new(shop, admission.clone());
     // Each server thread calls this within its runtime.
     let make = move || {
@@ -204,10 +250,7 @@ pub async fn run(
     )
     .await;
     is_drained.cancel();
-    let reported = tokio::time::timeout(LAST_REPORT, &mut reporter).await;
-    if reported.is_err() {
-        reporter.abort();
-    }
+    let _ = tokio::time::timeout(LAST_REPORT, has_reported.cancelled()).await;
     background.iter().for_each(tokio::task::JoinHandle::abort);
     served
 }

@@ -7,7 +7,7 @@ use http::{HeaderMap, Method};
 use orders_api::{
     MAX_REPORTED_QUARTERS, QUARTER_SECONDS, VisitCounts, VisitReport, VisitsOfQuarter, paths,
 };
-use storefront_service::background_context;
+use storefront_service::{background_context, jobs::Job};
 use time::OffsetDateTime;
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
@@ -48,7 +48,7 @@ struct Reporter {
 }
 
 /// Reports until the edge has answered its last request, and then once more.
-pub(crate) async fn run(shop: Arc<Storefront>, is_drained: CancellationToken) {
+pub(crate) async fn run(shop: Arc<Storefront>, is_drained: CancellationToken, job: Job) {
     let mut reporter = Reporter {
         shop,
         run: Uuid::new_v4().as_u64_pair().0.cast_signed(),
@@ -57,15 +57,15 @@ pub(crate) async fn run(shop: Arc<Storefront>, is_drained: CancellationToken) {
     let repeat = async {
         loop {
             for _ in 0..TICKS_PER_REPORT {
-                tokio::time::sleep(TICK).await;
+                job.pause(TICK).await;
                 reporter.gather();
             }
-            reporter.report().await;
+            job.note(reporter.report().await);
         }
     };
     is_drained.run_until_cancelled(repeat).await;
     reporter.gather();
-    reporter.report().await;
+    job.note(reporter.report().await);
 }
 
 impl Reporter {
@@ -83,7 +83,7 @@ impl Reporter {
         }
     }
 
-    async fn report(&mut self) {
+    async fn report(&mut self) -> Result<(), &'static str> {
         let changed = self.quarters.iter();
         let changed = changed.filter(|(_, quarter)| quarter.counts != quarter.reported);
         let changed = changed.map(|(start, quarter)| VisitsOfQuarter {
@@ -94,12 +94,13 @@ impl Reporter {
             run: self.run,
             quarters: changed.take(MAX_REPORTED_QUARTERS).collect(),
         };
-        if report.quarters.is_empty() || !self.send(&report).await {
-            return;
+        if !report.quarters.is_empty() && !self.send(&report).await {
+            return Err("no instance of `orders` stores the visits");
         }
         for sent in report.quarters {
             self.quarters.entry(sent.start).or_default().reported = sent.counts;
         }
+        Ok(())
     }
 
     /// Returns whether an instance has stored the report. It takes no place of a shopper's request.

@@ -12,13 +12,12 @@ use anyhow::Context;
 use axum::{body::Bytes, extract::State};
 use catalog_api::paths::admin as paths;
 use http::{HeaderMap, StatusCode};
-use outage::Outage;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use sqlx::{FromRow, PgPool, types::Json};
 use storefront_service::{
-    ProblemResponse, Staff, StrictJson, StrictQuery, audit, expected_version, invalid, private,
-    with_etag,
+    ProblemResponse, Staff, StrictJson, StrictQuery, audit, expected_version, invalid, jobs::Job,
+    private, with_etag,
 };
 use storefront_token::{Permission, Scope};
 use storefront_types::{Currency, MAX_PAGE_LIMIT, Problem, ProblemType, ProductId, Sku};
@@ -305,14 +304,8 @@ pub(super) async fn apply(
 
 /// Works on imports while this catalog writes the search index. After a crash, another catalog
 /// continues. Never returns.
-pub(crate) async fn run_imports(pool: PgPool, index: Arc<CurrentIndex>) {
-    let mut outage = Outage::of("imports", "an import of products is tried again");
-    loop {
-        sleep(PAUSE).await;
-        if index.is_writer() {
-            outage.note(work(&pool).await);
-        }
-    }
+pub(crate) async fn run_imports((pool, index): (PgPool, Arc<CurrentIndex>), job: Job) {
+    job.every(PAUSE, || index.if_writer(work(&pool))).await;
 }
 
 /// A file that waits for its preview, or for its import.

@@ -7,13 +7,14 @@ use bytes::Bytes;
 use catalog_api::Image;
 use futures_util::{StreamExt, stream};
 use http::{Request, header};
-use outage::Outage;
 use serde_json::json;
 use sqlx::{PgConnection, PgPool};
-use storefront_service::audit;
+use storefront_service::{
+    audit,
+    jobs::{Job, Progress},
+};
 use storefront_tls::{PublicClient, TlsError};
 use storefront_types::ProductId;
-use tokio::time::sleep;
 use url::Url;
 use uuid::Uuid;
 
@@ -77,14 +78,14 @@ impl Copier {
     }
 
     /// Never returns.
-    pub(crate) async fn run(self, index: Arc<CurrentIndex>) {
-        let mut outage = Outage::of("pictures", "pictures of other shops are copied later");
-        loop {
-            let has_more = index.is_writer() && outage.note(self.copy_next().await) == Some(true);
-            if !has_more {
-                sleep(PAUSE).await;
-            }
-        }
+    pub(crate) async fn run((copier, index): (Self, Arc<CurrentIndex>), job: Job) {
+        let pass = || async {
+            index
+                .if_writer(copier.copy_next())
+                .await
+                .map(Progress::more_if)
+        };
+        job.every(PAUSE, pass).await;
     }
 
     /// Copies the pictures of one product. Returns false if nothing is due.

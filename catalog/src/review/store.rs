@@ -2,12 +2,16 @@
 
 use std::time::Duration;
 
+use anyhow::Context;
 use catalog_api::{
     AdminReview, OwnReview, Rating, RatingFacet, ReviewFields, ReviewPage, ReviewState,
 };
 use orders_api::{PurchaseAnswer, PurchaseRequest, paths};
 use sqlx::{PgConnection, PgPool, Row, postgres::PgRow, types::Json};
-use storefront_service::background_context;
+use storefront_service::{
+    background_context,
+    jobs::{Job, skip_failed},
+};
 use storefront_tls::Peers;
 use storefront_types::{Page, ProductId, ShopperId, Sku};
 use uuid::Uuid;
@@ -335,41 +339,43 @@ pub(super) async fn has_bought(orders: &Peers, shopper: ShopperId, skus: &[Sku])
 }
 
 /// Asks again about reviews that were written while `orders` did not answer. Never returns.
-pub(crate) async fn verify_purchases(sql: PgPool, orders: Peers) {
-    loop {
-        tokio::time::sleep(VERIFY_EVERY).await;
-        if let Err(error) = verify(&sql, &orders).await {
-            tracing::debug!(%error, "some purchases of reviewers are verified later");
-        }
-    }
+pub(crate) async fn verify_purchases((sql, orders): (PgPool, Peers), job: Job) {
+    job.every(VERIFY_EVERY, || verify(&sql, &orders)).await;
 }
 
 async fn verify(sql: &PgPool, orders: &Peers) -> Result<(), sqlx::Error> {
     let waiting = "select review.id, product_id, shopper_id, jsonb_path_query_array(content, '$.variants[*].sku') as skus
          from review join product on product.id = product_id where is_verified is null limit 100";
     for row in sqlx::query(waiting).fetch_all(sql).await? {
-        let Json(skus): Json<Vec<Sku>> = row.try_get("skus")?;
-        let Some(has_bought) =
-            has_bought(orders, ShopperId::new(row.try_get("shopper_id")?), &skus).await
-        else {
-            continue;
-        };
-        let mut sql = sql.begin().await?;
-        let update =
+        let id: Uuid = row.try_get("id")?;
+        skip_failed(id, verify_one(sql, orders, &row).await);
+    }
+    Ok(())
+}
+
+async fn verify_one(
+    sql: &PgPool,
+    orders: &Peers,
+    row: &sqlx::postgres::PgRow,
+) -> anyhow::Result<()> {
+    let Json(skus): Json<Vec<Sku>> = row.try_get("skus")?;
+    let has_bought = has_bought(orders, ShopperId::new(row.try_get("shopper_id")?), &skus);
+    let has_bought = has_bought.await.context("`orders` does not answer")?;
+    let mut sql = sql.begin().await?;
+    let update =
             "update review set is_verified = $2, state = case when state = 'pending' and not needs_staff then $3 else state end
              where id = $1 and is_verified is null";
-        let update = sqlx::query(update)
-            .bind(row.try_get::<Uuid, _>("id")?)
-            .bind(has_bought);
-        update
-            .bind(first_state(Some(has_bought)).as_str())
-            .execute(&mut *sql)
-            .await?;
-        let product = ProductId::new(row.try_get("product_id")?);
-        // A published review also shows that its author bought the product.
-        count_stars(&mut sql, product, has_bought).await?;
-        sql.commit().await?;
-    }
+    let update = sqlx::query(update)
+        .bind(row.try_get::<Uuid, _>("id")?)
+        .bind(has_bought);
+    update
+        .bind(first_state(Some(has_bought)).as_str())
+        .execute(&mut *sql)
+        .await?;
+    let product = ProductId::new(row.try_get("product_id")?);
+    // A published review also shows that its author bought the product.
+    count_stars(&mut sql, product, has_bought).await?;
+    sql.commit().await?;
     Ok(())
 }
 

@@ -18,7 +18,7 @@ use include_dir::{Dir, include_dir};
 use minijinja::{Environment, Error, ErrorKind, Value, context, value::Serde};
 use orders_api::PriceRules;
 use serde::Serialize;
-use storefront_service::background_context;
+use storefront_service::{background_context, jobs::Job};
 use texts::zone::Zone;
 use tokio::sync::Notify;
 
@@ -266,8 +266,11 @@ impl Brand {
 /// Pause after an error. A catalog that has just started does not know the shop yet.
 const RETRY: Duration = Duration::from_secs(1);
 
+/// Longest time between two reads. A purge of the catalog causes one at once.
+const REFRESH: Duration = Duration::from_secs(3_600);
+
 /// Keeps the merchant's choices current. Never ends.
-pub(crate) async fn follow(shop: Shop) {
+pub(crate) async fn follow(shop: Shop, job: Job) {
     let site = &shop.pages.site;
     loop {
         let profile = read_from_catalog(&shop, paths::SHOP).await;
@@ -277,9 +280,13 @@ pub(crate) async fn follow(shop: Shop) {
                 // A catalog of an older version has no rules.
                 let rules = rules.and_then(|rules| serde_json::from_slice(&rules).ok());
                 site.put(profile, rules.unwrap_or_default());
-                site.outdated.notified().await;
+                job.succeeded();
+                job.pause_until(REFRESH, site.outdated.notified()).await;
             }
-            _ => tokio::time::sleep(RETRY).await,
+            _ => {
+                job.failed("no catalog describes the shop");
+                job.pause(RETRY).await;
+            }
         }
     }
 }

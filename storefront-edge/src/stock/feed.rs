@@ -12,7 +12,7 @@ use std::{
 
 use futures_util::StreamExt;
 use inventory_api::{ClientError, InventoryClient, StockChange};
-use storefront_service::background_context;
+use storefront_service::{background_context, jobs::Job};
 use storefront_tls::Tls;
 use storefront_types::Region;
 use time::OffsetDateTime;
@@ -74,23 +74,26 @@ pub(crate) async fn follow(
     region: Region,
     inventory: Vec<RegionAddress>,
     tls: Option<Tls>,
+    job: Job,
 ) {
     follow_nodes(
         stock,
         nodes(&region, &inventory, tls.as_ref()),
         NEAR_INTERVAL,
+        job,
     )
     .await;
 }
 
-async fn follow_nodes(stock: Arc<LiveStock>, nodes: Vec<Node>, near_interval: Duration) {
+async fn follow_nodes(stock: Arc<LiveStock>, nodes: Vec<Node>, near_interval: Duration, job: Job) {
     let mut position = Position::default();
     // The edge tries a lost node five times a second. The log needs the first failure.
     let mut was_unavailable = vec![false; nodes.len()];
     loop {
         for (nth, node) in nodes.iter().enumerate() {
             let ended =
-                match follow_node(&stock, (node, &nodes), &mut position, near_interval).await {
+                match follow_node(&stock, (node, &nodes), &mut position, near_interval, &job).await
+                {
                     Ok(never) => match never {},
                     Err(ended) => ended,
                 };
@@ -112,7 +115,8 @@ async fn follow_nodes(stock: Arc<LiveStock>, nodes: Vec<Node>, near_interval: Du
                 | Ended::Closed
                 | Ended::Standstill
                 | Ended::Replaced => {
-                    tokio::time::sleep(RETRY).await;
+                    job.failed(&ended);
+                    job.pause(RETRY).await;
                 }
             }
         }
@@ -184,6 +188,7 @@ async fn follow_node(
     (node, nodes): (&Node, &[Node]),
     position: &mut Position,
     near_interval: Duration,
+    job: &Job,
 ) -> Result<std::convert::Infallible, Ended> {
     let cluster = node.cluster().await?;
     position.set_cluster(&cluster);
@@ -230,6 +235,7 @@ async fn follow_node(
                 if let Some(as_of) = as_of {
                     stock.freshness.confirm(as_of, Instant::now());
                     progress.check(as_of)?;
+                    job.succeeded();
                 }
                 position.advance(token);
             }

@@ -10,6 +10,7 @@ use axum::{
 };
 use http::StatusCode;
 use serde_json::json;
+use storefront_service::{Readiness, jobs::Jobs};
 use tokio_util::sync::CancellationToken;
 
 use super::*;
@@ -92,6 +93,7 @@ async fn the_edge_returns_to_a_near_node_only_when_it_works() {
         stock.clone(),
         nodes,
         Duration::from_millis(20),
+        Jobs::new(&Readiness::new(&[])).register("stock", "old stock"),
     ));
     eventually(|| far.followed.load(Ordering::SeqCst) == 1).await;
     let refused = near.refused.load(Ordering::SeqCst);
