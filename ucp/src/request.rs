@@ -214,9 +214,11 @@ fn personal(buyer: Buyer, methods: Vec<Method>) -> Result<Personal, Failure> {
     }
     let groups = method.groups.iter();
     let options = groups.filter_map(|group| group.selected_option_id.as_deref());
-    let methods = options.flat_map(|option| option.split(','));
+    let methods = options
+        .flat_map(|option| option.split(','))
+        .map(clean::line);
     let methods = methods.filter(|method| (1..=MAX_TEXT).contains(&method.len()));
-    let methods: Vec<String> = methods.map(str::to_owned).collect();
+    let methods: Vec<String> = methods.collect();
     at_most(MAX_CART_SELLERS + 1, methods.len(), "selected options")?;
     Ok(Personal {
         buyer,
@@ -252,5 +254,22 @@ impl Wish {
                 Kind::Checkout => personal(request.buyer, request.fulfillment.methods)?,
             },
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_selected_option_keeps_no_character_that_postgresql_refuses() {
+        let method = json!({"groups": [{"selected_option_id": "standard\0"}]});
+        let methods = vec![serde_json::from_value(method).unwrap()];
+        assert_eq!(
+            personal(Buyer::default(), methods).unwrap().methods,
+            ["standard"]
+        );
     }
 }
