@@ -7,7 +7,10 @@ use std::{
 
 use orders_api::{Assistants, StoredAssistants, paths};
 use sqlx::{Connection, types::Json};
-use storefront_service::audit::{self, VersionConflict};
+use storefront_service::{
+    audit::{self, VersionConflict},
+    jobs::Job,
+};
 use storefront_types::InvalidParam;
 use texts::clean;
 use url::Url;
@@ -121,13 +124,9 @@ impl AssistantStore {
     }
 
     /// Keeps [`Self::last`] current. Never ends.
-    pub(crate) async fn follow(self) {
-        loop {
-            if let Err(error) = self.read().await {
-                tracing::debug!(%error, "the settings for assistants stay as they are");
-            }
-            tokio::time::sleep(COPY_EVERY).await;
-        }
+    pub(crate) async fn follow(self, job: Job) {
+        job.every(COPY_EVERY, || async { self.read().await.map(drop) })
+            .await;
     }
 }
 

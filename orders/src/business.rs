@@ -11,7 +11,10 @@ use std::{
 use orders_api::{Business, StoredBusiness};
 use serde_json::Value;
 use sqlx::{Connection, Row, types::Json};
-use storefront_service::audit::{self, VersionConflict};
+use storefront_service::{
+    audit::{self, VersionConflict},
+    jobs::Job,
+};
 use storefront_types::InvalidParam;
 use texts::{clean, zone::Zone};
 
@@ -172,13 +175,9 @@ impl BusinessStore {
     }
 
     /// Keeps [`Self::known`] current. Never ends.
-    pub(crate) async fn follow(self) {
-        loop {
-            if let Err(error) = self.read().await {
-                tracing::debug!(%error, "the business is read later");
-            }
-            tokio::time::sleep(EVERY).await;
-        }
+    pub(crate) async fn follow(self, job: Job) {
+        job.every(EVERY, || async { self.read().await.map(drop) })
+            .await;
     }
 }
 

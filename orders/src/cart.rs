@@ -28,7 +28,8 @@ pub(crate) use line::tests;
 #[cfg(test)]
 pub(crate) use record::ids_to_check;
 pub(crate) use record::{
-    CartQuote, CartRecord, Decision, EnteredCard, Named, Registered, Shortage, WantedCurrency,
+    CartQuote, CartRecord, Decision, EnteredCard, Named, Registered, Shortage, ShownPrice,
+    WantedCurrency,
 };
 pub(crate) use store::{Carts, Owner};
 pub(crate) use table::delete_idle;

@@ -18,6 +18,7 @@ use sqlx::{ConnectOptions, migrate::MigrateError, postgres::PgConnectOptions};
 use storefront_service::{
     database::{CONNECT_LIMIT, Session},
     in_database_span,
+    jobs::Job,
 };
 
 pub(crate) use batcher::{Batched, Batcher, Timing};
@@ -107,21 +108,18 @@ async fn migrate_connecting_within(url: &str, limit: Duration) -> Result<(), Dat
 }
 
 /// Probes PostgreSQL once a second while it is down, so that no request has to. Never returns.
-pub(crate) async fn watch(sql: Connections) {
+pub(crate) async fn watch(sql: Connections, job: Job) {
     circuit_breaker(CircuitBreaker::use_background_probe);
-    loop {
-        tokio::time::sleep(PROBE_EVERY).await;
+    let probe = || async {
         metrics::gauge!("orders_database_connections_busy").set(sql.busy() as f64);
-        if is_unavailable()
-            && matches!(
-                tokio::time::timeout(DEADLINE, probe_commit(&sql)).await,
-                Ok(Ok(()))
-            )
-        {
+        if is_unavailable() {
+            tokio::time::timeout(DEADLINE, probe_commit(&sql)).await??;
             tracing::info!("PostgreSQL answers again");
             circuit_breaker(|breaker| breaker.answered(PROCESS_START.elapsed()));
         }
-    }
+        anyhow::Ok(())
+    };
+    job.every(PROBE_EVERY, probe).await;
 }
 
 /// Commits a small transaction, as recording an order does. This proves that the pool has a free
@@ -161,6 +159,36 @@ pub(crate) async fn within<T>(
         tracing::warn!("PostgreSQL does not answer; checkouts continue without it");
     }
     result
+}
+
+/// Runs a statement for a batch, and returns a result for each item. If PostgreSQL refuses the batch,
+/// its halves are tried alone, down to the items at fault. One of 256 costs 16 more statements.
+pub(crate) async fn bisecting<'a, T, R, F>(
+    batch: &'a [T],
+    statement: impl Fn(&'a [T]) -> F,
+) -> Batched<R>
+where
+    F: Future<Output = Result<Vec<R>, sqlx::Error>>,
+{
+    let mut results = Vec::with_capacity(batch.len());
+    let mut chunks = vec![batch];
+    while let Some(chunk) = chunks.pop().filter(|chunk| !chunk.is_empty()) {
+        match within(statement(chunk)).await {
+            Ok(done) => results.extend(done.into_iter().map(Ok)),
+            Err(error) if error.is_temporary() => {
+                // Only the first item learns the reason.
+                results.push(Err(error));
+                results.resize_with(batch.len(), || Err(DatabaseError::Unavailable));
+                break;
+            }
+            Err(error) if chunk.len() == 1 => results.push(Err(error)),
+            Err(_) => {
+                let (left, right) = chunk.split_at(chunk.len() / 2);
+                chunks.extend([right, left]);
+            }
+        }
+    }
+    results
 }
 
 /// Returns true from the first call that PostgreSQL did not answer until it answers again.

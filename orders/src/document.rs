@@ -20,7 +20,10 @@ use std::time::{Duration, Instant};
 use catalog_api::{CatalogClient, Good, GoodsRequest};
 use futures_util::{StreamExt, stream};
 use paper::{Paper, PaperError};
-use storefront_service::background_context;
+use storefront_service::{
+    background_context,
+    jobs::{Job, Progress, skip_failed},
+};
 use storefront_types::SellerId;
 use time::OffsetDateTime;
 
@@ -200,22 +203,16 @@ impl Documents {
     }
 
     /// Numbers the documents in the queue. Never ends.
-    pub(crate) async fn run(self) {
-        loop {
-            give_way().await;
-            match numbers::number_old(&self.sql, &self.seller().in_lines()).await {
-                Ok(1..) => continue,
-                Ok(_) => {}
-                // `issue_next` also numbers them, but more slowly.
-                Err(error) => tracing::debug!(%error, "old invoices get their numbers one by one"),
-            }
-            match self.issue_next().await {
-                Ok(1..) => continue,
-                Ok(0) => {}
-                Err(error) => tracing::debug!(%error, "invoices get their numbers later"),
-            }
-            tokio::time::sleep(EVERY).await;
-        }
+    pub(crate) async fn run(self, job: Job) {
+        job.every(EVERY, || self.pass()).await;
+    }
+
+    async fn pass(&self) -> Result<Progress, DatabaseError> {
+        give_way().await;
+        let old = numbers::number_old(&self.sql, &self.seller().in_lines()).await;
+        // After a failure, `issue_next` numbers them, but more slowly.
+        let old = skip_failed("old invoices", old).unwrap_or(0);
+        Ok(Progress::more_if(old > 0 || self.issue_next().await? > 0))
     }
 
     /// Returns the number of documents that are no longer in the queue.
@@ -227,12 +224,12 @@ impl Documents {
             self.business.read().await?;
         }
         let ready: Vec<_> = stream::iter(due)
-            .map(|due| self.prepare(due))
+            .map(|due| async move { self.or_postpone(due, self.prepare(due).await).await })
             .buffered(AT_ONCE)
             .collect()
             .await;
         let ready = ready.into_iter().collect::<Result<Vec<_>, _>>()?;
-        let ready: Vec<Ready> = ready.into_iter().flatten().collect();
+        let ready: Vec<Ready> = ready.into_iter().flatten().flatten().collect();
         if !ready.is_empty() {
             self.issue(&ready).await?;
         }
@@ -247,31 +244,33 @@ impl Documents {
             done => return done,
         }
         for one in ready {
-            match numbers::issue(&self.sql, std::slice::from_ref(one)).await {
-                Err(error) if !error.is_temporary() => {
-                    tracing::error!(%error, order = %one.due.order, "an order has no invoice, because PostgreSQL refuses it");
-                    numbers::postpone(&self.sql, one.due).await?;
-                }
-                done => done?,
-            }
+            let issued = numbers::issue(&self.sql, std::slice::from_ref(one)).await;
+            self.or_postpone(one.due, issued).await?;
         }
         Ok(())
     }
 
-    /// `None`: the document cannot get a number now.
-    async fn prepare(&self, due: Due) -> Result<Option<Ready>, DatabaseError> {
-        let order = match self.life.read(due.order).await {
-            Ok(Some(order)) => order,
-            Ok(None) => {
-                numbers::forget(&self.sql, due).await?;
-                return Ok(None);
-            }
-            Err(error) if error.is_temporary() => return Err(error),
-            Err(error) => {
-                tracing::error!(%error, order = %due.order, "an order has no invoice, because it cannot be read");
+    /// Moves a document that fails by its own fault to the end of the queue.
+    async fn or_postpone<T>(
+        &self,
+        due: Due,
+        result: Result<T, DatabaseError>,
+    ) -> Result<Option<T>, DatabaseError> {
+        match &result {
+            Err(error) if !error.is_temporary() => {
+                tracing::error!(%error, order = %due.order, "an order has no invoice yet");
                 numbers::postpone(&self.sql, due).await?;
-                return Ok(None);
+                Ok(skip_failed(due.order, result))
             }
+            _ => result.map(Some),
+        }
+    }
+
+    /// `None`: the document needs no number.
+    async fn prepare(&self, due: Due) -> Result<Option<Ready>, DatabaseError> {
+        let Some(order) = self.life.read(due.order).await? else {
+            numbers::forget(&self.sql, due).await?;
+            return Ok(None);
         };
         // Every paid order comes here, whichever version took its money.
         if order.priced.has_digital_goods() && order.life.has_money() && !order.life.is_cancelled {

@@ -64,7 +64,7 @@ use storefront_types::Problem;
 use utoipa::{Modify, OpenApi};
 use utoipa_axum::{router::OpenApiRouter, routes};
 
-pub(crate) use batch_work::run_batches;
+pub(crate) use batch_work::{forget_batches, run_batches};
 
 use crate::state::{Desk, Shop};
 

@@ -14,6 +14,7 @@ mod fault;
 mod gift_cards;
 mod http;
 mod incoming;
+mod jobs;
 mod ledger;
 mod order;
 mod outbox;
@@ -28,7 +29,6 @@ mod session;
 mod settings;
 mod state;
 mod stock_history;
-mod supervise;
 
 pub use archive::{ArchiveArgs, archive};
 pub use config::{Command, Config, ReconcileArgs, ServeArgs};
@@ -41,4 +41,6 @@ pub use payment::{
     sandbox::{SandboxArgs, serve_sandbox},
 };
 pub use recovery::run_once;
+#[doc(hidden)]
+pub use serve::assemble;
 pub use serve::serve;

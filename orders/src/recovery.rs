@@ -12,10 +12,10 @@ mod restored;
 mod unpaid;
 
 pub(crate) use claims::Claims;
-pub(crate) use coupons::run as run_coupon_stock;
+pub(crate) use coupons::{run_coupon_stock, run_gift_cards};
 pub(crate) use effects::Effects;
 pub use orders::run_once;
 pub(crate) use orders::{OrderRecovery, record_now};
-pub(crate) use payments::{PaymentRecovery, run as run_payment_recovery};
+pub(crate) use payments::PaymentRecovery;
 pub(crate) use refund::Refunds;
 pub(crate) use unpaid::run as run_time_limit;

@@ -7,7 +7,12 @@ use inventory_api::{ClientError, InventoryClient, Movement, Stock, StockPage};
 use serde::Serialize;
 use serde_json::json;
 use sqlx::{PgConnection, Row, postgres::PgRow, types::Json};
-use storefront_service::{Staff, audit::record_change, background_context};
+use storefront_service::{
+    Staff,
+    audit::record_change,
+    background_context,
+    jobs::{Job, skip_failed},
+};
 use storefront_types::{MAX_PAGE_LIMIT, Page, Sku};
 use utoipa::ToSchema;
 use uuid::Uuid;
@@ -70,17 +75,13 @@ pub(crate) struct StockHistory {
 
 impl StockHistory {
     /// Copies the history of one SKU after the other. Never ends.
-    pub(crate) async fn follow(self) {
+    pub(crate) async fn follow(self, job: Job) {
         let mut cursor = None;
         loop {
-            tokio::time::sleep(PAUSE).await;
-            cursor = self
-                .copy_page(cursor.as_deref())
-                .await
-                .unwrap_or_else(|error| {
-                    tracing::debug!(%error, "the history of stock is copied later");
-                    cursor
-                });
+            job.pause(PAUSE).await;
+            cursor = job
+                .note(self.copy_page(cursor.as_deref()).await)
+                .unwrap_or(cursor);
         }
     }
 
@@ -92,8 +93,12 @@ impl StockHistory {
             .inventory
             .stock_page(&background_context(), MAX_PAGE_LIMIT, cursor)
             .await?;
-        self.remember(&items).await?;
-        self.copy(&items).await?;
+        skip_failed("reorder points", self.remember(&items).await);
+        if self.copy(&items).await.is_err() {
+            for stock in &items {
+                skip_failed(&stock.sku, self.copy(std::slice::from_ref(stock)).await);
+            }
+        }
         Ok(next_cursor)
     }
 

@@ -37,10 +37,13 @@ impl CartRecord {
             }
         }
         // Lines leave last, because an empty cart would get a new id.
-        self.lines.retain(|line| {
-            let is_wanted = request.lines.iter().any(|(sku, _)| *sku == line.sku);
-            is_wanted || !request.replaces.contains(&line.sku)
-        });
+        for sku in &request.replaces {
+            if request.lines.iter().all(|(wanted, _)| wanted != sku) && self.line_of(sku).is_some()
+            {
+                // A cart never refuses to remove one of its lines.
+                let _ = self.update(sku, 0);
+            }
+        }
         self.fill_codes(request);
         if request.via.is_some() && !self.lines.is_empty() {
             self.via.clone_from(&request.via);

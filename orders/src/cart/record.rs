@@ -83,6 +83,12 @@ pub(crate) struct CartRecord {
     /// The last quote. A change of the cart ends it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) quote: Option<CartQuote>,
+    /// The last price that the shopper saw, unless it is the sum of the lines.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) shown_price: Option<ShownPrice>,
+    /// A cart that the shopper emptied after a checkout. It may still hold units.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) emptied: Option<OrderId>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) registered: Option<Registered>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -126,6 +132,25 @@ pub(crate) struct Refusal {
 pub(crate) struct EnteredCard {
     pub(crate) id: Id,
     pub(crate) currency: Currency,
+}
+
+/// The most that a checkout without a quote may charge.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct ShownPrice {
+    total: Money,
+    /// Minor units of `total` that gift cards do not pay.
+    to_pay: i64,
+}
+
+impl ShownPrice {
+    pub(crate) fn of(priced: &Priced) -> Self {
+        let total = priced.goods();
+        let gift_cards = priced.quote.total - priced.quote.to_pay;
+        Self {
+            total,
+            to_pay: (total.amount() - gift_cards).max(0),
+        }
+    }
 }
 
 /// A price that the shop has promised for some minutes.
@@ -176,6 +201,8 @@ impl Default for CartRecord {
             codes: Vec::new(),
             gift_cards: Vec::new(),
             quote: None,
+            shown_price: None,
+            emptied: None,
             registered: None,
             parked: Vec::new(),
             via: None,
@@ -202,7 +229,11 @@ impl CartRecord {
     }
 
     pub(crate) fn update(&mut self, sku: &Sku, quantity: u32) -> Result<(), CartRefusal> {
+        let was_undecided = self.is_undecided();
         line::update(&mut self.lines, sku, quantity)?;
+        if was_undecided && self.lines.is_empty() {
+            self.emptied = Some(self.id);
+        }
         self.changed();
         Ok(())
     }
@@ -211,6 +242,32 @@ impl CartRecord {
     pub(crate) fn changed(&mut self) {
         self.quote = None;
         self.lines.iter_mut().for_each(|line| line.old_price = None);
+    }
+
+    /// The codes of discounts, and the ids of gift cards.
+    pub(crate) fn entered_codes(&self) -> Vec<String> {
+        let cards = self
+            .gift_cards
+            .iter()
+            .map(|card| card.id.as_str().to_owned());
+        self.codes.iter().cloned().chain(cards).collect()
+    }
+
+    /// The price without discounts and gift cards.
+    pub(crate) fn list_price(&self) -> Option<ShownPrice> {
+        self.total().map(|total| ShownPrice {
+            total,
+            to_pay: total.amount(),
+        })
+    }
+
+    /// Returns whether the shopper has last seen this price or a higher one.
+    pub(crate) fn has_shown(&self, priced: &Priced) -> bool {
+        self.shown_price.or(self.list_price()).is_some_and(|shown| {
+            priced.quote.currency == shown.total.currency()
+                && priced.quote.total <= shown.total.amount()
+                && priced.quote.to_pay <= shown.to_pay
+        })
     }
 
     /// The currency of the first line with a price.
@@ -253,6 +310,7 @@ impl CartRecord {
         wanted: WantedCurrency,
         now: i64,
     ) -> bool {
+        let list_price = self.list_price();
         let mut has_changed = false;
         let mut prices = self.lines.iter().filter_map(|line| line.unit_price);
         let known = prices.next().map(Money::currency);
@@ -289,6 +347,9 @@ impl CartRecord {
                 line.title.clone_from(&quote.title);
                 line.attributes.clone_from(&quote.attributes);
             }
+        }
+        if has_changed {
+            self.shown_price = self.shown_price.or(list_price);
         }
         // An unchanged cart is not written again for each look at it.
         if has_changed || now - self.priced_at >= NOTE_PRICES_EVERY_S {
@@ -344,6 +405,20 @@ impl CartRecord {
             .map(|known| known.cart)
     }
 
+    /// Returns whether the shopper began the checkout with the key `later` after that with `key`.
+    pub(crate) fn is_superseded(
+        &self,
+        key: &IdempotencyKey,
+        later: Option<&IdempotencyKey>,
+    ) -> bool {
+        let last = |key| {
+            self.checkouts
+                .iter()
+                .rposition(|known| known.key.as_ref() == key)
+        };
+        last(Some(key)) < last(later)
+    }
+
     /// The order that a cart became, if this record knows it.
     pub(crate) fn order_of(&self, cart: OrderId) -> Option<OrderId> {
         self.checkouts
@@ -372,6 +447,7 @@ impl CartRecord {
             self.quote = None;
             if let Some(sold) = &decision.sold {
                 line::subtract(&mut self.lines, sold);
+                self.shown_price = None;
                 self.codes.clear();
                 self.gift_cards.clear();
                 self.via = None;
@@ -404,6 +480,7 @@ impl CartRecord {
             self.codes.clone_from(&guest.codes);
             self.gift_cards.clone_from(&guest.gift_cards);
             self.via.clone_from(&guest.via);
+            self.shown_price = guest.shown_price;
         }
         self.checkouts.extend(guest.checkouts.iter().cloned());
         self.checkouts
@@ -468,6 +545,11 @@ impl CartRecord {
                 merged.checkouts.push(checkout.clone());
             }
         }
+        // The merge can bring the lines of an emptied cart back.
+        merged.emptied = self
+            .emptied
+            .or(row.emptied)
+            .filter(|id| *id != merged.id || merged.lines.is_empty());
         merged.refusal = self.refusal.clone().or(merged.refusal);
         merged.registered = self.registered.clone().or(merged.registered);
         let drafts = [&self.draft, &row.draft].into_iter().flatten();
@@ -512,7 +594,6 @@ impl CartRecord {
     }
 
     /// The units, sorted by SKU.
-    #[cfg(test)]
     pub(crate) fn units(&self) -> Units {
         let units: BTreeMap<&Sku, u32> = self
             .lines

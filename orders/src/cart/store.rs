@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use orders_api::CartRefusal;
 use redis::aio::ConnectionManager;
+use storefront_service::jobs::Job;
 use storefront_token::Claims;
 use storefront_types::{Region, ShopperId};
 
@@ -105,10 +106,10 @@ impl Carts {
     }
 
     /// Writes carts to PostgreSQL after the response, and forgets old ones. Never ends.
-    pub(crate) async fn write_behind(self) {
+    pub(crate) async fn write_behind(self, job: Job) {
         let written = self.redis.written.clone();
         tokio::join!(
-            write_behind::run(self.redis, self.table),
+            write_behind::run(self.redis, self.table, job),
             written.keep_forgetting()
         );
     }
@@ -241,7 +242,7 @@ impl Carts {
                     base: version,
                     record: record.clone(),
                 };
-                self.table.save(&[save]).await?.contains(&owner.shopper)
+                self.table.save(&[save]).await.pop().unwrap_or(Ok(false))?
             }
         };
         Ok(is_stored.then_some(record))
@@ -312,7 +313,10 @@ impl Carts {
             if let Place::Redis { version, base, .. } = loaded.place {
                 if version != base {
                     // PostgreSQL must have this version before it can confirm the cart.
-                    save(&self.redis, &self.table, &[owner.shopper]).await?;
+                    let mut failed = save(&self.redis, &self.table, &[owner.shopper]).await?;
+                    if let Some((_, error)) = failed.pop() {
+                        return Err(error.into());
+                    }
                     continue;
                 }
                 let row = self

@@ -11,7 +11,7 @@ use time::OffsetDateTime;
 use uuid::Uuid;
 
 use super::CartRecord;
-use crate::database::{Batched, Batcher, Connections, DatabaseError, within};
+use crate::database::{Batched, Batcher, Connections, DatabaseError, bisecting, within};
 
 /// Carts in one statement. 256 carts of at most 12 KiB are 3 MiB; typical ones are 100 KiB.
 pub(super) const MAX_BATCH: usize = 256;
@@ -58,35 +58,29 @@ impl CartTable {
         self.reads.load(shopper).await
     }
 
-    pub(super) async fn read_all(
-        &self,
-        shoppers: &[ShopperId],
-    ) -> Result<BTreeMap<ShopperId, CartRecord>, DatabaseError> {
-        within(read(&self.sql, shoppers)).await
+    pub(super) async fn read_all(&self, shoppers: &[ShopperId]) -> Batched<Option<CartRecord>> {
+        read_each(&self.sql, shoppers).await
     }
 
-    /// Returns the shoppers whose carts were written. The others have another version in
-    /// PostgreSQL.
-    pub(super) async fn save(&self, carts: &[Save]) -> Result<BTreeSet<ShopperId>, DatabaseError> {
-        within(save(&self.sql, carts)).await
+    /// Returns whether each cart was written. The others have another version in PostgreSQL.
+    pub(super) async fn save(&self, carts: &[Save]) -> Batched<bool> {
+        bisecting(carts, |carts| async move {
+            let saved = save(&self.sql, carts).await?;
+            Ok(carts
+                .iter()
+                .map(|cart| saved.contains(&cart.shopper))
+                .collect())
+        })
+        .await
     }
 }
 
 async fn read_each(sql: &Connections, shoppers: &[ShopperId]) -> Batched<Option<CartRecord>> {
-    match within(read(sql, shoppers)).await {
-        Ok(found) => shoppers
-            .iter()
-            .map(|shopper| Ok(found.get(shopper).cloned()))
-            .collect(),
-        Err(error) => {
-            // Only the first caller learns the reason.
-            let others = shoppers
-                .iter()
-                .skip(1)
-                .map(|_| Err(DatabaseError::Unavailable));
-            std::iter::once(Err(error)).chain(others).collect()
-        }
-    }
+    bisecting(shoppers, |shoppers| async move {
+        let found = read(sql, shoppers).await?;
+        Ok(shoppers.iter().map(|id| found.get(id).cloned()).collect())
+    })
+    .await
 }
 
 async fn read(

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use storefront_service::jobs::{Job, Progress, skip_failed};
 use storefront_types::ShopperId;
 
 use super::{
@@ -11,39 +12,34 @@ use super::{
     redis_store::{LiveCart, RedisStore},
     table::{CartTable, MAX_BATCH, Save},
 };
+use crate::database::DatabaseError;
 
 /// Pause between two rounds. If a region is lost, its shoppers lose the changes of this time.
 const PAUSE: Duration = Duration::from_millis(500);
 
 /// Never ends. Several instances may save the same carts.
-pub(super) async fn run(redis: RedisStore, table: CartTable) {
-    loop {
-        match round(&redis, &table).await {
-            // More carts are waiting.
-            Ok(saved) if saved >= MAX_BATCH => {}
-            Ok(_) => tokio::time::sleep(PAUSE).await,
-            Err(error) => {
-                tracing::debug!(%error, "carts are saved later");
-                tokio::time::sleep(PAUSE).await;
-            }
-        }
-    }
+pub(super) async fn run(redis: RedisStore, table: CartTable, job: Job) {
+    job.every(PAUSE, || round(&redis, &table)).await;
 }
 
-async fn round(redis: &RedisStore, table: &CartTable) -> Result<usize, CartError> {
+async fn round(redis: &RedisStore, table: &CartTable) -> Result<Progress, CartError> {
     redis.probe().await;
     let shoppers = redis.unsaved(MAX_BATCH).await?;
-    save(redis, table, &shoppers).await?;
-    Ok(shoppers.len())
+    let failed = save(redis, table, &shoppers).await?;
+    let has_more = shoppers.len() == MAX_BATCH && failed.len() < MAX_BATCH / 2;
+    for (shopper, error) in failed {
+        skip_failed::<()>(format_args!("cart:{shopper}"), Err(error));
+    }
+    Ok(Progress::more_if(has_more))
 }
 
 /// Saves the last versions of some carts. Carts that another region changed are merged, and saved
-/// by the next call.
+/// by the next call. Returns the carts that PostgreSQL did not take, which stay unsaved.
 pub(super) async fn save(
     redis: &RedisStore,
     table: &CartTable,
     shoppers: &[ShopperId],
-) -> Result<(), CartError> {
+) -> Result<Vec<(ShopperId, DatabaseError)>, CartError> {
     let live = join_all(shoppers.iter().map(|shopper| redis.read(*shopper))).await;
     let mut saves = Vec::new();
     for (shopper, live) in shoppers.iter().zip(live) {
@@ -58,40 +54,37 @@ pub(super) async fn save(
             record,
         });
     }
-    if saves.is_empty() {
-        return Ok(());
+    let results = table.save(&saves).await;
+    let mut saved = Vec::new();
+    let mut changed = Vec::new();
+    let mut failed = Vec::new();
+    for (save, result) in saves.into_iter().zip(results) {
+        match result {
+            Ok(true) => saved.push((save.shopper, save.record.version)),
+            Ok(false) => changed.push((save.shopper, save.record)),
+            Err(error) => failed.push((save.shopper, error)),
+        }
     }
-    let saved = table.save(&saves).await?;
-    let (saved, changed): (Vec<Save>, Vec<Save>) = saves
-        .into_iter()
-        .partition(|save| saved.contains(&save.shopper));
-    let versions = saved.iter().map(|save| (save.shopper, save.record.version));
-    redis.saved(&versions.collect::<Vec<_>>()).await?;
-    if changed.is_empty() {
-        return Ok(());
-    }
-    let rows = table
-        .read_all(&changed.iter().map(|save| save.shopper).collect::<Vec<_>>())
-        .await?;
-    for Save {
-        shopper, record, ..
-    } in changed
-    {
-        match rows.get(&shopper) {
+    redis.saved(&saved).await?;
+    let shoppers: Vec<ShopperId> = changed.iter().map(|(shopper, _)| *shopper).collect();
+    let rows = table.read_all(&shoppers).await;
+    for ((shopper, record), row) in changed.into_iter().zip(rows) {
+        match row {
+            Err(error) => failed.push((shopper, error)),
             // Another instance saved it.
-            Some(row) if *row == record => redis.saved(&[(shopper, record.version)]).await?,
-            Some(row) => {
+            Ok(Some(row)) if row == record => redis.saved(&[(shopper, record.version)]).await?,
+            Ok(Some(row)) => {
                 redis
                     .write(
                         shopper,
                         record.version,
-                        &record.merge(row),
+                        &record.merge(&row),
                         Some(row.version),
                     )
                     .await?;
             }
             // PostgreSQL deleted the idle cart.
-            None => {
+            Ok(None) => {
                 let next = CartRecord {
                     version: record.version + 1,
                     ..record.clone()
@@ -100,5 +93,5 @@ pub(super) async fn save(
             }
         }
     }
-    Ok(())
+    Ok(failed)
 }

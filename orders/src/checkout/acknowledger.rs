@@ -3,11 +3,11 @@
 use std::{sync::Arc, time::Duration};
 
 use inventory_api::{InventoryClient, MAX_BATCH_COMMANDS};
-use storefront_service::background_context;
+use storefront_service::jobs::{Job, Jobs};
 use storefront_types::ReservationId;
 use tokio::sync::{Mutex, mpsc};
 
-use crate::supervise::Background;
+use crate::order::OrderStore;
 
 /// Time to collect orders for one command.
 const COLLECT: Duration = Duration::from_millis(100);
@@ -15,17 +15,24 @@ const COLLECT: Duration = Duration::from_millis(100);
 /// Limit of waiting orders. The recovery acknowledges the others.
 const QUEUE: usize = 10_000;
 
+/// Without orders, the job shows after this time that it is alive.
+const IDLE: Duration = Duration::from_secs(10);
+
+type Queue = Arc<Mutex<mpsc::Receiver<ReservationId>>>;
+
 #[derive(Clone)]
 pub(crate) struct Acknowledger {
     queue: mpsc::Sender<ReservationId>,
 }
 
 impl Acknowledger {
-    pub(crate) fn start(inventory: InventoryClient, background: &mut Background) -> Self {
+    pub(crate) fn start(store: OrderStore, inventory: InventoryClient, jobs: &mut Jobs) -> Self {
         let (queue, orders) = mpsc::channel(QUEUE);
-        background.start(
+        let state = (store, inventory, Arc::new(Mutex::new(orders)));
+        jobs.start(
             "acknowledge",
-            (inventory, Arc::new(Mutex::new(orders))),
+            "the inventory keeps recorded orders until the recovery acknowledges them",
+            &state,
             run,
         );
         Self { queue }
@@ -39,18 +46,17 @@ impl Acknowledger {
     }
 }
 
-async fn run((inventory, orders): (InventoryClient, Arc<Mutex<mpsc::Receiver<ReservationId>>>)) {
+async fn run((store, inventory, orders): (OrderStore, InventoryClient, Queue), job: Job) {
     let mut orders = orders.lock().await;
-    let mut batch = Vec::new();
-    while orders.recv_many(&mut batch, 1).await > 0 {
+    loop {
+        let mut batch = Vec::new();
+        job.pause_until(IDLE, async { batch.extend(orders.recv().await) })
+            .await;
         tokio::time::sleep(COLLECT).await;
         while batch.len() < MAX_BATCH_COMMANDS {
             let Ok(order) = orders.try_recv() else { break };
             batch.push(order);
         }
-        let ids = std::mem::take(&mut batch);
-        if let Err(error) = inventory.acknowledge(&background_context(), ids).await {
-            tracing::info!(%error, "orders were not acknowledged; the reconciler will");
-        }
+        job.note(store.acknowledge(&inventory, &batch).await);
     }
 }

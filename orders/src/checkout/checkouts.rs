@@ -180,22 +180,24 @@ impl Checkouts {
             let Some(reservation) = reservation else {
                 continue;
             };
-            let own =
-                AcceptedOrder::of(&reservation).filter(|order| order.shopper == owner.shopper);
-            match (reservation.state, own) {
-                (ReservationState::Confirmed, Some(order)) => {
-                    // PostgreSQL has no order for this shopper, perhaps because it belongs to an
-                    // account now.
-                    let owned_by = self
-                        .orders
-                        .owner(owner.shopper, order.contact.as_ref())
-                        .await;
-                    if owned_by.is_ok_and(|shopper| shopper != owner.shopper) {
-                        return Found::Nothing;
+            match (reservation.state, AcceptedOrder::of(&reservation)) {
+                (ReservationState::Confirmed | ReservationState::Reserved, Some(order)) => {
+                    let owns =
+                        self.orders
+                            .owns(owner.shopper, order.shopper, order.contact.as_ref());
+                    match owns.await {
+                        Ok(true) => {}
+                        Ok(false) => continue,
+                        // Without PostgreSQL, nobody can sign in.
+                        Err(_) if order.shopper == owner.shopper => {}
+                        Err(_) => return Found::Unknown,
+                    }
+                    if reservation.state == ReservationState::Reserved {
+                        return Found::Held;
                     }
                     return Found::Accepted(Box::new(order.show(*id, OrderStatus::Accepted)));
                 }
-                (ReservationState::Reserved, Some(_)) => return Found::Held,
+
                 // PostgreSQL got the order after the first look.
                 (ReservationState::Acknowledged, _) => {
                     return match self.orders.find(&[*id], owner.shopper).await {

@@ -3,13 +3,11 @@
 //! The inventory counts the uses of each customer, as it counts those of all customers together. So
 //! two checkouts at the same time cannot use a discount twice, also while PostgreSQL is stopped.
 
-use inventory_api::{
-    BatchRequest, ClientError, CommandRequest, Consistency, InAdvanceRequest, Stock,
-};
+use inventory_api::{BatchRequest, ClientError, CommandRequest, InAdvanceRequest, Stock};
 use storefront_types::{CallContext, CommandId, ShopperId, Sku};
 use uuid::Uuid;
 
-use super::quotes::{PATIENCE, Quotes};
+use super::{own_units::OwnUnits, quotes::Quotes};
 use crate::{
     cart::Shortage,
     pricing::{Customer, Discount, Id, customer_sku, discount_of_customer_sku, virtual_location},
@@ -56,9 +54,9 @@ fn guest(discounts: &[Discount]) -> Customer {
 }
 
 /// The uses that are gone. The inventory sells them in advance, because they never arrive.
-fn used(stock: &Stock) -> u64 {
+fn used(stock: &Stock, own: &OwnUnits) -> u64 {
     let allowed = stock.in_advance.map_or(0, |in_advance| in_advance.units);
-    allowed.saturating_sub(stock.available())
+    allowed.saturating_sub(own.available(stock))
 }
 
 impl Quotes {
@@ -78,9 +76,9 @@ impl Quotes {
             let used = match refused.iter().any(|refused| refused.sku == limit.sku) {
                 true => limit.uses,
                 false => {
-                    let stock = Box::pin(self.stock_of(context, &limit.sku)).await;
+                    let stock = self.own.stock(&self.inventory, context, &limit.sku).await;
                     // Without an answer, the purchase decides.
-                    let used = stock.ok().flatten().map_or(0, |stock| used(&stock));
+                    let used = stock.map_or(0, |stock| used(&stock, &self.own));
                     u32::try_from(used).unwrap_or(u32::MAX)
                 }
             };
@@ -97,15 +95,6 @@ impl Quotes {
             customer.orders = u32::from(has_ordered);
         }
         (customer, limits)
-    }
-
-    async fn stock_of(
-        &self,
-        context: &CallContext,
-        sku: &Sku,
-    ) -> Result<Option<Stock>, ClientError> {
-        let inventory = self.inventory.clone().with_deadline(PATIENCE);
-        inventory.stock(context, sku, Consistency::Local).await
     }
 
     /// Tells the inventory how often the customer may use the discounts of a price, unless it knows.
@@ -132,7 +121,7 @@ impl Quotes {
             let (Some(uses), Some(location)) = (uses, virtual_location()) else {
                 continue;
             };
-            let known = self.stock_of(context, sku).await.ok().flatten();
+            let known = self.own.stock(&self.inventory, context, sku).await.ok();
             let known = known.and_then(|stock| stock.in_advance);
             if known.is_none_or(|known| known.units != u64::from(uses)) {
                 commands.push(CommandRequest::InAdvance(InAdvanceRequest {

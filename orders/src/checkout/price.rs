@@ -10,12 +10,13 @@ use storefront_types::{Country, Sku};
 use texts::clean;
 
 use super::{
-    checkouts::{Bought, Checkouts, NotBought},
-    purchase::Service,
+    checkouts::{Bought, Checkouts, Found, NotBought},
+    own_units::OwnUnits,
+    purchase::{Attempts, Service},
     quotes::{self, Choice, NoQuote, Offers},
 };
 use crate::{
-    cart::{CartQuote, CartRecord, EnteredCard, Owner, Shortage, WantedCurrency, now},
+    cart::{CartQuote, CartRecord, EnteredCard, Owner, Shortage, ShownPrice, WantedCurrency, now},
     gift_cards,
     prices::PRICES_VALID_WITHOUT_CATALOG,
     pricing::{
@@ -106,22 +107,52 @@ impl Checkouts {
 
     /// The cart with its discounts. If the cart cannot be priced, the discounts are missing until
     /// the checkout.
-    pub(crate) async fn show(&self, cart: &CartRecord) -> Cart {
-        let shown = cart.shown();
-        if shown.total.is_none() {
-            return shown;
+    pub(crate) async fn show(&self, owner: &Owner, cart: &CartRecord) -> Cart {
+        let mut shown = cart.shown();
+        let priced = self.price_of_goods(cart).await;
+        self.note_shown(owner, cart, priced.as_ref()).await;
+        if let Some(priced) = priced {
+            shown.discounts = quotes::discounts_on_goods(&priced);
+            shown.total = Some(priced.goods());
         }
-        match self
-            .quotes
+        shown
+    }
+
+    /// Like [`Self::show`], after a change of the shopper.
+    pub(crate) async fn show_changed(&mut self, owner: &Owner, cart: &CartRecord) -> Cart {
+        self.follow_hold(owner, cart).await;
+        self.show(owner, cart).await
+    }
+
+    async fn price_of_goods(&self, cart: &CartRecord) -> Option<Priced> {
+        cart.total()?;
+        self.quotes
             .price(&self.services.context, cart, Choice::default())
             .await
-        {
-            Ok(priced) => Cart {
-                discounts: quotes::discounts_on_goods(&priced),
-                total: Some(priced.goods()),
-                ..shown
-            },
-            Err(_) => shown,
+            .ok()
+    }
+
+    /// Stores the price that the shopper sees. A cart without deductions needs no write.
+    pub(crate) async fn note_shown(
+        &self,
+        owner: &Owner,
+        cart: &CartRecord,
+        priced: Option<&Priced>,
+    ) {
+        let price = priced
+            .map(ShownPrice::of)
+            .filter(|price| Some(*price) != cart.list_price());
+        if price == cart.shown_price {
+            return;
+        }
+        let noted = self.carts.change(owner, |live| {
+            if live.is_priced_like(cart) {
+                live.shown_price = price;
+            }
+            Ok(())
+        });
+        if let Err(error) = Box::pin(noted).await {
+            tracing::warn!(%error, "a cart lacks the price that it showed");
         }
     }
 
@@ -134,7 +165,11 @@ impl Checkouts {
     ) -> Result<CheckoutQuote, NotBought> {
         self.check_lines(&cart)?;
         let choice = self.choice_of(request).await?;
-        self.new_quote(owner, &mut cart, choice).await
+        let quote = self.new_quote(owner, &mut cart, choice).await?;
+        if let Some(stored) = &cart.quote {
+            self.note_shown(owner, &cart, Some(&stored.priced)).await;
+        }
+        Ok(quote)
     }
 
     pub(super) async fn choice_of(&self, request: QuoteRequest) -> Result<Choice, NotBought> {
@@ -195,6 +230,7 @@ impl Checkouts {
         owner: &Owner,
         cart: &mut CartRecord,
         request: &CheckoutRequest,
+        earlier: &Attempts,
     ) -> Result<Accepted, NotBought> {
         let delivery = self.delivery(&request.delivery_address).await;
         let is_valid = |quote: &&CartQuote| {
@@ -228,7 +264,12 @@ impl Checkouts {
                 .id == *id
             }
             // Without a quote, the shopper saw only the total of the cart.
-            None => !has_changed && self.show(cart).await.total == Some(priced.total()),
+            None => {
+                !has_changed
+                    && cart.has_shown(&priced)
+                    && self.price_of_goods(cart).await.map(|now| now.goods())
+                        == Some(priced.total())
+            }
         };
         if is_expected {
             return Ok(Accepted::Price(Box::new(Priced {
@@ -238,8 +279,12 @@ impl Checkouts {
         }
         // An earlier checkout of this cart may have bought it at the old price, or taken the last
         // coupon, and its response was lost.
-        if let Some(bought) = self.bought_before(owner, cart.id).await {
-            return Ok(Accepted::Bought(bought));
+        match self.find(owner, cart.id).await {
+            Found::Recorded(order) => return Ok(Accepted::Bought(Bought::Placed(order))),
+            Found::Accepted(order) => return Ok(Accepted::Bought(Bought::Accepted(order))),
+            // The price lacks what the cart holds. The retry knows the hold.
+            Found::Held if earlier.held.is_none() => return Err(NotBought::PaymentPending),
+            Found::Held | Found::Nothing | Found::Unknown => {}
         }
         let before = cart.clone();
         let quote = self.new_quote(owner, cart, choice).await?;
@@ -329,7 +374,10 @@ impl Checkouts {
             refused,
             ..self.chosen(&cart, request, delivery)
         };
-        match self.new_quote(owner, &mut cart, choice).await {
+        // The refused purchase has released what the cart held.
+        let mut checkouts = self.clone();
+        checkouts.quotes.own = OwnUnits::default();
+        match checkouts.new_quote(owner, &mut cart, choice).await {
             Ok(quote) => NotBought::PriceChanged {
                 lines: Vec::new(),
                 quote: Box::new(quote),
@@ -340,7 +388,11 @@ impl Checkouts {
     }
 
     /// Adds the code of a discount or gift card, if it lowers what the shopper pays.
-    pub(crate) async fn add_code(&self, owner: &Owner, code: &str) -> Result<CartRecord, Refused> {
+    pub(crate) async fn add_code(
+        &mut self,
+        owner: &Owner,
+        code: &str,
+    ) -> Result<CartRecord, Refused> {
         let other = |reason: NotBought| Refused::Other(reason);
         let code = &self.quotes.spelled(code).await;
         let mut cart = self
@@ -349,6 +401,7 @@ impl Checkouts {
             .await
             .map_err(|error| other(error.into()))?
             .record;
+        self.follow_hold(owner, &cart).await;
         if cart.codes.iter().any(|known| same_code(known, code)) {
             return Ok(cart);
         }

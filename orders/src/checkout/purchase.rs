@@ -101,6 +101,8 @@ pub(crate) enum Purchase {
     ActionNeeded { url: String },
     /// The provider has not decided yet. The inventory holds the units for that time.
     PaymentPending,
+    /// The shopper has confirmed another order since.
+    Superseded,
     /// A sign-in moved the lines into another cart.
     Moved,
     /// The inventory decided all ids that this purchase tried. The next one goes on after `last`.
@@ -139,22 +141,56 @@ fn not_begun(error: ClientError) -> Purchase {
     }
 }
 
-/// Buys `order` under the id `first` or a successor of it. Any number of instances may do this at
+/// What is known about the earlier checkouts of a cart.
+#[derive(Clone, Debug)]
+pub(crate) struct Attempts {
+    first: OrderId,
+    /// This many ids, from `first` on, can never be bought.
+    pub(super) ended: usize,
+    /// The order that waits for its payment under the next id.
+    pub(super) held: Option<Box<AcceptedOrder>>,
+}
+
+impl Attempts {
+    pub(super) fn none(first: OrderId) -> Self {
+        Self {
+            first,
+            ended: 0,
+            held: None,
+        }
+    }
+
+    /// The first id that can still be bought.
+    pub(super) fn id(&self) -> OrderId {
+        self.nth_id(self.ended)
+    }
+
+    fn nth_id(&self, nth: usize) -> OrderId {
+        (0..nth).fold(self.first, |id, _| successor(id))
+    }
+}
+
+/// Buys `order` under the id of the cart or a successor of it. Any number of instances may do this at
 /// the same time.
 pub(crate) async fn purchase(
     services: &impl Services,
-    first: OrderId,
+    earlier: &Attempts,
     order: &AcceptedOrder,
 ) -> Purchase {
-    let mut id = first;
-    let mut last = first;
-    for _ in 0..MAX_SUCCESSORS {
-        match buy(services, id, order).await {
-            Ok(Step::Done(purchase)) | Err(purchase) => return purchase,
-            Ok(Step::NextId) => (id, last) = (successor(id), id),
+    let mut held = earlier.held.as_deref();
+    for nth in earlier.ended..MAX_SUCCESSORS {
+        let id = earlier.nth_id(nth);
+        let step = match held.take() {
+            Some(held) => Box::pin(continue_or_replace(services, id, held, order)).await,
+            None => buy(services, id, order).await,
+        };
+        if let Ok(Step::Done(purchase)) | Err(purchase) = step {
+            return purchase;
         }
     }
-    Purchase::OutOfIds { last }
+    Purchase::OutOfIds {
+        last: earlier.nth_id(MAX_SUCCESSORS - 1),
+    }
 }
 
 async fn buy(
@@ -178,7 +214,7 @@ async fn buy(
             pay(services, id, order, true).await
         }
         OutcomeCode::Ok if !outcome.replayed => Ok(sold(id, order, None)),
-        // The first purchase counts. It may have another address than this one, or other lines.
+        // The earlier purchase may have another address than this one, or other lines.
         OutcomeCode::Ok | OutcomeCode::ConflictingDuplicate => look_up(services, id, order).await,
         _ if outcome.replayed => Ok(Step::NextId),
         _ => Ok(Step::Done(Purchase::Refused {
@@ -220,11 +256,41 @@ async fn look_up(
             None => Err(Purchase::Unknown),
         },
         ReservationState::Reserved => match AcceptedOrder::of(&found) {
-            Some(first) if first.is_paid_like(order) => pay(services, id, &first, false).await,
-            // The shopper changed the cart or the payment method.
-            _ => release(services, id, order).await,
+            Some(held) => continue_or_replace(services, id, &held, order).await,
+            None => release(services, id, order).await,
         },
     }
+}
+
+/// The last confirmation counts, also if the request of an earlier one is still running.
+async fn continue_or_replace(
+    services: &impl Services,
+    id: OrderId,
+    held: &AcceptedOrder,
+    order: &AcceptedOrder,
+) -> Result<Step, Purchase> {
+    if held.is_confirmed_like(order) {
+        pay(services, id, held, false).await
+    } else if held.placed_at_ms > order.placed_at_ms {
+        Err(Purchase::Superseded)
+    } else {
+        release(services, id, order).await
+    }
+}
+
+fn has_ended(release: OutcomeCode) -> bool {
+    matches!(
+        release,
+        OutcomeCode::Ok | OutcomeCode::AlreadyReleased | OutcomeCode::Expired
+    )
+}
+
+/// Ends a hold and its payment, unless it has become an order.
+pub(super) async fn release_hold(services: &impl Services, id: OrderId) -> Called<()> {
+    if has_ended(services.release(id).await?.outcome) {
+        services.void(id, None).await;
+    }
+    Ok(())
 }
 
 /// Gives the units back, and then the money. Goes on with the next id, unless another request
@@ -247,7 +313,7 @@ async fn release_units(
     order: &AcceptedOrder,
 ) -> Result<Step, Purchase> {
     match services.release(id).await?.outcome {
-        OutcomeCode::Ok | OutcomeCode::AlreadyReleased | OutcomeCode::Expired => Ok(Step::NextId),
+        outcome if has_ended(outcome) => Ok(Step::NextId),
         OutcomeCode::AlreadyConfirmed => Box::pin(look_up(services, id, order)).await,
         _ => Err(Purchase::Unknown),
     }

@@ -6,12 +6,13 @@ use std::{
     time::Duration,
 };
 
-use inventory_api::{Consistency, InventoryClient};
+use inventory_api::InventoryClient;
 use orders_api::{CheckoutQuote, Deduction, PartGoods, PaymentOffer, QuotedLine, ShippingOffer};
 use sha2::{Digest, Sha256};
-use storefront_types::{CallContext, Money, SellerId, ShopperId, Sku};
+use storefront_types::{CallContext, Money, OrderId, SellerId, ShopperId, Sku};
 use time::OffsetDateTime;
 
+use super::own_units::OwnUnits;
 use crate::{
     cart::{CartLine, CartQuote, CartRecord, EnteredCard, Shortage},
     order::OrderStore,
@@ -22,10 +23,6 @@ use crate::{
     },
     settings::CurrentSettings,
 };
-
-/// Longest wait for the remaining uses of a coupon or the balance of a gift card. Without an
-/// answer, the purchase decides about the coupon.
-pub(super) const PATIENCE: Duration = Duration::from_millis(300);
 
 /// Why a cart has no price.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -77,6 +74,7 @@ pub(crate) struct Quotes {
     pub(crate) orders: OrderStore,
     /// The account of the shopper. Guests have no discounts for customers.
     pub(crate) customer: Option<ShopperId>,
+    pub(crate) own: OwnUnits,
 }
 
 impl Quotes {
@@ -201,16 +199,13 @@ impl Quotes {
         (!matches!(why.result, DiscountReason::Applied { .. })).then(|| why.result.clone())
     }
 
-    /// The remaining uses or balance, as the nearest inventory node knows it.
+    /// The remaining uses or balance, with what the cart holds.
     async fn units(&self, context: &CallContext, sku: &Sku, refused: &[Shortage]) -> Option<u64> {
         if let Some(refused) = refused.iter().find(|refused| refused.sku == *sku) {
             return Some(refused.available);
         }
-        let inventory = self.inventory.clone().with_deadline(PATIENCE);
-        // Few carts need this, and the box keeps the state of the others small.
-        let stock = Box::pin(inventory.stock(context, sku, Consistency::Local));
-        let stock = stock.await.ok()?;
-        Some(stock.map_or(0, |stock| stock.available()))
+        let stock = self.own.stock(&self.inventory, context, sku).await.ok()?;
+        Some(self.own.available(&stock))
     }
 }
 
@@ -271,16 +266,26 @@ fn arrange(
     Ok(input)
 }
 
+/// The same cart at the same price has the same quote id, in every region and at any time.
+pub(super) fn id_of(cart: OrderId, priced: &Priced) -> String {
+    // The checkout adds these to the quote.
+    let priced = Priced {
+        language: None,
+        via: None,
+        ..priced.clone()
+    };
+    let hash = Sha256::digest(serde_json::to_vec(&(cart, &priced)).unwrap_or_default());
+    hex::encode(&hash[..16])
+}
+
 /// The quote as carts and orders keep it.
 pub(crate) fn stored(cart: &CartRecord, delivery: DeliveryPlace, priced: Priced) -> CartQuote {
     let priced = Priced {
         quote: priced.quote.into_stored(),
         ..priced
     };
-    // The same cart at the same price has the same id, in every region and at any time.
-    let hash = Sha256::digest(serde_json::to_vec(&(cart.id, &priced)).unwrap_or_default());
     CartQuote {
-        id: hex::encode(&hash[..16]),
+        id: id_of(cart.id, &priced),
         at: OffsetDateTime::now_utc().unix_timestamp(),
         delivery: delivery.taxes,
         address: delivery.address,

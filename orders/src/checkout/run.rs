@@ -7,8 +7,9 @@ use time::OffsetDateTime;
 
 use super::{
     checkouts::{Bought, Checkouts, Found, NotBought, ids},
+    hold::is_retry,
     price::Accepted,
-    purchase::{Purchase, Service, purchase},
+    purchase::{Attempts, Purchase, Service, purchase},
 };
 use crate::{
     cart::{CartLine, CartRecord, Decision, Named, Owner, Shortage, now},
@@ -38,15 +39,18 @@ fn shortage(line: OutcomeLine, wanted: &[CartLine]) -> Shortage {
 impl Checkouts {
     /// Buys the cart that the request names, at most once.
     pub(crate) async fn run(
-        &self,
+        mut self,
         owner: &Owner,
         key: Option<IdempotencyKey>,
         request: CheckoutRequest,
     ) -> Outcome {
         let named = self.carts.change(owner, |cart| {
-            Ok(cart.name_checkout(request.cart_id, request.quote_id.as_deref(), key.as_ref()))
+            let may_hold = cart.is_undecided();
+            let named =
+                cart.name_checkout(request.cart_id, request.quote_id.as_deref(), key.as_ref());
+            Ok((named, may_hold))
         });
-        let (mut cart, named) = named.await?;
+        let (mut cart, (named, may_hold)) = named.await?;
         match named {
             Named::Live if cart.lines.is_empty() => {
                 return self.bought_with_key(owner, key.as_ref()).await;
@@ -63,18 +67,59 @@ impl Checkouts {
         if cart.id != named {
             return self.outcome(owner, named, &cart).await;
         }
+        self.release_emptied(owner, &cart).await;
+        let mut earlier = Attempts::none(cart.id);
+        if may_hold {
+            let found = self.attempts(cart.id).await;
+            earlier = found.map_err(|_| NotBought::Unavailable(Service::Inventory))?;
+            self.credit(&earlier);
+        }
+        if let Some(held) = &earlier.held
+            && is_retry((owner, key.as_ref(), &request), &cart, held)
+            && !self.quotes.has_blocked_card(&held.priced).await
+        {
+            let result = purchase(&self.services, &earlier, held).await;
+            return self.finish(owner, &request, &cart, result).await;
+        }
+        self.confirm(owner, key, request, cart, earlier).await
+    }
+
+    /// Prices a new confirmation of the shopper, and buys it in the place of an earlier one.
+    async fn confirm(
+        &self,
+        owner: &Owner,
+        key: Option<IdempotencyKey>,
+        request: CheckoutRequest,
+        mut cart: CartRecord,
+        earlier: Attempts,
+    ) -> Outcome {
+        let named = cart.id;
         if let Err(over_limit) = self.check_limits(&cart).await {
             // The merchant may have set the limit after an earlier request bought the cart.
             return self.bought_before(owner, cart.id).await.ok_or(over_limit);
         }
-        let priced = match self.accepted_price(owner, &mut cart, &request).await? {
+        let priced = match self
+            .accepted_price(owner, &mut cart, &request, &earlier)
+            .await?
+        {
             Accepted::Price(priced) => *priced,
             Accepted::Bought(bought) => return Ok(bought),
         };
         if cart.id != named {
             return self.outcome(owner, named, &cart).await;
         }
-        let order = self.order(owner, key, &request, &cart, priced)?;
+        let mut order = self.order(owner, key, &request, &cart, priced)?;
+        if let Some(held) = &earlier.held {
+            let is_late = order
+                .key
+                .as_ref()
+                .is_some_and(|key| cart.is_superseded(key, held.key.as_ref()));
+            if is_late && !held.is_confirmed_like(&order) {
+                return Err(NotBought::GivenUp);
+            }
+            // The clock of the instance that made the hold may be ahead.
+            order.placed_at_ms = order.placed_at_ms.max(held.placed_at_ms + 1);
+        }
         let allowed = self
             .quotes
             .allow(&self.services.context, &order.priced.redeemed)
@@ -83,12 +128,12 @@ impl Checkouts {
             tracing::warn!(%error, "a checkout cannot count the uses of a discount");
             return Err(NotBought::Unavailable(Service::Inventory));
         }
-        if let Err(held) = self.hold_unpaid(cart.id, &order).await {
+        if let Err(held) = self.hold_unpaid(earlier.id(), &order).await {
             // An earlier request may have bought the cart, and its own units count against it.
             return self.bought_before(owner, cart.id).await.ok_or(held);
         }
-        let result = purchase(&self.services, cart.id, &order).await;
-        self.follow_unpaid(cart.id, &order, &result).await;
+        let result = purchase(&self.services, &earlier, &order).await;
+        self.follow_unpaid(earlier.id(), &order, &result).await;
         self.finish(owner, &request, &cart, result).await
     }
 
@@ -152,6 +197,7 @@ impl Checkouts {
                 via: cart.via.clone(),
                 ..priced
             },
+            codes: cart.entered_codes(),
             placed_at_ms,
             payment,
         };
@@ -243,6 +289,7 @@ impl Checkouts {
                 NotBought::Unavailable(Service::Inventory)
             }
             Purchase::TooMuchHeld(held) => NotBought::TooMuchHeld(held),
+            Purchase::Superseded => NotBought::GivenUp,
             Purchase::Moved => NotBought::CartMoved,
             Purchase::ActionNeeded { url } => NotBought::ActionNeeded(url),
             Purchase::PaymentPending => NotBought::PaymentPending,

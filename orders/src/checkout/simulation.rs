@@ -18,7 +18,7 @@ use self::{
     services::{Sim, pause},
     world::{DAY_S, HOUR_S, Place, World},
 };
-use super::purchase::{Closed, Purchase, close_cart, finish_paid, purchase};
+use super::purchase::{Attempts, Closed, Purchase, close_cart, finish_paid, purchase};
 use crate::cart::{Decision, Named};
 
 type Task = Pin<Box<dyn Future<Output = ()> + Send>>;
@@ -56,7 +56,7 @@ async fn check_out(sim: Sim, place: Place) {
         last,
         sold,
     };
-    let result = purchase(&sim, seen, &order).await;
+    let result = purchase(&sim, &Attempts::none(seen), &order).await;
     let decision = match result {
         Purchase::Sold { id, order, .. } => decision(id, Some(order.units())),
         Purchase::Recorded { id } => {
@@ -205,5 +205,8 @@ fn a_paid_checkout_that_the_inventory_cannot_confirm_may_have_succeeded() {
     sim.world().has_leader = false;
     let cart = sim.world().load(place).unwrap();
     let order = sim.world().order(&cart);
-    assert_eq!(complete(purchase(&sim, cart.id, &order)), Purchase::Unknown);
+    assert_eq!(
+        complete(purchase(&sim, &Attempts::none(cart.id), &order)),
+        Purchase::Unknown
+    );
 }

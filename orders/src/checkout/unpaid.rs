@@ -39,7 +39,7 @@ impl Checkouts {
             .map_err(NotBought::TooMuchHeld)
     }
 
-    /// Counts the units under the id that bought them. `id` is that of the cart.
+    /// Counts the units under the id that bought them. `id` is the one that `hold_unpaid` got.
     pub(super) async fn follow_unpaid(
         &self,
         id: OrderId,

@@ -20,9 +20,9 @@ use futures_util::{
 use sqlx::{
     Describe, Either, Error, Execute, Executor, PgConnection, PgPool, Postgres, SqlStr,
     pool::{PoolConnection, PoolConnectionMetadata},
-    postgres::{PgConnectOptions, PgPoolOptions, PgQueryResult, PgRow, PgStatement, PgTypeInfo},
+    postgres::{PgConnectOptions, PgQueryResult, PgRow, PgStatement, PgTypeInfo},
 };
-use storefront_service::database::{Session, refuse_standby};
+use storefront_service::database::{Session, pool_options, refuse_standby};
 use tokio::{runtime::Handle, time::timeout};
 
 use super::{DEADLINE, priority::is_after_sale};
@@ -65,10 +65,8 @@ pub(crate) struct Held(PoolConnection<Postgres>);
 impl Connections {
     /// Creates a pool that connects at its first use.
     pub(super) fn new(options: PgConnectOptions, session: Session) -> Self {
-        let pool = PgPoolOptions::new()
+        let pool = pool_options(session)
             .acquire_timeout(ACQUIRE_TIMEOUT)
-            .test_before_acquire(false)
-            .after_connect(move |connection, _| Box::pin(session.clone().begin(connection)))
             .before_acquire(|connection, metadata| Box::pin(is_usable(connection, metadata)));
         let sale = pool.clone().max_connections(MAX_CONNECTIONS);
         let after_sale = pool.max_connections(AFTER_SALE_CONNECTIONS);
@@ -206,6 +204,7 @@ impl<'p> Executor<'p> for &'_ Connections {
 #[cfg(test)]
 mod tests {
     use sqlx::Connection;
+    use storefront_service::database::PoolLimits;
 
     use super::{super::after_sale, *};
 
@@ -224,6 +223,32 @@ mod tests {
         assert!(another.is_err(), "{another:?}");
         assert_eq!(connections.busy(), 0);
         connections.acquire().await.unwrap();
+    }
+
+    #[tokio::test]
+    async fn no_pool_reuses_a_connection_inside_a_transaction() {
+        let url = test_servers::database("leak").await;
+        let limits = PoolLimits {
+            connections: 1,
+            patience: ACQUIRE_TIMEOUT,
+            statement: None,
+        };
+        let of_others = storefront_service::database::pool(&url, "test", limits).unwrap();
+        let Connections { sale, after_sale } =
+            Connections::new(url.parse().unwrap(), Session::new([]));
+        for pool in [sale, after_sale, of_others] {
+            // The driver does not count these transactions.
+            for (statements, reused) in [
+                ("begin; commit", 1),
+                ("begin", 0),
+                ("begin; select 1 / 0", 0),
+            ] {
+                let mut connection = pool.acquire().await.unwrap();
+                let _ = connection.execute(statements).await;
+                connection.return_to_pool().await;
+                assert_eq!(pool.num_idle(), reused, "{statements}");
+            }
+        }
     }
 
     /// After a failover, the address of the primary can lead to a server that only reads.

@@ -2,6 +2,10 @@
 
 use std::time::Duration;
 
+/// Classes of errors that one row can cause: an ambiguous match, invalid data, a broken constraint,
+/// a value beyond a limit, an exception of a trigger, and corruption.
+const OF_A_ROW: [&str; 6] = ["21", "22", "23", "54", "P0", "XX"];
+
 /// PostgreSQL is unavailable, or it refused a statement.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum DatabaseError {
@@ -16,14 +20,13 @@ pub(crate) enum DatabaseError {
 }
 
 impl DatabaseError {
-    /// A retry may succeed. Only invalid data (class 22) and broken constraints (class 23) fail
-    /// each time.
+    /// A retry may succeed. Otherwise, the fault lies in the rows of the statement.
     pub(crate) fn is_temporary(&self) -> bool {
         match self {
             Self::Unavailable | Self::NoAnswer { .. } | Self::Full => true,
             Self::Sql(sqlx::Error::Database(error)) => !error
                 .code()
-                .is_some_and(|code| code.starts_with("22") || code.starts_with("23")),
+                .is_some_and(|code| OF_A_ROW.iter().any(|class| code.starts_with(class))),
             Self::Sql(error) => matches!(
                 error,
                 sqlx::Error::PoolTimedOut
@@ -45,6 +48,10 @@ impl DatabaseError {
         // 53: out of connections, memory or disk.
         let is_full = code.is_some_and(|code| code.starts_with("53"));
         is_full || self.is_timeout() || self.is_disconnect()
+    }
+
+    pub(crate) fn is_missing_table(&self) -> bool {
+        matches!(self, Self::Sql(sqlx::Error::Database(error)) if error.code().as_deref() == Some("42P01"))
     }
 
     /// The call timed out. Either PostgreSQL is down, or only this call was too slow.

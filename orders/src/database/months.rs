@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use storefront_service::jobs::Job;
 use time::OffsetDateTime;
 
 use super::{Connections, DatabaseError, within};
@@ -44,20 +45,13 @@ pub(crate) async fn make_months(
 }
 
 /// Creates missing partitions at the start and then every six hours. Never returns.
-pub(crate) async fn keep_months_ahead(sql: Connections) {
+pub(crate) async fn keep_months_ahead(sql: Connections, job: Job) {
     loop {
-        let pause = match make_months(&sql, OffsetDateTime::now_utc()).await {
-            Ok(created) => {
-                if created > 0 {
-                    tracing::info!(created, "created partitions for the coming months");
-                }
-                EVERY
-            }
-            Err(error) => {
-                tracing::info!(%error, "cannot create partitions for the coming months; trying again in a minute");
-                RETRY
-            }
-        };
-        tokio::time::sleep(pause).await;
+        let created = job.note(make_months(&sql, OffsetDateTime::now_utc()).await);
+        if let Some(created @ 1..) = created {
+            tracing::info!(created, "created partitions for the coming months");
+        }
+        job.pause(if created.is_some() { EVERY } else { RETRY })
+            .await;
     }
 }

@@ -3,7 +3,7 @@
 use inventory_api::{InventoryClient, OutcomeCode, ReceiveRequest};
 use serde::Serialize;
 use sqlx::Connection;
-use storefront_service::background_context;
+use storefront_service::{background_context, jobs::skip_failed};
 use storefront_types::{CommandId, OrderId, Quantity, Sku};
 use utoipa::ToSchema;
 use uuid::Uuid;
@@ -119,21 +119,24 @@ pub(super) async fn receive(sql: &Connections, inventory: &InventoryClient) -> a
         "select command, sku, units from licence_key_receipt limit $1",
     );
     for (command, sku, units) in within(due.bind(AT_ONCE).fetch_all(sql)).await? {
-        let location = virtual_location().ok_or_else(|| anyhow::anyhow!("no location"))?;
-        let request = ReceiveRequest {
-            id: CommandId::new(command),
-            sku: Sku::parse(&sku)?,
-            location,
-            quantity: Quantity::new(u32::try_from(units)?)?,
+        let received = async {
+            let location = virtual_location().ok_or_else(|| anyhow::anyhow!("no location"))?;
+            let request = ReceiveRequest {
+                id: CommandId::new(command),
+                sku: Sku::parse(&sku)?,
+                location,
+                quantity: Quantity::new(u32::try_from(units)?)?,
+            };
+            let done = inventory.receive(&background_context(), &request).await?;
+            anyhow::ensure!(
+                done.outcome == OutcomeCode::Ok,
+                "the inventory refused new keys of {sku}: {}",
+                done.outcome
+            );
+            let forget = sqlx::query("delete from licence_key_receipt where command = $1");
+            Ok(within(forget.bind(command).execute(sql)).await?)
         };
-        let done = inventory.receive(&background_context(), &request).await?;
-        anyhow::ensure!(
-            done.outcome == OutcomeCode::Ok,
-            "the inventory refused new keys of {sku}: {}",
-            done.outcome
-        );
-        let forget = sqlx::query("delete from licence_key_receipt where command = $1");
-        within(forget.bind(command).execute(sql)).await?;
+        skip_failed(&sku, received.await);
     }
     Ok(())
 }

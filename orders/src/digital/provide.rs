@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use catalog_api::Supply;
 use inventory_api::InventoryClient;
+use storefront_service::jobs::{Job, skip_failed};
 use storefront_types::{Money, OrderId, Sku};
 
 use super::{
@@ -37,7 +38,7 @@ enum NotProvided {
     NotRecorded,
     #[error(transparent)]
     NotTakenBack(#[from] NotYet),
-    #[error("another command changed the order")]
+    #[error("cannot change the order: {0}")]
     Changed(#[from] TransitionError),
     #[error(transparent)]
     Database(#[from] DatabaseError),
@@ -45,30 +46,24 @@ enum NotProvided {
 
 impl Provider {
     /// Never ends.
-    pub(crate) async fn run(self) {
-        loop {
-            tokio::time::sleep(EVERY).await;
-            if let Err(error) = self.pass().await {
-                tracing::debug!(%error, "digital goods leave later");
-            }
-            if let Err(error) = key::receive(&self.digital.sql, &self.inventory).await {
-                tracing::debug!(%error, "new licence keys are for sale later");
-            }
-        }
+    pub(crate) async fn run(self, job: Job) {
+        job.every(EVERY, || self.pass()).await;
+    }
+
+    /// Never ends.
+    pub(crate) async fn stock_keys(self, job: Job) {
+        job.every(EVERY, || key::receive(&self.digital.sql, &self.inventory))
+            .await;
     }
 
     async fn pass(&self) -> Result<(), DatabaseError> {
         let sql = &self.digital.sql;
         for order in provision::claim(sql).await? {
-            match self.provide(order).await {
-                Ok(()) => provision::done(sql, order).await?,
-                Err(error) => {
-                    if matches!(error, NotProvided::Missing(_)) {
-                        tracing::warn!(%error, %order, "a shopper waits for digital goods");
-                    }
-                    provision::put_off(sql, order).await?;
-                }
-            }
+            let noted = match skip_failed(order, self.provide(order).await) {
+                Some(()) => provision::done(sql, order).await,
+                None => provision::put_off(sql, order).await,
+            };
+            skip_failed(order, noted);
         }
         Ok(())
     }
@@ -122,7 +117,6 @@ impl Provider {
             actor: "shop".to_owned(),
             reason: None,
             key: None,
-            shopper: None,
             seen: Some(order.life.version),
         };
         self.life.transition(&wish).await.map(drop)

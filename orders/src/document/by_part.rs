@@ -2,7 +2,10 @@
 
 use std::time::{Duration, Instant};
 
-use storefront_service::background_context;
+use storefront_service::{
+    background_context,
+    jobs::{Job, skip_failed},
+};
 use storefront_types::{Currency, SellerId};
 use time::{Date, OffsetDateTime};
 
@@ -110,17 +113,14 @@ impl Documents {
         Ok(None)
     }
 
-    /// Numbers the documents of sellers, and invoices their commission. Never ends.
-    pub(crate) async fn run_for_sellers(self) {
-        loop {
-            tokio::time::sleep(EVERY).await;
-            if let Err(error) = self.number_waiting().await {
-                tracing::debug!(%error, "documents of sellers get their numbers later");
-            }
-            if let Err(error) = self.invoice_commissions().await {
-                tracing::debug!(%error, "the commission is invoiced later");
-            }
-        }
+    /// Numbers the documents of sellers. Never ends.
+    pub(crate) async fn run_for_sellers(self, job: Job) {
+        job.every(EVERY, || self.number_waiting()).await;
+    }
+
+    /// Invoices the commission of sellers. Never ends.
+    pub(crate) async fn run_commissions(self, job: Job) {
+        job.every(EVERY, || self.invoice_commissions()).await;
     }
 
     async fn number_waiting(&self) -> Result<(), DocumentError> {
@@ -129,7 +129,7 @@ impl Documents {
             give_way().await;
             let mut sellers = of_sellers::waiting(&self.sql, last.as_ref()).await?;
             for seller in &sellers {
-                self.number_those_of(seller).await?;
+                skip_failed(seller, self.number_those_of(seller).await);
             }
             if sellers.len() < of_sellers::BATCH {
                 return Ok(());
@@ -147,22 +147,31 @@ impl Documents {
                 month.postpone(&self.sql, later).await?;
                 continue;
             }
-            let record = self
-                .catalog
-                .seller(&background_context(), &month.seller)
-                .await;
-            let record = record.map_err(|_| DocumentError::InQueue)?;
-            match record.filter(|record| !record.details.tax_number.is_empty()) {
-                Some(record) => {
-                    let known = self.business.read().await?;
-                    month
-                        .issue(&self.sql, (self.seller(), &known), &record.details)
-                        .await?;
-                }
-                None => month.postpone(&self.sql, now + commission::RETRY).await?,
-            }
+            let invoiced = self.invoice_commission(&month).await;
+            let pause = match skip_failed(&month.seller, invoiced) {
+                Some(true) => continue,
+                Some(false) => commission::RETRY,
+                None => time::Duration::MINUTE,
+            };
+            month.postpone(&self.sql, now + pause).await?;
         }
         Ok(())
+    }
+
+    /// Returns `false` if the seller has no tax number yet.
+    async fn invoice_commission(&self, month: &commission::SellerMonth) -> anyhow::Result<bool> {
+        let record = self
+            .catalog
+            .seller(&background_context(), &month.seller)
+            .await?;
+        let Some(record) = record.filter(|record| !record.details.tax_number.is_empty()) else {
+            return Ok(false);
+        };
+        let known = self.business.read().await?;
+        month
+            .issue(&self.sql, (self.seller(), &known), &record.details)
+            .await?;
+        Ok(true)
     }
 
     /// The number of a seller's documents that have no number yet.

@@ -258,7 +258,7 @@ pub(super) async fn is_due(sql: &Connections, order: OrderId) -> Result<bool, Da
 /// Tries a document again in an hour, so that it does not keep the others waiting.
 pub(super) async fn postpone(sql: &Connections, due: Due) -> Result<(), DatabaseError> {
     let later = sqlx::query(
-        "update document_due set try_after = now() + interval '1 hour'
+        "update document_due set try_after = now() + interval '5 minutes'
          where order_id = $1 and kind = $2 and version = $3",
     );
     let later = later.bind(due.order.uuid()).bind(due.kind.as_str());

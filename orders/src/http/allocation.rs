@@ -36,7 +36,6 @@ impl Desk {
                 actor: actor.to_owned(),
                 reason: None,
                 key: None,
-                shopper: None,
                 seen: None,
             };
             carry_out(self, &background_context(), &wish).await?;

@@ -12,7 +12,9 @@ use http::{HeaderMap, StatusCode};
 use orders_api::{OrderBatch, paths::admin};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use storefront_service::{ProblemResponse, Staff, StrictJson, StrictQuery, invalid, private};
+use storefront_service::{
+    ProblemResponse, Staff, StrictJson, StrictQuery, invalid, jobs::skip_failed, private,
+};
 use storefront_token::Permission;
 use storefront_types::{IdempotencyKey, MAX_PAGE_LIMIT, OrderId, Problem, ProblemType};
 use utoipa::{IntoParams, ToSchema};
@@ -99,13 +101,8 @@ pub(super) async fn change(
         .iter()
         .map(|item| action.wish(item, &headers))
         .collect::<Result<Vec<_>, _>>()?;
-    let work = async move {
-        let outcomes = stream::iter(wishes).map(|wish| desk.outcome(wish));
-        outcomes.buffered(AT_ONCE).collect::<Vec<Value>>().await
-    };
-    let outcomes = tokio::spawn(work)
-        .await
-        .map_err(|_| ProblemType::Internal)?;
+    let outcomes = stream::iter(wishes).map(|wish| desk.outcome(wish));
+    let outcomes: Vec<Value> = outcomes.buffered(AT_ONCE).collect().await;
     Ok(private(StatusCode::OK, &json!({"outcomes": outcomes})))
 }
 
@@ -210,7 +207,7 @@ pub(super) async fn start(
 ) -> Answer {
     let id = desk.permitted_batch(&staff, &id).await?;
     // So the answer about a few orders has their result.
-    desk.work_on(Parts::OfBatch(id)).await;
+    skip_failed(id, desk.work_on(Parts::OfBatch(id)).await);
     let ended = desk.life.end_delay(id).await;
     ended.map_err(database_unavailable)?;
     Ok(for_staff(&desk.shown_batch(id).await?))

@@ -9,10 +9,12 @@ use orders_api::{CancelCommand, OrderBatch, RefundCommand, ShipCommand};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use sha2::{Digest, Sha256};
-use storefront_service::{ProblemResponse, background_context, invalid};
+use storefront_service::{
+    ProblemResponse, background_context, invalid,
+    jobs::{Job, Progress, skip_failed},
+};
 use storefront_token::Permission;
 use storefront_types::{OrderId, Problem, ProblemType};
-use tokio::time::{Instant, sleep};
 use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
@@ -23,6 +25,7 @@ use super::{
     phone_routes::tags,
 };
 use crate::{
+    database::DatabaseError,
     order::{BatchPart, Dossier, LifeCommand, NewBatch, Parts, TransitionError, Wish},
     state::{Answer, Desk, database_unavailable},
 };
@@ -300,7 +303,6 @@ impl Desk {
             actor: part.actor.clone(),
             reason: reason(why)?,
             key: Some(part.key.clone()),
-            shopper: None,
             seen: None,
         };
         let Err(refused) = self.change_one(&wish).await else {
@@ -321,47 +323,35 @@ impl Desk {
             Err(ProblemResponse(problem))
                 if problem.status >= 500 && part.attempts < MAX_ATTEMPTS =>
             {
+                skip_failed::<()>(&part.key, Err(problem.detail.unwrap_or(problem.title)));
                 return;
             }
             Err(ProblemResponse(problem)) => Some(problem.detail.unwrap_or(problem.title)),
         };
         let noted = self.life.finish_part(part, problem.as_deref()).await;
-        if let Err(error) = noted {
-            tracing::warn!(%error, "the result for an order is noted later");
-        }
+        skip_failed(&part.key, noted);
     }
 
-    /// Works on some orders. Returns whether there were any.
-    pub(super) async fn work_on(&self, parts: Parts) -> bool {
-        let claimed = self.life.claim_parts(parts, AT_ONCE as i64).await;
-        let parts = claimed.unwrap_or_else(|error| {
-            tracing::debug!(%error, "the work of staff continues later");
-            Vec::new()
-        });
+    /// Works on some orders.
+    pub(super) async fn work_on(&self, parts: Parts) -> Result<Progress, DatabaseError> {
+        let parts = self.life.claim_parts(parts, AT_ONCE as i64).await?;
         join_all(parts.iter().map(|part| self.finish(part))).await;
-        !parts.is_empty()
+        Ok(Progress::more_if(!parts.is_empty()))
     }
 
     /// Records parcels that staff have marked as shipped, without the rest of the delay. Otherwise
     /// a shopper could get the money back for goods that are on their way.
     pub(super) async fn ship_what_waits(&self, order: OrderId) {
-        self.work_on(Parts::Shipments(order)).await;
+        skip_failed(order, self.work_on(Parts::Shipments(order)).await);
     }
 }
 
 /// Does the work that staff began at any instance. Never returns.
-pub(crate) async fn run_batches(desk: Desk) {
-    let mut forgot_at = Instant::now();
-    loop {
-        if desk.work_on(Parts::Due).await {
-            continue;
-        }
-        if forgot_at.elapsed() > FORGET_EVERY {
-            forgot_at = Instant::now();
-            if let Err(error) = desk.life.forget_batches().await {
-                tracing::debug!(%error, "old batches are deleted later");
-            }
-        }
-        sleep(EVERY).await;
-    }
+pub(crate) async fn run_batches(desk: Desk, job: Job) {
+    job.every(EVERY, || desk.work_on(Parts::Due)).await;
+}
+
+/// Deletes old batches. Never returns.
+pub(crate) async fn forget_batches(desk: Desk, job: Job) {
+    job.every(FORGET_EVERY, || desk.life.forget_batches()).await;
 }

@@ -38,7 +38,6 @@ fn wish(
         actor,
         reason,
         key,
-        shopper: Some(order.shopper),
         seen: None,
     })
 }

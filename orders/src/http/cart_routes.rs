@@ -1,11 +1,8 @@
 //! Carts.
 
-use std::{
-    sync::{
-        Arc,
-        atomic::{AtomicI64, Ordering},
-    },
-    time::Duration,
+use std::sync::{
+    Arc,
+    atomic::{AtomicI64, Ordering},
 };
 
 use axum::extract::State;
@@ -20,13 +17,10 @@ use utoipa::IntoParams;
 
 use crate::{
     cart::{CartError, CartRecord, Owner, WantedCurrency, now},
+    checkout::{Checkouts, LEADER_TIMEOUT},
     database,
     state::{Answer, Shop, unavailable},
 };
-
-/// Longest wait for the inventory's leader. A new connection to another continent takes half a
-/// second.
-const LEADER_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The second in which the leader last answered. Further new carts of that second do not ask it.
 static LEADER_ANSWERED_AT: AtomicI64 = AtomicI64::new(0);
@@ -58,26 +52,29 @@ impl From<CartError> for ProblemResponse {
 }
 
 impl Shop {
-    /// The cart at current prices, or at the last known ones if no catalog answers.
+    /// The cart at current prices, or at the last known ones if no catalog answers. Afterwards, `checkouts`
+    /// knows what the cart holds.
     pub(super) async fn current(
         &self,
-        context: &CallContext,
+        checkouts: &mut Checkouts,
         owner: &Owner,
         wanted: WantedCurrency,
     ) -> Result<CartRecord, ProblemResponse> {
         let carts = &self.checkouts.carts;
         let mut cart = carts.load(owner).await?.record;
-        if cart.is_undecided() {
-            let checkouts = self.checkouts.with_context(context.clone());
-            let settled = checkouts.settle_undecided(owner, cart.clone());
-            cart = timeout(LEADER_TIMEOUT, settled).await.unwrap_or(cart);
-        }
+        let settling = cart.is_undecided().then(|| checkouts.clone());
+        let settled = async {
+            timeout(
+                LEADER_TIMEOUT,
+                settling?.settle_undecided(owner, cart.clone()),
+            )
+            .await
+            .ok()
+        };
+        let (settled, ()) = tokio::join!(settled, checkouts.follow_hold(owner, &cart));
+        cart = settled.unwrap_or(cart);
         if !cart.parked.is_empty() {
-            cart = self
-                .checkouts
-                .with_context(context.clone())
-                .join_parked(owner, cart)
-                .await;
+            cart = checkouts.join_parked(owner, cart).await;
         }
         if cart.version > 0 && carts.needs_check(&cart) {
             let carts = carts.clone();
@@ -92,7 +89,11 @@ impl Shop {
             return Ok(cart);
         }
         let skus: Vec<Sku> = cart.lines.iter().map(|line| line.sku.clone()).collect();
-        match self.checkouts.catalog.prices(context, &skus).await {
+        match checkouts
+            .catalog
+            .prices(&checkouts.services.context, &skus)
+            .await
+        {
             Ok(prices) => Ok(carts
                 .change(owner, |cart| Ok(cart.reprice(&prices, wanted, now())))
                 .await?
@@ -181,16 +182,11 @@ pub(super) async fn show(
     let wanted = query.wanted()?;
     let cart = match shop.sessions.of(&headers)? {
         Some(claims) => {
-            let cart = shop
-                .current(&context, &Owner::from(&*claims), wanted)
-                .await?;
-            let shown = shop
-                .checkouts
-                .with_context(context.clone())
-                .for_shopper(&claims)
-                .show(&cart)
-                .await;
-            shop.with_stock(&context, shown).await
+            let owner = Owner::from(&*claims);
+            let mut checkouts = shop.checkouts.with_context(context).for_shopper(&claims);
+            let cart = shop.current(&mut checkouts, &owner, wanted).await?;
+            let shown = checkouts.show(&owner, &cart).await;
+            checkouts.with_stock(shown).await
         }
         None => Cart::default(),
     };
@@ -238,6 +234,7 @@ pub(super) async fn add(
         let added = carts.change(&owner, |cart| cart.add(&quote, quantity.get(), now()));
         added.await.map(|(cart, ())| cart)
     };
+    let mut checkouts = shop.checkouts.with_context(context).for_shopper(&claims);
     let mut added = add().await;
     // The whole cart follows the page on which the shopper saw the price.
     if let Some(currency) = currency
@@ -248,23 +245,15 @@ pub(super) async fn add(
     {
         let wanted = WantedCurrency::Given(currency);
         // The box keeps this rare case out of the state that each request copies.
-        let changed = Box::pin(shop.current(&context, &owner, wanted)).await;
+        let changed = Box::pin(shop.current(&mut checkouts, &owner, wanted)).await;
         added = match added {
             // The units are in the cart, whatever its currency is.
             Ok(cart) => Ok(changed.unwrap_or(cart)),
             Err(_) => add().await,
         };
     }
-    let cart = added?;
-    Ok(private(
-        StatusCode::OK,
-        &shop
-            .checkouts
-            .with_context(context)
-            .for_shopper(&claims)
-            .show(&cart)
-            .await,
-    ))
+    let shown = checkouts.show_changed(&owner, &added?).await;
+    Ok(private(StatusCode::OK, &shown))
 }
 
 /// Sets the quantity of a line. Quantity 0 removes it.
@@ -283,16 +272,9 @@ pub(super) async fn update(
         .carts
         .change(&owner, |cart| cart.update(&sku, quantity))
         .await?;
-    let shown = shop
-        .checkouts
-        .with_context(context.clone())
-        .for_shopper(&claims)
-        .show(&cart)
-        .await;
-    Ok(private(
-        StatusCode::OK,
-        &shop.with_stock(&context, shown).await,
-    ))
+    let mut checkouts = shop.checkouts.with_context(context).for_shopper(&claims);
+    let shown = checkouts.show_changed(&owner, &cart).await;
+    Ok(private(StatusCode::OK, &checkouts.with_stock(shown).await))
 }
 
 /// Removes a line.
@@ -311,13 +293,7 @@ pub(super) async fn remove(
         .carts
         .change(&owner, |cart| cart.update(&body.sku, 0))
         .await?;
-    Ok(private(
-        StatusCode::OK,
-        &shop
-            .checkouts
-            .with_context(context)
-            .for_shopper(&claims)
-            .show(&cart)
-            .await,
-    ))
+    let mut checkouts = shop.checkouts.with_context(context).for_shopper(&claims);
+    let shown = checkouts.show_changed(&owner, &cart).await;
+    Ok(private(StatusCode::OK, &shown))
 }

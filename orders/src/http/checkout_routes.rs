@@ -6,9 +6,7 @@ use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode, header};
 use orders_api::{CheckoutQuote, CheckoutRequest, Contact, NextAction, Order};
 use serde_json::json;
-use storefront_service::{
-    Context, ProblemResponse, StrictJson, in_current_context, invalid, private,
-};
+use storefront_service::{Context, ProblemResponse, StrictJson, invalid, private};
 use storefront_types::{Country, IdempotencyKey, Problem, ProblemType};
 use texts::{Email, PhoneNumber, code};
 use time::format_description::well_known::Rfc3339;
@@ -74,18 +72,12 @@ pub(super) async fn checkout(
     let body = checked(body)?;
     let claims = shop.sessions.needed(&headers)?;
     let owner = Owner::from(&*claims);
-    // The checkout goes on if the client closes the connection.
     let mut checkouts = shop.checkouts.with_context(context).for_shopper(&claims);
     checkouts.services.network = client(&headers);
     checkouts.language = language(&headers);
-    let running = tokio::spawn(in_current_context(async move {
-        let _running = RunningCheckout::begin();
-        // The state of a checkout is large, and each wrapper would hold a copy.
-        Box::pin(checkouts.run(&owner, key, body)).await
-    }));
-    let mut result = running
-        .await
-        .map_err(|_| ProblemResponse::from(ProblemType::Internal))?;
+    let _running = RunningCheckout::begin();
+    // The state of a checkout is large, and each wrapper would hold a copy.
+    let mut result = Box::pin(checkouts.run(&owner, key, body)).await;
     if let Ok(Bought::Placed(order) | Bought::Accepted(order)) = &mut result {
         order.link = shop.links.link(order.id);
     }

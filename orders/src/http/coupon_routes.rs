@@ -36,9 +36,12 @@ pub(super) async fn add(
     if code.is_empty() || clean::length(&code) > MAX_CODE {
         return Err(invalid("code", "use 1 to 64 characters"));
     }
-    let checkouts = shop.checkouts.with_context(context).for_shopper(&claims);
+    let mut checkouts = shop.checkouts.with_context(context).for_shopper(&claims);
     match checkouts.add_code(&owner, &code).await {
-        Ok(cart) => Ok(private(StatusCode::OK, &checkouts.show(&cart).await)),
+        Ok(cart) => Ok(private(
+            StatusCode::OK,
+            &checkouts.show(&owner, &cart).await,
+        )),
         Err(Refused::TooMany) => Err(invalid(
             "code",
             "a cart has at most 10 codes; remove one first",
@@ -73,9 +76,12 @@ pub(super) async fn remove(
 ) -> Answer {
     let claims = shop.sessions.needed(&headers)?;
     let owner = Owner::from(&*claims);
-    let checkouts = shop.checkouts.with_context(context).for_shopper(&claims);
+    let mut checkouts = shop.checkouts.with_context(context).for_shopper(&claims);
     match checkouts.remove_code(&owner, &code).await {
-        Ok(cart) => Ok(private(StatusCode::OK, &checkouts.show(&cart).await)),
+        Ok(cart) => Ok(private(
+            StatusCode::OK,
+            &checkouts.show_changed(&owner, &cart).await,
+        )),
         Err(reason) => Err(not_bought(reason)),
     }
 }
@@ -108,16 +114,11 @@ pub(super) async fn quote(
         place.country,
         place.region.as_deref(),
     )?;
+    let mut checkouts = shop.checkouts.with_context(context).for_shopper(&claims);
     let cart = shop
-        .current(&context, &owner, WantedCurrency::AsItIs)
+        .current(&mut checkouts, &owner, WantedCurrency::AsItIs)
         .await?;
-    match shop
-        .checkouts
-        .with_context(context)
-        .for_shopper(&claims)
-        .quote(&owner, cart, request)
-        .await
-    {
+    match checkouts.quote(&owner, cart, request).await {
         Ok(quote) => Ok(private(StatusCode::OK, &quote)),
         Err(reason) => Err(not_bought(reason)),
     }

@@ -204,7 +204,6 @@ pub(super) fn wish(
         actor: actor(),
         reason: reason(why)?,
         key,
-        shopper: None,
         seen: None,
     })
 }

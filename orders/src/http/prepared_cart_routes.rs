@@ -110,7 +110,7 @@ pub(super) async fn estimate(
     let estimate = checkouts.estimate(&cart, request.delivery).await;
     let mut estimate = estimate.map_err(not_bought)?;
     estimate.left_out = left_out;
-    estimate.cart = shop.with_stock(&context, cart.shown()).await;
+    estimate.cart = checkouts.with_stock(cart.shown()).await;
     Ok(private(StatusCode::OK, &estimate))
 }
 
@@ -121,10 +121,11 @@ pub(super) async fn fill(
     StrictJson(request): StrictJson<FillRequest>,
 ) -> Answer {
     let owner = Owner::from(&*shop.sessions.needed(&headers)?);
+    let mut checkouts = shop.checkouts.with_context(context.clone());
     // It takes out what an unfinished checkout has bought.
     let (quotes, _) = tokio::try_join!(
         prices(&shop, &context, &request.lines),
-        shop.current(&context, &owner, WantedCurrency::AsItIs),
+        shop.current(&mut checkouts, &owner, WantedCurrency::AsItIs),
     )?;
     if let Some(first) = quotes.first() {
         shop.check_new_cart(&context, &owner, &first.sku).await?;
@@ -132,7 +133,9 @@ pub(super) async fn fill(
     let carts = &shop.checkouts.carts;
     let change = carts.change(&owner, |cart| Ok(cart.fill(&request, &quotes, now())));
     let (cart, left_out) = change.await?;
-    let cart = shop.with_stock(&context, cart.shown()).await;
+    checkouts.follow_hold(&owner, &cart).await;
+    checkouts.note_shown(&owner, &cart, None).await;
+    let cart = checkouts.with_stock(cart.shown()).await;
     Ok(private(StatusCode::OK, &Filled { cart, left_out }))
 }
 

@@ -201,10 +201,13 @@ impl Shop {
         let missing = || ProblemResponse::from(ProblemType::NotFound);
         let Some(token) = &link.token else {
             let shopper = self.sessions.needed(headers)?.sub;
-            let found = self.desk.dossier(context, id).await?;
-            return found
-                .filter(|order| order.shopper == shopper)
-                .ok_or_else(missing);
+            let order = self.desk.dossier(context, id).await?.ok_or_else(missing)?;
+            let owns = self
+                .desk
+                .orders
+                .owns(shopper, order.shopper, order.contact.as_ref());
+            let owns = owns.await.map_err(|error| later(&error))?;
+            return owns.then_some(order).ok_or_else(missing);
         };
         let guess = link.postal_code.as_deref();
         let guess = guess

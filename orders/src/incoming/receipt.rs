@@ -7,7 +7,10 @@ use inventory_api::{
     BatchRequest, ClientError, CommandRequest, InventoryClient, OutcomeCode, ReceiveRequest,
 };
 use sqlx::{PgConnection, Row, postgres::PgRow};
-use storefront_service::background_context;
+use storefront_service::{
+    background_context,
+    jobs::{Job, skip_failed},
+};
 use storefront_types::{CommandId, Quantity, Sku};
 use time::OffsetDateTime;
 use uuid::Uuid;
@@ -128,10 +131,7 @@ impl Receipts {
 
     async fn attempt(&self, request: &ReceiveRequest) -> Result<Booking, DatabaseError> {
         let booking = send(&self.inventory, request).await;
-        let booking = booking.unwrap_or_else(|error| {
-            tracing::info!(%error, "the units of a delivery are added later");
-            Booking::Waiting
-        });
+        let booking = skip_failed(&request.sku, booking).unwrap_or(Booking::Waiting);
         if booking != Booking::Waiting {
             let answered = sqlx::query(ANSWERED).bind(request.id.uuid());
             let answered = answered.bind(booking == Booking::Refused);
@@ -143,20 +143,15 @@ impl Receipts {
     async fn book_waiting(&self) -> Result<(), DatabaseError> {
         let waiting = sqlx::query(WAITING).bind(AT_ONCE);
         for row in within(waiting.fetch_all(&self.sql)).await? {
-            if self.attempt(&command(&row)?).await? == Booking::Waiting {
-                break;
+            if let Some(request) = skip_failed("a receipt", command(&row)) {
+                skip_failed(&request.sku, self.attempt(&request).await);
             }
         }
         Ok(())
     }
 
     /// Finishes the receipts whose requests failed halfway. Never ends.
-    pub(crate) async fn run(self) {
-        loop {
-            tokio::time::sleep(PAUSE).await;
-            if let Err(error) = self.book_waiting().await {
-                tracing::debug!(%error, "the units of deliveries are added later");
-            }
-        }
+    pub(crate) async fn run(self, job: Job) {
+        job.every(PAUSE, || self.book_waiting()).await;
     }
 }

@@ -1,8 +1,8 @@
-//! The work on sellers' money that time brings.
+//! Scheduled jobs for the debts and payouts of sellers.
 
 use std::time::Duration;
 
-use outage::Outage;
+use storefront_service::jobs::Job;
 
 use super::state::{Ledger, Outcome, in_time};
 
@@ -13,17 +13,25 @@ const EVERY: Duration = Duration::from_secs(1);
 const UNTIL_FIRST_SALE: Duration = Duration::from_secs(3);
 
 impl Ledger {
-    /// Checks debts, and pays with Stripe. Never ends.
-    pub(crate) async fn run(self) {
-        while !self.has_bookings().await.unwrap_or(false) {
-            tokio::time::sleep(UNTIL_FIRST_SALE).await;
-        }
-        let mut debts = Outage::of("debts", "the debts of sellers are checked later");
-        let mut transfers = Outage::of("transfers", "sellers get their transfers later");
+    /// Never ends.
+    pub(crate) async fn run_debts(self, job: Job) {
+        self.until_first_sale(&job).await;
+        job.every(EVERY, || self.check_debts()).await;
+    }
+
+    /// Pays with Stripe. Never ends.
+    pub(crate) async fn run_transfers(self, job: Job) {
+        self.until_first_sale(&job).await;
+        job.every(EVERY, || self.transfer()).await;
+    }
+
+    async fn until_first_sale(&self, job: &Job) {
         loop {
-            debts.note(self.check_debts().await);
-            transfers.note(self.transfer().await);
-            tokio::time::sleep(EVERY).await;
+            match self.has_bookings().await {
+                Ok(true) => return,
+                none => job.note(none),
+            };
+            job.pause(UNTIL_FIRST_SALE).await;
         }
     }
 

@@ -1,6 +1,6 @@
 //! Pauses sellers who owe the shop more than their terms allow.
 
-use storefront_service::background_context;
+use storefront_service::{background_context, jobs::skip_failed};
 use storefront_types::{Money, SellerId};
 
 use super::state::{Ledger, Outcome, in_time, seller_of};
@@ -13,10 +13,13 @@ impl Ledger {
     /// Looks at the sellers who had a refund or a charge since the last call.
     pub(super) async fn check_debts(&self) -> Outcome<()> {
         let next = sqlx::query(
-            "select seller, array_agg(booking_id) as bookings from (select * from debt_check order by booking_id limit $1) next group by seller",
+            "select seller, array_agg(booking_id) as bookings from debt_check group by seller order by min(booking_id) limit $1",
         );
         for row in in_time(async { Ok(next.bind(BATCH).fetch_all(&self.sql).await?) }).await? {
-            self.check_debt(&seller_of(&row)?).await?;
+            let seller = seller_of(&row)?;
+            if skip_failed(&seller, self.check_debt(&seller).await).is_none() {
+                continue;
+            }
             let bookings: Vec<i64> = row.try_get("bookings")?;
             let done =
                 sqlx::query("delete from debt_check where booking_id = any($1)").bind(bookings);

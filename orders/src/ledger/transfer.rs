@@ -4,7 +4,8 @@
 //! clear answer, and books the money back only after a clear refusal.
 
 use serde::Serialize;
-use sqlx::{Connection, Row};
+use sqlx::{Connection, Row, postgres::PgRow};
+use storefront_service::jobs::skip_failed;
 use storefront_types::{Money, SellerId};
 use utoipa::ToSchema;
 use uuid::Uuid;
@@ -15,10 +16,10 @@ use super::{
 };
 use crate::payment::{Connect, NewTransfer, Transfer, Transferred};
 
-/// The next seller whose daily transfer is due.
-const NEXT_SELLER: &str = "
+/// Sellers whose daily transfer is due. The order is random, so that none can starve the others.
+const DUE_SELLERS: &str = "
     select seller, currency, id from ledger_account account join stripe_account using (seller)
-    where next_transfer_at <= now() and terms_of(seller) ->> 'way' = 'stripe' limit 1";
+    where next_transfer_at <= now() and terms_of(seller) ->> 'way' = 'stripe' order by random() limit $1";
 
 /// Takes the next payout for longer than an attempt lasts. The pause doubles up to about an hour.
 const NEXT_PAYOUT: &str = "
@@ -28,7 +29,7 @@ const NEXT_PAYOUT: &str = "
     returning *";
 
 /// Sellers or payouts of one round, so that the other work of the ledger gets its turn.
-const ROUND: usize = 50;
+const ROUND: i64 = 50;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
@@ -164,10 +165,9 @@ impl Ledger {
         if self.are_payouts_held().await? {
             return Ok(());
         }
-        for _ in 0..ROUND {
-            if !self.plan_next(connect).await? {
-                break;
-            }
+        let due = sqlx::query(DUE_SELLERS).bind(ROUND);
+        for row in in_time(async { Ok(due.fetch_all(&self.sql).await?) }).await? {
+            skip_failed(seller_of(&row)?, self.plan(connect, row).await);
         }
         for _ in 0..ROUND {
             let next =
@@ -175,17 +175,13 @@ impl Ledger {
             let Some(row) = next.await? else {
                 break;
             };
-            self.send(connect, &Payout::read(&row)?).await?;
+            let payout = Payout::read(&row)?;
+            skip_failed(payout.id, self.send(connect, &payout).await);
         }
         Ok(())
     }
 
-    /// Returns whether it was a seller's turn.
-    async fn plan_next(&self, connect: &Connect) -> Outcome<bool> {
-        let next = in_time(async { Ok(sqlx::query(NEXT_SELLER).fetch_optional(&self.sql).await?) });
-        let Some(row) = next.await? else {
-            return Ok(false);
-        };
+    async fn plan(&self, connect: &Connect, row: PgRow) -> Outcome<()> {
         let seller = seller_of(&row)?;
         let currency = currency_of(&row)?;
         let account: String = row.try_get("id")?;
@@ -217,7 +213,7 @@ impl Ledger {
                 payout.write(&mut transaction).await?;
             }
             transaction.commit().await?;
-            Ok(true)
+            Ok(())
         })
         .await
     }
@@ -256,7 +252,8 @@ impl Ledger {
                 let note =
                     sqlx::query("update payout set reason = $2 where id = $1 and state = 'sent'");
                 let note = note.bind(payout.id).bind(error.to_string());
-                in_time(async { Ok(note.execute(&self.sql).await.map(drop)?) }).await
+                in_time(async { Ok(note.execute(&self.sql).await?) }).await?;
+                Err(error.into())
             }
         }
     }

@@ -36,6 +36,9 @@ pub(crate) struct AcceptedOrder {
     pub(crate) priced: Priced,
     /// The title of each line.
     pub(crate) titles: Vec<String>,
+    /// The codes and the ids of the gift cards that the cart had.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) codes: Vec<String>,
     /// Milliseconds since the Unix epoch.
     pub(crate) placed_at_ms: i64,
     /// `None` for an order that costs nothing, and in a shop without payments.
@@ -110,12 +113,14 @@ impl AcceptedOrder {
             .chain(self.priced.redeemed.iter().cloned())
     }
 
-    /// Returns whether both orders take the same units and cost the same, with the same payment
-    /// method.
-    pub(crate) fn is_paid_like(&self, other: &Self) -> bool {
-        self.taken().eq(other.taken())
-            && self.priced.to_pay() == other.priced.to_pay()
-            && self.payment == other.payment
+    /// Returns whether the shopper has confirmed the same in both orders. Every field counts, except
+    /// those that describe the request.
+    pub(crate) fn is_confirmed_like(&self, other: &Self) -> bool {
+        let mut other = other.clone();
+        other.key.clone_from(&self.key);
+        other.placed_at_ms = self.placed_at_ms;
+        other.priced.language.clone_from(&self.priced.language);
+        *self == other
     }
 
     /// The order as the API shows it.
@@ -214,6 +219,7 @@ pub(crate) mod tests {
                 .map(|line| format!("Title of {}", line.sku))
                 .collect(),
             priced,
+            codes: Vec::new(),
             placed_at_ms: 1_000,
             payment: None,
         }

@@ -11,7 +11,7 @@ use orders_api::{Contact, UnitsOf, Withdrawal};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use sqlx::{Connection, PgConnection, Row, types::Json};
-use storefront_types::{Money, OrderId, Quantity, ShopperId, Sku};
+use storefront_types::{Money, OrderId, Quantity, Sku};
 use time::OffsetDateTime;
 use tokio::sync::Notify;
 
@@ -38,8 +38,6 @@ pub(crate) struct Wish {
     pub(crate) reason: Option<String>,
     /// The client's key for the command. `orders` executes each key once.
     pub(crate) key: Option<String>,
-    /// The order must belong to this shopper. `None` for operators, who may change every order.
-    pub(crate) shopper: Option<ShopperId>,
     /// The version that the caller has seen. `None` accepts every version.
     pub(crate) seen: Option<i32>,
 }
@@ -206,7 +204,6 @@ impl LifeStore {
                 actor,
                 reason: None,
                 key: None,
-                shopper: None,
                 seen: None,
             })
             .await
@@ -237,10 +234,7 @@ async fn has_lost_payment(sql: &mut PgConnection, id: OrderId) -> Result<bool, s
 
 async fn decide(sql: &mut PgConnection, wish: &Wish) -> Result<Decided<Dossier>, sqlx::Error> {
     lock(sql, wish.order).await?;
-    let found = dossier::read(sql, wish.order).await?;
-    let Some(dossier) =
-        found.filter(|found| wish.shopper.is_none_or(|shopper| shopper == found.shopper))
-    else {
+    let Some(dossier) = dossier::read(sql, wish.order).await? else {
         return Ok(Err(TransitionError::NotFound));
     };
     match judge(sql, wish, &dossier).await? {
@@ -384,7 +378,6 @@ async fn withdraw(
             actor: "shopper".to_owned(),
             reason: None,
             key: key.filter(|_| is_last).map(str::to_owned),
-            shopper: None,
             seen: None,
         };
         let completed = is_last.then_some((number, statement));
@@ -513,8 +506,10 @@ async fn record(
         .await?;
     }
     if let Command::Correct { contact, address } = &wish.command {
-        let correct =
-            sqlx::query("update shop_order set contact = $2, delivery_address = $3 where id = $1");
+        // The order stays with its owner, whom the former contact names.
+        let correct = sqlx::query(
+            "update shop_order set shopper_id = owner_of(shopper_id, contact), contact = $2, delivery_address = $3 where id = $1",
+        );
         correct
             .bind(id)
             .bind(contact.as_ref().map(Json))
@@ -561,7 +556,6 @@ async fn record_covered(sql: &mut PgConnection, order: OrderId) -> Result<(), sq
         actor: "shop".to_owned(),
         reason: None,
         key: None,
-        shopper: None,
         seen: None,
     };
     match dossier.life.decide(&wish.command) {

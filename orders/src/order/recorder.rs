@@ -5,7 +5,9 @@
 
 use std::time::Duration;
 
+use sqlx::{PgConnection, PgExecutor};
 use storefront_types::OrderId;
+use uuid::Uuid;
 
 use super::{
     batch::{Columns, NewOrder, columns},
@@ -14,7 +16,7 @@ use super::{
     part_store, provision,
 };
 use crate::{
-    database::{Batched, Connections, DatabaseError, Timing, within},
+    database::{Batched, Connections, Timing, bisecting},
     outbox::ORDER_PLACED,
 };
 
@@ -33,27 +35,28 @@ pub(super) const TIMING: Timing = Timing {
 
 /// Records each order once. A repetition changes nothing, except that it adds a missing payment
 /// reference.
-///
-/// If PostgreSQL refuses a batch, its halves are tried alone, down to the order at fault. One such
-/// order costs at most 16 more statements.
 pub(super) async fn record(sql: &Connections, batch: &[NewOrder]) -> Batched<()> {
-    match within(insert(sql, batch)).await {
-        Ok(()) => batch.iter().map(|_| Ok(())).collect(),
-        Err(error) if error.is_temporary() || batch.len() == 1 => {
-            let others = batch
-                .iter()
-                .skip(1)
-                .map(|_| Err(DatabaseError::Unavailable));
-            std::iter::once(Err(error)).chain(others).collect()
-        }
-        Err(error) => {
-            tracing::info!(%error, orders = batch.len(), "PostgreSQL refused one of these orders; trying them in halves");
-            let (left, right) = batch.split_at(batch.len() / 2);
-            let mut results = Box::pin(record(sql, left)).await;
-            results.extend(Box::pin(record(sql, right)).await);
-            results
-        }
-    }
+    bisecting(batch, |orders| async move {
+        insert(&mut *sql.acquire().await?, orders).await?;
+        Ok(vec![(); orders.len()])
+    })
+    .await
+}
+
+/// Returns those of the orders that PostgreSQL has committed. This does not rely on the driver or
+/// the pool: a transaction without an id has written nothing, so all that it sees is committed.
+///
+/// [`insert`] writes the rest of an order over the same connection. Only the awaited payment has
+/// another one.
+pub(super) async fn committed(sql: impl PgExecutor<'_>, ids: &[Uuid]) -> sqlx::Result<Vec<Uuid>> {
+    let committed = sqlx::query_scalar(
+        "select id from unnest($1::uuid[]) as asked (id),
+             lateral (select version, price from shop_order where id = asked.id limit 1) known
+         where pg_current_xact_id_if_assigned() is null
+             and (version > 1 or price #>> '{quote,pay_later}' is null
+                  or (select true from awaited_payment where order_id = asked.id))",
+    );
+    committed.bind(ids).fetch_all(sql).await
 }
 
 /// Inserts what is missing. PostgreSQL may have another sale under an order's id, after a restore
@@ -63,7 +66,7 @@ pub(super) async fn record(sql: &Connections, batch: &[NewOrder]) -> Batched<()>
 ///
 /// The statement writes to PostgreSQL's log even if it inserts nothing. Only then does the commit
 /// wait for the synchronous standby, which may still lack an order that the primary already has.
-async fn insert(sql: &Connections, batch: &[NewOrder]) -> Result<(), sqlx::Error> {
+async fn insert(sql: &mut PgConnection, batch: &[NewOrder]) -> Result<(), sqlx::Error> {
     // Nobody pays for these orders any more. Their digital goods are due before the order is there,
     // so that a crash loses none.
     let settled = batch.iter().filter(|order| {
@@ -72,7 +75,7 @@ async fn insert(sql: &Connections, batch: &[NewOrder]) -> Result<(), sqlx::Error
     });
     let settled: Vec<OrderId> = settled.map(|order| order.id).collect();
     if !settled.is_empty() {
-        provision::want(&mut *sql.acquire().await?, &settled).await?;
+        provision::want(sql, &settled).await?;
     }
     let Columns {
         orders,
@@ -141,13 +144,13 @@ async fn insert(sql: &Connections, batch: &[NewOrder]) -> Result<(), sqlx::Error
         &orders.prices,
         &payments.waiting,
     )
-    .fetch_all(sql)
+    .fetch_all(&mut *sql)
     .await?;
     // The inventory keeps the memo until this is done, so a crash loses no part.
     for order in batch {
         let has_sellers = !order.content.priced.quote.parts.is_empty();
         if has_sellers && others.iter().all(|other| other.id != order.id.uuid()) {
-            part_store::begin(&mut *sql.acquire().await?, order).await?;
+            part_store::begin(sql, order).await?;
         }
     }
     for first in others {
@@ -158,7 +161,7 @@ async fn insert(sql: &Connections, batch: &[NewOrder]) -> Result<(), sqlx::Error
             continue;
         };
         let effects = undo_sale(second.id, &second.content);
-        write_effects(&mut *sql.acquire().await?, second.id, SECOND_SALE, &effects).await?;
+        write_effects(sql, second.id, SECOND_SALE, &effects).await?;
         tracing::error!(order = %second.id, "the inventory sold other units under the id of a recorded order; the shop undoes the second sale");
         metrics::counter!("orders_sold_twice_total").increment(1);
     }
@@ -204,6 +207,20 @@ mod tests {
         let mended: Vec<NewOrder> = (0..MAX_BATCH).map(|nth| new_order(nth as u128)).collect();
         assert!(record(&sql, &mended).await.iter().all(Result::is_ok));
         assert_eq!(whole(&sql).await, 256);
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn an_order_in_an_open_transaction_does_not_count_as_committed() {
+        let sql = fresh().await;
+        let order = new_order(1);
+        let ids = [order.id.uuid()];
+        let mut leaked = sql.acquire().await.unwrap();
+        sqlx::raw_sql("begin").execute(&mut *leaked).await.unwrap();
+        insert(&mut leaked, &[order]).await.unwrap();
+        assert!(committed(&mut *leaked, &ids).await.unwrap().is_empty());
+        assert!(committed(&sql, &ids).await.unwrap().is_empty());
+        sqlx::raw_sql("commit").execute(&mut *leaked).await.unwrap();
+        assert_eq!(committed(&sql, &ids).await.unwrap(), ids);
     }
 
     #[tokio::test(flavor = "multi_thread")]

@@ -8,6 +8,7 @@
 use std::time::Duration;
 
 use sqlx::{Postgres, QueryBuilder};
+use storefront_service::jobs::Job;
 use texts::clean;
 use uuid::Uuid;
 
@@ -49,14 +50,10 @@ const INDEX_EVERY: Duration = Duration::from_secs(5);
 /// PostgreSQL keeps the words of new orders in an unsorted list of up to 4 MB, which each search
 /// reads. For a phone number without a country, 10,000 such orders take half a second. So this task
 /// moves them into the index, before the recording of an order has to. Never ends.
-pub(crate) async fn index_new_words(sql: Connections) {
+pub(crate) async fn index_new_words(sql: Connections, job: Job) {
     let index = "select gin_clean_pending_list(inhrelid) from pg_inherits where inhparent = 'shop_order_by_word'::regclass";
-    loop {
-        tokio::time::sleep(INDEX_EVERY).await;
-        if let Err(error) = within(sqlx::query(index).execute(&sql)).await {
-            tracing::debug!(%error, "the words of new orders are indexed later");
-        }
-    }
+    let pass = || async { within(sqlx::query(index).execute(&sql)).await.map(drop) };
+    job.every(INDEX_EVERY, pass).await;
 }
 
 /// A condition on rows of `shop_order` that has an index without their times.

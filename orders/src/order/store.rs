@@ -2,9 +2,11 @@
 
 use std::{collections::HashMap, sync::Arc};
 
+use inventory_api::{InventoryClient, MAX_BATCH_COMMANDS};
 use orders_api::{Address, Contact, Order, PushSubscription};
 use sqlx::{AssertSqlSafe, types::Json};
-use storefront_types::{IdempotencyKey, OrderId, Page, ShopperId, Sku};
+use storefront_service::{background_context, jobs::skip_failed};
+use storefront_types::{IdempotencyKey, OrderId, Page, ReservationId, ShopperId, Sku};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
@@ -56,6 +58,32 @@ impl OrderStore {
         }
     }
 
+    /// Lets the inventory drop its copies of recorded orders, but only of those whose commit a second
+    /// statement proves. Returns their number. The recovery records the others again.
+    pub(crate) async fn acknowledge(
+        &self,
+        inventory: &InventoryClient,
+        recorded: &[ReservationId],
+    ) -> anyhow::Result<usize> {
+        let mut acknowledged = 0;
+        for ids in recorded.chunks(MAX_BATCH_COMMANDS) {
+            let ids: Vec<Uuid> = ids.iter().map(|id| id.uuid()).collect();
+            let committed = within(recorder::committed(&self.sql, &ids)).await?;
+            if committed.len() < ids.len()
+                && let Some(id) = ids.iter().find(|id| !committed.contains(id))
+            {
+                let lacking = "PostgreSQL lacks an order that it confirmed; the inventory keeps it";
+                skip_failed::<()>(id, Err(lacking));
+            }
+            if !committed.is_empty() {
+                acknowledged += committed.len();
+                let ids = committed.into_iter().map(ReservationId::new).collect();
+                inventory.acknowledge(&background_context(), ids).await?;
+            }
+        }
+        Ok(acknowledged)
+    }
+
     /// The first of these orders that exists and belongs to the shopper.
     pub(crate) async fn find(
         &self,
@@ -86,7 +114,8 @@ impl OrderStore {
             let rows = sqlx::query_as!(
                 OrderRow,
                 r#"select id, price as "price: Json<Priced>", delivery_address as "delivery_address: Json<Address>", placed_at, status
-                   from shop_order where shopper_id = $1 and idempotency_key = $2 order by placed_at desc limit 1"#,
+                   from shop_order where shopper_id in (select $1 union all select guest_id from guest_link where account_id = $1)
+                     and owner_of(shopper_id, contact) = $1 and idempotency_key = $2 order by placed_at desc limit 1"#,
                 shopper.uuid(),
                 key.as_str(),
             );
@@ -311,17 +340,20 @@ impl OrderStore {
         .await
     }
 
-    /// Returns who may see an order: the shopper who placed it, or the account that took over the
-    /// guest's orders with this contact.
-    pub(crate) async fn owner(
+    /// Returns whether `shopper` may see and change an order. Only PostgreSQL's `owner_of` decides
+    /// this, here and in every list: an order belongs to whoever placed it, or to the account that took
+    /// over the guest's orders with this contact.
+    pub(crate) async fn owns(
         &self,
         shopper: ShopperId,
+        placed_by: ShopperId,
         contact: Option<&Contact>,
-    ) -> Result<ShopperId, DatabaseError> {
-        let owner = sqlx::query_scalar::<_, Uuid>("select owner_of($1, $2)")
-            .bind(shopper.uuid())
-            .bind(contact.map(Json));
-        within(owner.fetch_one(&self.sql)).await.map(ShopperId::new)
+    ) -> Result<bool, DatabaseError> {
+        let owns = sqlx::query_scalar("select owner_of($1, $2) = $3")
+            .bind(placed_by.uuid())
+            .bind(contact.map(Json))
+            .bind(shopper.uuid());
+        within(owns.fetch_one(&self.sql)).await
     }
 
     async fn with_items(&self, rows: Vec<OrderRow>) -> Result<Vec<Order>, sqlx::Error> {

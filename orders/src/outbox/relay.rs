@@ -10,7 +10,7 @@
 use std::{collections::HashSet, time::Duration};
 
 use sqlx::{Connection, PgConnection, postgres::PgConnectOptions};
-use storefront_service::events::Place;
+use storefront_service::{events::Place, jobs::Job};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{
@@ -114,25 +114,16 @@ impl Relay {
     }
 
     /// Never returns.
-    pub(crate) async fn run(&mut self) {
-        let mut is_healthy = true;
+    pub(crate) async fn run(&mut self, job: Job) {
         loop {
-            let Err(error) = self.session(&mut is_healthy).await;
-            match std::mem::replace(&mut is_healthy, false) {
-                true => {
-                    tracing::warn!(%error, sink = self.name, "cannot send events; trying again until it succeeds")
-                }
-                false => tracing::debug!(%error, sink = self.name, "still cannot send events"),
-            }
-            sleep(RETRY).await;
+            let Err(error) = self.session(&job).await;
+            job.failed(error);
+            job.pause(RETRY).await;
         }
     }
 
     /// Sends events over one PostgreSQL connection, until an error ends it.
-    async fn session(
-        &mut self,
-        is_healthy: &mut bool,
-    ) -> Result<std::convert::Infallible, RelayError> {
+    async fn session(&mut self, job: &Job) -> Result<std::convert::Infallible, RelayError> {
         let options: PgConnectOptions = self.url.parse()?;
         let options = options.application_name(&format!("orders outbox {}", self.name));
         let mut sql = bounded(PgConnection::connect_with(&options)).await?;
@@ -141,7 +132,8 @@ impl Relay {
             // The instance with the lock reports the current numbers. Old ones from here would keep
             // an alert active.
             self.report(0.0, 0, 0);
-            sleep(RETRY).await;
+            job.succeeded();
+            job.pause(RETRY).await;
         }
         let adopted = timeout(ADOPTION_TIMEOUT, rows::adopt_new_server(&mut sql)).await;
         if adopted.map_err(|_| RelayError::NoAnswer)?? {
@@ -161,10 +153,10 @@ impl Relay {
             let replayed = self.replay(&mut sql).await?;
             let waiting = bounded(rows::waiting(&mut sql, cursor, BATCH)).await?;
             self.send(&mut sql, &waiting, &mut cursor).await?;
-            *is_healthy = true;
+            job.succeeded();
             let is_full = i64::try_from(waiting.len()) == Ok(BATCH);
             if !is_full && !replayed {
-                sleep(IDLE).await;
+                job.pause(IDLE).await;
             }
         }
     }

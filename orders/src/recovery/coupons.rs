@@ -9,7 +9,10 @@ use anyhow::{Context, ensure};
 use inventory_api::{AdjustRequest, Consistency, InventoryClient, OutcomeCode, ReceiveRequest};
 use serde::{Deserialize, Serialize};
 use sqlx::types::Json;
-use storefront_service::background_context;
+use storefront_service::{
+    background_context,
+    jobs::{Job, skip_failed},
+};
 use storefront_types::{CommandId, Quantity, Sku};
 use uuid::Uuid;
 
@@ -34,16 +37,17 @@ struct ChangePlan {
 }
 
 /// Never ends.
-pub(crate) async fn run((sql, inventory): (Connections, InventoryClient)) {
-    loop {
-        if let Err(error) = pass(&sql, &inventory).await {
-            tracing::debug!(%error, "coupons and gift cards get their stock later");
-        }
-        tokio::time::sleep(EVERY).await;
-    }
+pub(crate) async fn run_coupon_stock((sql, inventory): (Connections, InventoryClient), job: Job) {
+    job.every(EVERY, || stock_coupons(&sql, &inventory)).await;
 }
 
-async fn pass(sql: &Connections, inventory: &InventoryClient) -> anyhow::Result<()> {
+/// Never ends.
+pub(crate) async fn run_gift_cards((sql, inventory): (Connections, InventoryClient), job: Job) {
+    job.every(EVERY, || activate_gift_cards(&sql, &inventory))
+        .await;
+}
+
+async fn stock_coupons(sql: &Connections, inventory: &InventoryClient) -> anyhow::Result<()> {
     let changed = within(async {
         let changed = sqlx::query!(
             r#"select id, (value ->> 'max_redemptions')::integer as "limit!", units as "units?", plan as "plan?: Json<ChangePlan>"
@@ -56,32 +60,39 @@ async fn pass(sql: &Connections, inventory: &InventoryClient) -> anyhow::Result<
         changed.fetch_all(sql).await
     });
     for row in changed.await? {
-        let sku = Id::try_from(row.id.clone())
-            .ok()
-            .as_ref()
-            .and_then(coupon_sku)
-            .context("no SKU")?;
-        let plan = match row.plan {
-            Some(plan) => plan.0,
-            None => match plan(sql, inventory, &row.id, &sku, (row.limit, row.units)).await? {
-                Some(plan) => plan,
-                // Another instance was faster.
-                None => continue,
-            },
-        };
-        change(inventory, &sku, plan.command, plan.units).await?;
-        within(async {
-            let done = sqlx::query!(
-                "update coupon_stock set units = $2, plan = null where discount_id = $1 and plan ->> 'command' = $3",
-                row.id,
-                plan.limit,
-                plan.command.to_string(),
-            );
-            done.execute(sql).await
-        })
-        .await?;
+        let planned = row.plan.map(|plan| plan.0);
+        let stocked = stock_coupon(sql, inventory, &row.id, planned, (row.limit, row.units));
+        skip_failed(&row.id, stocked.await);
     }
-    activate_gift_cards(sql, inventory).await
+    Ok(())
+}
+
+async fn stock_coupon(
+    sql: &Connections,
+    inventory: &InventoryClient,
+    discount: &str,
+    planned: Option<ChangePlan>,
+    limits: (i32, Option<i32>),
+) -> anyhow::Result<()> {
+    let id = Id::try_from(discount.to_owned()).ok();
+    let sku = id.as_ref().and_then(coupon_sku).context("no SKU")?;
+    let plan = match planned {
+        Some(plan) => plan,
+        None => match plan(sql, inventory, discount, &sku, limits).await? {
+            Some(plan) => plan,
+            // Another instance was faster.
+            None => return Ok(()),
+        },
+    };
+    change(inventory, &sku, plan.command, plan.units).await?;
+    let done = sqlx::query!(
+        "update coupon_stock set units = $2, plan = null where discount_id = $1 and plan ->> 'command' = $3",
+        discount,
+        plan.limit,
+        plan.command.to_string(),
+    );
+    within(done.execute(sql)).await?;
+    Ok(())
 }
 
 /// Stores the next change in PostgreSQL.
@@ -182,21 +193,20 @@ async fn activate_gift_cards(sql: &Connections, inventory: &InventoryClient) -> 
         issued.fetch_all(sql).await
     });
     for card in issued.await? {
-        let sku = Id::try_from(card.id.clone())
-            .ok()
-            .as_ref()
-            .and_then(gift_card_sku)
-            .context("no SKU")?;
-        change(inventory, &sku, card.command, card.amount).await?;
-        within(async {
-            sqlx::query!(
+        let activated = async {
+            let sku = Id::try_from(card.id.clone())
+                .ok()
+                .as_ref()
+                .and_then(gift_card_sku)
+                .context("no SKU")?;
+            change(inventory, &sku, card.command, card.amount).await?;
+            let done = sqlx::query!(
                 "update gift_card set is_active = true where id = $1",
                 card.id
-            )
-            .execute(sql)
-            .await
-        })
-        .await?;
+            );
+            anyhow::Ok(within(done.execute(sql)).await?)
+        };
+        skip_failed(&card.id, activated.await);
     }
     Ok(())
 }

@@ -1,15 +1,17 @@
 //! Returns units to stock and money to shoppers after a cancellation or a return. Repeats each
 //! effect until it succeeds: the inventory and the payment provider know it by its id.
 
-use std::{sync::Arc, time::Duration};
+use std::time::Duration;
 
 use inventory_api::{Consistency, InventoryClient, Outcome, OutcomeCode, ReceiveRequest};
 use orders_api::RefundState;
 use sqlx::types::Json;
-use storefront_service::background_context;
+use storefront_service::{
+    background_context,
+    jobs::{Job, skip_failed},
+};
 use storefront_types::{CallContext, LocationId, Money, OrderId, Quantity, Sku};
 use time::OffsetDateTime;
-use tokio::sync::Notify;
 use uuid::Uuid;
 
 use super::refund::{self, RefundDue, Refunds};
@@ -85,13 +87,10 @@ fn later(error: impl std::fmt::Display) -> NotDone {
 }
 
 impl Effects {
-    pub(crate) async fn run(self) {
-        let wanted: Arc<Notify> = self.life.wanted.clone();
+    pub(crate) async fn run(self, job: Job) {
         loop {
-            let _ = tokio::time::timeout(EVERY, wanted.notified()).await;
-            while let Ok(claimed) = self.pass().await
-                && claimed > 0
-            {}
+            job.pause_until(EVERY, self.life.wanted.notified()).await;
+            while let Some(1..) = job.note(self.pass().await) {}
         }
     }
 
@@ -102,12 +101,15 @@ impl Effects {
             match self.bring_about(effect).await {
                 Ok(result) => {
                     metrics::counter!("orders_effects_total", "kind" => effect.body.kind(), "outcome" => "done").increment(1);
-                    done(&self.life.sql, effect.id, result).await?;
+                    skip_failed(effect.order, done(&self.life.sql, effect.id, result).await);
                 }
                 Err(error) => {
                     tracing::warn!(%error, order = %effect.order, kind = effect.body.kind(), "an effect of an order is tried again later");
                     metrics::counter!("orders_effects_total", "kind" => effect.body.kind(), "outcome" => "later").increment(1);
-                    put_off(&self.life.sql, effect, &error).await?;
+                    skip_failed(effect.order, put_off(&self.life.sql, effect, &error).await);
+                    if !matches!(error, NotDone::Accepted) {
+                        skip_failed::<()>(effect.order, Err(error));
+                    }
                 }
             }
         }

@@ -3,11 +3,12 @@
 use std::{process::ExitCode, time::Duration};
 
 use anyhow::Context;
-use inventory_api::{
-    ClientError, InventoryClient, MAX_BATCH_COMMANDS, Reservation, ReservationState,
-};
+use inventory_api::{ClientError, InventoryClient, Reservation, ReservationState};
 use serde::Serialize;
-use storefront_service::background_context;
+use storefront_service::{
+    background_context,
+    jobs::{Job, skip_failed},
+};
 use storefront_types::{CallContext, OrderId, ReservationId};
 
 use super::{Claims, report, restored};
@@ -48,15 +49,13 @@ pub(crate) struct OrderRecovery {
 
 impl OrderRecovery {
     /// Never ends.
-    pub(crate) async fn run(mut self, older_than_ms: u64) {
+    pub(crate) async fn run(mut self, older_than_ms: u64, job: Job) {
         loop {
-            tokio::time::sleep(EVERY).await;
-            match self.pass(older_than_ms).await {
-                Ok(pass) if pass.recorded > 0 => {
-                    tracing::info!(orders = pass.recorded, "recorded accepted orders")
-                }
-                Ok(_) => {}
-                Err(error) => tracing::debug!(%error, "accepted orders are recorded later"),
+            job.pause(EVERY).await;
+            if let Some(pass) = job.note(self.pass(older_than_ms).await)
+                && pass.recorded > 0
+            {
+                tracing::info!(orders = pass.recorded, "recorded accepted orders");
             }
         }
     }
@@ -70,7 +69,7 @@ impl OrderRecovery {
                 .inventory
                 .unacknowledged(&context, older_than_ms, PAGE, cursor.as_deref())
                 .await?;
-            let done = self.record_page(&context, page.items).await;
+            let done = self.record_page(page.items).await;
             if let Some(claims) = &mut self.claims {
                 claims.release().await?;
             }
@@ -91,11 +90,7 @@ impl OrderRecovery {
         }
     }
 
-    async fn record_page(
-        &mut self,
-        context: &CallContext,
-        mut page: Vec<Reservation>,
-    ) -> anyhow::Result<Pass> {
+    async fn record_page(&mut self, mut page: Vec<Reservation>) -> anyhow::Result<Pass> {
         let all = page.len();
         if let Some(claims) = &mut self.claims
             && !page.is_empty()
@@ -116,15 +111,9 @@ impl OrderRecovery {
                 recorded.push(reservation.id);
             }
         }
-        for ids in recorded.chunks(MAX_BATCH_COMMANDS) {
-            self.inventory.acknowledge(context, ids.to_vec()).await?;
-        }
-        let [recorded, foreign, claimed_elsewhere] = [
-            recorded.len(),
-            page.len() - recorded.len(),
-            all - page.len(),
-        ]
-        .map(|count| count as u64);
+        let recorded = self.store.acknowledge(&self.inventory, &recorded).await?;
+        let [recorded, foreign, claimed_elsewhere] =
+            [recorded, page.len() - recorded, all - page.len()].map(|count| count as u64);
         Ok(Pass {
             recorded,
             foreign,
@@ -157,6 +146,7 @@ async fn record(store: &OrderStore, reservation: &Reservation) -> Result<bool, D
         Err(error) => {
             tracing::error!(%error, order = %id, "PostgreSQL refuses an accepted order; `chaos audit` shows it");
             metrics::counter!("orders_poisoned_total").increment(1);
+            skip_failed::<()>(id, Err(error));
             Ok(false)
         }
     }

@@ -1,10 +1,13 @@
 //! Finishes payments that their checkouts left behind: captures the payments of recorded orders,
 //! and confirms or voids authorised payments without an order.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use futures_util::{StreamExt, stream};
-use storefront_service::background_context;
+use storefront_service::{
+    background_context,
+    jobs::{Job, skip_failed},
+};
 use storefront_types::OrderId;
 use time::OffsetDateTime;
 
@@ -30,7 +33,7 @@ const CHECK_EVERY: Duration = Duration::from_secs(60);
 /// Orders at a time.
 const PARALLEL: usize = 8;
 
-/// Captures of one pass. They take a few seconds, and then the payments without an order follow.
+/// Captures of one pass. They take a few seconds.
 const CAPTURES_PER_PASS: usize = 200;
 
 /// Payments of one page of the provider's list, and pages of one pass.
@@ -48,38 +51,39 @@ pub(crate) struct PaymentRecovery {
 /// Where the next pass continues in the provider's list.
 type Place = Option<(OffsetDateTime, String)>;
 
-/// Never ends.
-pub(crate) async fn run(recovery: PaymentRecovery) {
-    let search_every = EVERY.max(recovery.older_than / SEARCHES_PER_AGE);
-    let mut place = None;
-    let mut searched = None::<Instant>;
-    let mut checked = None::<Instant>;
-    let is_due = |last: Option<Instant>, every| last.is_none_or(|last| last.elapsed() >= every);
-    loop {
-        tokio::time::sleep(EVERY).await;
-        if let Err(error) = recovery.capture_due().await {
-            tracing::debug!(%error, "payments are captured later");
-        }
-        if let Err(error) = recovery.till().store.forget_events().await {
-            tracing::debug!(%error, "old webhook events are deleted later");
-        }
-        if is_due(checked, CHECK_EVERY) {
-            checked = Some(Instant::now());
-            if let Err(error) = recovery.check_waiting().await {
-                tracing::debug!(%error, "payments that wait for a parcel are checked later");
-            }
-        }
-        // A list that has more pages goes on at once.
-        if place.is_some() || is_due(searched, search_every) {
-            searched = Some(Instant::now());
-            if let Err(error) = recovery.finish_all(&mut place).await {
-                tracing::debug!(%error, "payments without an order are checked later");
-            }
+impl PaymentRecovery {
+    /// Never ends.
+    pub(crate) async fn run_captures(self, job: Job) {
+        job.every(EVERY, || self.capture_due()).await;
+    }
+
+    /// Never ends.
+    pub(crate) async fn run_checks(self, job: Job) {
+        job.pause(EVERY).await;
+        job.every(CHECK_EVERY, || self.check_waiting()).await;
+    }
+
+    /// Deletes old events of the provider. Never ends.
+    pub(crate) async fn forget_events(self, job: Job) {
+        job.every(EVERY, || async {
+            self.till().store.forget_events().await.map(drop)
+        })
+        .await;
+    }
+
+    /// Finishes payments without an order. Never ends.
+    pub(crate) async fn run(self, job: Job) {
+        let search_every = EVERY.max(self.older_than / SEARCHES_PER_AGE);
+        let mut place = None;
+        job.pause(EVERY).await;
+        loop {
+            job.note(self.finish_all(&mut place).await);
+            // A list that has more pages goes on soon.
+            job.pause(if place.is_some() { EVERY } else { search_every })
+                .await;
         }
     }
-}
 
-impl PaymentRecovery {
     fn till(&self) -> &Till {
         &self.checkouts.till
     }
@@ -112,17 +116,12 @@ impl PaymentRecovery {
             return;
         };
         tracing::info!(%error, order = %due.order, attempts = due.attempts, "a payment is not captured yet");
-        match self.till().store.put_off(due, &error.to_string()).await {
-            Ok(true) => {}
-            Ok(false) => {
-                tracing::error!(order = %due.order, "a capture failed too often; see GET /admin/v1/payments");
-                metrics::counter!("orders_payments_failed_total", "reason" => "given_up")
-                    .increment(1);
-            }
-            // The next attempt begins when the lease ends.
-            Err(error) => {
-                tracing::debug!(%error, order = %due.order, "PostgreSQL lacks the result of a capture")
-            }
+        skip_failed::<()>(due.order, Err(&error));
+        // If this fails, the next attempt begins when the lease ends.
+        let is_due_again = self.till().store.put_off(due, &error.to_string()).await;
+        if skip_failed(due.order, is_due_again) == Some(false) {
+            tracing::error!(order = %due.order, "a capture failed too often; see GET /admin/v1/payments");
+            metrics::counter!("orders_payments_failed_total", "reason" => "given_up").increment(1);
         }
     }
 
@@ -144,8 +143,10 @@ impl PaymentRecovery {
                 .await?;
             stream::iter(page.items)
                 .for_each_concurrent(PARALLEL, |(order, reference)| async move {
-                    if let Err(error) = self.finish(order, Some(&reference)).await {
-                        tracing::debug!(%error, %order, "a payment without an order is checked later");
+                    let finished = self.finish(order, Some(&reference)).await;
+                    if skip_failed(order, finished) == Some(Finished::Later) {
+                        let why = "the inventory or the provider does not answer";
+                        skip_failed::<()>(order, Err(why));
                     }
                 })
                 .await;
@@ -163,9 +164,7 @@ impl PaymentRecovery {
         let till = self.till();
         let name = till.payments.name();
         for order in till.store.waiting(name, PARALLEL as i64).await? {
-            if let Err(error) = till.check(order).await {
-                tracing::debug!(%error, %order, "a payment is checked tomorrow");
-            }
+            skip_failed(order, till.check(order).await);
         }
         Ok(())
     }

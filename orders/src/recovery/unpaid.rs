@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use orders_api::TIME_LIMIT;
+use storefront_service::jobs::{Job, skip_failed};
 use storefront_types::OrderId;
 
 use crate::{
@@ -20,34 +21,32 @@ const PAGE: i64 = 100;
 const REASON: &str = "No money came in time.";
 
 /// Never ends.
-pub(crate) async fn run(life: LifeStore) {
-    loop {
-        tokio::time::sleep(EVERY).await;
-        if let Err(error) = pass(&life).await {
-            tracing::debug!(%error, "unpaid orders are cancelled later");
-        }
-    }
+pub(crate) async fn run(life: LifeStore, job: Job) {
+    job.every(EVERY, || pass(&life)).await;
 }
 
 async fn pass(life: &LifeStore) -> Result<(), DatabaseError> {
     for order in life.unpaid(PAGE).await? {
-        match life.transition(&expiry(order)).await {
-            Ok(found) if found.life.balance() == 0 => {
-                // Former versions of `orders` end an order without a look at this list.
-                life.forget_unpaid(order).await?;
-                tracing::info!(%order, "an order has ended for which no money came in time");
-            }
-            // Some money came at the last moment, or a parcel left.
-            Ok(_) => life.keep_unpaid(order).await?,
-            Err(TransitionError::Database(error)) if error.is_temporary() => return Err(error),
-            // One such order does not keep the others waiting.
-            Err(error) => {
-                tracing::error!(%error, %order, "an order stays, although no money came in time; staff must look at it");
-                life.keep_unpaid(order).await?;
-            }
-        }
+        skip_failed(order, expire(life, order).await);
     }
     Ok(())
+}
+
+async fn expire(life: &LifeStore, order: OrderId) -> Result<(), DatabaseError> {
+    match life.transition(&expiry(order)).await {
+        Ok(found) if found.life.balance() == 0 => {
+            tracing::info!(%order, "an order has ended for which no money came in time");
+            // Former versions of `orders` end an order without a look at this list.
+            life.forget_unpaid(order).await
+        }
+        // Some money came at the last moment, or a parcel left.
+        Ok(_) => life.keep_unpaid(order).await,
+        Err(TransitionError::Database(error)) => Err(error),
+        Err(error) => {
+            tracing::error!(%error, %order, "an order stays, although no money came in time; staff must look at it");
+            life.keep_unpaid(order).await
+        }
+    }
 }
 
 fn expiry(order: OrderId) -> Wish {
@@ -57,7 +56,6 @@ fn expiry(order: OrderId) -> Wish {
         actor: TIME_LIMIT.to_owned(),
         reason: Some(REASON.to_owned()),
         key: None,
-        shopper: None,
         seen: None,
     }
 }

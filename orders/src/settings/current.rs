@@ -3,6 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use redis::{AsyncCommands, aio::ConnectionManager};
+use storefront_service::jobs::{Job, skip_failed};
 use tokio::sync::watch;
 
 use super::SettingStore;
@@ -45,26 +46,31 @@ impl CurrentSettings {
     }
 
     /// Never ends.
-    pub(crate) async fn follow(mut self) {
+    pub(crate) async fn follow(mut self, job: Job) {
         let mut last = None;
         loop {
-            match self.store.mark().await {
-                // Redis may have lost its data since the last change.
-                Ok(mark) if last == Some(mark) => self.restore_copy().await,
-                // A new database gets its first settings in a moment.
-                Ok((0, _)) => {}
-                Ok(mark) => {
-                    if let Ok(settings) = self.store.load().await {
+            let pass = async {
+                match self.store.mark().await {
+                    // Redis may have lost its data since the last change.
+                    Ok(mark) if last == Some(mark) => self.restore_copy().await,
+                    // A new database gets its first settings in a moment.
+                    Ok((0, _)) => {}
+                    Err(error) if last.is_none() && error.is_missing_table() => {}
+                    Ok(mark) => {
+                        let settings = self.store.load().await?;
                         last = Some(mark);
                         let copy = serde_json::to_string(&settings).unwrap_or_default();
                         self.keep_copy(copy).await;
                         self.replace(settings);
                     }
+                    Err(error) => return Err(error),
                 }
-                Err(_) if self.settings.borrow().is_none() => self.read_copy().await,
-                Err(_) => {}
+                Ok(())
+            };
+            if job.note(pass.await).is_none() && self.settings.borrow().is_none() {
+                self.read_copy().await;
             }
-            tokio::time::sleep(EVERY).await;
+            job.pause(EVERY).await;
         }
     }
 
@@ -87,9 +93,8 @@ impl CurrentSettings {
     }
 
     async fn keep_copy(&mut self, copy: String) {
-        if let Err(error) = self.redis.set::<_, _, ()>(COPY, copy).await {
-            tracing::debug!(%error, "Redis has no copy of the settings");
-        }
+        let kept = self.redis.set::<_, _, ()>(COPY, copy).await;
+        skip_failed("the copy in Redis", kept);
     }
 
     async fn read_copy(&mut self) {

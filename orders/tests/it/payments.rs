@@ -219,76 +219,71 @@ async fn a_pending_payment_is_finished_by_the_providers_word() {
     assert_eq!(taken, 1, "an event sent twice is taken once");
 }
 
-/// Slow tests.
-mod nightly {
-    use super::*;
-
-    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    async fn what_was_lost_on_the_way_is_found_and_never_doubled() {
-        let (shop, orders) = Shop::open(10, LONG_MS).await;
-        for method in ["pm_card_lost", "pm_card_late", "pm_card_capture_lost"] {
-            let ada = shop.shopper(&orders, 1).await;
-            let bought = pay(&ada, &key(), method).await.unwrap();
-            shop.comes_to(order_of(&bought), "captured").await;
-            assert_eq!(
-                shop.provider
-                    .payments(&shop.running, order_of(&bought))
-                    .await
-                    .len(),
-                1,
-                "{method}"
-            );
-        }
-        // The provider creates the payment but never answers. The checkout or the reconciler finds
-        // it by search.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn what_was_lost_on_the_way_is_found_and_never_doubled() {
+    let (shop, orders) = Shop::open(10, LONG_MS).await;
+    for method in ["pm_card_lost", "pm_card_late", "pm_card_capture_lost"] {
         let ada = shop.shopper(&orders, 1).await;
-        let silent = key();
-        pay(&ada, &silent, "pm_card_silent").await.unwrap();
-        let placed = becomes(&ada, &silent, "placed").await;
-        shop.comes_to(placed["order_id"].as_str().unwrap(), "captured")
-            .await;
-        assert_eq!(books_balance(&shop.running, "LAMP", 10).await.len(), 4);
-    }
-
-    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    async fn a_payment_that_comes_too_late_is_voided() {
-        let (shop, orders) = Shop::open(1, HOLD_MS).await;
-        let ada = shop.shopper(&orders, 1).await;
-        let cart = ada.get("/v1/cart").await["id"].as_str().unwrap().to_owned();
-        let page = answer(ada.checkout(json!({"cart_id": cart}))).await.1["next_action"]["url"]
-            .as_str()
-            .unwrap()
-            .to_owned();
-        eventually("the end of the hold", async || {
-            (shop.running.stock("LAMP").await.reserved() == 0).then_some(())
-        })
-        .await;
-        choose(&page, "pm_card_visa").await;
-        eventually("the void", async || {
-            (shop.stage(&cart).await == "voided").then_some(())
-        })
-        .await;
-        assert!(books_balance(&shop.running, "LAMP", 1).await.is_empty());
-        let bought = pay(&ada, &key(), "pm_card_visa").await.unwrap();
+        let bought = pay(&ada, &key(), method).await.unwrap();
         shop.comes_to(order_of(&bought), "captured").await;
-    }
-
-    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    async fn a_provider_that_is_away_takes_nothing_and_holds_nothing_for_long() {
-        let (
-            Shop {
-                running, provider, ..
-            },
-            orders,
-        ) = Shop::open(1, HOLD_MS).await;
-        drop(provider);
-        let ada = Shopper::guest(&running, &orders);
-        ada.fill(&[("LAMP", 1)]).await;
-        let first = key();
         assert_eq!(
-            problem(&pay(&ada, &first, "pm_card_visa").await.unwrap()),
-            (503, "unavailable")
+            shop.provider
+                .payments(&shop.running, order_of(&bought))
+                .await
+                .len(),
+            1,
+            "{method}"
         );
-        assert!(books_balance(&running, "LAMP", 1).await.is_empty());
     }
+    // The provider creates the payment but never answers. The checkout or the reconciler finds
+    // it by search.
+    let ada = shop.shopper(&orders, 1).await;
+    let silent = key();
+    pay(&ada, &silent, "pm_card_silent").await.unwrap();
+    let placed = becomes(&ada, &silent, "placed").await;
+    shop.comes_to(placed["order_id"].as_str().unwrap(), "captured")
+        .await;
+    assert_eq!(books_balance(&shop.running, "LAMP", 10).await.len(), 4);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_payment_that_comes_too_late_is_voided() {
+    let (shop, orders) = Shop::open(1, HOLD_MS).await;
+    let ada = shop.shopper(&orders, 1).await;
+    let cart = ada.get("/v1/cart").await["id"].as_str().unwrap().to_owned();
+    let page = answer(ada.checkout(json!({"cart_id": cart}))).await.1["next_action"]["url"]
+        .as_str()
+        .unwrap()
+        .to_owned();
+    eventually("the end of the hold", async || {
+        (shop.running.stock("LAMP").await.reserved() == 0).then_some(())
+    })
+    .await;
+    choose(&page, "pm_card_visa").await;
+    eventually("the void", async || {
+        (shop.stage(&cart).await == "voided").then_some(())
+    })
+    .await;
+    assert!(books_balance(&shop.running, "LAMP", 1).await.is_empty());
+    let bought = pay(&ada, &key(), "pm_card_visa").await.unwrap();
+    shop.comes_to(order_of(&bought), "captured").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_provider_that_is_away_takes_nothing_and_holds_nothing_for_long() {
+    let (
+        Shop {
+            running, provider, ..
+        },
+        orders,
+    ) = Shop::open(1, HOLD_MS).await;
+    drop(provider);
+    let ada = Shopper::guest(&running, &orders);
+    ada.fill(&[("LAMP", 1)]).await;
+    let first = key();
+    assert_eq!(
+        problem(&pay(&ada, &first, "pm_card_visa").await.unwrap()),
+        (503, "unavailable")
+    );
+    assert!(books_balance(&running, "LAMP", 1).await.is_empty());
 }

@@ -15,7 +15,12 @@ async fn start() -> (Running, ServiceProcess) {
     (running, orders)
 }
 
-async fn staff(running: &Running, orders: &ServiceProcess, path: &str, body: &Value) -> Value {
+pub(crate) async fn staff(
+    running: &Running,
+    orders: &ServiceProcess,
+    path: &str,
+    body: &Value,
+) -> Value {
     let request = running
         .http
         .post(format!("{}/admin/v1/{path}", orders.url()))
@@ -27,12 +32,12 @@ async fn staff(running: &Running, orders: &ServiceProcess, path: &str, body: &Va
 }
 
 /// Ten percent off the order, `uses` times.
-async fn winter(running: &Running, orders: &ServiceProcess, uses: u32) {
+pub(crate) async fn winter(running: &Running, orders: &ServiceProcess, uses: u32) {
     let discount = json!({"id": "winter", "code": "WINTER10", "max_redemptions": uses, "effect": {"kind": "order", "off": {"ppm": 100_000}}});
     staff(running, orders, "discounts", &discount).await;
 }
 
-async fn with_code(shopper: &Shopper, code: &str) -> Value {
+pub(crate) async fn with_code(shopper: &Shopper, code: &str) -> Value {
     eventually("the code to work", async || {
         let (status, cart) = answer(shopper.post("/v1/cart/coupons", &json!({"code": code}))).await;
         (status == 200).then_some(cart)
@@ -40,7 +45,7 @@ async fn with_code(shopper: &Shopper, code: &str) -> Value {
     .await
 }
 
-async fn quote(shopper: &Shopper, country: &str) -> Value {
+pub(crate) async fn quote(shopper: &Shopper, country: &str) -> Value {
     let (status, quote) = answer(shopper.post(
         "/v1/checkout/quote",
         &json!({"delivery_address": {"country": country}}),
@@ -50,7 +55,7 @@ async fn quote(shopper: &Shopper, country: &str) -> Value {
     quote
 }
 
-async fn buy(shopper: &Shopper, quote: &Value) -> (u16, Value) {
+pub(crate) async fn buy(shopper: &Shopper, quote: &Value) -> (u16, Value) {
     answer(shopper.checkout(json!({"quote_id": quote["quote_id"], "cart_id": quote["cart_id"]})))
         .await
 }

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::running::{Running, Shopper, answer, eventually};
+use super::running::{Operator, Running, Shopper, TOKEN, answer, eventually};
 
 async fn join(guest: &Shopper, account: &Shopper, address: &str) -> u16 {
     let body = json!({"guest_token": guest.token, "address": address});
@@ -179,4 +179,62 @@ async fn a_cart_of_two_currencies_can_be_bought_after_the_sign_in() {
     assert_eq!(change["to"], json!({"amount": 900, "currency": "EUR"}));
     let (status, order) = account.check_out().await;
     assert_eq!(status, 201, "{order}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_account_can_do_everything_with_the_order_of_its_guest() {
+    let (running, orders) = Running::with_stock().await;
+    let operator = Operator::at(&running, &orders);
+    let guest = Shopper::guest(&running, &orders);
+    let [account, stranger] = [(); 2].map(|()| Shopper {
+        token: running.account_token(),
+        ..guest.clone()
+    });
+    guest.fill(&[("LAMP", 2)]).await;
+    let checkout = guest.checkout(json!({"contact": {"email": "ada@example.org"}}));
+    let (_, order) = answer(checkout.header("idempotency-key", "one")).await;
+    let id = order["id"].as_str().unwrap();
+    assert_eq!(join(&guest, &account, "ada@example.org").await, 204);
+    assert_eq!(account.get("/v1/orders/checkout/one").await["order_id"], id);
+
+    let correct = running
+        .http
+        .patch(format!("{}/admin/v1/orders/{id}", orders.url()));
+    let correct = correct.bearer_auth(&*TOKEN).header("if-match", "\"1\"");
+    assert_eq!(
+        answer(correct.json(&json!({"contact": {"email": "office@example.org"}})))
+            .await
+            .0,
+        200
+    );
+    let one = json!([{"sku": "LAMP", "quantity": 1}]);
+    for (step, body) in [
+        ("pay", json!({})),
+        ("allocate", json!({})),
+        ("ship", json!({"carrier": "DHL", "lines": one})),
+    ] {
+        let (status, said) = operator
+            .send(&format!("{id}/{step}"), Some(step), body)
+            .await;
+        assert_eq!(status, 200, "{said}");
+    }
+    for (shopper, expected) in [(&stranger, 404), (&guest, 404), (&account, 200)] {
+        let invoice = running
+            .http
+            .get(format!("{}/v1/orders/{id}/invoice", orders.url()));
+        assert_eq!(
+            invoice
+                .bearer_auth(&shopper.token)
+                .send()
+                .await
+                .unwrap()
+                .status(),
+            expected
+        );
+        for (action, body) in [("cancel", json!({})), ("returns", json!({"lines": one}))] {
+            let (status, said) =
+                answer(shopper.post(&format!("/v1/orders/{id}/{action}"), &body)).await;
+            assert_eq!(status, expected, "{action}: {said}");
+        }
+    }
 }

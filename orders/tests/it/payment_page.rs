@@ -1,0 +1,240 @@
+//! A shopper comes back from the payment page, and goes on with the same cart.
+
+use serde_json::{Value, json};
+use test_servers::ServiceProcess;
+
+use super::{
+    payments::choose,
+    quotes::{buy, quote, staff, winter, with_code},
+    running::{Operator, Running, Shopper, TOKEN, answer, eventually},
+    till::{LONG_MS, NEVER_MS, Shop, books_balance, key, order_of, problem},
+};
+
+/// Only the shopper's return completes a purchase.
+async fn open(lamps: u32) -> (Shop, ServiceProcess) {
+    let mut shop = Shop::at_the_sandbox(lamps).await;
+    shop.hold_ms = LONG_MS;
+    shop.reconcile_after_ms = NEVER_MS;
+    let orders = shop.orders(None).await;
+    (shop, orders)
+}
+
+fn page_of(answer: &(u16, Value)) -> String {
+    assert_eq!(
+        problem(answer),
+        (402, "payment-action-required"),
+        "{}",
+        answer.1
+    );
+    answer.1["next_action"]["url"].as_str().unwrap().to_owned()
+}
+
+async fn is_open(shop: &Shop, page: &str) -> bool {
+    shop.running.http.get(page).send().await.unwrap().status() == 200
+}
+
+async fn send(shopper: &Shopper, key: &str, fields: &Value) -> (u16, Value) {
+    answer(
+        shopper
+            .checkout(fields.clone())
+            .header("idempotency-key", key),
+    )
+    .await
+}
+
+/// Returns the code of a card of 6.00.
+async fn gift_card(running: &Running, orders: &ServiceProcess) -> String {
+    let issue = running
+        .http
+        .post(format!("{}/admin/v1/gift-cards", orders.url()));
+    let issue = issue.bearer_auth(&*TOKEN).header("idempotency-key", key());
+    let (_, card) =
+        answer(issue.json(&json!({"balance": {"amount": 600, "currency": "USD"}}))).await;
+    running
+        .until_for_sale(&format!(
+            "{}{}",
+            storefront_types::GIFT_CARD_PREFIX,
+            card["id"].as_str().unwrap()
+        ))
+        .await;
+    card["code"].as_str().unwrap().to_owned()
+}
+
+/// Deletes the coupon, and waits until prices lack it.
+async fn end_winter(running: &Running, orders: &ServiceProcess) {
+    let other = Shopper::guest(running, orders);
+    other.fill(&[("LAMP", 1)]).await;
+    with_code(&other, "WINTER10").await;
+    let url = format!("{}/admin/v1/discounts/winter", orders.url());
+    let read = running
+        .http
+        .get(&url)
+        .bearer_auth(&*TOKEN)
+        .send()
+        .await
+        .unwrap();
+    let delete = running.http.delete(url).bearer_auth(&*TOKEN);
+    let deleted = delete
+        .header("if-match", &read.headers()["etag"])
+        .send()
+        .await;
+    deleted.unwrap().error_for_status().unwrap();
+    eventually("the coupon to end", async || {
+        (other.get("/v1/cart").await["total"]["amount"] == 2_000).then_some(())
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_order_is_the_last_confirmation_in_every_field() {
+    // All units of the shop, so that no former hold may count against the next one.
+    let (shop, orders) = open(5).await;
+    let ada = shop.shopper(&orders, 5).await;
+    let first = json!({
+        "delivery_address": {"name": "Ada", "line1": "1 Old Street", "city": "Berlin", "postal_code": "10115", "country": "DE"},
+        "contact": {"email": "old@example.org"},
+    });
+    let mut page = page_of(&send(&ada, "first", &first).await);
+    let mut last = first.clone();
+    let mut last_key = String::new();
+    for (field, value) in [
+        ("/delivery_address/name", "Ada King"),
+        ("/delivery_address/line1", "9 New Road"),
+        ("/delivery_address/country", "FR"),
+        ("/contact/email", "new@example.org"),
+    ] {
+        *last.pointer_mut(field).unwrap() = json!(value);
+        last_key = key();
+        let next = page_of(&send(&ada, &last_key, &last).await);
+        assert!(
+            !is_open(&shop, &page).await,
+            "the page before the new {field}"
+        );
+        page = next;
+    }
+    let late_retry = send(&ada, "first", &first).await;
+    assert_eq!(problem(&late_retry), (409, "checkout-given-up"));
+    choose(&page, "pm_card_visa").await;
+    let bought = send(&ada, &last_key, &last).await;
+    let id = order_of(&bought);
+    shop.comes_to(id, "captured").await;
+    assert_eq!(bought.1["delivery_address"], last["delivery_address"]);
+    let stored = Operator::at(&shop.running, &orders)
+        .get(&format!("/{id}"))
+        .await;
+    assert_eq!(stored["contact"], last["contact"]);
+    assert_eq!(books_balance(&shop.running, "LAMP", 5).await, [id]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn what_a_cart_holds_is_available_to_it_and_to_no_other() {
+    let (shop, orders) = open(1).await;
+    let running = &shop.running;
+    winter(running, &orders, 1).await;
+    let effect = json!({"kind": "order", "off": {"ppm": 100_000}});
+    let once = json!({"id": "once", "code": "ONCE", "effect": effect, "conditions": {"max_uses_per_customer": 1}});
+    staff(running, &orders, "discounts", &once).await;
+    let bob = shop.shopper(&orders, 1).await;
+    for code in ["WINTER10", "ONCE", &gift_card(running, &orders).await] {
+        let ada = Shopper {
+            token: running.account_token(),
+            ..bob.clone()
+        };
+        ada.fill(&[("LAMP", 1)]).await;
+        with_code(&ada, code).await;
+        let cart = ada.get("/v1/cart").await;
+        let price = quote(&ada, "DE").await;
+        assert_ne!(price["to_pay"]["amount"], 2_000, "{code}");
+        let page = page_of(&buy(&ada, &price).await);
+
+        assert_eq!(ada.get("/v1/cart").await, cart, "{code}");
+        let again = quote(&ada, "DE").await;
+        assert_eq!(again["to_pay"], price["to_pay"], "{code}");
+        assert_eq!(page_of(&buy(&ada, &again).await), page, "{code}");
+        assert_eq!(bob.get("/v1/cart").await["changes"][0]["available"], 0);
+
+        let remove = ada
+            .http
+            .delete(format!("{}/v1/cart/coupons/{code}", ada.base));
+        assert_eq!(answer(remove.bearer_auth(&ada.token)).await.0, 200);
+        assert_eq!(running.stock("LAMP").await.reserved(), 0, "{code}");
+        assert!(!is_open(&shop, &page).await, "{code}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn removing_units_releases_them_and_closes_the_payment_page() {
+    let (shop, orders) = open(2).await;
+    let ada = shop.shopper(&orders, 2).await;
+    for quantity in [1, 0] {
+        let page = page_of(&ada.check_out().await);
+        answer(ada.post(
+            "/v1/cart/update",
+            &json!({"sku": "LAMP", "quantity": quantity}),
+        ))
+        .await;
+        assert_eq!(shop.running.stock("LAMP").await.reserved(), 0);
+        assert!(!is_open(&shop, &page).await);
+    }
+    ada.fill(&[("LAMP", 2)]).await;
+    let bought = send(&ada, &key(), &json!({"payment_method": "pm_card_visa"})).await;
+    assert_eq!(
+        books_balance(&shop.running, "LAMP", 2).await,
+        [order_of(&bought)]
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_retry_continues_the_stored_purchase_at_its_price() {
+    let (shop, orders) = open(5).await;
+    winter(&shop.running, &orders, 10).await;
+    let mut paying = Vec::new();
+    for name in ["key", "cart_id", "quote_id"] {
+        let ada = shop.shopper(&orders, 1).await;
+        with_code(&ada, "WINTER10").await;
+        with_code(&ada, &gift_card(&shop.running, &orders).await).await;
+        let request = match name {
+            "key" => ada.checkout(json!({})).header("idempotency-key", key()),
+            _ => ada.checkout(json!({name: quote(&ada, "DE").await[name]})),
+        };
+        let page = page_of(&answer(request.try_clone().unwrap()).await);
+        paying.push((request, page));
+    }
+    end_winter(&shop.running, &orders).await;
+    for (request, page) in paying {
+        assert_eq!(page_of(&answer(request.try_clone().unwrap()).await), page);
+        choose(&page, "pm_card_visa").await;
+        let bought = answer(request).await;
+        let payments = shop
+            .provider
+            .payments(&shop.running, order_of(&bought))
+            .await;
+        assert_eq!(payments[0]["amount"], 1_200);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_checkout_without_a_quote_never_charges_more_than_the_cart_showed() {
+    let (running, orders) = Running::with_stock().await;
+    winter(&running, &orders, 10).await;
+    let card = gift_card(&running, &orders).await;
+    let [with_coupon, with_card, spender] = [(); 3].map(|()| Shopper::guest(&running, &orders));
+    for (shopper, code) in [
+        (&with_coupon, "WINTER10"),
+        (&with_card, &card),
+        (&spender, &card),
+    ] {
+        shopper.fill(&[("LAMP", 1)]).await;
+        with_code(shopper, code).await;
+    }
+    end_winter(&running, &orders).await;
+    assert_eq!(spender.check_out().await.0, 201);
+    for shopper in [with_coupon, with_card] {
+        // The shopper may never have got the first refusal.
+        for _ in 0..2 {
+            assert_eq!(problem(&shopper.check_out().await), (409, "price-changed"));
+        }
+        shopper.get("/v1/cart").await;
+        assert_eq!(shopper.check_out().await.0, 201);
+    }
+}
