@@ -139,6 +139,8 @@ fn chosen(headers: &HeaderMap) -> HeaderMap {
 
 impl Services {
     pub(crate) fn new(config: Config) -> anyhow::Result<Self> {
+        config.service.install()?;
+        let operations = Sources::new(&config);
         let Config {
             accounts,
             orders,
@@ -146,12 +148,8 @@ impl Services {
             edges,
             notifications,
             admin_url,
-            service,
-            drills,
             ..
         } = config;
-        service.install()?;
-        let operations = Sources::new(&edges, drills);
         let [accounts, orders, catalog, notifications] = [accounts, orders, catalog, notifications]
             .map(|addresses| Peers::new(&addresses, TIMEOUT));
         let edges = Peers::in_plaintext(&edges, TIMEOUT);

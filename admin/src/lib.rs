@@ -18,6 +18,7 @@ mod figures;
 mod form;
 mod forward;
 mod goods;
+mod jobs;
 mod label;
 mod language;
 mod ledger;

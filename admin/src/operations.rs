@@ -14,6 +14,8 @@ use storefront_tls::Peers;
 use storefront_types::CallContext;
 use tokio::task::spawn_blocking;
 
+use crate::{config::Config, jobs::JobSources};
+
 /// Limit for the metrics of an edge.
 const TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -26,6 +28,7 @@ const MAX_DRILLS: usize = 5;
 /// Where the page reads.
 pub(crate) struct Sources {
     edges: Vec<Peers>,
+    jobs: JobSources,
     /// `chaos` creates a folder in it for each run.
     drills: Option<PathBuf>,
 }
@@ -45,19 +48,24 @@ struct Drill {
 }
 
 impl Sources {
-    pub(crate) fn new(edges: &[String], drills: Option<PathBuf>) -> Self {
-        let edges = edges
+    pub(crate) fn new(config: &Config) -> Self {
+        let edges = config
+            .edges
             .iter()
             .map(|edge| Peers::in_plaintext(std::slice::from_ref(edge), TIMEOUT))
             .collect();
-        Self { edges, drills }
+        Self {
+            edges,
+            jobs: JobSources::new(config),
+            drills: config.drills.clone(),
+        }
     }
 
     pub(crate) async fn read(&self, context: &CallContext) -> Value {
         let folder = self.drills.clone();
         let drills = spawn_blocking(move || folder.map(|folder| latest(&folder)));
         let metrics = join_all(self.edges.iter().map(|edge| edge.get(context, "/metrics")));
-        let (metrics, drills) = tokio::join!(metrics, drills);
+        let (metrics, drills, jobs) = tokio::join!(metrics, drills, self.jobs.read(context));
         let counts: Vec<_> = metrics
             .iter()
             .flatten()
@@ -68,7 +76,7 @@ impl Sources {
         let failed = sum(|(_, failed)| *failed);
         let budget =
             json!({"checkouts": all, "failed": failed, "allowed": all / CHECKOUTS_PER_FAILURE});
-        json!({"edges": self.edges.len(), "answered": counts.len(), "budget": budget, "drills": drills.ok()})
+        json!({"edges": self.edges.len(), "answered": counts.len(), "budget": budget, "drills": drills.ok(), "jobs": jobs})
     }
 
     /// Returns the page that `chaos` wrote about a drill.

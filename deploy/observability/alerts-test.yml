@@ -114,12 +114,16 @@ tests:
       - {series: 'tls_certificate_not_after_seconds{region="eu", service="orders"}', values: 86400x300}
       - {series: 'edge_stock_current{region="eu"}', values: 0x300}
       - {series: 'edge_purges_followed{region="eu"}', values: 0x300}
+      - {series: 'background_failures_total{region="eu", work="captures"}', values: 0+0.1x300}
+      - {series: 'background_deadline_timestamp_seconds{region="eu", work="documents"}', values: 1800x300}
+      - {series: 'background_last_success_timestamp_seconds{region="eu", work="carts"}', values: 0x300}
       - {series: 'catalog_index_errors_total{region="eu"}', values: 0+0.1x300}
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 75m
         exp_samples:
           - {labels: '{alertname="BackupMissing"}', value: 1}
+          - {labels: '{alertname="CartsUnsaved"}', value: 1}
           - {labels: '{alertname="CertificateExpires"}', value: 1}
           - {labels: '{alertname="CheckoutsSentAway"}', value: 1}
           - {labels: '{alertname="CheckoutsSlow"}', value: 1}
@@ -134,6 +138,8 @@ tests:
           - {labels: '{alertname="InventoryHasNoLeader"}', value: 1}
           - {labels: '{alertname="InventoryLeaderChangesOften"}', value: 1}
           - {labels: '{alertname="InventoryNodeLags"}', value: 1}
+          - {labels: '{alertname="JobFailing"}', value: 1}
+          - {labels: '{alertname="JobStalled"}', value: 1}
           - {labels: '{alertname="MessagesDelayed"}', value: 1}
           - {labels: '{alertname="OrderNeedsAttention"}', value: 1}
           - {labels: '{alertname="OrdersWaitForPostgres"}', value: 1}

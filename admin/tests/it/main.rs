@@ -14,6 +14,7 @@ mod home_page;
 mod monday;
 mod month;
 mod nightly;
+mod operations;
 mod order_parts;
 mod payouts;
 mod sellers;

@@ -202,3 +202,25 @@ groups:
         annotations:
           summary: "The catalog in {{ $labels.region }} cannot update its search index"
           runbook_url: docs/runbooks/search-index.md
+      # A job that retries a bad item every few minutes succeeds in between.
+      - alert: JobFailing
+        expr: increase(background_failures_total[6m]) > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The job {{ $labels.work }} of {{ $labels.instance }} in {{ $labels.region }} keeps failing"
+          runbook_url: docs/runbooks/job-failing.md
+      - alert: JobStalled
+        expr: time() > background_deadline_timestamp_seconds
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The job {{ $labels.work }} of {{ $labels.instance }} in {{ $labels.region }} hangs"
+          runbook_url: docs/runbooks/job-failing.md
+      - alert: CartsUnsaved
+        expr: time() - background_last_success_timestamp_seconds{work="carts"} > 60
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Carts in {{ $labels.region }} are unsaved for {{ $value | humanizeDuration }}; a failover would lose them"
+          runbook_url: docs/runbooks/job-failing.md

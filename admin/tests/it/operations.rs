@@ -1,0 +1,47 @@
+//! The page Operations.
+
+use serde_json::json;
+use storefront_service::jobs::{JobState, JobStatus, SERVICE_PATH};
+use time::OffsetDateTime;
+
+use super::shop::Shop;
+
+#[tokio::test]
+async fn a_failing_job_stands_above_the_healthy_ones_with_its_error() {
+    let healthy = JobStatus {
+        name: "carts".to_owned(),
+        state: JobState::Running,
+        last_success: Some(OffsetDateTime::now_utc()),
+        last_failure: None,
+        error: None,
+    };
+    let failing = JobStatus {
+        name: "captures".to_owned(),
+        state: JobState::Failing,
+        last_success: None,
+        last_failure: healthy.last_success,
+        error: Some("refused <b>".to_owned()),
+    };
+    let status = json!({"regions": [], "term": null, "orders_to_record": 0, "backlog": null});
+    let shop = Shop::start(&[
+        ("GET status", 200, status),
+        (
+            &format!("GET {SERVICE_PATH}"),
+            200,
+            json!([healthy, failing]),
+        ),
+        ("GET /jobs", 404, json!({})),
+    ])
+    .await;
+    let page = shop.open("/operations").await.html;
+    let (open, folded) = page.split_once("Jobs without a recent failure").unwrap();
+    for text in [
+        "orders: captures",
+        "Failing",
+        "refused &lt;b&gt;",
+        "do not report their jobs",
+    ] {
+        assert!(open.contains(text), "{text}: {open}");
+    }
+    assert!(folded.contains("orders: carts"));
+}
