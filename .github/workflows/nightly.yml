@@ -22,6 +22,9 @@ jobs:
       - run: apt-get update && apt-get install -y --no-install-recommends prometheus python3-venv
       - uses: mamba-org/setup-micromamba@v2
         with: {micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none}
+      # oidc-provider needs URL.parse, which Debian 12's Node.js 18 lacks.
+      - uses: actions/setup-node@v6
+        with: {node-version: 22}
       - run: cargo deploy test --nightly
       - run: cargo nextest run -p orders --features kafka nightly::kafka
       - run: deploy/observability/check.py
