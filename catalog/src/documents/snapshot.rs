@@ -13,9 +13,10 @@ use quick_cache::{Weighter, sync::Cache};
 use serde::{Deserialize, Serialize};
 use storefront_types::{ProductId, SellerId, Sku};
 use tantivy::{
-    DocAddress, DocId, DocSet, Index, IndexMeta, IndexReader, Searcher, SegmentReader, TERMINATED,
-    Term,
+    Directory, DocAddress, DocId, DocSet, Index, IndexMeta, IndexReader, Searcher, SegmentReader,
+    TERMINATED, Term,
     columnar::{Column, ColumnValues, StrColumn},
+    directory::META_LOCK,
     index::SegmentId,
     schema::{IndexRecordOption, Value},
 };
@@ -175,7 +176,12 @@ fn current(index: &Index, reader: &IndexReader) -> anyhow::Result<(Searcher, Ind
     for _ in 0..MAX_ATTEMPTS {
         reader.reload()?;
         let searcher = reader.searcher();
-        let meta = index.load_metas()?;
+        let meta = {
+            // tantivy protects the listed files only once it has parsed the list. A merge that ends
+            // in between would delete them, and other catalogs could not copy this snapshot.
+            let _no_garbage_collection = index.directory().acquire_lock(&META_LOCK)?;
+            index.load_metas()?
+        };
         let listed: BTreeMap<SegmentId, Option<u64>> = meta
             .segments
             .iter()
@@ -457,3 +463,6 @@ impl Snapshot {
         })
     }
 }
+
+#[cfg(test)]
+mod tests;
