@@ -280,6 +280,7 @@ impl IndexKeeper {
                     anyhow::bail!("the copied index is unusable")
                 };
                 self.show(&Arc::new(open)).await?;
+                follower.mark_shown();
                 let folder = self.folder.clone();
                 blocking(move || folder::delete_others(&folder, &files)).await?;
             }

@@ -204,6 +204,8 @@ pub(super) struct Follower {
     http: HttpClient<Empty<Bytes>>,
     folder: PathBuf,
     generation: Option<String>,
+    /// Searches use `generation`. Until then, each fetch repeats it.
+    is_shown: bool,
 }
 
 /// The response of the writer.
@@ -219,7 +221,12 @@ impl Follower {
             http: HttpClient::new(service_connector()),
             folder,
             generation: None,
+            is_shown: false,
         }
+    }
+
+    pub(super) fn mark_shown(&mut self) {
+        self.is_shown = true;
     }
 
     async fn get(&self, url: &str) -> anyhow::Result<Incoming> {
@@ -242,6 +249,7 @@ impl Follower {
         let known = self
             .generation
             .as_ref()
+            .filter(|_| self.is_shown)
             .map(|generation| format!("?known={generation}"))
             .unwrap_or_default();
         let body = self.get(&format!("http://{writer}{LIST}{known}")).await?;
@@ -287,6 +295,7 @@ impl Follower {
         }
         write(&self.folder.join(META), meta.as_bytes()).await?;
         self.generation = Some(manifest.generation);
+        self.is_shown = false;
         Ok(Fetched {
             as_of: manifest.as_of,
             files: Some(sizes.into_iter().map(|(name, _)| name).collect()),

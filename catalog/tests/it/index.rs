@@ -112,3 +112,29 @@ async fn a_damaged_index_is_created_again() {
     server.ready().await;
     assert_eq!(total(&server).await, 3);
 }
+
+#[tokio::test]
+async fn a_copy_that_does_not_open_is_fetched_again() {
+    let database = Database::create().await;
+    database.import(fixture(), &[]);
+    let _writer = Server::start(&database).await;
+    let follower = Server::start(&database).await;
+    let meta = follower.data.path().join("index/meta.json");
+    let lock = meta.with_file_name(".tantivy-meta.lock");
+    let written = || meta.metadata().unwrap().modified().unwrap();
+    // No index opens while a folder takes the place of its lock file.
+    std::fs::remove_file(&lock).unwrap();
+    std::fs::create_dir(&lock).unwrap();
+    let mut last = written();
+    import(&database, "d,D,D,10");
+    for attempt in ["the first copy", "the second copy"] {
+        last = eventually(attempt, async || Some(written()).filter(|at| *at != last)).await;
+    }
+    assert_eq!(total(&follower).await, 3);
+
+    std::fs::remove_dir(&lock).unwrap();
+    eventually("the new product", async || {
+        (total(&follower).await == 4).then_some(())
+    })
+    .await;
+}
