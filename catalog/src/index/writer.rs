@@ -43,6 +43,9 @@ impl Writer {
         language: &str,
     ) -> anyhow::Result<Self> {
         let writer: IndexWriter = open.index.writer_with_num_threads(1, BUFFER_BYTES)?;
+        // tantivy gives the first operation the opstamp of the last commit. If that operation is a
+        // deletion, a merge can drop it, and the old version of a product stays. So spend that opstamp.
+        writer.run([])?;
         let mut policy = LogMergePolicy::default();
         policy.set_del_docs_ratio_before_merge(MAX_DELETED);
         writer.set_merge_policy(Box::new(policy));
@@ -151,5 +154,48 @@ impl Writer {
         commit.commit()?;
         self.pending = 0;
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tantivy::merge_policy::NoMergePolicy;
+
+    use super::*;
+    use crate::index::folder;
+
+    #[test]
+    fn the_first_deletion_of_a_new_writer_survives_a_merge() {
+        let directory = tempfile::tempdir().unwrap();
+        let open = folder::create(directory.path()).unwrap();
+        let start = || {
+            let writer = Writer::new(&open, None, Uuid::nil(), "en").unwrap();
+            writer.writer.set_merge_policy(Box::new(NoMergePolicy));
+            writer
+        };
+        let mut first = start();
+        for segment in [1..=3, 4..=5] {
+            for id in segment.map(Uuid::from_u128) {
+                let mut product = documents::extras(&open.fields, ProductId::new(id), b"{}");
+                product.add_u64(open.fields.name, key(&id.to_string()));
+                first.writer.add_document(product).unwrap();
+            }
+            first.commit(None).unwrap();
+        }
+        first.remove(Uuid::from_u128(4));
+        first.commit(None).unwrap();
+        drop(first);
+
+        let mut second = start();
+        let name = key(&Uuid::from_u128(5).to_string());
+        second
+            .writer
+            .delete_term(Term::from_field_u64(open.fields.name, name));
+        let segments = open.index.searchable_segment_ids().unwrap();
+        second.writer.merge(&segments).wait().unwrap();
+        second.commit(None).unwrap();
+
+        open.reader.reload().unwrap();
+        assert_eq!(open.reader.searcher().num_docs(), 3);
     }
 }
