@@ -32,6 +32,13 @@ const READY_LIMIT: Duration = Duration::from_secs(30);
 /// Time limit for the server to write its memory to disk and end.
 const STOP_LIMIT: Duration = Duration::from_secs(60);
 
+/// Settings of every server whose data must survive a power failure.
+const DURABLE: &[&str] = &["fsync=on"];
+
+/// Settings of a server whose data ends with the tests. Each test leaves a database behind, and
+/// autovacuum would start a worker for each of them every minute.
+const DISPOSABLE: &[&str] = &["fsync=off", "full_page_writes=off", "autovacuum=off"];
+
 /// A running server. Its superuser is `postgres`.
 #[derive(Debug)]
 pub struct Postgres {
@@ -49,6 +56,26 @@ impl Postgres {
         password: &str,
         log: &Path,
     ) -> Result<Self, ServerError> {
+        Self::start_with(DURABLE, directory, port, password, log)
+    }
+
+    /// Like [`Postgres::start`], but a power failure corrupts the data. Only for tests.
+    pub fn start_disposable(
+        directory: &Path,
+        port: u16,
+        password: &str,
+        log: &Path,
+    ) -> Result<Self, ServerError> {
+        Self::start_with(DISPOSABLE, directory, port, password, log)
+    }
+
+    fn start_with(
+        durability: &[&str],
+        directory: &Path,
+        port: u16,
+        password: &str,
+        log: &Path,
+    ) -> Result<Self, ServerError> {
         let data = directory.join("data");
         let programs = programs_for(&data)?;
         if version_of_data(&data).is_none() {
@@ -61,11 +88,12 @@ impl Postgres {
             fs::rename(&unfinished, &data).map_err(|source| file_error(&data, source))?;
         }
         remove_stale_lock(&data).map_err(|source| file_error(&data, source))?;
-        Self::run(&programs, &data, port, password, log)
+        Self::run(durability, &programs, &data, port, password, log)
     }
 
     /// Starts a server with existing data.
     fn run(
+        durability: &[&str],
         programs: &PostgresPrograms,
         data: &Path,
         port: u16,
@@ -82,12 +110,11 @@ impl Postgres {
             "unix_socket_directories=",
             "max_connections=200",
             "shared_buffers=128MB",
-            "fsync=on",
             "synchronous_commit=on",
             "log_line_prefix=%m [%p] %q%u@%d/%a ",
             "log_min_duration_statement=1000",
         ];
-        for setting in settings {
+        for setting in settings.iter().chain(durability) {
             command.args(["-c", setting]);
         }
         let child = serve(command, "postgres", port, log)?;
@@ -339,6 +366,25 @@ mod tests {
             .unwrap();
         let hash = String::from_utf8_lossy(&output.stdout);
         assert!(hash.starts_with("SCRAM-SHA-256$1:"), "{hash}");
+    }
+
+    #[test]
+    fn only_a_disposable_server_skips_fsync() {
+        ensure_installed(|text| eprintln!("{text}")).unwrap();
+        let folder = crate::tools::open_folder();
+        let directory = folder.path().join("postgres");
+        let log = directory.with_extension("log");
+        let port = free_port().unwrap();
+        let fsync = |server: Result<Postgres, ServerError>| {
+            let setting = Postgres::query(port, "test", "show fsync");
+            server.unwrap().stop(&log).unwrap();
+            setting.unwrap()
+        };
+        assert_eq!(
+            fsync(Postgres::start_disposable(&directory, port, "test", &log)),
+            "off"
+        );
+        assert_eq!(fsync(Postgres::start(&directory, port, "test", &log)), "on");
     }
 
     #[test]

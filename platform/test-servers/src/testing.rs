@@ -27,7 +27,7 @@ pub fn postgres_url() -> String {
     let start = || {
         start_on_permanent_thread(|| {
             let directory = create_data_directory(&env::temp_dir()).ok()?;
-            let server = Postgres::start(
+            let server = Postgres::start_disposable(
                 &directory.join("postgres"),
                 free_port().ok()?,
                 PASSWORD,

@@ -55,7 +55,7 @@ pub fn move_old_data(
     let copy = directory.join(format!("data-for-{}", new.version));
     remove(&copy)?;
     create_cluster(new, directory, &copy, password, log)?;
-    let old_server = Postgres::run(&old, &data, port(&data)?, password, log)?;
+    let old_server = Postgres::run(super::DURABLE, &old, &data, port(&data)?, password, log)?;
     let copied = copy_into(new, &copy, &old_server, password, log);
     old_server.stop(log)?;
     copied?;
@@ -88,7 +88,7 @@ fn copy_into(
     let mut reset = guarded(&new.path("pg_resetwal"), Some(USER), "KILL");
     reset.args(["--epoch", &(epoch + 1).to_string()]).arg(data);
     run(reset, "pg_resetwal", log)?;
-    let server = Postgres::run(new, data, port(data)?, password, log)?;
+    let server = Postgres::run(super::DURABLE, new, data, port(data)?, password, log)?;
     let copied = dump(new, old.port, server.port, password, log);
     server.stop(log)?;
     copied
