@@ -285,14 +285,10 @@ async fn importing_twice_changes_nothing_and_a_dry_run_writes_nothing() {
 }
 
 #[tokio::test]
-async fn real_exports_are_taken_whole_where_they_lie_beside() {
+#[ignore = "needs a folder with Shopify's sample exports in SHOPIFY_SAMPLES"]
+async fn real_exports_are_taken_whole() {
     for name in ["apparel.csv", "home-and-garden.csv"] {
-        let file = Path::new(env!("CARGO_MANIFEST_DIR"))
-            .join("../../shared/data")
-            .join(name);
-        if !file.exists() {
-            continue;
-        }
+        let file = Path::new(&std::env::var_os("SHOPIFY_SAMPLES").unwrap()).join(name);
         let database = Database::create().await;
         let output = database.import(&file, &[]);
         let taken = report(&output);

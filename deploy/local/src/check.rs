@@ -21,9 +21,6 @@ use crate::{
 
 const PASSWORD: &str = "test";
 
-/// nextest's report about its last run, see `.config/nextest.toml`.
-const REPORT: &str = "target/nextest/running-shop/junit.xml";
-
 /// A test of a service waits for a third of its time, so two processors have room for four of them.
 const MIN_PARALLEL_TESTS: usize = 4;
 
@@ -47,8 +44,8 @@ struct Check {
     /// Variables for the tests, such as the addresses of servers.
     environment: Vec<(&'static str, String)>,
     failed: Vec<&'static str>,
-    /// Tests that passed only when they were repeated.
-    repeated: Vec<String>,
+    /// Steps that cannot run on this machine, each with its reason.
+    skipped: Vec<&'static str>,
     /// The duration of each step.
     times: Vec<(&'static str, Duration)>,
 }
@@ -81,31 +78,13 @@ impl Check {
         Ok(passed)
     }
 
-    /// Runs a step with tests, and notes those that needed a second attempt.
-    fn test_step(&mut self, name: &'static str, arguments: &[&str]) -> anyhow::Result<bool> {
-        let report = Path::new(WORKSPACE).join(REPORT);
-        // An earlier run may have left one.
-        let _ = fs::remove_file(&report);
-        let done = self.step(name, arguments);
-        let report = fs::read_to_string(report).unwrap_or_default();
-        self.repeated.extend(repeated_tests(&report));
-        done
-    }
-
     /// Runs the tests. Tests of a running shop come first and share one topology. The topology
     /// stops before the other tests start, because it uses half a processor.
     fn tests(&mut self, nightly: bool) -> anyhow::Result<()> {
-        let has_nextest = installed("nextest");
-        let runner: &[&str] = if has_nextest {
-            &["nextest", "run"]
+        let runner: &[&str] = if installed("nextest") {
+            &["nextest", "run", "--no-fail-fast", "--"]
         } else {
-            eprintln!("cargo-nextest is not installed; failed tests are not repeated");
-            &["test", "--lib", "--bins", "--tests"]
-        };
-        let repeat: &[&str] = if has_nextest {
-            &["--profile", "running-shop"]
-        } else {
-            &[]
+            &["test", "--lib", "--bins", "--tests", "--no-fail-fast", "--"]
         };
         let set: &[&str] = if nightly {
             &[]
@@ -129,10 +108,9 @@ impl Check {
             "STOREFRONT_TEST_TOPOLOGY",
             dir.topology_file().display().to_string(),
         ));
-        let selected: &[&str] = &["--no-fail-fast", "--", "topologies::"];
-        let done = self.test_step(
+        let done = self.step(
             "tests of a running shop",
-            &[runner, repeat, selected, set].concat(),
+            &[runner, &["topologies::"], set].concat(),
         );
         supervisor.stop();
         self.environment.pop();
@@ -141,29 +119,22 @@ impl Check {
             true => remove(file.parent()),
             false => eprintln!("the logs of the shop are beside {}", file.display()),
         }
-        self.test_step(
+        self.step(
             "tests",
-            &[
-                runner,
-                repeat,
-                &["--no-fail-fast", "--", "--skip", "topologies::"],
-                set,
-            ]
-            .concat(),
-        )
-        .map(drop)
+            &[runner, &["--skip", "topologies::"], set].concat(),
+        )?;
+        if nightly {
+            if rustix::process::geteuid().is_root() {
+                self.step(
+                    "tests that need root",
+                    &[runner, &["--ignored", "nightly::"]].concat(),
+                )?;
+            } else {
+                self.skipped.push("tests that need root");
+            }
+        }
+        Ok(())
     }
-}
-
-/// The tests in nextest's report that failed first and then passed.
-fn repeated_tests(report: &str) -> Vec<String> {
-    let name = |test: &str| Some(test.split_once("name=\"")?.1.split_once('"')?.0.to_owned());
-    report
-        .split("<testcase ")
-        .skip(1)
-        .filter(|test| test.contains("<flakyFailure"))
-        .filter_map(name)
-        .collect()
 }
 
 /// Ignore errors: what remains is in the target directory or among the temporary files.
@@ -174,7 +145,7 @@ fn remove(folder: Option<&Path>) {
 pub(crate) fn run(nightly: bool) -> anyhow::Result<u8> {
     ensure_installed(|text| eprintln!("{text}"))?;
     let folder = env::temp_dir().join(format!("storefront-check-{}", std::process::id()));
-    let mut postgres = Postgres::start(
+    let mut postgres = Postgres::start_disposable(
         &folder.join("postgres"),
         free_port()?,
         PASSWORD,
@@ -195,7 +166,7 @@ pub(crate) fn run(nightly: bool) -> anyhow::Result<u8> {
     let mut check = Check {
         environment,
         failed: Vec::new(),
-        repeated: Vec::new(),
+        skipped: Vec::new(),
         times: Vec::new(),
     };
     check.step("formatting", &["fmt", "--all", "--check"])?;
@@ -215,7 +186,9 @@ pub(crate) fn run(nightly: bool) -> anyhow::Result<u8> {
                 "cargo deny",
                 &["deny", "check", "bans", "licenses", "sources"],
             )?),
-            false => eprintln!("cargo-deny is not installed; licences and sources are not checked"),
+            false => check
+                .skipped
+                .push("licences and sources, because cargo-deny is not installed"),
         }
         // Last, so that their summary is at the end of the output.
         check.tests(nightly)?;
@@ -228,35 +201,13 @@ pub(crate) fn run(nightly: bool) -> anyhow::Result<u8> {
     for (name, time) in &check.times {
         eprintln!("{:>6} s  {name}", time.as_secs());
     }
-    if !check.repeated.is_empty() {
-        eprintln!("DEFECTS: these tests failed, and passed only when they were repeated:");
-        for test in &check.repeated {
-            eprintln!("    {test}");
-        }
+    for step in &check.skipped {
+        eprintln!("skipped: {step}");
     }
     match check.failed.is_empty() {
-        true => eprintln!("everything passed"),
+        true if check.skipped.is_empty() => eprintln!("everything passed"),
+        true => eprintln!("everything else passed"),
         false => eprintln!("failed: {}", check.failed.join(", ")),
     }
     Ok(u8::from(!check.failed.is_empty()))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn lists_tests_that_passed_at_the_second_attempt() {
-        let report = r#"<testsuite name="deploy::it">
-            <testcase name="topologies::carts::two_carts" classname="deploy::it" time="2.1"/>
-            <testcase name="topologies::races::a_race" classname="deploy::it" time="3.2">
-                <flakyFailure timestamp="2026-12-31T00:00:00Z" type="test failure"/>
-            </testcase>
-            <testcase name="topologies::links::a_link" classname="deploy::it" time="3.2">
-                <failure type="test failure"/>
-                <rerunFailure type="test failure"/>
-            </testcase>
-        </testsuite>"#;
-        assert_eq!(repeated_tests(report), ["topologies::races::a_race"]);
-    }
 }

@@ -20,10 +20,8 @@ fn start(root: &Path, data: &Path) -> Machine {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root, to create an empty Debian"]
 async fn a_shop_starts_on_an_empty_debian_and_survives_its_upgrade() {
-    if !rustix::process::geteuid().is_root() {
-        return eprintln!("NOT TESTED: an empty Debian. Only root can create one");
-    }
     let new = create("trixie");
     let data = tempfile::tempdir().unwrap();
     let machine = start(new.path(), data.path());

@@ -8,7 +8,7 @@ use chaos::{
     workload::{CheckoutResult, Shopper},
 };
 use deploy::Spec;
-use test_servers::{InstallError, ensure_replication_installed};
+use test_servers::ensure_replication_installed;
 use uuid::Uuid;
 
 use crate::running::{Running, eventually};
@@ -84,14 +84,9 @@ async fn recorded(running: &Running, accepted: &[Uuid]) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root, to install Patroni, etcd and HAProxy"]
 async fn no_order_is_lost_when_the_region_of_the_primary_fails() {
-    match ensure_replication_installed(|text| eprintln!("{text}")) {
-        Ok(()) => {}
-        Err(missing @ InstallError::NotRoot { .. }) => {
-            return eprintln!("NOT TESTED: failover of PostgreSQL. {missing}");
-        }
-        Err(error) => panic!("{error}"),
-    }
+    ensure_replication_installed(|text| eprintln!("{text}")).unwrap();
     let running = Running::of(Spec::read(Some(Path::new("ha"))).unwrap()).await;
     let edges = running.edges();
     let surviving = &edges[1..];

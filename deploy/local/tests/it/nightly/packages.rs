@@ -40,9 +40,6 @@ deploy() { as_merchant /usr/local/bin/deploy "$@"; }
 
 /// Each package continues the shop of the one before.
 async fn all_packages_sell_on(release: &str) {
-    if !rustix::process::geteuid().is_root() {
-        return eprintln!("NOT TESTED: an empty Debian. Only root can create one");
-    }
     let root = create(release);
     let images = Images::new();
     let base = images.add(root.path());
@@ -76,11 +73,13 @@ async fn all_packages_sell_on(release: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root, to create an empty Debian"]
 async fn all_packages_sell_on_debian_12() {
     all_packages_sell_on("bookworm").await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root, to create an empty Debian"]
 async fn all_packages_sell_on_debian_13() {
     all_packages_sell_on("trixie").await;
 }
