@@ -24,7 +24,7 @@ use super::stores::receive;
 
 /// On two processors, two topologies would run into each other's timeouts. `.config/nextest.toml`
 /// has the same limit for tests in separate processes.
-static ONE_AT_A_TIME: Semaphore = Semaphore::const_new(1);
+pub(crate) static ONE_AT_A_TIME: Semaphore = Semaphore::const_new(1);
 
 /// An export with two products: `SALE-{tag}` has no stock, and `CALM-{tag}` has 30 units. Each test
 /// on a shared topology has its own tag.

@@ -1,6 +1,6 @@
 //! Commands, flags and variables: each script that starts a program of a release still works.
 //!
-//! `UPDATE_CONTRACT=820097d2` writes the file of a release. Use it only at the release's own commit.
+//! `UPDATE_CONTRACT=COMMIT` writes the file of a release. Use it only with the release's binaries.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

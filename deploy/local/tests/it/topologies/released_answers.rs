@@ -1,7 +1,7 @@
 //! What the commands of a release printed for programs, today's commands print too: JSON, columns
 //! and exit codes.
 //!
-//! `UPDATE_CONTRACT=820097d2` writes the file of a release. Use it only at the release's own commit.
+//! `UPDATE_CONTRACT=COMMIT` writes the file of a release. Use it only with the release's binaries.
 
 use std::{collections::BTreeMap, env, fs, process::Command};
 

@@ -2,7 +2,10 @@
 //!
 //! `shop.tar.gz` has the data folder of a topology with one region. A dump replaces PostgreSQL's
 //! files, because other versions of PostgreSQL cannot read them. `shop.json` says what people must
-//! find in the shop. `UPDATE_CONTRACT=820097d2` makes both. Use it only at the release's own commit.
+//! find in the shop. `UPDATE_CONTRACT=COMMIT` makes both. Use it only with the release's binaries.
+
+mod clock;
+mod marketplace;
 
 use std::{
     env, fs,
@@ -11,7 +14,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use deploy::{Spec, TopologyDir};
+use deploy::{Payments, Spec, TopologyDir};
 use serde_json::{Value, json};
 use storefront_token::{Claims, SigningKeys};
 use storefront_types::ShopperId;
@@ -19,10 +22,11 @@ use test_servers::{Postgres, free_port, postgres_client};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
+use self::marketplace::Marketplace;
 use super::sign_in::code_for;
 use crate::{
     contract::{assert_kept, compare, releases},
-    running::{Running, eventually, lamps},
+    running::{ONE_AT_A_TIME, Running, eventually, lamps},
     shop::{Api, address},
     stores::stores_agree,
 };
@@ -65,11 +69,34 @@ const PASSING: [&str; 6] = [
 /// Far longer than today's programs need until they show what a release stored.
 const OPENING_TIME: Duration = Duration::from_secs(30);
 
+/// Longer than the interval of the background jobs that an order triggers.
+const SETTLING_TIME: Duration = Duration::from_secs(10);
+
+/// Seconds between the stop of a stored shop and its next start, by the shop's clock.
+const DOWNTIME_S: i64 = 60;
+
+/// `shop.json`.
+#[derive(serde::Serialize, serde::Deserialize)]
+struct Stored {
+    found: Value,
+    people: People,
+    /// Unix time.
+    stopped_at: i64,
+}
+
+impl Stored {
+    fn of(release: &Path) -> Self {
+        serde_json::from_slice(&fs::read(release.join("shop.json")).unwrap()).unwrap()
+    }
+}
+
 /// The people whose sessions go on after the upgrade.
 #[derive(serde::Serialize, serde::Deserialize)]
 struct People {
     guest: Claims,
     customer: Uuid,
+    /// The first release had no sellers, digital goods or unpaid orders.
+    marketplace: Option<Marketplace>,
 }
 
 impl People {
@@ -119,12 +146,28 @@ async fn read(running: &Running, people: &People) -> Value {
         let answer = asked.bearer_auth(running.staff_token()).send().await;
         found[path] = answer.unwrap().json().await.unwrap();
     }
+    if let Some(marketplace) = &people.marketplace {
+        found["marketplace"] = marketplace.read(running).await;
+    }
     found
 }
 
 fn is_same(place: &str, before: &Value, now: Option<&Value>) -> bool {
     let name = place.rsplit('.').next().unwrap();
-    before == now.unwrap_or(&Value::Null) || PASSING.contains(&name)
+    let now = now.unwrap_or(&Value::Null);
+    if name == "link" {
+        // The edge takes another port if its stored one is in use.
+        let target = |link: &Value| Some(link.as_str()?.splitn(4, '/').last()?.to_owned());
+        return target(before) == target(now);
+    }
+    before == now || PASSING.contains(&name)
+}
+
+async fn changes(running: &Running, people: &People, before: &Value) -> Vec<String> {
+    let mut changes = Vec::new();
+    let now = read(running, people).await;
+    compare("", before, Some(&now), &is_same, &mut changes);
+    changes
 }
 
 async fn staff(running: &Running, service: &str, path: &str, body: &Value) -> Value {
@@ -198,24 +241,20 @@ async fn fill(running: &Running) -> People {
         assert!(put.send().await.unwrap().status().is_success(), "{path}");
     }
     api.add(token, "CALM-kept", 2).await;
-    let bought = api
-        .checkout(0, token, "kept", "Berlin")
-        .send()
-        .await
-        .unwrap();
-    assert!(bought.status().is_success());
-    let order: Value = bought.json().await.unwrap();
-    let ship = format!("/admin/v1/orders/{}/ship", order["id"].as_str().unwrap());
+    let order = marketplace::buy_by_card(running, token).await;
+    let ship = format!("/admin/v1/orders/{order}/ship");
     staff(running, "orders-eu", &ship, &json!({"carrier": "DHL"})).await;
 
     let home = "eu".parse().unwrap();
-    let people = People {
+    let mut people = People {
         guest: Claims::new_guest(&home, OffsetDateTime::now_utc()).unwrap(),
         customer: signed_in["user"]["id"].as_str().unwrap().parse().unwrap(),
+        marketplace: None,
     };
     let (guest, _) = people.tokens(running);
     api.add(&guest, "CALM-kept", 3).await;
     stores_agree(running).await;
+    people.marketplace = Some(Marketplace::fill(running).await);
     people
 }
 
@@ -242,13 +281,24 @@ fn run(command: &mut Command) {
     assert!(output.status.success(), "{command:?}: {text}");
 }
 
+fn spec(payments: Payments) -> Spec {
+    Spec::one_region().unwrap().with_payments(payments)
+}
+
 /// Makes the files of a release.
 async fn write(release: &Path, name: &str) {
-    let running = Running::start_as(name, Spec::read(Some(Path::new("one-region"))).unwrap()).await;
+    let running = Running::start_as(name, spec(Payments::Sandbox)).await;
     let people = fill(&running).await;
-    let found = read(&running, &people).await;
-    let text = serde_json::to_string_pretty(&json!({"people": people, "found": found}));
-    fs::write(release.join("shop.json"), text.unwrap() + "\n").unwrap();
+    // Invoices, messages and the search index follow a moment after their cause.
+    let found = eventually("the shop to settle", async || {
+        let before = read(&running, &people).await;
+        tokio::time::sleep(SETTLING_TIME).await;
+        changes(&running, &people, &before)
+            .await
+            .is_empty()
+            .then_some(before)
+    })
+    .await;
     let data = running.file.with_file_name("data");
     let database = running.topology().process("postgres").unwrap().http.clone();
     let port = database.rsplit(':').next().unwrap().parse().unwrap();
@@ -259,6 +309,13 @@ async fn write(release: &Path, name: &str) {
     running
         .kill_all(others.map(|process| process.name).collect())
         .await;
+    let stopped_at = OffsetDateTime::now_utc().unix_timestamp();
+    let text = serde_json::to_string_pretty(&Stored {
+        found,
+        people,
+        stopped_at,
+    });
+    fs::write(release.join("shop.json"), text.unwrap() + "\n").unwrap();
     let file = format!("--file={}", dump.display());
     run(&mut postgres(
         "pg_dumpall",
@@ -309,33 +366,34 @@ fn restore(release: &Path, name: &str) {
     server.child.wait().unwrap();
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_released_shop_opens_whole_and_sells_on() {
-    for release in releases() {
-        let commit = release.file_name().unwrap().to_str().unwrap();
-        // The inventory refuses data of a topology with another name.
-        let name = format!("released-{commit}");
-        if env::var("UPDATE_CONTRACT").is_ok_and(|update| update == commit) {
-            write(&release, &name).await;
-        }
-        restore(&release, &name);
-        let running =
-            Running::start_as(&name, Spec::read(Some(Path::new("one-region"))).unwrap()).await;
-        let text = fs::read(release.join("shop.json")).unwrap();
-        let stored: Value = serde_json::from_slice(&text).unwrap();
-        let people: People = serde_json::from_value(stored["people"].clone()).unwrap();
-        let began = Instant::now();
-        let mut lost = vec!["nothing was read".to_owned()];
-        // The catalog indexes the products first.
-        while !lost.is_empty() && began.elapsed() < OPENING_TIME {
-            lost.clear();
-            let found = read(&running, &people).await;
-            compare("", &stored["found"], Some(&found), &is_same, &mut lost);
-        }
-        assert_kept(&release, &lost);
+/// The inventory refuses data of a topology with another name.
+fn topology_name(release: &Path) -> String {
+    format!("released-{}", release.file_name().unwrap().display())
+}
 
-        let api = Api::new(&running);
-        let (guest, _) = people.tokens(&running);
+async fn open_and_sell(release: &Path) {
+    let name = topology_name(release);
+    let Stored { found, people, .. } = Stored::of(release);
+    restore(release, &name);
+    let payments = match people.marketplace {
+        Some(_) => Payments::Sandbox,
+        None => Payments::None,
+    };
+    let running = Running::start_as(&name, spec(payments)).await;
+    let began = Instant::now();
+    let mut lost = changes(&running, &people, &found).await;
+    // The catalog indexes the products first.
+    while !lost.is_empty() && began.elapsed() < OPENING_TIME {
+        lost = changes(&running, &people, &found).await;
+    }
+    assert_kept(release, &lost);
+
+    let api = Api::new(&running);
+    let (guest, _) = people.tokens(&running);
+    if let Some(marketplace) = &people.marketplace {
+        marketplace.sell_on(&running).await;
+        marketplace::buy_by_card(&running, &guest).await;
+    } else {
         let bought = api
             .checkout(0, &guest, "on", "Berlin")
             .send()
@@ -346,12 +404,26 @@ async fn a_released_shop_opens_whole_and_sells_on() {
             "{}",
             bought.text().await.unwrap()
         );
-        stores_agree(&running).await;
-        let product = eventually("the sold units to leave the stock", async || {
-            let answer = api.get(0, "/v1/products/calm-kept", "").await;
-            let product: Value = answer.json().await.ok()?;
-            (product["variants"][0]["stock"]["available"] == 25).then_some(product)
-        });
-        assert_eq!(product.await["handle"], "calm-kept");
+    }
+    stores_agree(&running).await;
+    eventually("the sold units to leave the stock", async || {
+        let answer = api.get(0, "/v1/products/calm-kept", "").await;
+        let product: Value = answer.json().await.ok()?;
+        (product["variants"][0]["stock"]["available"] == 25).then_some(())
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_released_shop_opens_whole_and_sells_on() {
+    if let Some(release) = clock::release_to_open() {
+        return open_and_sell(&release).await;
+    }
+    for release in releases() {
+        if env::var_os("UPDATE_CONTRACT").as_deref() == release.file_name() {
+            write(&release, &topology_name(&release)).await;
+        }
+        let _turn = ONE_AT_A_TIME.acquire().await.unwrap();
+        clock::rerun_test_at(Stored::of(&release).stopped_at + DOWNTIME_S, &release);
     }
 }

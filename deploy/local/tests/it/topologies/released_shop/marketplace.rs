@@ -1,0 +1,299 @@
+//! The unfinished business of a stored shop: a seller who waits for money, licence keys in stock, an
+//! unpaid order, and a shopper on the payment page.
+
+use deploy_api::ProcessKind::{self, Catalog, Orders, Payments};
+use reqwest::{Client, Method, RequestBuilder, Url, redirect::Policy};
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use crate::{
+    running::{Running, eventually},
+    shop::{Api, address},
+    stores::{receive, stores_agree},
+    topologies::ways_to_pay::sql,
+};
+
+const JAR: &str = "seller:potter:JAR";
+const FILE: &str = "Cast on 40 stitches.";
+const KEYS: [&str; 2] = ["AAAA-1111", "BBBB-2222"];
+
+/// A jar costs 10.00. The shop keeps 10 %, and 19 % tax on that.
+const SELLERS_SHARE: i64 = 1_000 - 100 - 19;
+
+#[derive(serde::Serialize, serde::Deserialize)]
+pub(super) struct Marketplace {
+    /// Session of the shopper who placed the orders below.
+    buyer: String,
+    /// A shipped jar, whose payout is in `bank_file`.
+    paid_out: String,
+    bank_file: String,
+    /// A download and the first licence key.
+    digital: String,
+    /// A jar and the second licence key, by bank transfer.
+    unpaid: String,
+    /// Session of the shopper who holds the last vase.
+    payer: String,
+    /// Path at the payment provider.
+    payment_page: String,
+}
+
+fn euros(amount: i64) -> Value {
+    json!({"amount": amount, "currency": "EUR"})
+}
+
+fn id(object: &Value) -> String {
+    let id = object["id"].as_str();
+    id.unwrap_or_else(|| panic!("no id: {object}")).to_owned()
+}
+
+fn admin(running: &Running, service: ProcessKind, method: Method, path: &str) -> RequestBuilder {
+    let address = &running.topology().http_of(service)[0];
+    Client::new()
+        .request(method, format!("http://{address}/admin/v1/{path}"))
+        .bearer_auth(running.staff_token())
+        .header("idempotency-key", Uuid::new_v4().to_string())
+}
+
+async fn body(request: RequestBuilder) -> Value {
+    request.send().await.unwrap().json().await.unwrap()
+}
+
+/// Retries until the request succeeds, because services learn of each other's changes with a delay.
+async fn accepted(request: RequestBuilder) -> Value {
+    eventually("the shop to accept a request", async || {
+        let answer = request.try_clone().unwrap().send().await.unwrap();
+        if answer.status().is_success() {
+            return Some(answer.json().await.unwrap_or_default());
+        }
+        let path = answer.url().path().to_owned();
+        eprintln!("{path}: {}", answer.text().await.unwrap());
+        None
+    })
+    .await
+}
+
+async fn get(running: &Running, path: &str) -> Value {
+    body(admin(running, Orders, Method::GET, path)).await
+}
+
+async fn post(running: &Running, path: &str, content: Value) -> Value {
+    accepted(admin(running, Orders, Method::POST, path).json(&content)).await
+}
+
+async fn fill_cart(api: &Api, shopper: &str, skus: &[&str]) {
+    for sku in skus {
+        let line = json!({"sku": sku, "quantity": 1});
+        accepted(api.post(0, "/v1/cart/add", shopper, &line)).await;
+    }
+}
+
+async fn buy(api: &Api, shopper: &str, mut checkout: Value) -> String {
+    checkout["delivery_address"] = address("Berlin");
+    let request = api.post(0, "/v1/orders/checkout", shopper, &checkout);
+    id(&accepted(request.header("idempotency-key", Uuid::new_v4().to_string())).await)
+}
+
+async fn wait_until_paid(running: &Running, order: &str) {
+    eventually("the payment", async || {
+        (get(running, &format!("orders/{order}")).await["is_paid"] == true).then_some(())
+    })
+    .await;
+}
+
+/// Buys the cart, and returns the id of the paid order.
+pub(super) async fn buy_by_card(running: &Running, shopper: &str) -> String {
+    let card = json!({"payment_method": "pm_card_visa"});
+    let order = buy(&Api::new(running), shopper, card).await;
+    wait_until_paid(running, &order).await;
+    order
+}
+
+async fn order_with_key(api: &Api, shopper: &str, order: &str, key: &str) -> Value {
+    eventually(key, async || {
+        let answer = api.get(0, &format!("/v1/orders/{order}"), shopper).await;
+        let order: Value = answer.json().await.ok()?;
+        order["digital"].to_string().contains(key).then_some(order)
+    })
+    .await
+}
+
+/// Returns the id of the bank file with the seller's share.
+async fn ship_and_pay_out(running: &Running, order: &str) -> String {
+    let parcel = json!({"carrier": "DHL", "lines": [{"sku": JAR, "quantity": 1}]});
+    post(running, &format!("orders/{order}/ship"), parcel).await;
+    id(&post(running, "bank-files", json!({})).await)
+}
+
+async fn admit_seller(running: &Running) {
+    let terms = json!({"commission_ppm": 100_000, "tax_ppm": 190_000, "return_days": 0});
+    let request = admin(running, Orders, Method::PATCH, "seller-terms");
+    accepted(request.header("if-match", "\"0\"").json(&terms)).await;
+    let details = json!({"name": "Potter", "address": "Lane 1", "country": "DE", "email": "potter@example.org",
+        "phone": "030 123456", "tax_number": "DE123456789", "register_number": "HRB 1", "promises_lawful_goods": true});
+    let seller = json!({"id": "potter", "details": details});
+    accepted(admin(running, Catalog, Method::POST, "sellers").json(&seller)).await;
+    accepted(admin(
+        running,
+        Catalog,
+        Method::PUT,
+        "sellers/potter/identity-check",
+    ))
+    .await;
+    let account = json!({"iban": "DE89370400440532013000", "holder": "A holder"});
+    for path in ["payouts/bank-account", "balances/potter/bank-account"] {
+        accepted(admin(running, Orders, Method::PUT, path).json(&account)).await;
+    }
+    eventually("the message about the IBAN", async || {
+        let balance = get(running, "balances/potter").await;
+        balance["bank_account"]["counts_at"].as_str().map(drop)
+    })
+    .await;
+    // A new IBAN gets no money for three days.
+    sql(
+        running,
+        "orders",
+        "update bank_account set counts_at = now()",
+    );
+}
+
+async fn stock_products(running: &Running) {
+    for mut product in [
+        json!({"title": "Jar", "owner": "potter", "manufacturer": "Potter", "warnings": "None",
+            "variants": {JAR: {"price": euros(1_000)}}}),
+        json!({"title": "Vase", "variants": {"VASE": {"price": euros(4_000)}}}),
+        json!({"title": "Pattern", "variants": {"PATTERN": {"price": euros(500), "supply": "download"}}}),
+        json!({"title": "Editor", "variants": {"EDITOR": {"price": euros(2_000), "supply": "licence_key"}}}),
+    ] {
+        product["state"] = "published".into();
+        accepted(admin(running, Catalog, Method::POST, "products").json(&product)).await;
+    }
+    receive(running, JAR, 10).await;
+    receive(running, "VASE", 1).await;
+    let upload = admin(
+        running,
+        Orders,
+        Method::POST,
+        "stock/PATTERN/file?name=pattern.txt",
+    );
+    accepted(
+        upload
+            .header("content-type", "application/octet-stream")
+            .body(FILE),
+    )
+    .await;
+    post(running, "stock/EDITOR/keys", json!({"keys": KEYS})).await;
+}
+
+impl Marketplace {
+    pub(super) async fn fill(running: &Running) -> Self {
+        let ways = json!({"bank_transfer": {"is_on": true, "text": "IBAN DE89 3704", "days": 7}});
+        let market = json!({"id": "germany", "currency": "EUR", "countries": ["DE"], "default_country": "DE",
+            "language": "en", "tax_included": true, "ways_to_pay": ways});
+        post(running, "markets", market).await;
+        admit_seller(running).await;
+        stock_products(running).await;
+
+        let api = Api::new(running);
+        let buyer = api.register().await;
+        fill_cart(&api, &buyer, &[JAR]).await;
+        let paid_out = buy_by_card(running, &buyer).await;
+        let bank_file = ship_and_pay_out(running, &paid_out).await;
+        fill_cart(&api, &buyer, &["PATTERN", "EDITOR"]).await;
+        let digital = buy_by_card(running, &buyer).await;
+        order_with_key(&api, &buyer, &digital, KEYS[0]).await;
+        fill_cart(&api, &buyer, &[JAR, "EDITOR"]).await;
+        let unpaid = buy(&api, &buyer, json!({"way_to_pay": "bank_transfer"})).await;
+        fill_cart(&api, &buyer, &[JAR, "PATTERN"]).await;
+        stores_agree(running).await;
+
+        let payer = api.register().await;
+        fill_cart(&api, &payer, &["VASE"]).await;
+        let redirect = body(api.checkout(0, &payer, "vase", "Hamburg")).await;
+        let page = Url::parse(redirect["next_action"]["url"].as_str().unwrap()).unwrap();
+        let payment_page = page.path().to_owned();
+        Self {
+            buyer,
+            paid_out,
+            bank_file,
+            digital,
+            unpaid,
+            payer,
+            payment_page,
+        }
+    }
+
+    pub(super) async fn read(&self, running: &Running) -> Value {
+        let api = Api::new(running);
+        let mut found = json!({});
+        for path in [
+            "awaited-payments",
+            "balances/potter",
+            "bank-files",
+            &format!("bookings?order={}", self.paid_out),
+            "held-stock",
+            "markets",
+            "payouts",
+            "seller-terms",
+            "stock/EDITOR/digital",
+            "stock/PATTERN/digital",
+        ] {
+            found[path] = get(running, path).await;
+        }
+        for order in [&self.paid_out, &self.digital, &self.unpaid] {
+            let path = format!("orders/{order}");
+            found[&path] = get(running, &path).await;
+        }
+        found["seller"] = body(admin(running, Catalog, Method::GET, "sellers/potter")).await;
+        found["cart"] = api
+            .get(0, "/v1/cart", &self.buyer)
+            .await
+            .json()
+            .await
+            .unwrap();
+        found
+    }
+
+    /// Completes what the release left open.
+    pub(super) async fn sell_on(&self, running: &Running) {
+        let api = Api::new(running);
+        self.pay_for_the_vase(running, &api).await;
+
+        let order = order_with_key(&api, &self.buyer, &self.digital, KEYS[0]).await;
+        let mut goods = order["digital"].as_array().unwrap().iter();
+        let link = goods.find_map(|good| good["download"]["url"].as_str());
+        let file = reqwest::get(link.unwrap()).await.unwrap();
+        assert_eq!(file.text().await.unwrap(), FILE);
+
+        post(running, &format!("orders/{}/pay", self.unpaid), json!({})).await;
+        order_with_key(&api, &self.buyer, &self.unpaid, KEYS[1]).await;
+        // The databases come from a dump, and a restored shop pays nobody until staff allow it.
+        accepted(admin(running, Orders, Method::POST, "payouts/resume")).await;
+        let second_file = ship_and_pay_out(running, &self.unpaid).await;
+        for file in [&self.bank_file, &second_file] {
+            post(
+                running,
+                &format!("bank-files/{file}/state"),
+                json!({"state": "paid"}),
+            )
+            .await;
+        }
+        let balances = get(running, "balances").await;
+        assert_eq!(balances["items"][0]["paid_out"], euros(2 * SELLERS_SHARE));
+
+        buy_by_card(running, &self.buyer).await;
+    }
+
+    async fn pay_for_the_vase(&self, running: &Running, api: &Api) {
+        let provider = &running.topology().http_of(Payments)[0];
+        let browser = Client::builder().redirect(Policy::none()).build().unwrap();
+        let form = browser
+            .post(format!("http://{provider}{}", self.payment_page))
+            .header("content-type", "application/x-www-form-urlencoded")
+            .body("choice=pm_card_visa");
+        assert_eq!(form.send().await.unwrap().status(), 303);
+        let order = accepted(api.checkout(0, &self.payer, "vase", "Hamburg")).await;
+        assert_eq!(order["delivery_address"]["city"], "Hamburg");
+        assert_eq!(order["total"], euros(4_000));
+        wait_until_paid(running, &id(&order)).await;
+    }
+}
