@@ -24,6 +24,16 @@ const PASSWORD: &str = "test";
 /// A test of a service waits for a third of its time, so two processors have room for four of them.
 const MIN_PARALLEL_TESTS: usize = 4;
 
+/// These tests start shops of their own, so they wait until the shared one has stopped. It would take
+/// their CPU time, and may have the port that the inventory of a released shop needs.
+const OWN_SHOP: [&str; 5] = [
+    "topologies::encrypted::",
+    "topologies::installed::",
+    "topologies::launcher::",
+    "topologies::region_outage::",
+    "topologies::released_shop::",
+];
+
 fn installed(tool: &str) -> bool {
     let mut command = cargo();
     command
@@ -108,9 +118,10 @@ impl Check {
             "STOREFRONT_TEST_TOPOLOGY",
             dir.topology_file().display().to_string(),
         ));
+        let later = OWN_SHOP.map(|module| ["--skip", module]).concat();
         let done = self.step(
             "tests of a running shop",
-            &[runner, &["topologies::"], set].concat(),
+            &[runner, &["topologies::"], &later, set].concat(),
         );
         supervisor.stop();
         self.environment.pop();
@@ -119,6 +130,10 @@ impl Check {
             true => remove(file.parent()),
             false => eprintln!("the logs of the shop are beside {}", file.display()),
         }
+        self.step(
+            "tests with their own shop",
+            &[runner, &OWN_SHOP, set].concat(),
+        )?;
         self.step(
             "tests",
             &[runner, &["--skip", "topologies::"], set].concat(),
