@@ -7,9 +7,9 @@ use std::io::Write;
 
 use anyhow::Context;
 use catalog_api::{ProductState, feed_id};
-use html2text::render::TrivialDecorator;
 use orders_api::PriceRules;
 use storefront_types::Money;
+use texts::html::plain;
 use url::Url;
 
 pub(crate) use parts::feed_part;
@@ -28,9 +28,6 @@ pub(super) const IS_OFFERED: &str =
 const MAX_TITLE: usize = 150;
 const MAX_DESCRIPTION: usize = 5_000;
 
-/// Lines of a description that reach this width are broken. The feed joins them again.
-const LINE_WIDTH: usize = 200;
-
 /// Options that Google knows, with the names of its elements.
 const OPTIONS: [(&str, &str); 6] = [
     ("color", "color"),
@@ -48,30 +45,8 @@ pub(super) struct Writer<W: Write> {
     price_rules: PriceRules,
 }
 
-/// Escapes a text for XML, and leaves out what XML forbids.
 fn escape(text: &str, most: usize) -> String {
-    let allowed = text
-        .chars()
-        .filter(|c| !c.is_control() || matches!(c, '\n' | '\t'))
-        .take(most);
-    let mut escaped = String::with_capacity(text.len());
-    for c in allowed {
-        match c {
-            '&' => escaped.push_str("&amp;"),
-            '<' => escaped.push_str("&lt;"),
-            '>' => escaped.push_str("&gt;"),
-            _ => escaped.push(c),
-        }
-    }
-    escaped
-}
-
-/// The text of HTML on one line.
-fn plain(html: &str) -> String {
-    let config = html2text::config::with_decorator(TrivialDecorator::new()).no_table_borders();
-    let text = config.string_from_read(html.as_bytes(), LINE_WIDTH);
-    let text = text.unwrap_or_default();
-    text.split_whitespace().collect::<Vec<_>>().join(" ")
+    texts::xml::text(&text.chars().take(most).collect::<String>())
 }
 
 /// Also encodes what browsers accept in a path, but the standard does not (RFC 3986).
@@ -275,13 +250,5 @@ mod tests {
         let address = below.address("/images/a.jpg").unwrap();
         assert_eq!(address, "https://example.org/shop/images/a.jpg");
         assert!(Writer::new(Vec::new(), "shop", PriceRules::default()).is_err());
-    }
-
-    #[test]
-    fn a_description_has_no_tags_and_no_entities() {
-        let html = "<p>Salt &amp; pepper, &lt; 5&nbsp;cm</p><ul><li>one</li><li>two</li></ul>";
-        let text = plain(html);
-        assert!(text.starts_with("Salt & pepper, < 5 cm "), "{text}");
-        assert!(!text.contains("onetwo"), "{text}");
     }
 }

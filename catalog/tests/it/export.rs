@@ -213,3 +213,19 @@ async fn a_tag_keeps_its_comma_on_every_way() {
     let (_, board) = server.send(&token, Method::GET, &path, None).await;
     assert_eq!(board["tags"], json!(["new", "oak, oiled"]));
 }
+
+#[tokio::test]
+async fn no_product_breaks_the_feed() {
+    let database = Database::create().await;
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("products.csv");
+    let products = "Handle,Title,Body (HTML),Price\na,Soft\u{fffe}hyphen,one&#xffff;two,5\n\
+        b,B,<table><td colspan=18446744073709551615>wide<td colspan=9>cell,5\n";
+    std::fs::write(&file, products).unwrap();
+    assert_eq!(report(&database.import(&file, &[]))["refused_total"], 0);
+    export(&database, &file, "google");
+    let feed = std::fs::read_to_string(file).unwrap();
+    for text in [">Softhyphen<", ">onetwo<", ">wide cell<"] {
+        assert!(feed.contains(text), "{feed}");
+    }
+}

@@ -5,6 +5,8 @@ use std::{
     fmt::Write,
 };
 
+use texts::xml::escape;
+
 use super::figures::checkouts;
 use crate::run::Run;
 
@@ -288,20 +290,4 @@ fn ticks(svg: &mut String, axis: &Axis, y: f64) {
         );
         at += step;
     }
-}
-
-pub(super) fn escape(text: &str) -> String {
-    let mut escaped = String::with_capacity(text.len());
-    for character in text.chars() {
-        match character {
-            '&' => escaped.push_str("&amp;"),
-            '<' => escaped.push_str("&lt;"),
-            '>' => escaped.push_str("&gt;"),
-            '"' => escaped.push_str("&quot;"),
-            // XML 1.0 does not allow control characters, not even escaped.
-            control if control.is_control() && !"\t\n\r".contains(control) => escaped.push(' '),
-            plain => escaped.push(plain),
-        }
-    }
-    escaped
 }

@@ -2,7 +2,8 @@
 
 use std::fmt::Write;
 
-use super::chart::escape;
+use texts::xml::escape;
+
 use crate::{check::Outcome, run::Run};
 
 pub fn junit(run: &Run) -> String {
@@ -82,11 +83,12 @@ mod tests {
             Verdict::skipped("bounded_staleness", "no data"),
         ];
         let xml = junit(&Run {
-            name: "drill".to_owned(),
+            name: "dr\u{ffff}i\u{1b}ll".to_owned(),
             checks,
             invalid: Some("no effect".to_owned()),
             ..Run::default()
         });
+        assert!(xml.contains("<testsuite name=\"drill\""), "{xml}");
         assert!(
             xml.contains("tests=\"4\" failures=\"1\" errors=\"1\" skipped=\"1\""),
             "{xml}"

@@ -9,12 +9,14 @@ pub mod code;
 mod contact;
 pub mod currency;
 mod formats;
+pub mod html;
 pub mod lookup;
 pub mod number;
 pub mod postcode;
 pub mod region;
 pub mod spreadsheet;
 pub mod term;
+pub mod xml;
 pub mod zone;
 
 pub use contact::{Email, PhoneNumber, is_email};

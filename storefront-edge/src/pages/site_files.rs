@@ -11,6 +11,7 @@ use minijinja::context;
 use serde_json::json;
 use storefront_service::Context;
 use storefront_types::{CallContext, Problem, ProblemType};
+use texts::xml;
 
 use super::{
     assets, html,
@@ -100,7 +101,13 @@ const NAMESPACES: &str = "xmlns=\"http://www.sitemaps.org/schemas/sitemap/0.9\" 
 /// One page of a sitemap, with its address in each language. `path_in` returns the path for a
 /// language.
 fn entry(site: &Site, url: &str, changed: &str, path_in: impl Fn(Language) -> String) -> String {
-    let address = |language: Language| format!("{url}{}{}", site.base(language), path_in(language));
+    let address = |language: Language| {
+        xml::escape(&format!(
+            "{url}{}{}",
+            site.base(language),
+            path_in(language)
+        ))
+    };
     let languages = site.languages();
     let mut entry = format!(
         "<url><loc>{}</loc>{changed}",
@@ -128,7 +135,7 @@ pub(super) async fn sitemaps(
         Ok(first) => first.parts,
         Err(problem) => return html::problem(&shop, &problem),
     };
-    let url = url(&shop, &headers);
+    let url = xml::text(&url(&shop, &headers));
     let names = std::iter::once("pages".to_owned())
         .chain((0..parts).map(|number| format!("products-{number}")));
     let entries: String = names

@@ -277,3 +277,13 @@ async fn former_addresses_lead_to_the_current_ones() {
         assert_eq!(found, expected, "{path}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn sitemaps_escape_their_urls() {
+    let shop = Shop::start(NOBODY, &["--shop-url", "https://shop.example/b&b\u{fffe}"]).await;
+    for path in ["/sitemap.xml", "/sitemaps/pages.xml"] {
+        let xml = shop.text(path).await;
+        assert!(xml.contains("<loc>https://shop.example/b&amp;b/"), "{xml}");
+        assert!(!xml.contains("b&b"), "{xml}");
+    }
+}

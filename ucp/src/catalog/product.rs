@@ -2,27 +2,17 @@
 //! left out, so that no stranger's text can instruct an assistant.
 
 use catalog_api::{Image, Product, ProductOption, Variant};
-use html2text::render::TrivialDecorator;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
 use storefront_types::Money;
+use texts::html::plain;
 
 use super::selection;
 use crate::voice::Voice;
 
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_');
 
-/// Longer lines are broken, and joined again.
-const LINE_WIDTH: usize = 10_000;
-
 const MOST_STARS: u8 = 5;
-
-fn plain(html: &str) -> String {
-    let config = html2text::config::with_decorator(TrivialDecorator::new()).no_table_borders();
-    let text = config.string_from_read(html.as_bytes(), LINE_WIDTH);
-    let text = text.unwrap_or_default();
-    text.split_whitespace().collect::<Vec<_>>().join(" ")
-}
 
 fn price(money: Money) -> Value {
     json!({"amount": money.amount(), "currency": money.currency()})
