@@ -13,11 +13,14 @@ use csv::StringRecord;
 use quick_xml::{Reader, escape::unescape, events::Event};
 
 use crate::{
-    MAX_COLUMNS, Row, TableError,
+    Row, TableError,
     decode::{self, Decoded},
     rows::wrong,
     text::Bounded,
 };
+
+/// Each item gets a cell for every name in the file. Google defines about a hundred.
+const MAX_NAMES: usize = 1_000;
 
 /// A feed has no header, so the file is read once to find the names of all elements.
 pub(crate) struct Items<R> {
@@ -137,8 +140,10 @@ fn column_of(names: &mut Vec<String>, name: &str) -> Result<usize, TableError> {
     if let Some(at) = names.iter().position(|known| known == name) {
         return Ok(at);
     }
-    if names.len() == MAX_COLUMNS {
-        return Err(TableError::TooManyColumns);
+    if names.len() == MAX_NAMES {
+        return Err(wrong(format!(
+            "the products have more than {MAX_NAMES} different elements; export them as CSV"
+        )));
     }
     names.push(name.to_owned());
     Ok(names.len() - 1)
@@ -167,5 +172,13 @@ mod tests {
         let second = items.next().unwrap().unwrap();
         assert_eq!(second.cells, vec!["B", "", "", "1,2"]);
         assert_eq!(items.next().unwrap(), None);
+    }
+
+    #[test]
+    fn the_names_of_elements_are_limited() {
+        let cells: String = (0..=1_000).map(|n| format!("<a{n}></a{n}>")).collect();
+        let refusal =
+            Items::open(Cursor::new(format!("<rss><item>{cells}</item></rss>"))).unwrap_err();
+        assert!(refusal.to_string().contains("export them as CSV"));
     }
 }

@@ -1,12 +1,13 @@
 //! Reads tables as people save them: text in any encoding and with any separator, workbooks, and
 //! feeds of products.
-//! Each row keeps the number that a spreadsheet shows. Only workbooks are in memory as a whole.
+//! Each row keeps the number that a spreadsheet shows. No table is in memory as a whole.
 
 mod decode;
 mod feed;
 mod garbled;
 mod layout;
 mod opendocument;
+mod package;
 mod rows;
 mod text;
 mod workbook;
@@ -22,7 +23,7 @@ pub const MAX_COLUMNS: usize = 16_384;
 pub enum TableError {
     #[error("the file is empty")]
     Empty,
-    #[error("a table has at most {MAX_COLUMNS} columns")]
+    #[error("a table has at most {MAX_COLUMNS} columns; delete those that you do not need")]
     TooManyColumns,
     #[error(
         "row {0} has more than {limit} MB; is a quotation mark missing there?",
@@ -66,7 +67,7 @@ pub struct Table<R> {
 enum Rows<R> {
     Text(text::Rows<R>),
     Feed(feed::Items<R>),
-    Workbook(std::vec::IntoIter<Row>),
+    Workbook(rows::SheetRows),
 }
 
 impl<R: Read + Seek> Table<R> {
@@ -93,18 +94,16 @@ impl<R: Read + Seek> Table<R> {
     }
 
     fn of_workbook(
-        mut rows: Vec<Row>,
+        mut rows: rows::SheetRows,
         known_names: impl Fn(&StringRecord) -> usize,
     ) -> Result<Self, TableError> {
-        let first: Vec<&StringRecord> = rows
-            .iter()
-            .take(layout::MAX_ROWS_ABOVE)
-            .map(|row| &row.cells)
-            .collect();
+        let first: Vec<&StringRecord> = rows.first.iter().collect();
         let at = layout::header(&first, &known_names).ok_or(TableError::Empty)?;
-        let header = rows[at.row].cells.clone();
-        rows.drain(..=at.row);
-        Self::new(header, None, Rows::Workbook(rows.into_iter()))
+        let header = first[at.row].clone();
+        for _ in 0..=at.row {
+            rows.next()?;
+        }
+        Self::new(header, None, Rows::Workbook(rows))
     }
 
     fn new(
@@ -144,11 +143,14 @@ impl<R: Read + Seek> Table<R> {
             let row = match &mut self.rows {
                 Rows::Text(rows) => rows.next()?,
                 Rows::Feed(items) => items.next()?,
-                Rows::Workbook(rows) => rows.next(),
+                Rows::Workbook(rows) => rows.next()?,
             };
             let Some(mut row) = row else {
                 return Ok(None);
             };
+            if row.cells.len() > MAX_COLUMNS {
+                return Err(TableError::TooManyColumns);
+            }
             row.cells = garbled::repaired(row.cells);
             if !row.is_empty() && !self.is_header(&row.cells) {
                 return Ok(Some(row));
@@ -303,5 +305,11 @@ mod tests {
         assert!(matches!(read(""), Err(TableError::Empty)));
         let wide = format!("Handle,Title,Price{}\n", ",".repeat(MAX_COLUMNS));
         assert!(matches!(read(&wide), Err(TableError::TooManyColumns)));
+    }
+
+    #[test]
+    fn a_row_has_the_column_limit_of_the_header() {
+        let text = format!("Handle,Title,Price\na{}\n", ",".repeat(MAX_COLUMNS));
+        assert!(matches!(read(&text), Err(TableError::TooManyColumns)));
     }
 }

@@ -10,8 +10,8 @@ use quick_xml::{
 };
 
 use crate::{
-    Row, TableError,
-    rows::{Rows, shown, wrong},
+    TableError,
+    rows::{CELL_OVERHEAD, MAX_ROW_BYTES, Rows, SheetRows, long_text, shown, wrong},
 };
 
 /// Longest run of spaces that the file can shorten to a number.
@@ -24,6 +24,16 @@ struct Cell {
     /// The value of a number, a date or a boolean, which does not depend on the language.
     value: Option<String>,
     text: String,
+}
+
+impl Cell {
+    fn content(&self) -> &str {
+        self.value.as_ref().unwrap_or(&self.text)
+    }
+
+    fn bytes_with_repeats(&self) -> usize {
+        (self.content().len() + CELL_OVERHEAD).saturating_mul(self.repeats as usize)
+    }
 }
 
 fn attribute(tag: &BytesStart<'_>, name: &str) -> Result<Option<String>, TableError> {
@@ -45,6 +55,8 @@ struct Sheet {
     row_repeats: u32,
     column: u32,
     cells: Vec<Cell>,
+    /// The size of `cells`.
+    row_bytes: usize,
     /// The cell that is open.
     cell: Option<Cell>,
     /// Open paragraphs. There is no text between them.
@@ -71,6 +83,10 @@ impl Sheet {
                 self.add_text(&unescape(&text).map_err(wrong)?);
             }
             _ => {}
+        }
+        let open_bytes = self.cell.as_ref().map_or(0, |cell| cell.text.len());
+        if self.row_bytes.saturating_add(open_bytes) > MAX_ROW_BYTES {
+            return Err(long_text(&format!("row {}", u64::from(self.row) + 1)));
         }
         Ok(())
     }
@@ -124,9 +140,12 @@ impl Sheet {
     fn end(&mut self, name: &str, rows: &mut Rows) -> Result<(), TableError> {
         match name {
             "table:table-cell" | "table:covered-table-cell" => {
-                let cell = self.cell.take();
-                let has_text = |cell: &Cell| cell.value.is_some() || !cell.text.is_empty();
-                self.cells.extend(cell.filter(has_text));
+                let has_text = |cell: &Cell| cell.repeats > 0 && !cell.content().is_empty();
+                if let Some(mut cell) = self.cell.take().filter(has_text) {
+                    cell.text = cell.value.take().unwrap_or(cell.text);
+                    self.row_bytes = self.row_bytes.saturating_add(cell.bytes_with_repeats());
+                    self.cells.push(cell);
+                }
             }
             "table:table-row" => {
                 let cells = std::mem::take(&mut self.cells);
@@ -135,11 +154,12 @@ impl Sheet {
                 } else {
                     self.row_repeats
                 };
+                let row_bytes = std::mem::take(&mut self.row_bytes);
+                rows.check_room(row_bytes.saturating_mul(repeats as usize))?;
                 for nth in 0..repeats {
                     for cell in &cells {
-                        let text = cell.value.as_ref().unwrap_or(&cell.text);
-                        for column in cell.column..cell.column.saturating_add(cell.repeats) {
-                            rows.add((self.row.saturating_add(nth), column), text)?;
+                        for column in cell.column..=cell.column.saturating_add(cell.repeats - 1) {
+                            rows.add((self.row.saturating_add(nth), column), &cell.text)?;
                         }
                     }
                 }
@@ -156,7 +176,7 @@ impl Sheet {
 /// Gives the rows of each sheet to `take`, and why there are no more of them.
 pub(crate) fn read(
     content: impl BufRead,
-    mut take: impl FnMut(Vec<Row>, Option<TableError>),
+    mut take: impl FnMut(Option<SheetRows>, Option<TableError>),
 ) -> Result<(), TableError> {
     let mut rows = Rows::default();
     let mut reader = Reader::from_reader(content);
@@ -168,13 +188,13 @@ pub(crate) fn read(
             Ok(event) => event,
             // Nobody knows where the next sheet begins.
             Err(error) => {
-                take(rows.finish(), problem.or_else(|| Some(wrong(error))));
+                take(rows.finish()?, problem.or_else(|| Some(wrong(error))));
                 return Ok(());
             }
         };
         match event {
             Event::End(tag) if tag.name().as_ref() == "table:table" => {
-                take(rows.finish(), problem.take());
+                take(rows.finish()?, problem.take());
                 sheet = Sheet::default();
             }
             Event::Eof => return Ok(()),

@@ -25,7 +25,7 @@ const USUAL_ROW_BYTES: usize = 512;
 const USUAL_CELLS: usize = 32;
 
 /// Part of the text in which the separator and the header are searched.
-const SAMPLE: usize = 256 * 1024;
+pub(crate) const SAMPLE: usize = 256 * 1024;
 
 const SEPARATORS: [u8; 4] = *b",;\t|";
 
@@ -94,7 +94,7 @@ fn named_separator(text: &str) -> Option<u8> {
     }
 }
 
-fn csv_reader<R: Read>(input: R, separator: u8) -> csv::Reader<R> {
+pub(crate) fn csv_reader<R: Read>(input: R, separator: u8) -> csv::Reader<R> {
     csv::ReaderBuilder::new()
         .flexible(true)
         .has_headers(false)

@@ -1,23 +1,21 @@
 //! Reads the sheet of a workbook (xlsx or ods) that has the most known columns. People also write
 //! notes and other tables into the same file.
 
-use std::io::{self, BufReader, Read, Seek, SeekFrom};
+use std::{
+    cell::Cell,
+    collections::HashSet,
+    io::{self, BufReader, Read, Seek, SeekFrom},
+};
 
 use calamine::{DataRef, Reader, Xlsx};
 use csv::StringRecord;
 use zip::ZipArchive;
 
 use crate::{
-    Row, TableError, layout, opendocument,
-    rows::{Rows, shown, wrong},
+    TableError, layout, opendocument,
+    package::{self, Format},
+    rows::{Rows, SheetRows, shown, wrong},
 };
-
-/// Size limit of an unpacked workbook, which is in memory as a whole. 100,000 products with 30
-/// columns need 120 MB.
-const MAX_UNPACKED_BYTES: u64 = 256 * 1024 * 1024;
-
-/// Parts of a workbook, such as sheets and pictures.
-const MAX_PARTS: usize = 10_000;
 
 /// How an older workbook begins (xls).
 const OLD: [u8; 8] = [0xd0, 0xcf, 0x11, 0xe0, 0xa1, 0xb1, 0x1a, 0xe1];
@@ -30,7 +28,7 @@ pub(crate) fn is_workbook(start: &[u8]) -> bool {
 struct Best<F> {
     known_names: F,
     most: usize,
-    rows: Vec<Row>,
+    rows: Option<SheetRows>,
     /// Why the sheet cannot be read to its end.
     problem: Option<TableError>,
 }
@@ -38,20 +36,13 @@ struct Best<F> {
 impl<F: Fn(&StringRecord) -> usize> Best<F> {
     /// The first of several equal sheets wins. `problem`: the sheet has more rows, which cannot be read.
     /// It matters only if the others are no better.
-    fn compare(&mut self, mut rows: Vec<Row>, problem: Option<TableError>) {
-        if problem.is_some() {
-            rows.truncate(layout::MAX_ROWS_ABOVE);
-        }
-        let first: Vec<&StringRecord> = rows
-            .iter()
-            .take(layout::MAX_ROWS_ABOVE)
-            .map(|row| &row.cells)
-            .collect();
+    fn compare(&mut self, rows: Option<SheetRows>, problem: Option<TableError>) {
+        let first: Vec<&StringRecord> = rows.iter().flat_map(|rows| &rows.first).collect();
         let header = layout::header(&first, &self.known_names);
         let names = header.map_or(0, |header| header.quality().0);
-        if self.rows.is_empty() || names > self.most {
+        if self.rows.is_none() || names > self.most {
             self.most = names;
-            self.problem = match rows.is_empty() {
+            self.problem = match rows.is_none() {
                 true => self.problem.take().or(problem),
                 false => problem,
             };
@@ -63,7 +54,7 @@ impl<F: Fn(&StringRecord) -> usize> Best<F> {
 pub(crate) fn read<R: Read + Seek>(
     mut input: R,
     known_names: impl Fn(&StringRecord) -> usize,
-) -> Result<Vec<Row>, TableError> {
+) -> Result<SheetRows, TableError> {
     let mut start = [0; 8];
     let length = crate::read_start(&mut input, &mut start)?;
     if start[..length].starts_with(&OLD) {
@@ -71,68 +62,63 @@ pub(crate) fn read<R: Read + Seek>(
             "this is a workbook of an old Excel (.xls); save it as .xlsx or CSV",
         ));
     }
-    let is_xlsx = check_size(&mut input)?;
+    let format = package::check(&mut input)?;
     input.seek(SeekFrom::Start(0))?;
     let input = BufReader::new(input);
     let mut best = Best {
         known_names,
         most: 0,
-        rows: Vec::new(),
+        rows: None,
         problem: None,
     };
-    match is_xlsx {
-        true => xlsx(input, |rows, problem| best.compare(rows, problem))?,
-        false => ods(input, |rows, problem| best.compare(rows, problem))?,
+    match format {
+        Format::Xlsx => xlsx(input, |rows, problem| best.compare(rows, problem))?,
+        Format::Ods => ods(input, |rows, problem| best.compare(rows, problem))?,
     }
     match best.problem {
         Some(problem) => Err(problem),
-        None if best.rows.is_empty() => Err(TableError::Empty),
-        None => Ok(best.rows),
+        None => best.rows.ok_or(TableError::Empty),
     }
 }
 
-/// A small file can unpack to gigabytes. Returns whether it is xlsx.
-fn check_size<R: Read + Seek>(input: &mut R) -> Result<bool, TableError> {
-    input.seek(SeekFrom::Start(0))?;
-    let mut archive = ZipArchive::new(BufReader::new(input))
-        .map_err(|_| wrong("this ZIP file is no workbook; unpack it first"))?;
-    if archive.len() > MAX_PARTS {
-        return Err(wrong("the workbook has too many parts; save it as CSV"));
+/// Records the target of the last seek. calamine has no other way to tell which part it opened.
+struct Tracked<'a, R> {
+    input: R,
+    last_seek: &'a Cell<Option<u64>>,
+}
+
+impl<R: Read> Read for Tracked<'_, R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        self.input.read(buffer)
     }
-    let has = |start: &str| {
-        let mut names = archive.file_names().filter_map(Result::ok);
-        names.any(|name| name.starts_with(start))
-    };
-    let is_xlsx = has("xl/");
-    if has("Index/") {
-        return Err(wrong(
-            "this is a document of Apple Numbers; export it as CSV or xlsx",
-        ));
+}
+
+impl<R: Seek> Seek for Tracked<'_, R> {
+    fn seek(&mut self, to: SeekFrom) -> io::Result<u64> {
+        let position = self.input.seek(to)?;
+        self.last_seek.set(Some(position));
+        Ok(position)
     }
-    if !is_xlsx && !has("content.xml") {
-        return Err(wrong("this ZIP file is no workbook; unpack it first"));
-    }
-    let mut unpacked = 0;
-    for at in 0..archive.len() {
-        let part = archive.by_index(at).map_err(wrong)?;
-        let rest = MAX_UNPACKED_BYTES - unpacked;
-        unpacked += io::copy(&mut part.take(rest + 1), &mut io::sink())?;
-        if unpacked > MAX_UNPACKED_BYTES {
-            return Err(wrong("the workbook is too large; save it as CSV"));
-        }
-    }
-    Ok(is_xlsx)
 }
 
 /// Gives the rows of each sheet to `take`, and why there are no more of them.
 fn xlsx<R: Read + Seek>(
     input: R,
-    mut take: impl FnMut(Vec<Row>, Option<TableError>),
+    mut take: impl FnMut(Option<SheetRows>, Option<TableError>),
 ) -> Result<(), TableError> {
-    let mut workbook = Xlsx::new(input).map_err(wrong)?;
+    let last_seek = &Cell::new(None);
+    let mut parts = HashSet::new();
+    let mut workbook = Xlsx::new(Tracked { input, last_seek }).map_err(wrong)?;
     let mut rows = Rows::default();
     for name in workbook.sheet_names() {
-        let Ok(mut cells) = workbook.worksheet_cells_reader(&name) else {
+        let cells = workbook.worksheet_cells_reader(&name);
+        // The size limit counts each part once.
+        if last_seek.take().is_some_and(|part| !parts.insert(part)) {
+            return Err(wrong(
+                "the workbook lists a sheet twice; save it again, or as CSV",
+            ));
+        }
+        let Ok(mut cells) = cells else {
             // A sheet can be a chart.
             continue;
         };
@@ -147,14 +133,14 @@ fn xlsx<R: Read + Seek>(
                 break Some(error);
             }
         };
-        take(rows.finish(), problem);
+        take(rows.finish()?, problem);
     }
     Ok(())
 }
 
 fn ods<R: Read + Seek>(
     input: R,
-    take: impl FnMut(Vec<Row>, Option<TableError>),
+    take: impl FnMut(Option<SheetRows>, Option<TableError>),
 ) -> Result<(), TableError> {
     let mut archive = ZipArchive::new(input).map_err(wrong)?;
     let content = archive.by_name("content.xml").map_err(wrong)?;
@@ -187,18 +173,27 @@ mod tests {
     use zip::{ZipWriter, write::SimpleFileOptions};
 
     use super::*;
+    use crate::{Row, rows::MAX_ROW_BYTES};
 
     fn read(input: Cursor<Vec<u8>>) -> Result<Vec<Row>, TableError> {
-        super::read(input, |cells| {
+        let mut rows = super::read(input, |cells| {
             cells.iter().filter(|cell| *cell == "Price").count()
-        })
+        })?;
+        std::iter::from_fn(|| rows.next().transpose()).collect()
     }
 
     fn packed(parts: &[(&str, &str)]) -> Cursor<Vec<u8>> {
         let mut archive = ZipWriter::new(Cursor::new(Vec::new()));
-        for (name, text) in parts {
+        for (name, text) in parts
+            .iter()
+            .copied()
+            .collect::<std::collections::BTreeMap<_, _>>()
+        {
             archive
-                .start_file(*name, SimpleFileOptions::default())
+                .start_file(
+                    name,
+                    SimpleFileOptions::default().compression_method(zip::CompressionMethod::Stored),
+                )
                 .unwrap();
             archive.write_all(text.as_bytes()).unwrap();
         }
@@ -212,6 +207,11 @@ mod tests {
     }
 
     fn xlsx_of(sheet: &str) -> Cursor<Vec<u8>> {
+        xlsx_with(sheet, ("xl/media/image1.png", "<\0"))
+    }
+
+    /// `part` is added, or replaces the one with its name.
+    fn xlsx_with(sheet: &str, part: (&str, &str)) -> Cursor<Vec<u8>> {
         packed(&[
             (
                 "[Content_Types].xml",
@@ -235,6 +235,7 @@ mod tests {
                     r#"<worksheet xmlns="http://schemas.openxmlformats.org/spreadsheetml/2006/main"><sheetData>{sheet}</sheetData></worksheet>"#
                 ),
             ),
+            part,
         ])
     }
 
@@ -325,5 +326,68 @@ mod tests {
         );
         let no_workbook = read(packed(&[("readme.txt", "x")])).unwrap_err();
         assert!(no_workbook.to_string().contains("unpack it first"));
+    }
+
+    #[track_caller]
+    fn assert_refused(file: Cursor<Vec<u8>>, reason: &str) {
+        let refusal = read(file).map(|rows| rows.len()).unwrap_err().to_string();
+        assert!(refusal.contains(reason), "{refusal}");
+    }
+
+    fn ods_of(cells: &str, repeats: u32) -> Cursor<Vec<u8>> {
+        let content = format!(
+            r#"<table:table><table:table-row table:number-rows-repeated="{repeats}">{cells}</table:table-row></table:table>"#
+        );
+        packed(&[("content.xml", &content)])
+    }
+
+    #[test]
+    fn a_long_text_is_refused_however_it_is_stored() {
+        let half = "x".repeat(MAX_ROW_BYTES / 2 + 1);
+        let shared = |text: &str| {
+            let row = r#"<row><c t="s"><v>0</v></c><c t="s"><v>0</v></c></row>"#;
+            xlsx_with(
+                row,
+                (
+                    "xl/sharedStrings.xml",
+                    &format!("<sst><si>{text}</si></sst>"),
+                ),
+            )
+        };
+        let runs = format!("<r><t>{half}</t></r>").repeat(2);
+        assert_refused(shared(&runs), "a cell of");
+        assert_refused(
+            shared(&format!("<t>{half}</x></si><a><a>{half}</t>")),
+            "a cell of",
+        );
+        assert_refused(
+            xlsx_of(&format!(
+                r#"<row><c t="inlineStr"><is>{runs}</is></c></row>"#
+            )),
+            "a cell of",
+        );
+        assert_refused(shared(&format!("<t>{half}</t>")), "row 1 of");
+        let spaces = r#"<text:s text:c="1000"/>"#.repeat(5_000);
+        let cell = format!("<table:table-cell><text:p>{spaces}</text:p></table:table-cell>");
+        assert_refused(ods_of(&cell, 1), "row 1 of");
+    }
+
+    #[test]
+    fn repeats_of_nothing_are_skipped() {
+        let cells = r#"<table:table-cell office:value="" table:number-columns-repeated="4000000000"/>
+            <table:table-cell office:value="1" table:number-columns-repeated="0"/>"#;
+        assert_refused(ods_of(cells, u32::MAX), "empty");
+    }
+
+    #[test]
+    fn a_structure_that_multiplies_the_work_is_refused() {
+        assert_refused(xlsx_of(&"<a>".repeat(2_000)), "nested too deeply");
+        let font = format!(r#"<font><name val="{}"/></font>"#, "x".repeat(100_000));
+        let uses = r#"<xf fontId="0"/>"#.repeat(3_000);
+        let styles =
+            format!("<styleSheet><fonts>{font}</fonts><cellXfs>{uses}</cellXfs></styleSheet>");
+        assert_refused(xlsx_with("", ("xl/styles.xml", &styles)), "too large");
+        let sheets = r#"<workbook xmlns:r="http://schemas.openxmlformats.org/officeDocument/2006/relationships"><sheets><sheet name="A" r:id="a"/><sheet name="B" r:id="a"/></sheets></workbook>"#;
+        assert_refused(xlsx_with("", ("xl/workbook.xml", sheets)), "a sheet twice");
     }
 }
