@@ -3,6 +3,9 @@
 use minijinja::HtmlEscape;
 use pulldown_cmark::{CowStr, Event, HeadingLevel, Parser, Tag, TagEnd};
 
+/// The catalog accepts no longer request, and Markdown can grow 26-fold as HTML.
+pub(crate) const MAX_BYTES: usize = 1024 * 1024;
+
 /// Returns whether a text has tags. The catalog removes the dangerous ones.
 fn is_html(text: &str) -> bool {
     let mut after = text.split('<').skip(1);

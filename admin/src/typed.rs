@@ -197,6 +197,7 @@ pub(crate) fn value(kind: &str, text: &str, currency: Option<Currency>) -> Read 
         "string" => Ok(json!(text)),
         _ if text.is_empty() => Ok(Value::Null),
         "number" => whole(text),
+        "rich" if text.len() > description::MAX_BYTES => Err(t!("typed-long-text")),
         "rich" => Ok(json!(description::html(text))),
         "grams" => grams(text),
         "money" => money(text, currency).map(|amount| json!(amount)),
@@ -368,5 +369,10 @@ mod tests {
         ] {
             assert_eq!(parts(typed), expected, "{typed:?}");
         }
+    }
+
+    #[test]
+    fn long_markdown_is_refused_before_it_is_rendered() {
+        assert!(value("rich", &">".repeat(description::MAX_BYTES + 1), None).is_err());
     }
 }

@@ -11,6 +11,7 @@ mod export;
 mod extras;
 mod feed;
 mod generate;
+mod html;
 mod http;
 mod image;
 mod import;

@@ -8,7 +8,10 @@ use std::{collections::BTreeSet, fmt};
 use catalog_api::Image;
 use storefront_types::Money;
 
-use crate::draft::{Draft, DraftVariant, variant_title};
+use crate::{
+    draft::{Draft, DraftVariant, variant_title},
+    html,
+};
 
 /// Longest title, vendor, category, tag, option, option value and image address, in characters.
 pub(crate) const MAX_TEXT: usize = 500;
@@ -329,7 +332,9 @@ pub(crate) fn repair(product: &mut Draft) {
     while product.description.chars().count() > MAX_DESCRIPTION {
         // The HTML may end within a tag. Closing the open ones makes it longer again.
         let cut: String = product.description.chars().take(most).collect();
-        product.description = ammonia::clean(&cut);
+        if let Ok(clean) = html::clean(&cut) {
+            product.description = clean;
+        }
         most /= 2;
     }
     repair_text(&mut product.vendor, MAX_TEXT);

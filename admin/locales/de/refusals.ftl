@@ -3,6 +3,7 @@
 typed-two-meanings = „{ $text }“ kann { $thousands } oder { $decimal } bedeuten; schreiben Sie { $thousands },00 oder { $decimal }
 typed-rate = verwenden Sie einen Prozentsatz von 0 bis 100
 typed-rate-places = verwenden Sie einen Prozentsatz von 0 bis 100 mit höchstens vier Nachkommastellen
+typed-long-text = der Text ist zu lang; kürzen Sie ihn
 typed-no-currency = geben Sie die Währung der Beträge an
 typed-minus = der Betrag darf hier nicht negativ sein
 typed-grams = geben Sie das Gewicht in Gramm an

@@ -3,6 +3,7 @@
 typed-two-meanings = "{ $text }" can mean { $thousands } or { $decimal }; write { $thousands }.00 or { $decimal }
 typed-rate = use a rate from 0 to 100
 typed-rate-places = use a rate from 0 to 100 with at most four decimal places
+typed-long-text = the text is too long; shorten it
 typed-no-currency = fill in the currency of the amounts
 typed-minus = an amount has no minus sign here
 typed-grams = write the weight in grams

@@ -10,7 +10,7 @@ use texts::clean;
 
 use crate::{
     draft::{Draft, DraftVariant, slug, variant_title},
-    rules,
+    html, rules,
     seller::goods,
 };
 
@@ -33,6 +33,7 @@ pub(super) fn draft(document: Value, before: Option<&Draft>) -> Result<Draft, Pr
     let mut wrong = Wrong(wrong);
     let product = fields.map(|mut fields| {
         clean_codes(&mut fields, before, &mut wrong);
+        clean_descriptions(&mut fields, before, &mut wrong);
         product(fields, &mut wrong)
     });
     if let Some(product) = &product {
@@ -136,6 +137,25 @@ fn clean_codes(fields: &mut ProductFields, before: Option<&Draft>, wrong: &mut W
     }
 }
 
+/// A stored description is clean already. If it exceeds the limits, the other fields stay editable.
+fn clean_descriptions(fields: &mut ProductFields, before: Option<&Draft>, wrong: &mut Wrong) {
+    let mut clean =
+        |name: String, text: &mut String, stored: Option<&String>| match html::clean(text) {
+            Ok(clean) => *text = clean,
+            Err(_) if stored == Some(text) => {}
+            Err(error) => wrong.refuse(name, error.to_string()),
+        };
+    let stored = before.map(|before| &before.description);
+    clean("description".to_owned(), &mut fields.description, stored);
+    for (language, texts) in &mut fields.translations {
+        if let Some(text) = &mut texts.description {
+            let stored =
+                before.and_then(|before| before.translations.get(language)?.description.as_ref());
+            clean(format!("translations.{language}.description"), text, stored);
+        }
+    }
+}
+
 fn product(mut fields: ProductFields, wrong: &mut Wrong) -> Draft {
     clean_names(&mut fields);
     if fields.handle.is_empty() {
@@ -159,7 +179,7 @@ fn product(mut fields: ProductFields, wrong: &mut Wrong) -> Draft {
         handle: fields.handle,
         former_handles: Vec::new(),
         title: fields.title,
-        description: ammonia::clean(&fields.description),
+        description: fields.description,
         vendor: fields.vendor,
         category: fields.category,
         tags: fields.tags,
@@ -173,7 +193,7 @@ fn product(mut fields: ProductFields, wrong: &mut Wrong) -> Draft {
         translations: fields
             .translations
             .into_iter()
-            .map(|(language, texts)| (language, without_scripts(texts)))
+            .map(|(language, texts)| (language, translation(texts)))
             .collect(),
         images: fields.images.into_iter().map(Into::into).collect(),
         state: fields.state,
@@ -191,9 +211,8 @@ fn paragraphs(text: Option<String>) -> Option<String> {
     text.filter(|text| !text.is_empty())
 }
 
-fn without_scripts(texts: TranslationFields) -> TranslationFields {
+fn translation(texts: TranslationFields) -> TranslationFields {
     TranslationFields {
-        description: texts.description.map(|html| ammonia::clean(&html)),
         warnings: paragraphs(texts.warnings),
         ..texts
     }

@@ -21,7 +21,7 @@ use super::search_settings::{read, write};
 use crate::{
     answer::{Answer, OutdatedVersion, unavailable, versioned},
     config::SetShopArgs,
-    database,
+    database, html,
     picture::Pictures,
     rules::is_line,
     seller,
@@ -152,12 +152,8 @@ pub(super) fn parse(document: Value) -> Result<ShopProfile, Problem> {
     if let Some(mut shop) = shop {
         clean_names(&mut shop);
         check(&shop, &mut wrong);
+        clean_pages(&mut shop, &mut wrong);
         if wrong.is_empty() {
-            let texts = shop
-                .pages
-                .values_mut()
-                .flat_map(|page| page.text.values_mut());
-            texts.for_each(|text| *text = ammonia::clean(text));
             if serde_json::to_vec(&shop).is_ok_and(|json| json.len() <= MAX_BYTES) {
                 return Ok(shop);
             }
@@ -171,6 +167,20 @@ pub(super) fn parse(document: Value) -> Result<ShopProfile, Problem> {
         Problem::new(ProblemType::InvalidRequest).detail("some fields have wrong values");
     problem.invalid_params = wrong;
     Err(problem)
+}
+
+fn clean_pages(shop: &mut ShopProfile, wrong: &mut Vec<InvalidParam>) {
+    for (name, page) in &mut shop.pages {
+        for (language, text) in &mut page.text {
+            match html::clean(text) {
+                Ok(clean) => *text = clean,
+                Err(error) => wrong.push(InvalidParam {
+                    name: format!("pages.{name}.text.{language}"),
+                    reason: error.to_string(),
+                }),
+            }
+        }
+    }
 }
 
 /// Removes what the writer of a text does not see. `DE` is the language `de`.

@@ -25,6 +25,9 @@ use crate::rules::shorten;
 /// Limit of rows for one product. It allows several pictures for every variant.
 const MAX_ROWS: usize = 10_000;
 
+/// Size limit of the rows of one product. Some files repeat the description for every variant.
+const MAX_PRODUCT_BYTES: usize = 64 * 1024 * 1024;
+
 /// Files up to this size stay in memory. Larger ones are in a temporary file.
 const MAX_IN_MEMORY: usize = 32 * 1024 * 1024;
 
@@ -323,21 +326,29 @@ impl Products {
         let Some(first) = self.places.next() else {
             return Ok(None);
         };
-        let mut rows = self.read(first.offset)?;
+        let (mut rows, mut bytes) = self.read(first.offset)?;
         let mut count = 1;
         while let Some(place) = self.places.next_if(|next| next.product == first.product) {
             count += 1;
-            if count <= MAX_ROWS {
-                rows.extend(self.read(place.offset)?);
+            if count <= MAX_ROWS && bytes <= MAX_PRODUCT_BYTES {
+                let (more, size) = self.read(place.offset)?;
+                rows.extend(more);
+                bytes += size;
             }
         }
         let number = rows.first().map_or(0, |row| row.number);
         let mut listing = Listing::new((self.source.join)(rows), self.numbers);
-        if count > MAX_ROWS {
-            let row = Row {
-                number,
-                ..Row::default()
-            };
+        listing.bytes = bytes;
+        let row = Row {
+            number,
+            ..Row::default()
+        };
+        if bytes > MAX_PRODUCT_BYTES {
+            let limit = MAX_PRODUCT_BYTES / 1024 / 1024;
+            let reason =
+                format!("the rows of this product have more than {limit} MB; shorten their texts");
+            listing.refused.push(row.refuse("Handle", reason));
+        } else if count > MAX_ROWS {
             let reason = format!("a product has at most {MAX_ROWS} rows, and this one has {count}");
             listing.refused.push(row.refuse("Handle", reason));
         }
@@ -363,7 +374,8 @@ impl Products {
         }
     }
 
-    fn read(&mut self, offset: u64) -> io::Result<Vec<Row>> {
+    /// Also returns the estimated memory of the rows.
+    fn read(&mut self, offset: u64) -> io::Result<(Vec<Row>, usize)> {
         let (row, damage) = self.rows.read(offset)?.into_row();
         let cells = Cells {
             header: &self.header,
@@ -374,7 +386,8 @@ impl Products {
             made.number = row.number;
             made.damage.clone_from(&damage);
         }
-        Ok(rows)
+        let bytes = row.cells.as_slice().len() + size_of_val(rows.as_slice());
+        Ok((rows, bytes))
     }
 }
 

@@ -1,6 +1,6 @@
 //! What a file says about one product: combines its rows, and reads their cells. Pure.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 
 use catalog_api::{Contents, ContentsUnit, Image, ProductState, STANDARD_TAX, Supply, TAX_EXEMPT};
 use serde::Serialize;
@@ -69,6 +69,8 @@ impl<T> Change<T> {
 pub(crate) struct Listing {
     pub(crate) handle: Option<String>,
     pub(crate) rows: Vec<Row>,
+    /// Estimated memory of the rows, which limits the size of batches.
+    pub(super) bytes: usize,
     pub(super) title: Option<String>,
     /// HTML without active content.
     pub(super) description: Option<String>,
@@ -172,11 +174,7 @@ impl Listing {
         };
         listing.handle = first(|row| &row.handle);
         listing.title = first(|row| &row.title).map(|title| values::plain(&title));
-        listing.description = match change(&about, |row| &row.description) {
-            Change::Keep => None,
-            Change::Remove => Some(String::new()),
-            Change::Set(html) => Some(ammonia::clean(&html)),
-        };
+        listing.read_description(&about);
         listing.vendor = name(|row| &row.vendor);
         listing.manufacturer = first(|row| &row.manufacturer);
         listing.warnings = first(|row| &row.warnings);
@@ -222,6 +220,23 @@ impl Listing {
         of_product
             .chain(of_variants)
             .map(|image| image.src.as_str())
+    }
+
+    /// A missing column keeps the description, and empty cells remove it.
+    fn read_description(&mut self, rows: &[&Row]) {
+        let cells = || {
+            rows.iter()
+                .filter_map(|row| Some((row, row.description.as_ref()?)))
+        };
+        let filled = cells().find(|(_, cell)| !cell.is_empty());
+        if let Some((row, cell)) = filled.or_else(|| cells().next()) {
+            match crate::html::clean(&cell.text) {
+                Ok(clean) => self.description = Some(clean),
+                Err(error) => self
+                    .refused
+                    .push(row.refuse(&cell.column, error.to_string())),
+            }
+        }
     }
 
     /// A missing column or an empty cell keeps the stage. New products are on sale.
@@ -305,10 +320,11 @@ impl Listing {
     }
 
     fn read_pictures(&mut self, rows: &[Row]) {
+        let mut seen = HashSet::new();
         for (at, row) in rows.iter().enumerate() {
             for picture in &row.pictures {
                 let src = &picture.src.text;
-                if self.pictures.iter().all(|(_, known)| known.src != *src) {
+                if seen.insert(src) {
                     let image = Image {
                         src: src.clone(),
                         alt: text(picture.alt.as_ref()).map(str::to_owned),

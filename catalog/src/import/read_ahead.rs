@@ -7,6 +7,9 @@ use super::{FileError, Products, listing::Listing};
 /// Products that the thread hands over at once.
 const SOME: usize = 100;
 
+/// Large products end a batch earlier.
+const BATCH_BYTES: usize = 1024 * 1024;
+
 /// Together, these are the products of one transaction.
 const WAITING: usize = 10;
 
@@ -27,8 +30,15 @@ impl ReadAhead {
         let (sender, read) = mpsc::channel(WAITING);
         let reader = tokio::task::spawn_blocking(move || {
             loop {
-                let some = products.by_ref().take(SOME);
-                let some: Vec<Listing> = some.collect::<Result<_, _>>()?;
+                let mut some = Vec::new();
+                let mut bytes = 0;
+                while some.len() < SOME
+                    && bytes < BATCH_BYTES
+                    && let Some(listing) = products.next().transpose()?
+                {
+                    bytes += listing.bytes;
+                    some.push(listing);
+                }
                 if some.is_empty() || sender.blocking_send(some).is_err() {
                     return Ok(());
                 }
@@ -66,5 +76,17 @@ mod tests {
             assert_eq!(products.next().await.unwrap().unwrap().len(), SOME);
             assert!(products.next().await.is_err());
         }
+    }
+
+    #[tokio::test]
+    async fn large_products_make_short_batches() {
+        let large = || {
+            Ok(Listing {
+                bytes: BATCH_BYTES / 2,
+                ..Listing::default()
+            })
+        };
+        let mut products = ReadAhead::start(std::iter::repeat_with(large).take(SOME));
+        assert_eq!(products.next().await.unwrap().unwrap().len(), 2);
     }
 }

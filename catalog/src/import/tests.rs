@@ -276,3 +276,16 @@ fn two_products_of_prestashop_can_have_one_address() {
     assert_eq!(products[1].draft.handle, "mug-2");
     assert_eq!(products[1].remarks[0].line, 3);
 }
+
+#[test]
+fn variations_of_etsy_do_not_copy_the_description() {
+    let file = "TITLE,DESCRIPTION,PRICE,MATERIALS,VARIATION 1 VALUES\nCup,Blue,5,clay,\"S,M,L\"\n";
+    let products = super::Products::open(
+        std::io::Cursor::new(file),
+        storefront_types::Currency::EUR,
+        &[].into(),
+    );
+    let rows = products.unwrap().next().unwrap().unwrap().rows;
+    let described: Vec<bool> = rows.iter().map(|row| row.description.is_some()).collect();
+    assert_eq!(described, [true, false, false]);
+}

@@ -369,9 +369,10 @@ pub(super) fn plain(name: &str) -> String {
     if !has_signs && !has_tags {
         return name.to_owned();
     }
-    let text = ammonia::Builder::empty()
-        .clean(&name.replace("<br", " <br"))
-        .to_string();
+    let Ok(text) = crate::html::strip_tags(&name.replace("<br", " <br")) else {
+        // The length limit of the field refuses it.
+        return name.to_owned();
+    };
     // Only these are left of all names of signs.
     let signs = [
         ("&lt;", "<"),

@@ -36,6 +36,9 @@ use crate::{
 /// import would show no progress.
 const BUNCH: usize = 1_000;
 
+/// Large products end a transaction earlier, because it needs several copies of them.
+const MAX_WAITING_BYTES: usize = 16 * 1024 * 1024;
+
 /// Products that are tried a second time because of a SKU conflict. They wait in memory.
 const MAX_CONFLICTING: usize = 10_000;
 
@@ -181,10 +184,11 @@ impl Writer {
             seller::complete_skus(&mut listing, owner);
         }
         self.waiting.push((file, listing));
-        match self.waiting.len() {
-            BUNCH => self.flush(false, report, stock).await,
-            _ => Ok(()),
+        let bytes: usize = self.waiting.iter().map(|(_, listing)| listing.bytes).sum();
+        if self.waiting.len() == BUNCH || bytes > MAX_WAITING_BYTES {
+            self.flush(false, report, stock).await?;
         }
+        Ok(())
     }
 
     /// Writes the rest. If `archives`, takes every product of the shop off sale that no file has.

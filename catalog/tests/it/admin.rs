@@ -879,3 +879,38 @@ async fn the_merchant_shows_a_picture_on_the_home_page() {
     });
     assert_eq!(shop.await["blocks"][0]["parts"][0]["image"], src);
 }
+
+#[tokio::test]
+async fn deep_html_is_refused_at_every_entrance() {
+    let staff = Staff::start().await;
+    let deep = "<div></span>".repeat(600);
+    let product = json!({"title": "Lamp", "description": deep, "translations": {"de": {"description": deep}}});
+    let (_, _, problem) = refused(staff.create(&product).await).await;
+    assert_eq!(problem["invalid_params"][0]["name"], "description");
+    assert_eq!(
+        problem["invalid_params"][1]["name"],
+        "translations.de.description"
+    );
+
+    let shop = staff
+        .request(Method::GET, "/admin/v1/shop")
+        .send()
+        .await
+        .unwrap();
+    let pages = json!({"pages": {"terms": {"title": {"en": "Terms"}, "text": {"en": deep}}}});
+    let change = staff
+        .request(Method::PATCH, "/admin/v1/shop")
+        .header("if-match", &shop.headers()["etag"]);
+    let (_, _, problem) = refused(change.json(&pages).send().await.unwrap()).await;
+    assert_eq!(problem["invalid_params"][0]["name"], "pages.terms.text.en");
+
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let rows =
+        format!("Handle,Title,Body (HTML),Price\na,A,{deep},5\nb,B{deep},,5\nc,C,<p>Fine,5\n");
+    std::fs::write(&file, rows).unwrap();
+    let report = report(&staff.database.import(file.path(), &[]));
+    assert_eq!(report["new"], 1, "{report}");
+    assert_eq!(report["refused"][0]["column"], "Body (HTML)");
+    assert!(report["refused"][0].to_string().contains("close its tags"));
+    assert_eq!(report["refused"][1]["column"], "Title");
+}

@@ -7,7 +7,7 @@ use crate::{
         row::{OptionCells, Part, Picture, Row},
         values,
     },
-    rules::MAX_VARIANTS,
+    rules::{MAX_TEXT, MAX_VARIANTS},
 };
 
 const COLUMNS: [(&str, &str); 13] = [
@@ -80,6 +80,11 @@ pub(super) fn source() -> Source {
     }
 }
 
+/// Cuts a cell that every variation copies. What was too long still is, so the product is refused.
+fn capped(cell: Cell) -> Cell {
+    cell.with(cell.text.chars().take(2 * MAX_TEXT).collect::<String>())
+}
+
 /// The name and the values of each kind of variation.
 fn kinds(cells: &Cells<'_>) -> Vec<(Cell, Vec<Cell>)> {
     let kind = |nth: &usize| {
@@ -88,8 +93,12 @@ fn kinds(cells: &Cells<'_>) -> Vec<(Cell, Vec<Cell>)> {
             .filled(&format!("variation {nth} name"))
             .or_else(|| cells.filled(&format!("variation {nth} type")));
         let each = values::list(&values.text);
-        let each = each.iter().map(|value| values.with(value)).collect();
-        Some((name.unwrap_or_else(|| values.with("Variation")), each))
+        let each = each
+            .iter()
+            .take(MAX_VARIANTS + 1)
+            .map(|value| capped(values.with(value)))
+            .collect();
+        Some((name.map_or_else(|| values.with("Variation"), capped), each))
     };
     KINDS.iter().filter_map(kind).collect()
 }
@@ -123,22 +132,28 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
     };
     let picture = |src: Cell| Picture { src, alt: None };
     let is_single = variations.len() == 1;
-    let row = |(nth, options): (usize, &Vec<OptionCells>)| Row {
-        part: if nth == 0 { Part::Both } else { Part::Variant },
-        title: cells.get("title"),
-        description: cells
-            .paragraphs("description")
-            .map(|text| text.with(values::html(&text.text))),
-        tags: cells
-            .get("tags")
-            .map(|tags| tags.with(tags.text.replace('_', " "))),
-        options: options.clone(),
+    let price = cells.get("price").map(capped);
+    let currency = cells.get("currency code").map(capped);
+    let row = |(nth, options)| Row {
+        part: Part::Variant,
+        options: Vec::clone(options),
         sku: sku(nth),
-        quantity: cells.get("quantity").filter(|_| is_single),
-        price: cells.get("price"),
-        currency: cells.get("currency code"),
-        pictures: cells.starting("image").into_iter().map(picture).collect(),
+        price: price.clone(),
+        currency: currency.clone(),
         ..Row::default()
     };
-    variations.iter().enumerate().map(row).collect()
+    let mut rows: Vec<Row> = variations.iter().enumerate().map(row).collect();
+    if let Some(first) = rows.first_mut() {
+        first.part = Part::Both;
+        first.title = cells.get("title");
+        first.description = cells
+            .paragraphs("description")
+            .map(|text| text.with(values::html(&text.text)));
+        first.tags = cells
+            .get("tags")
+            .map(|tags| tags.with(tags.text.replace('_', " ")));
+        first.quantity = cells.get("quantity").filter(|_| is_single);
+        first.pictures = cells.starting("image").into_iter().map(picture).collect();
+    }
+    rows
 }

@@ -195,7 +195,11 @@ fn variations(text: &str) -> Vec<Variation> {
         let (_, sku) = options.remove(sku);
         Some(Variation { sku, options })
     };
-    text.split('|').filter_map(variation).collect()
+    // One more than the limit is enough to refuse the product.
+    text.split('|')
+        .filter_map(variation)
+        .take(crate::rules::MAX_VARIANTS + 1)
+        .collect()
 }
 
 /// Reads `size=XS,color=Blue`.
