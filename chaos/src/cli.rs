@@ -31,7 +31,8 @@ enum Command {
     ///
     /// Without a name, it lists the drills. Faults heal at the end, at Ctrl-C, and within seconds
     /// if this program is killed. The folder of the run gets a report (report.html, run.json,
-    /// junit.xml) and everything that the clients recorded.
+    /// junit.xml) and everything that the clients recorded. A run buys only its own test products.
+    /// Its orders stay in the shop and use up invoice numbers.
     Run(run::RunArgs),
     /// Show the processes that do not run, the inventory's leader, the current run, and active
     /// faults

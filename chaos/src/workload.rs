@@ -12,11 +12,13 @@ mod meter;
 mod node_reads;
 mod sale;
 mod shopper;
-mod stocking;
+mod staff;
+pub(crate) mod test_products;
 mod visit;
 mod watch;
 
 pub use arrivals::offer;
+pub(crate) use drive::drive_with;
 pub use drive::{ExtraLoad, LoadResult, Plan, drive};
 pub use meter::{Meter, Summary};
 pub use sale::Sale;

@@ -33,6 +33,9 @@ use crate::{
 /// Default name of a topology that this command starts. The next run uses its data again.
 const OWN_TOPOLOGY: &str = "drill";
 
+const SIDE_EFFECTS: &str = "A run buys only its own test products, which are on sale until it ends. \
+    Its orders stay in the shop and use up invoice numbers.";
+
 #[derive(Args)]
 pub(crate) struct RunArgs {
     /// A drill, an experiment file (TOML), or the run.json of an earlier run to repeat it
@@ -121,6 +124,7 @@ pub(crate) async fn run(args: RunArgs) -> anyhow::Result<ExitCode> {
     {
         eprintln!("The runbook is {}", drill.runbook());
     }
+    eprintln!("{SIDE_EFFECTS}");
     let running = open(&args).await?;
     let below = folder_of_runs(args.out.as_ref());
     let runs = if args.dry_run {

@@ -3,6 +3,7 @@
 
 use std::{path::Path, sync::Arc};
 
+use deploy_api::Topology;
 use indicatif::ProgressBar;
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 use tokio::time::Instant;
@@ -20,7 +21,7 @@ use crate::{
     experiment::{Experiment, LONGEST_RUN},
     fault::Injector,
     run::{Run, describe, versions},
-    workload::{ExtraLoad, Meter, Plan, Sale, drive},
+    workload::{ExtraLoad, Meter, Plan, Sale, drive_with, test_products},
 };
 
 /// How to run an experiment.
@@ -48,8 +49,22 @@ pub async fn run(
     let injector = Injector::open(setting.topology_file).await?;
     let _lock = RunLock::take(setting.topology_file, &experiment.name)?;
     let topology = injector.topology().await?;
+    let run = run_locked(experiment, setting, &injector, &topology, tell).await;
+    test_products::clean_up(&topology).await;
+    run
+}
+
+async fn run_locked(
+    experiment: &Experiment,
+    setting: Setting<'_>,
+    injector: &Injector,
+    topology: &Topology,
+    tell: &(dyn Fn(&Event) + Sync),
+) -> anyhow::Result<Run> {
+    // Before the clock starts, so that indexing does not shorten the wait for the steady state.
+    let offers = test_products::assortment(topology).await?;
     let sale = match &experiment.load.sale {
-        Some(sale) => Some(Arc::new(Sale::of(&topology, u64::from(sale.units)).await?)),
+        Some(sale) => Some(Arc::new(Sale::of(topology, u64::from(sale.units)).await?)),
         None => None,
     };
     let began_at = OffsetDateTime::now_utc().format(&Rfc3339)?;
@@ -66,7 +81,7 @@ pub async fn run(
         shop,
     };
     let (stop, extra) = ExtraLoad::new(load.node_reads, sale.clone());
-    let runner = StepRunner::new((experiment, &injector, &meter), setting.pace, tell);
+    let runner = StepRunner::new((experiment, injector, &meter), setting.pace, tell);
     let orchestrated = async {
         let orchestrated = orchestrate(&runner, sale.as_deref(), history, setting.stop).await;
         let _ = stop.send(true);
@@ -74,9 +89,9 @@ pub async fn run(
         anyhow::Ok(orchestrated)
     };
     let progress = ProgressBar::hidden();
-    let load_result = async { drive(&topology, &plan, extra, &meter, &progress).await };
+    let load_result = drive_with(topology, offers, &plan, extra, &meter, &progress);
     let (load_result, orchestrated) = tokio::try_join!(load_result, orchestrated)?;
-    let totals = audit::read(&topology)
+    let totals = audit::read(topology)
         .await
         .map_err(|error| format!("cannot read both stores: {error:#}"));
     let unsold = match &sale {
@@ -91,7 +106,7 @@ pub async fn run(
         name: experiment.name.clone(),
         hypothesis: experiment.hypothesis.clone(),
         seed: experiment.seed,
-        topology: describe(&topology),
+        topology: describe(topology),
         versions: versions(),
         command: setting.command.to_owned(),
         began_at,

@@ -5,12 +5,13 @@ use deploy_api::{ProcessKind, Topology, assistant::PROFILE};
 use orders_api::{PlatformKey, StoredAssistants, paths::admin};
 use reqwest::{Client, Method, RequestBuilder, Response, StatusCode, redirect::Policy};
 use serde_json::{Value, json};
-use storefront_token::{Claims, Kind, Permission, SigningKeys};
 use storefront_types::Sku;
-use time::OffsetDateTime;
 use uuid::Uuid;
 
-use super::shopper::{SESSION_TOKEN, ShopperError, TIMEOUT};
+use super::{
+    shopper::{SESSION_TOKEN, ShopperError, TIMEOUT},
+    staff::Staff,
+};
 
 /// The platform's name in the settings, and so the tag of its orders.
 const NAME: &str = "drill";
@@ -25,43 +26,14 @@ pub(super) struct Prepared {
     pub(super) sessions: Vec<String>,
 }
 
-/// Staff of a local topology.
-#[derive(Debug)]
-struct Staff {
-    /// `host:port` of `orders`.
-    orders: String,
-    keys: std::path::PathBuf,
-}
-
-impl Staff {
-    fn of(topology: &Topology) -> Option<Self> {
-        let nodes = topology.processes.iter();
-        let mut nodes = nodes.filter(|process| process.kind == ProcessKind::Inventory);
-        let data = nodes.find_map(|node| node.data_dir.as_ref())?;
-        Some(Self {
-            orders: topology.http_of(ProcessKind::Orders).into_iter().next()?,
-            keys: data.with_file_name("staff-keys.json"),
-        })
-    }
-
-    fn request(&self, http: &Client, method: Method, path: &str) -> anyhow::Result<RequestBuilder> {
-        let permissions = [Permission::Settings].into();
-        let now = OffsetDateTime::now_utc();
-        let claims = Claims::of_staff(Kind::Key, Uuid::nil(), permissions, &"eu".parse()?, now);
-        let token = SigningKeys::open(&self.keys)?.sign(&claims);
-        let request = http.request(method, format!("http://{}{path}", self.orders));
-        Ok(request.bearer_auth(token).timeout(TIMEOUT))
-    }
-
-    /// Returns the settings before the change.
-    async fn change(&self, http: &Client, patch: &Value) -> anyhow::Result<StoredAssistants> {
-        let read = self.request(http, Method::GET, admin::ASSISTANTS)?.send();
-        let before: StoredAssistants = read.await?.error_for_status()?.json().await?;
-        let change = self.request(http, Method::PATCH, admin::ASSISTANTS)?;
-        let change = change.header("if-match", format!("\"{}\"", before.version));
-        change.json(patch).send().await?.error_for_status()?;
-        Ok(before)
-    }
+/// Returns the settings before the change.
+async fn change_settings(staff: &Staff, patch: &Value) -> anyhow::Result<StoredAssistants> {
+    let read = staff.request(Method::GET, admin::ASSISTANTS)?.send();
+    let before: StoredAssistants = read.await?.error_for_status()?.json().await?;
+    let change = staff.request(Method::PATCH, admin::ASSISTANTS)?;
+    let change = change.header("if-match", format!("\"{}\"", before.version));
+    change.json(patch).send().await?.error_for_status()?;
+    Ok(before)
 }
 
 #[derive(Debug)]
@@ -99,12 +71,12 @@ async fn send(edge: &str, request: RequestBuilder) -> Result<Response, ShopperEr
 impl Assistant {
     /// Switches assistants on, and waits until every edge knows it.
     pub(super) async fn admit(topology: &Topology) -> anyhow::Result<Self> {
-        let staff = Staff::of(topology).context("the topology has no keys of staff")?;
+        let staff = Staff::of(topology, ProcessKind::Orders)?;
         let http = Client::builder().redirect(Policy::none()).build()?;
         let patch = json!({"is_on": true, "platforms": {NAME: {"profile": PROFILE}}});
-        let before = staff.change(&http, &patch).await?;
+        let before = change_settings(&staff, &patch).await?;
         let path = admin::PLATFORM_KEY.replace("{name}", NAME);
-        let key = staff.request(&http, Method::POST, &path)?.send();
+        let key = staff.request(Method::POST, &path)?.send();
         let key: PlatformKey = key.await?.error_for_status()?.json().await?;
         let assistant = Self {
             http,
@@ -131,7 +103,7 @@ impl Assistant {
     /// Leaves the settings as they were.
     pub(super) async fn leave(&self) -> anyhow::Result<()> {
         let patch = json!({"is_on": self.was_on, "platforms": {NAME: null}});
-        self.staff.change(&self.http, &patch).await.map(drop)
+        change_settings(&self.staff, &patch).await.map(drop)
     }
 
     async fn call(&self, edge: &str, request: RequestBuilder) -> Result<Value, ShopperError> {

@@ -24,12 +24,12 @@ use super::{
     Meter,
     arrivals::{offer, stopped},
     assistant::Assistant,
-    catalogue::offers,
+    catalogue::Offer,
     client_pool::ClientPool,
     inventory_task::{InventoryTask, receive},
     lookup, node_reads,
     sale::Sale,
-    stocking,
+    test_products,
     visit::Shop,
     watch,
 };
@@ -114,8 +114,26 @@ pub async fn drive(
     meter: &Arc<Meter>,
     progress: &ProgressBar,
 ) -> anyhow::Result<LoadResult> {
+    let result = async {
+        let offers = test_products::assortment(topology).await?;
+        drive_with(topology, offers, plan, extra, meter, progress).await
+    }
+    .await;
+    test_products::clean_up(topology).await;
+    result
+}
+
+/// Like [`drive`], with test products that the caller creates and deletes.
+pub(crate) async fn drive_with(
+    topology: &Topology,
+    offers: Vec<Offer>,
+    plan: &Plan,
+    extra: ExtraLoad,
+    meter: &Arc<Meter>,
+    progress: &ProgressBar,
+) -> anyhow::Result<LoadResult> {
     let (pool, pool_written) = open_pool(topology, plan, meter).await?;
-    let (shop, shop_written) = open_shop(topology, plan, extra.sale.clone(), meter).await?;
+    let (shop, shop_written) = open_shop(topology, plan, offers, extra.sale.clone(), meter).await?;
     let pool = Arc::new(pool);
     let shop = Arc::new(shop);
     let (end, ended) = signal::channel(false);
@@ -224,6 +242,7 @@ async fn open_pool(
 async fn open_shop(
     topology: &Topology,
     plan: &Plan,
+    offers: Vec<Offer>,
     sale: Option<Arc<Sale>>,
     meter: &Arc<Meter>,
 ) -> anyhow::Result<(Shop, Written)> {
@@ -241,14 +260,6 @@ async fn open_shop(
     let http = reqwest::Client::builder()
         .pool_max_idle_per_host(MOST_VISITS)
         .build()?;
-    let mut offers = offers(&http, &edges[0].0).await?;
-    // Shoppers must not buy this product before the sale opens.
-    offers.retain(|offer| sale.as_ref().is_none_or(|sale| sale.offer.sku != offer.sku));
-    let offers = stocking::stock(&audit::inventory(topology)?, offers).await?;
-    ensure!(
-        !offers.is_empty(),
-        "the shop has no products with stock; import some with the flag --seed-catalog of the command `up`"
-    );
     // A shop of an older version knows neither links nor assistants.
     let assistant = Assistant::admit(topology).await.inspect_err(|error| {
         eprintln!("No shopper comes through a link or an assistant: {error:#}");

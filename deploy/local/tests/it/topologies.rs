@@ -9,6 +9,7 @@ pub(crate) mod consumer_law;
 mod coupons;
 mod deliveries;
 mod digital_goods;
+mod drills;
 mod encrypted;
 mod far_regions;
 pub(crate) mod faults;

@@ -15,10 +15,7 @@ use chaos::{
 use deploy::Spec;
 use serde_json::Value;
 
-use crate::{
-    running::{Running, eventually, program, text},
-    stores::receive,
-};
+use crate::running::{Running, eventually, program, text};
 
 /// A short experiment with few shoppers. It has no time limits, because the machine may be busy.
 fn experiment(folder: &Path, name: &str, step: &str) -> PathBuf {
@@ -46,7 +43,6 @@ impl DrillSetup {
             "/topologies/one-store.toml"
         ));
         let running = Running::of(Spec::read(Some(file)).unwrap()).await;
-        receive(&running, "SALE-1", 500).await;
         Self {
             running,
             folder: tempfile::tempdir().unwrap(),
