@@ -1,13 +1,46 @@
-//! Prints the log of a process.
+//! Prints the log of a process, and finds its last error.
 
 use std::{
     fs::File,
     io::{self, BufRead, BufReader, Read, Seek, SeekFrom},
+    path::Path,
     thread,
     time::Duration,
 };
 
 const POLL: Duration = Duration::from_millis(200);
+
+/// The end of a log in which an error is searched. It has room for a backtrace.
+const TAIL_BYTES: u64 = 256 * 1024;
+
+/// An error with its causes.
+const MAX_ERROR_LINES: usize = 12;
+
+/// The message with which the process ended, or else the last error or warning that it logged.
+/// Lines before the position `start` belong to earlier processes.
+pub(crate) fn last_error(log: &Path, start: u64) -> Option<String> {
+    let mut log = File::open(log).ok()?;
+    let tail = log.metadata().ok()?.len().saturating_sub(TAIL_BYTES);
+    log.seek(SeekFrom::Start(start.max(tail))).ok()?;
+    let mut bytes = Vec::new();
+    log.take(TAIL_BYTES).read_to_end(&mut bytes).ok()?;
+    let text = String::from_utf8_lossy(&bytes);
+    let lines: Vec<&str> = text.lines().filter(|line| !line.is_empty()).collect();
+    let is_plain = |line: &str| !line.ends_with('}');
+    let is_fatal =
+        |line: &&str| line.to_lowercase().starts_with("error:") || line.contains(" panicked at ");
+    if let Some(at) = lines.iter().rposition(is_fatal) {
+        let causes = lines[at + 1..]
+            .iter()
+            .take_while(|line| is_plain(line) && !line.ends_with("backtrace:"));
+        let length = MAX_ERROR_LINES.min(1 + causes.count());
+        return Some(lines[at..at + length].join("\n"));
+    }
+    let logged = |level: &str| lines.iter().rfind(|line| line.contains(level));
+    let last = ["FATAL", "ERROR", "WARN"].into_iter().find_map(logged);
+    let last = last.or(lines.last().filter(|line| is_plain(line)))?;
+    Some((*last).to_owned())
+}
 
 /// Prints the log, or only its last lines. With `follow`, continues until the user stops the
 /// program.
@@ -61,6 +94,31 @@ mod tests {
                 start_of_last(&log, lines).unwrap(),
                 position,
                 "{lines} lines"
+            );
+        }
+    }
+
+    #[test]
+    fn the_last_error_is_of_this_start() {
+        let earlier = "Error: of yesterday\n";
+        let warning = r#"{"level":"WARN","message":"no database"}"#;
+        let log = tempfile::NamedTempFile::new().unwrap();
+        for (written, error) in [
+            ("", None),
+            (warning, Some(warning)),
+            (
+                "Error: a\n\nCaused by:\n b\nStack backtrace:\n 0: main",
+                Some("Error: a\nCaused by:\n b"),
+            ),
+        ] {
+            std::fs::write(
+                &log,
+                format!("{earlier}{written}\n{{\"level\":\"INFO\"}}\n"),
+            )
+            .unwrap();
+            assert_eq!(
+                last_error(log.path(), earlier.len() as u64).as_deref(),
+                error
             );
         }
     }

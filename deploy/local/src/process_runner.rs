@@ -18,7 +18,7 @@ use deploy_api::{ProcessKind, children};
 use rustix::process::{Pid, Signal, kill_process};
 use test_servers::{Etcd, Haproxy, Patroni, Postgres, Redis, guarded, postmaster, readiness};
 
-use crate::{build::Programs, scheduling, topology_dir::without_other_shop};
+use crate::{build::Programs, logs, scheduling, topology_dir::without_other_shop};
 
 /// Time limit for a process to stop after a signal. An edge drains connections for 30 s, and its
 /// admin port for one more.
@@ -219,6 +219,7 @@ fn start(
     if fs::metadata(log).is_ok_and(|found| found.len() > MAX_LOG_BYTES) {
         fs::remove_file(log).map_err(|error| error.to_string())?;
     }
+    let log_start = fs::metadata(log).map_or(0, |found| found.len());
     // Address and path for the readiness check. An open port is enough for the other servers.
     let mut health_check: Option<(String, &str)> = None;
     let local = |port: u16| format!("127.0.0.1:{port}");
@@ -271,13 +272,11 @@ fn start(
         is_wanted() && matches!(started.try_wait(), Ok(None))
     });
     ready.map_err(|error| {
-        // Formats on disk change between versions, and a service refuses to read another version's
-        // data.
-        let data = log.ancestors().nth(2).unwrap_or(log).display();
-        format!(
-            "{error}; see {}. If an older version created the data in {data}, delete that folder",
-            log.display()
-        )
+        let path = log.display();
+        match logs::last_error(log, log_start) {
+            Some(last) => format!("{error}. The last error in {path}:\n{last}"),
+            None => format!("{error}; see {path}"),
+        }
     })
 }
 

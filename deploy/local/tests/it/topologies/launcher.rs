@@ -146,6 +146,14 @@ fn ctrl_c_stops_a_topology_that_starts() {
     assert!(!up.wait().unwrap().success());
 }
 
+fn a_failed_process_says_why(name: &str, topology: &Topology) {
+    let node = topology.process("inventory-eu").unwrap();
+    let _taken = std::net::TcpListener::bind(node.admin.as_ref().unwrap()).unwrap();
+    let failed = text(&run(name, &["start", "inventory-eu"]));
+    assert!(failed.contains("in use"), "{failed}");
+    assert!(!failed.contains("delete"), "{failed}");
+}
+
 /// A script that tries again must not meet the PostgreSQL or the ports of the failed start.
 fn a_failed_start_leaves_no_process(name: &str, up: &[&str]) {
     let folder = tempfile::tempdir().unwrap();
@@ -192,6 +200,7 @@ async fn up_kill_start_down_and_up_again_keeps_the_data() {
     assert_eq!(run(name, &["status"]).status.code(), Some(3));
     let again = run(name, &["kill", "inventory-eu"]);
     assert!(again.status.success(), "{}", text(&again));
+    a_failed_process_says_why(name, &first);
     for told in ["is ready", "already runs"] {
         let started = run(name, &["start", "inventory-eu"]);
         assert!(started.status.success(), "{}", text(&started));
