@@ -11,7 +11,7 @@ use crate::{
 const EXPERIMENT: &str = r#"
 experiment = { name = "short-sale", hypothesis = "nothing is oversold" }
 load = { rate = 6, inventory_rate = 1, sale = { units = 2, shoppers = 6 } }
-steady = { window = "1s", checkout_success = ">= 50%" }
+steady = { window = "1s", checkout_success = ">= 50%", again_within = "5s" }
 step = [{ at = "0s", fault = "process.pause", target = "random(follower)", for = "1s" }]
 expect = { invariants = ["no_oversell"] }
 "#;
