@@ -78,7 +78,16 @@ const LINE_WIDTH: usize = 78;
 impl Document {
     fn new(ContractText { title, text }: ContractText) -> Self {
         let config = html2text::config::plain_no_decorate().link_footnotes(true);
-        let plain = config.string_from_read(text.as_bytes(), LINE_WIDTH);
+        // The layout takes memory for each cell that a span covers, and overflows with large numbers.
+        let mut simple = ammonia::Builder::default();
+        for tag in ["td", "th"] {
+            simple.rm_tag_attributes(tag, ["colspan", "rowspan"]);
+        }
+        simple.attribute_filter(|_, name, value| {
+            (name != "start" || value.parse::<i32>().is_ok()).then(|| value.into())
+        });
+        let simple = simple.clean(&text).to_string();
+        let plain = config.string_from_read(simple.as_bytes(), LINE_WIDTH);
         Self {
             title,
             text: plain.unwrap_or_else(|_| text.clone()).trim().to_owned(),
@@ -673,6 +682,18 @@ pub(crate) fn render(name: &str, context: Value) -> Result<String, Error> {
 mod tests {
     use super::*;
     use crate::{kind::names, texts::texts};
+
+    #[test]
+    fn huge_numbers_in_a_contract_text_stop_no_message() {
+        let most = u64::MAX;
+        let text = format!(
+            "<table><tr><td colspan={most}>a<td colspan={most}>b</table><ol start={}><li>c<li>d</ol><ol start=7><li>e</ol>",
+            i64::MAX
+        );
+        let title = String::new();
+        let plain = Document::new(ContractText { title, text }).text;
+        assert!(plain.contains("2. d") && plain.contains("7. e"), "{plain}");
+    }
 
     #[test]
     fn every_message_exists_in_every_language() {
