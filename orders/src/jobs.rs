@@ -295,6 +295,7 @@ impl SchemaKeeper {
     /// inventory keeps its orders until PostgreSQL is back. Without an outage, the instance waits
     /// for the schema, so that an upgrade stops at a migration that fails.
     async fn run(self, job: Job) {
+        self.sql.warm_up();
         let mut sells_without_schema = false;
         let mut is_first_attempt = true;
         while let Err(error) = self.migrate(is_first_attempt).await {

@@ -35,6 +35,9 @@ pub(super) const MAX_CONNECTIONS: u32 = 16;
 /// Further connections for the work after a sale, so that it never takes one from a checkout.
 const AFTER_SALE_CONNECTIONS: u32 = 8;
 
+/// Connections of each pool that the jobs need at their start.
+const WARM_CONNECTIONS: u32 = 8;
+
 /// A connection that was idle for less than this needs no question before its next use. Otherwise,
 /// these questions would be a third of all round trips.
 const PING_AFTER: Duration = Duration::from_secs(1);
@@ -89,6 +92,16 @@ impl Connections {
         let held = tokio::spawn(async move { pool.acquire().await.map(Held) });
         held.await
             .map_err(|error| Error::Io(std::io::Error::other(error)))?
+    }
+
+    /// Opens connections in the background. From another continent, a new one takes longer than a
+    /// call may, so the first calls would open the circuit breaker.
+    pub(crate) fn warm_up(&self) {
+        for pool in [&self.sale, &self.after_sale] {
+            for _ in 0..WARM_CONNECTIONS {
+                tokio::spawn(pool.acquire().map_ok(Held));
+            }
+        }
     }
 
     /// Returns the number of the sale's connections that are in use or still returning to the pool.

@@ -6,7 +6,7 @@ use std::time::Duration;
 use futures_util::{StreamExt, stream};
 use storefront_service::{
     background_context,
-    jobs::{Job, skip_failed},
+    jobs::{Job, Progress, skip_failed},
 };
 use storefront_types::OrderId;
 use time::OffsetDateTime;
@@ -27,7 +27,7 @@ const EVERY: Duration = Duration::from_secs(2);
 /// together.
 const SEARCHES_PER_AGE: u32 = 3;
 
-/// Pause between two looks for payments that wait for their first parcel.
+/// Pause between two looks for payments that wait for their first parcel, or for old events.
 const CHECK_EVERY: Duration = Duration::from_secs(60);
 
 /// Orders at a time.
@@ -65,8 +65,9 @@ impl PaymentRecovery {
 
     /// Deletes old events of the provider. Never ends.
     pub(crate) async fn forget_events(self, job: Job) {
-        job.every(EVERY, || async {
-            self.till().store.forget_events().await.map(drop)
+        job.every(CHECK_EVERY, || async {
+            let deleted = self.till().store.forget_events().await;
+            deleted.map(|deleted| Progress::more_if(deleted > 0))
         })
         .await;
     }

@@ -36,8 +36,14 @@ const STOP_LIMIT: Duration = Duration::from_secs(60);
 const DURABLE: &[&str] = &["fsync=on"];
 
 /// Settings of a server whose data ends with the tests. Each test leaves a database behind, and
-/// autovacuum would start a worker for each of them every minute.
-const DISPOSABLE: &[&str] = &["fsync=off", "full_page_writes=off", "autovacuum=off"];
+/// autovacuum would start a worker for each of them every minute. Parallel tests run more services
+/// than a shop does.
+const DISPOSABLE: &[&str] = &[
+    "fsync=off",
+    "full_page_writes=off",
+    "autovacuum=off",
+    "max_connections=500",
+];
 
 /// A running server. Its superuser is `postgres`.
 #[derive(Debug)]

@@ -15,6 +15,9 @@ use tokio::sync::{Notify, oneshot};
 /// A pass that takes longer hangs. The longest one, an import of a million products, takes minutes.
 const STALLED_AFTER: Duration = Duration::from_secs(30 * 60);
 
+/// Longest pause after a failed pass, so that an hourly job does not stay failing for an hour.
+const RETRY_AFTER: Duration = Duration::from_secs(30);
+
 /// An error can quote what a user wrote, so a status keeps only its beginning.
 const MAX_ERROR_CHARS: usize = 500;
 
@@ -134,9 +137,10 @@ impl Job {
     {
         self.expect_pass_in(Duration::ZERO);
         loop {
-            let progress = self.note(pass().await).map(Into::into);
-            if progress != Some(Progress::More) {
-                self.pause(pause).await;
+            match self.note(pass().await).map(Into::into) {
+                Some(Progress::More) => {}
+                Some(Progress::Done) => self.pause(pause).await,
+                None => self.pause(pause.min(RETRY_AFTER)).await,
             }
         }
     }
