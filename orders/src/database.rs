@@ -113,7 +113,8 @@ pub(crate) async fn watch(sql: Connections, job: Job) {
     let probe = || async {
         metrics::gauge!("orders_database_connections_busy").set(sql.busy() as f64);
         if is_unavailable() {
-            tokio::time::timeout(DEADLINE, probe_commit(&sql)).await??;
+            let committed = tokio::time::timeout(DEADLINE, probe_commit(&sql)).await;
+            committed.map_err(|_| DatabaseError::NoAnswer { after: DEADLINE })??;
             tracing::info!("PostgreSQL answers again");
             circuit_breaker(|breaker| breaker.answered(PROCESS_START.elapsed()));
         }

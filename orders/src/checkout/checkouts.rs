@@ -156,7 +156,7 @@ impl Checkouts {
 
     /// The order of an earlier checkout whose response was lost.
     pub(super) async fn bought_before(&self, owner: &Owner, cart: OrderId) -> Option<Bought> {
-        match self.find(owner, cart).await {
+        match self.find_and_settle(owner, cart).await.0 {
             Found::Recorded(order) => Some(Bought::Placed(order)),
             Found::Accepted(order) => Some(Bought::Accepted(order)),
             Found::Held | Found::Nothing | Found::Unknown => None,
@@ -219,24 +219,28 @@ impl Checkouts {
     /// Updates a cart whose last checkout had no known outcome, for example because the process
     /// died.
     pub(crate) async fn settle_undecided(&self, owner: &Owner, cart: CartRecord) -> CartRecord {
-        let (Found::Recorded(order) | Found::Accepted(order)) = self.find(owner, cart.id).await
-        else {
-            return cart;
+        self.find_and_settle(owner, cart.id).await.1.unwrap_or(cart)
+    }
+
+    /// Like [`Self::find`]. If there is an order, also returns the cart without its units.
+    pub(super) async fn find_and_settle(
+        &self,
+        owner: &Owner,
+        first: OrderId,
+    ) -> (Found, Option<CartRecord>) {
+        let found = self.find(owner, first).await;
+        let (Found::Recorded(order) | Found::Accepted(order)) = &found else {
+            return (found, None);
         };
         let sold = order
             .lines
             .iter()
-            .map(|line| (line.sku.clone(), line.quantity))
-            .collect();
-        self.settle(
-            owner,
-            Decision {
-                first: cart.id,
-                last: order.id,
-                sold: Some(sold),
-            },
-        )
-        .await
-        .unwrap_or(cart)
+            .map(|line| (line.sku.clone(), line.quantity));
+        let decision = Decision {
+            first,
+            last: order.id,
+            sold: Some(sold.collect()),
+        };
+        (found, self.settle(owner, decision).await)
     }
 }

@@ -1,10 +1,12 @@
 //! Sign-in: the guest's cart becomes the account's cart.
 
 use storefront_types::Sku;
+use tokio::time::timeout;
 
 use super::{
     checkouts::{Checkouts, Found},
-    purchase::{Closed, close_cart},
+    own_units::LEADER_TIMEOUT,
+    purchase::{Closed, close_cart, release_hold},
 };
 use crate::cart::{CartError, CartRecord, Owner};
 
@@ -14,7 +16,15 @@ const MAX_PARKED: usize = 4;
 impl Checkouts {
     /// Gives the guest's cart to an account. Safe to repeat.
     pub(crate) async fn take_over(&self, guest: &Owner, account: &Owner) -> Result<(), CartError> {
-        let new = self.carts.load(guest).await?.record;
+        let mut new = self.carts.load(guest).await?.record;
+        if new.is_undecided() {
+            match self.release_foreign(account, &new).await {
+                Ok(()) => new = self.settle_undecided(guest, new).await,
+                Err(error) => {
+                    tracing::warn!(%error, cart = %new.id, "a guest's cart moves with its unfinished checkout")
+                }
+            }
+        }
         if !new.lines.is_empty() {
             let taken = self.carts.change(account, |cart| {
                 let has_room = cart.parked.len() < MAX_PARKED;
@@ -39,6 +49,21 @@ impl Checkouts {
         Ok(())
     }
 
+    /// Releases a hold whose order the account could not see, because it has another contact. The
+    /// shopper confirms again, and then owns the order.
+    async fn release_foreign(&self, account: &Owner, cart: &CartRecord) -> anyhow::Result<()> {
+        let attempts = timeout(LEADER_TIMEOUT, self.attempts(cart.id)).await??;
+        if let Some(held) = &attempts.held
+            && !self
+                .orders
+                .owns(account.shopper, held.shopper, held.contact.as_ref())
+                .await?
+        {
+            release_hold(&self.services, attempts.id()).await?;
+        }
+        Ok(())
+    }
+
     /// Adds the lines of the account's older carts to the live one. If that is not possible now, a
     /// later look at the cart does it.
     pub(crate) async fn join_parked(&self, owner: &Owner, mut cart: CartRecord) -> CartRecord {
@@ -55,7 +80,7 @@ impl Checkouts {
                     .map(|line| (line.sku, line.quantity))
                     .collect(),
                 (Ok(Closed::Unsold), Found::Nothing) => Vec::new(),
-                // A payment is running, or a service does not answer.
+                // A checkout may be running, or a service does not answer.
                 (closed, _) => {
                     tracing::info!(?closed, cart = %parked.id, "an older cart joins the live one later");
                     continue;

@@ -279,7 +279,7 @@ impl Checkouts {
         }
         // An earlier checkout of this cart may have bought it at the old price, or taken the last
         // coupon, and its response was lost.
-        match self.find(owner, cart.id).await {
+        match self.find_and_settle(owner, cart.id).await.0 {
             Found::Recorded(order) => return Ok(Accepted::Bought(Bought::Placed(order))),
             Found::Accepted(order) => return Ok(Accepted::Bought(Bought::Accepted(order))),
             // The price lacks what the cart holds. The retry knows the hold.

@@ -285,12 +285,13 @@ fn has_ended(release: OutcomeCode) -> bool {
     )
 }
 
-/// Ends a hold and its payment, unless it has become an order.
-pub(super) async fn release_hold(services: &impl Services, id: OrderId) -> Called<()> {
-    if has_ended(services.release(id).await?.outcome) {
+/// Ends a hold and its payment. Returns `false` if it has become an order.
+pub(super) async fn release_hold(services: &impl Services, id: OrderId) -> Called<bool> {
+    let has_ended = has_ended(services.release(id).await?.outcome);
+    if has_ended {
         services.void(id, None).await;
     }
-    Ok(())
+    Ok(has_ended)
 }
 
 /// Gives the units back, and then the money. Goes on with the next id, unless another request
@@ -380,11 +381,11 @@ pub(crate) enum Closed {
     Unsold,
     /// A checkout has bought it.
     Sold,
-    /// The inventory holds the units until the shopper has paid.
-    Held,
+    /// Checkouts have used up its ids, so a running one may still buy it.
+    Open,
 }
 
-/// Closes the id of a cart. If the inventory refused this id earlier, a running checkout goes on
+/// Closes the id of a cart, and releases its hold. If this id has ended, a running checkout goes on
 /// with the next one, so that one is closed too.
 pub(crate) async fn close_cart(services: &impl Services, first: OrderId) -> Called<Closed> {
     let mut id = first;
@@ -396,13 +397,18 @@ pub(crate) async fn close_cart(services: &impl Services, first: OrderId) -> Call
             Some(ReservationState::Confirmed | ReservationState::Acknowledged) => {
                 return Ok(Closed::Sold);
             }
-            Some(ReservationState::Reserved) => return Ok(Closed::Held),
+            Some(ReservationState::Reserved) => {
+                if !release_hold(services, id).await? {
+                    return Ok(Closed::Sold);
+                }
+                id = successor(id);
+            }
             Some(ReservationState::Released | ReservationState::Expired) | None => {
                 id = successor(id)
             }
         }
     }
-    Ok(Closed::Held)
+    Ok(Closed::Open)
 }
 
 /// The end of a payment that had no recorded order.

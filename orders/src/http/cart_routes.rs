@@ -62,15 +62,14 @@ impl Shop {
     ) -> Result<CartRecord, ProblemResponse> {
         let carts = &self.checkouts.carts;
         let mut cart = carts.load(owner).await?.record;
-        let settling = cart.is_undecided().then(|| checkouts.clone());
-        let settled = async {
-            timeout(
-                LEADER_TIMEOUT,
-                settling?.settle_undecided(owner, cart.clone()),
-            )
-            .await
-            .ok()
-        };
+        // A far region can need longer than the shopper waits. The next look then has the result.
+        let settling = cart.is_undecided().then(|| {
+            let checkouts = checkouts.clone();
+            let owner = owner.clone();
+            let cart = cart.clone();
+            tokio::spawn(async move { checkouts.settle_undecided(&owner, cart).await })
+        });
+        let settled = async { timeout(LEADER_TIMEOUT, settling?).await.ok()?.ok() };
         let (settled, ()) = tokio::join!(settled, checkouts.follow_hold(owner, &cart));
         cart = settled.unwrap_or(cart);
         if !cart.parked.is_empty() {

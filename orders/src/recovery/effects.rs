@@ -302,18 +302,20 @@ async fn claim(sql: &Connections) -> Result<Vec<Claimed>, DatabaseError> {
             r#"update order_effect set attempts = attempts + 1, next_attempt_at = now() + $2::bigint * interval '1 second'
                where id in (select id from order_effect where done_at is null and next_attempt_at <= now()
                             order by next_attempt_at limit $1 for update skip locked)
-               returning id, order_id, version, body as "body: Json<EffectBody>", attempts"#,
+               returning id, order_id, version, body, attempts"#,
             CLAIMED,
             LEASE_S,
         );
         let rows = rows.fetch_all(sql).await?.into_iter();
         Ok(rows
-            .map(|row| Claimed {
-                id: row.id,
-                order: OrderId::new(row.order_id),
-                version: row.version,
-                body: row.body.0,
-                attempts: row.attempts,
+            .filter_map(|row| {
+                Some(Claimed {
+                    id: row.id,
+                    order: OrderId::new(row.order_id),
+                    version: row.version,
+                    body: skip_failed(row.order_id, serde_json::from_value(row.body))?,
+                    attempts: row.attempts,
+                })
             })
             .collect())
     })

@@ -7,6 +7,7 @@ use super::{
     payments::choose,
     quotes::{buy, quote, staff, winter, with_code},
     running::{Operator, Running, Shopper, TOKEN, answer, eventually},
+    sign_in::join,
     till::{LONG_MS, NEVER_MS, Shop, books_balance, key, order_of, problem},
 };
 
@@ -237,4 +238,65 @@ async fn a_checkout_without_a_quote_never_charges_more_than_the_cart_showed() {
         shopper.get("/v1/cart").await;
         assert_eq!(shopper.check_out().await.0, 201);
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn after_a_sign_in_no_payment_page_makes_an_order_that_the_account_cannot_see() {
+    let (shop, orders) = open(2).await;
+    let fields = json!({"contact": {"email": "ada@example.org"}});
+    for (address, stays_open) in [("ada@example.org", true), ("office@example.org", false)] {
+        let guest = shop.shopper(&orders, 1).await;
+        let account = Shopper {
+            token: shop.running.account_token(),
+            ..guest.clone()
+        };
+        let page = page_of(&send(&guest, "first", &fields).await);
+        assert_eq!(join(&guest, &account, address).await, 204);
+        assert_eq!(is_open(&shop, &page).await, stays_open);
+        choose(
+            &page_of(&send(&account, "next", &fields).await),
+            "pm_card_visa",
+        )
+        .await;
+        let bought = send(&account, "next", &fields).await;
+        assert_eq!(
+            account.get("/v1/orders").await["items"][0]["id"],
+            order_of(&bought)
+        );
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_sign_in_on_another_device_brings_the_held_units_into_the_joined_cart() {
+    let (shop, orders) = open(1).await;
+    shop.running.receive("MUG", "eu-1", 1).await;
+    let guest = Shopper::guest(&shop.running, &orders);
+    let account = Shopper {
+        token: shop.running.account_token(),
+        ..guest.clone()
+    };
+    account.fill(&[("LAMP", 1)]).await;
+    let page = page_of(&account.check_out().await);
+    guest.fill(&[("MUG", 1)]).await;
+    assert_eq!(join(&guest, &account, "ada@example.org").await, 204);
+    assert!(!is_open(&shop, &page).await);
+    assert_eq!(account.get("/v1/cart").await["total"]["amount"], 2_500);
+    let bought = send(&account, &key(), &json!({"payment_method": "pm_card_visa"})).await;
+    assert_eq!(
+        books_balance(&shop.running, "LAMP", 1).await,
+        [order_of(&bought)]
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_retry_that_finds_its_order_takes_the_goods_out_of_the_cart() {
+    let (shop, orders) = Shop::open(5, LONG_MS).await;
+    let ada = shop.shopper(&orders, 2).await;
+    let price = quote(&ada, "DE").await;
+    choose(&page_of(&buy(&ada, &price).await), "pm_card_visa").await;
+    shop.comes_to(price["cart_id"].as_str().unwrap(), "captured")
+        .await;
+    answer(ada.post("/v1/cart/update", &json!({"sku": "LAMP", "quantity": 1}))).await;
+    assert_eq!(order_of(&buy(&ada, &price).await), price["cart_id"]);
+    assert_eq!(problem(&ada.check_out().await).1, "empty-cart");
 }

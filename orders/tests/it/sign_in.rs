@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::running::{Operator, Running, Shopper, TOKEN, answer, eventually};
 
-async fn join(guest: &Shopper, account: &Shopper, address: &str) -> u16 {
+pub(crate) async fn join(guest: &Shopper, account: &Shopper, address: &str) -> u16 {
     let body = json!({"guest_token": guest.token, "address": address});
     account
         .post("/internal/v1/guests/join", &body)
