@@ -54,9 +54,13 @@ pub async fn outbox_tool(args: OutboxArgs) -> anyhow::Result<()> {
         .context("cannot connect to PostgreSQL")?;
     let output = match args.command {
         OutboxCommand::List { limit } => {
-            let sinks = sinks(&mut sql).await?;
-            let parked = parked(&mut sql, limit).await?;
-            let rows = capacity::row_count(&mut sql).await?;
+            // One snapshot, so that the counts agree while a relay drops events.
+            let begin = "begin isolation level repeatable read read only";
+            let mut snapshot = sql.begin_with(begin).await?;
+            let sinks = sinks(&mut snapshot).await?;
+            let parked = parked(&mut snapshot, limit).await?;
+            let rows = capacity::row_count(&mut snapshot).await?;
+            snapshot.commit().await?;
             let oldest = oldest_transaction(&mut sql).await?;
             serde_json::json!({"rows": rows, "held_back_by": oldest, "sinks": sinks, "parked": parked})
         }
