@@ -211,3 +211,28 @@ pub async fn until_prepared<E: Display, F: Future<Output = Result<(), E>>>(
     }
     readiness.set("database", Ok(()));
 }
+
+/// SQLSTATE classes and codes that describe the server or concurrent work, not the statement:
+/// connection, read-only standby, idle transaction timeout, authentication, missing database,
+/// deadlock or serialization, resources, lock timeout, shutdown or statement timeout, and I/O.
+const TRANSIENT: [&str; 10] = [
+    "08", "25006", "25P03", "28", "3D", "40", "53", "55P03", "57", "58",
+];
+
+/// Whether the same statement can succeed later, which a service answers with `503`. Any other
+/// error is a bug in the query or the schema: a logged `500`.
+pub fn is_transient(error: &sqlx::Error) -> bool {
+    match error {
+        sqlx::Error::Database(error) => error
+            .code()
+            .is_some_and(|code| TRANSIENT.iter().any(|prefix| code.starts_with(prefix))),
+        sqlx::Error::Io(_)
+        | sqlx::Error::Tls(_)
+        | sqlx::Error::Protocol(_)
+        | sqlx::Error::BeginFailed
+        | sqlx::Error::PoolTimedOut
+        | sqlx::Error::PoolClosed
+        | sqlx::Error::WorkerCrashed => true,
+        _ => false,
+    }
+}
