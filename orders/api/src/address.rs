@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use storefront_types::Country;
-use texts::{clean, code, postcode, region};
+use texts::{address::PostalAddress, clean, code, postcode, region};
 use utoipa::ToSchema;
 
 /// Longest text of one field in characters.
@@ -52,6 +52,28 @@ pub fn has_postcodes(country: &str) -> bool {
 }
 
 impl Address {
+    /// Borrows the address for formatting.
+    pub fn postal(&self) -> PostalAddress<'_> {
+        let Self {
+            name,
+            line1,
+            line2,
+            city,
+            region,
+            postal_code,
+            country,
+        } = self;
+        PostalAddress {
+            name,
+            line1,
+            line2: line2.as_deref().unwrap_or_default(),
+            city,
+            region: region.as_deref().unwrap_or_default(),
+            postal_code,
+            country,
+        }
+    }
+
     /// Returns whether somebody knows the postcode, or the city in a country without postcodes.
     /// People write `sw1a 1aa` for `SW1A 1AA`.
     pub fn is_known_by(&self, guess: &str) -> bool {

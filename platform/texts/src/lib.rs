@@ -4,6 +4,7 @@
 //! cleans what is harmless, understands what is clear, and asks where two meanings are possible.
 //! The inventory does not depend on this crate: nodes of different versions must decide alike.
 
+pub mod address;
 pub mod clean;
 pub mod code;
 mod contact;
