@@ -8,19 +8,13 @@ use std::{
 
 use http::uri::Scheme;
 use http_cache_policy::Profile;
-
+use storefront_edge_gateway::assistants::ProfileArgs;
+use storefront_edge_server::{self as server, Clients, PROTOCOLS, acme::AcmeArgs};
+use storefront_edge_traffic::{limits::ProtectArgs, region_address::RegionAddress};
 use storefront_service::ServiceArgs;
 use storefront_tls::{Connector, InventoryTlsArgs, PublicTls, TlsError};
 use storefront_types::Region;
 use tokio_util::task::TaskTracker;
-
-pub use crate::region_address::RegionAddress;
-use crate::{
-    acme::AcmeArgs,
-    assistants::ProfileArgs,
-    limits::ProtectArgs,
-    server::{self, Clients, PROTOCOLS},
-};
 
 /// Flags that have no effect with `--origin`.
 const SHOP_FLAGS: [&str; 23] = [

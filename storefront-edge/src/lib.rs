@@ -1,42 +1,16 @@
-//! The edge: a shared HTTP cache in front of the catalog, the gateway to `orders` with its waiting
-//! line, and the shop's pages.
-//!
-//! `ARCHITECTURE.md` lists the files that a request passes, from `accept()` to the response.
+//! The edge: a shared HTTP cache in front of the catalog, the gateway to the other services, and
+//! the shop's pages. This crate reads the configuration and wires the `storefront-edge-*` crates.
 
-mod accounts;
-mod acme;
-mod agents;
-mod assistants;
-mod catalog_feed;
-mod checkout;
 mod config;
-mod cookies;
-mod drafts;
-mod gateway;
-mod guesses;
-mod limits;
-mod line;
-mod origin;
-mod pages;
 pub mod program;
 mod proxy;
 mod purge;
-mod region_address;
 mod routes;
 mod run;
-mod server;
-mod service;
-mod session;
-mod sign_in;
-mod stock;
-mod storefront;
-mod upstream;
-mod visit_report;
-mod visits;
 
-pub use acme::AcmeArgs;
-pub use assistants::ProfileArgs;
-pub use config::{Config, OriginUrl, ProfileName, RegionAddress};
-pub use limits::ProtectArgs;
-pub use routes::openapi;
+pub use config::{Config, OriginUrl, ProfileName};
 pub use run::run;
+pub use storefront_edge_api::openapi;
+pub use storefront_edge_gateway::assistants::ProfileArgs;
+pub use storefront_edge_server::acme::AcmeArgs;
+pub use storefront_edge_traffic::{limits::ProtectArgs, region_address::RegionAddress};

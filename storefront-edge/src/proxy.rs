@@ -6,6 +6,13 @@ use axum::body::Body;
 use bytes::Bytes;
 use http::{HeaderValue, Request, Response, header};
 use http_cache::{Cache, CacheConfig, Lookup, OwnResponse, ResponseBody};
+use storefront_edge_gateway::{self as gateway, AdmissionControl, origin::Servers};
+use storefront_edge_pages as pages;
+use storefront_edge_server::{self as server, Handler, Peer, SimpleRequest};
+use storefront_edge_traffic::{
+    limits::{Client, concurrency::Class},
+    upstream::{Caller, Protection, Upstream},
+};
 use storefront_service::{
     DRAIN_LIMIT, Listeners, Readiness, install_metrics, jobs::Jobs, serve_with_admin_routes,
 };
@@ -13,12 +20,7 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use crate::{
     config::{Config, ORIGIN_PATIENCE, OriginUrl, ProfileName},
-    gateway::{self, AdmissionControl},
-    limits::{Client, concurrency::Class},
-    origin::Servers,
-    pages, purge,
-    server::{self, Handler, Peer, SimpleRequest},
-    upstream::{Caller, Protection, Upstream},
+    purge,
 };
 
 /// Applications create links from these headers, and the cache would send the links to other

@@ -1,40 +1,26 @@
 //! Answers requests from the caches, and routes all others.
 
-mod api_routes;
-mod documented;
-mod openapi;
-
 use std::{sync::Arc, time::Instant};
 
-use accounts_api::paths as account_paths;
-use axum::{
-    Json, Router,
-    body::Body,
-    middleware,
-    routing::{MethodRouter, get, on},
-};
+use axum::{Router, body::Body, middleware};
 use bytes::Bytes;
-use catalog_api::paths as catalog_paths;
 use http::{
     HeaderMap, HeaderName, HeaderValue, Method, Request, Response, StatusCode, Uri, header,
 };
 use http_cache::{Lookup, ResponseBody, compress};
-pub use openapi::openapi;
-use orders_api::paths;
+use storefront_edge_agents::{self as agents, Transport};
+use storefront_edge_api as api;
+use storefront_edge_gateway::{
+    AdmissionControl, admit,
+    session::with_session,
+    visits::{Opened, is_arrival},
+};
+use storefront_edge_pages::{self as pages, Shop};
+use storefront_edge_server::{Handler, Peer, SimpleRequest};
 use storefront_service::with_request_context;
 use storefront_types::RequestId;
 use tower::Service as _;
 use uuid::Uuid;
-
-use self::documented::{Route, Service};
-use crate::{
-    agents::{self, Transport},
-    gateway::{AdmissionControl, admit},
-    pages::{self, Shop},
-    server::{Handler, Peer, SimpleRequest},
-    session::with_session,
-    visits::{Opened, is_arrival},
-};
 
 const X_REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
 const X_EDGE_REGION: HeaderName = HeaderName::from_static("x-edge-region");
@@ -203,56 +189,19 @@ fn about_server(method: &Method, uri: &Uri) -> Option<Response<ResponseBody>> {
     Some(response)
 }
 
-/// Chooses the handler for a route of a service. Most only forward the request.
-fn handler(route: &Route) -> MethodRouter<Shop> {
-    let method = route.method;
-    match (route.service, route.path.as_str()) {
-        (Service::Catalog, path) if route.is_shared => pages::catalog_data(path),
-        (Service::Catalog, catalog_paths::REVIEW_PICTURES) => on(method, api_routes::upload),
-        (Service::Catalog, _) => on(method, api_routes::personal_catalog),
-        (Service::Orders, paths::REGISTER) => on(method, api_routes::register),
-        (Service::Orders, paths::CHECKOUT) => on(method, api_routes::checkout),
-        (Service::Orders, _) => on(method, api_routes::orders),
-        (
-            Service::Accounts,
-            account_paths::SIGN_IN_VERIFY
-            | account_paths::PROVIDER_FINISH
-            | account_paths::PASSKEY_FINISH,
-        ) => on(method, api_routes::sign_in),
-        (Service::Accounts, account_paths::SIGN_OUT) => on(method, api_routes::sign_out),
-        (Service::Accounts, _) => on(method, api_routes::accounts),
-    }
-}
-
 fn router(shop: Shop, admission: AdmissionControl) -> Router {
-    let mut public = pages::public().route("/openapi.json", get(|| async { Json(openapi()) }));
-    let mut personal = pages::personal();
-    for route in documented::forwarded() {
-        if route.is_shared {
-            public = public.route(&route.path, handler(&route));
-        } else {
-            personal = personal.route(&route.path, handler(&route));
-        }
-    }
-    // Pages behind the links in messages. `notifications` has no other route for shoppers.
-    let personal = personal
-        .route(
-            notifications_api::paths::STOP,
-            get(api_routes::notifications).post(api_routes::notifications),
-        )
-        .route(
-            notifications_api::paths::CONFIRM_NEWSLETTER,
-            get(api_routes::notifications).post(api_routes::notifications),
-        )
+    let personal = pages::personal()
+        .merge(api::personal())
         .layer(middleware::from_fn_with_state(
             shop.sessions.clone(),
             with_session,
         ));
-    let api = public
+    let routes = pages::public()
+        .merge(api::public())
         .merge(agents::routes())
         .merge(personal)
         .with_state(shop);
     // axum clones the state of a layer several times for each request.
     let admission = Arc::new(admission);
-    with_request_context(api).layer(middleware::from_fn_with_state(admission, admit))
+    with_request_context(routes).layer(middleware::from_fn_with_state(admission, admit))
 }

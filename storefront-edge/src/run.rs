@@ -4,32 +4,31 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use http::uri::Scheme;
 use http_cache::{Cache, CacheConfig, Profile};
+use storefront_edge_gateway::{
+    self as gateway, AdmissionControl, BODY_TIMEOUT,
+    accounts::Accounts,
+    assistants::{Assistants, Profiles},
+    checkout,
+    origin::{CATALOG_TIMEOUT, Catalog, Servers},
+    session::Sessions,
+    stock::{self, LiveStock, StreamLimits},
+    storefront::Storefront,
+    visit_report::{self, LAST_REPORT},
+    visits::Visits,
+};
+use storefront_edge_pages::{self as pages, PageCache, Shop, Site, Theme};
+use storefront_edge_server::{self as server, acme::Acme};
+use storefront_edge_traffic::{
+    guesses::Guesses,
+    line::Line,
+    service::Service,
+    upstream::{INTERNAL_HEADERS, Protection, Upstream},
+};
 use storefront_service::{Listeners, Readiness, jobs::Jobs, serve_with_admin_routes};
 use storefront_token::Verifier;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
-use crate::{
-    accounts::Accounts,
-    acme::Acme,
-    assistants::{Assistants, Profiles},
-    catalog_feed, checkout,
-    config::Config,
-    gateway::{self, AdmissionControl, BODY_TIMEOUT},
-    guesses::Guesses,
-    line::Line,
-    origin::{CATALOG_TIMEOUT, Catalog, Servers},
-    pages::{self, PageCache, Shop, Site, Theme},
-    proxy, purge,
-    routes::Front,
-    server,
-    service::Service,
-    session::Sessions,
-    stock::{self, LiveStock, StreamLimits},
-    storefront::Storefront,
-    upstream::{INTERNAL_HEADERS, Protection, Upstream},
-    visit_report::{self, LAST_REPORT},
-    visits::Visits,
-};
+use crate::{config::Config, proxy, purge, routes::Front};
 
 /// Rendered pages get a quarter of the size of the cache, in addition to it.
 const PAGES_SHARE: u64 = 4;
@@ -153,13 +152,13 @@ pub async fn run(
         "catalog-feed",
         "cached pages may be stale",
         &(shop.clone(), readiness.clone()),
-        catalog_feed::follow,
+        pages::follow_purges,
     );
     jobs.start(
         "shop-profile",
         "pages use the last known name and look of the shop",
         &shop,
-        pages::follow,
+        pages::follow_profile,
     );
     jobs.start(
         "stock",

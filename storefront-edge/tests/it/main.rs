@@ -37,7 +37,6 @@ mod shop;
 mod smuggling;
 mod stock_streams;
 mod texts;
-mod tidy;
 mod too_large;
 mod tracking;
 mod typed;

@@ -76,7 +76,9 @@ fn called(text: &str, call: &str) -> Vec<(String, bool)> {
 fn every_text_is_defined_and_used() {
     let defined = defined();
     let templates = templates();
-    let code = files("src/pages");
+    let code = ["", "account", "buying", "catalog", "theme"]
+        .map(|folder| files(&format!("pages/src/{folder}")))
+        .concat();
     let mut used: Vec<(String, bool)> = Vec::new();
     for (file, text) in &templates {
         let keys = called(text, "t(\"");

@@ -1,0 +1,128 @@
+//! The services behind the edge, and requests to `orders` in the shopper's home region.
+
+use std::{pin::pin, sync::Arc, time::Duration};
+
+use bytes::Bytes;
+use http::{HeaderMap, Method};
+use orders_api::paths;
+use storefront_edge_traffic::{
+    guesses::Guesses,
+    line::Line,
+    region_address::RegionAddress,
+    service::Service,
+    upstream::{Answer, Repeat, Upstream, UpstreamError},
+};
+use storefront_types::{CallContext, Problem, ProblemType, Region};
+use tokio_util::task::TaskTracker;
+
+use crate::{
+    accounts::Accounts, assistants::Assistants, origin::Catalog, session::Sessions,
+    stock::LiveStock, visits::Visits,
+};
+
+/// Longest wait for carts, accounts and history.
+const ORDERS_TIMEOUT: Duration = Duration::from_secs(4);
+
+pub struct Storefront {
+    pub region: Region,
+    pub upstream: Upstream,
+    pub catalog: Catalog,
+    pub orders: Vec<RegionAddress>,
+    pub database_region: Option<Region>,
+    pub sessions: Arc<Sessions>,
+    pub accounts: Arc<Accounts>,
+    pub assistants: Arc<Assistants>,
+    pub guesses: Arc<Guesses>,
+    pub notifications: Service,
+    /// The catalogs, for requests that the cache must not see: reviews and recommendations for one
+    /// shopper.
+    pub personal_catalog: Service,
+    /// Running checkouts. They continue when their clients disconnect.
+    pub work: TaskTracker,
+    pub line: Arc<Line>,
+    pub stock: Arc<LiveStock>,
+    pub visits: Visits,
+}
+
+impl Storefront {
+    /// Instances of `orders`, with the region of the shopper's cart first.
+    pub(crate) fn orders_for(&self, headers: &HeaderMap) -> Vec<&str> {
+        let session = self.sessions.of(headers);
+        self.orders_in(session.as_ref().map_or(&self.region, |claims| &claims.home))
+    }
+
+    /// Instances of `orders`, with the region of PostgreSQL first.
+    pub(crate) fn orders_beside_database(&self) -> Vec<&str> {
+        self.orders_in(self.database_region.as_ref().unwrap_or(&self.region))
+    }
+
+    /// Instances of `orders`, sorted by preference: those of `first`, then this region, then the
+    /// others.
+    fn orders_in(&self, first: &Region) -> Vec<&str> {
+        let mut all: Vec<&RegionAddress> = self.orders.iter().collect();
+        all.sort_by_key(|at| (at.region != *first, at.region != self.region));
+        all.into_iter().map(|at| at.address.as_str()).collect()
+    }
+
+    /// Sends a shopper's request to `orders`.
+    pub async fn ask_orders(
+        &self,
+        context: &CallContext,
+        target: (Method, &str),
+        headers: &HeaderMap,
+        body: Bytes,
+    ) -> Result<Answer, Problem> {
+        let asked = (&target.0.clone(), target.1);
+        let added = (target.1 == paths::CART_ADD).then(|| body.clone());
+        let answer = pin!(self.ask_any_orders(context, target, headers, body));
+        let answer = self.guesses.limit(asked, headers, answer).await?;
+        if let Some(added) = added.filter(|_| answer.status.is_success()) {
+            self.visits.added(&added, &answer.body);
+        }
+        Ok(answer)
+    }
+
+    /// Asks another region only if the preferred one does not answer.
+    async fn ask_any_orders(
+        &self,
+        context: &CallContext,
+        target: (Method, &str),
+        headers: &HeaderMap,
+        body: Bytes,
+    ) -> Result<Answer, Problem> {
+        let instances = match &self.database_region {
+            Some(region) if is_about_placed_orders(target.1) => self.orders_in(region),
+            _ => self.orders_for(headers),
+        };
+        let repeat = Repeat::of(&target.0);
+        let ask = |instance| {
+            self.upstream.call(
+                context,
+                instance,
+                target.clone(),
+                headers,
+                body.clone(),
+                ORDERS_TIMEOUT,
+            )
+        };
+        let answer = self.upstream.first_answer(&instances, repeat, ask).await;
+        answer.map_err(|error| match error {
+            UpstreamError::NoAnswer { .. } if repeat == Repeat::IfUnsent => {
+                tracing::warn!(%error, "the outcome of a change is unknown");
+                let detail = "The change may have been made. Look at the result before you repeat the request.";
+                Problem::new(ProblemType::UpstreamTimeout).detail(detail)
+            }
+            _ => {
+                let detail = "No region can take this request right now. Repeat it in a second.";
+                Problem::new(ProblemType::Unavailable).detail(detail)
+            }
+        })
+    }
+}
+
+/// These requests need no cart, but up to twenty round trips to PostgreSQL. From another continent,
+/// they would pass every time limit, while the request itself crosses the distance only once.
+fn is_about_placed_orders(path: &str) -> bool {
+    let path = path.strip_prefix("/internal").unwrap_or(path);
+    path.starts_with(paths::ORDERS) && !path.starts_with(paths::CHECKOUT)
+}

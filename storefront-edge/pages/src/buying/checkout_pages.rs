@@ -1,0 +1,518 @@
+//! The checkout form, the waiting line, and the way to the payment provider and back. A page about
+//! a failed checkout keeps what the shopper typed.
+
+use std::time::Duration;
+
+use accounts_api::{AddressBook, Profile, paths as account_paths};
+use axum::{
+    extract::{Request, State},
+    response::Response,
+};
+use bytes::Bytes;
+use http::{HeaderMap, HeaderValue, StatusCode, header};
+use minijinja::{context, value::Serde};
+use orders_api::{Cart, CartChange, CheckoutQuote, NextAction, Order, PartGoods, WayToPay, paths};
+use serde::de::DeserializeOwned;
+use storefront_edge_gateway::{
+    checkout::{self, WAITING_TICKET},
+    sign_in::json_headers,
+};
+use storefront_edge_traffic::line;
+use storefront_service::Context;
+use storefront_token::Kind;
+use storefront_types::{CallContext, Problem, ProblemType};
+use texts::region;
+
+use super::{cart_pages, outage, receipt};
+use crate::{
+    Shop,
+    account::account_pages,
+    catalog::goods,
+    cost,
+    forms::{self, CheckoutForm},
+    html, site,
+    theme::texts::Text,
+    typed,
+};
+
+/// The shopper has to accept another price than the one on the last page.
+const OTHER_PRICE: Text = Text("checkout-price-changed");
+
+/// The shopper signed out in another tab, or the session is too old.
+const SIGNED_OUT: Text = Text("checkout-signed-out");
+
+/// Status and messages of the page.
+#[derive(Default)]
+struct Said {
+    status: StatusCode,
+    note: Option<Text>,
+    /// Fields that need another value.
+    wrong: Vec<String>,
+    /// The new price, if the last answer had one.
+    quote: Option<CheckoutQuote>,
+    /// The order may have been placed, and the same request finds out. So the form keeps its cart
+    /// and its price.
+    keeps_price: bool,
+}
+
+impl Said {
+    fn signed_out() -> Self {
+        Self {
+            note: Some(SIGNED_OUT),
+            keeps_price: true,
+            ..Self::default()
+        }
+    }
+}
+
+pub(super) async fn form(
+    State(shop): State<Shop>,
+    Context(context): Context,
+    headers: HeaderMap,
+) -> Response {
+    let typed = typed::read(&headers);
+    let mut form = typed.unwrap_or_else(|| CheckoutForm::for_browser(&headers));
+    if shop
+        .sessions
+        .of(&headers)
+        .is_some_and(|claims| claims.kind == Kind::Shopper)
+    {
+        prefill(&shop, &context, &headers, &mut form).await;
+    }
+    page(&shop, &context, &headers, form, Said::default()).await
+}
+
+/// Longest wait for the address of the account. Without it, the shopper types.
+const ADDRESS_PATIENCE: Duration = Duration::from_millis(500);
+
+/// Adds the contact and the address of the account to what the shopper typed.
+async fn prefill(shop: &Shop, context: &CallContext, headers: &HeaderMap, form: &mut CheckoutForm) {
+    if form.has_address() && !form.contact.is_empty() {
+        return;
+    }
+    let known = async {
+        tokio::try_join!(
+            account_pages::get::<Profile>(shop, context, headers, account_paths::ME),
+            account_pages::get::<AddressBook>(shop, context, headers, account_paths::ADDRESSES),
+        )
+    };
+    if let Ok(Ok((profile, book))) = tokio::time::timeout(ADDRESS_PATIENCE, known).await {
+        if form.contact.is_empty() {
+            let contact = profile.email.or(profile.phone_number);
+            form.contact = contact.unwrap_or_default();
+        }
+        if let Some(address) = book.items.into_iter().next()
+            && !form.has_address()
+        {
+            form.fill(address);
+        }
+    }
+}
+
+/// Shows the price for another address or shipping method, and buys nothing. Some buttons lead to
+/// another page, from which the shopper returns to the same form.
+pub(super) async fn update(
+    State(shop): State<Shop>,
+    Context(context): Context,
+    request: Request,
+) -> Response {
+    let (headers, form) = match forms::read_address(request).await {
+        Ok(read) => read,
+        Err(problem) => return html::problem(&shop, &problem),
+    };
+    let typed = form.clone();
+    let response = match form.next.as_str() {
+        "" => priced_again(&shop, &context, &headers, form).await,
+        "cart" => html::see_other("/cart"),
+        _ => html::see_other("/sign-in?next=/checkout"),
+    };
+    typed::keep(response, &headers, &typed)
+}
+
+async fn priced_again(
+    shop: &Shop,
+    context: &CallContext,
+    headers: &HeaderMap,
+    form: CheckoutForm,
+) -> Response {
+    if shop.sessions.of(headers).is_none() {
+        return page(shop, context, headers, form, Said::signed_out()).await;
+    }
+    let mut said = Said::default();
+    if !form.remove.is_empty()
+        && cart_pages::remove_code(shop, context, headers, &form.remove)
+            .await
+            .is_err()
+    {
+        said.note = Some(Text("checkout-no-price"));
+    }
+    page(shop, context, headers, form, said).await
+}
+
+/// Why a cart has no price.
+#[derive(Default)]
+struct NoPrice {
+    /// `None`: the address is not complete yet.
+    text: Option<Text>,
+    /// Parts whose sellers do not deliver to the address.
+    undelivered: Vec<PartGoods>,
+}
+
+impl From<Text> for NoPrice {
+    fn from(text: Text) -> Self {
+        Self {
+            text: Some(text),
+            undelivered: Vec::new(),
+        }
+    }
+}
+
+/// Asks `orders` for the price, or says why there is none.
+async fn quote(
+    shop: &Shop,
+    context: &CallContext,
+    headers: &HeaderMap,
+    form: &CheckoutForm,
+) -> Result<CheckoutQuote, NoPrice> {
+    let mut request = form.quote_request().ok_or_else(NoPrice::default)?;
+    loop {
+        let answer = forms::post(shop, context, paths::QUOTE, headers, &request).await;
+        let problem = match answer {
+            Ok(answer) if answer.status.is_success() => {
+                return serde_json::from_slice(&answer.body)
+                    .map_err(|_| Text("checkout-no-price").into());
+            }
+            Ok(answer) => forms::problem_of(&answer),
+            Err(problem) => problem,
+        };
+        // Another way to pay may fit this delivery.
+        if names(&problem, "way_to_pay") {
+            match request.way_to_pay.take() {
+                Some(_) => continue,
+                None => return Err(Text("checkout-not-payable").into()),
+            }
+        }
+        if !is_undeliverable(&problem) {
+            return Err(Text("checkout-no-price").into());
+        }
+        // Another method may deliver to this address.
+        let of_sellers = std::mem::take(&mut request.seller_methods);
+        if request.shipping_method.take().is_none() && of_sellers.is_empty() {
+            return Err(NoPrice {
+                undelivered: member(&problem, "parts").unwrap_or_default(),
+                ..NoPrice::from(Text("checkout-not-delivered"))
+            });
+        }
+    }
+}
+
+fn can_be_bought(cart: &Cart) -> bool {
+    cart.total.is_some()
+        && !cart
+            .changes
+            .iter()
+            .any(|change| matches!(change, CartChange::SoldNoMore { .. }))
+}
+
+fn names(problem: &Problem, field: &str) -> bool {
+    let mut wrong = problem.invalid_params.iter();
+    wrong.any(|param| param.name == field)
+}
+
+fn is_undeliverable(problem: &Problem) -> bool {
+    names(problem, "delivery_address")
+}
+
+async fn page(
+    shop: &Shop,
+    context: &CallContext,
+    headers: &HeaderMap,
+    mut form: CheckoutForm,
+    mut said: Said,
+) -> Response {
+    let mut cart = match cart_pages::read(shop, context, headers).await {
+        Ok(cart) if said.note.is_none() && !can_be_bought(&cart) => {
+            return html::see_other("/cart");
+        }
+        Ok(cart) => cart,
+        // Keep what the shopper typed, even if the cart cannot be read.
+        Err(_) if said.note.is_some() => Cart::default(),
+        Err(problem) => return html::problem(shop, &problem),
+    };
+    // Only the cart's page has the forms for the other changes.
+    cart.changes.retain(|change| {
+        matches!(
+            change,
+            CartChange::PriceChanged { .. } | CartChange::FewerAvailable { .. }
+        )
+    });
+    let mut changed = Vec::new();
+    let mut no_price = NoPrice::default();
+    if !said.keeps_price {
+        let priced = match said.quote.take() {
+            Some(quote) => Ok(quote),
+            None => quote(shop, context, headers, &form).await,
+        };
+        match priced {
+            Ok(quote) => {
+                if said.note.is_some() {
+                    changed = cost::changes(&form.seen, &quote);
+                }
+                form.accept(&quote);
+                said.quote = Some(quote);
+            }
+            Err(reason) => {
+                said.note = said.note.map(|note| reason.text.unwrap_or(note));
+                no_price = reason;
+                form.cart_id = cart.id.map(|id| id.to_string()).unwrap_or_default();
+                (form.quote_id, form.seen) = (String::new(), String::new());
+            }
+        }
+    }
+    if form.has_unknown_region() && !said.wrong.iter().any(|field| field == "region") {
+        said.wrong.push("region".to_owned());
+    }
+    let to_pay = cost::total_of(&form.seen);
+    let goods = goods::look_up(shop, context, cart.lines.iter().map(|line| &line.sku)).await;
+    let is_guest = shop
+        .sessions
+        .of(headers)
+        .is_none_or(|claims| claims.kind != Kind::Shopper);
+    let content = context! {
+        is_guest, is_signed_out => said.note == Some(SIGNED_OUT), is_known => form.is_complete() && said.wrong.is_empty(), form => Serde(form), note => Serde(said.note), wrong => said.wrong, quote => Serde(said.quote),
+        changed => Serde(changed), no_price => Serde(no_price.text), undelivered => Serde(no_price.undelivered), to_pay => Serde(to_pay), can_buy => to_pay.is_some() || said.keeps_price,
+        ..cart_pages::content(&cart, &goods)
+    };
+    html::with_retry(html::private(shop, said.status, "checkout.html", content))
+}
+
+pub(super) async fn check_out(
+    State(shop): State<Shop>,
+    Context(context): Context,
+    request: Request,
+) -> Response {
+    let (headers, form) = match forms::read_address(request).await {
+        Ok(read) => read,
+        Err(problem) => return html::problem(&shop, &problem),
+    };
+    let typed = form.clone();
+    let response = buy_if_complete(&shop, &context, &headers, form).await;
+    typed::keep(response, &headers, &typed)
+}
+
+async fn buy_if_complete(
+    shop: &Shop,
+    context: &CallContext,
+    headers: &HeaderMap,
+    mut form: CheckoutForm,
+) -> Response {
+    let lacks_region = form.region.trim().is_empty() && region::is_needed(&form.country);
+    let missing = [
+        ("contact", form.contact.trim().is_empty()),
+        ("region", lacks_region || form.has_unknown_region()),
+    ];
+    let wrong: Vec<String> = missing
+        .iter()
+        .filter(|(_, is_missing)| *is_missing)
+        .map(|(name, _)| (*name).to_owned())
+        .collect();
+    if !wrong.is_empty() {
+        let status = StatusCode::BAD_REQUEST;
+        let said = Said {
+            status,
+            note: Some(Text("checkout-wrong-fields")),
+            wrong,
+            ..Said::default()
+        };
+        return page(shop, context, headers, form, said).await;
+    }
+    // The price is for another shipping method than the chosen one.
+    if !form.has_quoted_methods() {
+        let said = Said {
+            status: StatusCode::CONFLICT,
+            note: Some(OTHER_PRICE),
+            ..Said::default()
+        };
+        return page(shop, context, headers, form, said).await;
+    }
+    // The price is for another way to pay. Without a script, the page could not show the new price,
+    // which is the same unless the way has a fee.
+    if form.way_to_pay != form.quoted_way {
+        match quote(shop, context, headers, &form).await {
+            Ok(quote) if costs_the_same(&form, &quote) => form.accept(&quote),
+            priced => {
+                let said = Said {
+                    status: StatusCode::CONFLICT,
+                    note: Some(OTHER_PRICE),
+                    quote: priced.ok(),
+                    ..Said::default()
+                };
+                return page(shop, context, headers, form, said).await;
+            }
+        }
+    }
+    buy(shop, context, headers, form, false).await
+}
+
+/// Returns whether a quote has the chosen way to pay, at the total that the shopper saw.
+fn costs_the_same(form: &CheckoutForm, quote: &CheckoutQuote) -> bool {
+    quote.way_to_pay.map(WayToPay::as_str) == Some(form.way_to_pay.as_str())
+        && cost::total_of(&form.seen) == Some(quote.to_pay)
+}
+
+/// The payment provider sends the shopper here. Repeats the checkout, which then finds the payment.
+pub(super) async fn return_from_payment(
+    State(shop): State<Shop>,
+    Context(context): Context,
+    headers: HeaderMap,
+) -> Response {
+    match CheckoutForm::from_cookie(&headers) {
+        Some(form) => buy(&shop, &context, &headers, form, true).await,
+        None => html::see_other("/checkout"),
+    }
+}
+
+fn member<T: DeserializeOwned>(problem: &Problem, name: &str) -> Option<T> {
+    serde_json::from_value(problem.members.get(name)?.clone()).ok()
+}
+
+/// Why the payment provider took no money. Another card helps only if the amount is possible.
+fn declined(problem: &Problem) -> Text {
+    match member::<String>(problem, "reason").as_deref() {
+        Some("amount_too_small") => Text("checkout-too-little"),
+        Some("amount_too_large") => Text("checkout-too-much"),
+        _ => Text("checkout-declined"),
+    }
+}
+
+/// Leads to the order. The cart is empty now.
+fn bought(order: &Order, form: &CheckoutForm) -> Response {
+    let response = html::see_other(&format!("/orders/{}", order.id));
+    let response = receipt::remember(response, order.id.uuid(), &form.contact);
+    typed::forget(cart_pages::with_count(response, 0))
+}
+
+async fn buy(
+    shop: &Shop,
+    context: &CallContext,
+    headers: &HeaderMap,
+    form: CheckoutForm,
+    was_at_provider: bool,
+) -> Response {
+    let mut asked = json_headers(headers);
+    site::name_language(&shop.pages.site, &mut asked);
+    if let Ok(ticket) = HeaderValue::from_str(&form.ticket) {
+        asked.insert(WAITING_TICKET, ticket);
+    }
+    let body = Bytes::from(serde_json::to_vec(&form.request()).unwrap_or_default());
+    let problem = match checkout::checkout(shop, context.clone(), asked, body).await {
+        Ok(answer) => {
+            if let (true, Ok(order)) = (
+                answer.status.is_success(),
+                serde_json::from_slice::<Order>(&answer.body),
+            ) {
+                return bought(&order, &form);
+            }
+            let problem = forms::problem_of(&answer);
+            if problem.kind() == Some(ProblemType::WaitingLine) {
+                return waiting_line(
+                    shop,
+                    form,
+                    &problem,
+                    answer.headers.get(header::RETRY_AFTER),
+                );
+            }
+            problem
+        }
+        Err(problem) => problem,
+    };
+    if let Some(NextAction::Redirect { url }) = member(&problem, "next_action") {
+        return payment(shop, &form, &url, !was_at_provider);
+    }
+    if let Some(order) = member::<Order>(&problem, "order") {
+        return bought(&order, &form);
+    }
+    let said = Said {
+        status: html::status_of(&problem),
+        wrong: forms::wrong_fields(&problem),
+        ..Said::default()
+    };
+    let say = |text| Said {
+        note: Some(text),
+        ..said
+    };
+    let said = match (outage::in_words(&problem), problem.kind()) {
+        (Some(text), _) => Said {
+            keeps_price: true,
+            ..say(text)
+        },
+        (None, Some(ProblemType::InsufficientStock)) => {
+            return cart_pages::cart_page(shop, context, headers, cart_pages::Said::short(problem))
+                .await;
+        }
+        (None, Some(ProblemType::Unauthenticated)) => Said {
+            status: html::status_of(&problem),
+            ..Said::signed_out()
+        },
+        (None, Some(ProblemType::MixedCurrencies | ProblemType::EmptyCart)) => {
+            return cart_pages::cart_page(shop, context, headers, cart_pages::Said::default())
+                .await;
+        }
+        // The page shows the new price. The shopper accepts it by submitting the form again.
+        (None, Some(ProblemType::PriceChanged)) => Said {
+            quote: member(&problem, "quote"),
+            ..say(OTHER_PRICE)
+        },
+        (None, Some(ProblemType::InvalidRequest))
+            if is_undeliverable(&problem) || names(&problem, "way_to_pay") =>
+        {
+            say(OTHER_PRICE)
+        }
+        (None, Some(ProblemType::PaymentDeclined)) => say(declined(&problem)),
+        (None, Some(ProblemType::CheckoutGivenUp)) => say(Text("checkout-given-up")),
+        (None, Some(ProblemType::InvalidRequest)) => say(Text("checkout-wrong-fields")),
+        _ => return html::problem(shop, &problem),
+    };
+    page(shop, context, headers, form, said).await
+}
+
+/// Shows the position in the line. The page has the whole form, and a script sends it again when it
+/// is the shopper's turn.
+fn waiting_line(
+    shop: &Shop,
+    form: CheckoutForm,
+    problem: &Problem,
+    retry_after: Option<&HeaderValue>,
+) -> Response {
+    let retry_after_s: u64 = retry_after
+        .and_then(|value| value.to_str().ok()?.parse().ok())
+        .unwrap_or(1);
+    let form = CheckoutForm {
+        ticket: member(problem, "ticket").unwrap_or_default(),
+        ..form
+    };
+    let content = context! {
+        form => Serde(form), position => member::<u64>(problem, "position"), retry_after_s,
+        turn_in_s => retry_after_s + line::LONGEST_S,
+    };
+    let mut response = html::private(shop, StatusCode::TOO_MANY_REQUESTS, "waiting.html", content);
+    response
+        .headers_mut()
+        .insert(header::RETRY_AFTER, HeaderValue::from(retry_after_s));
+    response
+}
+
+/// Leads to the payment provider. A redirect would not do: browsers let a form lead only to the
+/// shop itself.
+fn payment(shop: &Shop, form: &CheckoutForm, url: &str, is_automatic: bool) -> Response {
+    let mut response = html::private(
+        shop,
+        StatusCode::OK,
+        "payment.html",
+        context! { url, is_automatic },
+    );
+    if let Some(cookie) = form.to_cookie() {
+        response.headers_mut().append(header::SET_COOKIE, cookie);
+    }
+    response
+}

@@ -1,0 +1,419 @@
+//! Selects the variants that a product's page offers at once. Pure.
+//!
+//! Products come with up to three options of any name and up to 100 variants. One option, mostly
+//! the color, becomes a row of links with pictures; the variants that share its chosen value become
+//! radio buttons.
+
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
+
+use catalog_api::{Image, Product, Variant, pictured_option};
+use serde::Serialize;
+
+use crate::view::Wanted;
+
+/// Limit of radio buttons. With more variants, the first option becomes links, even without
+/// pictures.
+const MAX_BUTTONS: usize = 12;
+
+/// Between the values of two options.
+const SEPARATOR: &str = " / ";
+
+/// A value of the option that is chosen by link.
+#[derive(Debug, PartialEq, Serialize)]
+pub(super) struct Look {
+    pub(super) name: String,
+    /// The variant with this value that is most like the chosen one.
+    pub(super) sku: String,
+    pub(super) image: Option<Image>,
+    pub(super) is_chosen: bool,
+}
+
+/// One radio button.
+#[derive(Debug, PartialEq, Serialize)]
+pub(super) struct Offer {
+    pub(super) label: String,
+    pub(super) variant: Variant,
+    /// The shopper's choice, or else the first one in stock. Themes of the first release select it.
+    pub(super) is_chosen: bool,
+    /// The shopper has chosen it, or there is no other one.
+    pub(super) is_wanted: bool,
+}
+
+/// What the shopper has chosen, but cannot have in this color.
+#[derive(Debug, PartialEq, Serialize)]
+pub(super) struct Gone {
+    name: String,
+    /// Otherwise it was never made.
+    is_sold_out: bool,
+}
+
+#[derive(Debug, PartialEq, Serialize)]
+pub(super) struct Choice {
+    /// Name of the option that is chosen by link; empty without one.
+    pub(super) look: String,
+    pub(super) looks: Vec<Look>,
+    /// Names of the other options.
+    pub(super) label: String,
+    pub(super) offers: Vec<Offer>,
+    /// The product has more than one value of these options, so the shopper has to choose.
+    pub(super) has_choice: bool,
+    /// One of the offers is in stock.
+    pub(super) can_buy: bool,
+    pub(super) gone: Option<Gone>,
+    pub(super) images: Vec<Image>,
+}
+
+fn value(variant: &Variant, option: usize) -> &str {
+    variant
+        .options
+        .get(option)
+        .map_or("", |option| option.value.as_str())
+}
+
+/// The variant's value of the option that is chosen by link.
+fn look_of(variant: &Variant, by_link: Option<usize>) -> &str {
+    by_link.map_or("", |option| value(variant, option))
+}
+
+fn is_sold_out(variant: &Variant) -> bool {
+    variant
+        .stock
+        .as_ref()
+        .is_some_and(|stock| stock.available == 0)
+}
+
+/// The option that decides which picture a variant has.
+fn pictured(product: &Product) -> Option<usize> {
+    let pictures = product.variants.iter().map(|variant| {
+        let picture = variant.image.as_ref().map(|image| image.src.as_str());
+        (&variant.options[..], picture)
+    });
+    pictured_option(&pictures.collect::<Vec<_>>())
+}
+
+/// Offers what goes with the shopper's choice. Returns `None` if the product has nothing like it.
+pub(super) fn choose(product: &Product, wanted: &Wanted) -> Option<Choice> {
+    let variants = &product.variants;
+    let known = wanted
+        .variant
+        .as_deref()
+        .map(|sku| variants.iter().find(|variant| variant.sku.as_str() == sku));
+    if known == Some(None) && wanted.look.is_none() {
+        return None;
+    }
+    let known = known.flatten();
+    let is_long = variants.len() > MAX_BUTTONS && product.options.len() > 1;
+    let by_link = pictured(product).or(is_long.then_some(0));
+    let shown = match (&wanted.look, known.or(variants.first())) {
+        (Some(look), _) => look.as_str(),
+        (None, Some(variant)) => look_of(variant, by_link),
+        (None, None) => "",
+    };
+    let group: Vec<&Variant> = variants
+        .iter()
+        .filter(|variant| look_of(variant, by_link) == shown)
+        .collect();
+    if group.is_empty() && !variants.is_empty() {
+        return None;
+    }
+    let others: Vec<usize> = (0..product.options.len())
+        .filter(|option| Some(*option) != by_link)
+        .collect();
+    let is_like = |variant: &Variant, other: &Variant| {
+        others
+            .iter()
+            .all(|option| value(variant, *option) == value(other, *option))
+    };
+    let label_of = |variant: &Variant| match others.is_empty() {
+        true => variant.title.clone(),
+        false => {
+            let values = others.iter().map(|option| value(variant, *option));
+            values.collect::<Vec<_>>().join(SEPARATOR)
+        }
+    };
+    // Another color keeps the size.
+    let asked = known.and_then(|known| match wanted.look {
+        None => Some(known),
+        Some(_) => group.iter().copied().find(|other| is_like(other, known)),
+    });
+    let is_only =
+        |one: &&Variant| group.len() == 1 && variants.iter().all(|variant| is_like(variant, one));
+    let only = group.first().copied().filter(is_only);
+    let wanted = asked.or(only).filter(|variant| !is_sold_out(variant));
+    let gone = known
+        .filter(|_| wanted.is_none() && only.is_none())
+        .map(|known| Gone {
+            name: label_of(known),
+            is_sold_out: asked.is_some(),
+        });
+    let available = group.iter().copied().find(|variant| !is_sold_out(variant));
+    let chosen = wanted.or(available);
+    let like = asked.or(chosen).or(group.first().copied());
+    let offer = |variant: &&Variant| Offer {
+        label: label_of(variant),
+        variant: (*variant).clone(),
+        is_chosen: chosen.is_some_and(|chosen| chosen.sku == variant.sku),
+        is_wanted: wanted.is_some_and(|wanted| wanted.sku == variant.sku),
+    };
+    let names = others
+        .iter()
+        .filter_map(|option| product.options.get(*option))
+        .map(|option| option.name.as_str());
+    Some(Choice {
+        look: by_link
+            .and_then(|option| product.options.get(option))
+            .map(|option| option.name.clone())
+            .unwrap_or_default(),
+        looks: looks(variants, by_link, shown, |variant| {
+            like.is_some_and(|like| is_like(variant, like))
+        }),
+        label: names.collect::<Vec<_>>().join(SEPARATOR),
+        offers: group.iter().map(offer).collect(),
+        has_choice: only.is_none(),
+        can_buy: available.is_some(),
+        gone,
+        images: images(product, like),
+    })
+}
+
+/// The values of the option that is chosen by link. `is_like` finds the variant that differs from
+/// the chosen one only in this option.
+fn looks(
+    variants: &[Variant],
+    by_link: Option<usize>,
+    shown: &str,
+    is_like: impl Fn(&Variant) -> bool,
+) -> Vec<Look> {
+    let mut looks: Vec<Look> = Vec::new();
+    if by_link.is_none() {
+        return looks;
+    }
+    for variant in variants {
+        let name = look_of(variant, by_link);
+        if looks.iter().any(|look| look.name == name) {
+            continue;
+        }
+        let mut same = variants
+            .iter()
+            .filter(|other| look_of(other, by_link) == name);
+        looks.push(Look {
+            name: name.to_owned(),
+            sku: same
+                .find(|other| is_like(other))
+                .unwrap_or(variant)
+                .sku
+                .to_string(),
+            image: variant.image.clone(),
+            is_chosen: name == shown,
+        });
+    }
+    looks
+}
+
+/// The chosen variant's picture, then those of the product that do not show another variant.
+fn images(product: &Product, chosen: Option<&Variant>) -> Vec<Image> {
+    let own = chosen.and_then(|variant| variant.image.clone());
+    let is_shared = |image: &&Image| {
+        let mut shown = product
+            .variants
+            .iter()
+            .filter_map(|variant| variant.image.as_ref());
+        own.is_none() || !shown.any(|of_variant| of_variant.src == image.src)
+    };
+    own.iter()
+        .chain(product.images.iter().filter(is_shared))
+        .cloned()
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+
+    use catalog_api::{ProductOption, Supply, VariantOption, VariantStock};
+    use storefront_types::{Currency, Money, Sku};
+    use time::OffsetDateTime;
+
+    use super::*;
+
+    fn variant(options: &[(&str, &str)], image: Option<&str>, available: u64) -> Variant {
+        let sku = options
+            .iter()
+            .map(|(_, value)| *value)
+            .collect::<Vec<_>>()
+            .join("-");
+        Variant {
+            sku: Sku::parse(&sku).unwrap(),
+            title: sku,
+            options: options
+                .iter()
+                .map(|(name, value)| VariantOption {
+                    name: (*name).into(),
+                    value: (*value).into(),
+                })
+                .collect(),
+            price: Money::new(100, Currency::USD),
+            compare_at_price: None,
+            lowest_price: None,
+            unit_price: None,
+            image: image.map(|src| Image {
+                src: src.to_owned(),
+                alt: None,
+            }),
+            stock: Some(VariantStock {
+                available,
+                made_later: false,
+                as_of: OffsetDateTime::UNIX_EPOCH,
+            }),
+            supply: Supply::Counted,
+        }
+    }
+
+    fn product(variants: Vec<Variant>, images: &[&str]) -> Product {
+        let options = variants[0].options.iter().map(|option| ProductOption {
+            name: option.name.clone(),
+            values: vec![],
+        });
+        let images = images.iter().map(|src| Image {
+            src: (*src).to_owned(),
+            alt: None,
+        });
+        let product = serde_json::json!({
+            "id": "01910000-0000-7000-8000-000000000001", "handle": "x", "title": "X",
+            "description": "", "tags": [], "options": options.collect::<Vec<_>>(),
+            "images": images.collect::<Vec<_>>(), "variants": variants,
+        });
+        serde_json::from_value(product).unwrap()
+    }
+
+    fn sku(sku: &str) -> Wanted {
+        Wanted {
+            variant: Some(sku.to_owned()),
+            ..Wanted::default()
+        }
+    }
+
+    fn labels(choice: &Choice) -> Vec<(&str, bool)> {
+        choice
+            .offers
+            .iter()
+            .map(|offer| (offer.label.as_str(), offer.is_chosen))
+            .collect()
+    }
+
+    #[test]
+    fn colors_are_links_and_sizes_are_buttons_in_any_order_of_options() {
+        let of = |size, color: &'static str, image, left| {
+            variant(&[("Size", size), ("Color", color)], Some(image), left)
+        };
+        let coat = product(
+            vec![
+                of("S", "Moss", "moss", 0),
+                of("S", "Ink", "ink", 1),
+                of("M", "Moss", "moss", 2),
+                of("M", "Ink", "ink", 0),
+            ],
+            &["moss", "ink", "collar"],
+        );
+        let choice = choose(&coat, &Wanted::default()).unwrap();
+        assert_eq!(choice.look.as_str(), "Color");
+        assert_eq!(choice.label.as_str(), "Size");
+        assert_eq!(
+            labels(&choice),
+            [("S", false), ("M", true)],
+            "what is sold out is not chosen for the shopper"
+        );
+        assert_eq!(
+            choice
+                .images
+                .iter()
+                .map(|image| image.src.as_str())
+                .collect::<Vec<_>>(),
+            ["moss", "collar"]
+        );
+        let choice = choose(&coat, &sku("M-Ink")).unwrap();
+        assert_eq!(
+            choice
+                .looks
+                .iter()
+                .map(|look| (look.sku.as_str(), look.is_chosen))
+                .collect::<Vec<_>>(),
+            [("M-Moss", false), ("M-Ink", true)]
+        );
+        assert_eq!(labels(&choice), vec![("S", true), ("M", false)]);
+        assert_eq!(choice.images[0].src.as_str(), "ink");
+        assert_eq!(choose(&coat, &sku("M-Red")), None);
+    }
+
+    /// The values that the shopper has chosen.
+    fn wanted(choice: &Choice) -> Vec<&str> {
+        let wanted = choice.offers.iter().filter(|offer| offer.is_wanted);
+        wanted.map(|offer| offer.label.as_str()).collect()
+    }
+
+    #[test]
+    fn another_color_keeps_the_size_and_nobody_gets_a_size_without_choosing_it() {
+        let of = |size, color: &'static str, left| {
+            variant(&[("Color", color), ("Size", size)], Some(color), left)
+        };
+        let shirt = product(
+            vec![
+                of("S", "Moss", 1),
+                of("L", "Moss", 1),
+                of("S", "Clay", 1),
+                of("L", "Clay", 1),
+                of("S", "Ink", 1),
+                of("L", "Ink", 0),
+                of("S", "Sand", 1),
+            ],
+            &[],
+        );
+        let first = choose(&shirt, &Wanted::default()).unwrap();
+        assert_eq!(wanted(&first), [""; 0]);
+        assert!(first.can_buy && first.gone.is_none());
+        let in_color = |look: &str| {
+            let wanted = Wanted {
+                look: Some(look.to_owned()),
+                ..sku("Moss-L")
+            };
+            choose(&shirt, &wanted)
+        };
+        let clay = in_color("Clay").unwrap();
+        assert_eq!(wanted(&clay), ["L"]);
+        assert_eq!(clay.images[0].src, "Clay");
+        let gone = |name: &str, is_sold_out| {
+            let name = name.to_owned();
+            Some(Gone { name, is_sold_out })
+        };
+        let ink = in_color("Ink").unwrap();
+        assert_eq!(wanted(&ink), [""; 0]);
+        assert_eq!(ink.gone, gone("L", true));
+        let sand = in_color("Sand").unwrap();
+        assert_eq!(
+            wanted(&sand),
+            [""; 0],
+            "a small shirt instead of a large one"
+        );
+        assert_eq!(sand.gone, gone("L", false));
+        assert_eq!(choose(&shirt, &sku("Ink-L")).unwrap().gone, gone("L", true));
+        assert_eq!(in_color("Red"), None);
+    }
+
+    #[test]
+    fn products_without_pictures_of_variants_have_buttons_and_long_lists_are_split() {
+        let plain = product(vec![variant(&[("Title", "Default")], None, 1)], &["a", "b"]);
+        let choice = choose(&plain, &Wanted::default()).unwrap();
+        assert_eq!(labels(&choice), vec![("Default", true)]);
+        assert_eq!(choice.looks.len(), 0);
+        assert_eq!(choice.images.len(), 2);
+        let many = (0..100).map(|nth| {
+            let size = format!("s{}", nth / 10);
+            let cloth = format!("c{}", nth % 10);
+            variant(&[("Size", &size), ("Cloth", &cloth)], None, 1)
+        });
+        let choice = choose(&product(many.collect(), &[]), &sku("s3-c4")).unwrap();
+        assert_eq!(choice.look.as_str(), "Size");
+        assert_eq!(choice.looks.len(), 10);
+        assert_eq!(choice.offers.len(), 10);
+        assert!(choice.looks[3].is_chosen && choice.offers[4].is_chosen);
+    }
+}

@@ -1,0 +1,174 @@
+//! Titles and pictures for the lines of carts and orders, which `orders` keeps by SKU.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use bytes::Bytes;
+use catalog_api::{
+    GoodsRequest, Image, MAX_PRICE_SKUS, PriceQuotes, PricesRequest, Product, paths,
+};
+use futures_util::{StreamExt, stream};
+use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
+use serde::Serialize;
+use storefront_edge_traffic::upstream::{Answer, Repeat};
+use storefront_types::{CallContext, Sku};
+
+use super::parts::Moment;
+use crate::{
+    Shop,
+    site::Visit,
+    view::{self, Language},
+};
+
+/// Products that the edge asks for at the same time, if the catalog cannot send all at once.
+const PRODUCTS_AT_ONCE: usize = 8;
+
+/// Time limit for the catalog. The page itself waits less.
+const TIMEOUT: std::time::Duration = std::time::Duration::from_millis(500);
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Good {
+    pub(crate) title: String,
+    /// Values of the variant's options, such as `Moss, M`; empty for a product with one variant.
+    options: String,
+    pub(crate) handle: String,
+    image: Option<Image>,
+    /// Shoppers have no right to withdraw from the purchase.
+    no_withdrawal: bool,
+}
+
+/// By SKU; those that the catalog does not know are left out.
+pub(crate) type Goods = BTreeMap<String, Good>;
+
+pub(crate) async fn look_up(
+    shop: &Shop,
+    context: &CallContext,
+    skus: impl Iterator<Item = &Sku>,
+) -> Goods {
+    look_up_within(Moment::begin(), shop, context, skus).await
+}
+
+/// If the catalog is late, the page shows the names from `orders`. So shoppers can buy while it is
+/// unavailable.
+pub(crate) async fn look_up_within(
+    moment: Moment,
+    shop: &Shop,
+    context: &CallContext,
+    skus: impl Iterator<Item = &Sku>,
+) -> Goods {
+    let skus: BTreeSet<Sku> = skus.take(MAX_PRICE_SKUS).cloned().collect();
+    if skus.is_empty() {
+        return Goods::new();
+    }
+    let skus = skus.into_iter().collect();
+    let found = moment.wait_for(ask(shop, context, skus)).await;
+    found.flatten().unwrap_or_default()
+}
+
+async fn post(
+    shop: &Shop,
+    context: &CallContext,
+    path: &str,
+    body: &impl Serialize,
+) -> Option<Answer> {
+    let headers = HeaderMap::from_iter([(
+        header::CONTENT_TYPE,
+        HeaderValue::from_static("application/json"),
+    )]);
+    let body = Bytes::from(serde_json::to_vec(body).ok()?);
+    let ask = |catalog| {
+        let target = (Method::POST, path);
+        shop.upstream
+            .call(context, catalog, target, &headers, body.clone(), TIMEOUT)
+    };
+    let first = shop.catalog.servers.first();
+    let answer = shop
+        .upstream
+        .first_answer(&[first], Repeat::IfUnsent, ask)
+        .await;
+    answer.ok()
+}
+
+async fn ask(shop: &Shop, context: &CallContext, skus: Vec<Sku>) -> Option<Goods> {
+    let language = Visit::current(&shop.pages.site).language;
+    let request = GoodsRequest {
+        skus,
+        language: Some(language.as_str().to_owned()),
+    };
+    let answer = post(shop, context, paths::GOODS, &request).await?;
+    if answer.status == StatusCode::NOT_FOUND {
+        return ask_for_each(shop, context, request.skus, language).await;
+    }
+    let answer: catalog_api::Goods = serde_json::from_slice(&answer.body).ok()?;
+    let good = |good: catalog_api::Good| {
+        let shown = Good {
+            title: good.title,
+            options: good.options.join(", "),
+            handle: good.handle,
+            image: good.image,
+            no_withdrawal: good.no_withdrawal,
+        };
+        (good.sku.to_string(), shown)
+    };
+    Some(answer.goods.into_iter().map(good).collect())
+}
+
+/// During an upgrade, an older catalog does not know the request for all products.
+async fn ask_for_each(
+    shop: &Shop,
+    context: &CallContext,
+    skus: Vec<Sku>,
+    language: Language,
+) -> Option<Goods> {
+    let answer = post(shop, context, paths::PRICES, &PricesRequest { skus }).await?;
+    let quotes = serde_json::from_slice::<PriceQuotes>(&answer.body).ok()?;
+    let handles: BTreeSet<String> = quotes
+        .quotes
+        .into_iter()
+        .map(|quote| quote.handle)
+        .collect();
+    let products = stream::iter(handles)
+        .map(async |handle| product(shop, context, &handle, language).await)
+        .buffer_unordered(PRODUCTS_AT_ONCE)
+        .collect::<Vec<_>>()
+        .await;
+    Some(products.into_iter().flatten().flat_map(goods_of).collect())
+}
+
+async fn product(
+    shop: &Shop,
+    context: &CallContext,
+    handle: &str,
+    language: Language,
+) -> Option<Product> {
+    let path = view::product(handle, language);
+    let answer = shop
+        .catalog
+        .fetch(context, &path, &HeaderMap::new())
+        .await
+        .ok()?;
+    serde_json::from_slice(&answer.body).ok()
+}
+
+fn goods_of(product: Product) -> Vec<(String, Good)> {
+    let is_single = product.variants.len() == 1;
+    let good = |variant: &catalog_api::Variant| {
+        let options: Vec<&str> = variant
+            .options
+            .iter()
+            .map(|option| option.value.as_str())
+            .filter(|_| !is_single)
+            .collect();
+        Good {
+            title: product.title.clone(),
+            options: options.join(", "),
+            handle: product.handle.clone(),
+            image: variant.image.as_ref().or(product.images.first()).cloned(),
+            no_withdrawal: product.no_withdrawal,
+        }
+    };
+    product
+        .variants
+        .iter()
+        .map(|variant| (variant.sku.to_string(), good(variant)))
+        .collect()
+}

@@ -1,0 +1,70 @@
+//! The shop's pages: HTML and forms that work without JavaScript.
+//!
+//! Pages of the catalog contain nothing personal, so the edge caches them. It never stores the
+//! pages of a shopper.
+
+mod account;
+mod buying;
+mod catalog;
+mod categories;
+mod cost;
+mod forms;
+mod html;
+mod security;
+mod site;
+mod theme;
+mod typed;
+mod view;
+
+use std::{ops::Deref, sync::Arc};
+
+use axum::{Router, extract::FromRef};
+use storefront_edge_gateway::storefront::Storefront;
+
+pub use buying::voice::ShopVoice;
+pub use catalog::{
+    catalog_data, catalog_feed::follow as follow_purges, page_cache::PageCache,
+    site_files::url as shop_url, stock_stream::__path_stream,
+};
+pub use html::{prefers_page, problem_as_page};
+pub use security::secure_cookies;
+pub use site::{Site, enter, follow as follow_profile};
+pub use theme::loader::Theme;
+pub use view::{encode, is_catalog_data};
+
+/// The state of all routes: the services and the rendered pages.
+#[derive(Clone)]
+pub struct Shop {
+    pub services: Arc<Storefront>,
+    pub pages: Arc<PageCache>,
+}
+
+impl Deref for Shop {
+    type Target = Arc<Storefront>;
+
+    fn deref(&self) -> &Arc<Storefront> {
+        &self.services
+    }
+}
+
+impl FromRef<Shop> for Arc<Storefront> {
+    fn from_ref(shop: &Shop) -> Self {
+        shop.services.clone()
+    }
+}
+
+/// Data and pages that are the same for all shoppers.
+pub fn public() -> Router<Shop> {
+    Router::new()
+        .merge(catalog::public())
+        .merge(buying::public())
+        .merge(theme::public())
+}
+
+/// Pages for one shopper.
+pub fn personal() -> Router<Shop> {
+    Router::new()
+        .merge(catalog::personal())
+        .merge(buying::personal())
+        .merge(account::personal())
+}

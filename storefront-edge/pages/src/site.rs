@@ -1,0 +1,439 @@
+//! Parts that all pages share: the templates, the language of the request, and the name, look,
+//! languages and categories that the merchant chose.
+//!
+//! `/products` is a page in the shop's first language, and `/de/products` the same page in German.
+
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, PoisonError, RwLock},
+    time::Duration,
+};
+
+use bytes::Bytes;
+use catalog_api::{ShopProfile, Texts, paths};
+use http::{HeaderMap, HeaderValue, Method, Request, StatusCode, Uri, header, uri::PathAndQuery};
+use minijinja::{Error, Value, context, value::Serde};
+use orders_api::PriceRules;
+use serde::Serialize;
+use storefront_service::{background_context, jobs::Job};
+use texts::zone::Zone;
+use tokio::sync::Notify;
+
+use crate::{
+    Shop,
+    categories::LastCategories,
+    theme::{color, compressed::Compressed, loader::Theme, texts::Phrases},
+    view::{self, Language, split},
+};
+
+/// The merchant's choices, with the style sheet that follows from them.
+#[derive(Debug)]
+pub(crate) struct Brand {
+    /// The catalog's response. An equal one changes nothing.
+    source: Bytes,
+    pub(crate) profile: ShopProfile,
+    price_rules: PriceRules,
+    pub(crate) style: String,
+    pub(crate) compressed_style: Compressed,
+    pub(crate) style_path: String,
+}
+
+pub struct Site {
+    theme: Theme,
+    /// Such as `https://shop.example`. Empty if the operator has not set it.
+    pub(crate) url: String,
+    pub(crate) categories: LastCategories,
+    brand: RwLock<Arc<Brand>>,
+    /// The catalog may have another profile of the shop.
+    pub(crate) outdated: Notify,
+}
+
+/// A language that the shopper can switch to.
+#[derive(Serialize)]
+struct Choice {
+    code: String,
+    /// In that language.
+    name: String,
+    link: String,
+    is_current: bool,
+}
+
+/// The text in a language, or in the shop's first one.
+pub(crate) fn text(texts: &Texts, language: Language, first: Language) -> Option<&str> {
+    let found = texts
+        .get(language.as_str())
+        .or_else(|| texts.get(first.as_str()))
+        .or_else(|| texts.values().next());
+    found.map(String::as_str)
+}
+
+impl Site {
+    pub fn new(theme: Theme, url: Option<&str>) -> Self {
+        let profile = ShopProfile::default();
+        let brand = Brand::new(&theme, profile, PriceRules::default(), Bytes::new());
+        let brand = Arc::new(brand);
+        let url = url.unwrap_or_default().trim_end_matches('/').to_owned();
+        Self {
+            theme,
+            url,
+            categories: LastCategories::default(),
+            brand: RwLock::new(brand),
+            outdated: Notify::new(),
+        }
+    }
+
+    /// Returns whether these are still the merchant's choices. A page with others is outdated.
+    pub(crate) fn has(&self, brand: &Arc<Brand>) -> bool {
+        Arc::ptr_eq(
+            &self.brand.read().unwrap_or_else(PoisonError::into_inner),
+            brand,
+        )
+    }
+
+    pub(crate) fn brand(&self) -> Arc<Brand> {
+        self.brand
+            .read()
+            .unwrap_or_else(PoisonError::into_inner)
+            .clone()
+    }
+
+    /// The name of the shop.
+    pub fn name(&self) -> String {
+        self.brand().profile.name.clone()
+    }
+
+    pub(crate) fn phrases(&self, language: Language) -> Option<Arc<Phrases>> {
+        self.theme.phrases(language)
+    }
+
+    fn put(&self, source: Bytes, price_rules: PriceRules) {
+        let brand = self.brand();
+        if brand.source == source && brand.price_rules == price_rules {
+            return;
+        }
+        match serde_json::from_slice::<ShopProfile>(&source) {
+            Ok(profile) => {
+                let zone = price_rules.time_zone.as_deref();
+                let zone = zone.and_then(|name| name.parse::<Zone>().ok());
+                self.theme.set_zone(&zone.unwrap_or_default());
+                let brand = Arc::new(Brand::new(&self.theme, profile, price_rules, source));
+                *self.brand.write().unwrap_or_else(PoisonError::into_inner) = brand;
+            }
+            Err(error) => {
+                tracing::warn!(%error, "the catalog describes the shop in a way that this version cannot read")
+            }
+        }
+    }
+
+    /// Languages that the merchant chose and the theme has.
+    pub(crate) fn languages(&self) -> Vec<Language> {
+        let chosen = self
+            .brand()
+            .profile
+            .languages
+            .iter()
+            .filter_map(|code| Language::parse(code))
+            .collect::<Vec<_>>();
+        let chosen: Vec<Language> = chosen
+            .into_iter()
+            .filter(|language| self.theme.has(*language))
+            .collect();
+        if chosen.is_empty() {
+            vec![Language::ENGLISH]
+        } else {
+            chosen
+        }
+    }
+
+    pub(crate) fn first_language(&self) -> Language {
+        self.languages()
+            .first()
+            .copied()
+            .unwrap_or(Language::ENGLISH)
+    }
+
+    /// What precedes the paths of a language: nothing for the shop's first one.
+    pub(crate) fn base(&self, language: Language) -> String {
+        match language == self.first_language() {
+            true => String::new(),
+            false => format!("/{}", language.as_str()),
+        }
+    }
+
+    /// The address of the same page in another language. A product can have another name there.
+    fn link(
+        &self,
+        visit: &Visit,
+        language: Language,
+        handles: Option<&BTreeMap<String, String>>,
+    ) -> String {
+        let base = self.base(language);
+        let named = handles.and_then(|handles| handles.get(language.as_str()));
+        let path = named.map_or_else(
+            || visit.path.clone(),
+            |handle| format!("/products/{}", view::encode(handle)),
+        );
+        if path == "/" && !base.is_empty() {
+            base
+        } else {
+            format!("{base}{path}")
+        }
+    }
+
+    /// Renders a page. `handles` are the names of its product in other languages.
+    pub(crate) fn render(
+        &self,
+        visit: &Visit,
+        template: &str,
+        content: Value,
+        handles: Option<&BTreeMap<String, String>>,
+    ) -> Result<String, Error> {
+        let brand = self.brand();
+        let first = self.first_language();
+        let profile = &brand.profile;
+        let own = |texts| {
+            text(texts, visit.language, first)
+                .unwrap_or_default()
+                .to_owned()
+        };
+        let languages = self.languages().into_iter().map(|language| Choice {
+            code: language.as_str().to_owned(),
+            name: self.theme.name_of(language),
+            link: self.link(visit, language, handles),
+            is_current: language == visit.language,
+        });
+        let menu: Vec<_> = profile
+            .menu
+            .iter()
+            .map(|entry| (own(&entry.title), &entry.link))
+            .collect();
+        let pages: BTreeMap<&String, String> = profile
+            .pages
+            .iter()
+            .map(|(name, page)| (name, own(&page.title)))
+            .collect();
+        let names: BTreeMap<&String, &str> = profile
+            .categories
+            .iter()
+            .filter_map(|(slug, names)| Some((slug, names.get(visit.language.as_str())?.as_str())))
+            .collect();
+        let shop = context! {
+            name => &profile.name, logo => &profile.logo, headline => own(&profile.headline), description => own(&profile.description),
+            menu => Serde(menu), pages => Serde(pages), url => &self.url,
+            prices => Serde(&brand.price_rules), has_withdrawal => brand.price_rules.has_withdrawal(),
+            has_newsletter => profile.newsletter_in_footer,
+        };
+        let categories = self.categories.get();
+        let content = context! {
+            shop, names => Serde(names), languages => Serde(languages.collect::<Vec<_>>()), style_path => &brand.style_path,
+            top => Serde(&categories.top), ..content
+        };
+        self.theme
+            .render(visit.language, !visit.base.is_empty(), template, content)
+    }
+}
+
+impl Brand {
+    fn new(theme: &Theme, profile: ShopProfile, price_rules: PriceRules, source: Bytes) -> Self {
+        let style = theme.style.clone()
+            + &profile
+                .color
+                .as_deref()
+                .map(color::rules)
+                .unwrap_or_default();
+        let style_path = format!(
+            "/assets/shop-{}.css",
+            &blake3::hash(style.as_bytes()).to_hex()[..12]
+        );
+        Self {
+            source,
+            profile,
+            price_rules,
+            style,
+            compressed_style: Compressed::new(),
+            style_path,
+        }
+    }
+}
+
+/// Pause after an error. A catalog that has just started does not know the shop yet.
+const RETRY: Duration = Duration::from_secs(1);
+
+/// Longest time between two reads. A purge of the catalog causes one at once.
+const REFRESH: Duration = Duration::from_secs(3_600);
+
+/// Keeps the merchant's choices current. Never ends.
+pub async fn follow(shop: Shop, job: Job) {
+    let site = &shop.pages.site;
+    loop {
+        let profile = read_from_catalog(&shop, paths::SHOP).await;
+        let rules = read_from_catalog(&shop, orders_api::paths::PRICE_RULES).await;
+        match (profile, rules) {
+            (Some(Some(profile)), Some(rules)) => {
+                // A catalog of an older version has no rules.
+                let rules = rules.and_then(|rules| serde_json::from_slice(&rules).ok());
+                site.put(profile, rules.unwrap_or_default());
+                job.succeeded();
+                job.pause_until(REFRESH, site.outdated.notified()).await;
+            }
+            _ => {
+                job.failed("no catalog describes the shop");
+                job.pause(RETRY).await;
+            }
+        }
+    }
+}
+
+/// Returns `None` if the catalog does not answer now, and `Some(None)` if it has no such data.
+async fn read_from_catalog(shop: &Shop, path: &str) -> Option<Option<Bytes>> {
+    let answer = shop
+        .catalog
+        .fetch(&background_context(), path, &HeaderMap::new())
+        .await
+        .ok()?;
+    match answer.status {
+        status if status.is_success() => Some(Some(answer.body)),
+        StatusCode::NOT_FOUND => Some(None),
+        _ => None,
+    }
+}
+
+/// The address of a page, and its language.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Visit {
+    pub(crate) language: Language,
+    /// Precedes the paths of all links: `/de`, or nothing for the shop's first language.
+    pub(crate) base: String,
+    /// Path and query as the browser sent them.
+    pub(crate) target: String,
+    /// The same without the language.
+    pub(crate) path: String,
+}
+
+tokio::task_local! {
+    /// The request that this task handles. Many functions make a page or lead to one, so they do
+    /// not pass it on as an argument.
+    static VISIT: Visit;
+}
+
+impl Visit {
+    pub(crate) fn new(site: &Site, target: &str) -> Self {
+        let (language, path) = split(target);
+        let path = if path.starts_with('/') {
+            path.to_owned()
+        } else {
+            format!("/{path}")
+        };
+        Self {
+            base: String::new(),
+            target: target.to_owned(),
+            path,
+            language: Language::ENGLISH,
+        }
+        .in_language(site, language.unwrap_or_else(|| site.first_language()))
+    }
+
+    fn in_language(self, site: &Site, language: Language) -> Self {
+        let base = site.base(language);
+        Self {
+            language,
+            base,
+            ..self
+        }
+    }
+
+    /// The result of a form has no address, so its links to other languages lead to the home page.
+    fn after(self, is_get: bool) -> Self {
+        if is_get {
+            self
+        } else {
+            Self {
+                path: "/".to_owned(),
+                ..self
+            }
+        }
+    }
+
+    /// The request that this task handles.
+    pub(crate) fn current(site: &Site) -> Self {
+        VISIT
+            .try_with(Clone::clone)
+            .unwrap_or_else(|_| Self::new(site, "/"))
+    }
+
+    pub fn run<T>(self, work: impl Future<Output = T>) -> impl Future<Output = T> {
+        VISIT.scope(self, work)
+    }
+}
+
+/// Asks a service in the language of the page, not in that of the browser, because invoices and
+/// messages have it.
+pub(crate) fn name_language(site: &Site, headers: &mut HeaderMap) {
+    let language = Visit::current(site).language;
+    if let Ok(language) = HeaderValue::from_str(language.as_str()) {
+        headers.insert(header::ACCEPT_LANGUAGE, language);
+    }
+}
+
+/// Prefixes a path of the shop with the language of the request.
+pub(crate) fn local(path: &str) -> String {
+    let base = VISIT
+        .try_with(|visit| visit.base.clone())
+        .unwrap_or_default();
+    if path.starts_with('/') {
+        format!("{base}{path}")
+    } else {
+        path.to_owned()
+    }
+}
+
+/// Takes the language out of a request's address, so that every language has the same routes.
+pub fn enter<B>(site: &Site, mut request: Request<B>) -> (Request<B>, Visit) {
+    let target = request
+        .uri()
+        .path_and_query()
+        .map_or("/", PathAndQuery::as_str)
+        .to_owned();
+    let is_get = *request.method() == Method::GET;
+    let (named, rest) = split(&target);
+    if named.is_some_and(|language| site.theme.has(language)) && !rest.starts_with("/v1/") {
+        let visit = Visit::new(site, &target);
+        if let Some(uri) = with_path(request.uri(), &visit.path) {
+            *request.uri_mut() = uri;
+        }
+        return (request, visit.after(is_get));
+    }
+    let visit = Visit {
+        path: target.clone(),
+        target,
+        ..Visit::new(site, "/")
+    }
+    .after(is_get);
+    // The links in mails, and those back from a payment provider, name no language.
+    let is_from_elsewhere = request
+        .headers()
+        .get("sec-fetch-site")
+        .is_some_and(|site| site == "none" || site == "cross-site");
+    let language = (is_from_elsewhere && is_get)
+        .then(|| preferred(site, request.headers()))
+        .flatten();
+    match language {
+        Some(language) => (request, visit.in_language(site, language)),
+        None => (request, visit),
+    }
+}
+
+fn with_path(uri: &Uri, path: &str) -> Option<Uri> {
+    let mut parts = uri.clone().into_parts();
+    parts.path_and_query = Some(path.parse().ok()?);
+    Uri::from_parts(parts).ok()
+}
+
+/// The first language of the browser that the shop has.
+fn preferred(site: &Site, headers: &HeaderMap) -> Option<Language> {
+    let accepted = headers.get(header::ACCEPT_LANGUAGE)?.to_str().ok()?;
+    let mut codes = accepted
+        .split(',')
+        .filter_map(|range| Language::parse(range.trim().get(..2)?));
+    codes.find(|code| site.languages().contains(code))
+}

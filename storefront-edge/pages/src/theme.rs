@@ -1,0 +1,21 @@
+//! The theme: templates with their functions and filters, translations, and static assets.
+
+mod address_format;
+pub(crate) mod assets;
+mod carrier;
+pub(crate) mod color;
+pub(crate) mod compressed;
+pub(crate) mod loader;
+mod swatch;
+pub(crate) mod templates;
+pub(crate) mod texts;
+
+use axum::{Router, routing::get};
+
+use crate::Shop;
+
+pub(crate) fn public() -> Router<Shop> {
+    Router::new()
+        .route("/worker.js", get(assets::worker))
+        .route(assets::PATH, get(assets::serve))
+}

@@ -1,0 +1,87 @@
+//! The cookie that keeps what a shopper typed at the checkout.
+//!
+//! The page's script writes it with each letter (`assets/checkout.js`). Without the script, the edge
+//! writes it when the browser sends the form. So the text is still there after a look at the cart,
+//! after a sign-in, and after the end of a session.
+
+use axum::response::Response;
+use http::{HeaderMap, HeaderValue, header};
+use serde::Serialize;
+use storefront_edge_gateway::cookies;
+
+use crate::forms::CheckoutForm;
+
+const COOKIE: &str = "typed";
+
+/// Three hours: long enough to look for another product, or to wait for a code. Other people may
+/// use the browser later. The script has the same time.
+const MAX_AGE_S: u32 = 3 * 60 * 60;
+
+/// The fields of the form that do not belong to one price.
+#[derive(Serialize)]
+struct Typed<'a> {
+    contact: &'a str,
+    name: &'a str,
+    line1: &'a str,
+    line2: &'a str,
+    postal_code: &'a str,
+    city: &'a str,
+    region: &'a str,
+    country: &'a str,
+    shipping_method: &'a str,
+    #[serde(skip_serializing_if = "str::is_empty")]
+    seller_methods: &'a str,
+    way_to_pay: &'a str,
+}
+
+/// What the shopper typed earlier.
+pub(crate) fn read(headers: &HeaderMap) -> Option<CheckoutForm> {
+    let cookie = cookies::get(headers, COOKIE)?;
+    let mut form: CheckoutForm = cookies::decode(cookie)?;
+    form.choose_for_sellers(&cookies::decode(cookie).unwrap_or_default());
+    form.leave_other_region();
+    Some(form)
+}
+
+fn set(response: &mut Response, value: &str, max_age_s: u32) {
+    let cookie = format!("{COOKIE}={value}; Path=/; SameSite=Lax; Max-Age={max_age_s}");
+    let cookie = HeaderValue::try_from(cookie).ok();
+    let cookie = cookie.map(|cookie| (header::SET_COOKIE, cookie));
+    response.headers_mut().extend(cookie);
+}
+
+/// Adds the cookie to the response to a form, unless the response ends it. A script keeps the text
+/// itself, because the shopper goes on typing while it waits for the response.
+pub(crate) fn keep(mut response: Response, headers: &HeaderMap, form: &CheckoutForm) -> Response {
+    let is_from_script = headers
+        .get("sec-fetch-dest")
+        .is_some_and(|dest| dest == "empty");
+    let ends = |cookie: &HeaderValue| cookie.as_bytes().starts_with(b"typed=");
+    let mut cookies = response.headers().get_all(header::SET_COOKIE).iter();
+    if is_from_script || cookies.any(ends) {
+        return response;
+    }
+    let typed = Typed {
+        contact: &form.contact,
+        name: &form.name,
+        line1: &form.line1,
+        line2: &form.line2,
+        postal_code: &form.postal_code,
+        city: &form.city,
+        region: &form.region,
+        country: &form.country,
+        shipping_method: &form.shipping_method,
+        seller_methods: &form.seller_methods,
+        way_to_pay: &form.way_to_pay,
+    };
+    if let Some(value) = cookies::encode(&typed) {
+        set(&mut response, &value, MAX_AGE_S);
+    }
+    response
+}
+
+/// Ends the cookie after a purchase or a sign-out.
+pub(crate) fn forget(mut response: Response) -> Response {
+    set(&mut response, "", 0);
+    response
+}

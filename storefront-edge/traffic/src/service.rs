@@ -1,0 +1,128 @@
+//! Instances of a service that can replace each other.
+//!
+//! Most requests need several round trips to PostgreSQL. They go to the instance beside it, so that
+//! they cross the distance between regions only once.
+
+use std::time::Duration;
+
+use accounts_api::paths as account_paths;
+use bytes::Bytes;
+use http::{HeaderMap, Method};
+use storefront_tls::keep_resolved;
+use storefront_types::{CallContext, Problem, ProblemType};
+
+use crate::upstream::{Answer, Repeat, Upstream, UpstreamError};
+
+/// Longest wait for a response, before another instance gets the request.
+const TIMEOUT: Duration = Duration::from_secs(4);
+
+/// No other instance may repeat a change, so an early end helps nobody. The first sign-in is a
+/// dozen statements, and each takes up to 0.5 s on another continent than PostgreSQL's.
+const CHANGE_TIMEOUT: Duration = Duration::from_secs(10);
+
+pub struct Service {
+    upstream: Upstream,
+    /// `host:port`, the region's own first.
+    addresses: Vec<String>,
+    /// The same addresses, with those in the region of PostgreSQL first.
+    by_database: Vec<String>,
+    /// Tells the shopper what to do while no instance responds.
+    advice: &'static str,
+}
+
+/// These requests need at most one query, or the instance that knows the shop's address in this
+/// region: passkeys belong to it, and a provider of sign-ins leads the browser back to it.
+fn stays_in_region(target: &str) -> bool {
+    let path = target.split_once('?').map_or(target, |(path, _)| path);
+    let simple = [
+        account_paths::PUSH_KEY,
+        account_paths::ENDED_SESSIONS,
+        catalog_api::paths::PRODUCTS,
+        catalog_api::paths::GOODS,
+    ];
+    let with_address = [
+        account_paths::PASSKEY_START,
+        account_paths::PASSKEY_FINISH,
+        account_paths::ADD_PASSKEY_START,
+        account_paths::ADD_PASSKEY_FINISH,
+    ];
+    simple.contains(&path)
+        || with_address.contains(&path)
+        || path.starts_with(account_paths::PROVIDERS)
+}
+
+impl Service {
+    pub fn new(upstream: Upstream, addresses: Vec<String>, advice: &'static str) -> Self {
+        keep_resolved(&addresses);
+        Self {
+            upstream,
+            by_database: addresses.clone(),
+            addresses,
+            advice,
+        }
+    }
+
+    /// Takes the addresses of any services that run in the region of PostgreSQL.
+    pub fn with_database_at(mut self, addresses: &[String]) -> Self {
+        self.by_database
+            .sort_by_key(|address| !addresses.contains(address));
+        self
+    }
+
+    /// Sends a request to the first instance that answers.
+    pub async fn ask(
+        &self,
+        context: &CallContext,
+        target: (Method, &str),
+        headers: &HeaderMap,
+        body: Bytes,
+    ) -> Result<Answer, Problem> {
+        let timeout = match target.0.is_safe() {
+            true => TIMEOUT,
+            false => CHANGE_TIMEOUT,
+        };
+        self.ask_within(timeout, context, target, headers, body)
+            .await
+    }
+
+    pub async fn ask_within(
+        &self,
+        timeout: Duration,
+        context: &CallContext,
+        target: (Method, &str),
+        headers: &HeaderMap,
+        body: Bytes,
+    ) -> Result<Answer, Problem> {
+        let addresses = match stays_in_region(target.1) {
+            true => &self.addresses,
+            false => &self.by_database,
+        };
+        let addresses: Vec<&str> = addresses.iter().map(String::as_str).collect();
+        // All instances use the same database, so another one would send the same error.
+        let only_reads = target.0.is_safe() || target.1 == catalog_api::paths::GOODS;
+        let repeat = if only_reads {
+            Repeat::IfUnanswered
+        } else {
+            Repeat::IfUnsent
+        };
+        let ask = |instance| {
+            self.upstream.call(
+                context,
+                instance,
+                target.clone(),
+                headers,
+                body.clone(),
+                timeout,
+            )
+        };
+        let answer = self.upstream.first_answer(&addresses, repeat, ask).await;
+        answer.map_err(|error| match error {
+            UpstreamError::NoAnswer { .. } if repeat == Repeat::IfUnsent => {
+                tracing::warn!(%error, "the outcome of a change is unknown");
+                Problem::new(ProblemType::UpstreamTimeout)
+                    .detail("Look at the result before you repeat the request.")
+            }
+            _ => Problem::new(ProblemType::Unavailable).detail(self.advice),
+        })
+    }
+}

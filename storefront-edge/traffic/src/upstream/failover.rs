@@ -1,0 +1,48 @@
+//! Chooses the instances that get a request of the edge.
+
+use http::StatusCode;
+use storefront_tls::failover::{self, Failure, HasStatus, Reached, Repeat};
+
+use super::{Answer, Caller, Target, Upstream, UpstreamError};
+
+impl HasStatus for Answer {
+    fn status(&self) -> StatusCode {
+        self.status
+    }
+}
+
+impl Failure for UpstreamError {
+    fn reached(&self) -> Reached {
+        match self {
+            Self::Broken { .. } | Self::NoInstance => Reached::Skipped,
+            Self::Full { .. } => Reached::Overloaded,
+            Self::Unreachable { .. } => Reached::Unsent,
+            Self::NoAnswer { .. } => Reached::Unknown,
+        }
+    }
+}
+
+impl Upstream {
+    /// Calls `ask` for each address until there is an answer. `addresses` have the preferred one
+    /// first, and those that failed recently come last. Repeated requests have a budget.
+    pub async fn first_answer<'a, T, F>(
+        &self,
+        addresses: &[&'a str],
+        repeat: Repeat,
+        ask: impl FnMut(Target<'a>) -> F,
+    ) -> Result<T, UpstreamError>
+    where
+        T: HasStatus,
+        F: Future<Output = Result<T, UpstreamError>>,
+    {
+        let health = |address: &str| self.instances.get(address).health.clone();
+        let mut targets = Target::in_order(addresses.iter().copied(), health);
+        if Caller::current().is_optional {
+            targets.truncate(1);
+        }
+        let may_repeat = || self.may_repeat("other instance");
+        failover::first_answer(targets, repeat, ask, may_repeat)
+            .await
+            .unwrap_or(Err(UpstreamError::NoInstance))
+    }
+}
