@@ -19,10 +19,10 @@ use storefront_edge_gateway::{
 use storefront_edge_pages::{self as pages, PageCache, Shop, Site, Theme};
 use storefront_edge_server::{self as server, acme::Acme};
 use storefront_edge_traffic::{
-    guesses::Guesses,
-    line::Line,
+    attempt_limiter::Guesses,
     service::Service,
     upstream::{INTERNAL_HEADERS, Protection, Upstream},
+    waiting_room::Line,
 };
 use storefront_service::{Listeners, Readiness, jobs::Jobs, serve_with_admin_routes};
 use storefront_token::Verifier;

@@ -1,8 +1,8 @@
 //! The public JSON API: forwards the routes that the services document, and merges their OpenAPI
 //! documents.
 
-mod api_routes;
 mod documented;
+mod handlers;
 mod openapi;
 
 use accounts_api::paths as account_paths;
@@ -25,7 +25,7 @@ pub fn public() -> Router<Shop> {
 /// Routes for one shopper. They need the session middleware.
 pub fn personal() -> Router<Shop> {
     // Pages behind the links in messages. `notifications` has no other route for shoppers.
-    let notifications = get(api_routes::notifications).post(api_routes::notifications);
+    let notifications = get(handlers::notifications).post(handlers::notifications);
     forwarded(|route| !route.is_shared)
         .route(notifications_api::paths::STOP, notifications.clone())
         .route(notifications_api::paths::CONFIRM_NEWSLETTER, notifications)
@@ -46,18 +46,18 @@ fn handler(route: &Route) -> MethodRouter<Shop> {
     let method = route.method;
     match (route.service, route.path.as_str()) {
         (Service::Catalog, path) if route.is_shared => pages::catalog_data(path),
-        (Service::Catalog, catalog_paths::REVIEW_PICTURES) => on(method, api_routes::upload),
-        (Service::Catalog, _) => on(method, api_routes::personal_catalog),
-        (Service::Orders, paths::REGISTER) => on(method, api_routes::register),
-        (Service::Orders, paths::CHECKOUT) => on(method, api_routes::checkout),
-        (Service::Orders, _) => on(method, api_routes::orders),
+        (Service::Catalog, catalog_paths::REVIEW_PICTURES) => on(method, handlers::upload),
+        (Service::Catalog, _) => on(method, handlers::personal_catalog),
+        (Service::Orders, paths::REGISTER) => on(method, handlers::register),
+        (Service::Orders, paths::CHECKOUT) => on(method, handlers::checkout),
+        (Service::Orders, _) => on(method, handlers::orders),
         (
             Service::Accounts,
             account_paths::SIGN_IN_VERIFY
             | account_paths::PROVIDER_FINISH
             | account_paths::PASSKEY_FINISH,
-        ) => on(method, api_routes::sign_in),
-        (Service::Accounts, account_paths::SIGN_OUT) => on(method, api_routes::sign_out),
-        (Service::Accounts, _) => on(method, api_routes::accounts),
+        ) => on(method, handlers::sign_in),
+        (Service::Accounts, account_paths::SIGN_OUT) => on(method, handlers::sign_out),
+        (Service::Accounts, _) => on(method, handlers::accounts),
     }
 }

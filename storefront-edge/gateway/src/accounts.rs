@@ -11,7 +11,7 @@ use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use orders_api::SESSION_TOKEN_HEADER;
 use storefront_edge_traffic::{
-    guesses::Guesses,
+    attempt_limiter::Guesses,
     service::Service,
     upstream::{Answer, Upstream},
 };

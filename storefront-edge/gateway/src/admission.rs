@@ -26,8 +26,8 @@ use storefront_edge_traffic::{
     limits::{
         Client, ProtectArgs,
         adaptive_limit::{LagLimit, LimitSettings},
+        client_limiter::{Crowd, Refusal, Sender},
         concurrency::{CLASSES, Class, ConcurrencyLimit},
-        crowd::{Crowd, Refusal, Sender},
         rate_limit::Limit,
     },
     upstream::Caller,

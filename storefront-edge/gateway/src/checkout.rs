@@ -12,8 +12,8 @@ use bytes::Bytes;
 use http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
 use orders_api::paths;
 use storefront_edge_traffic::{
-    line::SentAway,
     upstream::{Answer, Repeat},
+    waiting_room::SentAway,
 };
 use storefront_service::in_current_context;
 use storefront_types::{CallContext, Problem, ProblemType};

@@ -260,7 +260,7 @@ mod tests {
     use clap::{Arg, Args, Command, FromArgMatches};
     use http::HeaderName;
     use storefront_edge_traffic::{
-        guesses::Guesses,
+        attempt_limiter::Guesses,
         limits::ProtectArgs,
         upstream::{Protection, Upstream},
     };

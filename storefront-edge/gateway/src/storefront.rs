@@ -6,11 +6,11 @@ use bytes::Bytes;
 use http::{HeaderMap, Method};
 use orders_api::paths;
 use storefront_edge_traffic::{
-    guesses::Guesses,
-    line::Line,
+    attempt_limiter::Guesses,
     region_address::RegionAddress,
     service::Service,
     upstream::{Answer, Repeat, Upstream, UpstreamError},
+    waiting_room::Line,
 };
 use storefront_types::{CallContext, Problem, ProblemType, Region};
 use tokio_util::task::TaskTracker;

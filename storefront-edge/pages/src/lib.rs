@@ -4,6 +4,7 @@
 //! pages of a shopper.
 
 mod account;
+mod autosave;
 mod buying;
 mod catalog;
 mod categories;
@@ -13,7 +14,6 @@ mod html;
 mod security;
 mod site;
 mod theme;
-mod typed;
 mod view;
 
 use std::{ops::Deref, sync::Arc};

@@ -2,7 +2,7 @@
 //! evenly over all threads.
 
 mod shutdown;
-mod time_limits;
+mod timeouts;
 
 use std::{
     cell::{Cell, RefCell},

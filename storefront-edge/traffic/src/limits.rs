@@ -2,8 +2,8 @@
 
 pub mod adaptive_limit;
 mod args;
+pub mod client_limiter;
 pub mod concurrency;
-pub mod crowd;
 pub mod rate_limit;
 
 pub use args::ProtectArgs;

@@ -4,9 +4,9 @@
 mod answer;
 mod caller;
 mod failover;
+mod health_probe;
 mod instance;
-mod places;
-mod pulse;
+mod permits;
 mod upload;
 
 use std::{sync::Arc, time::Duration};

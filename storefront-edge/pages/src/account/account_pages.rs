@@ -18,12 +18,12 @@ use storefront_service::Context;
 use storefront_types::{CallContext, Page, Problem, ProblemType};
 
 use crate::{
-    Shop,
+    Shop, autosave,
     catalog::goods,
     forms::{self, PlainForm},
     html,
     site::Visit,
-    typed, view,
+    view,
 };
 
 /// Orders on the page of the account. `/orders` has all.
@@ -286,7 +286,7 @@ pub(super) async fn erase(
         return html::see_other("/account");
     }
     match send(&shop, &context, &headers, (Method::DELETE, paths::ME), &()).await {
-        Ok(()) => typed::forget(session::without_session(html::see_other("/"))),
+        Ok(()) => autosave::forget(session::without_session(html::see_other("/"))),
         Err(problem) => refused(&shop, &problem),
     }
 }

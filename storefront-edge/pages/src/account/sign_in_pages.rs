@@ -11,7 +11,7 @@ use minijinja::{Value, context, value::Serde};
 use orders_api::SESSION_TOKEN_HEADER;
 use serde::{Deserialize, Serialize};
 use storefront_edge_gateway::{cookies, session, sign_in::json_headers};
-use storefront_edge_traffic::{guesses::GUESSED, upstream::Answer};
+use storefront_edge_traffic::{attempt_limiter::GUESSED, upstream::Answer};
 use storefront_service::Context;
 use storefront_token::Kind;
 use storefront_types::{CallContext, Problem, ProblemType};
@@ -19,11 +19,10 @@ use texts::{PhoneNumber, is_email};
 
 use super::account_pages::{get, refused_at, send};
 use crate::{
-    Shop,
+    Shop, autosave,
     forms::{self, CheckoutForm},
     html,
     theme::texts::Text,
-    typed,
 };
 
 /// Path and query of the page that the shopper wanted to see. All ways to sign in lead there.
@@ -368,7 +367,7 @@ pub(super) async fn sign_out(State(shop): State<Shop>, request: Request) -> Resp
     match forms::read::<forms::PlainForm>(request).await {
         Ok((headers, _)) => {
             shop.sign_out(&headers);
-            typed::forget(session::without_session(html::see_other("/")))
+            autosave::forget(session::without_session(html::see_other("/")))
         }
         Err(problem) => html::problem(&shop, &problem),
     }

@@ -19,8 +19,8 @@ use crate::{
     Shop,
     catalog::{
         catalog_pages,
+        fragments::Moment,
         goods::{self, Goods},
-        parts::Moment,
     },
     forms, html,
     site::Visit,

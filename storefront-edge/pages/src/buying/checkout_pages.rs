@@ -17,7 +17,7 @@ use storefront_edge_gateway::{
     checkout::{self, WAITING_TICKET},
     sign_in::json_headers,
 };
-use storefront_edge_traffic::line;
+use storefront_edge_traffic::waiting_room;
 use storefront_service::Context;
 use storefront_token::Kind;
 use storefront_types::{CallContext, Problem, ProblemType};
@@ -27,12 +27,12 @@ use super::{cart_pages, outage, receipt};
 use crate::{
     Shop,
     account::account_pages,
+    autosave,
     catalog::goods,
     cost,
     forms::{self, CheckoutForm},
     html, site,
     theme::texts::Text,
-    typed,
 };
 
 /// The shopper has to accept another price than the one on the last page.
@@ -70,7 +70,7 @@ pub(super) async fn form(
     Context(context): Context,
     headers: HeaderMap,
 ) -> Response {
-    let typed = typed::read(&headers);
+    let typed = autosave::read(&headers);
     let mut form = typed.unwrap_or_else(|| CheckoutForm::for_browser(&headers));
     if shop
         .sessions
@@ -126,7 +126,7 @@ pub(super) async fn update(
         "cart" => html::see_other("/cart"),
         _ => html::see_other("/sign-in?next=/checkout"),
     };
-    typed::keep(response, &headers, &typed)
+    autosave::keep(response, &headers, &typed)
 }
 
 async fn priced_again(
@@ -297,7 +297,7 @@ pub(super) async fn check_out(
     };
     let typed = form.clone();
     let response = buy_if_complete(&shop, &context, &headers, form).await;
-    typed::keep(response, &headers, &typed)
+    autosave::keep(response, &headers, &typed)
 }
 
 async fn buy_if_complete(
@@ -389,7 +389,7 @@ fn declined(problem: &Problem) -> Text {
 fn bought(order: &Order, form: &CheckoutForm) -> Response {
     let response = html::see_other(&format!("/orders/{}", order.id));
     let response = receipt::remember(response, order.id.uuid(), &form.contact);
-    typed::forget(cart_pages::with_count(response, 0))
+    autosave::forget(cart_pages::with_count(response, 0))
 }
 
 async fn buy(
@@ -493,7 +493,7 @@ fn waiting_line(
     };
     let content = context! {
         form => Serde(form), position => member::<u64>(problem, "position"), retry_after_s,
-        turn_in_s => retry_after_s + line::LONGEST_S,
+        turn_in_s => retry_after_s + waiting_room::LONGEST_S,
     };
     let mut response = html::private(shop, StatusCode::TOO_MANY_REQUESTS, "waiting.html", content);
     response

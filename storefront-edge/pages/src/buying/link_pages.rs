@@ -21,12 +21,11 @@ use ucp::{Handed, Kind, Session, link};
 
 use super::cart_pages::{self, Said};
 use crate::{
-    Shop,
+    Shop, autosave,
     catalog::goods,
     forms::{self, CheckoutForm},
     html,
     theme::texts::Text,
-    typed,
 };
 
 pub(super) const FILL: &str = "/cart/fill";
@@ -348,7 +347,7 @@ impl Visitor<'_> {
         let form = prefilled(session);
         let is_known = !form.country.is_empty() || !form.contact.is_empty();
         match kind {
-            Kind::Checkout if is_known => typed::keep(response, self.headers, &form),
+            Kind::Checkout if is_known => autosave::keep(response, self.headers, &form),
             Kind::Checkout | Kind::Cart => response,
         }
     }

@@ -23,8 +23,8 @@ use storefront_types::{CallContext, Problem, ProblemType};
 use time::OffsetDateTime;
 
 use super::{
+    fragments::{Part, Parts},
     page_cache::{Page, PageCache, Rendered, Source},
-    parts::{Part, Parts},
     render::{self, Aisle, Content, Extras, RenderError},
 };
 use crate::{

@@ -12,7 +12,7 @@ use serde::Serialize;
 use storefront_edge_traffic::upstream::{Answer, Repeat};
 use storefront_types::{CallContext, Sku};
 
-use super::parts::Moment;
+use super::fragments::Moment;
 use crate::{
     Shop,
     site::Visit,

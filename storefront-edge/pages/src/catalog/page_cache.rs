@@ -23,7 +23,7 @@ use storefront_edge_server::date;
 use storefront_types::Region;
 use time::OffsetDateTime;
 
-use super::{parts::LateParts, render::Extras};
+use super::{fragments::LateParts, render::Extras};
 use crate::{
     site::{Brand, Site},
     view::{self, View},

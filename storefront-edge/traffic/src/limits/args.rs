@@ -5,7 +5,7 @@ use std::time::Duration;
 use clap::builder::ArgPredicate;
 use storefront_service::client_address::Network;
 
-use super::{crowd::Crowd, rate_limit::Limit};
+use super::{client_limiter::Crowd, rate_limit::Limit};
 
 /// Limits that protect the edge and the services behind it.
 #[derive(Clone, Debug, clap::Args)]

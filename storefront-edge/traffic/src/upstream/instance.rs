@@ -13,8 +13,8 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 
 use super::{
     Caller, Protection, Target, UpstreamError,
-    places::{Patience, Place, Places},
-    pulse::Pulse,
+    health_probe::Pulse,
+    permits::{Patience, Place, Places},
 };
 use crate::limits::{
     adaptive_limit::{AdaptiveLimit, Kind, LimitSettings},

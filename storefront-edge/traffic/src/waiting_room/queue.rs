@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, HashMap};
 
 use uuid::Uuid;
 
-use super::pace::{Arrivals, Pace};
+use super::throughput::{Arrivals, Pace};
 
 /// The line has places for the checkouts of so many seconds. Shoppers beyond that get a ticket
 /// instead of a long wait on an open connection.

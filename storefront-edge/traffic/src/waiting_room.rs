@@ -4,8 +4,8 @@
 //! If the line is full, a shopper gets a ticket: a signed arrival time. A repeated request with the
 //! ticket waits where the shopper would be by now. Carts and pages do not wait here.
 
-mod pace;
 mod queue;
+mod throughput;
 mod ticket;
 
 use std::{
