@@ -228,7 +228,7 @@ impl Config {
 }
 
 /// Longest wait for the head of an origin's response, and for each next piece of its body.
-pub(crate) const ORIGIN_PATIENCE: Duration = Duration::from_secs(30);
+pub(crate) const ORIGIN_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Rules of a cache in front of `--origin`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]

@@ -19,7 +19,7 @@ use storefront_service::{
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use crate::{
-    config::{Config, ORIGIN_PATIENCE, OriginUrl, ProfileName},
+    config::{Config, ORIGIN_TIMEOUT, OriginUrl, ProfileName},
     purge,
 };
 
@@ -48,7 +48,7 @@ const METHOD_HEADERS: [&str; 3] = [
     "x-method-override",
 ];
 
-/// Time limit for a TCP connection to the origin, which may be far away. A lost packet takes a
+/// Timeout for a TCP connection to the origin, which may be far away. A lost packet takes a
 /// second. The TLS handshake gets twice as long.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -67,7 +67,7 @@ pub(crate) async fn run(
         ignores_client_headers: false,
         internal_headers: &[],
         bytes: config.cache_bytes,
-        timeout: ORIGIN_PATIENCE,
+        timeout: ORIGIN_TIMEOUT,
     };
     let settings = config.server(TaskTracker::new(), None)?;
     // With the profile `rfc`, clients get the origin's own errors.

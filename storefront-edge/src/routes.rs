@@ -13,7 +13,7 @@ use storefront_edge_api as api;
 use storefront_edge_gateway::{
     AdmissionControl, admit,
     session::with_session,
-    visits::{Opened, is_arrival},
+    visits::{PageKind, is_arrival},
 };
 use storefront_edge_pages::{self as pages, Shop};
 use storefront_edge_server::{Handler, Peer, SimpleRequest};
@@ -73,7 +73,7 @@ impl Handler for Front {
                 .shop
                 .pages
                 .get(request.target, &HeaderMap::new(), Instant::now())?;
-            if let Some(opened) = Opened::at(request.target).filter(|_| !request.is_head) {
+            if let Some(opened) = PageKind::at(request.target).filter(|_| !request.is_head) {
                 let arrives = is_arrival(|name| request.header(name));
                 self.shop.visits.opened(opened, arrives);
             }
@@ -113,7 +113,7 @@ impl Handler for Front {
             response
         } else if matches!(*method, Method::GET | Method::HEAD) {
             let page = self.shop.pages.get(target, headers, Instant::now())?;
-            if let Some(opened) = Opened::at(target).filter(|_| *method == Method::GET) {
+            if let Some(opened) = PageKind::at(target).filter(|_| *method == Method::GET) {
                 let arrives = is_arrival(|name| headers.get(name).map(HeaderValue::as_bytes));
                 self.shop.visits.opened(opened, arrives);
             }
@@ -141,7 +141,8 @@ impl Handler for Front {
         }
         let (mut request, visit) = pages::enter(&self.shop.pages.site, request);
         request.extensions_mut().insert(peer);
-        let opened = Opened::at(request.uri().path()).filter(|_| *request.method() == Method::GET);
+        let opened =
+            PageKind::at(request.uri().path()).filter(|_| *request.method() == Method::GET);
         let arrives = opened.is_some()
             && is_arrival(|name| request.headers().get(name).map(HeaderValue::as_bytes));
         // The API always answers with problem documents.

@@ -19,10 +19,10 @@ use storefront_edge_gateway::{
 use storefront_edge_pages::{self as pages, PageCache, Shop, Site, Theme};
 use storefront_edge_server::{self as server, acme::Acme};
 use storefront_edge_traffic::{
-    attempt_limiter::Guesses,
+    attempt_limiter::AttemptLimiter,
     service::Service,
     upstream::{INTERNAL_HEADERS, Protection, Upstream},
-    waiting_room::Line,
+    waiting_room::WaitingRoom,
 };
 use storefront_service::{Listeners, Readiness, jobs::Jobs, serve_with_admin_routes};
 use storefront_token::Verifier;
@@ -33,8 +33,8 @@ use crate::{config::Config, proxy, purge, routes::Front};
 /// Rendered pages get a quarter of the size of the cache, in addition to it.
 const PAGES_SHARE: u64 = 4;
 
-/// Time limit for a shutdown: for the body of a request, for a whole checkout, and 2 s for the
-/// client to read the response. Checkouts in the waiting line go to another edge. The launcher must
+/// Timeout for a shutdown: for the body of a request, for a whole checkout, and 2 s for the
+/// client to read the response. Checkouts in the waiting room go to another edge. The launcher must
 /// wait longer before it kills this process.
 const DRAIN_LIMIT: Duration =
     Duration::from_secs(BODY_TIMEOUT.as_secs() + checkout::DEADLINE.as_secs() + 2);
@@ -60,7 +60,7 @@ pub async fn run(
             "the shop needs --guest-key-file and --token-keys-file; create the files with accounts create-key --kind guest"
         );
     };
-    let line = Line::new(
+    let waiting_room = WaitingRoom::new(
         config.protect.max_checkouts.into(),
         config.protect.max_waiting(),
         guest_key,
@@ -73,8 +73,16 @@ pub async fn run(
     upstream.queue_for(orders.chain(&config.accounts).chain(&config.notifications));
     let regions: BTreeSet<&str> = config.orders.iter().map(|at| at.region.as_str()).collect();
     let verifier = Verifier::open(token_keys)?;
-    let guesses = Arc::new(Guesses::new(&config.protect, regions.len(), verifier)?);
-    let accounts = Accounts::new(upstream.clone(), config.accounts.clone(), guesses.clone());
+    let attempt_limiter = Arc::new(AttemptLimiter::new(
+        &config.protect,
+        regions.len(),
+        verifier,
+    )?);
+    let accounts = Accounts::new(
+        upstream.clone(),
+        config.accounts.clone(),
+        attempt_limiter.clone(),
+    );
     let accounts = Arc::new(accounts.seen_from(&config.region, &config.beside_database));
     let sessions = Arc::new(Sessions::open(
         guest_key,
@@ -125,11 +133,11 @@ pub async fn run(
         sessions,
         accounts: accounts.clone(),
         assistants,
-        guesses,
+        attempt_limiter,
         notifications,
         personal_catalog,
         work,
-        line: line.clone(),
+        waiting_room: waiting_room.clone(),
         stock: stock.clone(),
         visits: Visits::default(),
     };
@@ -237,7 +245,7 @@ pub async fn run(
     let stopping = shutdown.clone();
     background.push(tokio::spawn(async move {
         stopping.cancelled().await;
-        line.close();
+        waiting_room.close();
     }));
     let served = serve_with_admin_routes(
         admin,

@@ -28,7 +28,7 @@ struct Work<'a> {
     caller: &'a Caller<'a>,
     call: &'a Call,
     action: Action,
-    wish: Wish,
+    input: Wish,
     id: SessionId,
     /// It creates a session, and not only the checkout of a cart.
     is_new: bool,
@@ -97,12 +97,12 @@ pub(crate) async fn run(
     kind: Kind,
     action: Action,
 ) -> Result<Reply, Failure> {
-    let wish = match action {
+    let input = match action {
         Action::Create | Action::Update => Wish::read(call, kind, &caller.capabilities)?,
         Action::Get | Action::Cancel | Action::Complete => Wish::default(),
     };
     let source = match action {
-        Action::Create => wish.cart_id.as_deref().map_or(Source::New, Source::Cart),
+        Action::Create => input.cart_id.as_deref().map_or(Source::New, Source::Cart),
         _ => Source::Own,
     };
     let is_new = source == Source::New;
@@ -113,7 +113,7 @@ pub(crate) async fn run(
         caller,
         call,
         action,
-        wish,
+        input,
         id,
         is_new,
         now: OffsetDateTime::now_utc(),
@@ -148,13 +148,13 @@ impl Work<'_> {
             return Err(Failure::SignatureMissing);
         }
         let is_repeated = session.has_done(self.call)?;
-        let fate = shop.fate(context, &session).await?;
-        let is_bought = matches!(fate, CartFate::Bought(_));
+        let outcome = shop.cart_outcome(context, &session).await?;
+        let is_bought = matches!(outcome, CartFate::Bought(_));
         let needs_cart = self.id.kind == Kind::Cart || self.action == Action::Create;
         if needs_cart && !is_repeated && (is_bought || session.is_over(now)) {
             return Ok(Some(not_found(self.caller)));
         }
-        let is_changed = !is_repeated && self.change(&mut session, &fate)?;
+        let is_changed = !is_repeated && self.change(&mut session, &outcome)?;
         if is_changed && self.action != Action::Cancel {
             for code in &mut session.codes {
                 if code.state == CodeState::Unchecked {
@@ -162,8 +162,8 @@ impl Work<'_> {
                 }
             }
         }
-        let priced = self.price(&mut session, &fate).await?;
-        let mut reply = match self.shown(&session, &priced, &fate, is_changed) {
+        let priced = self.price(&mut session, &outcome).await?;
+        let mut reply = match self.shown(&session, &priced, &outcome, is_changed) {
             Ok(reply) => reply,
             Err(refusal) => return Ok(Some(refusal)),
         };
@@ -177,18 +177,20 @@ impl Work<'_> {
     }
 
     /// Returns whether the request changes the session.
-    fn change(&self, session: &mut Session, fate: &CartFate) -> Result<bool, Failure> {
+    fn change(&self, session: &mut Session, outcome: &CartFate) -> Result<bool, Failure> {
         let now = self.now.unix_timestamp();
         let is_over = session.is_over(now);
         match self.action {
-            Action::Complete if is_over && *fate == CartFate::Open => return Err(Failure::Ended),
+            Action::Complete if is_over && *outcome == CartFate::Open => {
+                return Err(Failure::Ended);
+            }
             // Only the buyer completes a checkout, and the response says where.
             Action::Get | Action::Complete => return Ok(false),
-            Action::Create if self.is_new => session.replace(&self.wish, self.id.kind),
+            Action::Create if self.is_new => session.replace(&self.input, self.id.kind),
             Action::Create if session.is_checkout => return Ok(false),
-            Action::Create => session.check_out(&self.wish),
-            _ if is_over || *fate != CartFate::Open => return Err(Failure::Ended),
-            Action::Update => session.replace(&self.wish, self.id.kind),
+            Action::Create => session.check_out(&self.input),
+            _ if is_over || *outcome != CartFate::Open => return Err(Failure::Ended),
+            Action::Update => session.replace(&self.input, self.id.kind),
             Action::Cancel => session.is_canceled = true,
         }
         if self.is_new && self.id.kind == Kind::Checkout && !session.has_lines() {
@@ -217,10 +219,10 @@ impl Work<'_> {
         Ok((hidden, products.into_iter().flatten().collect()))
     }
 
-    async fn price(&self, session: &mut Session, fate: &CartFate) -> Result<Priced, Failure> {
+    async fn price(&self, session: &mut Session, outcome: &CartFate) -> Result<Priced, Failure> {
         let Caller { shop, context, .. } = *self.caller;
         let voice = self.caller.voice(&session.hints);
-        if let CartFate::Bought(bought) = fate {
+        if let CartFate::Bought(bought) = outcome {
             let skus = bought.lines.iter().map(|line| line.sku.clone()).collect();
             return Ok(Priced {
                 estimate: Estimate::default(),
@@ -267,7 +269,7 @@ impl Work<'_> {
         &self,
         session: &Session,
         priced: &Priced,
-        fate: &CartFate,
+        outcome: &CartFate,
         is_changed: bool,
     ) -> Result<Reply, Reply> {
         let id = self.caller.shop.assistants.ids.write(&self.id);
@@ -276,7 +278,7 @@ impl Work<'_> {
             id: &id,
             session,
             estimate: &priced.estimate,
-            fate,
+            fate: outcome,
             goods: &priced.goods,
             currency: priced.currency,
             platform: &self.caller.platform,

@@ -11,13 +11,13 @@ use ucp::{
 use crate::identity::Caller;
 
 /// A query with what its filters need.
-struct Asked {
+struct SearchRequest {
     query: Query,
     categories: Vec<Category>,
     voice: ShopVoice,
 }
 
-impl Asked {
+impl SearchRequest {
     async fn new(caller: &Caller<'_>, mut query: Query) -> Result<Self, Failure> {
         let voice = caller.voice(&query.context);
         if query.has_price_range() {
@@ -59,7 +59,7 @@ impl Asked {
 }
 
 pub(crate) async fn search(caller: &Caller<'_>, call: &Call) -> Result<Reply, Failure> {
-    let asked = Asked::new(caller, Query::search(call)?).await?;
+    let asked = SearchRequest::new(caller, Query::search(call)?).await?;
     let parameters = asked.query.parameters(&asked.categories);
     let page = caller.list(parameters, &asked.voice).await?;
     let ids = page.items.iter().map(|item| item.id.to_string()).collect();
@@ -71,13 +71,13 @@ pub(crate) async fn search(caller: &Caller<'_>, call: &Call) -> Result<Reply, Fa
 }
 
 pub(crate) async fn lookup(caller: &Caller<'_>, call: &Call) -> Result<Reply, Failure> {
-    let asked = Asked::new(caller, Query::lookup(call)?).await?;
+    let asked = SearchRequest::new(caller, Query::lookup(call)?).await?;
     let found = asked.resolve(caller).await?;
     Ok(Reply::ok(asked.shelf(caller).looked_up(&found)))
 }
 
 pub(crate) async fn product(caller: &Caller<'_>, call: &Call) -> Result<Reply, Failure> {
-    let asked = Asked::new(caller, Query::product(call)?).await?;
+    let asked = SearchRequest::new(caller, Query::product(call)?).await?;
     let found = asked.resolve(caller).await?.pop().flatten();
     Ok(Reply::ok(asked.shelf(caller).product(found.as_ref())))
 }

@@ -1,5 +1,5 @@
-//! The feed for Google Merchant Center. It has the whole catalog, so its address is a secret, and
-//! the edge asks for each part only when the reader has taken the one before.
+//! The feed for Google Merchant Center. It has the whole catalog, so its URL is a secret, and
+//! the edge asks for each chunk only when the reader has taken the one before.
 
 use std::time::Duration;
 
@@ -20,11 +20,11 @@ use tokio::sync::Semaphore;
 /// Feeds that an edge sends at the same time. Google and Microsoft read theirs once a day.
 static READERS: Semaphore = Semaphore::const_new(2);
 
-/// One late part would spoil the whole feed, and its reader is patient.
-const PART_TIMEOUT: Duration = Duration::from_secs(30);
+/// One late chunk would spoil the whole feed, and its reader is patient.
+const CHUNK_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// A part of the feed, and where the next one begins.
-async fn part(
+/// A chunk of the feed, and where the next one begins.
+async fn chunk(
     shop: &Shop,
     home: &str,
     after: Option<i64>,
@@ -36,7 +36,7 @@ async fn part(
     let headers = HeaderMap::new();
     let catalog = &shop.personal_catalog;
     let answer = catalog.ask_within(
-        PART_TIMEOUT,
+        CHUNK_TIMEOUT,
         &context,
         (Method::GET, &path),
         &headers,
@@ -75,8 +75,8 @@ pub(crate) async fn google(
             .into());
     };
     let home = shop_url(&shop, &headers);
-    let (first, after) = part(&shop, &home, None).await?;
-    // An error breaks the connection, so that the reader does not take a part for the whole.
+    let (first, after) = chunk(&shop, &home, None).await?;
+    // An error breaks the connection, so that the reader does not take a chunk for the whole.
     let rest = stream::try_unfold((after, permit), move |(after, permit)| {
         let shop = shop.clone();
         let home = home.clone();
@@ -84,7 +84,7 @@ pub(crate) async fn google(
             if after.is_none() {
                 return Ok(None);
             }
-            match part(&shop, &home, after).await {
+            match chunk(&shop, &home, after).await {
                 Ok((bytes, next)) => Ok(Some((bytes, (next, permit)))),
                 Err(problem) => Err(std::io::Error::other(problem.title)),
             }

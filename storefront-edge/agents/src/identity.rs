@@ -1,4 +1,4 @@
-//! Finds out which platform calls, and what it may do. A name without a proof gives nothing.
+//! Authenticates the calling platform, and negotiates its capabilities.
 
 use std::sync::Arc;
 

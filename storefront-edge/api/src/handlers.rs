@@ -17,13 +17,13 @@ use storefront_token::Kind;
 use storefront_types::{Problem, ProblemType};
 use tokio::sync::Semaphore;
 
-/// Size limit of a picture. The catalog has the same.
+/// Size limit of an image. The catalog has the same.
 const MAX_UPLOAD_BYTES: usize = 15 * 1024 * 1024;
 
-/// Time limit for a picture from a phone, and for the catalog to scale it.
+/// Timeout for an image from a phone, and for the catalog to scale it.
 const UPLOAD_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Pictures that the edge receives at the same time. They need up to 120 MB of memory.
+/// Images that the edge receives at the same time. They need up to 120 MB of memory.
 static UPLOADS: Semaphore = Semaphore::const_new(8);
 
 type Answered = Result<Answer, ProblemResponse>;
@@ -42,7 +42,7 @@ pub(crate) async fn personal_catalog(shop: Shop, context: Context, request: Requ
     ask_catalog(shop, context, request, (MAX_JSON_BODY_BYTES, BODY_TIMEOUT)).await
 }
 
-/// A picture for a review. Only signed-in shoppers can fill the memory of the edge with one, and
+/// An image for a review. Only signed-in shoppers can fill the memory of the edge with one, and
 /// only a few at the same time.
 pub(crate) async fn upload(State(shop): Shop, context: Context, request: Request) -> Answered {
     if shop

@@ -49,7 +49,7 @@ pub fn openapi() -> Value {
             !methods.is_empty()
         });
     }
-    document_waiting_line(&mut merged);
+    document_waiting_room(&mut merged);
     merged
 }
 
@@ -88,7 +88,7 @@ fn add_edge(operation: &mut Value) {
 }
 
 /// Adds the edge's own part of a checkout to what `orders` documents.
-fn document_waiting_line(document: &mut Value) {
+fn document_waiting_room(document: &mut Value) {
     let checkout = paths::CHECKOUT.replace('/', "~1");
     let Some(checkout) = document.pointer_mut(&format!("/paths/{checkout}/post")) else {
         return;

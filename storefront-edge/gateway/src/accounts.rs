@@ -11,7 +11,7 @@ use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use orders_api::SESSION_TOKEN_HEADER;
 use storefront_edge_traffic::{
-    attempt_limiter::Guesses,
+    attempt_limiter::AttemptLimiter,
     service::Service,
     upstream::{Answer, Upstream},
 };
@@ -53,7 +53,7 @@ pub struct Accounts {
     service: Service,
     /// The region of this edge.
     region: Option<HeaderValue>,
-    guesses: Arc<Guesses>,
+    attempt_limiter: Arc<AttemptLimiter>,
     ended: RwLock<Ended>,
 }
 
@@ -65,12 +65,16 @@ fn with_token(token: &str) -> HeaderMap {
 }
 
 impl Accounts {
-    pub fn new(upstream: Upstream, addresses: Vec<String>, guesses: Arc<Guesses>) -> Self {
+    pub fn new(
+        upstream: Upstream,
+        addresses: Vec<String>,
+        attempt_limiter: Arc<AttemptLimiter>,
+    ) -> Self {
         let advice = "Accounts are not available now. You can buy without one, or try again in a few seconds.";
         Self {
             service: Service::new(upstream, addresses, advice),
             region: None,
-            guesses,
+            attempt_limiter,
             ended: RwLock::default(),
         }
     }
@@ -97,7 +101,7 @@ impl Accounts {
             sent.insert(REGION_HEADER, region.clone());
         }
         let answer = self.service.ask(context, target, &sent, body);
-        self.guesses.limit(asked, headers, answer).await
+        self.attempt_limiter.limit(asked, headers, answer).await
     }
 
     pub(crate) async fn renew(&self, token: &str) -> Renewal {

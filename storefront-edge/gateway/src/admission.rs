@@ -26,7 +26,7 @@ use storefront_edge_traffic::{
     limits::{
         Client, ProtectArgs,
         adaptive_limit::{LagLimit, LimitSettings},
-        client_limiter::{Crowd, Refusal, Sender},
+        client_limiter::{ClientLimiter, Refusal, Sender},
         concurrency::{CLASSES, Class, ConcurrencyLimit},
         rate_limit::Limit,
     },
@@ -45,8 +45,8 @@ use pseudonym::Pseudonyms;
 /// idle.
 const FEWEST: usize = 64;
 
-/// One client can have this part of the places for pages. So an overloaded edge, which has few
-/// places, still has some for others.
+/// One client can have this part of the permits for pages. So an overloaded edge, which has few
+/// permits, still has some for others.
 const SHARE_OF_CLIENT: usize = 4;
 
 /// Interval between two measurements of the lag.
@@ -64,9 +64,9 @@ pub struct AdmissionControl {
     /// Only for the edge of a shop.
     shop: Option<(Pseudonyms, Arc<Sessions>)>,
     assistants: Option<Arc<Assistants>>,
-    crowd: Arc<Crowd>,
+    client_limiter: Arc<ClientLimiter>,
     uploads: Arc<Clients>,
-    /// Requests for pages that are under way.
+    /// Requests for pages that are in flight.
     readers: Arc<Clients>,
     created: Instant,
     /// The limit for pages falls while the edge is overloaded.
@@ -93,7 +93,7 @@ impl AdmissionControl {
             has_warned: Arc::default(),
             shop: None,
             assistants: None,
-            crowd: Arc::new(args.crowd()),
+            client_limiter: Arc::new(args.client_limiter()),
             uploads: Clients::new(args.trusted_proxies.clone(), args.max_uploads_per_client),
             readers: Clients::new(args.trusted_proxies.clone(), args.max_requests),
             created: Instant::now(),
@@ -210,29 +210,29 @@ impl AdmissionControl {
     where
         F: Future<Output = Response>,
     {
-        let places = if class == Class::Browse {
+        let permits = if class == Class::Browse {
             &self.pages
         } else {
             &self.shoppers
         };
-        let Some(_permit) = places.enter(class) else {
+        let Some(_permit) = permits.enter(class) else {
             return Self::overloaded(class);
         };
         let address = self.client(&request);
         let assistants = self.assistants.as_ref();
         let platform = assistants.and_then(|known| known.sender_of(request.headers()));
         let client = Client(platform.unwrap_or_else(|| client_address::number(address)));
-        let remaining =
-            match self
-                .crowd
-                .admit(self.sender(client, &request), class, self.created.elapsed())
-            {
-                Ok(remaining) => remaining,
-                Err(refusal) => return self.too_many_requests(class, refusal),
-            };
+        let remaining = match self.client_limiter.admit(
+            self.sender(client, &request),
+            class,
+            self.created.elapsed(),
+        ) {
+            Ok(remaining) => remaining,
+            Err(refusal) => return self.too_many_requests(class, refusal),
+        };
         // Without a limit for clients, they may all have the address of one proxy.
         let is_shared = class == Class::Browse && remaining.is_some();
-        let share = places.limit().max(FEWEST) / SHARE_OF_CLIENT;
+        let share = permits.limit().max(FEWEST) / SHARE_OF_CLIENT;
         let reader = is_shared.then(|| self.readers.count_up_to(address, share));
         if let Some(None) = reader {
             return Self::overloaded(class);
@@ -240,7 +240,7 @@ impl AdmissionControl {
         request.extensions_mut().insert(client);
         let mut response = next(request).await;
         if let Some(remaining) = remaining.filter(|_| class != Class::Browse) {
-            let limit = self.crowd.limit(class);
+            let limit = self.client_limiter.limit(class);
             add_limit(&mut response, (class.name(), limit), remaining, 1);
         }
         response

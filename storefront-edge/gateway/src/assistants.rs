@@ -24,7 +24,7 @@ const FRESH: Duration = Duration::from_secs(2);
 
 /// Longest wait for newer settings while the edge has older ones. It is enough for `orders` on
 /// another continent.
-const PATIENCE: Duration = Duration::from_secs(1);
+const TIMEOUT: Duration = Duration::from_secs(1);
 
 pub struct Assistants {
     /// With the time of the last attempt to read them.
@@ -87,7 +87,7 @@ impl Assistants {
         let Ok(_reading) = self.reading.try_lock() else {
             return Ok(last);
         };
-        Ok(match timeout(PATIENCE, read).await {
+        Ok(match timeout(TIMEOUT, read).await {
             Ok(Ok(settings)) => self.keep(Arc::new(settings)),
             Ok(Err(_)) | Err(_) => self.keep(last),
         })

@@ -10,7 +10,7 @@ use storefront_edge_traffic::upstream::INTERNAL_HEADERS;
 use storefront_service::MAX_JSON_BODY_BYTES;
 use storefront_types::{Problem, ProblemType};
 
-/// Time limit for the body of a request. 64 KiB take a second over a very slow connection.
+/// Timeout for the body of a request. 64 KiB take a second over a very slow connection.
 pub const BODY_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Reads a JSON body or a form.

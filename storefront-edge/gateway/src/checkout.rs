@@ -1,4 +1,4 @@
-//! Sends a checkout to `orders`, in the shopper's turn.
+//! Forwards a checkout to `orders`, through the waiting room.
 //!
 //! The request names the cart that it buys, and `orders` buys a cart at most once. So the edge can
 //! send it again if there is no answer.
@@ -13,23 +13,23 @@ use http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
 use orders_api::paths;
 use storefront_edge_traffic::{
     upstream::{Answer, Repeat},
-    waiting_room::SentAway,
+    waiting_room::Deferred,
 };
 use storefront_service::in_current_context;
 use storefront_types::{CallContext, Problem, ProblemType};
 
 use crate::storefront::Storefront;
 
-/// The header in which a client returns the ticket of its place in the line.
+/// The header in which a client returns the ticket of its slot in the queue.
 pub const WAITING_TICKET: HeaderName = HeaderName::from_static("waiting-ticket");
 
-/// Time limit of all attempts together. It does not include the wait in the line.
+/// Timeout of all attempts together. It does not include the wait in the queue.
 pub const DEADLINE: Duration = Duration::from_secs(15);
 
 /// Applies while no attempt may have bought the cart, so that the shopper soon learns what to do.
 const DEADLINE_IF_REFUSED: Duration = Duration::from_secs(4);
 
-/// Time limit of one attempt. `orders` waits several seconds for a new leader of the inventory. The
+/// Timeout of one attempt. `orders` waits several seconds for a new leader of the inventory. The
 /// rest of [`DEADLINE`] is enough for another region.
 const ATTEMPT: Duration = Duration::from_secs(9);
 
@@ -37,7 +37,7 @@ const ATTEMPT: Duration = Duration::from_secs(9);
 const ATTEMPTS: u32 = 6;
 const FIRST_PAUSE: Duration = Duration::from_millis(50);
 
-/// Waits in the line, and then runs the checkout to its end, even if the client hangs up.
+/// Waits in the queue, and then runs the checkout to its end, even if the client hangs up.
 pub async fn checkout(
     shop: &Arc<Storefront>,
     context: CallContext,
@@ -51,7 +51,7 @@ pub async fn checkout(
     };
     let ticket = headers.remove(WAITING_TICKET);
     let turn = match shop
-        .line
+        .waiting_room
         .wait(
             session.sid,
             ticket.as_ref().and_then(|ticket| ticket.to_str().ok()),
@@ -59,7 +59,7 @@ pub async fn checkout(
         .await
     {
         Ok(turn) => turn,
-        Err(sent_away) => return Ok(waiting_line(&sent_away)),
+        Err(deferred) => return Ok(waiting_room_response(&deferred)),
     };
     let session = session.sid;
     let work = {
@@ -67,7 +67,7 @@ pub async fn checkout(
         async move {
             let answered = send(&shop, &context, &headers, body).await;
             match answered.as_ref().ok().and_then(pause_of) {
-                Some(pause_s) => Ok(waiting_line(&turn.refused(session, pause_s))),
+                Some(pause_s) => Ok(waiting_room_response(&turn.refused(session, pause_s))),
                 None => answered,
             }
         }
@@ -92,14 +92,14 @@ fn pause_of(answer: &Answer) -> Option<u64> {
     Some(named.unwrap_or(1))
 }
 
-fn waiting_line(SentAway { outlook, ticket }: &SentAway) -> Answer {
+fn waiting_room_response(Deferred { estimate, ticket }: &Deferred) -> Answer {
     let detail = format!(
         "Repeat the same request in {} s with the header Waiting-Ticket. The ticket keeps your place in the line.",
-        outlook.retry_after_s
+        estimate.retry_after_s
     );
     let problem = Problem::new(ProblemType::WaitingLine).detail(detail);
     let problem = problem
-        .member("position", outlook.position)
+        .member("position", estimate.position)
         .member("ticket", ticket);
     let headers = [
         (
@@ -109,7 +109,7 @@ fn waiting_line(SentAway { outlook, ticket }: &SentAway) -> Answer {
         (header::CACHE_CONTROL, HeaderValue::from_static("no-store")),
         (
             header::RETRY_AFTER,
-            HeaderValue::from(outlook.retry_after_s),
+            HeaderValue::from(estimate.retry_after_s),
         ),
     ];
     let body = serde_json::to_vec(&problem).unwrap_or_default().into();

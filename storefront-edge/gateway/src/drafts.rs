@@ -1,4 +1,4 @@
-//! Asks the services about the carts that links and assistants prepare.
+//! Service calls for draft carts, which links and assistants prepare.
 
 use std::{sync::Arc, time::Duration};
 
@@ -86,7 +86,7 @@ impl Storefront {
     }
 
     /// What became of the cart that a buyer got from this session.
-    pub async fn fate(
+    pub async fn cart_outcome(
         &self,
         context: &CallContext,
         session: &Session,
@@ -96,8 +96,8 @@ impl Storefront {
         };
         let path = paths::CART_FATE.replace("{id}", &handed.cart.to_string());
         let headers = HeaderMap::new();
-        let fate = self.ask_for(context, (Method::GET, &path), &headers, Bytes::new());
-        Ok(session.own_fate(fate.await?))
+        let outcome = self.ask_for(context, (Method::GET, &path), &headers, Bytes::new());
+        Ok(session.own_fate(outcome.await?))
     }
 }
 

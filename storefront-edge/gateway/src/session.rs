@@ -260,7 +260,7 @@ mod tests {
     use clap::{Arg, Args, Command, FromArgMatches};
     use http::HeaderName;
     use storefront_edge_traffic::{
-        attempt_limiter::Guesses,
+        attempt_limiter::AttemptLimiter,
         limits::ProtectArgs,
         upstream::{Protection, Upstream},
     };
@@ -284,9 +284,9 @@ mod tests {
         let verifier = Verifier::open(&public).unwrap();
         let flags = ProtectArgs::augment_args(Command::new("edge").arg(Arg::new("origin")));
         let limits = ProtectArgs::from_arg_matches(&flags.get_matches_from(["edge"])).unwrap();
-        let guesses = Guesses::new(&limits, 3, verifier).unwrap();
+        let attempt_limiter = AttemptLimiter::new(&limits, 3, verifier).unwrap();
         let upstream = Upstream::new(Protection::default());
-        let accounts = Accounts::new(upstream, Vec::new(), Arc::new(guesses));
+        let accounts = Accounts::new(upstream, Vec::new(), Arc::new(attempt_limiter));
         Sessions::open(&private, &public, "eu".parse().unwrap(), Arc::new(accounts)).unwrap()
     }
 

@@ -6,11 +6,11 @@ use bytes::Bytes;
 use http::{HeaderMap, Method};
 use orders_api::paths;
 use storefront_edge_traffic::{
-    attempt_limiter::Guesses,
+    attempt_limiter::AttemptLimiter,
     region_address::RegionAddress,
     service::Service,
     upstream::{Answer, Repeat, Upstream, UpstreamError},
-    waiting_room::Line,
+    waiting_room::WaitingRoom,
 };
 use storefront_types::{CallContext, Problem, ProblemType, Region};
 use tokio_util::task::TaskTracker;
@@ -32,14 +32,14 @@ pub struct Storefront {
     pub sessions: Arc<Sessions>,
     pub accounts: Arc<Accounts>,
     pub assistants: Arc<Assistants>,
-    pub guesses: Arc<Guesses>,
+    pub attempt_limiter: Arc<AttemptLimiter>,
     pub notifications: Service,
     /// The catalogs, for requests that the cache must not see: reviews and recommendations for one
     /// shopper.
     pub personal_catalog: Service,
     /// Running checkouts. They continue when their clients disconnect.
     pub work: TaskTracker,
-    pub line: Arc<Line>,
+    pub waiting_room: Arc<WaitingRoom>,
     pub stock: Arc<LiveStock>,
     pub visits: Visits,
 }
@@ -75,7 +75,7 @@ impl Storefront {
         let asked = (&target.0.clone(), target.1);
         let added = (target.1 == paths::CART_ADD).then(|| body.clone());
         let answer = pin!(self.ask_any_orders(context, target, headers, body));
-        let answer = self.guesses.limit(asked, headers, answer).await?;
+        let answer = self.attempt_limiter.limit(asked, headers, answer).await?;
         if let Some(added) = added.filter(|_| answer.status.is_success()) {
             self.visits.added(&added, &answer.body);
         }
@@ -121,7 +121,7 @@ impl Storefront {
 }
 
 /// These requests need no cart, but up to twenty round trips to PostgreSQL. From another continent,
-/// they would pass every time limit, while the request itself crosses the distance only once.
+/// they would pass every timeout, while the request itself crosses the distance only once.
 fn is_about_placed_orders(path: &str) -> bool {
     let path = path.strip_prefix("/internal").unwrap_or(path);
     path.starts_with(paths::ORDERS) && !path.starts_with(paths::CHECKOUT)

@@ -100,7 +100,7 @@ impl Reporter {
         Ok(())
     }
 
-    /// Returns whether an instance has stored the report. It takes no place of a shopper's request.
+    /// Returns whether an instance has stored the report. It takes no permit of a shopper's request.
     async fn send(&self, report: &VisitReport) -> bool {
         let body = Bytes::from(serde_json::to_vec(report).unwrap_or_default());
         let context = background_context();

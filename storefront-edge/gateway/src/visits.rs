@@ -18,7 +18,7 @@ pub fn is_arrival<'a>(header: impl Fn(&'static str) -> Option<&'a [u8]>) -> bool
 
 /// A kind of page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Opened {
+pub enum PageKind {
     Home,
     List,
     Product,
@@ -26,7 +26,7 @@ pub enum Opened {
     Checkout,
 }
 
-impl Opened {
+impl PageKind {
     /// Takes the target of a request, with or without a language such as `/de`.
     pub fn at(target: &str) -> Option<Self> {
         let path = target.split_once('?').map_or(target, |(path, _)| path);
@@ -74,7 +74,7 @@ struct SmallCart {
 }
 
 impl Visits {
-    pub fn opened(&self, page: Opened, is_arrival: bool) {
+    pub fn opened(&self, page: PageKind, is_arrival: bool) {
         self.pages[page as usize].fetch_add(1, Relaxed);
         if is_arrival {
             self.arrivals.fetch_add(1, Relaxed);
@@ -93,11 +93,11 @@ impl Visits {
     /// Empties the counters into `counts` and the metrics.
     pub(crate) fn move_to(&self, counts: &mut VisitCounts) {
         for (page, name, count) in [
-            (Opened::Home, "home", &mut counts.home),
-            (Opened::List, "list", &mut counts.list),
-            (Opened::Product, "product", &mut counts.product),
-            (Opened::Cart, "cart", &mut counts.cart),
-            (Opened::Checkout, "checkout", &mut counts.checkout),
+            (PageKind::Home, "home", &mut counts.home),
+            (PageKind::List, "list", &mut counts.list),
+            (PageKind::Product, "product", &mut counts.product),
+            (PageKind::Cart, "cart", &mut counts.cart),
+            (PageKind::Checkout, "checkout", &mut counts.checkout),
         ] {
             let views = self.pages[page as usize].swap(0, Relaxed);
             metrics::counter!("edge_page_views_total", "page" => name).increment(views);
@@ -115,19 +115,19 @@ mod tests {
     #[test]
     fn pages_on_the_way_to_an_order_have_a_kind() {
         for (target, opened) in [
-            ("/", Some(Opened::Home)),
-            ("/de", Some(Opened::Home)),
-            ("/de/", Some(Opened::Home)),
-            ("/products?q=lamp", Some(Opened::List)),
-            ("/de/products/lamp?size=s", Some(Opened::Product)),
+            ("/", Some(PageKind::Home)),
+            ("/de", Some(PageKind::Home)),
+            ("/de/", Some(PageKind::Home)),
+            ("/products?q=lamp", Some(PageKind::List)),
+            ("/de/products/lamp?size=s", Some(PageKind::Product)),
             ("/products/lamp/reviews", None),
-            ("/cart", Some(Opened::Cart)),
-            ("/en/checkout", Some(Opened::Checkout)),
+            ("/cart", Some(PageKind::Cart)),
+            ("/en/checkout", Some(PageKind::Checkout)),
             ("/v1/products/lamp", None),
             ("/assets/shop.css", None),
             ("*", None),
         ] {
-            assert_eq!(Opened::at(target), opened, "{target}");
+            assert_eq!(PageKind::at(target), opened, "{target}");
         }
     }
 
@@ -143,7 +143,7 @@ mod tests {
         ] {
             let header = |name: &str| if name == "referer" { referer } else { site };
             let is_arrival = is_arrival(|name| header(name).map(str::as_bytes));
-            visits.opened(Opened::Product, is_arrival);
+            visits.opened(PageKind::Product, is_arrival);
         }
         let mut counts = VisitCounts::default();
         visits.move_to(&mut counts);

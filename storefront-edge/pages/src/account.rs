@@ -46,7 +46,7 @@ pub(crate) fn personal() -> Router<Shop> {
         )
         .route(
             "/account/sign-in-ways/{id}/remove",
-            post(account_pages::remove_way),
+            post(account_pages::remove_sign_in_method),
         )
         .route(
             "/account/addresses",

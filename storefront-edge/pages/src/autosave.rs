@@ -1,4 +1,4 @@
-//! The cookie that keeps what a shopper typed at the checkout.
+//! Autosaves the checkout form in a cookie.
 //!
 //! The page's script writes it with each letter (`assets/checkout.js`). Without the script, the edge
 //! writes it when the browser sends the form. So the text is still there after a look at the cart,
@@ -19,7 +19,7 @@ const MAX_AGE_S: u32 = 3 * 60 * 60;
 
 /// The fields of the form that do not belong to one price.
 #[derive(Serialize)]
-struct Typed<'a> {
+struct SavedFields<'a> {
     contact: &'a str,
     name: &'a str,
     line1: &'a str,
@@ -61,7 +61,7 @@ pub(crate) fn keep(mut response: Response, headers: &HeaderMap, form: &CheckoutF
     if is_from_script || cookies.any(ends) {
         return response;
     }
-    let typed = Typed {
+    let typed = SavedFields {
         contact: &form.contact,
         name: &form.name,
         line1: &form.line1,

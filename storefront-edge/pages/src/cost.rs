@@ -1,4 +1,4 @@
-//! The parts of a price, and which of them changed since the shopper saw it. Pure.
+//! The price breakdown, and what changed in it since the shopper saw it. Pure.
 
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 

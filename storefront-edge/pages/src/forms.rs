@@ -50,21 +50,21 @@ pub(crate) struct CheckoutForm {
     /// The method of each seller: `oilmill:post potter:express`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub(crate) seller_methods: String,
-    /// Empty if the page offers no ways to pay.
+    /// Empty if the page offers no payment methods.
     pub(crate) way_to_pay: String,
     /// The price that the page shows.
     pub(crate) quote_id: String,
     /// The shipping method of that price, and then those of its sellers. The shopper may have chosen
     /// others since.
     pub(crate) quoted_method: String,
-    /// The way to pay of that price.
+    /// The payment method of that price.
     pub(crate) quoted_way: String,
     /// The parts of that price, see [`super::cost::seen`].
     pub(crate) seen: String,
     /// Id of a gift card that the shopper takes back.
     #[serde(skip_serializing)]
     pub(crate) remove: String,
-    /// Keeps the shopper's place in the waiting line.
+    /// Keeps the shopper's place in the waiting room.
     pub(crate) ticket: String,
     /// The page to which a button leads: `cart`, or else the sign-in.
     #[serde(skip_serializing)]

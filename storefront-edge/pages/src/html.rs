@@ -94,7 +94,7 @@ pub(crate) fn see_other(path: &str) -> Response {
     guarded(Redirect::to(&local(path)).into_response())
 }
 
-/// Leads from a former address to the current one, also for search engines.
+/// Leads from a former URL to the current one, also for search engines.
 pub(crate) fn moved(path: &str) -> Response {
     let mut response = see_other(path);
     *response.status_mut() = StatusCode::MOVED_PERMANENTLY;
@@ -131,7 +131,7 @@ pub fn prefers_page(headers: &HeaderMap) -> bool {
             >= weight(accept, "application/json").max(weight(accept, "application/problem+json"))
 }
 
-/// Replaces a problem document by a page. Unknown addresses and exceeded limits never reach the
+/// Replaces a problem document by a page. Unknown URLs and exceeded limits never reach the
 /// page handlers.
 pub fn problem_as_page(shop: &Shop, answer: Response) -> Response {
     if answer
@@ -158,7 +158,7 @@ pub fn problem_as_page(shop: &Shop, answer: Response) -> Response {
     page
 }
 
-/// The answer to a form has the address of the form. A browser that opens this address again, from
+/// The answer to a form has the URL of the form. A browser that opens this URL again, from
 /// its history or with a restored tab, sends no form, and gets this page instead.
 pub(crate) fn back_to(page: &'static str) -> MethodRouter<Shop> {
     get(move || async move { see_other(page) })

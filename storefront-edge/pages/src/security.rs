@@ -14,7 +14,7 @@ use storefront_types::{Problem, ProblemType, Region};
 
 use crate::view::View;
 
-/// Only the shop's own scripts run. Pictures and videos may come from merchants' own servers.
+/// Only the shop's own scripts run. Images and videos may come from merchants' own servers.
 const POLICY: &str = "default-src 'none'; script-src 'self'; connect-src 'self'; style-src 'self'; img-src 'self' https: data:; media-src 'self' https:; manifest-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
 /// All pages have these headers. They switch off functions of browsers that the shop does not use.

@@ -1,5 +1,5 @@
-//! Parts that all pages share: the templates, the language of the request, and the name, look,
-//! languages and categories that the merchant chose.
+//! The context of all pages: the request's language, and the shop's name, branding, languages and
+//! categories.
 //!
 //! `/products` is a page in the shop's first language, and `/de/products` the same page in German.
 
@@ -160,7 +160,7 @@ impl Site {
         }
     }
 
-    /// The address of the same page in another language. A product can have another name there.
+    /// The URL of the same page in another language. A product can have another name there.
     fn link(
         &self,
         visit: &Visit,
@@ -298,7 +298,7 @@ async fn read_from_catalog(shop: &Shop, path: &str) -> Option<Option<Bytes>> {
     }
 }
 
-/// The address of a page, and its language.
+/// The URL of a page, and its language.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Visit {
     pub(crate) language: Language,
@@ -342,7 +342,7 @@ impl Visit {
         }
     }
 
-    /// The result of a form has no address, so its links to other languages lead to the home page.
+    /// The result of a form has no URL, so its links to other languages lead to the home page.
     fn after(self, is_get: bool) -> Self {
         if is_get {
             self
@@ -387,7 +387,7 @@ pub(crate) fn local(path: &str) -> String {
     }
 }
 
-/// Takes the language out of a request's address, so that every language has the same routes.
+/// Takes the language out of a request's URL, so that every language has the same routes.
 pub fn enter<B>(site: &Site, mut request: Request<B>) -> (Request<B>, Visit) {
     let target = request
         .uri()

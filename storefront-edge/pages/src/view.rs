@@ -1,4 +1,4 @@
-//! Parses the address of a page, and derives its cache key. Pure.
+//! Parses the URL of a page, and derives its cache key. Pure.
 
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
@@ -28,7 +28,7 @@ impl Language {
     }
 }
 
-/// Splits an address: `/de/cart` into `de` and `/cart`. The home page of a language is `/de`.
+/// Splits a URL: `/de/cart` into `de` and `/cart`. The home page of a language is `/de`.
 pub(crate) fn split(target: &str) -> (Option<Language>, &str) {
     match target.as_bytes() {
         [b'/', first @ b'a'..=b'z', second @ b'a'..=b'z', rest @ ..]
@@ -62,7 +62,7 @@ const REPEATED: [&str; 3] = ["brand", "seller", "option"];
 /// Limit of the catalog for each of them.
 const MAX_VALUES: usize = 20;
 
-/// Longest words of a search in bytes, encoded for an address. The catalog takes 2 KiB with all
+/// Longest words of a search in bytes, encoded for a URL. The catalog takes 2 KiB with all
 /// filters.
 const MAX_WORDS: usize = 1_200;
 
@@ -83,7 +83,7 @@ const PRODUCT_API: &str = "/v1/products/";
 
 /// What the shopper has chosen so far.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Wanted {
+pub(crate) struct Selection {
     /// The SKU of a variant.
     pub(crate) variant: Option<String>,
     /// Another value of the option that is chosen by link. The variant has the other options.
@@ -97,7 +97,7 @@ pub(crate) struct Wanted {
 pub(crate) enum View {
     /// A product as JSON.
     ProductJson,
-    Product(Wanted),
+    Product(Selection),
     Home,
     /// A list of products, with the query parameters of the search.
     List(Vec<(String, String)>),
@@ -113,7 +113,7 @@ pub(crate) enum View {
 
 /// A request for a public page.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Asked {
+pub(crate) struct PageRequest {
     /// The key in the page cache.
     pub(crate) key: String,
     pub(crate) view: View,
@@ -121,7 +121,7 @@ pub(crate) struct Asked {
     pub(crate) source: String,
 }
 
-/// Returns true for data and pictures of the catalog, which the HTTP cache has. A single product is
+/// Returns true for data and images of the catalog, which the HTTP cache has. A single product is
 /// a page, because the edge adds the current stock.
 pub fn is_catalog_data(target: &str) -> bool {
     let path = target.split('?').next().unwrap_or_default();
@@ -188,13 +188,13 @@ fn units(typed: &str) -> Option<u32> {
 }
 
 /// What the shopper has chosen, from the key of a product's page.
-fn wanted(key: &str) -> Wanted {
+fn wanted(key: &str) -> Selection {
     let asked = key.split_once('?').map_or("", |(_, query)| query);
     if let Some(sku) = asked.strip_prefix(VARIANT) {
         let sku = percent_decode_str(sku).decode_utf8_lossy().into_owned();
-        return Wanted {
+        return Selection {
             variant: Some(sku),
-            ..Wanted::default()
+            ..Selection::default()
         };
     }
     let all: Vec<(String, String)> = serde_urlencoded::from_str(asked).unwrap_or_default();
@@ -202,7 +202,7 @@ fn wanted(key: &str) -> Wanted {
         let found = all.iter().find(|(name, _)| name == wanted);
         found.map(|(_, value)| value.clone())
     };
-    Wanted {
+    Selection {
         variant: value(SKU),
         look: value(LOOK),
         quantity: value(QUANTITY).and_then(|typed| units(&typed)),
@@ -256,7 +256,7 @@ pub(crate) fn price(typed: &str, currency: &str, language: Language) -> Option<M
     Some(price).filter(|price| price.amount() >= 0)
 }
 
-/// Asks for the texts of a language, if the address names one.
+/// Asks for the texts of a language, if the URL names one.
 pub(crate) fn in_language(source: String, language: Option<Language>) -> String {
     let Some(language) = language else {
         return source;
@@ -265,8 +265,8 @@ pub(crate) fn in_language(source: String, language: Option<Language>) -> String 
     format!("{source}{separator}language={}", language.as_str())
 }
 
-impl Asked {
-    /// `first` is the shop's first language, whose addresses name none. `None`: no page of the
+impl PageRequest {
+    /// `first` is the shop's first language, whose URLs name none. `None`: no page of the
     /// catalog.
     pub(crate) fn parse(target: &str, first: Language) -> Option<Self> {
         let (language, rest) = split(target);
@@ -411,8 +411,8 @@ fn is_name(name: &str) -> bool {
 mod tests {
     use super::*;
 
-    fn parse(target: &str) -> Option<Asked> {
-        Asked::parse(target, Language::ENGLISH)
+    fn parse(target: &str) -> Option<PageRequest> {
+        PageRequest::parse(target, Language::ENGLISH)
     }
 
     #[test]
@@ -420,7 +420,7 @@ mod tests {
         let product = parse("/products/calm-lamp?utm_source=x").unwrap();
         assert_eq!(product.key.as_str(), "/products/calm-lamp");
         assert_eq!(product.source.as_str(), "/v1/products/calm-lamp");
-        assert_eq!(product.view, View::Product(Wanted::default()));
+        assert_eq!(product.view, View::Product(Selection::default()));
         assert_eq!(parse("/v1/products/x?y").unwrap().source, "/v1/products/x");
         for none in [
             "/products/",
@@ -488,9 +488,9 @@ mod tests {
             assert_eq!(key(target), "/products/x?variant=A%2FM", "{target}");
             assert_eq!(
                 parse(target).unwrap().view,
-                View::Product(Wanted {
+                View::Product(Selection {
                     variant: Some("A/M".to_owned()),
-                    ..Wanted::default()
+                    ..Selection::default()
                 }),
                 "{target}"
             );
@@ -501,7 +501,7 @@ mod tests {
             chosen.key,
             "/de/products/x?look=Dark%20Clay&sku=Moss%2FL&quantity=2"
         );
-        let wanted = Wanted {
+        let wanted = Selection {
             variant: Some("Moss/L".to_owned()),
             look: Some("Dark Clay".to_owned()),
             quantity: Some(2),
@@ -557,7 +557,7 @@ mod tests {
         }
         // The pages of the shop's first language have no prefix.
         let typed = "/products?max_price=1.000&currency=EUR";
-        let asked = Asked::parse(typed, german).unwrap();
+        let asked = PageRequest::parse(typed, german).unwrap();
         assert_eq!(asked.source, "/v1/products?max_price=100000");
     }
 

@@ -61,7 +61,7 @@ pub(crate) enum Phase {
     ClosingHttp2,
 }
 
-/// An instruction to a connection that has reached a time limit.
+/// An instruction to a connection that has reached a timeout.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Command {
     ReleaseBuffers,
@@ -287,7 +287,7 @@ pub(crate) async fn close(
     let _ = unless_aborted(state, closing).await;
 }
 
-/// Returns `None` if a time limit ends the connection first.
+/// Returns `None` if a timeout ends the connection first.
 pub(crate) async fn unless_aborted<T>(
     state: &ConnectionState,
     work: impl Future<Output = T>,

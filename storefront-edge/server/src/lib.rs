@@ -1,4 +1,4 @@
-//! The public port: a thread for each processor, HTTP/1.1 and HTTP/2, TLS, time limits for slow
+//! The public port: a thread for each processor, HTTP/1.1 and HTTP/2, TLS, timeouts for slow
 //! clients, and a shutdown that finishes all requests.
 
 pub mod acme;

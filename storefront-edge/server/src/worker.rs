@@ -78,7 +78,7 @@ pub(crate) fn run<H: Handler>(thread: Thread, make: impl FnOnce() -> H) -> anyho
         };
         tokio::select! {
             () = worker.serve_until(incoming, &thread.shutdown) => {}
-            () = worker.enforce_time_limits() => {}
+            () = worker.enforce_timeouts() => {}
             () = thread.abort.cancelled() => {}
         }
         Ok(())
@@ -92,7 +92,7 @@ impl<H> Worker<H> {
     fn new(handler: H, thread: &Thread) -> Self {
         let settings = &thread.settings;
         let mut http1 = Http1::new();
-        // Without a timer, hyper has no time limits. `enforce_time_limits` has them instead.
+        // Without a timer, hyper has no timeouts. `enforce_time_limits` has them instead.
         http1.max_header_size(MAX_HEAD_BYTES);
         let shared = Shared {
             handler,
@@ -128,7 +128,7 @@ impl<H: Handler> Worker<H> {
     async fn accept(self: &Rc<Self>, incoming: &mut Incoming) {
         loop {
             while self.count() >= self.limit {
-                // Clients wait in the kernel's queue. The time limit for idle connections is short
+                // Clients wait in the kernel's queue. The timeout for idle connections is short
                 // now.
                 self.closed.notified().await;
             }

@@ -373,7 +373,7 @@ async fn a_shopper_pays_at_the_provider_and_comes_back_to_the_order() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_shopper_without_a_place_sees_the_position_and_keeps_the_form() {
+async fn a_shopper_without_a_slot_sees_the_position_and_keeps_the_form() {
     // One checkout runs, and the line has no places.
     let browser = Browser::start(&["--max-checkouts", "1", "--max-requests", "3"]).await;
     *browser.orders.response.lock().unwrap() = (NEVER, json!({}));

@@ -77,7 +77,7 @@ async fn a_checkout_is_repeated_only_after_no_answer_503_and_504() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_shopper_waits_in_line_while_the_payment_provider_takes_no_more() {
+async fn a_shopper_queues_while_the_payment_provider_takes_no_more() {
     let eu = orders("eu").await;
     let edge = edge(&[&eu], &[]).await;
     eu.say(429, "{}");
@@ -224,7 +224,7 @@ async fn in_a_rush_shoppers_wait_in_the_order_of_their_arrival() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_client_that_hangs_up_leaves_the_line_and_carts_do_not_wait_in_it() {
+async fn a_client_that_hangs_up_leaves_the_waiting_room_and_carts_do_not_wait_in_it() {
     let (orders, permits) = slow_orders().await;
     let edge = edge(&[&orders], &["--max-checkouts", "1"]).await;
     let waiting = async |count: f64| {

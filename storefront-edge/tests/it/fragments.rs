@@ -1,4 +1,4 @@
-//! Parts that a page can do without, while they are slow or fail, and places for many requests.
+//! Fragments that a page can do without, while they are slow or fail, and permits for many requests.
 
 use std::{
     sync::{Arc, Mutex},
@@ -11,7 +11,7 @@ use tokio::sync::Semaphore;
 
 use crate::scripted::{Asked, Edge, Scripted, catalog, eventually, plain};
 
-/// A page that waits for its parts needs 2 s, the time limit of the catalog. The machine of the test
+/// A page that waits for its fragments needs 2 s, the time limit of the catalog. The machine of the test
 /// may be busy.
 const QUICK: Duration = Duration::from_secs(1);
 
@@ -91,7 +91,7 @@ async fn a_page_does_not_wait_for_late_reviews_and_shows_them_later() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_page_asks_again_for_parts_that_failed() {
+async fn a_page_asks_again_for_fragments_that_failed() {
     let held = Arc::new(Semaphore::new(0));
     held.close();
     let catalog = with_late_reviews(&held).await;

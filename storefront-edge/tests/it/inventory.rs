@@ -100,7 +100,7 @@ impl Inventory {
     }
 
     /// Lets the shop sell units that it does not have yet.
-    pub(crate) async fn sell_in_advance(&self, sku: &str, units: u64) {
+    pub(crate) async fn allow_backorders(&self, sku: &str, units: u64) {
         // The node first has to learn that all members know this command.
         eventually("the units in advance", async || {
             let request = InAdvanceRequest {

@@ -68,7 +68,7 @@ async fn a_stock_change_reaches_pages_without_a_request_to_the_catalog() {
 #[tokio::test(flavor = "multi_thread")]
 async fn goods_that_are_made_after_the_sale_are_ordinary_while_some_are_in_stock() {
     let inventory = Inventory::start().await;
-    inventory.sell_in_advance("LAMP-S", 100).await;
+    inventory.allow_backorders("LAMP-S", 100).await;
     let shop = Shop::start(&format!("eu={}", inventory.address()), &[]).await;
     *shop.catalog.supply.lock().unwrap() = "on_order";
     shop.until_available(100).await;

@@ -279,7 +279,7 @@ impl Edge {
         self.check_out_with(session, key, "")
     }
 
-    /// Sends a checkout with a ticket for the waiting line.
+    /// Sends a checkout with a ticket for the waiting room.
     pub(crate) fn check_out_with(
         &self,
         session: &str,

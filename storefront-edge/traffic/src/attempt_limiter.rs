@@ -1,5 +1,5 @@
-//! Limits how often somebody may guess a secret: the code of a sign-in, of a discount or of a gift
-//! card, or the postcode that opens an order.
+//! Brute-force protection for sign-in codes, discount and gift card codes, and the postcode that
+//! opens an order.
 //!
 //! Only wrong guesses count, and they count for who guesses: for the session, and with a higher
 //! limit for the network address. So nobody can use up the attempts of the owner of an account or
@@ -100,15 +100,15 @@ impl Secret {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-enum Guesser {
+enum Subject {
     Session(Uuid),
     /// The pseudonym of a network address.
     Address(u64),
 }
 
-type Key = (Secret, Guesser);
+type Key = (Secret, Subject);
 
-pub struct Guesses {
+pub struct AttemptLimiter {
     per_session: Bucket,
     per_address: Bucket,
     buckets: Arc<Buckets<Key>>,
@@ -118,29 +118,29 @@ pub struct Guesses {
     shared: Option<SharedCounts>,
 }
 
-fn an_hour(guesses: u32) -> Bucket {
+fn an_hour(attempts: u32) -> Bucket {
     Bucket {
-        every: HOUR / guesses,
-        burst: guesses,
+        every: HOUR / attempts,
+        burst: attempts,
     }
 }
 
-/// The part of a network address's guesses that a region allows.
-fn part_of_region(per_address: u32, regions: usize) -> u32 {
+/// The share of a network address's guesses that a region allows.
+fn share_of_region(per_address: u32, regions: usize) -> u32 {
     let all = usize::try_from(per_address)
         .unwrap_or(usize::MAX)
         .saturating_mul(MOST_REGIONS);
-    let part = all / regions.max(MOST_REGIONS);
-    u32::try_from(part).unwrap_or(per_address).max(1)
+    let share = all / regions.max(MOST_REGIONS);
+    u32::try_from(share).unwrap_or(per_address).max(1)
 }
 
-impl Guesses {
+impl AttemptLimiter {
     /// `regions`: how many the shop has.
     pub fn new(args: &ProtectArgs, regions: usize, verifier: Verifier) -> anyhow::Result<Self> {
         let shared = args.redis.as_deref().map(SharedCounts::new).transpose()?;
         Ok(Self {
             per_session: an_hour(args.max_guesses),
-            per_address: an_hour(part_of_region(args.max_guesses_per_address, regions)),
+            per_address: an_hour(share_of_region(args.max_guesses_per_address, regions)),
             buckets: Arc::new(Buckets::new(args.limit_clients)),
             created: Instant::now(),
             verifier,
@@ -148,7 +148,7 @@ impl Guesses {
         })
     }
 
-    /// The buckets from which a guess takes a place, with the rest that it must leave.
+    /// The buckets from which a guess takes a token, with the rest that it must leave.
     fn buckets_of(&self, secret: Secret, headers: &HeaderMap) -> Vec<(Key, Bucket, u32)> {
         let session = bearer(headers)
             .and_then(|token| {
@@ -167,9 +167,9 @@ impl Guesses {
             self.per_address.burst / 2
         };
         let of_session =
-            session.map(|session| ((secret, Guesser::Session(session)), self.per_session, 0));
+            session.map(|session| ((secret, Subject::Session(session)), self.per_session, 0));
         let of_address = (
-            (secret, Guesser::Address(address)),
+            (secret, Subject::Address(address)),
             self.per_address,
             reserve,
         );
@@ -193,7 +193,7 @@ impl Guesses {
                 self.buckets.give_back(key, *size);
             }
         };
-        // Each guess takes its place before the service answers. Otherwise, a thousand simultaneous
+        // Each guess takes its token before the service answers. Otherwise, a thousand simultaneous
         // ones would all pass.
         for (nth, (key, size, reserve)) in buckets.iter().enumerate() {
             let taken = self
@@ -225,13 +225,13 @@ impl Guesses {
         let buckets = self.buckets.clone();
         let created = self.created;
         tokio::spawn(async move {
-            for ((secret, guesser), size, _) in taken {
-                let name = match guesser {
-                    Guesser::Session(session) => format!("{}:{session}", secret.name()),
-                    Guesser::Address(address) => format!("{}:{address:016x}", secret.name()),
+            for ((secret, subject), size, _) in taken {
+                let name = match subject {
+                    Subject::Session(session) => format!("{}:{session}", secret.name()),
+                    Subject::Address(address) => format!("{}:{address:016x}", secret.name()),
                 };
                 if shared.count(&name).await >= size.burst {
-                    buckets.empty(&(secret, guesser), size, created.elapsed());
+                    buckets.empty(&(secret, subject), size, created.elapsed());
                 }
             }
         });
@@ -261,10 +261,10 @@ mod tests {
 
     #[test]
     fn more_regions_allow_no_more_guesses_together() {
-        assert_eq!(part_of_region(100, 1), 100);
-        assert_eq!(part_of_region(100, 3), 100);
-        assert_eq!(part_of_region(100, 6), 50);
-        assert_eq!(part_of_region(1, 6), 1);
+        assert_eq!(share_of_region(100, 1), 100);
+        assert_eq!(share_of_region(100, 3), 100);
+        assert_eq!(share_of_region(100, 6), 50);
+        assert_eq!(share_of_region(1, 6), 1);
     }
 
     #[test]

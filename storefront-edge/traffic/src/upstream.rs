@@ -1,4 +1,4 @@
-//! Sends requests to the services behind the edge: with a time limit for each, a circuit breaker
+//! Sends requests to the services behind the edge: with a timeout for each, a circuit breaker
 //! for each instance, and no more load than an instance can take.
 
 mod answer;

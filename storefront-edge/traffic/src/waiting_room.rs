@@ -1,7 +1,7 @@
-//! The waiting line of checkouts. A limited number of them runs at once; the others wait in the
+//! The waiting room of checkouts. A limited number of them runs at once; the others wait in the
 //! order in which their shoppers arrived.
 //!
-//! If the line is full, a shopper gets a ticket: a signed arrival time. A repeated request with the
+//! If the queue is full, a shopper gets a ticket: a signed arrival time. A repeated request with the
 //! ticket waits where the shopper would be by now. Carts and pages do not wait here.
 
 mod queue;
@@ -19,15 +19,15 @@ use tokio::sync::oneshot;
 use uuid::Uuid;
 
 pub use queue::LONGEST_S;
-pub(crate) use queue::Outlook;
-use queue::{Entered, Place, Queue};
+pub(crate) use queue::WaitEstimate;
+use queue::{Entered, Queue, Slot};
 use ticket::TicketKey;
 
-/// Longest wait on one connection. It is longer than the 12 s of the line, because checkouts may
+/// Longest wait on one connection. It is longer than the 12 s of the queue, because checkouts may
 /// become slower during the wait.
-const PATIENCE: Duration = Duration::from_secs(LONGEST_S + 3);
+const MAX_WAIT: Duration = Duration::from_secs(LONGEST_S + 3);
 
-pub struct Line {
+pub struct WaitingRoom {
     queue: Mutex<Queue<oneshot::Sender<Turn>>>,
     key: TicketKey,
     began: Instant,
@@ -36,21 +36,21 @@ pub struct Line {
 
 /// Permission to run one checkout. Drop it at the end, so that the next one starts.
 pub struct Turn {
-    line: Arc<Line>,
+    waiting_room: Arc<WaitingRoom>,
     began: Instant,
-    /// The shopper's place, for the case that the shop cannot take the checkout.
+    /// The shopper's slot, for the case that the shop cannot take the checkout.
     arrived_ms: u64,
     was_refused: bool,
 }
 
 /// The shopper has to come back with this ticket.
 #[derive(Debug)]
-pub struct SentAway {
-    pub outlook: Outlook,
+pub struct Deferred {
+    pub estimate: WaitEstimate,
     pub ticket: String,
 }
 
-impl Line {
+impl WaitingRoom {
     /// `at_once` checkouts run at the same time, and at most `most` wait.
     pub fn new(at_once: usize, most: usize, guest_key: &Path) -> io::Result<Arc<Self>> {
         let began_ms = SystemTime::now()
@@ -79,7 +79,7 @@ impl Line {
         self: &Arc<Self>,
         session: Uuid,
         ticket: Option<&str>,
-    ) -> Result<Turn, SentAway> {
+    ) -> Result<Turn, Deferred> {
         let now_ms = self.now_ms();
         let ticket = ticket.and_then(|ticket| self.key.check(ticket, session, now_ms));
         let (waiter, turn) = oneshot::channel();
@@ -90,22 +90,22 @@ impl Line {
                 return Ok(Turn::new(self.clone()).of(arrived_ms));
             }
             Entered::Full(arrived_ms) => arrived_ms,
-            Entered::Wait(place) => {
+            Entered::Wait(slot) => {
                 // Also leaves if the client hangs up.
-                let _waiting = Waiting::new(self, place);
-                if let Ok(Ok(turn)) = tokio::time::timeout(PATIENCE, turn).await {
-                    return Ok(turn.of(place.arrived_ms));
+                let _waiting = Waiting::new(self, slot);
+                if let Ok(Ok(turn)) = tokio::time::timeout(MAX_WAIT, turn).await {
+                    return Ok(turn.of(slot.arrived_ms));
                 }
-                place.arrived_ms
+                slot.arrived_ms
             }
         };
-        Err(self.send_away(session, arrived_ms))
+        Err(self.defer(session, arrived_ms))
     }
 
-    fn send_away(&self, session: Uuid, arrived_ms: u64) -> SentAway {
+    fn defer(&self, session: Uuid, arrived_ms: u64) -> Deferred {
         metrics::counter!("edge_checkouts_sent_away_total").increment(1);
-        SentAway {
-            outlook: self.lock().outlook(self.now_ms(), arrived_ms),
+        Deferred {
+            estimate: self.lock().estimate(self.now_ms(), arrived_ms),
             ticket: self.key.issue(session, arrived_ms),
         }
     }
@@ -117,9 +117,9 @@ impl Line {
 }
 
 impl Turn {
-    fn new(line: Arc<Line>) -> Self {
+    fn new(waiting_room: Arc<WaitingRoom>) -> Self {
         Self {
-            line,
+            waiting_room,
             began: Instant::now(),
             arrived_ms: 0,
             was_refused: false,
@@ -131,22 +131,22 @@ impl Turn {
         self
     }
 
-    /// The shop takes no further checkout for `pause_s`. The shopper keeps the place, and comes back
+    /// The shop takes no further checkout for `pause_s`. The shopper keeps the slot, and comes back
     /// with a ticket.
-    pub fn refused(mut self, session: Uuid, pause_s: u64) -> SentAway {
+    pub fn refused(mut self, session: Uuid, pause_s: u64) -> Deferred {
         self.was_refused = true;
-        let mut sent_away = self.line.send_away(session, self.arrived_ms);
-        let wait_s = &mut sent_away.outlook.retry_after_s;
+        let mut deferred = self.waiting_room.defer(session, self.arrived_ms);
+        let wait_s = &mut deferred.estimate.retry_after_s;
         *wait_s = pause_s.max(*wait_s);
-        sent_away
+        deferred
     }
 }
 
 impl Drop for Turn {
     fn drop(&mut self) {
-        let now_ms = self.line.now_ms();
+        let now_ms = self.waiting_room.now_ms();
         let took_ms = u64::try_from(self.began.elapsed().as_millis()).unwrap_or(u64::MAX);
-        let mut queue = self.line.lock();
+        let mut queue = self.waiting_room.lock();
         let next = if self.was_refused {
             queue.refuse(now_ms)
         } else {
@@ -155,27 +155,27 @@ impl Drop for Turn {
         drop(queue);
         for next in next {
             // If its client has just hung up, this drops the turn and so calls the one after it.
-            let _ = next.send(Self::new(self.line.clone()));
+            let _ = next.send(Self::new(self.waiting_room.clone()));
         }
     }
 }
 
-/// A checkout that waits. Leaves the line when it is dropped.
+/// A checkout that waits. Leaves the queue when it is dropped.
 struct Waiting<'a> {
-    line: &'a Line,
-    place: Place,
+    waiting_room: &'a WaitingRoom,
+    slot: Slot,
 }
 
 impl<'a> Waiting<'a> {
-    fn new(line: &'a Line, place: Place) -> Self {
+    fn new(waiting_room: &'a WaitingRoom, slot: Slot) -> Self {
         metrics::gauge!("edge_checkouts_waiting").increment(1.0);
-        Self { line, place }
+        Self { waiting_room, slot }
     }
 }
 
 impl Drop for Waiting<'_> {
     fn drop(&mut self) {
         metrics::gauge!("edge_checkouts_waiting").decrement(1.0);
-        self.line.lock().leave(self.place);
+        self.waiting_room.lock().leave(self.slot);
     }
 }

@@ -1,4 +1,4 @@
-//! Fetches the profiles of platforms. Anybody can name an address, so everything has a bound.
+//! Fetches and caches the UCP profiles of assistants' platforms. Their URLs are untrusted.
 
 use std::{
     collections::BTreeMap,
@@ -269,7 +269,12 @@ mod tests {
     }
 
     /// What a request at this second gets, if the platform's server is up or not.
-    async fn outcome(profiles: &Profiles, address: &str, second: u64, is_up: bool) -> &'static str {
+    async fn cart_outcome(
+        profiles: &Profiles,
+        address: &str,
+        second: u64,
+        is_up: bool,
+    ) -> &'static str {
         let fetch = async {
             match is_up {
                 true => Platform::parse(PROFILE.as_bytes()).map(Arc::new),

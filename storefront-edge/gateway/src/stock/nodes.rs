@@ -11,7 +11,7 @@ use storefront_types::Region;
 use time::OffsetDateTime;
 use tokio::time::timeout;
 
-/// Time limit of a request to a node.
+/// Timeout of a request to a node.
 const TIMEOUT: Duration = Duration::from_secs(3);
 
 /// A node with a leader sends a later timestamp every half second.

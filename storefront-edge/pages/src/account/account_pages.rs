@@ -190,7 +190,7 @@ async fn remove(
 }
 
 /// Removes an e-mail address, a phone number, or an account at a provider.
-pub(super) async fn remove_way(
+pub(super) async fn remove_sign_in_method(
     State(shop): State<Shop>,
     Context(context): Context,
     Path(id): Path<String>,

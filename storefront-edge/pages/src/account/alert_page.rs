@@ -1,4 +1,4 @@
-//! The form with which shoppers wait for a product.
+//! The form that subscribes to stock alerts.
 
 use accounts_api::paths;
 use axum::{

@@ -1,4 +1,4 @@
-//! Sign-in with an account at another company, such as Google.
+//! Sign-in with an identity provider, such as Google.
 
 use accounts_api::{
     PROVIDER_PATIENCE, ProviderReturn, ProviderSignIn, SignInProviders, UnprovedAddress, paths,

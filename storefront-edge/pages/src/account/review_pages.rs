@@ -159,7 +159,7 @@ pub(super) async fn write(
         Ok(read) => read,
         Err(problem) => return html::problem(&shop, &problem),
     };
-    // The form has no pictures, so those of the last version stay.
+    // The form has no images, so those of the last version stay.
     let before = ask(
         &shop,
         &context,
@@ -256,7 +256,7 @@ async fn judge(
     let Ok(id) = id.parse::<Uuid>() else {
         return html::not_found(&shop);
     };
-    // The page is the same for everybody, and shows the note that the address names.
+    // The page is the same for everybody, and shows the note that the URL names.
     let note = match path == paths::REVIEW_REPORT {
         true => "reported".to_owned(),
         false => id.to_string(),

@@ -25,7 +25,7 @@ use crate::{
     theme::texts::Text,
 };
 
-/// Path and query of the page that the shopper wanted to see. All ways to sign in lead there.
+/// Path and query of the page that the shopper wanted to see. All sign-in methods lead there.
 const NEXT_COOKIE: &str = "next";
 
 #[derive(Debug, Deserialize)]

@@ -19,7 +19,7 @@ use crate::{
     Shop,
     catalog::{
         catalog_pages,
-        fragments::Moment,
+        fragments::Deadline,
         goods::{self, Goods},
     },
     forms, html,
@@ -53,7 +53,7 @@ pub(super) fn units(cart: &Cart) -> u64 {
 
 /// Messages about the shopper's last step.
 #[derive(Default)]
-pub(super) struct Said {
+pub(super) struct Feedback {
     status: StatusCode,
     /// Lines that a checkout could not buy.
     short: Vec<serde_json::Value>,
@@ -91,7 +91,7 @@ impl Held {
     }
 }
 
-impl Said {
+impl Feedback {
     pub(super) fn about_code(
         shop: &Shop,
         headers: &HeaderMap,
@@ -141,7 +141,7 @@ pub(super) async fn read(
 
 /// Where the shopper sees the cart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Place {
+enum Layout {
     Page,
     /// At the side of another page, whose script asks for it.
     Side,
@@ -151,43 +151,43 @@ pub(super) async fn cart_page(
     shop: &Shop,
     context: &CallContext,
     headers: &HeaderMap,
-    said: Said,
+    feedback: Feedback,
 ) -> Response {
-    show(shop, context, headers, said, Place::Page).await
+    show(shop, context, headers, feedback, Layout::Page).await
 }
 
 async fn show(
     shop: &Shop,
     context: &CallContext,
     headers: &HeaderMap,
-    said: Said,
-    place: Place,
+    feedback: Feedback,
+    layout: Layout,
 ) -> Response {
     match read(shop, context, headers).await {
         Ok(mut cart) => {
-            cart.changes.extend(said.changes);
-            let moment = Moment::begin();
+            cart.changes.extend(feedback.changes);
+            let deadline = Deadline::start();
             let skus = cart.lines.iter().map(|line| &line.sku);
-            let goods = goods::look_up_within(moment, shop, context, skus).await;
+            let goods = goods::look_up_within(deadline, shop, context, skus).await;
             let language = Visit::current(&shop.pages.site).language;
             let related = match goods.values().next() {
-                Some(good) if place == Place::Page => {
+                Some(good) if layout == Layout::Page => {
                     let related =
                         catalog_pages::related(shop, context, &good.handle, language.as_str());
-                    moment.wait_for(related).await.unwrap_or_default()
+                    deadline.wait_for(related).await.unwrap_or_default()
                 }
                 _ => Vec::new(),
             };
-            let template = match place {
-                Place::Page => "cart.html",
-                Place::Side => "small_cart.html",
+            let template = match layout {
+                Layout::Page => "cart.html",
+                Layout::Side => "small_cart.html",
             };
             let content = context! {
-                short => Serde(said.short), held => Serde(said.held), refused_code => Serde(said.refused_code), related => Serde(&related),
-                not_added => Serde(said.not_added), ..content(&cart, &goods)
+                short => Serde(feedback.short), held => Serde(feedback.held), refused_code => Serde(feedback.refused_code), related => Serde(&related),
+                not_added => Serde(feedback.not_added), ..content(&cart, &goods)
             };
             with_count(
-                html::with_retry(html::private(shop, said.status, template, content)),
+                html::with_retry(html::private(shop, feedback.status, template, content)),
                 units(&cart),
             )
         }
@@ -200,7 +200,7 @@ pub(super) async fn cart(
     Context(context): Context,
     headers: HeaderMap,
 ) -> Response {
-    cart_page(&shop, &context, &headers, Said::default()).await
+    cart_page(&shop, &context, &headers, Feedback::default()).await
 }
 
 /// A change of one line. Each field is a text, so that the cart can say what is wrong with it.
@@ -276,17 +276,17 @@ async fn change(shop: &Shop, context: &CallContext, request: Request, path: &str
         Ok(read) => read,
         Err(problem) => return html::problem(shop, &problem),
     };
-    let place = match form.side.is_empty() {
-        true => Place::Page,
-        false => Place::Side,
+    let layout = match form.side.is_empty() {
+        true => Layout::Page,
+        false => Layout::Side,
     };
-    let mut said = Said::default();
+    let mut feedback = Feedback::default();
     if form.sku.is_empty() {
-        said.status = StatusCode::BAD_REQUEST;
-        said.not_added = vec![(Text("cart-choose-first"), String::new())];
+        feedback.status = StatusCode::BAD_REQUEST;
+        feedback.not_added = vec![(Text("cart-choose-first"), String::new())];
     } else {
         match send(shop, context, &headers, &form, path).await {
-            Ok(cart) if place == Place::Page => {
+            Ok(cart) if layout == Layout::Page => {
                 return with_count(html::see_other("/cart"), units(&cart));
             }
             Ok(_) => {}
@@ -296,12 +296,12 @@ async fn change(shop: &Shop, context: &CallContext, request: Request, path: &str
                 let Some(why) = why_not(&problem).or(unconfirmed) else {
                     return html::problem(shop, &problem);
                 };
-                said.status = html::status_of(&problem);
-                said.not_added = vec![(why, title_of(shop, context, &form.sku).await)];
+                feedback.status = html::status_of(&problem);
+                feedback.not_added = vec![(why, title_of(shop, context, &form.sku).await)];
             }
         }
     }
-    show(shop, context, &headers, said, place).await
+    show(shop, context, &headers, feedback, layout).await
 }
 
 pub(super) async fn add(
@@ -418,8 +418,8 @@ pub(super) async fn change_codes(
     let Err(problem) = enter_code(&shop, &context, &headers, &form.code).await else {
         return html::see_other("/cart");
     };
-    let said = Said::about_code(&shop, &headers, &form.code, &problem);
-    let page = cart_page(&shop, &context, &headers, said).await;
+    let feedback = Feedback::about_code(&shop, &headers, &form.code, &problem);
+    let page = cart_page(&shop, &context, &headers, feedback).await;
     html::with_wait(page, &problem)
 }
 

@@ -1,4 +1,4 @@
-//! The checkout form, the waiting line, and the way to the payment provider and back. A page about
+//! The checkout form, the waiting room, and the way to the payment provider and back. A page about
 //! a failed checkout keeps what the shopper typed.
 
 use std::time::Duration;
@@ -43,7 +43,7 @@ const SIGNED_OUT: Text = Text("checkout-signed-out");
 
 /// Status and messages of the page.
 #[derive(Default)]
-struct Said {
+struct Feedback {
     status: StatusCode,
     note: Option<Text>,
     /// Fields that need another value.
@@ -55,7 +55,7 @@ struct Said {
     keeps_price: bool,
 }
 
-impl Said {
+impl Feedback {
     fn signed_out() -> Self {
         Self {
             note: Some(SIGNED_OUT),
@@ -79,11 +79,11 @@ pub(super) async fn form(
     {
         prefill(&shop, &context, &headers, &mut form).await;
     }
-    page(&shop, &context, &headers, form, Said::default()).await
+    page(&shop, &context, &headers, form, Feedback::default()).await
 }
 
 /// Longest wait for the address of the account. Without it, the shopper types.
-const ADDRESS_PATIENCE: Duration = Duration::from_millis(500);
+const ADDRESS_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Adds the contact and the address of the account to what the shopper typed.
 async fn prefill(shop: &Shop, context: &CallContext, headers: &HeaderMap, form: &mut CheckoutForm) {
@@ -96,7 +96,7 @@ async fn prefill(shop: &Shop, context: &CallContext, headers: &HeaderMap, form: 
             account_pages::get::<AddressBook>(shop, context, headers, account_paths::ADDRESSES),
         )
     };
-    if let Ok(Ok((profile, book))) = tokio::time::timeout(ADDRESS_PATIENCE, known).await {
+    if let Ok(Ok((profile, book))) = tokio::time::timeout(ADDRESS_TIMEOUT, known).await {
         if form.contact.is_empty() {
             let contact = profile.email.or(profile.phone_number);
             form.contact = contact.unwrap_or_default();
@@ -136,17 +136,17 @@ async fn priced_again(
     form: CheckoutForm,
 ) -> Response {
     if shop.sessions.of(headers).is_none() {
-        return page(shop, context, headers, form, Said::signed_out()).await;
+        return page(shop, context, headers, form, Feedback::signed_out()).await;
     }
-    let mut said = Said::default();
+    let mut feedback = Feedback::default();
     if !form.remove.is_empty()
         && cart_pages::remove_code(shop, context, headers, &form.remove)
             .await
             .is_err()
     {
-        said.note = Some(Text("checkout-no-price"));
+        feedback.note = Some(Text("checkout-no-price"));
     }
-    page(shop, context, headers, form, said).await
+    page(shop, context, headers, form, feedback).await
 }
 
 /// Why a cart has no price.
@@ -154,7 +154,7 @@ async fn priced_again(
 struct NoPrice {
     /// `None`: the address is not complete yet.
     text: Option<Text>,
-    /// Parts whose sellers do not deliver to the address.
+    /// Sub-orders whose sellers do not deliver to the address.
     undelivered: Vec<PartGoods>,
 }
 
@@ -185,7 +185,7 @@ async fn quote(
             Ok(answer) => forms::problem_of(&answer),
             Err(problem) => problem,
         };
-        // Another way to pay may fit this delivery.
+        // Another payment method may fit this delivery.
         if names(&problem, "way_to_pay") {
             match request.way_to_pay.take() {
                 Some(_) => continue,
@@ -228,15 +228,15 @@ async fn page(
     context: &CallContext,
     headers: &HeaderMap,
     mut form: CheckoutForm,
-    mut said: Said,
+    mut feedback: Feedback,
 ) -> Response {
     let mut cart = match cart_pages::read(shop, context, headers).await {
-        Ok(cart) if said.note.is_none() && !can_be_bought(&cart) => {
+        Ok(cart) if feedback.note.is_none() && !can_be_bought(&cart) => {
             return html::see_other("/cart");
         }
         Ok(cart) => cart,
         // Keep what the shopper typed, even if the cart cannot be read.
-        Err(_) if said.note.is_some() => Cart::default(),
+        Err(_) if feedback.note.is_some() => Cart::default(),
         Err(problem) => return html::problem(shop, &problem),
     };
     // Only the cart's page has the forms for the other changes.
@@ -248,29 +248,29 @@ async fn page(
     });
     let mut changed = Vec::new();
     let mut no_price = NoPrice::default();
-    if !said.keeps_price {
-        let priced = match said.quote.take() {
+    if !feedback.keeps_price {
+        let priced = match feedback.quote.take() {
             Some(quote) => Ok(quote),
             None => quote(shop, context, headers, &form).await,
         };
         match priced {
             Ok(quote) => {
-                if said.note.is_some() {
+                if feedback.note.is_some() {
                     changed = cost::changes(&form.seen, &quote);
                 }
                 form.accept(&quote);
-                said.quote = Some(quote);
+                feedback.quote = Some(quote);
             }
             Err(reason) => {
-                said.note = said.note.map(|note| reason.text.unwrap_or(note));
+                feedback.note = feedback.note.map(|note| reason.text.unwrap_or(note));
                 no_price = reason;
                 form.cart_id = cart.id.map(|id| id.to_string()).unwrap_or_default();
                 (form.quote_id, form.seen) = (String::new(), String::new());
             }
         }
     }
-    if form.has_unknown_region() && !said.wrong.iter().any(|field| field == "region") {
-        said.wrong.push("region".to_owned());
+    if form.has_unknown_region() && !feedback.wrong.iter().any(|field| field == "region") {
+        feedback.wrong.push("region".to_owned());
     }
     let to_pay = cost::total_of(&form.seen);
     let goods = goods::look_up(shop, context, cart.lines.iter().map(|line| &line.sku)).await;
@@ -279,11 +279,16 @@ async fn page(
         .of(headers)
         .is_none_or(|claims| claims.kind != Kind::Shopper);
     let content = context! {
-        is_guest, is_signed_out => said.note == Some(SIGNED_OUT), is_known => form.is_complete() && said.wrong.is_empty(), form => Serde(form), note => Serde(said.note), wrong => said.wrong, quote => Serde(said.quote),
-        changed => Serde(changed), no_price => Serde(no_price.text), undelivered => Serde(no_price.undelivered), to_pay => Serde(to_pay), can_buy => to_pay.is_some() || said.keeps_price,
+        is_guest, is_signed_out => feedback.note == Some(SIGNED_OUT), is_known => form.is_complete() && feedback.wrong.is_empty(), form => Serde(form), note => Serde(feedback.note), wrong => feedback.wrong, quote => Serde(feedback.quote),
+        changed => Serde(changed), no_price => Serde(no_price.text), undelivered => Serde(no_price.undelivered), to_pay => Serde(to_pay), can_buy => to_pay.is_some() || feedback.keeps_price,
         ..cart_pages::content(&cart, &goods)
     };
-    html::with_retry(html::private(shop, said.status, "checkout.html", content))
+    html::with_retry(html::private(
+        shop,
+        feedback.status,
+        "checkout.html",
+        content,
+    ))
 }
 
 pub(super) async fn check_out(
@@ -318,43 +323,43 @@ async fn buy_if_complete(
         .collect();
     if !wrong.is_empty() {
         let status = StatusCode::BAD_REQUEST;
-        let said = Said {
+        let feedback = Feedback {
             status,
             note: Some(Text("checkout-wrong-fields")),
             wrong,
-            ..Said::default()
+            ..Feedback::default()
         };
-        return page(shop, context, headers, form, said).await;
+        return page(shop, context, headers, form, feedback).await;
     }
     // The price is for another shipping method than the chosen one.
     if !form.has_quoted_methods() {
-        let said = Said {
+        let feedback = Feedback {
             status: StatusCode::CONFLICT,
             note: Some(OTHER_PRICE),
-            ..Said::default()
+            ..Feedback::default()
         };
-        return page(shop, context, headers, form, said).await;
+        return page(shop, context, headers, form, feedback).await;
     }
-    // The price is for another way to pay. Without a script, the page could not show the new price,
-    // which is the same unless the way has a fee.
+    // The price is for another payment method. Without a script, the page could not show the new price,
+    // which is the same unless the method has a fee.
     if form.way_to_pay != form.quoted_way {
         match quote(shop, context, headers, &form).await {
             Ok(quote) if costs_the_same(&form, &quote) => form.accept(&quote),
             priced => {
-                let said = Said {
+                let feedback = Feedback {
                     status: StatusCode::CONFLICT,
                     note: Some(OTHER_PRICE),
                     quote: priced.ok(),
-                    ..Said::default()
+                    ..Feedback::default()
                 };
-                return page(shop, context, headers, form, said).await;
+                return page(shop, context, headers, form, feedback).await;
             }
         }
     }
     buy(shop, context, headers, form, false).await
 }
 
-/// Returns whether a quote has the chosen way to pay, at the total that the shopper saw.
+/// Returns whether a quote has the chosen payment method, at the total that the shopper saw.
 fn costs_the_same(form: &CheckoutForm, quote: &CheckoutQuote) -> bool {
     quote.way_to_pay.map(WayToPay::as_str) == Some(form.way_to_pay.as_str())
         && cost::total_of(&form.seen) == Some(quote.to_pay)
@@ -415,7 +420,7 @@ async fn buy(
             }
             let problem = forms::problem_of(&answer);
             if problem.kind() == Some(ProblemType::WaitingLine) {
-                return waiting_line(
+                return waiting_room_response(
                     shop,
                     form,
                     &problem,
@@ -432,34 +437,39 @@ async fn buy(
     if let Some(order) = member::<Order>(&problem, "order") {
         return bought(&order, &form);
     }
-    let said = Said {
+    let feedback = Feedback {
         status: html::status_of(&problem),
         wrong: forms::wrong_fields(&problem),
-        ..Said::default()
+        ..Feedback::default()
     };
-    let say = |text| Said {
+    let say = |text| Feedback {
         note: Some(text),
-        ..said
+        ..feedback
     };
-    let said = match (outage::in_words(&problem), problem.kind()) {
-        (Some(text), _) => Said {
+    let feedback = match (outage::in_words(&problem), problem.kind()) {
+        (Some(text), _) => Feedback {
             keeps_price: true,
             ..say(text)
         },
         (None, Some(ProblemType::InsufficientStock)) => {
-            return cart_pages::cart_page(shop, context, headers, cart_pages::Said::short(problem))
-                .await;
+            return cart_pages::cart_page(
+                shop,
+                context,
+                headers,
+                cart_pages::Feedback::short(problem),
+            )
+            .await;
         }
-        (None, Some(ProblemType::Unauthenticated)) => Said {
+        (None, Some(ProblemType::Unauthenticated)) => Feedback {
             status: html::status_of(&problem),
-            ..Said::signed_out()
+            ..Feedback::signed_out()
         },
         (None, Some(ProblemType::MixedCurrencies | ProblemType::EmptyCart)) => {
-            return cart_pages::cart_page(shop, context, headers, cart_pages::Said::default())
+            return cart_pages::cart_page(shop, context, headers, cart_pages::Feedback::default())
                 .await;
         }
         // The page shows the new price. The shopper accepts it by submitting the form again.
-        (None, Some(ProblemType::PriceChanged)) => Said {
+        (None, Some(ProblemType::PriceChanged)) => Feedback {
             quote: member(&problem, "quote"),
             ..say(OTHER_PRICE)
         },
@@ -473,12 +483,12 @@ async fn buy(
         (None, Some(ProblemType::InvalidRequest)) => say(Text("checkout-wrong-fields")),
         _ => return html::problem(shop, &problem),
     };
-    page(shop, context, headers, form, said).await
+    page(shop, context, headers, form, feedback).await
 }
 
-/// Shows the position in the line. The page has the whole form, and a script sends it again when it
+/// Shows the position in the queue. The page has the whole form, and a script sends it again when it
 /// is the shopper's turn.
-fn waiting_line(
+fn waiting_room_response(
     shop: &Shop,
     form: CheckoutForm,
     problem: &Problem,

@@ -1,4 +1,4 @@
-//! Sends a file that a shopper bought. `orders` has it in parts, and any region can send the next
+//! Sends a file that a shopper bought. `orders` has it in chunks, and any region can send the next
 //! one.
 
 use axum::{
@@ -34,13 +34,13 @@ struct Download {
     context: CallContext,
     path: String,
     file: String,
-    next_part: u64,
+    next_chunk: u64,
     left: u64,
 }
 
-/// Asks for a part of the file. Later parts name the file of the first one, because the merchant may
+/// Asks for a chunk of the file. Later chunks name the file of the first one, because the merchant may
 /// replace it meanwhile.
-async fn part(
+async fn chunk(
     shop: &Shop,
     context: &CallContext,
     path: &str,
@@ -62,23 +62,23 @@ async fn part(
 }
 
 impl Download {
-    /// The next part, or `None` after the last one.
+    /// The next chunk, or `None` after the last one.
     async fn next(mut self) -> Result<Option<(Bytes, Self)>, std::io::Error> {
         if self.left == 0 {
             return Ok(None);
         }
-        let answer = part(
+        let answer = chunk(
             &self.shop,
             &self.context,
             &self.path,
-            self.next_part,
+            self.next_chunk,
             &self.file,
         );
         let answer = answer.await.map_err(|problem| {
             tracing::info!(problem = problem.title, "a download ended early");
             std::io::Error::other("a part of the file is missing")
         })?;
-        self.next_part += 1;
+        self.next_chunk += 1;
         self.left = self.left.saturating_sub(answer.body.len() as u64);
         Ok(Some((answer.body, self)))
     }
@@ -103,7 +103,7 @@ pub(super) async fn download(
         "{}?{query}",
         paths::DOWNLOAD.replace("{id}", &id.to_string())
     );
-    let first = match part(&shop, &context, &path, 0, "").await {
+    let first = match chunk(&shop, &context, &path, 0, "").await {
         Ok(first) => first,
         Err(problem) if problem.kind() == Some(ProblemType::Forbidden) => {
             let order = order_pages::page_of(&headers, id);
@@ -128,25 +128,27 @@ pub(super) async fn download(
     let kind = first.headers.get(header::CONTENT_TYPE).cloned();
     let rest = Download {
         file: text(FILE_ID_HEADER),
-        next_part: 1,
+        next_chunk: 1,
         left: bytes.saturating_sub(first.body.len() as u64),
         shop,
         context,
         path,
     };
-    let parts = stream::try_unfold((Some(first.body), rest), |(first, rest)| async move {
+    let chunks = stream::try_unfold((Some(first.body), rest), |(first, rest)| async move {
         match first {
             Some(first) => Ok(Some((first, (None, rest)))),
-            None => {
-                Ok::<_, std::io::Error>(rest.next().await?.map(|(part, rest)| (part, (None, rest))))
-            }
+            None => Ok::<_, std::io::Error>(
+                rest.next()
+                    .await?
+                    .map(|(chunk, rest)| (chunk, (None, rest))),
+            ),
         }
     });
-    let mut response = Response::new(Body::from_stream(parts));
+    let mut response = Response::new(Body::from_stream(chunks));
     let headers = response.headers_mut();
     headers.insert(header::CONTENT_LENGTH, HeaderValue::from(bytes));
     headers.extend(kind.map(|kind| (header::CONTENT_TYPE, kind)));
-    // A page or a picture with a script must not run as a part of the shop.
+    // A page or an image with a script must not run in the origin of the shop.
     let disposition = HeaderValue::try_from(format!("attachment; filename*=UTF-8''{name}"));
     let disposition = disposition.unwrap_or(HeaderValue::from_static("attachment"));
     headers.insert(header::CONTENT_DISPOSITION, disposition);

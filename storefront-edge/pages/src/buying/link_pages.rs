@@ -19,7 +19,7 @@ use storefront_types::{CallContext, Problem, ProblemType, Sku};
 use time::OffsetDateTime;
 use ucp::{Handed, Kind, Session, link};
 
-use super::cart_pages::{self, Said};
+use super::cart_pages::{self, Feedback};
 use crate::{
     Shop, autosave,
     catalog::goods,
@@ -172,18 +172,19 @@ impl Visitor<'_> {
     }
 
     /// Leads to `next`, or shows the cart with what it lacks.
-    async fn show(&self, filled: &Filled, mut said: Said, next: &str) -> Response {
+    async fn show(&self, filled: &Filled, mut feedback: Feedback, next: &str) -> Response {
         let skus = filled.left_out.iter().map(|line| &line.sku);
         let mut goods = goods::look_up(self.shop, self.context, skus).await;
         for line in &filled.left_out {
             let why = line.refusal.map(cart_pages::why_refused);
             let title = goods.remove(line.sku.as_str()).map(|good| good.title);
             let title = title.unwrap_or_else(|| line.sku.to_string());
-            said.not_added
+            feedback
+                .not_added
                 .push((why.unwrap_or(Text("link-not-sold")), title));
         }
-        if said.has_news() {
-            return cart_pages::cart_page(self.shop, self.context, self.headers, said).await;
+        if feedback.has_news() {
+            return cart_pages::cart_page(self.shop, self.context, self.headers, feedback).await;
         }
         let next = if filled.cart.changes.is_empty() {
             next
@@ -230,18 +231,18 @@ impl Visitor<'_> {
         };
         let filled = self.fill(&request).await?;
         metrics::counter!("edge_links_opened_total", "kind" => "buy").increment(1);
-        let mut said = Said::default();
+        let mut feedback = Feedback::default();
         if !form.code.is_empty() && !filled.cart.lines.is_empty() {
             let entered = cart_pages::enter_code(self.shop, self.context, self.headers, &form.code);
             if let Err(problem) = entered.await {
-                said = Said::about_code(self.shop, self.headers, &form.code, &problem);
+                feedback = Feedback::about_code(self.shop, self.headers, &form.code, &problem);
             }
         }
         let next = match form.continue_to.as_str() {
             "/checkout" => "/checkout",
             _ => "/cart",
         };
-        Ok(self.show(&filled, said, next).await)
+        Ok(self.show(&filled, feedback, next).await)
     }
 
     /// Returns whether this shopper got the checkout, perhaps as a guest before a sign-in.
@@ -263,7 +264,7 @@ impl Visitor<'_> {
         let Some(handed) = &session.handed else {
             return Ok(None);
         };
-        let fate = self.shop.fate(self.context, session).await?;
+        let outcome = self.shop.cart_outcome(self.context, session).await?;
         let holds = self.holds(handed).await?;
         let copy = FillForm {
             id: form.id.clone(),
@@ -271,7 +272,7 @@ impl Visitor<'_> {
             ..FillForm::default()
         };
         let refuse = |why, form| Some(notice(self.shop, StatusCode::CONFLICT, why, form));
-        Ok(match fate {
+        Ok(match outcome {
             CartFate::Bought(_) => refuse(Text("link-bought"), None),
             CartFate::Paying if holds => Some(html::see_other("/checkout")),
             CartFate::Paying => refuse(Text("link-paying"), None),
@@ -343,7 +344,7 @@ impl Visitor<'_> {
             Kind::Checkout if has_same_goods => "/checkout",
             Kind::Checkout | Kind::Cart => "/cart",
         };
-        let response = self.show(filled, Said::default(), next).await;
+        let response = self.show(filled, Feedback::default(), next).await;
         let form = prefilled(session);
         let is_known = !form.country.is_empty() || !form.contact.is_empty();
         match kind {

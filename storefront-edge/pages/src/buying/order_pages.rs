@@ -1,6 +1,6 @@
 //! A shopper's orders. Guests see theirs with the link from the mail.
 //!
-//! The address of a guest's page contains no proof, because people copy and share addresses. A
+//! The URL of a guest's page contains no proof, because people copy and share URLs. A
 //! cookie has the proof instead.
 
 use std::collections::BTreeMap;
@@ -191,11 +191,11 @@ pub(super) async fn order(
 ) -> Response {
     match id.parse() {
         Ok(id) => {
-            let said = Said {
+            let feedback = Feedback {
                 sent_to: receipt::contact(&headers, id),
-                ..Said::default()
+                ..Feedback::default()
             };
-            order_page(&shop, &context, &headers, id, (&Link::default(), said)).await
+            order_page(&shop, &context, &headers, id, (&Link::default(), feedback)).await
         }
         Err(_) => html::not_found(&shop),
     }
@@ -245,7 +245,7 @@ fn returnable(order: &Order) -> BTreeMap<&Sku, u32> {
 
 /// What the page says about the shopper's last step.
 #[derive(Default)]
-struct Said {
+struct Feedback {
     /// Why the shop refused a form.
     note: Option<Text>,
     /// What the shopper typed into a refused request for a return.
@@ -259,13 +259,13 @@ async fn show(
     context: &CallContext,
     order: &Order,
     link: &Link,
-    said: Said,
+    feedback: Feedback,
 ) -> Response {
-    let Said {
+    let Feedback {
         note,
         reason,
         sent_to,
-    } = said;
+    } = feedback;
     let goods = goods::look_up(shop, context, order.lines.iter().map(|line| &line.sku)).await;
     let status = if note.is_some() {
         StatusCode::CONFLICT
@@ -288,16 +288,16 @@ async fn order_page(
     context: &CallContext,
     headers: &HeaderMap,
     id: Uuid,
-    (link, said): (&Link, Said),
+    (link, feedback): (&Link, Feedback),
 ) -> Response {
     if !link.is_empty() {
         return match look(shop, context, headers, id, link).await {
-            Ok(seen) => seen.page(shop, context, id, link, said).await,
+            Ok(seen) => seen.page(shop, context, id, link, feedback).await,
             Err(problem) => html::problem(shop, &problem),
         };
     }
     match forms::get::<Order>(shop, context, &format!("{}/{id}", paths::ORDERS), headers).await {
-        Ok(order) => show(shop, context, &order, link, said).await,
+        Ok(order) => show(shop, context, &order, link, feedback).await,
         Err(problem) => html::problem(shop, &problem),
     }
 }
@@ -316,10 +316,10 @@ impl Seen {
         context: &CallContext,
         id: Uuid,
         link: &Link,
-        said: Said,
+        feedback: Feedback,
     ) -> Response {
         if let Some(order) = &self.tracked.order {
-            return show(shop, context, order, link, said).await;
+            return show(shop, context, order, link, feedback).await;
         }
         let refused = self.refused.as_ref();
         let status = refused.map_or(StatusCode::OK, html::status_of);
@@ -412,7 +412,7 @@ pub(super) async fn track(
         .as_ref()
         .is_some_and(|problem| problem.status == 403);
     let page = seen
-        .page(&shop, &context, id, &known, Said::default())
+        .page(&shop, &context, id, &known, Feedback::default())
         .await;
     if is_wrong {
         // Otherwise, each view of the page would be another wrong guess.
@@ -447,7 +447,10 @@ pub(super) async fn enter_postcode(
     }
     match look(&shop, &context, &headers, id, &link).await {
         Ok(Seen { refused: None, .. }) => link.show(id),
-        Ok(seen) => seen.page(&shop, &context, id, &link, Said::default()).await,
+        Ok(seen) => {
+            seen.page(&shop, &context, id, &link, Feedback::default())
+                .await
+        }
         Err(problem) => html::problem(&shop, &problem),
     }
 }
@@ -458,7 +461,7 @@ pub(super) struct Invoice {
     format: String,
 }
 
-/// The invoice of a guest's order, to print. The API has the same page, but its address contains
+/// The invoice of a guest's order, to print. The API has the same page, but its URL contains
 /// the proof.
 pub(super) async fn invoice(
     State(shop): State<Shop>,
@@ -494,7 +497,7 @@ async fn command(
     headers: &HeaderMap,
     (id, link): (Uuid, &Link),
     (path, body): (&str, &impl Serialize),
-    refused: Said,
+    refused: Feedback,
 ) -> Response {
     let path = format!("{}{}", path.replace("{id}", &id.to_string()), link.query());
     match forms::post(shop, context, &path, headers, body).await {
@@ -533,9 +536,9 @@ pub(super) async fn cancel(
         &headers,
         (id, &link),
         (paths::CANCEL, &json!({})),
-        Said {
+        Feedback {
             note: Some(Text("order-not-canceled")),
-            ..Said::default()
+            ..Feedback::default()
         },
     )
     .await
@@ -584,7 +587,7 @@ async fn refill(shop: &Shop, context: &CallContext, request: Request) -> Result<
     let link = form.proof.find(&headers, form.order);
     let order = read_order(shop, context, &headers, form.order, &link).await?;
     let mut cart = cart_pages::read(shop, context, &headers).await?;
-    let mut said = cart_pages::Said::default();
+    let mut feedback = cart_pages::Feedback::default();
     for line in order.lines {
         let sku = line.sku;
         let title = line.title;
@@ -600,7 +603,7 @@ async fn refill(shop: &Shop, context: &CallContext, request: Request) -> Result<
             match forms::parse(&answer) {
                 Ok(changed) => cart = changed,
                 Err(problem) => match cart_pages::why_not(&problem) {
-                    Some(why) => said.not_added.push((why, title.clone())),
+                    Some(why) => feedback.not_added.push((why, title.clone())),
                     None => return Err(problem),
                 },
             }
@@ -611,7 +614,7 @@ async fn refill(shop: &Shop, context: &CallContext, request: Request) -> Result<
             .find(|line| line.sku == sku)
             .map(|line| line.unit_price);
         if let Some(to) = price.filter(|to| *to != from && to.currency() == from.currency()) {
-            said.changes.push(CartChange::PriceChanged {
+            feedback.changes.push(CartChange::PriceChanged {
                 sku,
                 title,
                 from,
@@ -619,13 +622,13 @@ async fn refill(shop: &Shop, context: &CallContext, request: Request) -> Result<
             });
         }
     }
-    if said.changes.is_empty() && said.not_added.is_empty() {
+    if feedback.changes.is_empty() && feedback.not_added.is_empty() {
         return Ok(cart_pages::with_count(
             html::see_other("/cart"),
             cart_pages::units(&cart),
         ));
     }
-    Ok(cart_pages::cart_page(shop, context, &headers, said).await)
+    Ok(cart_pages::cart_page(shop, context, &headers, feedback).await)
 }
 
 /// The fields of a form for units have this name, followed by the SKU.
@@ -669,7 +672,7 @@ pub(super) async fn request_return(
         &headers,
         (id, &link),
         (paths::RETURNS, &body),
-        Said {
+        Feedback {
             note: Some(Text("return-refused")),
             reason: field("reason").unwrap_or_default(),
             sent_to: None,

@@ -1,4 +1,4 @@
-//! Where an order is, for everybody who knows its number and where it goes.
+//! Order lookup by order number and postcode.
 
 use axum::{
     extract::{Request, State},

@@ -1,4 +1,4 @@
-//! What assistants tell their buyers, in the words of the shop's pages.
+//! Translates messages for assistants' buyers with the texts of the theme.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use crate::{
     view::Language,
 };
 
-/// Browsers accept these in an address, and the standard does not (RFC 3986).
+/// Browsers accept these in a URL, and the standard does not (RFC 3986).
 const UNSAFE: &AsciiSet = &CONTROLS
     .add(b' ')
     .add(b'"')

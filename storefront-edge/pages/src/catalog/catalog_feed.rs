@@ -1,4 +1,4 @@
-//! Follows the purges of one catalog: of the region's own, or of the next one that works.
+//! Applies the catalog's purge feed to the caches, with failover to other regions.
 
 use std::{
     pin::Pin,

@@ -23,7 +23,7 @@ use storefront_types::{CallContext, Problem, ProblemType};
 use time::OffsetDateTime;
 
 use super::{
-    fragments::{Part, Parts},
+    fragments::{Fragment, Fragments},
     page_cache::{Page, PageCache, Rendered, Source},
     render::{self, Aisle, Content, Extras, RenderError},
 };
@@ -31,7 +31,7 @@ use crate::{
     Shop, html, security,
     site::Visit,
     theme::templates::SMALL_PRICE,
-    view::{self, Asked, View, split},
+    view::{self, PageRequest, View, split},
 };
 
 const CACHE_STATUS: HeaderName = HeaderName::from_static("cache-status");
@@ -47,7 +47,7 @@ const REVIEWS: u32 = 5;
 /// Products on a seller's page. A link leads to all of them.
 const SELLER_GOODS: u32 = 8;
 
-/// Serves lists of products, categories and pictures as the catalog sends them.
+/// Serves lists of products, categories and images as the catalog sends them.
 pub(crate) async fn data(
     State(shop): State<Shop>,
     Context(context): Context,
@@ -74,11 +74,11 @@ pub(crate) async fn page(
     if let Some(page) = shop.pages.get(&target, &parts.headers, Instant::now()) {
         return page.respond(&parts.method, &parts.headers).map(Body::from);
     }
-    let Some(asked) = Asked::parse(&target, shop.pages.site.first_language()) else {
+    let Some(asked) = PageRequest::parse(&target, shop.pages.site.first_language()) else {
         return html::not_found(&shop);
     };
-    let mut parts_of_page = Parts::new(&shop, first_extras(&shop, &asked));
-    fetch_parts(&mut parts_of_page, &shop, &context, &asked);
+    let mut fragments = Fragments::new(&shop, first_extras(&shop, &asked));
+    fetch_fragments(&mut fragments, &shop, &context, &asked);
     let (answer, product) = tokio::join!(
         fetch(&shop, &context, &asked, &parts.headers),
         reviewed_product(&shop, &context, &asked)
@@ -89,16 +89,16 @@ pub(crate) async fn page(
                 return html::moved(&address);
             }
             if let View::Product(_) = asked.view {
-                fetch_delivery(&mut parts_of_page, &shop, &context, &answer);
+                fetch_delivery(&mut fragments, &shop, &context, &answer);
             }
-            let mut extras = parts_of_page.wait().await;
+            let mut extras = fragments.wait().await;
             if product.is_some() {
                 Arc::make_mut(&mut extras).product = product;
             }
             let is_complete = extras.missing == 0;
             let made = shop.pages.create(&asked, &answer, extras, Instant::now());
             if !is_complete {
-                parts_of_page.complete_later(asked.key);
+                fragments.complete_later(asked.key);
             }
             match made {
                 Ok(made) => made.respond(&parts.method, &parts.headers).map(Body::from),
@@ -126,8 +126,8 @@ pub(crate) async fn page(
     }
 }
 
-/// The current address of a category that has moved. A new one can have its former address.
-fn moved_category(shop: &Shop, asked: &Asked, answer: &Answer) -> Option<String> {
+/// The current URL of a category that has moved. A new one can have its former URL.
+fn moved_category(shop: &Shop, asked: &PageRequest, answer: &Answer) -> Option<String> {
     let View::List(given) = &asked.view else {
         return None;
     };
@@ -142,7 +142,7 @@ fn moved_category(shop: &Shop, asked: &Asked, answer: &Answer) -> Option<String>
     is_empty.then(|| format!("/products?{}", view::query(pairs)))
 }
 
-/// The current address of a product whose handle has changed.
+/// The current URL of a product whose handle has changed.
 fn moved_product(uri: &Uri, answer: &Answer) -> Option<String> {
     let problem: serde_json::Value = serde_json::from_slice(&answer.body).ok()?;
     let handle = view::encode(problem["moved_to"].as_str()?);
@@ -165,7 +165,7 @@ fn moved_product(uri: &Uri, answer: &Answer) -> Option<String> {
 async fn fetch(
     shop: &Shop,
     context: &CallContext,
-    asked: &Asked,
+    asked: &PageRequest,
     request: &HeaderMap,
 ) -> Result<Answer, Problem> {
     let mut headers = HeaderMap::new();
@@ -219,7 +219,7 @@ pub(crate) async fn related(
 async fn reviewed_product(
     shop: &Shop,
     context: &CallContext,
-    Asked { key, view, source }: &Asked,
+    PageRequest { key, view, source }: &PageRequest,
 ) -> Result<Option<Product>, Problem> {
     if *view != View::Reviews {
         return Ok(None);
@@ -229,8 +229,8 @@ async fn reviewed_product(
     get(shop, context, &product).await
 }
 
-/// What a page shows until its parts arrive.
-fn first_extras(shop: &Shop, asked: &Asked) -> Extras {
+/// What a page shows until its fragments arrive.
+fn first_extras(shop: &Shop, asked: &PageRequest) -> Extras {
     if asked.view != View::Home {
         return Extras::default();
     }
@@ -245,8 +245,13 @@ fn first_extras(shop: &Shop, asked: &Asked) -> Extras {
     }
 }
 
-/// Starts to fetch the parts that need nothing but the address of the page.
-fn fetch_parts(parts: &mut Parts, shop: &Shop, context: &CallContext, asked: &Asked) {
+/// Starts to fetch the fragments that need nothing but the URL of the page.
+fn fetch_fragments(
+    fragments: &mut Fragments,
+    shop: &Shop,
+    context: &CallContext,
+    asked: &PageRequest,
+) {
     let language = split(&asked.key).0;
     match &asked.view {
         View::ProductJson => return,
@@ -258,17 +263,17 @@ fn fetch_parts(parts: &mut Parts, shop: &Shop, context: &CallContext, asked: &As
                     (path, format!("?{query}"))
                 });
             let related = wanted(shop, context, format!("{path}/related{query}"));
-            parts.fetch(Part::Related, related, |extras, related| {
+            fragments.fetch(Fragment::Related, related, |extras, related| {
                 extras.related = related;
             });
             let reviews = wanted(shop, context, format!("{path}/reviews?limit={REVIEWS}"));
-            parts.fetch(Part::Reviews, reviews, |extras, reviews| {
+            fragments.fetch(Fragment::Reviews, reviews, |extras, reviews| {
                 extras.reviews = Some(reviews);
             });
         }
         View::Home => {
             let aisles = aisles(shop.clone(), context.clone());
-            parts.fetch(Part::Aisles, aisles, |extras, aisles| {
+            fragments.fetch(Fragment::Aisles, aisles, |extras, aisles| {
                 extras.aisles = aisles;
             });
             let small = format!(
@@ -276,28 +281,32 @@ fn fetch_parts(parts: &mut Parts, shop: &Shop, context: &CallContext, asked: &As
                 paths::PRODUCTS
             );
             let small = wanted(shop, context, view::in_language(small, language));
-            parts.fetch(Part::SmallProducts, small, |extras, page: ProductPage| {
-                extras.small = page.items;
-                // Until the catalog has renewed its index, it compares the products' own prices.
-                extras
-                    .small
-                    .retain(|item| item.price.amount() <= SMALL_PRICE);
-            });
+            fragments.fetch(
+                Fragment::SmallProducts,
+                small,
+                |extras, page: ProductPage| {
+                    extras.small = page.items;
+                    // Until the catalog has renewed its index, it compares the products' own prices.
+                    extras
+                        .small
+                        .retain(|item| item.price.amount() <= SMALL_PRICE);
+                },
+            );
         }
         View::Seller(id) => {
             let goods = format!("{}?seller={id}&limit={SELLER_GOODS}", paths::PRODUCTS);
             let goods = wanted(shop, context, view::in_language(goods, language));
-            parts.fetch(Part::SellerGoods, goods, |extras, page: ProductPage| {
+            fragments.fetch(Fragment::SellerGoods, goods, |extras, page: ProductPage| {
                 extras.goods = page.items;
             });
         }
         View::List(_) | View::Reviews | View::Own(_) | View::Ranking => {}
     }
     let categories = update_categories(shop.clone(), context.clone());
-    parts.fetch(Part::Categories, categories, |_, ()| ());
+    fragments.fetch(Fragment::Categories, categories, |_, ()| ());
 }
 
-/// Like [`get`], for a part of a page.
+/// Like [`get`], for a fragment of a page.
 fn wanted<T: DeserializeOwned>(
     shop: &Shop,
     context: &CallContext,
@@ -323,7 +332,7 @@ async fn update_categories(shop: Shop, context: CallContext) -> Result<Option<()
     Ok(None)
 }
 
-/// The first categories, each with the picture of its newest product.
+/// The first categories, each with the image of its newest product.
 async fn aisles(shop: Shop, context: CallContext) -> Result<Option<Vec<Aisle>>, Problem> {
     update_categories(shop.clone(), context.clone()).await?;
     let categories = shop.pages.site.categories.get();
@@ -345,7 +354,7 @@ async fn aisles(shop: Shop, context: CallContext) -> Result<Option<Vec<Aisle>>, 
 }
 
 /// Starts to ask for the price of delivery, in the currency of the product.
-fn fetch_delivery(parts: &mut Parts, shop: &Shop, context: &CallContext, product: &Answer) {
+fn fetch_delivery(fragments: &mut Fragments, shop: &Shop, context: &CallContext, product: &Answer) {
     let Ok(product) = serde_json::from_slice::<Product>(&product.body) else {
         return;
     };
@@ -372,7 +381,7 @@ fn fetch_delivery(parts: &mut Parts, shop: &Shop, context: &CallContext, product
                 .await?,
         )
     };
-    parts.fetch(Part::Delivery, delivery, |extras, delivery| {
+    fragments.fetch(Fragment::Delivery, delivery, |extras, delivery| {
         extras.delivery = Some(delivery);
     });
 }
@@ -382,7 +391,7 @@ impl PageCache {
     /// usable.
     fn create(
         &self,
-        asked: &Asked,
+        asked: &PageRequest,
         answer: &Answer,
         extras: Arc<Extras>,
         now: Instant,

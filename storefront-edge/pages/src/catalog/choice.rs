@@ -1,7 +1,7 @@
 //! Selects the variants that a product's page offers at once. Pure.
 //!
 //! Products come with up to three options of any name and up to 100 variants. One option, mostly
-//! the color, becomes a row of links with pictures; the variants that share its chosen value become
+//! the color, becomes a row of links with images; the variants that share its chosen value become
 //! radio buttons.
 
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
@@ -9,10 +9,10 @@
 use catalog_api::{Image, Product, Variant, pictured_option};
 use serde::Serialize;
 
-use crate::view::Wanted;
+use crate::view::Selection;
 
 /// Limit of radio buttons. With more variants, the first option becomes links, even without
-/// pictures.
+/// images.
 const MAX_BUTTONS: usize = 12;
 
 /// Between the values of two options.
@@ -82,7 +82,7 @@ fn is_sold_out(variant: &Variant) -> bool {
         .is_some_and(|stock| stock.available == 0)
 }
 
-/// The option that decides which picture a variant has.
+/// The option that decides which image a variant has.
 fn pictured(product: &Product) -> Option<usize> {
     let pictures = product.variants.iter().map(|variant| {
         let picture = variant.image.as_ref().map(|image| image.src.as_str());
@@ -92,7 +92,7 @@ fn pictured(product: &Product) -> Option<usize> {
 }
 
 /// Offers what goes with the shopper's choice. Returns `None` if the product has nothing like it.
-pub(super) fn choose(product: &Product, wanted: &Wanted) -> Option<Choice> {
+pub(super) fn choose(product: &Product, wanted: &Selection) -> Option<Choice> {
     let variants = &product.variants;
     let known = wanted
         .variant
@@ -210,7 +210,7 @@ fn looks(
     looks
 }
 
-/// The chosen variant's picture, then those of the product that do not show another variant.
+/// The chosen variant's image, then those of the product that do not show another variant.
 fn images(product: &Product, chosen: Option<&Variant>) -> Vec<Image> {
     let own = chosen.and_then(|variant| variant.image.clone());
     let is_shared = |image: &&Image| {
@@ -285,10 +285,10 @@ mod tests {
         serde_json::from_value(product).unwrap()
     }
 
-    fn sku(sku: &str) -> Wanted {
-        Wanted {
+    fn sku(sku: &str) -> Selection {
+        Selection {
             variant: Some(sku.to_owned()),
-            ..Wanted::default()
+            ..Selection::default()
         }
     }
 
@@ -314,7 +314,7 @@ mod tests {
             ],
             &["moss", "ink", "collar"],
         );
-        let choice = choose(&coat, &Wanted::default()).unwrap();
+        let choice = choose(&coat, &Selection::default()).unwrap();
         assert_eq!(choice.look.as_str(), "Color");
         assert_eq!(choice.label.as_str(), "Size");
         assert_eq!(
@@ -367,11 +367,11 @@ mod tests {
             ],
             &[],
         );
-        let first = choose(&shirt, &Wanted::default()).unwrap();
+        let first = choose(&shirt, &Selection::default()).unwrap();
         assert_eq!(wanted(&first), [""; 0]);
         assert!(first.can_buy && first.gone.is_none());
         let in_color = |look: &str| {
-            let wanted = Wanted {
+            let wanted = Selection {
                 look: Some(look.to_owned()),
                 ..sku("Moss-L")
             };
@@ -401,7 +401,7 @@ mod tests {
     #[test]
     fn products_without_pictures_of_variants_have_buttons_and_long_lists_are_split() {
         let plain = product(vec![variant(&[("Title", "Default")], None, 1)], &["a", "b"]);
-        let choice = choose(&plain, &Wanted::default()).unwrap();
+        let choice = choose(&plain, &Selection::default()).unwrap();
         assert_eq!(labels(&choice), vec![("Default", true)]);
         assert_eq!(choice.looks.len(), 0);
         assert_eq!(choice.images.len(), 2);

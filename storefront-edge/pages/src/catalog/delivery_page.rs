@@ -1,4 +1,4 @@
-//! What delivery costs, for shoppers who compare prices.
+//! The page of shipping rates.
 
 use axum::{
     extract::{Query, State},
@@ -14,7 +14,7 @@ use storefront_types::Currency;
 use crate::{Shop, forms, html, site::Visit, view};
 
 #[derive(Debug, Default, Deserialize)]
-pub(super) struct Asked {
+pub(super) struct DeliveryQuery {
     #[serde(default)]
     currency: String,
     #[serde(default)]
@@ -25,7 +25,7 @@ pub(super) async fn show(
     State(shop): State<Shop>,
     Context(context): Context,
     headers: HeaderMap,
-    Query(asked): Query<Asked>,
+    Query(asked): Query<DeliveryQuery>,
 ) -> Response {
     let site = &shop.pages.site;
     let language = Visit::current(site).language;

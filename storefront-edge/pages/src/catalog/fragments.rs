@@ -1,4 +1,4 @@
-//! Parts that a page can do without, such as reviews and related products.
+//! Optional page fragments, such as reviews and related products.
 //!
 //! They delay a page only for a moment. If some are late, the edge shows the page without them, and
 //! renders it again when they have arrived.
@@ -23,14 +23,14 @@ use tokio::{
 use super::render::Extras;
 use crate::Shop;
 
-/// All parts together delay a page by this time at most. Shoppers do not notice such a delay.
-const PATIENCE: Duration = Duration::from_millis(100);
+/// All fragments together delay a page by this time at most. Shoppers do not notice such a delay.
+const TIMEOUT: Duration = Duration::from_millis(100);
 
-/// The edge asks again after this time for parts that failed.
+/// The edge asks again after this time for fragments that failed.
 const RETRY: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Part {
+pub(super) enum Fragment {
     Categories,
     Aisles,
     SmallProducts,
@@ -40,33 +40,33 @@ pub(super) enum Part {
     Delivery,
 }
 
-const PARTS: usize = Part::Delivery as usize + 1;
+const FRAGMENTS: usize = Fragment::Delivery as usize + 1;
 
-/// The parts that were late last time. No page waits for them, so a service that does not respond
+/// The fragments that were late last time. No page waits for them, so a service that does not respond
 /// delays one page, and not all.
 #[derive(Debug, Default)]
-pub(super) struct LateParts([AtomicBool; PARTS]);
+pub(super) struct LateFragments([AtomicBool; FRAGMENTS]);
 
-impl LateParts {
-    fn contains(&self, part: Part) -> bool {
-        self.0[part as usize].load(Ordering::Relaxed)
+impl LateFragments {
+    fn contains(&self, fragment: Fragment) -> bool {
+        self.0[fragment as usize].load(Ordering::Relaxed)
     }
 
-    fn set(&self, part: Part, is_late: bool) {
-        self.0[part as usize].store(is_late, Ordering::Relaxed);
+    fn set(&self, fragment: Fragment, is_late: bool) {
+        self.0[fragment as usize].store(is_late, Ordering::Relaxed);
     }
 }
 
-/// The parts of one page, each of which arrives by itself.
-pub(super) struct Parts {
+/// The fragments of one page, each of which arrives by itself.
+pub(super) struct Fragments {
     shop: Shop,
     found: Arc<Mutex<Extras>>,
-    /// The second value says whether the page waits for the part.
+    /// The second value says whether the page waits for the fragment.
     fetches: Vec<(JoinHandle<()>, bool)>,
 }
 
-impl Parts {
-    /// `first`: shown until the parts arrive.
+impl Fragments {
+    /// `first`: shown until the fragments arrive.
     pub(super) fn new(shop: &Shop, first: Extras) -> Self {
         Self {
             shop: shop.clone(),
@@ -75,21 +75,23 @@ impl Parts {
         }
     }
 
-    /// Starts to fetch a part. The answer is `None` if the page has no such part.
+    /// Starts to fetch a fragment. The answer is `None` if the page has no such fragment.
     pub(super) fn fetch<T: Send>(
         &mut self,
-        part: Part,
+        fragment: Fragment,
         answer: impl Future<Output = Result<Option<T>, Problem>> + Send + 'static,
         add: impl FnOnce(&mut Extras, T) + Send + 'static,
     ) {
         let pages = self.shop.pages.clone();
         let found = self.found.clone();
-        let is_expected = !pages.late_parts.contains(part);
+        let is_expected = !pages.late_fragments.contains(fragment);
         lock(&found).missing += 1;
         let work = async move {
             let began = Instant::now();
             let answer = answer.await;
-            pages.late_parts.set(part, began.elapsed() > PATIENCE);
+            pages
+                .late_fragments
+                .set(fragment, began.elapsed() > TIMEOUT);
             if let Ok(answer) = answer {
                 let mut found = lock(&found);
                 found.missing -= 1;
@@ -115,11 +117,11 @@ impl Parts {
             .iter_mut()
             .filter(|(_, is_expected)| *is_expected);
         // Those that are still missing after this time come with `complete_later`.
-        let _ = timeout(PATIENCE, join_all(expected.map(|(fetch, _)| fetch))).await;
+        let _ = timeout(TIMEOUT, join_all(expected.map(|(fetch, _)| fetch))).await;
         Arc::new(self.so_far())
     }
 
-    /// Renders the page again when the late parts have arrived.
+    /// Renders the page again when the late fragments have arrived.
     pub(super) fn complete_later(mut self, key: String) {
         tokio::spawn(async move {
             // A handle must not be polled again after its end.
@@ -135,17 +137,17 @@ fn lock(found: &Mutex<Extras>) -> std::sync::MutexGuard<'_, Extras> {
     found.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// The time that the parts of a personal page may take together.
+/// The time that the fragments of a personal page may take together.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Moment(tokio::time::Instant);
+pub(crate) struct Deadline(tokio::time::Instant);
 
-impl Moment {
-    pub(crate) fn begin() -> Self {
-        Self(tokio::time::Instant::now() + PATIENCE)
+impl Deadline {
+    pub(crate) fn start() -> Self {
+        Self(tokio::time::Instant::now() + TIMEOUT)
     }
 
-    /// Returns `None` if the part is late.
-    pub(crate) async fn wait_for<T>(self, part: impl Future<Output = T>) -> Option<T> {
-        timeout_at(self.0, Caller::optionally(part)).await.ok()
+    /// Returns `None` if the fragment is late.
+    pub(crate) async fn wait_for<T>(self, fragment: impl Future<Output = T>) -> Option<T> {
+        timeout_at(self.0, Caller::optionally(fragment)).await.ok()
     }
 }

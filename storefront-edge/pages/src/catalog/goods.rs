@@ -1,4 +1,4 @@
-//! Titles and pictures for the lines of carts and orders, which `orders` keeps by SKU.
+//! Titles and images for the lines of carts and orders, which `orders` keeps by SKU.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +12,7 @@ use serde::Serialize;
 use storefront_edge_traffic::upstream::{Answer, Repeat};
 use storefront_types::{CallContext, Sku};
 
-use super::fragments::Moment;
+use super::fragments::Deadline;
 use crate::{
     Shop,
     site::Visit,
@@ -22,7 +22,7 @@ use crate::{
 /// Products that the edge asks for at the same time, if the catalog cannot send all at once.
 const PRODUCTS_AT_ONCE: usize = 8;
 
-/// Time limit for the catalog. The page itself waits less.
+/// Timeout for the catalog. The page itself waits less.
 const TIMEOUT: std::time::Duration = std::time::Duration::from_millis(500);
 
 #[derive(Clone, Debug, Serialize)]
@@ -44,13 +44,13 @@ pub(crate) async fn look_up(
     context: &CallContext,
     skus: impl Iterator<Item = &Sku>,
 ) -> Goods {
-    look_up_within(Moment::begin(), shop, context, skus).await
+    look_up_within(Deadline::start(), shop, context, skus).await
 }
 
 /// If the catalog is late, the page shows the names from `orders`. So shoppers can buy while it is
 /// unavailable.
 pub(crate) async fn look_up_within(
-    moment: Moment,
+    deadline: Deadline,
     shop: &Shop,
     context: &CallContext,
     skus: impl Iterator<Item = &Sku>,
@@ -60,7 +60,7 @@ pub(crate) async fn look_up_within(
         return Goods::new();
     }
     let skus = skus.into_iter().collect();
-    let found = moment.wait_for(ask(shop, context, skus)).await;
+    let found = deadline.wait_for(ask(shop, context, skus)).await;
     found.flatten().unwrap_or_default()
 }
 

@@ -23,7 +23,7 @@ use storefront_edge_server::date;
 use storefront_types::Region;
 use time::OffsetDateTime;
 
-use super::{fragments::LateParts, render::Extras};
+use super::{fragments::LateFragments, render::Extras};
 use crate::{
     site::{Brand, Site},
     view::{self, View},
@@ -105,7 +105,7 @@ pub struct PageCache {
     pub(super) stock: Arc<LiveStock>,
     pub(super) region: Region,
     pub site: Site,
-    pub(super) late_parts: LateParts,
+    pub(super) late_fragments: LateFragments,
 }
 
 impl PageCache {
@@ -122,7 +122,7 @@ impl PageCache {
             stock,
             region,
             site,
-            late_parts: LateParts::default(),
+            late_fragments: LateFragments::default(),
         }
     }
 
@@ -168,7 +168,7 @@ impl PageCache {
         self.store.insert(key.to_owned(), Arc::new(page));
     }
 
-    /// Renders a page again with parts that were late.
+    /// Renders a page again with fragments that were late.
     pub(super) fn complete(&self, key: &str, extras: Extras, now: Instant) {
         let Some(page) = self.store.get(key) else {
             return;
@@ -210,7 +210,7 @@ impl PageCache {
 struct PageState {
     age: Duration,
     /// The catalog's response is stale or purged, the merchant has changed the look of the shop, or
-    /// it is time to ask again for missing parts.
+    /// it is time to ask again for missing fragments.
     is_outdated: bool,
     /// The stock of one of its SKUs has changed.
     has_other_stock: bool,

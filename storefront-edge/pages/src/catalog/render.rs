@@ -17,7 +17,7 @@ use super::{blocks, choice, sections, structured};
 use crate::{
     categories::Categories,
     site::{self, Site, Visit},
-    view::{self, Language, View, Wanted},
+    view::{self, Language, Selection, View},
 };
 
 /// The rendered page, and what it depends on.
@@ -29,7 +29,7 @@ pub(super) struct Content {
     pub(super) hash: Option<blake3::Hash>,
 }
 
-/// A category with the picture of its newest product.
+/// A category with the image of its newest product.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct Aisle {
     pub(super) category: Category,
@@ -48,9 +48,9 @@ pub(crate) struct Extras {
     pub(super) small: Vec<ListItem>,
     /// Some products of the seller whose page this is.
     pub(crate) goods: Vec<ListItem>,
-    /// The number of parts that have not arrived.
+    /// The number of fragments that have not arrived.
     pub(super) missing: usize,
-    /// The time for another attempt, if parts are missing.
+    /// The time for another attempt, if fragments are missing.
     pub(super) retry_at: Option<Instant>,
 }
 
@@ -194,7 +194,7 @@ pub(super) fn render(
 /// Also returns the SKUs whose stock the page shows.
 fn product_page(
     product: &Product,
-    wanted: &Wanted,
+    wanted: &Selection,
     categories: &Categories,
     is_current: bool,
     addresses: (&str, &str),

@@ -48,7 +48,7 @@ fn file(media_type: &'static str, text: String) -> Response {
         .into_response()
 }
 
-/// The shop's address. Without `--shop-url`, it is the one in the request.
+/// The shop's URL. Without `--shop-url`, it is the one in the request.
 pub fn url(shop: &Shop, headers: &HeaderMap) -> String {
     let host = headers
         .get(header::HOST)
@@ -98,7 +98,7 @@ async fn part(shop: &Shop, context: &CallContext, number: u32) -> Result<Sitemap
 
 const NAMESPACES: &str = "xmlns=\"http://www.sitemaps.org/schemas/sitemap/0.9\" xmlns:xhtml=\"http://www.w3.org/1999/xhtml\"";
 
-/// One page of a sitemap, with its address in each language. `path_in` returns the path for a
+/// One page of a sitemap, with its URL in each language. `path_in` returns the path for a
 /// language.
 fn entry(site: &Site, url: &str, changed: &str, path_in: impl Fn(Language) -> String) -> String {
     let address = |language: Language| {

@@ -1,4 +1,4 @@
-//! A product for search engines, in the vocabulary of schema.org. Pure.
+//! Structured data (schema.org) of a product, for search engines. Pure.
 
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 

@@ -13,7 +13,7 @@ use crate::Shop;
 
 pub(super) const PATH: &str = "/assets/{name}";
 
-/// Widths of an uploaded picture. The catalog has a file for each.
+/// Widths of an uploaded image. The catalog has a file for each.
 const WIDTHS: [u32; 3] = [320, 800, 1600];
 
 pub(super) struct Asset {
@@ -112,7 +112,7 @@ pub(super) async fn serve(
     (headers, response).into_response()
 }
 
-/// The template filter `srcset`: the addresses of a picture in all widths. Empty for a picture from
+/// The template filter `srcset`: the URLs of an image in all widths. Empty for an image from
 /// elsewhere.
 pub(super) fn srcset(src: &str) -> String {
     let largest = format!("-{}.jpg", WIDTHS[WIDTHS.len() - 1]);

@@ -1,8 +1,8 @@
-//! Links to the carriers' own pages about a parcel.
+//! Tracking URLs of carriers.
 
 use crate::view::encode;
 
-/// Beginnings of carriers' names in lower case, with the address that ends in the tracking number.
+/// Beginnings of carriers' names in lower case, with the URL that ends in the tracking number.
 const CARRIERS: [(&str, &str); 9] = [
     ("dhl", "https://www.dhl.com/en/express/tracking.html?AWB="),
     ("ups", "https://www.ups.com/track?tracknum="),

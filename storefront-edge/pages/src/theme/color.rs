@@ -1,5 +1,4 @@
-//! Adapts the merchant's color to light and dark pages, so that everybody can read what has it.
-//! Pure.
+//! Adjusts the brand color for enough contrast in light and dark mode. Pure.
 
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 

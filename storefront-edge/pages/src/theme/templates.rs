@@ -75,7 +75,7 @@ pub(super) fn environment(
     Ok(environment)
 }
 
-/// Escapes less than minijinja does, which would write each `/` of an address as `&#x2f;`.
+/// Escapes less than minijinja does, which would write each `/` of a URL as `&#x2f;`.
 fn write_escaped(
     out: &mut Output<'_>,
     state: &mut State<'_, '_>,
@@ -109,8 +109,8 @@ fn decimal(money: Serde<Money>) -> String {
 
 type Pairs = Vec<(String, String)>;
 
-/// The address of the current list with some parameters changed. `without=["brand", "Askja"]`
-/// removes one value. The address leads to the first page, unless `cursor` is given.
+/// The URL of the current list with some parameters changed. `without=["brand", "Askja"]`
+/// removes one value. The URL leads to the first page, unless `cursor` is given.
 fn list_link(base: &str, given: &Pairs, changes: &Kwargs) -> Result<String, Error> {
     let without = changes
         .get::<Option<Vec<String>>>("without")?

@@ -1,4 +1,4 @@
-//! The time limits of connections. [`check`] is pure.
+//! The timeouts of connections. [`check`] is pure.
 
 use std::time::Duration;
 
@@ -35,7 +35,7 @@ const CLOSING_HTTP2_LIMIT: Tick = 10 * TICKS_PER_SECOND;
 /// way. Active clients learn from the next response that the connection ends.
 const LAST_IDLE: Tick = 2 * TICKS_PER_SECOND;
 
-/// Compares a connection with its time limits.
+/// Compares a connection with its timeouts.
 fn check(connection: Snapshot) -> Option<Command> {
     let Snapshot { phase, age, .. } = connection;
     if connection
@@ -65,7 +65,7 @@ fn check(connection: Snapshot) -> Option<Command> {
 impl<H> Worker<H> {
     /// Advances the clock, and checks each connection once a second, a tenth of them at a time.
     /// Never returns.
-    pub(super) async fn enforce_time_limits(&self) {
+    pub(super) async fn enforce_timeouts(&self) {
         let mut timer = interval(Duration::from_secs(1) / TICKS_PER_SECOND);
         timer.set_missed_tick_behavior(MissedTickBehavior::Skip);
         let began = timer.tick().await;
@@ -130,7 +130,7 @@ mod tests {
     };
 
     #[test]
-    fn each_phase_has_a_time_limit() {
+    fn each_phase_has_a_timeout() {
         for (phase, limit, command) in [
             (Phase::Handshake, HANDSHAKE_LIMIT, Command::Abort),
             (Phase::ReadingHead, HEAD_LIMIT, Command::TimeOut),

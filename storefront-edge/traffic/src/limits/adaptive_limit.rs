@@ -285,10 +285,10 @@ mod tests {
     }
 
     /// Clients give up after this time.
-    const PATIENCE_MS: u64 = 2_000;
+    const TIMEOUT_MS: u64 = 2_000;
 
     impl Service {
-        fn under_way(&self) -> usize {
+        fn in_flight(&self) -> usize {
             self.waiting.len() + self.done_at.len()
         }
 
@@ -297,9 +297,9 @@ mod tests {
             let expired = self
                 .waiting
                 .iter()
-                .take_while(|came| now - **came >= PATIENCE_MS)
+                .take_while(|came| now - **came >= TIMEOUT_MS)
                 .count();
-            let mut took = vec![PATIENCE_MS; expired];
+            let mut took = vec![TIMEOUT_MS; expired];
             self.waiting.drain(..expired);
             for _ in 0..self.per_ms {
                 let Some(came) = self.waiting.pop_front() else {
@@ -336,18 +336,18 @@ mod tests {
                 per_ms * times
             };
             for _ in 0..arrive {
-                if !limited || service.under_way() < limit {
+                if !limited || service.in_flight() < limit {
                     service.waiting.push_back(now);
                 }
             }
-            let under_way = service.under_way();
+            let in_flight = service.in_flight();
             for took in service.step(now) {
                 limit = adaptive.record(
                     Duration::from_millis(now),
                     PAGE,
                     Duration::from_millis(took),
-                    took < PATIENCE_MS,
-                    under_way,
+                    took < TIMEOUT_MS,
+                    in_flight,
                 );
                 if now >= 10_000 {
                     all.push(took);
@@ -383,23 +383,23 @@ mod tests {
         let mut waiting = VecDeque::new();
         let mut busy = VecDeque::new();
         let one = 10 * takes_ms;
-        let places = u64::try_from(at_once).unwrap();
+        let permits = u64::try_from(at_once).unwrap();
         for now in 0..8_000 {
-            due += places * if now < 3_000 { 9 } else { 90 };
+            due += permits * if now < 3_000 { 9 } else { 90 };
             for _ in 0..due / one {
                 if waiting.len() + busy.len() < adaptive.current() {
                     waiting.push_back(now);
                 }
             }
             due %= one;
-            let under_way = waiting.len() + busy.len();
+            let in_flight = waiting.len() + busy.len();
             while let Some((_, came)) = busy.pop_front_if(|(at, _): &mut (u64, u64)| *at <= now) {
                 adaptive.record(
                     Duration::from_millis(now),
                     PAGE,
                     Duration::from_millis(now - came),
                     true,
-                    under_way,
+                    in_flight,
                 );
                 if now >= 3_000 {
                     (lowest, answered) = (lowest.min(adaptive.current()), answered + 1);
@@ -476,7 +476,7 @@ mod tests {
                     Duration::from_millis(now * 10),
                     kind,
                     Duration::from_millis(took_ms),
-                    took_ms < PATIENCE_MS,
+                    took_ms < TIMEOUT_MS,
                     60,
                 );
                 assert!(limit >= FIRST, "{limit} after {now} pages");

@@ -5,7 +5,7 @@ use std::time::Duration;
 use clap::builder::ArgPredicate;
 use storefront_service::client_address::Network;
 
-use super::{client_limiter::Crowd, rate_limit::Limit};
+use super::{client_limiter::ClientLimiter, rate_limit::Limit};
 
 /// Limits that protect the edge and the services behind it.
 #[derive(Clone, Debug, clap::Args)]
@@ -74,7 +74,7 @@ pub struct ProtectArgs {
     pub max_checkouts: u16,
 }
 
-/// The waiting line limits checkouts. A limit for each address would refuse shoppers who share one,
+/// The waiting room limits checkouts. A limit for each address would refuse shoppers who share one,
 /// such as the students of a university.
 const NO_LIMIT: Limit = Limit {
     per_second: 0,
@@ -82,15 +82,15 @@ const NO_LIMIT: Limit = Limit {
 };
 
 impl ProtectArgs {
-    pub fn crowd(&self) -> Crowd {
-        Crowd::new(
+    pub fn client_limiter(&self) -> ClientLimiter {
+        ClientLimiter::new(
             [self.limit_browse, self.limit_personal, NO_LIMIT],
             self.sessions_per_address,
             self.limit_clients,
         )
     }
 
-    /// Places in the line. Carts use the rest of `max_requests`.
+    /// Slots in the waiting room. Carts use the rest of `max_requests`.
     pub fn max_waiting(&self) -> usize {
         self.max_requests / 4 * 3
     }

@@ -1,4 +1,4 @@
-//! Shares the requests of a network address between the people behind it. Pure.
+//! Rate limits by session and by IP address. Pure.
 //!
 //! A school or a mobile network has one address for hundreds of shoppers, and so has a single busy
 //! program. So a personal request counts for its session, and again for its address, which may have
@@ -56,7 +56,7 @@ pub struct Refusal {
 }
 
 #[derive(Debug)]
-pub struct Crowd {
+pub struct ClientLimiter {
     /// By class.
     limits: [Limit; 3],
     /// The limit of an address, as a multiple of the limit of a session.
@@ -64,7 +64,7 @@ pub struct Crowd {
     buckets: Buckets<(Holder, Class)>,
 }
 
-impl Crowd {
+impl ClientLimiter {
     /// Remembers the last `clients` buckets.
     pub(crate) fn new(limits: [Limit; 3], sessions_per_address: u32, clients: usize) -> Self {
         Self {
@@ -148,17 +148,22 @@ mod tests {
 
     const SCHOOL: u128 = 1;
 
-    fn crowd() -> Crowd {
-        ProtectArgs::defaults().crowd()
+    fn client_limiter() -> ClientLimiter {
+        ProtectArgs::defaults().client_limiter()
     }
 
-    fn request(crowd: &Crowd, session: Option<u128>, is_new: bool, at_ms: u64) -> bool {
+    fn request(
+        client_limiter: &ClientLimiter,
+        session: Option<u128>,
+        is_new: bool,
+        at_ms: u64,
+    ) -> bool {
         let sender = Sender {
             address: SCHOOL,
             session,
             is_new,
         };
-        crowd
+        client_limiter
             .admit(sender, Class::Personal, Duration::from_millis(at_ms))
             .is_ok()
     }
@@ -166,7 +171,7 @@ mod tests {
     /// Lets 400 buyers of one address come within 20 s. Each of them sends 6 requests in 2 s, and the
     /// first one starts the session. `others` runs in each millisecond. Returns the number of
     /// refused requests.
-    fn refused_buyers(crowd: &Crowd, mut others: impl FnMut(u64)) -> usize {
+    fn refused_buyers(client_limiter: &ClientLimiter, mut others: impl FnMut(u64)) -> usize {
         let mut refused = 0;
         for now in 0..22_000_u64 {
             others(now);
@@ -177,7 +182,7 @@ mod tests {
                     continue;
                 };
                 let session = (nth > 0).then_some(1_000 + u128::from(buyer));
-                refused += usize::from(!request(crowd, session, nth == 0, now));
+                refused += usize::from(!request(client_limiter, session, nth == 0, now));
             }
         }
         refused
@@ -185,20 +190,20 @@ mod tests {
 
     #[test]
     fn four_hundred_buyers_of_a_school_can_buy_within_20_s() {
-        assert_eq!(refused_buyers(&crowd(), |_| {}), 0);
+        assert_eq!(refused_buyers(&client_limiter(), |_| {}), 0);
     }
 
     #[test]
-    fn a_busy_client_takes_no_places_from_its_neighbours() {
+    fn a_busy_client_takes_no_permits_from_its_neighbours() {
         let with_ten_sessions = |now: u64| Some(u128::from(now % 10));
         let without = |_| None;
         let busy: [fn(u64) -> Option<u128>; 2] = [with_ten_sessions, without];
         for session in busy {
-            let crowd = crowd();
+            let client_limiter = client_limiter();
             let mut admitted = 0;
-            let refused = refused_buyers(&crowd, |now| {
+            let refused = refused_buyers(&client_limiter, |now| {
                 for _ in 0..2 {
-                    admitted += usize::from(request(&crowd, session(now), false, now));
+                    admitted += usize::from(request(&client_limiter, session(now), false, now));
                 }
             });
             assert_eq!(refused, 0);
@@ -208,18 +213,18 @@ mod tests {
 
     #[test]
     fn a_thousand_sessions_get_no_more_than_one_address() {
-        let crowd = crowd();
+        let client_limiter = client_limiter();
         let mut sessions = 0;
         let mut admitted = 0;
         for now in 0..60_000_u64 {
-            sessions += u128::from(request(&crowd, None, true, now));
+            sessions += u128::from(request(&client_limiter, None, true, now));
             for nth in 0..2 {
                 let session = (u128::from(now) * 2 + nth) % sessions;
-                admitted += u64::from(request(&crowd, Some(session), false, now));
+                admitted += u64::from(request(&client_limiter, Some(session), false, now));
             }
         }
         assert!(sessions > 1_000);
-        let limit = crowd.limit(Class::Personal).times(10);
+        let limit = client_limiter.limit(Class::Personal).times(10);
         let most = u64::from(limit.burst) + 60 * u64::from(limit.per_second);
         assert!(admitted <= most, "{admitted} > {most}");
     }
@@ -228,9 +233,9 @@ mod tests {
     fn one_browser_has_the_limit_of_a_client() {
         let limit = "1:3".parse().unwrap();
         for sessions_per_address in [1, 10] {
-            let crowd = Crowd::new([limit; 3], sessions_per_address, 100);
+            let client_limiter = ClientLimiter::new([limit; 3], sessions_per_address, 100);
             for session in [Some(5), None] {
-                let admitted = (0..10).filter(|_| request(&crowd, session, false, 0));
+                let admitted = (0..10).filter(|_| request(&client_limiter, session, false, 0));
                 let expected = if sessions_per_address == 1 && session.is_none() {
                     0
                 } else {

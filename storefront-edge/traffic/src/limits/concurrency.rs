@@ -198,15 +198,15 @@ mod tests {
     proptest! {
         #[test]
         fn a_more_important_request_fits_if_a_less_important_one_does(
-            limit in 1_usize..1_000, under_way in prop::array::uniform3(0_usize..500),
+            limit in 1_usize..1_000, in_flight in prop::array::uniform3(0_usize..500),
         ) {
-            let all: usize = under_way.iter().sum();
+            let all: usize = in_flight.iter().sum();
             for class in CLASSES {
-                let fits = fits(limit, under_way, class);
-                prop_assert!(!fits || all < limit || under_way[class as usize] < (limit / 10).max(1));
+                let fits = fits(limit, in_flight, class);
+                prop_assert!(!fits || all < limit || in_flight[class as usize] < (limit / 10).max(1));
                 let by_ceiling = all < limit * class.ceiling_percent() / 100;
                 prop_assert!(!by_ceiling || fits);
-                prop_assert!(!by_ceiling || CLASSES[class as usize..].iter().all(|more| super::fits(limit, under_way, *more)));
+                prop_assert!(!by_ceiling || CLASSES[class as usize..].iter().all(|more| super::fits(limit, in_flight, *more)));
             }
         }
     }

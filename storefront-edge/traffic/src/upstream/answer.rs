@@ -1,4 +1,4 @@
-//! Sends requests to services, and reads their whole responses.
+//! Upstream calls that buffer the whole response.
 
 use std::{pin::pin, time::Duration};
 
@@ -93,7 +93,7 @@ impl Upstream {
         });
         let answered = tokio::select! {
             answered = tokio::time::timeout(timeout, exchange) => answered.ok(),
-            () = instance.pulse.until_silent(SILENCE, || Box::pin(self.responds(address))), if call.class == Class::Checkout => None,
+            () = instance.health_probe.until_silent(SILENCE, || Box::pin(self.responds(address))), if call.class == Class::Checkout => None,
         };
         let Some(answered) = answered else {
             call.timed_out();

@@ -1,4 +1,4 @@
-//! For whom the edge sends a request, and how much it matters.
+//! The client and the priority of an upstream request.
 
 use crate::limits::Client;
 
@@ -6,10 +6,10 @@ use crate::limits::Client;
 /// the cache and many functions.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Caller {
-    /// Clients share the places at an instance. The edge itself counts as one.
+    /// Clients share the permits at an instance. The edge itself counts as one.
     pub(super) client: u128,
     /// The page can do without the answer. So the request asks only one instance, never waits for a
-    /// place, takes none from others, and says nothing about the instance.
+    /// permit, takes none from others, and says nothing about the instance.
     pub(super) is_optional: bool,
 }
 

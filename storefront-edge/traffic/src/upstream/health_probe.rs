@@ -1,4 +1,4 @@
-//! Notices that an instance has fallen silent, with one probe for all requests that wait for it.
+//! Detects an unresponsive instance. All requests that wait for it share one health probe.
 
 use std::{
     sync::{Mutex, PoisonError},
@@ -8,13 +8,13 @@ use std::{
 use tokio::time::{Instant, sleep, sleep_until};
 
 #[derive(Debug)]
-pub(super) struct Pulse {
+pub(super) struct HealthProbe {
     heard_at: Mutex<Instant>,
     /// The end of the last probe without a response. Whoever holds the lock may probe.
     missed_at: tokio::sync::Mutex<Option<Instant>>,
 }
 
-impl Pulse {
+impl HealthProbe {
     pub(super) fn new() -> Self {
         Self {
             heard_at: Mutex::new(Instant::now()),
@@ -67,7 +67,7 @@ mod tests {
 
     #[tokio::test]
     async fn waiting_requests_share_their_probes() {
-        let pulse = Pulse::new();
+        let health_probe = HealthProbe::new();
         let probes = &Cell::new(0);
         let answers_twice = move || async move {
             probes.set(probes.get() + 1);
@@ -75,7 +75,7 @@ mod tests {
             probes.get() <= 2
         };
         let silence = Duration::from_millis(20);
-        join_all((0..100).map(|_| pulse.until_silent(silence, answers_twice))).await;
+        join_all((0..100).map(|_| health_probe.until_silent(silence, answers_twice))).await;
         assert_eq!(probes.get(), 3);
     }
 }

@@ -13,8 +13,8 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 
 use super::{
     Caller, Protection, Target, UpstreamError,
-    health_probe::Pulse,
-    permits::{Patience, Place, Places},
+    health_probe::HealthProbe,
+    permits::{FairPermit, Permits, QueueLimits},
 };
 use crate::limits::{
     adaptive_limit::{AdaptiveLimit, Kind, LimitSettings},
@@ -22,28 +22,28 @@ use crate::limits::{
 };
 
 /// Requests for carts and orders that run at the same time at one instance. More would not be
-/// faster. Checkouts have a separate line.
+/// faster. Checkouts have a separate queue.
 const QUEUED_AT_ONCE: usize = 256;
 
 /// A crowd of shoppers waits for its carts instead of being refused. The edge itself has fewer
 /// requests than this at the same time.
-const CROWD: Patience = Patience {
+const CART_QUEUE: QueueLimits = QueueLimits {
     longest: Duration::from_secs(10),
     most_waiting: 20_000,
 };
 
-/// Pages wait for a moment. After a second, most shoppers have left. The line is as long as what a
+/// Pages wait for a moment. After a second, most shoppers have left. The queue is as long as what a
 /// small catalog answers in that time.
-const MOMENT: Patience = Patience {
+const PAGE_QUEUE: QueueLimits = QueueLimits {
     longest: Duration::from_secs(1),
     most_waiting: 512,
 };
 
-/// Pictures wait longer than pages, because the shopper already reads. A browser asks for dozens of
+/// Images wait longer than pages, because the shopper already reads. A browser asks for dozens of
 /// them at once.
 const PICTURE_WAIT: Duration = Duration::from_secs(10);
 
-/// Pause before a page or a picture asks again whether it may try an instance that looks bad.
+/// Pause before a page or an image asks again whether it may try an instance that looks bad.
 const NEXT_TRY: Duration = Duration::from_millis(50);
 
 /// Requests for parts that a page can do without, at the same time at one instance. They are in
@@ -64,7 +64,7 @@ pub(super) struct Instance {
     address: String,
     created: Instant,
     pub(super) health: Arc<Health>,
-    pub(super) pulse: Pulse,
+    pub(super) health_probe: HealthProbe,
     counts_errors: bool,
     load: Load,
     parts: Semaphore,
@@ -74,12 +74,12 @@ pub(super) struct Instance {
 #[derive(Debug)]
 enum Load {
     /// Always the same number. Checkouts do not count, because they have already waited in the
-    /// line.
-    Fixed(Places),
+    /// queue.
+    Fixed(Permits),
     /// As many as it can take without a queue.
     Adaptive {
         limit: Mutex<AdaptiveLimit>,
-        places: Places,
+        permits: Permits,
     },
     Unlimited,
 }
@@ -88,15 +88,15 @@ impl Load {
     fn adaptive(settings: LimitSettings) -> Self {
         let limit = AdaptiveLimit::new(settings);
         Self::Adaptive {
-            places: Places::new(limit.current(), MOMENT),
+            permits: Permits::new(limit.current(), PAGE_QUEUE),
             limit: Mutex::new(limit),
         }
     }
 
-    fn places(&self, class: Class) -> Option<&Places> {
+    fn permits(&self, class: Class) -> Option<&Permits> {
         match self {
-            Self::Fixed(places) => Some(places).filter(|_| class != Class::Checkout),
-            Self::Adaptive { places, .. } => Some(places),
+            Self::Fixed(permits) => Some(permits).filter(|_| class != Class::Checkout),
+            Self::Adaptive { permits, .. } => Some(permits),
             Self::Unlimited => None,
         }
     }
@@ -106,7 +106,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// The paths of pictures begin with this.
+/// The paths of images begin with this.
 const PICTURES: &str = "/images/";
 
 /// Requests to the same route usually take the same time. In the paths of the shop's services, the
@@ -132,7 +132,7 @@ impl Instance {
             address: address.to_owned(),
             created: Instant::now(),
             health: Arc::new(Health::new(protection.breaker.clone())),
-            pulse: Pulse::new(),
+            health_probe: HealthProbe::new(),
             counts_errors: protection.counts_errors,
             load,
             parts: Semaphore::new(PARTS_AT_ONCE),
@@ -175,7 +175,7 @@ impl Instance {
             class,
             kind: kind(path),
             attempt: None,
-            _place: None,
+            _permit: None,
             _part: None,
         };
         if caller.is_optional {
@@ -188,13 +188,13 @@ impl Instance {
             return Ok(call);
         }
         let longest = path.starts_with(PICTURES).then_some(PICTURE_WAIT);
-        if let Some(places) = self.load.places(class) {
-            let place = places.enter(class, caller.client, longest).await;
-            call._place = Some(place.ok_or_else(|| self.full(class.name()))?);
+        if let Some(permits) = self.load.permits(class) {
+            let permit = permits.enter(class, caller.client, longest).await;
+            call._permit = Some(permit.ok_or_else(|| self.full(class.name()))?);
         }
         let attempt = match self.health.begin(target.is_last_resort) {
             None if target.is_last_resort && class == Class::Browse => {
-                self.next_try(longest.unwrap_or(MOMENT.longest)).await
+                self.next_try(longest.unwrap_or(PAGE_QUEUE.longest)).await
             }
             attempt => attempt,
         };
@@ -207,7 +207,7 @@ impl Instance {
         Ok(call)
     }
 
-    /// All instances look bad, and others already try this one. Pages and pictures wait for their
+    /// All instances look bad, and others already try this one. Pages and images wait for their
     /// own try, because a refused one is an error that the shopper sees.
     async fn next_try(&self, longest: Duration) -> Option<Attempt<'_>> {
         let tried = async {
@@ -246,7 +246,7 @@ pub(super) struct Call<'a> {
     kind: Kind,
     /// `None` if the outcome says nothing about the instance, or is already known.
     attempt: Option<Attempt<'a>>,
-    _place: Option<Place<'a>>,
+    _permit: Option<FairPermit<'a>>,
     _part: Option<SemaphorePermit<'a>>,
 }
 
@@ -254,7 +254,7 @@ impl Call<'_> {
     /// Records the status of the response. 503 and 504 mean that the instance works, and that
     /// something behind it does not.
     pub(super) fn answered(&mut self, status: StatusCode) {
-        self.instance.pulse.heard();
+        self.instance.health_probe.heard();
         if self.instance.counts_errors && matches!(status.as_u16(), 500 | 502) {
             self.finish(Outcome::Failed, "error", Some(true));
         } else {
@@ -288,7 +288,7 @@ impl Call<'_> {
 
     /// Adapts the limit to the response time.
     fn measure(&self, in_time: bool) {
-        let Load::Adaptive { limit, places } = &self.instance.load else {
+        let Load::Adaptive { limit, permits } = &self.instance.load else {
             return;
         };
         // A checkout may wait for an election, which says nothing about the other requests.
@@ -297,9 +297,9 @@ impl Call<'_> {
         }
         let now = self.instance.created.elapsed();
         let took = self.began.elapsed();
-        let new = lock(limit).record(now, self.kind, took, in_time, places.taken());
-        if new != places.limit() {
-            places.set_limit(new);
+        let new = lock(limit).record(now, self.kind, took, in_time, permits.taken());
+        if new != permits.limit() {
+            permits.set_limit(new);
             metrics::gauge!("edge_upstream_limit", "upstream" => self.instance.address.clone())
                 .set(new as f64);
         }
@@ -325,7 +325,7 @@ impl Instances {
     pub(super) fn queue_for(&self, addresses: &[String]) {
         let mut known = self.known.write().unwrap_or_else(PoisonError::into_inner);
         for address in addresses {
-            let load = Load::Fixed(Places::new(QUEUED_AT_ONCE, CROWD));
+            let load = Load::Fixed(Permits::new(QUEUED_AT_ONCE, CART_QUEUE));
             let instance = Instance::new(address, &self.protection, load);
             known.insert(address.clone(), Arc::new(instance));
         }

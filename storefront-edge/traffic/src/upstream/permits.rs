@@ -1,5 +1,5 @@
-//! The places for requests at one instance. A request that finds none waits in a line, where the
-//! clients take turns. So a client with a thousand requests delays another one by one request.
+//! Concurrency permits for one upstream instance, with fair queueing: clients are served round-
+//! robin, so one with a thousand requests delays another by one request.
 
 use std::{
     collections::VecDeque,
@@ -13,15 +13,15 @@ use crate::limits::concurrency::{Class, ConcurrencyLimit, Permit};
 
 /// How long requests may wait, and how many of them.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Patience {
+pub(crate) struct QueueLimits {
     pub(crate) longest: Duration,
     pub(crate) most_waiting: usize,
 }
 
-/// A request in the line.
+/// A request in the queue.
 #[derive(Clone, Debug)]
 struct Waiting {
-    /// Called when there may be a place.
+    /// Called when there may be a permit.
     turn: Arc<Notify>,
 }
 
@@ -33,13 +33,13 @@ impl Waiting {
 
 /// The waiting requests of each client. The first client is next.
 #[derive(Debug, Default)]
-struct Line {
+struct FairQueue {
     clients: VecDeque<(u128, VecDeque<Waiting>)>,
     length: usize,
 }
 
-impl Line {
-    /// Adds a request. A full line gives up the newest request of the client that has the most.
+impl FairQueue {
+    /// Adds a request. A full queue gives up the newest request of the client that has the most.
     /// Returns false if this is the new request itself.
     fn join(&mut self, client: u128, request: &Waiting, most: usize) -> bool {
         let own = self.clients.iter().position(|(known, _)| *known == client);
@@ -70,16 +70,16 @@ impl Line {
         self.clients.front()?.1.front()
     }
 
-    /// Removes a request. Returns false if the line has given it up.
+    /// Removes a request. Returns false if the queue has given it up.
     fn leave(&mut self, client: u128, request: &Waiting) -> bool {
         let Some(nth) = self.clients.iter().position(|(known, _)| *known == client) else {
             return false;
         };
         let requests = &mut self.clients[nth].1;
-        let Some(place) = requests.iter().position(|waiting| waiting.is(request)) else {
+        let Some(index) = requests.iter().position(|waiting| waiting.is(request)) else {
             return false;
         };
-        requests.remove(place);
+        requests.remove(index);
         self.length -= 1;
         if requests.is_empty() {
             self.clients.remove(nth);
@@ -107,53 +107,53 @@ impl Line {
 }
 
 #[derive(Debug)]
-pub(super) struct Places {
+pub(super) struct Permits {
     running: ConcurrencyLimit,
-    /// One line for each class, because a class can have places that others cannot use.
-    lines: Mutex<[Line; 3]>,
-    patience: Patience,
+    /// One queue for each class, because a class can have permits that others cannot use.
+    queues: Mutex<[FairQueue; 3]>,
+    queue_limits: QueueLimits,
 }
 
-/// A place of one request. Dropping it calls the next one.
-pub(super) struct Place<'a> {
-    places: &'a Places,
+/// A permit of one request. Dropping it calls the next one.
+pub(super) struct FairPermit<'a> {
+    permits: &'a Permits,
     permit: Option<Permit<'a>>,
 }
 
-impl Drop for Place<'_> {
+impl Drop for FairPermit<'_> {
     fn drop(&mut self) {
         drop(self.permit.take());
-        self.places.call_next();
+        self.permits.call_next();
     }
 }
 
-/// A request that waits. Dropping it leaves the line.
-struct InLine<'a> {
-    places: &'a Places,
+/// A request that waits. Dropping it leaves the queue.
+struct Queued<'a> {
+    permits: &'a Permits,
     class: Class,
     client: u128,
     request: Waiting,
 }
 
-impl Drop for InLine<'_> {
+impl Drop for Queued<'_> {
     fn drop(&mut self) {
-        self.places.lines()[self.class as usize].leave(self.client, &self.request);
+        self.permits.queues()[self.class as usize].leave(self.client, &self.request);
         // It may have been called just now.
-        self.places.call_next();
+        self.permits.call_next();
     }
 }
 
-impl Places {
-    pub(super) fn new(limit: usize, patience: Patience) -> Self {
+impl Permits {
+    pub(super) fn new(limit: usize, queue_limits: QueueLimits) -> Self {
         Self {
             running: ConcurrencyLimit::new(limit),
-            lines: Mutex::default(),
-            patience,
+            queues: Mutex::default(),
+            queue_limits,
         }
     }
 
-    fn lines(&self) -> MutexGuard<'_, [Line; 3]> {
-        self.lines.lock().unwrap_or_else(PoisonError::into_inner)
+    fn queues(&self) -> MutexGuard<'_, [FairQueue; 3]> {
+        self.queues.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(super) fn limit(&self) -> usize {
@@ -170,68 +170,68 @@ impl Places {
         self.running.counts().iter().sum()
     }
 
-    /// Calls the first request of each line. It stays there until it has a place.
+    /// Calls the first request of each queue. It stays there until it has a permit.
     fn call_next(&self) {
-        for next in self.lines().iter().filter_map(Line::next) {
+        for next in self.queues().iter().filter_map(FairQueue::next) {
             next.turn.notify_one();
         }
     }
 
-    /// Returns a place, after a wait if all are taken. `None` if the line is full or too slow.
-    /// `longest` replaces the usual patience.
+    /// Returns a permit, after a wait if all are taken. `None` if the queue is full or too slow.
+    /// `longest` replaces the usual timeout.
     pub(super) async fn enter(
         &self,
         class: Class,
         client: u128,
         longest: Option<Duration>,
-    ) -> Option<Place<'_>> {
-        let place = |permit| Place {
-            places: self,
+    ) -> Option<FairPermit<'_>> {
+        let fair = |permit| FairPermit {
+            permits: self,
             permit: Some(permit),
         };
         let request = Waiting {
             turn: Arc::default(),
         };
         {
-            let line = &mut self.lines()[class as usize];
-            if line.length == 0
+            let queue = &mut self.queues()[class as usize];
+            if queue.length == 0
                 && let Some(permit) = self.running.enter(class)
             {
-                return Some(place(permit));
+                return Some(fair(permit));
             }
-            if !line.join(client, &request, self.patience.most_waiting) {
+            if !queue.join(client, &request, self.queue_limits.most_waiting) {
                 return None;
             }
         }
-        let waiting = InLine {
-            places: self,
+        let waiting = Queued {
+            permits: self,
             class,
             client,
             request,
         };
-        // A place may have become free before the request was in the line.
+        // A permit may have become free before the request was in the queue.
         self.call_next();
-        timeout(longest.unwrap_or(self.patience.longest), waiting.wait())
+        timeout(longest.unwrap_or(self.queue_limits.longest), waiting.wait())
             .await
             .ok()
             .flatten()
-            .map(place)
+            .map(fair)
     }
 }
 
-impl<'a> InLine<'a> {
+impl<'a> Queued<'a> {
     async fn wait(&self) -> Option<Permit<'a>> {
         loop {
             self.request.turn.notified().await;
-            let line = &mut self.places.lines()[self.class as usize];
-            if !line.contains(self.client, &self.request) {
+            let queue = &mut self.permits.queues()[self.class as usize];
+            if !queue.contains(self.client, &self.request) {
                 return None;
             }
-            let Some(permit) = self.places.running.enter(self.class) else {
+            let Some(permit) = self.permits.running.enter(self.class) else {
                 continue;
             };
-            line.leave(self.client, &self.request);
-            line.served(self.client);
+            queue.leave(self.client, &self.request);
+            queue.served(self.client);
             return Some(permit);
         }
     }
@@ -241,7 +241,7 @@ impl<'a> InLine<'a> {
 mod tests {
     use super::*;
 
-    const PATIENCE: Patience = Patience {
+    const LIMITS: QueueLimits = QueueLimits {
         longest: Duration::from_secs(5),
         most_waiting: 100,
     };
@@ -249,20 +249,20 @@ mod tests {
     const BUSY: u128 = 1;
     const OTHER: u128 = 2;
 
-    /// Starts requests of one client. Each reports its client when it has a place, and keeps it for
+    /// Starts requests of one client. Each reports its client when it has a permit, and keeps it for
     /// a moment.
     fn ask(
-        places: &Arc<Places>,
+        permits: &Arc<Permits>,
         client: u128,
         times: usize,
         served: &Arc<Mutex<Vec<(u128, bool)>>>,
     ) -> Vec<tokio::task::JoinHandle<()>> {
         let ask = |_| {
-            let places = places.clone();
+            let permits = permits.clone();
             let served = served.clone();
             tokio::spawn(async move {
-                let place = places.enter(Class::Browse, client, None).await;
-                served.lock().unwrap().push((client, place.is_some()));
+                let permit = permits.enter(Class::Browse, client, None).await;
+                served.lock().unwrap().push((client, permit.is_some()));
                 tokio::time::sleep(Duration::from_millis(10)).await;
             })
         };
@@ -270,50 +270,50 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn clients_take_turns_and_the_busiest_one_loses_its_places_in_a_full_line() {
-        let places = Arc::new(Places::new(1, PATIENCE));
+    async fn clients_take_turns_and_the_busiest_one_loses_its_permits_in_a_full_queue() {
+        let permits = Arc::new(Permits::new(1, LIMITS));
         let served = Arc::default();
-        let mut asking = ask(&places, BUSY, 1_000, &served);
+        let mut asking = ask(&permits, BUSY, 1_000, &served);
         tokio::time::sleep(Duration::from_millis(5)).await;
-        asking.extend(ask(&places, OTHER, 10, &served));
+        asking.extend(ask(&permits, OTHER, 10, &served));
         for request in asking {
             request.await.unwrap();
         }
         let served = served.lock().unwrap();
         let of = |client| served.iter().filter(move |(known, _)| *known == client);
-        assert_eq!(of(OTHER).filter(|(_, has_place)| *has_place).count(), 10);
-        assert!(of(BUSY).filter(|(_, has_place)| *has_place).count() >= 90);
-        let with_place = served.iter().filter(|(_, has_place)| *has_place);
-        let last = with_place
+        assert_eq!(of(OTHER).filter(|(_, has_permit)| *has_permit).count(), 10);
+        assert!(of(BUSY).filter(|(_, has_permit)| *has_permit).count() >= 90);
+        let with_permit = served.iter().filter(|(_, has_permit)| *has_permit);
+        let last = with_permit
             .enumerate()
             .filter(|(_, (client, _))| *client == OTHER)
             .map(|(nth, _)| nth)
             .last();
         assert!(last.unwrap() <= 25, "the other client waited for {last:?}");
-        assert_eq!(places.taken(), 0);
-        assert!(places.lines().iter().all(|line| line.length == 0));
+        assert_eq!(permits.taken(), 0);
+        assert!(permits.queues().iter().all(|queue| queue.length == 0));
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_request_gives_up_after_its_patience_and_blocks_nobody() {
-        let places = Arc::new(Places::new(1, PATIENCE));
-        let held = places.enter(Class::Browse, BUSY, None).await.unwrap();
+    async fn a_request_gives_up_after_its_timeout_and_blocks_nobody() {
+        let permits = Arc::new(Permits::new(1, LIMITS));
+        let held = permits.enter(Class::Browse, BUSY, None).await.unwrap();
         let began = tokio::time::Instant::now();
-        assert!(places.enter(Class::Browse, OTHER, None).await.is_none());
-        assert_eq!(began.elapsed(), PATIENCE.longest);
+        assert!(permits.enter(Class::Browse, OTHER, None).await.is_none());
+        assert_eq!(began.elapsed(), LIMITS.longest);
         drop(held);
-        assert!(places.enter(Class::Browse, OTHER, None).await.is_some());
+        assert!(permits.enter(Class::Browse, OTHER, None).await.is_some());
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_higher_limit_admits_requests_that_wait() {
-        let places = Arc::new(Places::new(1, PATIENCE));
-        let held = places.enter(Class::Browse, BUSY, None).await.unwrap();
+        let permits = Arc::new(Permits::new(1, LIMITS));
+        let held = permits.enter(Class::Browse, BUSY, None).await.unwrap();
         let served = Arc::default();
-        let asking = ask(&places, OTHER, 20, &served);
+        let asking = ask(&permits, OTHER, 20, &served);
         tokio::time::sleep(Duration::from_millis(5)).await;
         assert!(served.lock().unwrap().is_empty());
-        places.set_limit(100);
+        permits.set_limit(100);
         for request in asking {
             request.await.unwrap();
         }
@@ -322,7 +322,7 @@ mod tests {
                 .lock()
                 .unwrap()
                 .iter()
-                .all(|(_, has_place)| *has_place)
+                .all(|(_, has_permit)| *has_permit)
         );
         drop(held);
     }

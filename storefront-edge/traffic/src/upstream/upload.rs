@@ -1,4 +1,4 @@
-//! The time limit of a request. It counts from the last piece of the request's body, because an
+//! The timeout of a request. It counts from the last piece of the request's body, because an
 //! upload may take longer than the limit.
 
 use std::{
@@ -15,10 +15,10 @@ use http_body_util::BodyExt;
 use hyper_util::client::legacy::Error as ClientError;
 use tokio::time::timeout_at;
 
-/// Time limit of an upload, even if it makes steady progress.
+/// Timeout of an upload, even if it makes steady progress.
 const LONGEST_UPLOAD: Duration = Duration::from_secs(3_600);
 
-/// Lowest average rate of an upload after the time limit. Otherwise, a client could take all places
+/// Lowest average rate of an upload after the timeout. Otherwise, a client could take all permits
 /// at an origin, and send one byte every 29 s.
 const MIN_BYTES_PER_S: u64 = 1_024;
 

@@ -1,5 +1,4 @@
-//! The order of the line: shoppers are served by their arrival time, also if they left and came
-//! back. Pure.
+//! The queue of the waiting room, ordered by first arrival even if a shopper retries. Pure.
 
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
@@ -7,21 +6,21 @@ use std::collections::{BTreeMap, HashMap};
 
 use uuid::Uuid;
 
-use super::throughput::{Arrivals, Pace};
+use super::throughput::{Arrivals, Throughput};
 
-/// The line has places for the checkouts of so many seconds. Shoppers beyond that get a ticket
+/// The queue has slots for the checkouts of so many seconds. Shoppers beyond that get a ticket
 /// instead of a long wait on an open connection.
 pub const LONGEST_S: u64 = 12;
 
-/// Upper limit of `Retry-After` for clients with a ticket, because the line may become faster while
+/// Upper limit of `Retry-After` for clients with a ticket, because the queue may become faster while
 /// they wait.
 const MAX_RETRY_AFTER_S: u64 = 30;
 
 /// If more shoppers have tickets, they ask less often, so that at most this many ask in a second.
 const RETRIES_PER_SECOND: u64 = 500;
 
-/// Checkouts are slowest while a crowd arrives, so their pace says little at that time. The first
-/// wait of a shopper assumes at least this pace. In a slower shop, that costs one more request.
+/// Checkouts are slowest while a crowd arrives, so their throughput says little at that time. The first
+/// wait of a shopper assumes at least this throughput. In a slower shop, that costs one more request.
 const HOPED_PER_SECOND: u64 = 1_000;
 
 /// No wait is shorter, so a shopper who arrived within this time has not waited yet.
@@ -42,9 +41,9 @@ const REDUCE_EVERY_MS: u64 = 2_000;
 /// Enough checkouts at once to notice that the services are well again.
 const MIN_AT_ONCE: usize = 4;
 
-/// A place in the line. The number separates shoppers who arrived in the same millisecond.
+/// A slot in the queue. The number separates shoppers who arrived in the same millisecond.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Place {
+pub(super) struct Slot {
     pub(super) arrived_ms: u64,
     number: u64,
 }
@@ -53,19 +52,19 @@ pub(super) struct Place {
 pub(super) enum Entered {
     /// The checkout may start at once.
     Start,
-    Wait(Place),
-    /// All shoppers in the line arrived earlier. Has the arrival time of this one.
+    Wait(Slot),
+    /// All shoppers in the queue arrived earlier. Has the arrival time of this one.
     Full(u64),
 }
 
-/// Information for a shopper without a place in the line.
+/// Information for a shopper without a slot in the queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Outlook {
+pub struct WaitEstimate {
     pub position: u64,
     pub retry_after_s: u64,
 }
 
-/// `W` wakes a waiting checkout. The queue drops it if the checkout loses its place.
+/// `W` wakes a waiting checkout. The queue drops it if the checkout loses its slot.
 #[derive(Debug)]
 pub(super) struct Queue<W> {
     max_at_once: usize,
@@ -77,10 +76,10 @@ pub(super) struct Queue<W> {
     most: usize,
     running: usize,
     /// Empty while fewer than `at_once` checkouts run.
-    waiting: BTreeMap<Place, (Uuid, W)>,
-    places: HashMap<Uuid, Place>,
+    waiting: BTreeMap<Slot, (Uuid, W)>,
+    slots: HashMap<Uuid, Slot>,
     entered: u64,
-    pace: Pace,
+    throughput: Throughput,
     arrivals: Arrivals,
 }
 
@@ -96,9 +95,9 @@ impl<W> Queue<W> {
             most,
             running: 0,
             waiting: BTreeMap::new(),
-            places: HashMap::new(),
+            slots: HashMap::new(),
             entered: 0,
-            pace: Pace::default(),
+            throughput: Throughput::default(),
             arrivals: Arrivals::default(),
         }
     }
@@ -132,11 +131,12 @@ impl<W> Queue<W> {
     }
 
     fn capacity(&self) -> usize {
-        let carried = usize::try_from(self.pace.per_second() * LONGEST_S).unwrap_or(usize::MAX);
+        let carried =
+            usize::try_from(self.throughput.per_second() * LONGEST_S).unwrap_or(usize::MAX);
         carried.max(self.at_once).min(self.most)
     }
 
-    /// `ticket` is the arrival time of a shopper who was here before. A session has one place: a
+    /// `ticket` is the arrival time of a shopper who was here before. A session has one slot: a
     /// repeated request takes it over.
     pub(super) fn enter(
         &mut self,
@@ -146,11 +146,11 @@ impl<W> Queue<W> {
         waiter: W,
     ) -> Entered {
         let before = self
-            .places
+            .slots
             .remove(&session)
-            .filter(|place| self.waiting.remove(place).is_some());
+            .filter(|slot| self.waiting.remove(slot).is_some());
         let before = before
-            .map(|place| place.arrived_ms)
+            .map(|slot| slot.arrived_ms)
             .into_iter()
             .chain(ticket)
             .min();
@@ -164,34 +164,34 @@ impl<W> Queue<W> {
             self.arrivals.count(now_ms);
         }
         self.entered += 1;
-        let place = Place {
+        let slot = Slot {
             arrived_ms,
             number: self.entered,
         };
         if self.waiting.len() >= self.capacity() {
             match self.waiting.last_entry() {
-                Some(last) if *last.key() > place => {
+                Some(last) if *last.key() > slot => {
                     let (session, _) = last.remove();
-                    self.places.remove(&session);
+                    self.slots.remove(&session);
                 }
                 _ => return Entered::Full(arrived_ms),
             }
         }
-        self.waiting.insert(place, (session, waiter));
-        self.places.insert(session, place);
-        Entered::Wait(place)
+        self.waiting.insert(slot, (session, waiter));
+        self.slots.insert(session, slot);
+        Entered::Wait(slot)
     }
 
     /// Removes a checkout that waits no longer.
-    pub(super) fn leave(&mut self, place: Place) {
-        if let Some((session, _)) = self.waiting.remove(&place) {
-            self.places.remove(&session);
+    pub(super) fn leave(&mut self, slot: Slot) {
+        if let Some((session, _)) = self.waiting.remove(&slot) {
+            self.slots.remove(&session);
         }
     }
 
     /// A checkout has ended. Returns the next ones, which may start now.
     pub(super) fn finish(&mut self, now_ms: u64, took_ms: u64) -> Vec<W> {
-        self.pace.finished(now_ms, !self.waiting.is_empty());
+        self.throughput.finished(now_ms, !self.waiting.is_empty());
         self.adapt(now_ms, took_ms);
         self.start_next()
     }
@@ -207,12 +207,12 @@ impl<W> Queue<W> {
         self.running -= 1;
         let mut next = Vec::new();
         while self.running < self.at_once {
-            let Some((place, (session, waiter))) = self.waiting.pop_first() else {
+            let Some((slot, (session, waiter))) = self.waiting.pop_first() else {
                 break;
             };
             self.running += 1;
-            self.places.remove(&session);
-            self.arrivals.serve(place.arrived_ms);
+            self.slots.remove(&session);
+            self.arrivals.serve(slot.arrived_ms);
             next.push(waiter);
         }
         next
@@ -222,21 +222,21 @@ impl<W> Queue<W> {
     pub(super) fn close(&mut self) {
         self.most = 0;
         self.waiting.clear();
-        self.places.clear();
+        self.slots.clear();
     }
 
-    pub(super) fn outlook(&self, now_ms: u64, arrived_ms: u64) -> Outlook {
+    pub(super) fn estimate(&self, now_ms: u64, arrived_ms: u64) -> WaitEstimate {
         let position = self.arrivals.position(arrived_ms);
         let beyond = position.saturating_sub(self.capacity() as u64);
-        let mut per_second = self.pace.per_second();
+        let mut per_second = self.throughput.per_second();
         if now_ms.saturating_sub(arrived_ms) < SHORTEST_WAIT_MS {
             per_second = per_second.max(HOPED_PER_SECOND);
         }
-        // Half of the expected time, because an empty line wastes more than a request that comes
+        // Half of the expected time, because an empty queue wastes more than a request that comes
         // too early.
         let expected_s = beyond.div_ceil(2 * per_second);
         let longest_s = MAX_RETRY_AFTER_S.max(position / RETRIES_PER_SECOND);
-        Outlook {
+        WaitEstimate {
             position,
             retry_after_s: expected_s.clamp(1, longest_s),
         }
@@ -329,14 +329,14 @@ mod tests {
     }
 
     #[test]
-    fn a_session_has_one_place_and_keeps_it() {
+    fn a_session_has_one_slot_and_keeps_it() {
         let mut queue = Queue::new(1, 10);
         queue.enter(0, session(0), None, 0);
         queue.enter(1, session(1), None, 1);
         queue.enter(2, session(2), None, 2);
         assert!(matches!(
             queue.enter(3, session(1), None, 3),
-            Entered::Wait(Place { arrived_ms: 1, .. })
+            Entered::Wait(Slot { arrived_ms: 1, .. })
         ));
         assert_eq!(
             [
@@ -354,12 +354,12 @@ mod tests {
         let outlooks: Vec<_> = (0..20_000_u64)
             .filter_map(
                 |nth| match queue.enter(nth / 10, session(nth.into()), None, ()) {
-                    Entered::Full(arrived) => Some(queue.outlook(nth / 10, arrived)),
+                    Entered::Full(arrived) => Some(queue.estimate(nth / 10, arrived)),
                     _ => None,
                 },
             )
             .collect();
-        assert!(outlooks.is_sorted_by_key(|outlook| (outlook.position, outlook.retry_after_s)));
+        assert!(outlooks.is_sorted_by_key(|estimate| (estimate.position, estimate.retry_after_s)));
         let last = outlooks.last().unwrap();
         assert!(
             (19_700..=20_000).contains(&last.position) && last.retry_after_s >= 10,
@@ -380,10 +380,10 @@ mod tests {
                 finish(&mut queue, now_ms);
             }
         }
-        assert!(queue.pace.per_second() <= 300);
-        assert_eq!(queue.outlook(999, 999).retry_after_s, 4);
+        assert!(queue.throughput.per_second() <= 300);
+        assert_eq!(queue.estimate(999, 999).retry_after_s, 4);
         // The shop is still slow when the shopper returns.
-        assert!(queue.outlook(4_999, 999).retry_after_s > 10);
+        assert!(queue.estimate(4_999, 999).retry_after_s > 10);
     }
 
     #[derive(Clone, Debug)]
@@ -406,22 +406,22 @@ mod tests {
         #[test]
         fn whoever_arrived_first_is_served_first(steps in prop::collection::vec(step(), 1..200)) {
             let mut queue = Queue::new(2, 4);
-            let mut list = Vec::<(Place, u128)>::new();
+            let mut list = Vec::<(Slot, u128)>::new();
             let mut running = 0;
             for (now, step) in (100..).zip(steps) {
                 match step {
                     Step::Enter { session: number, ticket } => {
-                        let had_place = list.iter().any(|(_, known)| *known == number);
+                        let had_slot = list.iter().any(|(_, known)| *known == number);
                         list.retain(|(_, known)| *known != number);
                         match queue.enter(now, session(number), ticket, number) {
                             Entered::Start => { running += 1; prop_assert!(running <= 2 && list.is_empty()) }
-                            Entered::Wait(place) => {
-                                list.push((place, number));
+                            Entered::Wait(slot) => {
+                                list.push((slot, number));
                                 list.sort();
                                 list.truncate(4);
                             }
                             Entered::Full(arrived) => {
-                                prop_assert!(!had_place && list.len() == 4 && list.iter().all(|(place, _)| place.arrived_ms <= arrived));
+                                prop_assert!(!had_slot && list.len() == 4 && list.iter().all(|(slot, _)| slot.arrived_ms <= arrived));
                             }
                         }
                     }
@@ -434,7 +434,7 @@ mod tests {
                     Step::Leave(_) | Step::Finish => {}
                 }
                 prop_assert_eq!(queue.waiting.len(), list.len());
-                prop_assert_eq!(queue.places.len(), list.len());
+                prop_assert_eq!(queue.slots.len(), list.len());
             }
         }
     }

@@ -1,4 +1,4 @@
-//! Measures the speed of the waiting line, and calculates a shopper's position in it. Pure.
+//! Measures the speed of the waiting room, and calculates a shopper's position in it. Pure.
 
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
@@ -14,13 +14,13 @@ const INTERVAL_MS: u64 = 500;
 
 /// Measures how many checkouts finish in a second.
 #[derive(Debug)]
-pub(super) struct Pace {
+pub(super) struct Throughput {
     per_second: u64,
     since_ms: u64,
     finished: u64,
 }
 
-impl Default for Pace {
+impl Default for Throughput {
     fn default() -> Self {
         Self {
             per_second: ASSUMED_PER_SECOND,
@@ -30,7 +30,7 @@ impl Default for Pace {
     }
 }
 
-impl Pace {
+impl Throughput {
     /// At least 1.
     pub(super) fn per_second(&self) -> u64 {
         self.per_second
@@ -116,20 +116,20 @@ mod tests {
 
     #[test]
     fn the_pace_follows_what_finishes_while_others_wait() {
-        let mut pace = Pace::default();
+        let mut throughput = Throughput::default();
         // One checkout a second is the demand here.
-        (0..20).for_each(|second| pace.finished(second * 1_000, false));
-        assert_eq!(pace.per_second(), ASSUMED_PER_SECOND);
-        (20_000..30_000).for_each(|now| pace.finished(now, true));
+        (0..20).for_each(|second| throughput.finished(second * 1_000, false));
+        assert_eq!(throughput.per_second(), ASSUMED_PER_SECOND);
+        (20_000..30_000).for_each(|now| throughput.finished(now, true));
         assert!(
-            (995..=1_000).contains(&pace.per_second()),
+            (995..=1_000).contains(&throughput.per_second()),
             "{}",
-            pace.per_second()
+            throughput.per_second()
         );
         // All services hang for a minute.
-        pace.finished(90_000, true);
-        (90_000..95_000).for_each(|now| pace.finished(now, true));
-        assert!(pace.per_second() > 900, "{}", pace.per_second());
+        throughput.finished(90_000, true);
+        (90_000..95_000).for_each(|now| throughput.finished(now, true));
+        assert!(throughput.per_second() > 900, "{}", throughput.per_second());
     }
 
     #[test]
