@@ -269,12 +269,7 @@ mod tests {
     }
 
     /// What a request at this second gets, if the platform's server is up or not.
-    async fn cart_outcome(
-        profiles: &Profiles,
-        address: &str,
-        second: u64,
-        is_up: bool,
-    ) -> &'static str {
+    async fn outcome(profiles: &Profiles, address: &str, second: u64, is_up: bool) -> &'static str {
         let fetch = async {
             match is_up {
                 true => Platform::parse(PROFILE.as_bytes()).map(Arc::new),
