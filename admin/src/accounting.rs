@@ -19,8 +19,8 @@ use storefront_types::CallContext;
 use crate::{
     export::language,
     forward::{MAX_BODY_BYTES, Services},
-    pages::problem_page,
     session,
+    templates::problem_page,
 };
 
 pub(crate) const TABLE: &str = "/accounting.csv";

@@ -26,10 +26,9 @@ use crate::{
     counts::{self, Count, MAX_COUNTS},
     form::{Form, WrongField},
     forward::{Answer, Call, MAX_PICTURE_BYTES, Services, body},
-    names,
-    pages::{self, problem_page},
-    quote, reason, refusal, session,
+    names, quote, reason, refusal, session,
     table::{self, Change},
+    templates::{self, problem_page},
     variants,
     words::t,
 };
@@ -127,7 +126,7 @@ fn typed_again(status: StatusCode, problem: &Value, path: &str, form: &Form) -> 
         })
         .collect();
     let content = context! { problem => Serde(problem), path, fields => Serde(fields) };
-    (status, pages::render("refused.html", content)).into_response()
+    (status, templates::render("refused.html", content)).into_response()
 }
 
 enum Next {
@@ -327,15 +326,15 @@ impl Sender<'_> {
         if let Some(name @ ("invitation" | "key" | "card")) = form.get("_show") {
             let admin_url = &self.services.admin_url;
             let content = context! { answer => Serde(&answer), name, admin_url };
-            return Ok(Next::Page(pages::render("secret.html", content)));
+            return Ok(Next::Page(templates::render("secret.html", content)));
         }
         if form.get("_show") == Some("sign-up") {
             // The policy of the pages lets no form lead to another site, but a link can.
             let content = context! { url => answer["url"].as_str() };
-            return Ok(Next::Page(pages::render("sign_up.html", content)));
+            return Ok(Next::Page(templates::render("sign_up.html", content)));
         }
         if let Some(html) = answer["html"].as_str() {
-            return Ok(Next::Page(pages::email(html)));
+            return Ok(Next::Page(templates::email(html)));
         }
         if path == "quotes" {
             let draft = form.get("draft/id").zip(form.get("draft/name"));

@@ -19,10 +19,7 @@ use texts::{
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 
 use crate::{
-    forward::Services,
-    language::Language,
-    pages::{Reader, problem_page},
-    session,
+    forward::Services, language::Language, reader::Reader, session, templates::problem_page,
     words::t,
 };
 

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use storefront_service::ProblemResponse;
 use storefront_types::ProblemType;
 
-use crate::{forward::MAX_BODY_BYTES, pages::problem_page};
+use crate::{forward::MAX_BODY_BYTES, templates::problem_page};
 
 fn has(headers: &HeaderMap, name: &str, start: &str) -> bool {
     let value = headers.get(name);

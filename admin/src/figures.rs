@@ -21,8 +21,9 @@ use crate::{
     export::{self, exporter, language, sheet},
     forward::Services,
     language::formats,
-    pages::{Reader, problem_page},
     period::{self, Days},
+    reader::Reader,
+    templates::problem_page,
     words::t,
 };
 

@@ -6,12 +6,14 @@
 
 mod accounting;
 mod action;
+mod assets;
 mod chart;
 mod config;
 mod cookie;
 mod counts;
 mod description;
 mod discount;
+mod drill_report;
 mod export;
 mod failure;
 mod figures;
@@ -32,11 +34,13 @@ mod period;
 mod picking;
 pub mod program;
 mod quote;
+mod reader;
 mod reason;
 mod refusal;
 mod sales;
 mod session;
 mod table;
+mod templates;
 mod typed;
 mod variants;
 mod view;
@@ -65,7 +69,7 @@ pub async fn run(
 ) -> anyhow::Result<()> {
     let proxies: Arc<[_]> = config.trusted_proxies.clone().into();
     let services = Arc::new(Services::new(config)?);
-    let app = pages::ALL.iter().fold(Router::new(), |app, page| {
+    let app = pages::routes::ALL.iter().fold(Router::new(), |app, page| {
         app.route(page.path, get(pages::show))
     });
     let app = app
@@ -74,8 +78,8 @@ pub async fn run(
             "/do/stock/{sku}/file",
             post(action::act).layer(DefaultBodyLimit::max(forward::MAX_FILE_BYTES)),
         )
-        .route(pages::PACKING_SLIPS, post(pages::show_selected))
-        .route(pages::TRACKING, post(pages::show_selected))
+        .route(pages::routes::PACKING_SLIPS, post(pages::show_selected))
+        .route(pages::routes::TRACKING, post(pages::show_selected))
         .route("/orders.csv", get(export::orders))
         .route(figures::FILE, get(figures::file))
         .route("/newsletter.csv", get(newsletter::subscribers))
@@ -85,15 +89,15 @@ pub async fn run(
         .route(ledger::OF_MONTH, get(ledger::of_month))
         .route(ledger::INCOME, get(ledger::income))
         .route(ledger::PRODUCTS, get(ledger::products))
-        .route("/operations/drills/{name}", get(pages::drill))
-        .route("/images/{name}", get(pages::picture))
-        .route("/sign-in", get(pages::sign_in))
-        .route("/invitation", get(pages::invitation))
+        .route("/operations/drills/{name}", get(drill_report::drill))
+        .route("/images/{name}", get(assets::picture))
+        .route("/sign-in", get(session::sign_in_page))
+        .route("/invitation", get(session::invitation_page))
         .route("/sign-out", post(session::sign_out))
         .route("/language", post(session::switch_language))
         .route("/as", post(session::see_as))
         .route("/session/{*step}", post(session::sign_in))
-        .route("/assets/{name}", get(pages::asset))
+        .route("/assets/{name}", get(assets::asset))
         .route("/admin/v1/{*path}", any(forward::forward))
         .route("/{*path}", any(failure::no_page))
         .layer(DefaultBodyLimit::max(4 * forward::MAX_PICTURE_BYTES))

@@ -17,7 +17,8 @@ use time::{OffsetDateTime, UtcOffset, format_description::well_known::Rfc3339};
 use crate::{
     export::{exporter, file, language, sheet},
     forward::Services,
-    pages::{Reader, problem_page},
+    reader::Reader,
+    templates::problem_page,
     words::t,
 };
 

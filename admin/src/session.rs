@@ -5,10 +5,11 @@ use std::sync::Arc;
 use accounts_api::{StaffSession, StaffToken, paths::admin};
 use axum::{
     Form,
-    extract::{Path, Request, State},
+    extract::{Path, Query, Request, State},
     response::{IntoResponse, Redirect, Response},
 };
 use http::{HeaderMap, Method, StatusCode};
+use minijinja::context;
 use serde::Deserialize;
 use storefront_service::{Context, ProblemResponse};
 use storefront_types::{CallContext, ProblemType, SellerId};
@@ -17,6 +18,7 @@ use crate::{
     cookie::{self, AS, FOR_SELLER, from_this_site},
     forward::{Call, MAX_BODY_BYTES, Services, body},
     language::Language,
+    templates::render,
 };
 
 /// Returns the colleague who asks for a page, or else the response that leads to the sign-in.
@@ -163,4 +165,17 @@ pub(crate) async fn sign_out(
         "",
         services.has_tls,
     ))
+}
+
+pub(crate) async fn sign_in_page() -> Response {
+    render("sign_in.html", context! { secret => "" })
+}
+
+#[derive(Deserialize)]
+pub(crate) struct Invitation {
+    secret: String,
+}
+
+pub(crate) async fn invitation_page(Query(Invitation { secret }): Query<Invitation>) -> Response {
+    render("sign_in.html", context! { secret })
 }

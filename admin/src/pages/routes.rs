@@ -1,0 +1,443 @@
+//! The route table: the template of each page, and the admin API requests that it needs.
+
+pub(crate) struct Page {
+    pub(crate) path: &'static str,
+    pub(crate) template: &'static str,
+    /// Without this request, the page shows only its problem.
+    pub(crate) main: Option<&'static str>,
+    /// Names and paths of further requests, which run at the same time.
+    pub(crate) parts: &'static [(&'static str, &'static str)],
+}
+
+const fn page(
+    path: &'static str,
+    template: &'static str,
+    main: Option<&'static str>,
+    parts: &'static [(&'static str, &'static str)],
+) -> Page {
+    Page {
+        path,
+        template,
+        main,
+        parts,
+    }
+}
+
+/// The query or a form names the orders.
+pub(crate) const PACKING_SLIPS: &str = "/orders/packing-slips";
+
+/// A table for the tracking numbers of selected orders.
+pub(crate) const TRACKING: &str = "/orders/tracking";
+
+/// With `select=all`, the list has all orders that fit, and selects them.
+pub(crate) const ORDERS: &str = "/orders";
+
+/// Pages that show a period. Without a choice, they show the last one.
+pub(crate) const ACCOUNTING: &str = "/accounting";
+pub(crate) const SALES: &str = "/sales";
+pub(crate) const BALANCE: &str = "/balances/{id}";
+
+/// Pages that show the stock of SKUs.
+pub(crate) const PRODUCT: &str = "/products/{id}";
+pub(crate) const PRODUCT_TABLE: &str = "/products/table";
+pub(crate) const STOCK: &str = "/stock";
+pub(crate) const SKU: &str = "/stock/{sku}";
+pub(crate) const DELIVERIES: &str = "/deliveries";
+
+/// Pages with people who ordered without an account.
+pub(crate) const CUSTOMERS: &str = "/customers";
+pub(crate) const GUESTS: &str = "/customers/guests";
+
+/// Pages that say what discounts do, and that edit one.
+pub(crate) const DISCOUNTS: &str = "/discounts";
+pub(crate) const NEW_DISCOUNT: &str = "/discounts/new";
+pub(crate) const DISCOUNT: &str = "/discounts/{id}";
+
+const STAFF: (&str, &str) = ("colleagues", "staff");
+const SELLERS: (&str, &str) = ("sellers", "sellers");
+const LATE_PARTS: (&str, &str) = ("late", "late-parts");
+/// A shop without sellers sends none of these requests.
+pub(crate) const ABOUT_SELLERS: [(&str, &str); 2] = [SELLERS, LATE_PARTS];
+/// The record of the seller who has signed in. Each of its pages shows the name.
+pub(crate) const OWN_SELLER: (&str, &str) = ("own_record", "sellers?limit=1");
+const MARKETS: (&str, &str) = ("markets", "markets?limit=200");
+const CATEGORIES: (&str, &str) = ("categories", "categories");
+/// Its answer has the locations of the whole stock.
+const KNOWN: (&str, &str) = ("known", "stock?limit=1");
+/// Variants with the names and pictures of their products.
+pub(crate) const VARIANTS: &str = "products/variants?{query}";
+const TAGS: (&str, &str) = ("tags", "products/tags");
+/// Products that a discount can choose from a list.
+const NEWEST: (&str, &str) = ("newest", "products/variants?limit=100");
+const UNDELIVERED: (&str, &str) = ("undelivered", "messages?undelivered=true");
+/// The orders that will be shipped, cancelled or refunded in a moment.
+const BUSY: (&str, &str) = ("busy", "waiting-orders");
+/// What the colleague can still stop, or has to know. Every page shows it.
+pub(crate) const WORK: (&str, &str) = ("own_work", "order-batches");
+
+pub(crate) const ALL: &[Page] = &[
+    page(
+        "/",
+        "home.html",
+        None,
+        &[
+            ("tasks", "tasks"),
+            ("sales", "sales?from={last_week}&to={now}&by=hour"),
+            ("latest", "orders?sort=-placed_at&limit=6"),
+            ("reviews", "reviews?state=pending&limit=100"),
+            ("webhooks", "webhooks"),
+            ("newest", "products?limit=1"),
+            SELLERS,
+            LATE_PARTS,
+            BUSY,
+            UNDELIVERED,
+        ],
+    ),
+    page(
+        "/search",
+        "results.html",
+        None,
+        &[
+            ("orders", "orders?q={q}&sort=-placed_at&limit=10"),
+            ("products", "products?q={q}&limit=10"),
+            ("customers", "customers?q={q}&limit=10"),
+        ],
+    ),
+    page(
+        ORDERS,
+        "orders.html",
+        Some("orders?{query}"),
+        &[("tasks", "tasks"), ("views", "views?page=orders"), BUSY],
+    ),
+    page(
+        "/orders/new",
+        "order_new.html",
+        None,
+        &[
+            MARKETS,
+            ("methods", "shipping?limit=200"),
+            ("newest", "products/variants?state=published&limit=50"),
+        ],
+    ),
+    page(
+        "/orders/{id}",
+        "order.html",
+        Some("orders/{id}"),
+        &[
+            STAFF,
+            ("messages", "messages?order_id={id}"),
+            (
+                "next",
+                "orders?status=paid&status=allocated&status=partly_shipped&status=placed&sort=placed_at&limit=50&after={id}",
+            ),
+            ("order_work", "order-batches?order={id}"),
+            ("discounts", "discounts?limit=200"),
+            BUSY,
+        ],
+    ),
+    page(PACKING_SLIPS, "packing_slips.html", None, &[]),
+    page(TRACKING, "tracking.html", None, &[]),
+    page(
+        "/orders/batches/{id}",
+        "order_batch.html",
+        Some("order-batches/{id}"),
+        &[],
+    ),
+    page(
+        "/payments",
+        "payments.html",
+        Some("payments?state=failed"),
+        &[("awaited", "awaited-payments?limit=200")],
+    ),
+    page(
+        "/products",
+        "products.html",
+        Some("products?{query}"),
+        &[SELLERS],
+    ),
+    page(
+        "/products/new",
+        "product_new.html",
+        None,
+        &[MARKETS, CATEGORIES, KNOWN],
+    ),
+    page(
+        PRODUCT_TABLE,
+        "product_table.html",
+        Some(VARIANTS),
+        &[KNOWN],
+    ),
+    page(
+        "/products/import",
+        "import.html",
+        Some("products/import"),
+        &[
+            STAFF,
+            ("places", "stock?limit=200"),
+            ("pictures", "products/import/pictures"),
+        ],
+    ),
+    page(
+        PRODUCT,
+        "product.html",
+        Some("products/{id}"),
+        &[
+            STAFF,
+            MARKETS,
+            CATEGORIES,
+            KNOWN,
+            SELLERS,
+            ("changes", "audit?object=product:{id}&limit=10"),
+        ],
+    ),
+    page("/categories", "categories.html", Some("categories"), &[]),
+    page(
+        STOCK,
+        "stocks.html",
+        Some("stock?{query}"),
+        &[
+            KNOWN,
+            ("held", "held-stock"),
+            ("limits", "order-limits?limit=1"),
+        ],
+    ),
+    page(
+        SKU,
+        "stock.html",
+        Some("stock/{sku}"),
+        &[
+            STAFF,
+            KNOWN,
+            ("history", "stock/{sku}/history?{query}"),
+            ("named", "products/variants?sku={sku}"),
+            ("limits", "order-limits?limit=200"),
+            ("digital", "stock/{sku}/digital"),
+            ("deliveries", "deliveries?sku={sku}"),
+        ],
+    ),
+    page(
+        DELIVERIES,
+        "deliveries.html",
+        Some("deliveries?{query}"),
+        &[KNOWN],
+    ),
+    page(
+        "/deliveries/{id}",
+        "delivery.html",
+        Some("deliveries/{id}"),
+        &[KNOWN],
+    ),
+    page("/reviews", "reviews.html", Some("reviews?{query}"), &[]),
+    page(
+        DISCOUNTS,
+        "discounts.html",
+        Some("discounts?{query}"),
+        &[CATEGORIES],
+    ),
+    page(
+        NEW_DISCOUNT,
+        "discount.html",
+        None,
+        &[MARKETS, CATEGORIES, TAGS, NEWEST],
+    ),
+    page(
+        DISCOUNT,
+        "discount.html",
+        Some("discounts/{id}"),
+        &[
+            MARKETS,
+            CATEGORIES,
+            TAGS,
+            NEWEST,
+            ("checked", "discounts/{id}?warnings=true"),
+        ],
+    ),
+    page(
+        "/gift-cards",
+        "gift_cards.html",
+        Some("gift-cards?{query}"),
+        &[MARKETS],
+    ),
+    page(
+        "/gift-cards/{id}",
+        "gift_card.html",
+        Some("gift-cards/{id}"),
+        &[STAFF],
+    ),
+    page(
+        CUSTOMERS,
+        "customers.html",
+        Some("customers?{query}"),
+        &[("buyers", "buyers?q={q}")],
+    ),
+    page(GUESTS, "guests.html", Some("buyers?{query}"), &[]),
+    page(
+        "/customers/{id}",
+        "customer.html",
+        Some("customers/{id}"),
+        &[STAFF],
+    ),
+    page(
+        ACCOUNTING,
+        "accounting.html",
+        Some("accounting?month={month}"),
+        &[],
+    ),
+    page(
+        SALES,
+        "sales.html",
+        Some("sales?from={from}&to={to}&by={by}"),
+        &[
+            ("before", "sales?from={before_from}&to={before_to}&by={by}"),
+            (
+                "products",
+                "sales/products?from={from}&to={to}&limit=20{compared}",
+            ),
+            (
+                "countries",
+                "sales/countries?from={from}&to={to}&limit=20{compared}",
+            ),
+            ("visits", "sales/visits?from={from}&to={to}"),
+        ],
+    ),
+    page(
+        "/sellers",
+        "sellers.html",
+        Some("sellers"),
+        &[("demands", "seller-rules")],
+    ),
+    page(
+        "/sellers/{id}",
+        "seller.html",
+        Some("sellers/{id}"),
+        &[STAFF, ("people", "staff?seller={id}")],
+    ),
+    page(
+        "/payouts",
+        "payouts.html",
+        Some("balances?{query}"),
+        &[
+            SELLERS,
+            ("terms", "seller-terms"),
+            ("files", "bank-files?limit=12"),
+            ("payouts", "payouts?limit=12"),
+        ],
+    ),
+    page(
+        "/payouts/all",
+        "payout_list.html",
+        Some("payouts?{query}"),
+        &[SELLERS],
+    ),
+    page(
+        BALANCE,
+        "balance.html",
+        Some("balances/{id}"),
+        &[
+            ("statement", "balances/{id}/statements/{month}"),
+            ("bookings", "bookings?seller={id}&limit=50&{query}"),
+            ("payouts", "payouts?seller={id}&limit=6"),
+            ("terms", "seller-terms/{id}"),
+        ],
+    ),
+    page(
+        "/bookings",
+        "bookings.html",
+        Some("bookings?limit=200&{query}"),
+        &[SELLERS],
+    ),
+    page("/messages", "undelivered.html", Some(UNDELIVERED.1), &[]),
+    page("/operations", "operations.html", Some("status"), &[]),
+    page("/settings", "shop.html", Some("shop"), &[]),
+    page("/settings/business", "business.html", Some("business"), &[]),
+    page(
+        "/settings/assistants",
+        "assistants.html",
+        Some("assistants"),
+        &[],
+    ),
+    page(
+        "/settings/markets",
+        "markets.html",
+        Some("markets?limit=200"),
+        &[],
+    ),
+    page("/settings/markets/new", "market.html", None, &[]),
+    page(
+        "/settings/markets/{id}",
+        "market.html",
+        Some("markets/{id}"),
+        &[],
+    ),
+    page(
+        "/settings/taxes",
+        "taxes.html",
+        Some("taxes?limit=200"),
+        &[],
+    ),
+    page("/settings/taxes/new", "tax.html", None, &[]),
+    page("/settings/taxes/{id}", "tax.html", Some("taxes/{id}"), &[]),
+    page(
+        "/settings/shipping",
+        "methods.html",
+        Some("shipping?limit=200"),
+        &[],
+    ),
+    page("/settings/shipping/new", "method.html", None, &[]),
+    page(
+        "/settings/shipping/{id}",
+        "method.html",
+        Some("shipping/{id}"),
+        &[],
+    ),
+    page(
+        "/settings/messages",
+        "message_texts.html",
+        Some("templates"),
+        &[],
+    ),
+    page("/settings/webhooks", "webhooks.html", Some("webhooks"), &[]),
+    page("/settings/webhooks/new", "webhook.html", None, &[]),
+    page(
+        "/settings/webhooks/{id}",
+        "webhook.html",
+        Some("webhooks/{id}"),
+        &[("log", "webhooks/{id}/deliveries")],
+    ),
+    page(
+        "/settings/staff",
+        "staff.html",
+        Some("staff"),
+        &[("keys", "api-keys"), ("roles", "roles")],
+    ),
+    page("/settings/staff/roles", "roles.html", Some("roles"), &[]),
+    page(
+        "/settings/staff/sign-ins",
+        "sign_ins.html",
+        Some("sign-ins?{query}"),
+        &[],
+    ),
+    page(
+        "/settings/staff/{id}",
+        "colleague.html",
+        Some("staff/{id}/sessions"),
+        &[STAFF, ("keys", "api-keys")],
+    ),
+    page(
+        "/settings/search",
+        "search.html",
+        Some("synonyms/en"),
+        &[("german", "synonyms/de")],
+    ),
+    page(
+        "/settings/changes",
+        "changes.html",
+        Some("audit?{query}"),
+        &[
+            STAFF,
+            ("products", "catalog:audit?limit=50"),
+            ("access", "accounts:audit?limit=50"),
+            ("texts", "notifications:audit?limit=50"),
+        ],
+    ),
+];

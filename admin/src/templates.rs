@@ -1,0 +1,84 @@
+//! Renders the embedded templates as HTML responses.
+
+use std::sync::LazyLock;
+
+use axum::response::{Html, IntoResponse, Response};
+use http::{StatusCode, header};
+use minijinja::{Environment, Value, context, value::Serde};
+use serde_json::Value as Json;
+
+use crate::{refusal, view};
+
+/// Scripts and styles come from files, so that text in a page never runs as a script.
+const POLICY: &str = "default-src 'none'; script-src 'self'; connect-src 'self'; style-src 'self'; img-src 'self' https: data:; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
+
+static TEMPLATES: LazyLock<Environment<'static>> = LazyLock::new(|| {
+    let mut pages = view::environment();
+    for (name, text) in TEXTS {
+        if let Err(error) = pages.add_template(name, text) {
+            tracing::error!(%error, name, "a template has a mistake");
+        }
+    }
+    pages
+});
+
+macro_rules! templates {
+    ($($name:literal,)*) => {
+        const TEXTS: &[(&str, &str)] = &[$(($name, include_str!(concat!("../templates/", $name))),)*];
+    };
+}
+
+templates! {
+    "accounting.html", "assistants.html", "base.html", "business.html", "categories.html", "changes.html", "colleague.html", "contract_texts.html", "customer.html",
+    "customers.html", "discount.html", "discounts.html", "gift_card.html", "gift_cards.html", "goods.html", "guests.html", "home.html", "home_blocks.html",
+    "deliveries.html", "delivery.html", "incoming.html",
+    "import.html", "macros.html", "market.html", "markets.html", "message_texts.html", "messages.html", "method.html", "methods.html",
+    "operations.html", "order.html", "order_batch.html", "order_new.html", "order_parts.html", "orders.html", "packing_slips.html", "payments.html", "plain.html",
+    "problem.html", "product.html", "product_new.html", "product_table.html", "products.html", "refused.html", "results.html", "reviews.html",
+    "roles.html", "sales.html", "search.html", "secret.html", "settings.html", "shop.html", "sign_in.html", "sign_ins.html", "staff.html",
+    "balance.html", "bookings.html", "ledger_parts.html", "payout_list.html", "payouts.html", "sign_up.html",
+    "seller.html", "seller_parts.html", "sellers.html",
+    "stock.html", "stocks.html", "tax.html", "taxes.html", "tracking.html", "undelivered.html", "waiting.html", "webhook.html", "webhooks.html",
+}
+
+pub(crate) fn render(name: &str, content: Value) -> Response {
+    let text = TEMPLATES
+        .get_template(name)
+        .and_then(|template| template.render(content));
+    match text {
+        Ok(text) => {
+            let headers = [
+                (header::CONTENT_SECURITY_POLICY, POLICY),
+                (header::CACHE_CONTROL, "private, no-store"),
+                // The address of an invitation contains its secret.
+                (header::REFERRER_POLICY, "no-referrer"),
+                (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
+            ];
+            (headers, Html(text)).into_response()
+        }
+        Err(error) => {
+            tracing::error!(%error, name, "a page cannot be rendered");
+            StatusCode::INTERNAL_SERVER_ERROR.into_response()
+        }
+    }
+}
+
+/// Shows an e-mail as the customer gets it.
+pub(crate) fn email(html: &str) -> Response {
+    let policy = "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'";
+    (
+        [
+            (header::CONTENT_SECURITY_POLICY, policy),
+            (header::CACHE_CONTROL, "private, no-store"),
+        ],
+        Html(html.to_owned()),
+    )
+        .into_response()
+}
+
+/// Says what happened and what to do.
+pub(crate) fn problem_page(status: StatusCode, problem: &Json) -> Response {
+    let problem = refusal::explained(None, problem.clone());
+    let page = render("problem.html", context! { problem => Serde(problem) });
+    (status, page).into_response()
+}
