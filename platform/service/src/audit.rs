@@ -9,7 +9,7 @@ use http::{StatusCode, header};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sqlx::{PgConnection, types::Json};
-use storefront_types::{DEFAULT_PAGE_LIMIT, Page, Problem, ProblemType};
+use storefront_types::{DEFAULT_PAGE_LIMIT, Page, Problem, ProblemType, messages};
 use time::{Duration, OffsetDateTime};
 use utoipa::{IntoParams, ToSchema};
 use uuid::{Builder, Uuid};
@@ -213,8 +213,7 @@ pub async fn version_conflict(
     current: i64,
 ) -> Result<VersionConflict, sqlx::Error> {
     let entries = newest(sql, Some(&name(kind, id)), None, MAX_MISSED).await?;
-    let detail =
-        "someone changed the object after you read it; read it again, and repeat your change";
+    let detail = messages::version_conflict();
     let problem = Problem::new(ProblemType::VersionConflict).detail(detail);
     Ok(VersionConflict {
         problem,

@@ -9,7 +9,7 @@ use std::{future::Future, time::Duration};
 use axum::response::{IntoResponse, Response};
 use futures_util::future::Either;
 use http::{HeaderMap, Method};
-use storefront_types::{Problem, ProblemType};
+use storefront_types::{Problem, ProblemType, messages};
 use tokio::time::{Instant, timeout_at};
 
 use crate::ProblemResponse;
@@ -60,7 +60,7 @@ pub(crate) async fn respond_in_time(
     if left.is_zero() {
         // The caller has already stopped waiting, so skip the work.
         metrics::counter!("http_requests_late_total", "when" => "before").increment(1);
-        let detail = "the deadline had passed when the request arrived; nothing was executed";
+        let detail = messages::expired_on_arrival();
         return ProblemResponse(Problem::new(ProblemType::Unavailable).detail(detail))
             .into_response();
     }
@@ -73,9 +73,7 @@ pub(crate) async fn respond_in_time(
                 Problem::new(ProblemType::UpstreamTimeout)
                     .detail("the response was not ready before the caller's deadline")
             } else {
-                Problem::new(ProblemType::UnknownOutcome).detail(
-                    "the deadline passed during execution; the request may have been executed",
-                )
+                Problem::new(ProblemType::UnknownOutcome).detail(messages::deadline_exceeded())
             };
             ProblemResponse(problem).into_response()
         })

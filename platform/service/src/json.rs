@@ -1,5 +1,7 @@
 //! Parses JSON bodies with a size limit. Errors name the field.
 
+mod scan;
+
 use axum::{
     body::Bytes,
     extract::{FromRequest, Request},
@@ -7,7 +9,7 @@ use axum::{
 use http::header;
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use serde::de::DeserializeOwned;
-use storefront_types::{InvalidParam, Problem, ProblemType};
+use storefront_types::{FieldError, Message, Problem, ProblemType, messages};
 
 use crate::ProblemResponse;
 
@@ -49,7 +51,7 @@ impl<S: Send + Sync, const MAX: usize> FromRequest<S> for JsonText<MAX> {
             .map_err(|error| {
                 let problem = match error.downcast_ref::<LengthLimitError>() {
                     Some(_) => Problem::new(ProblemType::BodyTooLarge)
-                        .detail(format!("a body may have at most {MAX} bytes")),
+                        .detail(messages::body_too_large(MAX)),
                     None => Problem::new(ProblemType::InvalidRequest)
                         .detail("the connection ended before the end of the body"),
                 };
@@ -78,36 +80,32 @@ pub fn parse_json<T: DeserializeOwned>(body: &[u8]) -> Result<T, ProblemResponse
             &serde::de::Error::custom("expected an object, not a list"),
         ));
     }
-    // Tracking the path doubles the parsing time, so do it only for an invalid body.
-    serde_json::from_slice(body).or_else(|_| explain(body))
+    serde_json::from_slice(body).or_else(|error| {
+        let Some(body) = scan::with_plain_integers(body) else {
+            return Err(explain(body, &error, has_wrong_value::<T>));
+        };
+        serde_json::from_slice(&body).map_err(|error| explain(&body, &error, has_wrong_value::<T>))
+    })
 }
 
-fn explain<T: DeserializeOwned>(body: &[u8]) -> Result<T, ProblemResponse> {
-    let mut deserializer = serde_json::Deserializer::from_slice(body);
-    let value = serde_path_to_error::deserialize(&mut deserializer).map_err(|error| {
-        // A body that is not an object has no fields to name.
-        let is_object = body.trim_ascii_start().starts_with(b"{");
-        let path = if is_object {
-            error.path().to_string()
-        } else {
-            ".".to_owned()
-        };
-        invalid(&path, &error.into_inner())
-    })?;
-    deserializer.end().map_err(|error| invalid(".", &error))?;
-    Ok(value)
+fn has_wrong_value<T: DeserializeOwned>(text: &[u8]) -> bool {
+    serde_json::from_slice::<T>(text).is_err_and(|error| !error.is_eof())
+}
+
+fn explain(
+    body: &[u8],
+    error: &serde_json::Error,
+    is_refused: fn(&[u8]) -> bool,
+) -> ProblemResponse {
+    invalid(&scan::error_path(body, error, is_refused), error)
 }
 
 fn invalid(path: &str, error: &serde_json::Error) -> ProblemResponse {
-    let InvalidParam { name, reason } = field_error(path, error);
-    Problem::new(ProblemType::InvalidRequest)
-        .detail(format!("{name}: {reason}"))
-        .invalid_param(name, reason)
-        .into()
+    Problem::invalid_fields([field_error(path, error)]).into()
 }
 
 /// Names the field of an error at a path.
-pub(crate) fn field_error(path: &str, error: &serde_json::Error) -> InvalidParam {
+pub(crate) fn field_error(path: &str, error: &serde_json::Error) -> FieldError {
     let reason = error.to_string();
     let name = match named_field(&reason) {
         Some(field) if path == "." => field.to_owned(),
@@ -115,7 +113,36 @@ pub(crate) fn field_error(path: &str, error: &serde_json::Error) -> InvalidParam
         _ if path == "." => "body".to_owned(),
         _ => path.to_owned(),
     };
-    InvalidParam { name, reason }
+    FieldError::new(name, serde_message(reason))
+}
+
+/// Gives a deserialization error its code. serde's own errors reveal their kind only in their text.
+pub(crate) fn serde_message(error: String) -> Message {
+    let is = |kind| error.starts_with(kind);
+    // The text before the last "expected" can quote the input.
+    let expected = error.rsplit_once(", expected ").unwrap_or_default().1;
+    let expects = |kinds: &[&str]| kinds.iter().any(|kind| expected.starts_with(kind));
+    let message = match Message::of_serde_error(&error) {
+        Some(message) => message,
+        None if is("missing field")
+            || is("invalid type: null")
+            || is("invalid type: string \"\"") =>
+        {
+            messages::required()
+        }
+        None if is("unknown field") => messages::unknown_field(),
+        None if is("unknown variant") => messages::invalid_choice(),
+        None if is("UUID") => messages::invalid_id(),
+        None if expects(&["a boolean"]) => messages::expected_boolean(),
+        None if expects(&["u32", "u64"]) => messages::expected_unsigned(),
+        None if expects(&["a nonzero"]) => messages::expected_nonzero(),
+        None if expects(&["i16", "i32", "i64"]) => messages::expected_integer(),
+        None if is("invalid ") || is("expected ") || error.contains(" at line ") => {
+            messages::invalid_value()
+        }
+        None => Message::default(),
+    };
+    message.with_text(error)
 }
 
 /// Returns the field name in messages such as "unknown field `x`", which is not part of the path.
@@ -128,9 +155,14 @@ fn named_field(reason: &str) -> Option<&str> {
 
 #[cfg(test)]
 mod tests {
-    use serde::Deserialize;
+    use std::collections::BTreeMap;
 
-    use super::parse_json;
+    use serde::Deserialize;
+    use serde_json::{Value, json};
+    use storefront_types::{Quantity, Sku};
+
+    use super::{field_error, parse_json};
+    use crate::parse_object;
 
     #[derive(Debug, Deserialize)]
     #[serde(deny_unknown_fields)]
@@ -176,5 +208,131 @@ mod tests {
         assert_eq!(refused(""), "body");
         assert_eq!(refused("[["), "body");
         assert_eq!(refused(r#"[[{"sku": "a", "quantity": 1}]]"#), "body");
+    }
+
+    /// Fails after its value was read, so serde_json notes a later position.
+    #[derive(Debug, Deserialize)]
+    #[serde(try_from = "u8")]
+    struct One;
+
+    impl TryFrom<u8> for One {
+        type Error = &'static str;
+
+        fn try_from(number: u8) -> Result<Self, Self::Error> {
+            (number == 1).then_some(Self).ok_or("use 1")
+        }
+    }
+
+    #[derive(Debug, Deserialize)]
+    #[serde(tag = "kind")]
+    enum Tagged {
+        Units { count: u32 },
+    }
+
+    #[derive(Debug, Default, Deserialize)]
+    #[serde(default, deny_unknown_fields)]
+    struct Mixed {
+        amount: i64,
+        text: String,
+        flag: bool,
+        quantity: Option<Quantity>,
+        tagged: Option<Tagged>,
+        choice: Option<Result<One, String>>,
+        ones: Vec<One>,
+        by_sku: BTreeMap<Sku, One>,
+        lines: Vec<Line>,
+    }
+
+    #[test]
+    fn a_number_without_a_fraction_is_an_integer() {
+        for (number, expected) in [
+            ("3.0", Some(3)),
+            ("-30.00", Some(-30)),
+            ("-0.0", Some(0)),
+            ("1E+3", Some(1_000)),
+            ("0.025e3", Some(25)),
+            ("300e-2", Some(3)),
+            ("9007199254740993.0", Some(9_007_199_254_740_993)),
+            ("3.5", None),
+            ("3.00000000000000000001", None),
+            ("-1e-1", None),
+            ("1e19", None),
+            ("1e300", None),
+            ("03.0", None),
+            ("3.", None),
+            ("\"3.0\"", None),
+        ] {
+            let parsed = parse_json::<Mixed>(format!(r#"{{"amount": {number}}}"#).as_bytes());
+            assert_eq!(parsed.ok().map(|body| body.amount), expected, "{number}");
+        }
+    }
+
+    #[test]
+    fn bodies_and_patches_take_such_integers_at_any_depth() {
+        let body = json!({
+            "text": "\" 2.0", "quantity": 2.0, "tagged": {"kind": "Units", "count": 4.0},
+        });
+        let whole: Mixed = parse_json(body.to_string().as_bytes()).unwrap();
+        for parsed in [whole, parse_object(body).0.unwrap()] {
+            assert_eq!(parsed.text, "\" 2.0");
+            assert_eq!(parsed.quantity, Quantity::new(2).ok());
+            assert!(matches!(parsed.tagged, Some(Tagged::Units { count: 4 })));
+        }
+    }
+
+    #[test]
+    fn errors_have_codes() {
+        for (body, code) in [
+            (json!({"lines": [{}]}), "required"),
+            (json!({"amount": null}), "required"),
+            (json!({"x": 1}), "unknown_field"),
+            (json!({"tagged": {"kind": "x"}}), "invalid_choice"),
+            (json!({"flag": "missing field"}), "expected_boolean"),
+            (json!({"lines": [{"quantity": -1}]}), "expected_unsigned"),
+            (json!({"amount": 0.5}), "expected_integer"),
+            (json!({"text": 1}), "invalid_value"),
+            (json!({"quantity": 0.0}), "quantity_too_small"),
+            (json!({"by_sku": {"a/b": 1}}), "invalid_sku_character"),
+        ] {
+            let problem = parse_json::<Mixed>(body.to_string().as_bytes())
+                .unwrap_err()
+                .0;
+            assert_eq!(json!(problem)["invalid_params"][0]["code"], code);
+            let errors = parse_object::<Mixed>(body).1;
+            assert_eq!(errors[0].reason.code.as_deref(), Some(code));
+        }
+    }
+
+    #[test]
+    fn finds_the_same_field_as_a_deserializer_that_tracks_the_path() {
+        let line = json!({"sku": "],\"{", "quantity": 1});
+        let valid = json!({
+            "amount": 1, "tagged": {"kind": "Units", "count": 1}, "choice": {"Ok": 1},
+            "ones": [1, 1, 1], "by_sku": {"ä\"": 1, "b": 1}, "lines": [line, line], "text": "",
+        });
+        let places = "/amount /tagged /tagged/kind /tagged/count /choice /choice/Ok /ones /ones/0 \
+            /ones/1 /ones/2 /by_sku /by_sku/ä\" /by_sku/b /lines /lines/0 /lines/1 /lines/0/sku \
+            /lines/1/quantity /text";
+        let values =
+            json!([null, true, 2, -1, 0.5, "x", [], [[]], {}, {"/": 1}, {"Ok": 1, "x": 1}]);
+        let mut differences = Vec::new();
+        for place in places.split(' ') {
+            for value in values.as_array().unwrap() {
+                let mut body: Value = valid.clone();
+                *body.pointer_mut(place).unwrap() = value.clone();
+                for text in [format!("{body}"), format!("{body:#}")] {
+                    let mut reader = serde_json::Deserializer::from_str(&text);
+                    let tracked = serde_path_to_error::deserialize::<_, Mixed>(&mut reader).err();
+                    let expected =
+                        tracked.map(|error| field_error(&error.path().to_string(), error.inner()));
+                    let found = parse_json::<Mixed>(text.as_bytes()).err();
+                    let found = found.map(|problem| problem.0.field_errors().remove(0));
+                    if found != expected {
+                        differences.push(format!("{place} = {value}: {found:?}, not {expected:?}"));
+                    }
+                }
+            }
+        }
+        assert!(differences.is_empty(), "{differences:#?}");
     }
 }

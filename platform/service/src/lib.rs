@@ -49,8 +49,8 @@ pub use json::{JsonText, MAX_JSON_BODY_BYTES, StrictJson, is_json, parse_json};
 pub use listen::{ListenArgs, Listeners, shared_listener};
 pub use logging::{Instance, init_logging};
 pub use openapi::CompleteDocument;
-pub use patch::{merge_patch, parse_fields};
-pub use problem::{ProblemResponse, invalid, private};
+pub use patch::{merge_patch, parse_fields, parse_object};
+pub use problem::{ProblemResponse, invalid, invalid_field, private};
 pub use query::{StrictQuery, page_limit};
 pub use readiness::Readiness;
 #[cfg(feature = "redis")]

@@ -3,13 +3,16 @@
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::{Map, Value};
 use serde_path_to_error::Segment;
-use storefront_types::InvalidParam;
+use storefront_types::{FieldError, InvalidParam};
 use utoipa::ToSchema;
 
 use crate::json::field_error;
 
 /// Each attempt to parse a document finds one wrong field.
 const MAX_ATTEMPTS: usize = 50;
+
+/// A larger number with a decimal point may have been rounded when it was parsed.
+const MAX_EXACT_FLOAT: f64 = 1e14;
 
 /// Applies a JSON merge patch (RFC 7396): `null` removes a field, and objects are merged.
 pub fn merge_patch(target: &mut Value, patch: Value) {
@@ -88,19 +91,20 @@ fn add_differences(field: String, from: Value, to: Value, changes: &mut Vec<Fiel
     }
 }
 
+/// Like [`parse_object`], without the codes of the errors.
+pub fn parse_fields<T: DeserializeOwned>(document: Value) -> (Option<T>, Vec<InvalidParam>) {
+    let (parsed, errors) = parse_object(document);
+    (parsed, errors.into_iter().map(Into::into).collect())
+}
+
 /// Parses an object whose fields all have defaults. Returns every wrong or unknown field, not only
 /// the first one, and the object without them. Returns no object if it has too many mistakes.
-pub fn parse_fields<T: DeserializeOwned>(mut document: Value) -> (Option<T>, Vec<InvalidParam>) {
+pub fn parse_object<T: DeserializeOwned>(mut document: Value) -> (Option<T>, Vec<FieldError>) {
     if !document.is_object() {
-        return (
-            None,
-            vec![InvalidParam {
-                name: "body".to_owned(),
-                reason: "send an object".to_owned(),
-            }],
-        );
+        return (None, vec![FieldError::new("body", "send an object")]);
     }
-    let mut wrong: Vec<InvalidParam> = Vec::new();
+    convert_whole_floats(&mut document);
+    let mut wrong: Vec<FieldError> = Vec::new();
     for _ in 0..MAX_ATTEMPTS {
         let error = match serde_path_to_error::deserialize::<_, T>(&document) {
             Ok(parsed) => return (Some(parsed), wrong),
@@ -119,6 +123,23 @@ pub fn parse_fields<T: DeserializeOwned>(mut document: Value) -> (Option<T>, Vec
         }
     }
     (None, wrong)
+}
+
+/// Turns `3.0` into `3`, because JSON Schema counts both as integers.
+fn convert_whole_floats(value: &mut Value) {
+    match value {
+        Value::Array(items) => items.iter_mut().for_each(convert_whole_floats),
+        Value::Object(members) => members.values_mut().for_each(convert_whole_floats),
+        Value::Number(number) if number.is_f64() => {
+            let exact = number
+                .as_f64()
+                .filter(|float| float.abs() < MAX_EXACT_FLOAT);
+            if let Some(integer) = exact.and_then(|float| float.to_string().parse::<i64>().ok()) {
+                *value = integer.into();
+            }
+        }
+        _ => {}
+    }
 }
 
 /// Removes the field that an error is about: the field `name` of the object at the path, or else

@@ -6,7 +6,7 @@ use axum::{
 };
 use http::{HeaderValue, StatusCode, header};
 use serde::Serialize;
-use storefront_types::{Problem, ProblemType};
+use storefront_types::{FieldError, Message, Problem, ProblemType};
 
 /// Seconds after which a client may repeat a request, if the problem names no other time. A leader
 /// election takes about that long, and a full queue has room again.
@@ -31,10 +31,12 @@ impl From<ProblemType> for ProblemResponse {
 
 /// Refuses a request because of one value, and names it in `invalid_params`.
 pub fn invalid(name: &str, reason: &str) -> ProblemResponse {
-    Problem::new(ProblemType::InvalidRequest)
-        .detail(format!("{name}: {reason}"))
-        .invalid_param(name, reason)
-        .into()
+    invalid_field(name, reason)
+}
+
+/// Like [`invalid`], for a reason with a code.
+pub fn invalid_field(name: &str, reason: impl Into<Message>) -> ProblemResponse {
+    Problem::invalid_fields([FieldError::new(name, reason)]).into()
 }
 
 /// A response for one person, which no cache may store.

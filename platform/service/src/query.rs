@@ -3,9 +3,9 @@
 use axum::extract::FromRequestParts;
 use http::request::Parts;
 use serde::de::DeserializeOwned;
-use storefront_types::{DEFAULT_PAGE_LIMIT, MAX_PAGE_LIMIT, Problem, ProblemType};
+use storefront_types::{DEFAULT_PAGE_LIMIT, MAX_PAGE_LIMIT, Problem, ProblemType, messages};
 
-use crate::{ProblemResponse, invalid};
+use crate::{ProblemResponse, invalid_field, json::serde_message};
 
 /// Size limit of a query string. All documented parameters at their maximum length fit several
 /// times.
@@ -17,7 +17,10 @@ pub fn page_limit(wanted: Option<u32>) -> Result<u32, ProblemResponse> {
     if (1..=MAX_PAGE_LIMIT).contains(&limit) {
         Ok(limit)
     } else {
-        Err(invalid("limit", "use 1 to 200"))
+        Err(invalid_field(
+            "limit",
+            messages::out_of_range(MAX_PAGE_LIMIT),
+        ))
     }
 }
 
@@ -45,7 +48,7 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequestParts<S> for StrictQuery<T>
                 let reason = error.into_inner().to_string();
                 let quoted = reason.split('`').nth(1).filter(|_| path == ".");
                 let name = quoted.map_or(path, str::to_owned);
-                invalid(&name, &reason)
+                invalid_field(&name, serde_message(reason))
             })
     }
 }

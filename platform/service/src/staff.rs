@@ -12,7 +12,7 @@ use axum::{
 };
 use http::{HeaderValue, StatusCode, header, request::Parts};
 use storefront_token::{Claims, Kind, Permission, Scope, Verifier, bearer};
-use storefront_types::{Problem, ProblemType};
+use storefront_types::{Problem, ProblemType, messages};
 use time::OffsetDateTime;
 use utoipa::openapi::OpenApi;
 
@@ -147,10 +147,13 @@ impl StaffGuard {
 
     fn check(&self, request: &Request) -> Result<Staff, ProblemResponse> {
         let token = bearer(request.headers()).unwrap_or_default();
-        let claims = self.verifier.verify_staff(token, OffsetDateTime::now_utc()).map_err(|_| {
-            let detail = "send a staff token as Authorization: Bearer TOKEN; POST /admin/v1/token of `admin` returns one";
-            Problem::new(ProblemType::Unauthenticated).detail(detail)
-        })?;
+        let claims = self
+            .verifier
+            .verify_staff(token, OffsetDateTime::now_utc())
+            .map_err(|_| {
+                let detail = messages::staff_token_required();
+                Problem::new(ProblemType::Unauthenticated).detail(detail)
+            })?;
         let path = request
             .extensions()
             .get::<MatchedPath>()

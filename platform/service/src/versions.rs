@@ -2,15 +2,14 @@
 
 use axum::response::Response;
 use http::{HeaderMap, HeaderValue, header};
-use storefront_types::{Problem, ProblemType};
+use storefront_types::{Problem, ProblemType, messages};
 
-use crate::{ProblemResponse, invalid};
+use crate::{ProblemResponse, invalid_field};
 
 /// Returns the version in `If-Match`, which every change of an object requires.
 pub fn expected_version(headers: &HeaderMap) -> Result<i64, ProblemResponse> {
     let sent = headers.get(header::IF_MATCH).ok_or_else(|| {
-        Problem::new(ProblemType::MissingVersion)
-            .detail("read the object, and send its ETag as If-Match")
+        Problem::new(ProblemType::MissingVersion).detail(messages::version_required())
     })?;
     let version = sent.to_str().ok().and_then(|text| {
         text.trim()
@@ -19,7 +18,7 @@ pub fn expected_version(headers: &HeaderMap) -> Result<i64, ProblemResponse> {
             .parse()
             .ok()
     });
-    version.ok_or_else(|| invalid("If-Match", "send the ETag of the object, such as \"7\""))
+    version.ok_or_else(|| invalid_field("If-Match", messages::invalid_version()))
 }
 
 /// Adds the `ETag` of a version.

@@ -15,13 +15,14 @@ mod workbook;
 use std::io::{self, Read, Seek, SeekFrom};
 
 pub use csv::StringRecord;
+use storefront_types::{Message, messages};
 
 /// Excel's widest sheet.
 pub const MAX_COLUMNS: usize = 16_384;
 
 #[derive(Debug, thiserror::Error)]
 pub enum TableError {
-    #[error("the file is empty")]
+    #[error("{}", messages::empty_file())]
     Empty,
     #[error("a table has at most {MAX_COLUMNS} columns; delete those that you do not need")]
     TooManyColumns,
@@ -34,6 +35,24 @@ pub enum TableError {
     Workbook(String),
     #[error("the file cannot be read: {0}")]
     Read(#[from] io::Error),
+}
+
+impl TableError {
+    pub fn message(&self) -> Message {
+        match self {
+            Self::Empty => messages::empty_file(),
+            Self::Workbook(text) => Message::among(
+                text,
+                [
+                    messages::workbook_too_large(),
+                    messages::legacy_workbook(),
+                    messages::not_a_workbook(),
+                    messages::apple_numbers_document(),
+                ],
+            ),
+            Self::TooManyColumns | Self::LongRow(_) | Self::Read(_) => self.to_string().into(),
+        }
+    }
 }
 
 /// A row below the header.

@@ -4,6 +4,7 @@
 use std::io::{self, BufRead, BufReader, Read, Seek};
 
 use quick_xml::{Error, Reader, events::Event};
+use storefront_types::messages;
 use zip::ZipArchive;
 
 use crate::{
@@ -50,7 +51,7 @@ pub(crate) enum Format {
 }
 
 pub(crate) fn check(input: impl Read + Seek) -> Result<Format, TableError> {
-    let no_workbook = || wrong("this ZIP file is no workbook; unpack it first");
+    let no_workbook = || wrong(messages::not_a_workbook());
     let mut archive = ZipArchive::new(BufReader::new(input)).map_err(|_| no_workbook())?;
     if archive.len() > MAX_PARTS {
         return Err(wrong("the workbook has too many parts; save it as CSV"));
@@ -60,9 +61,7 @@ pub(crate) fn check(input: impl Read + Seek) -> Result<Format, TableError> {
         names.any(|name| name.starts_with(start))
     };
     let format = if has("Index/") {
-        return Err(wrong(
-            "this is a document of Apple Numbers; export it as CSV or xlsx",
-        ));
+        return Err(wrong(messages::apple_numbers_document()));
     } else if has("xl/") {
         Format::Xlsx
     } else if has("content.xml") {

@@ -3,6 +3,7 @@
 use std::io::{self, Seek};
 
 use csv::StringRecord;
+use storefront_types::messages;
 use tempfile::SpooledTempFile;
 
 use crate::{MAX_COLUMNS, Row, TableError, layout::MAX_ROWS_ABOVE, text::SAMPLE};
@@ -30,7 +31,7 @@ pub(crate) fn wrong(reason: impl ToString) -> TableError {
 }
 
 pub(crate) fn too_large() -> TableError {
-    wrong("the workbook is too large; save it as CSV")
+    wrong(messages::workbook_too_large())
 }
 
 pub(crate) fn long_text(place: &str) -> TableError {

@@ -9,6 +9,7 @@ use std::{
 
 use calamine::{DataRef, Reader, Xlsx};
 use csv::StringRecord;
+use storefront_types::messages;
 use zip::ZipArchive;
 
 use crate::{
@@ -58,9 +59,7 @@ pub(crate) fn read<R: Read + Seek>(
     let mut start = [0; 8];
     let length = crate::read_start(&mut input, &mut start)?;
     if start[..length].starts_with(&OLD) {
-        return Err(wrong(
-            "this is a workbook of an old Excel (.xls); save it as .xlsx or CSV",
-        ));
+        return Err(wrong(messages::legacy_workbook()));
     }
     let format = package::check(&mut input)?;
     input.seek(SeekFrom::Start(0))?;

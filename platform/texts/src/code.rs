@@ -5,6 +5,7 @@ use icu_properties::{
     CodePointMapData, CodePointSetData,
     props::{DefaultIgnorableCodePoint, GeneralCategory},
 };
+use storefront_types::{Message, messages};
 
 use crate::{
     clean,
@@ -13,8 +14,14 @@ use crate::{
 
 /// A spreadsheet shows only the first digits of a long number. The sentence is for its owner.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{0} lost digits in a spreadsheet; format the column as text, and enter them again")]
+#[error("{}", self.message())]
 pub struct LostDigits(String);
+
+impl LostDigits {
+    pub fn message(&self) -> Message {
+        messages::code_lost_digits(&self.0)
+    }
+}
 
 /// Reads a SKU or barcode from a cell. `4.006381333931E+12` has all digits, but `4.00638E+12` lost
 /// some.

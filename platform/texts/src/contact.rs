@@ -7,7 +7,7 @@ use icu_normalizer::ComposingNormalizerBorrowed;
 use icu_properties::{CodePointSetData, props::DefaultIgnorableCodePoint};
 use idna::uts46::{AsciiDenyList, DnsLength, Hyphens, Uts46};
 use rlibphonenumber::{PHONE_NUMBER_UTIL, PhoneNumberFormat, enums::Region};
-use storefront_types::Country;
+use storefront_types::{Country, messages};
 
 use crate::{clean, number::plain_digit};
 
@@ -87,7 +87,7 @@ fn address_in(text: &str) -> Option<&str> {
 impl Email {
     /// Also takes what address books, links and keyboards make of an address.
     pub fn parse(text: &str) -> Result<Self, &'static str> {
-        let bad = "an e-mail address such as ada@example.org is needed";
+        let bad = messages::INVALID_EMAIL;
         // Japanese keyboards have a point of their own, and Turkish ones two letters for I.
         let text = normal(text)
             .replace('\u{3002}', ".")
@@ -204,7 +204,7 @@ fn planned(text: &str, region: Option<Region>) -> Option<String> {
 impl PhoneNumber {
     /// A number without its country code counts as one of `country`, for example of the delivery.
     pub fn parse(text: &str, country: Option<Country>) -> Result<Self, &'static str> {
-        let bad = "a phone number with its country code such as +49 30 123456 is needed";
+        let bad = messages::INVALID_PHONE_NUMBER;
         let text: String = normal(text)
             .chars()
             .map(|c| plain_digit(c).unwrap_or(c))

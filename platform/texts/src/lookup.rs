@@ -2,6 +2,8 @@
 
 use std::cmp::Reverse;
 
+use storefront_types::Message;
+
 use crate::code;
 
 /// More than these would be no help.
@@ -64,6 +66,17 @@ pub fn question(like: &[&str]) -> String {
         [name] => format!(" Did you mean {name}?"),
         [names @ .., last] => format!(" Did you mean {} or {last}?", names.join(", ")),
     }
+}
+
+/// Adds the [`question`] to the text of a message, and the names to its parameters.
+pub fn suggest(mut message: Message, like: &[&str]) -> Message {
+    if !like.is_empty() {
+        message.text.push_str(&question(like));
+        message
+            .params
+            .insert(Message::SUGGESTIONS.to_owned(), like.into());
+    }
+    message
 }
 
 #[cfg(test)]

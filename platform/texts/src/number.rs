@@ -2,7 +2,7 @@
 
 use icu_normalizer::ComposingNormalizerBorrowed;
 use icu_properties::{CodePointMapData, props::GeneralCategory};
-use storefront_types::{Currency, Money, MoneyError};
+use storefront_types::{Currency, Message, Money, MoneyError, messages};
 
 use crate::{Formats, clean, currency};
 
@@ -11,25 +11,37 @@ const MAX_CHARACTERS: usize = 64;
 
 /// Why a text is not the needed number. The sentences are for the person who typed it.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", self.message())]
 pub enum NumberError {
-    #[error("{0:?} is not a number; write it like 1234.50")]
     NotANumber(String),
-    #[error("{text:?} can mean {thousands} or {decimal}; write {thousands}.00 or {decimal}")]
     TwoMeanings {
         text: String,
         thousands: String,
         decimal: String,
     },
-    #[error("{0:?} is not a whole number")]
     NotWhole(String),
-    #[error("{0:?} has more than {1} decimal places")]
     TooManyPlaces(String, u32),
-    #[error("{0:?} is too large")]
     TooLarge(String),
-    #[error("{0:?} lost digits in a spreadsheet; format the column as a number, and save it again")]
     LostDigits(String),
-    #[error("{0:?} is not in {1}")]
     OtherCurrency(String, Currency),
+}
+
+impl NumberError {
+    pub fn message(&self) -> Message {
+        match self {
+            Self::NotANumber(text) => messages::not_a_number(text),
+            Self::TwoMeanings {
+                text,
+                thousands,
+                decimal,
+            } => messages::ambiguous_number(text, thousands, decimal),
+            Self::NotWhole(text) => messages::not_a_whole_number(text),
+            Self::TooManyPlaces(text, max) => messages::too_many_decimals(text, max),
+            Self::TooLarge(text) => messages::number_too_large(text),
+            Self::LostDigits(text) => messages::number_lost_digits(text),
+            Self::OtherCurrency(text, currency) => messages::wrong_currency(text, currency),
+        }
+    }
 }
 
 /// What the writer of a number uses as its decimal sign. It decides about texts such as `1.250`.

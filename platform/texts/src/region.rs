@@ -6,6 +6,7 @@ use std::{
 };
 
 use icu_normalizer::DecomposingNormalizerBorrowed;
+use storefront_types::{Message, messages};
 
 use crate::{clean, code};
 
@@ -89,12 +90,19 @@ struct Region {
 
 /// A text that is not clearly one region of its country.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{text:?} is not a region of {country}.{}", crate::lookup::question(.like))]
+#[error("{}", self.message())]
 pub struct UnknownRegion {
     pub text: String,
     pub country: String,
     /// Names of regions that are like it.
     pub like: Vec<&'static str>,
+}
+
+impl UnknownRegion {
+    pub fn message(&self) -> Message {
+        let message = messages::unknown_region(&self.text, &self.country);
+        crate::lookup::suggest(message, &self.like)
+    }
 }
 
 /// A line of the names' file.

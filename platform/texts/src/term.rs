@@ -10,7 +10,7 @@ use icu_experimental::displaynames::{
     multi::{LanguageDisplayNames, RegionDisplayNames},
 };
 use icu_locale_core::{Locale, locale};
-use storefront_types::{Country, Currency};
+use storefront_types::{Country, Currency, Message, messages};
 
 use crate::{
     clean, code,
@@ -68,12 +68,31 @@ const CURRENCIES: &str = "AED AFN ALL AMD ANG AOA ARS AUD AWG AZN BAM BBD BDT BG
 
 /// A text that is no clear name. The sentence is for the person who typed it.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{text:?} is not a {kind}.{}", lookup::question(&.like.iter().map(String::as_str).collect::<Vec<_>>()))]
+#[error("{}", self.message())]
 pub struct UnknownTerm {
     pub text: String,
     pub kind: &'static str,
     /// Names that are like it.
     pub like: Vec<String>,
+}
+
+// The values of `UnknownTerm::kind`.
+const COUNTRY: &str = "country";
+const LANGUAGE: &str = "language";
+const CURRENCY: &str = "currency code such as EUR or USD";
+
+impl UnknownTerm {
+    pub fn message(&self) -> Message {
+        let text = &self.text;
+        let message = match self.kind {
+            COUNTRY => messages::unknown_country(text),
+            LANGUAGE => messages::unknown_language(text),
+            CURRENCY => messages::unknown_currency(text),
+            kind => format!("{text:?} is not a {kind}.").into(),
+        };
+        let like: Vec<&str> = self.like.iter().map(String::as_str).collect();
+        lookup::suggest(message, &like)
+    }
 }
 
 /// Codes by the names in the form in which they are compared, with the names as people write them.
@@ -170,7 +189,7 @@ pub fn known_country(text: &str) -> Option<Country> {
 
 /// Like [`known_country`], and the error names similar countries.
 pub fn country(text: &str) -> Result<Country, UnknownTerm> {
-    known_country(text).map_or_else(|| find(text, "country", &COUNTRIES).copied(), Ok)
+    known_country(text).map_or_else(|| find(text, COUNTRY, &COUNTRIES).copied(), Ok)
 }
 
 /// Returns the codes and names of all countries, in the order of their names.
@@ -187,7 +206,7 @@ pub fn language(text: &str) -> Result<&'static str, UnknownTerm> {
     let code = code::fold(text).to_lowercase();
     match LANGUAGE_NAMES.values().find(|(known, _)| *known == code) {
         Some((code, _)) => Ok(code),
-        None => find(text, "language", &LANGUAGE_NAMES).map(String::as_str),
+        None => find(text, LANGUAGE, &LANGUAGE_NAMES).map(String::as_str),
     }
 }
 
@@ -208,7 +227,7 @@ pub fn currency(text: &str) -> Result<Currency, UnknownTerm> {
         .and_then(|code| code.parse().ok())
         .ok_or_else(|| UnknownTerm {
             text: clean::line(text),
-            kind: "currency code such as EUR or USD",
+            kind: CURRENCY,
             like: like(),
         })
 }

@@ -10,6 +10,7 @@ use jiff::{
     civil::DateTime,
     tz::{self, TimeZone},
 };
+use storefront_types::{Message, messages};
 use time::{Date, OffsetDateTime, PrimitiveDateTime, UtcOffset, macros::datetime};
 
 /// Country and zone, the largest place of a country first. From `zone.tab` of the IANA database
@@ -45,8 +46,14 @@ const UTC: &str = "UTC";
 pub struct Zone(TimeZone);
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is no time zone; use a name such as Europe/Berlin")]
+#[error("{}", self.message())]
 pub struct UnknownZone(pub String);
+
+impl UnknownZone {
+    pub fn message(&self) -> Message {
+        messages::unknown_time_zone(&self.0)
+    }
+}
 
 impl FromStr for Zone {
     type Err = UnknownZone;

@@ -7,7 +7,7 @@ use utoipa::{
     openapi::{ObjectBuilder, RefOr, Schema, Type},
 };
 
-use crate::text::serde_as_text;
+use crate::{Message, messages, text::serde_as_text};
 
 /// The officially assigned codes.
 const CODES: &str = "AD AE AF AG AI AL AM AO AQ AR AS AT AU AW AX AZ BA BB BD BE BF BG BH BI BJ BL BM BN BO BQ BR BS BT BV BW BY BZ \
@@ -27,8 +27,14 @@ pub struct Country([u8; 2]);
 serde_as_text!(Country);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("a country is an ISO 3166-1 alpha-2 code such as DE or US")]
+#[error("{}", self.message())]
 pub struct InvalidCountry;
+
+impl InvalidCountry {
+    pub fn message(&self) -> Message {
+        messages::invalid_country_code()
+    }
+}
 
 impl PartialSchema for Country {
     fn schema() -> RefOr<Schema> {

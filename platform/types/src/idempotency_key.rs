@@ -4,7 +4,7 @@ use std::{fmt, str::FromStr};
 
 use utoipa::ToSchema;
 
-use crate::text::serde_as_text;
+use crate::{Message, messages, text::serde_as_text};
 
 /// Size limit of a key: four times a UUID, which has 36 characters.
 const MAX_BYTES: usize = 144;
@@ -19,10 +19,14 @@ pub struct IdempotencyKey(String);
 serde_as_text!(IdempotencyKey);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error(
-    "an Idempotency-Key has 1 to {MAX_BYTES} visible ASCII characters except '/'; for example, use a UUID"
-)]
+#[error("{}", self.message())]
 pub struct InvalidIdempotencyKey;
+
+impl InvalidIdempotencyKey {
+    pub fn message(&self) -> Message {
+        messages::invalid_idempotency_key(MAX_BYTES)
+    }
+}
 
 impl IdempotencyKey {
     pub fn as_str(&self) -> &str {

@@ -5,7 +5,7 @@ use std::{fmt, str::FromStr};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::text::serde_as_text;
+use crate::{Message, messages, text::serde_as_text};
 
 /// An ISO 4217 alphabetic code: three upper-case ASCII letters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, ToSchema)]
@@ -15,8 +15,14 @@ pub struct Currency([u8; 3]);
 serde_as_text!(Currency);
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("a currency is a three-letter ISO 4217 code such as USD, not {0:?}")]
+#[error("{}", self.message())]
 pub struct InvalidCurrency(String);
+
+impl InvalidCurrency {
+    pub fn message(&self) -> Message {
+        messages::invalid_currency_code(&self.0)
+    }
+}
 
 impl Currency {
     pub const USD: Self = Self(*b"USD");
@@ -67,10 +73,19 @@ pub struct Money {
 pub enum MoneyError {
     #[error("cannot add {0} to {1}")]
     CurrencyMismatch(Currency, Currency),
-    #[error("the amount is too large")]
+    #[error("{}", messages::amount_too_large())]
     Overflow,
     #[error("{0:?} is not a decimal amount such as 19.99 with at most {1} decimal places")]
     NotADecimal(String, u32),
+}
+
+impl MoneyError {
+    pub fn message(&self) -> Message {
+        match self {
+            Self::Overflow => messages::amount_too_large(),
+            Self::CurrencyMismatch(..) | Self::NotADecimal(..) => self.to_string().into(),
+        }
+    }
 }
 
 impl Money {

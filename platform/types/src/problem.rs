@@ -1,9 +1,16 @@
 //! Problem documents (RFC 9457) and their stable types.
 
+mod wire;
+
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
+
+use crate::Message;
+
+/// The members that identify `detail`.
+const CODE: &str = "code";
+const PARAMS: &str = "params";
 
 /// The member with the seconds until the next attempt.
 const RETRY_AFTER: &str = "retry_after_s";
@@ -120,7 +127,7 @@ impl ProblemType {
 }
 
 /// An invalid field, header or query parameter.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InvalidParam {
     /// Path of the field, such as `lines[0].quantity`, or the name of the header or query
     /// parameter.
@@ -129,24 +136,43 @@ pub struct InvalidParam {
     pub reason: String,
 }
 
+/// An [`InvalidParam`] whose reason has a code.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FieldError {
+    pub name: String,
+    pub reason: Message,
+}
+
+impl FieldError {
+    pub fn new(name: impl Into<String>, reason: impl Into<Message>) -> Self {
+        Self {
+            name: name.into(),
+            reason: reason.into(),
+        }
+    }
+}
+
+impl From<FieldError> for InvalidParam {
+    fn from(error: FieldError) -> Self {
+        Self {
+            name: error.name,
+            reason: error.reason.text,
+        }
+    }
+}
+
 /// An error response, sent as `application/problem+json`.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(from = "wire::Problem", into = "wire::Problem")]
 pub struct Problem {
-    #[serde(rename = "type")]
     pub type_uri: String,
     pub title: String,
     pub status: u16,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub detail: Option<String>,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub invalid_params: Vec<InvalidParam>,
     /// The cart or order lines that caused the problem.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schema(value_type = Vec<Object>)]
     pub lines: Vec<serde_json::Value>,
     /// Further members of this type of problem, such as the order of `already-ordered`.
-    #[serde(flatten)]
-    #[schema(value_type = Object)]
     pub members: serde_json::Map<String, serde_json::Value>,
 }
 
@@ -163,20 +189,73 @@ impl Problem {
         }
     }
 
+    /// Refuses a request because of these fields. `detail` and `code` describe the first one.
+    pub fn invalid_fields(errors: impl IntoIterator<Item = FieldError>) -> Self {
+        let mut problem = Self::new(ProblemType::InvalidRequest);
+        for FieldError { name, reason } in errors {
+            if problem.detail.is_none() {
+                problem = problem.detail(reason.clone().with_text(format!("{name}: {reason}")));
+            }
+            problem = problem.invalid_param(name, reason);
+        }
+        problem
+    }
+
     /// Adds an explanation of this case and the next step.
     #[must_use]
-    pub fn detail(mut self, detail: impl Into<String>) -> Self {
-        self.detail = Some(detail.into());
+    pub fn detail(mut self, detail: impl Into<Message>) -> Self {
+        let Message { text, code, params } = detail.into();
+        // The code of an earlier detail does not describe this one.
+        if self.detail.replace(text).is_some() {
+            self.members.remove(CODE);
+            self.members.remove(PARAMS);
+        }
+        self.members
+            .extend(code.map(|code| (CODE.to_owned(), code.into())));
+        if !params.is_empty() {
+            self.members.insert(PARAMS.to_owned(), params.into());
+        }
         self
     }
 
     #[must_use]
-    pub fn invalid_param(mut self, name: impl Into<String>, reason: impl Into<String>) -> Self {
-        self.invalid_params.push(InvalidParam {
+    pub fn invalid_param(mut self, name: impl Into<String>, reason: impl Into<Message>) -> Self {
+        let Message { text, code, params } = reason.into();
+        let param = wire::InvalidParam {
             name: name.into(),
-            reason: reason.into(),
-        });
+            reason: text,
+            code,
+            params,
+        };
+        param.add_to(&mut self);
         self
+    }
+
+    /// Returns `detail` with its code.
+    pub fn message(&self) -> Option<Message> {
+        let code = self.members.get(CODE).and_then(|code| code.as_str());
+        let params = self.members.get(PARAMS).and_then(|all| all.as_object());
+        Some(Message {
+            text: self.detail.clone()?,
+            code: code.map(str::to_owned),
+            params: params.cloned().unwrap_or_default(),
+        })
+    }
+
+    /// Returns `invalid_params` with their codes.
+    pub fn field_errors(&self) -> Vec<FieldError> {
+        let error = |param: wire::InvalidParam| FieldError {
+            name: param.name,
+            reason: Message {
+                text: param.reason,
+                code: param.code,
+                params: param.params,
+            },
+        };
+        wire::InvalidParam::all_of(self)
+            .into_iter()
+            .map(error)
+            .collect()
     }
 
     #[must_use]
@@ -213,7 +292,48 @@ impl Problem {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
+    use crate::messages::{self, Grouped};
+
+    fn two_fields() -> Problem {
+        Problem::invalid_fields([
+            FieldError::new("note", messages::too_long(Grouped(2_000))),
+            FieldError::new("tag", "no code"),
+        ])
+    }
+
+    #[test]
+    fn codes_stand_beside_their_texts_and_survive_a_round_trip() {
+        let sent = json!(two_fields());
+        let expected = json!({
+            "type": ProblemType::InvalidRequest.uri(), "title": "The request is not valid",
+            "status": 400, "detail": "note: use at most 2,000 characters",
+            "code": "too_long", "params": {"max": 2000},
+            "invalid_params": [
+                {"name": "note", "reason": "use at most 2,000 characters",
+                    "code": "too_long", "params": {"max": 2000}},
+                {"name": "tag", "reason": "no code"},
+            ],
+        });
+        assert_eq!(sent, expected);
+        assert_eq!(Problem::deserialize(sent).unwrap(), two_fields());
+    }
+
+    #[test]
+    fn a_replaced_text_loses_its_code() {
+        let param = InvalidParam {
+            name: "note".to_owned(),
+            reason: "other".to_owned(),
+        };
+        let sent = json!(Problem {
+            invalid_params: vec![param.clone()],
+            ..two_fields().detail("other")
+        });
+        assert_eq!(sent.get("code"), None);
+        assert_eq!(sent["invalid_params"], json!([param]));
+    }
 
     #[test]
     fn every_type_has_its_own_uri_and_is_found_by_it() {

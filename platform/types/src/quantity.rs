@@ -1,5 +1,7 @@
 //! A quantity of units with an upper bound.
 
+use crate::{Message, messages};
+
 use std::fmt;
 
 use serde::{Deserialize, Deserializer, Serialize, de};
@@ -15,11 +17,19 @@ pub const MAX_QUANTITY: u32 = 1_000_000_000;
 pub struct Quantity(u32);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", self.message())]
 pub enum QuantityError {
-    #[error("a quantity must be a whole number of at least 1")]
     Zero,
-    #[error("a quantity must be at most {MAX_QUANTITY}")]
     TooLarge,
+}
+
+impl QuantityError {
+    pub fn message(&self) -> Message {
+        match self {
+            Self::Zero => messages::quantity_too_small(),
+            Self::TooLarge => messages::quantity_too_large(MAX_QUANTITY),
+        }
+    }
 }
 
 impl Quantity {
@@ -44,6 +54,10 @@ impl Quantity {
     }
 }
 
+fn serde_error<E: de::Error>(error: QuantityError) -> E {
+    error.message().into_serde_error()
+}
+
 impl<'de> Deserialize<'de> for Quantity {
     /// Accepts an unsigned number in binary formats. In JSON it accepts any number first, so that
     /// the error for `-3`, `0` or `2e9` can name the valid range.
@@ -60,14 +74,15 @@ impl<'de> Deserialize<'de> for Quantity {
             }
 
             fn visit_u64<E: de::Error>(self, units: u64) -> Result<Quantity, E> {
-                let units = u32::try_from(units).map_err(|_| E::custom(QuantityError::TooLarge))?;
-                Quantity::new(units).map_err(E::custom)
+                let units =
+                    u32::try_from(units).map_err(|_| serde_error::<E>(QuantityError::TooLarge))?;
+                Quantity::new(units).map_err(serde_error::<E>)
             }
 
             fn visit_i64<E: de::Error>(self, units: i64) -> Result<Quantity, E> {
                 match u64::try_from(units) {
                     Ok(units) => self.visit_u64(units),
-                    Err(_) => Err(E::custom(QuantityError::Zero)),
+                    Err(_) => Err(serde_error::<E>(QuantityError::Zero)),
                 }
             }
         }

@@ -4,14 +4,20 @@ use std::{fmt, str::FromStr, sync::Arc};
 
 use utoipa::ToSchema;
 
-use crate::text::serde_as_text;
+use crate::{Message, messages, text::serde_as_text};
 
 /// Size limit of a name in bytes. It equals the limit of a DNS label (RFC 1035, section 2.3.4).
 const MAX_NAME_BYTES: usize = 63;
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("invalid name {0:?}: use 1 to {MAX_NAME_BYTES} lower-case letters, digits and '-'")]
+#[error("{}", self.message())]
 pub struct InvalidName(String);
+
+impl InvalidName {
+    pub fn message(&self) -> Message {
+        messages::invalid_name(&self.0, MAX_NAME_BYTES)
+    }
+}
 
 fn parse_name(text: &str) -> Result<Arc<str>, InvalidName> {
     let allowed = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';

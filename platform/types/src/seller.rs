@@ -5,7 +5,7 @@ use std::{fmt, str::FromStr};
 use smol_str::SmolStr;
 use utoipa::ToSchema;
 
-use crate::text::serde_as_text;
+use crate::{Message, messages, text::serde_as_text};
 
 /// The SKUs of a seller begin with this, the short name and a colon: `seller:oilmill:CUP-1`.
 pub const SELLER_PREFIX: &str = "seller:";
@@ -21,8 +21,14 @@ pub struct SellerId(SmolStr);
 serde_as_text!(SellerId);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("use 2 to {MAX_BYTES} small letters, digits and hyphens, such as oilmill")]
+#[error("{}", self.message())]
 pub struct InvalidSellerId;
+
+impl InvalidSellerId {
+    pub fn message(&self) -> Message {
+        messages::invalid_seller_id(MAX_BYTES)
+    }
+}
 
 impl SellerId {
     pub fn as_str(&self) -> &str {

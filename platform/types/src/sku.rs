@@ -5,7 +5,7 @@ use std::{fmt, str::FromStr};
 use smol_str::SmolStr;
 use utoipa::ToSchema;
 
-use crate::{SellerId, text::serde_as_text};
+use crate::{Message, SellerId, messages, text::serde_as_text};
 
 /// Size limit of a SKU in bytes. It keeps log entries and keys small.
 pub const MAX_SKU_BYTES: usize = 128;
@@ -28,15 +28,21 @@ serde_as_text!(Sku);
 
 /// The reason why a text is not a valid SKU.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", self.message())]
 pub enum InvalidSku {
-    #[error("a SKU must not be empty")]
     Empty,
-    #[error("a SKU has at most {MAX_SKU_BYTES} bytes, this one has {0}")]
     TooLong(usize),
-    #[error(
-        "a SKU must not contain {0:?}; use printable characters other than / ? # % and no space at the ends"
-    )]
     BadCharacter(char),
+}
+
+impl InvalidSku {
+    pub fn message(&self) -> Message {
+        match self {
+            Self::Empty => messages::empty_sku(),
+            Self::TooLong(bytes) => messages::sku_too_long(MAX_SKU_BYTES, bytes),
+            Self::BadCharacter(sign) => messages::invalid_sku_character(format!("{sign:?}")),
+        }
+    }
 }
 
 impl Sku {

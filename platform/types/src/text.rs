@@ -1,13 +1,15 @@
 //! Support for types that are written as text.
 
-use std::{fmt, marker::PhantomData, str::FromStr};
+use std::{fmt, str::FromStr};
 
 use serde::de::{self, Visitor};
 
-/// Parses a value directly from the deserializer's text, without a copy.
-pub(crate) struct Parse<T>(pub(crate) PhantomData<T>);
+use crate::Message;
 
-impl<T: FromStr<Err: fmt::Display>> Visitor<'_> for Parse<T> {
+/// Parses a value directly from the deserializer's text, without a copy.
+pub(crate) struct Parse<T: FromStr>(pub(crate) fn(&T::Err) -> Message);
+
+impl<T: FromStr> Visitor<'_> for Parse<T> {
     type Value = T;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -15,7 +17,8 @@ impl<T: FromStr<Err: fmt::Display>> Visitor<'_> for Parse<T> {
     }
 
     fn visit_str<E: de::Error>(self, text: &str) -> Result<T, E> {
-        text.parse().map_err(E::custom)
+        text.parse()
+            .map_err(|error| self.0(&error).into_serde_error())
     }
 }
 
@@ -30,7 +33,7 @@ macro_rules! serde_as_text {
 
         impl<'de> serde::Deserialize<'de> for $name {
             fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-                deserializer.deserialize_str($crate::text::Parse(std::marker::PhantomData))
+                deserializer.deserialize_str($crate::text::Parse::<Self>(|error| error.message()))
             }
         }
     };
