@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use accounts_api::{Passkey, PasskeyChallenge, PasskeyResponse, Passkeys};
+use accounts_api::{Passkey, PasskeyChallenge, PasskeyResponse, Passkeys, messages};
 use anyhow::Context as _;
 use axum::{
     extract::{Path, State},
@@ -11,7 +11,7 @@ use axum::{
 use http::{HeaderMap, StatusCode};
 use serde::{Serialize, de::DeserializeOwned};
 use sqlx::types::Json;
-use storefront_service::{Context, ProblemResponse, StrictJson, invalid, private};
+use storefront_service::{Context, ProblemResponse, StrictJson, invalid, invalid_field, private};
 use storefront_types::{Problem, ProblemType, ShopperId};
 use time::OffsetDateTime;
 use uuid::Uuid;
@@ -291,7 +291,7 @@ pub(crate) async fn remove(
     let claims = accounts.shopper(&headers)?;
     let id: Uuid = id
         .parse()
-        .map_err(|_| invalid("id", "the id of a passkey is a UUID"))?;
+        .map_err(|_| invalid_field("id", messages::invalid_passkey_id()))?;
     let remove = sqlx::query("delete from passkey where id = $1 and account_id = $2")
         .bind(id)
         .bind(claims.sub.uuid());

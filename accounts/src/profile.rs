@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use accounts_api::{
-    AddressBook, Export, MAX_ADDRESSES, MAX_WISHES, Profile, ProfileChange, WishList,
+    AddressBook, Export, MAX_ADDRESSES, MAX_WISHES, Profile, ProfileChange, WishList, messages,
 };
 use axum::{extract::State, response::IntoResponse};
 use http::{HeaderMap, StatusCode};
 use orders_api::Address;
 use sqlx::{PgConnection, Postgres, Transaction, types::Json};
-use storefront_service::{ProblemResponse, StrictJson, invalid, private};
+use storefront_service::{ProblemResponse, StrictJson, invalid, invalid_field, private};
 use storefront_types::{Problem, ProblemType, ProductId, ShopperId};
 use texts::clean;
 use time::OffsetDateTime;
@@ -114,10 +114,7 @@ pub(crate) async fn change(
                 .all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
     };
     if language.as_ref().is_some_and(|language| !is_tag(language)) {
-        return Err(invalid(
-            "language",
-            "use a language tag such as en or pt-BR",
-        ));
+        return Err(invalid_field("language", messages::invalid_language_tag()));
     }
     let change = sqlx::query(
         "update account set name = coalesce($2, name), language = coalesce($3, language), wants_news = coalesce($4, wants_news)
@@ -183,11 +180,11 @@ pub(crate) async fn set_addresses(
         if known.contains(address) {
             continue;
         }
-        match address.clone().checked() {
+        match address.clone().validated() {
             Ok(checked) => *address = checked,
             Err(mistakes) => {
                 let (field, reason) = mistakes.into_iter().next().unwrap_or_default();
-                return Err(invalid(&format!("items[{nth}].{field}"), &reason));
+                return Err(invalid_field(&format!("items[{nth}].{field}"), reason));
             }
         }
     }

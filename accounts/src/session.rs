@@ -6,14 +6,14 @@ mod store;
 
 use std::sync::Arc;
 
-use accounts_api::{EndedSessions, Renewed, Sessions};
+use accounts_api::{EndedSessions, Renewed, Sessions, messages};
 use axum::{
     extract::{Path, State},
     response::{IntoResponse, Response},
 };
 use http::{HeaderMap, StatusCode};
 use serde::Deserialize;
-use storefront_service::{StrictQuery, invalid, private};
+use storefront_service::{StrictQuery, invalid_field, private};
 use storefront_token::{Claims, Kind, bearer};
 use storefront_types::{Problem, ProblemType};
 use time::OffsetDateTime;
@@ -56,7 +56,7 @@ pub(crate) async fn end(
     let claims = accounts.shopper(&headers)?;
     let id: Uuid = id
         .parse()
-        .map_err(|_| invalid("id", "a session id is a UUID"))?;
+        .map_err(|_| invalid_field("id", messages::invalid_session_id()))?;
     match store::end(&accounts.sql, claims.sub, id)
         .await
         .map_err(|error| unavailable(&error))?

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use accounts_api::messages;
 use axum::response::Response;
 use http::HeaderMap;
 use notifications_api::NotificationsClient;
@@ -55,6 +56,6 @@ impl Accounts {
 pub(crate) fn unavailable(error: &sqlx::Error) -> ProblemResponse {
     tracing::warn!(%error, "PostgreSQL cannot serve a request");
     Problem::new(ProblemType::Unavailable)
-        .detail("accounts are not available now; try again in a few seconds")
+        .detail(messages::accounts_unavailable())
         .into()
 }

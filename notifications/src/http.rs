@@ -6,11 +6,13 @@ use axum::{Json, Router, extract::State, response::Response, routing::get};
 use http::StatusCode;
 use minijinja::context;
 use notifications_api::{
-    Addresses, AlertRequest, CodeRequest, NoticeKind, NoticeRequest, PushKey, paths,
+    Addresses, AlertRequest, CodeRequest, NoticeKind, NoticeRequest, PushKey, messages, paths,
 };
 use serde::Deserialize;
 use serde_json::json;
-use storefront_service::{CompleteDocument, ProblemResponse, StrictJson, StrictQuery, invalid};
+use storefront_service::{
+    CompleteDocument, ProblemResponse, StrictJson, StrictQuery, invalid, invalid_field,
+};
 use storefront_types::{Problem, ProblemType};
 use utoipa::{IntoParams, Modify, OpenApi};
 use utoipa_axum::{router::OpenApiRouter, routes};
@@ -157,7 +159,7 @@ fn targets(addresses: &Addresses) -> Result<Vec<Target>, ProblemResponse> {
         .iter()
         .map(Target::parse)
         .collect::<Result<_, _>>();
-    addresses.map_err(|(name, reason)| invalid(name, reason))
+    addresses.map_err(|(name, reason)| invalid_field(name, reason))
 }
 
 /// Returns the messages and wishes of an account. Codes are left out.
@@ -192,8 +194,7 @@ async fn erase(
 async fn push_key(State(api): State<Arc<Api>>) -> Result<Json<PushKey>, ProblemResponse> {
     let key = api.push.public_key().await.map_err(|error| {
         tracing::warn!(%error, "there is no push key");
-        Problem::new(ProblemType::Unavailable)
-            .detail("PostgreSQL does not respond; send the request again")
+        Problem::new(ProblemType::Unavailable).detail(messages::queue_unavailable())
     })?;
     Ok(Json(PushKey { key }))
 }

@@ -2,7 +2,8 @@
 
 use ::texts::{Email, PhoneNumber, is_email};
 use lettre::Address;
-use notifications_api::Recipient;
+use notifications_api::{Recipient, messages};
+use storefront_types::Message;
 
 /// A recipient that a provider accepts, in the form that all services share. So its limits hold for
 /// every spelling.
@@ -14,18 +15,19 @@ pub(crate) enum Target {
 
 impl Target {
     /// An error has the name of the wrong field and the reason.
-    pub(crate) fn parse(recipient: &Recipient) -> Result<Self, (&'static str, &'static str)> {
+    pub(crate) fn parse(recipient: &Recipient) -> Result<Self, (&'static str, Message)> {
         match recipient {
             Recipient::Email(text) => Email::parse(text)
+                .map_err(|_| messages::invalid_email())
                 .and_then(|email| {
                     let address = email.as_str().parse();
-                    address.map_err(|_| "no mail server accepts this e-mail address")
+                    address.map_err(|_| messages::undeliverable_email())
                 })
                 .map(Self::Email)
                 .map_err(|reason| ("to.email", reason)),
             Recipient::PhoneNumber(text) => PhoneNumber::parse(text, None)
                 .map(|number| Self::Phone(number.as_str().to_owned()))
-                .map_err(|reason| ("to.phone_number", reason)),
+                .map_err(|_| ("to.phone_number", messages::invalid_phone_number())),
         }
     }
 

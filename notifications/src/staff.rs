@@ -5,12 +5,13 @@ use ::texts::clean;
 use axum::extract::{Path, State};
 use axum::{Json, Router, middleware, response::Response, response::Result, routing::get};
 use http::{HeaderValue, StatusCode, header};
+use notifications_api::messages;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use sqlx::FromRow;
 use storefront_service::{
     CompleteDocument, ProblemResponse, Staff, StaffGuard, StrictJson, StrictQuery, invalid,
-    require_permission,
+    invalid_field, require_permission,
 };
 use storefront_token::Verifier;
 use storefront_types::{OrderId, Page, ProblemType};
@@ -194,7 +195,11 @@ async fn write(
 ) -> Result<StatusCode> {
     let text = clean::paragraphs(&new.text);
     if text.is_empty() || clean::length(&text) > 5_000 {
-        return Err(invalid("text", "write 1 to 5,000 characters").into());
+        return Err(invalid_field(
+            "text",
+            messages::invalid_text_length(messages::Grouped(5_000)),
+        )
+        .into());
     }
     let to = new
         .to

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use axum::response::{Html, IntoResponse, Response};
 use http::{HeaderValue, header};
-use notifications_api::Recipient;
-use storefront_service::{ProblemResponse, invalid};
+use notifications_api::{Recipient, messages};
+use storefront_service::{ProblemResponse, invalid, invalid_field};
 use storefront_types::{Problem, ProblemType};
 
 use crate::{provider::PushServices, queue::Queue, recipient::Target, stop::StopList};
@@ -22,12 +22,9 @@ pub(crate) struct Api {
 
 impl Api {
     pub(crate) fn target(&self, to: &Recipient, language: &str) -> Result<Target, ProblemResponse> {
-        let to = Target::parse(to).map_err(|(name, reason)| invalid(name, reason))?;
+        let to = Target::parse(to).map_err(|(name, reason)| invalid_field(name, reason))?;
         if matches!(to, Target::Phone(_)) && !self.has_sms {
-            return Err(invalid(
-                "to.phone_number",
-                "this shop sends no SMS; use an e-mail address",
-            ));
+            return Err(invalid_field("to.phone_number", messages::sms_disabled()));
         }
         if language.len() > MAX_LANGUAGE_BYTES {
             return Err(invalid("language", "send a language tag such as en"));
@@ -48,7 +45,7 @@ impl Api {
 pub(crate) fn unavailable(error: sqlx::Error) -> ProblemResponse {
     tracing::warn!(%error, "PostgreSQL did not respond to a request");
     Problem::new(ProblemType::Unavailable)
-        .detail("PostgreSQL does not respond; send the request again")
+        .detail(messages::queue_unavailable())
         .into()
 }
 

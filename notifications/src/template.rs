@@ -6,11 +6,11 @@ use std::collections::BTreeMap;
 use axum::extract::{Path, State};
 use axum::{Json, response::Result};
 use http::HeaderMap;
-use notifications_api::NoticeKind;
+use notifications_api::{NoticeKind, messages};
 use serde::Serialize;
 use serde_json::{Value, json};
 use sqlx::{PgPool, types::Json as SqlJson};
-use storefront_service::{ProblemResponse, StrictJson, expected_version};
+use storefront_service::{ProblemResponse, StrictJson, expected_version, invalid_field};
 use storefront_service::{
     audit::{VersionConflict, record_change, version_conflict},
     invalid,
@@ -171,14 +171,11 @@ fn checked(name: &str, texts: &Texts, given: Parts) -> Result<Parts, ProblemResp
             ));
         }
         if text.chars().count() > MAX_CHARS {
-            return Err(invalid(
-                &part,
-                &format!("write at most {MAX_CHARS} characters"),
-            ));
+            return Err(invalid_field(&part, messages::template_too_long(MAX_CHARS)));
         }
         let filled = fill(&text, examples).map_err(|reason| invalid(&part, &reason))?;
         if part == "subject" && filled.contains('\n') {
-            return Err(invalid(&part, "line 2: a subject has only one line"));
+            return Err(invalid_field(&part, messages::multiline_subject()));
         }
         if !filled.trim().is_empty() && text != texts.source(&format!("{name}-{part}")) {
             own.insert(part, text);

@@ -10,10 +10,12 @@ use base64::{Engine, engine::general_purpose::STANDARD};
 use bytes::Bytes;
 use futures_util::future::join_all;
 use http::Request;
+use notifications_api::messages;
 use ring::hmac;
 use sqlx::PgPool;
 use storefront_service::jobs::{Job, skip_failed};
 use storefront_tls::{PublicClient, TlsError};
+use storefront_types::Message;
 use time::OffsetDateTime;
 use tokio::time::{Instant, sleep};
 use tokio_util::task::AbortOnDropHandle;
@@ -133,12 +135,12 @@ impl Webhooks {
     }
 
     /// The client refuses private addresses later, after it has asked DNS.
-    fn checked_url(&self, url: &str) -> Result<Url, &'static str> {
+    fn checked_url(&self, url: &str) -> Result<Url, Message> {
         let is_encrypted =
             |url: &Url| url.scheme() == "https" || (self.allows_private && url.scheme() == "http");
         let url = Url::parse(url)
             .ok()
             .filter(|url| url.has_host() && url.username().is_empty() && is_encrypted(url));
-        url.ok_or("use an address that begins with https://")
+        url.ok_or_else(messages::https_required)
     }
 }

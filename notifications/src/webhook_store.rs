@@ -1,5 +1,6 @@
 //! The events that webhooks get, in PostgreSQL. Several instances share them.
 
+use notifications_api::messages;
 use sqlx::{FromRow, PgConnection, PgPool};
 use storefront_service::events::Event;
 use uuid::Uuid;
@@ -87,8 +88,7 @@ pub(crate) async fn record(
                      (array['5 s', '5 min', '30 min', '2 h', '5 h', '10 h', '14 h', '20 h', '24 h'])[attempts], '0')::interval
              where number = $1 returning *),
          paused as (
-             update webhook set is_paused = true, pause_reason = case when $2 = 410 then 'The receiver wants no more events (status 410).'
-                                                                      else 'The receiver has accepted no event for three days.' end
+             update webhook set is_paused = true, pause_reason = case when $2 = 410 then $5 else $6 end
              from event where webhook.id = webhook_id and not is_paused and done_at is null and ($2 = 410 or attempts > 9))
          insert into webhook_attempt (webhook_id, event_id, kind, status, response, duration_ms)
          select webhook_id, event_id, kind, $2, $3, $4 * 1000 from event",
@@ -98,6 +98,8 @@ pub(crate) async fn record(
         .bind(status)
         .bind(response)
         .bind(s)
+        .bind(messages::webhook_gone().text)
+        .bind(messages::webhook_failing().text)
         .execute(sql)
         .await
         .map(drop)

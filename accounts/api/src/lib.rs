@@ -1,5 +1,6 @@
 //! The HTTP contract of `accounts`: sign-in, sessions and profiles.
 
+pub mod messages;
 mod staff;
 
 use std::time::Duration;

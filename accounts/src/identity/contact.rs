@@ -1,7 +1,8 @@
 //! E-mail addresses and phone numbers of shoppers. Pure.
 
+use accounts_api::messages;
 use notifications_api::Recipient;
-use storefront_service::{ProblemResponse, invalid};
+use storefront_service::{ProblemResponse, invalid, invalid_field};
 use texts::{Email, PhoneNumber};
 
 /// An e-mail address or a phone number in its normal form.
@@ -19,11 +20,14 @@ impl Contact {
         match (email, phone_number) {
             (Some(email), None) => match Email::parse(email) {
                 Ok(email) => Ok(Self::Email(email.as_str().to_owned())),
-                Err(reason) => Err(invalid("email", reason)),
+                Err(_) => Err(invalid_field("email", messages::invalid_email())),
             },
             (None, Some(number)) => match PhoneNumber::parse(number, None) {
                 Ok(number) => Ok(Self::PhoneNumber(number.as_str().to_owned())),
-                Err(reason) => Err(invalid("phone_number", reason)),
+                Err(_) => Err(invalid_field(
+                    "phone_number",
+                    messages::invalid_phone_number(),
+                )),
             },
             _ => Err(invalid("email", "send either `email` or `phone_number`")),
         }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use accounts_api::{SignInWay, SignInWays, VerifyRequest, WayKind};
+use accounts_api::{SignInWay, SignInWays, VerifyRequest, WayKind, messages};
 use axum::{
     extract::{Path, State},
     response::IntoResponse,
@@ -10,7 +10,7 @@ use axum::{
 use http::{HeaderMap, StatusCode};
 use notifications_api::{NoticeDetails, NoticeKind, NoticeRequest, Recipient};
 use sqlx::PgConnection;
-use storefront_service::{Context, ProblemResponse, StrictJson, invalid, private};
+use storefront_service::{Context, ProblemResponse, StrictJson, invalid_field, private};
 use storefront_types::{CallContext, Problem, ProblemType, ShopperId};
 use time::OffsetDateTime;
 use uuid::Uuid;
@@ -260,7 +260,7 @@ pub(crate) async fn remove(
     let claims = accounts.shopper(&headers)?;
     let id: Uuid = id
         .parse()
-        .map_err(|_| invalid("id", "the id of a way to sign in is a UUID"))?;
+        .map_err(|_| invalid_field("id", messages::invalid_identity_id()))?;
     let before = accounts.ways(claims.sub).await?.items;
     let way = before
         .iter()

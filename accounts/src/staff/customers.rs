@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use accounts_api::{Customer, Profile};
+use accounts_api::{Customer, Profile, messages};
 use axum::{
     extract::{Path, State},
     response::IntoResponse,
@@ -12,7 +12,7 @@ use http::StatusCode;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use storefront_service::{
-    Context, ProblemResponse, StrictQuery, audit, invalid, page_limit, private,
+    Context, ProblemResponse, StrictQuery, audit, invalid, invalid_field, page_limit, private,
 };
 use storefront_tls::PeerError;
 use storefront_types::{Page, Problem, ProblemType, ShopperId};
@@ -46,7 +46,8 @@ pub(crate) struct CustomersQuery {
 }
 
 fn customer_id(id: &str) -> Result<ShopperId, ProblemResponse> {
-    id.parse().map_err(|_| invalid("id", "an id is a UUID"))
+    id.parse()
+        .map_err(|_| invalid_field("id", messages::invalid_id()))
 }
 
 /// Lists customers with an account, the newest first.
@@ -65,7 +66,7 @@ pub(crate) async fn list(
         .as_ref()
         .is_some_and(|text| clean::length(text) > 320)
     {
-        return Err(invalid("q", "use at most 320 characters"));
+        return Err(invalid_field("q", messages::too_long(320)));
     }
     if query.id.len() > MAX_IDS {
         return Err(invalid("id", "name at most 50 customers"));
@@ -131,9 +132,7 @@ async fn part(
 ) -> Result<Value, ProblemResponse> {
     let unavailable = |error: &dyn std::fmt::Display| {
         tracing::warn!(%error, service, "the data of a customer cannot be exported now");
-        let detail = format!(
-            "`{service}` does not answer, so the file would not be complete; try again in a few seconds"
-        );
+        let detail = messages::export_incomplete(service);
         ProblemResponse::from(Problem::new(ProblemType::Unavailable).detail(detail))
     };
     let response = answer.await.map_err(|error| unavailable(&error))?;

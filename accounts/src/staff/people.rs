@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use accounts_api::{
     ApiKey, ApiKeyRequest, ApiKeys, Colleague, ColleagueRequest, Colleagues, Invited,
-    KeysOfColleague, NewApiKey, RoleChange,
+    KeysOfColleague, NewApiKey, RoleChange, messages,
 };
 use axum::{
     extract::{Path, Query, State, rejection::QueryRejection},
@@ -15,7 +15,7 @@ use serde::Deserialize;
 use serde_json::json;
 use sqlx::{PgConnection, PgExecutor};
 use storefront_service::{
-    ProblemResponse, Staff, StrictJson, StrictQuery, audit, invalid, private,
+    ProblemResponse, Staff, StrictJson, StrictQuery, audit, invalid, invalid_field, private,
 };
 use storefront_token::Permission;
 use storefront_types::{Problem, ProblemType, SellerId};
@@ -41,10 +41,7 @@ pub(super) fn checked_name(name: &str) -> Result<String, ProblemResponse> {
     if (1..=100).contains(&clean::length(&name)) {
         Ok(name)
     } else {
-        Err(invalid(
-            "name",
-            "a name has 1 to 100 characters in one line",
-        ))
+        Err(invalid_field("name", messages::invalid_staff_name(100)))
     }
 }
 
@@ -56,16 +53,12 @@ async fn checked_role(
     let found = role::permissions(sql, role)
         .await
         .map_err(|error| unavailable(&error))?;
-    found.ok_or_else(|| {
-        invalid(
-            "role",
-            "there is no such role; GET /admin/v1/roles lists them",
-        )
-    })
+    found.ok_or_else(|| invalid_field("role", messages::unknown_role()))
 }
 
 pub(super) fn parsed_id(id: &str) -> Result<Uuid, ProblemResponse> {
-    id.parse().map_err(|_| invalid("id", "an id is a UUID"))
+    id.parse()
+        .map_err(|_| invalid_field("id", messages::invalid_id()))
 }
 
 #[derive(Debug, Deserialize, IntoParams)]
@@ -124,7 +117,8 @@ pub(crate) async fn invite(
     }): StrictJson<ColleagueRequest>,
 ) -> Answer {
     let name = checked_name(&name)?;
-    let email = Email::parse(&email).map_err(|reason| invalid("email", reason))?;
+    let email =
+        Email::parse(&email).map_err(|_| invalid_field("email", messages::invalid_email()))?;
     let seller = sellers::employer(&staff, seller, &role)?;
     let employer = seller.as_ref().map(SellerId::as_str);
     let mut sql = accounts
@@ -174,7 +168,7 @@ pub(crate) async fn invite(
             .is_some_and(sqlx::error::DatabaseError::is_unique_violation)
         {
             true => Problem::new(ProblemType::AlreadyTaken)
-                .invalid_param("email", "a colleague has this address")
+                .invalid_param("email", messages::email_taken())
                 .into(),
             false => unavailable(&error),
         }
@@ -224,7 +218,7 @@ async fn has_other_owner(sql: &mut PgConnection, id: Uuid) -> Result<bool, sqlx:
 }
 
 fn last_owner() -> ProblemResponse {
-    let detail = "this is the only owner who can sign in; invite another owner first";
+    let detail = messages::last_owner();
     Problem::new(ProblemType::Forbidden).detail(detail).into()
 }
 
@@ -423,7 +417,7 @@ pub(crate) async fn create_key(
 ) -> Answer {
     let name = checked_name(&name)?;
     if !(1..=MAX_KEY_DAYS).contains(&days) {
-        return Err(invalid("days", "a key is valid for 1 to 730 days"));
+        return Err(invalid_field("days", messages::invalid_key_lifetime(730)));
     }
     let secret = secret::new(KEY_PREFIX).map_err(|_| Problem::new(ProblemType::Internal))?;
     let id = Uuid::now_v7();

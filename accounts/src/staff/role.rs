@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
-use accounts_api::{Role, RolePermissions, RoleRequest};
+use accounts_api::{Role, RolePermissions, RoleRequest, messages};
 use axum::{
     extract::{Path, State},
     response::IntoResponse,
@@ -11,7 +11,7 @@ use http::{HeaderMap, StatusCode};
 use serde_json::json;
 use sqlx::{PgConnection, PgExecutor};
 use storefront_service::{
-    ProblemResponse, Staff as Caller, StrictJson, audit, expected_version, invalid,
+    ProblemResponse, Staff as Caller, StrictJson, audit, expected_version, invalid_field,
     missing_permission as missing, private,
 };
 use storefront_token::Permission::{self, *};
@@ -186,10 +186,7 @@ pub(crate) async fn create(
 ) -> Answer {
     let is_name = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
     if !(2..=40).contains(&name.len()) || !name.bytes().all(is_name) || built_in(&name).is_some() {
-        return Err(invalid(
-            "name",
-            "use a new name with 2 to 40 small letters, digits and hyphens, such as night-shift",
-        ));
+        return Err(invalid_field("name", messages::invalid_role_name()));
     }
     replace(&accounts, &staff, name, None, Some(permissions)).await
 }
@@ -327,9 +324,9 @@ async fn replace(
         (true, None) => Ok(StatusCode::NO_CONTENT.into_response()),
         (false, after) => {
             let detail = if after.is_some() {
-                "choose another name"
+                messages::role_name_taken()
             } else {
-                "colleagues have this role; give them another one first"
+                messages::role_in_use()
             };
             Err(Problem::new(ProblemType::AlreadyTaken)
                 .detail(detail)

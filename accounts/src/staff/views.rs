@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use accounts_api::{SavedView, SavedViewRequest};
+use accounts_api::{SavedView, SavedViewRequest, messages};
 use axum::{
     extract::{Path, State},
     response::IntoResponse,
@@ -120,8 +120,7 @@ pub(crate) async fn save(
         .await
         .map_err(|error| unavailable(&error))?
         .ok_or_else(|| {
-            let detail =
-                "only colleagues can save views, and at most 50 for a page; remove one first";
+            let detail = messages::view_limit_reached(50);
             Problem::new(ProblemType::Forbidden).detail(detail)
         })?;
     Ok(private(

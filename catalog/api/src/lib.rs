@@ -5,6 +5,7 @@ mod admin;
 mod block;
 mod client;
 mod feed_id;
+pub mod messages;
 mod product;
 mod review;
 mod seller;

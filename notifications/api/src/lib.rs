@@ -3,6 +3,7 @@
 //! Messages about orders need no request, because `notifications` follows the events of `orders`.
 
 mod client;
+pub mod messages;
 
 use serde::{Deserialize, Serialize};
 use storefront_types::{Sku, enum_names};

@@ -4,11 +4,13 @@ use axum::Json;
 use axum::extract::{Path, State};
 use axum::response::{IntoResponse, Response, Result};
 use http::{HeaderMap, StatusCode};
+use notifications_api::messages;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use sqlx::{FromRow, PgExecutor, PgTransaction};
 use storefront_service::{
-    ProblemResponse, StrictJson, StrictQuery, expected_version, merge_patch, parse_json, with_etag,
+    ProblemResponse, StrictJson, StrictQuery, expected_version, invalid_field, merge_patch,
+    parse_json, with_etag,
 };
 use storefront_service::{
     audit::{AuditEntry, AuditQuery, VersionConflict, record_change, version_conflict},
@@ -175,7 +177,7 @@ fn checked(
     let fields: WebhookFields = parse_json(document.to_string().as_bytes())?;
     let url = webhooks
         .checked_url(&fields.url)
-        .map_err(|reason| invalid("url", reason))?
+        .map_err(|reason| invalid_field("url", reason))?
         .into();
     let events = fields.events.iter().enumerate().map(|(nth, name)| {
         event_names::checked(name, stored)
@@ -220,8 +222,8 @@ async fn create(
         .fetch_optional(&mut *sql)
         .await
         .map_err(unavailable)?;
-    let (id, secret) = created
-        .ok_or_else(|| invalid("url", "a shop has at most 50 webhooks; delete one first"))?;
+    let (id, secret) =
+        created.ok_or_else(|| invalid_field("url", messages::too_many_webhooks(50)))?;
     Ok((
         StatusCode::CREATED,
         Webhook {

@@ -1,7 +1,9 @@
 //! Delivery addresses.
 
+use crate::messages;
+
 use serde::{Deserialize, Serialize};
-use storefront_types::Country;
+use storefront_types::{Country, Message};
 use texts::{address::PostalAddress, clean, code, postcode, region};
 use utoipa::ToSchema;
 
@@ -95,6 +97,13 @@ impl Address {
     /// Cleans each field, and writes the region as parcels have it. An error names the wrong fields
     /// with the reasons.
     pub fn checked(self) -> Result<Self, Vec<(&'static str, String)>> {
+        let plain = |(field, reason): (_, Message)| (field, reason.text);
+        self.validated()
+            .map_err(|errors| errors.into_iter().map(plain).collect())
+    }
+
+    /// Like [`Self::checked`], with the codes of the errors.
+    pub fn validated(self) -> Result<Self, Vec<(&'static str, Message)>> {
         let optional = |text: Option<String>| {
             text.map(|text| clean::line(&text))
                 .filter(|text| !text.is_empty())
@@ -104,7 +113,7 @@ impl Address {
         let typed = optional(self.region);
         let region = typed.map(|typed| {
             region::written(&country, &typed).unwrap_or_else(|unknown| {
-                mistakes.push(("region", unknown.to_string()));
+                mistakes.push(("region", unknown.message()));
                 typed
             })
         });
@@ -125,7 +134,7 @@ impl Address {
         }
     }
 
-    fn mistakes(&self) -> Vec<(&'static str, String)> {
+    fn mistakes(&self) -> Vec<(&'static str, Message)> {
         let needed = [
             ("name", &self.name),
             ("line1", &self.line1),
@@ -138,7 +147,7 @@ impl Address {
         let mut mistakes: Vec<_> = needed
             .iter()
             .filter(is_missing)
-            .map(|(name, _)| (*name, "must not be empty".to_owned()))
+            .map(|(name, _)| (*name, messages::empty()))
             .collect();
         let optional = [("line2", &self.line2), ("region", &self.region)];
         let given = optional
@@ -148,12 +157,9 @@ impl Address {
             .into_iter()
             .chain(given)
             .filter(|(_, text)| clean::length(text) > MAX_FIELD);
-        mistakes.extend(long.map(|(name, _)| (name, format!("at most {MAX_FIELD} characters"))));
+        mistakes.extend(long.map(|(name, _)| (name, messages::address_field_too_long(MAX_FIELD))));
         if self.country.parse::<Country>().is_err() {
-            mistakes.push((
-                "country",
-                "an ISO 3166-1 alpha-2 code such as DE or US".to_owned(),
-            ));
+            mistakes.push(("country", messages::invalid_address_country()));
         }
         mistakes
     }

@@ -1,6 +1,9 @@
 //! Why a discount or a code lowers a price, or does not.
 
+use crate::messages;
+
 use serde::{Deserialize, Serialize};
+use storefront_types::Message;
 use utoipa::ToSchema;
 
 /// Size limit of an id in bytes. A UUID has 36. The order's memo has room for the ids of the
@@ -9,14 +12,20 @@ const MAX_ID_BYTES: usize = 64;
 
 /// An id of 1 to 64 letters, digits, '-', '_' and '.', because it is a part of URLs. Ids sort in
 /// byte order.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
-#[serde(try_from = "String", into = "String")]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, ToSchema)]
+#[serde(into = "String")]
 #[schema(value_type = String, min_length = 1, max_length = 64, pattern = "^[A-Za-z0-9_.-]+$")]
 pub struct Id(String);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("an id has 1 to {MAX_ID_BYTES} letters, digits, '-', '_' and '.'")]
+#[error("{}", self.message())]
 pub struct InvalidId;
+
+impl InvalidId {
+    pub fn message(&self) -> Message {
+        messages::invalid_setting_id(MAX_ID_BYTES)
+    }
+}
 
 impl Id {
     pub fn as_str(&self) -> &str {
@@ -33,6 +42,13 @@ impl TryFrom<String> for Id {
                 .bytes()
                 .all(|b| b.is_ascii_alphanumeric() || b"-_.".contains(&b));
         if fits { Ok(Self(text)) } else { Err(InvalidId) }
+    }
+}
+
+impl<'de> Deserialize<'de> for Id {
+    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        Self::try_from(String::deserialize(deserializer)?)
+            .map_err(|error| error.message().into_serde_error())
     }
 }
 

@@ -20,6 +20,7 @@ mod discount;
 mod found_order;
 mod internal;
 mod life;
+pub mod messages;
 mod order_batch;
 mod order_status;
 mod part;

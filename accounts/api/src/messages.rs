@@ -1,0 +1,23 @@
+//! The coded messages of `accounts`. The dashboard translates each code.
+
+pub use storefront_types::messages::*;
+
+storefront_types::declare_messages! {
+    accounts_unavailable() = "accounts are not available now; try again in a few seconds";
+    invalid_staff_name(max) = "a name has 1 to {max} characters in one line";
+    email_taken() = "a colleague has this address";
+    last_owner() = "this is the only owner who can sign in; invite another owner first";
+    invalid_key_lifetime(max) = "a key is valid for 1 to {max} days";
+    invalid_role_name() =
+        "use a new name with 2 to 40 small letters, digits and hyphens, such as night-shift";
+    role_name_taken() = "choose another name";
+    role_in_use() = "colleagues have this role; give them another one first";
+    view_limit_reached(max) =
+        "only colleagues can save views, and at most {max} for a page; remove one first";
+    invalid_identity_id() as invalid_id = "the id of a way to sign in is a UUID";
+    invalid_passkey_id() as invalid_id = "the id of a passkey is a UUID";
+    invalid_session_id() as invalid_id = "a session id is a UUID";
+    unknown_role() = "there is no such role; GET /admin/v1/roles lists them";
+    export_incomplete(service) =
+        "`{service}` does not answer, so the file would not be complete; try again in a few seconds";
+}

@@ -1,0 +1,112 @@
+//! The coded messages of `catalog`. The dashboard translates each code.
+
+pub use storefront_types::messages::*;
+
+storefront_types::declare_messages! {
+    sku_or_handle_taken() = "another product has the same SKU or handle";
+    sku_taken() = "another product sells this SKU";
+    translated_handle_taken(handle) = "another product has the handle {handle}";
+    handle_taken() = "another product has this handle";
+    handle_not_unique() = "choose a handle that no other product has";
+    unexpected_option_values() = "the product has no options, so its variants need no values";
+    option_values_required(options) = "use one value for each option: {options}";
+    too_many_images(max) = "the product has {max} pictures; delete one first";
+    too_many_variants(max) = "a product has at most {max} variants";
+    weight_out_of_range(max) = "use 0 to {max} grams";
+    invalid_handle(max) = "use 1 to {max} bytes without '/'";
+    invalid_tax_category(max) = "use 1 to {max} bytes on one line, such as standard";
+    invalid_category_path(max) = "use 1 to {max} characters on one line, such as Home > Lighting";
+    image_store_unavailable() = "the store for pictures does not answer; try again later";
+    unsupported_image() = "the shop cannot read this kind of picture; save it as JPEG, PNG or WebP";
+    damaged_image(error) = "the picture is damaged; save it again as JPEG, PNG or WebP ({error})";
+    invalid_synonym_rule() = "write WORD, WORD or WORD => WORD";
+    too_few_synonyms() = "name at least two words";
+    invalid_link() = "use https://..., or a path that begins with /";
+    invalid_color() = "use a color such as #17523f";
+    invalid_languages(max) = "use 1 to {max} codes of two letters, such as en";
+    too_many_links(max) = "use at most {max} links";
+    too_many_pages(max) = "use at most {max} pages";
+    too_many_blocks(max) = "use at most {max} blocks";
+    too_many_block_items(max) = "use at most {max} parts";
+    pages_too_large() = "all pages together have at most 1 MiB";
+    text_required() = "add a text";
+    link_title_required() = "add a title, which is the text of the link";
+    video_url_required() = "add the address of the video";
+    invalid_page_name() = "use small letters, digits and hyphens for the name of a page";
+    incomplete_page() = "a page needs a title and a text";
+    source_shopify() = "a product export of Shopify, or a table of products";
+    source_product_export(shop) = "a product export of {shop}";
+    source_shopify_inventory() = "an inventory export of Shopify";
+    source_etsy() = "a list of listings of Etsy";
+    source_prestashop() = "a list of products of PrestaShop";
+    source_square() = "an item library of Square";
+    source_google() = "a feed for Google Merchant Center";
+    upload_replaced() =
+        "a colleague has uploaded another file; upload yours again when that one is done";
+    import_running() = "the shop applies another file now; try again later";
+    key_column_required() = "say which column has the title, the SKU or the price";
+    column_mapping_required() = "say first what the columns of the file mean";
+    import_changed() = "someone changed the import; look at it again";
+    foreign_upload() =
+        "a colleague uploaded this file; look at it again, and confirm that you want to apply it";
+    unknown_import_format(names) =
+        "this is no product export that the shop knows. Its columns are: {names}. Say which of them has the title, the price and the SKU";
+    no_rows() = "the file has no rows below the names of its columns";
+    mixed_encodings() =
+        "some letters are in another encoding than the rest of the file; type them again";
+    unclosed_quote(number) =
+        "the cell contains other rows; is a quotation mark missing in row {number}?";
+    totals_row_skipped() = "the row has totals and no product, so it is left out";
+    unlisted_product() = "the shop has no unlisted products, so this one becomes a draft";
+    product_without_price() = "the product has no price, so it becomes a draft";
+    unknown_product_state(text) = "{text:?} is unknown; use active, draft or archived";
+    invalid_boolean(text) = "{text:?} is neither true nor false";
+    invalid_weight(text, max) =
+        "{text:?} is no weight; use 0 to {max} grams, such as 450 or 0.45 kg";
+    negative_amount(text) = "{text} is below zero";
+    stock_too_large(text) = "{text} units are too many";
+    unknown_product(handle) =
+        "the shop has no product {handle}, and the file has no title for a new one; import the products first";
+    images_skipped(max) = "a product has at most {max} pictures, so the others are left out";
+    image_url_skipped(address) =
+        "the picture {address:?} is left out; its address must begin with https://";
+    ambiguous_variant(count) =
+        "the product has {count} variants with different prices; add a column with their SKUs or options";
+    unknown_variant_sku() =
+        "the product has no variant with this SKU; add columns with the options of a new one";
+    duplicate_variant(number) =
+        "row {number} describes the same variant; give each one its own options or SKU";
+    option_value_required(option) = "a variant needs a value for {option:?}";
+    sku_changed(old, new) = "the SKU {old} becomes {new}; units on hand stay with the old one";
+    invalid_sku_replaced(old, new) =
+        "the shop cannot store the SKU {old}, so this one gets {new}. The search finds both";
+    duplicate_sku_replaced(old, new) =
+        "several variants have the SKU {old}, so this one gets {new}. The search finds both";
+    sku_of_other_product(owner, sku) =
+        "the product {owner:?} already sells {sku}; give each product SKUs of its own";
+    sku_repeated_in_file(sku) =
+        "another product in the file already has the SKU {sku}; give each product SKUs of its own";
+    price_changed(sku, now, before) = "price of {sku}: {now}, was {before}";
+    image_download_failed(status) = "the other shop answers with the status {status}";
+    reserved_sku() =
+        "only coupons and gift cards have SKUs that begin like this; choose another one";
+    external_product() = "another shop sells this product, so it becomes a draft";
+    hidden_product() = "the shop has no hidden products, so this one becomes a draft";
+    sale_end_ignored(last) =
+        "in the old shop, the reduction ends on {last}. Here, it stays until you change the price";
+    future_sale_ignored(first) =
+        "the reduction begins on {first}, so the shop takes the regular price. Add a discount for these days";
+    currency_changed(now, before) = "the price changes its currency: {now}, was {before}";
+    variant_not_found() = "the product has no such variant; import the products first";
+    stock_skipped() =
+        "the units are left out, because the product has several variants; add a column with their SKUs";
+    variation_disabled() = "the variation is switched off, so the shop leaves out its price";
+    shared_stock(count) =
+        "the variations share {count} units, and this shop counts each one on its own. Enter their stock after the import";
+    failed_formula(error) = "{error} is a formula that failed in the spreadsheet; write the value";
+    invalid_product_id() as invalid_id = "a product id is a UUID";
+    invalid_review_id() as invalid_id = "the id of a review is a UUID";
+    invalid_product_cursor() as invalid_cursor =
+        "use the `next_cursor` of the previous page, or begin without a cursor";
+    invalid_text(max) = "use at most {max} characters, without NUL";
+}

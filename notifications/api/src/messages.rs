@@ -1,0 +1,23 @@
+//! The coded messages of `notifications`. The dashboard translates each code.
+
+use storefront_types::Message;
+pub use storefront_types::messages::*;
+
+storefront_types::declare_messages! {
+    invalid_text_length(max) as invalid_length = "write 1 to {max} characters";
+    template_too_long(max) as too_long = "write at most {max} characters";
+    undeliverable_email() = "no mail server accepts this e-mail address";
+    sms_disabled() = "this shop sends no SMS; use an e-mail address";
+    multiline_subject() = "line 2: a subject has only one line";
+    https_required() = "use an address that begins with https://";
+    too_many_webhooks(max) = "a shop has at most {max} webhooks; delete one first";
+    webhook_gone() = "The receiver wants no more events (status 410).";
+    webhook_failing() = "The receiver has accepted no event for three days.";
+    queue_unavailable() as database_unavailable =
+        "PostgreSQL does not respond; send the request again";
+}
+
+/// Decodes the `pause_reason` of a webhook, which is stored and sent as one of these texts.
+pub fn pause_reason(stored: &str) -> Message {
+    Message::among(stored, [webhook_gone(), webhook_failing()])
+}

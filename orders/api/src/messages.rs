@@ -1,0 +1,201 @@
+//! The coded messages of `orders`. The dashboard translates each code.
+
+use storefront_types::Message;
+pub use storefront_types::messages::*;
+
+storefront_types::declare_messages! {
+    empty() = "must not be empty";
+    address_field_too_long(max) as too_long = "at most {max} characters";
+    empty_list() = "name at least one";
+    inventory_unavailable() = "the inventory does not answer; try again";
+    orders_unavailable() = "the shop cannot read orders now; try again in a few seconds";
+    order_not_found() =
+        "there is no such order, or it is in the archive of old orders. Archived orders cannot change";
+    order_changed() =
+        "someone changed the order after you read it; read it again, and repeat your change";
+    too_many_units(count, sku, max) =
+        "the command names {count} units of {sku}, but only {max} are possible";
+    too_many_tags(max) = "an order has at most {max} tags; remove one first";
+    too_many_lines(max) = "an order has at most {max} lines";
+    payment_failed() =
+        "the payment of this order has failed, so the goods must not leave; ask the customer to pay again and mark the order as paid, try the payment again, or cancel the order";
+    parcel_not_found(number) = "the order has no parcel {number}";
+    return_not_found(number) = "the order has no return {number}";
+    sub_order_required() =
+        "this order has goods of sellers; name the lines, or the seller of a refund";
+    foreign_sku(sku, prefix) = "you have no SKU {sku}; yours begin with {prefix}";
+    seller_limit_reached() = "a seller has at most 500 objects of a kind; delete one first";
+    line_not_found(sku) = "the order has no line of {sku}";
+    refund_not_found() = "the order has no such refund";
+    withdrawal_not_declinable(number) =
+        "the shopper withdrew from the contract with return {number}, which a shop cannot decline";
+    refund_too_high(amount) = "the order has {amount} left to refund";
+    amount_required() = "say how much money came";
+    amount_not_positive() = "use an amount above 0";
+    duplicate_sku(sku) = "{sku} is named twice; name it once with the sum";
+    tracking_number_required() = "enter the tracking number";
+    invalid_batch_size(max) = "choose 1 to {max} orders";
+    batch_queue_full(count) =
+        "the shop still works on {count} other orders; try again in a few minutes";
+    search_too_broad() = "too many orders fit; type more letters, or choose a period";
+    foreign_note() = "you can delete only notes that you wrote";
+    capture_unavailable() =
+        "the customer has authorised a card payment, and the payment provider does not answer; try again in a moment";
+    no_invoice() = "the order was cancelled before it was paid, so it has no invoice";
+    invoice_not_due() = "the invoice comes when the order is paid, or when its first parcel leaves";
+    document_number_pending() =
+        "the document gets its number in a moment; try again in a few seconds";
+    sku_not_sold(sku) = "this shop does not sell {sku}";
+    sku_not_sold_in_currency(sku) = "the shop does not sell {sku} in this currency";
+    market_not_found() = "the shop has no market with this currency";
+    not_on_sale() = "not on sale";
+    lines_out_of_stock() =
+        "nothing was bought; lower the quantities of these lines or remove them, and check out again with a new key";
+    unknown_order_number() = "no order has this number";
+    invalid_delivery_country() = "use a code such as DE";
+    provider_refused(reason) = "the payment provider refused: {reason}";
+    payment_voided() = "the provider voided the payment, or never had it";
+    invalid_month() = "use a month such as 2026-12";
+    export_busy() = "the shop prints another month now; try again in a minute";
+    too_many_intervals() = "choose longer parts, or a shorter period";
+    sales_report_unavailable() =
+        "the shop cannot read so many sales now; choose a shorter period, or try again";
+    new_location(location) = "{location} would be a new location.";
+    unlisted_location(location, known) =
+        "{location} would be a new location. The known ones are {known}";
+    insufficient_free_units() = "the location does not have that many free units; enter fewer";
+    stale_count() =
+        "units were sold or received while you counted; look at the new number and count again";
+    stale_stock() = "units were sold or received since you saw the number; load the page again";
+    sku_not_in_inventory() = "the inventory does not know this SKU; receive units first";
+    location_not_in_inventory() = "the inventory does not know this location";
+    stock_change_refused() = "the inventory refused the change; check the quantity";
+    count_refused() = "the inventory refused this number";
+    redemption_sku() = "coupons and gift cards have their own pages";
+    invalid_key_count(max) = "send 1 to {max} keys";
+    empty_upload() = "the file is empty; choose another one";
+    file_too_large(max) = "a file may have at most {max} MiB";
+    currency_required() = "name the currency of the amounts";
+    country_not_in_market() = "use one of the market's countries";
+    days_out_of_range(max) = "use 1 to {max} days";
+    standard_rate_required() = "add a rate for the category standard";
+    shipping_rate_required() = "add a rate; the price 0 is free shipping";
+    pickup_has_zones() = "shoppers from everywhere can pick up their orders; remove the countries";
+    invalid_delivery_days() = "use 0 to 99 days, the smaller number first";
+    too_many_automatic_discounts(max) =
+        "a shop has at most {max} discounts without a code; add a code, or delete another one";
+    unmatched_sku(name) = "no product on sale has the SKU {name:?}; look whether it is misspelt";
+    unmatched_tag(name) = "no product on sale has the tag {name:?}; look whether it is misspelt";
+    unmatched_category(name) =
+        "no product on sale has the category {name:?}; look whether it is misspelt";
+    delivery_received() = "somebody has received this delivery already, and its units count once";
+    delivery_cancelled() =
+        "somebody has cancelled this delivery; if it came, receive its units as stock";
+    delivery_changed() =
+        "somebody has changed this delivery, or received a part of it; load it again";
+    invalid_date() = "use a day such as 2026-12-24";
+    delivery_not_found() = "there is no such delivery";
+    digital_delivery() =
+        "digital goods have no deliveries; add files and keys on the page of the SKU";
+    delivery_refused() =
+        "the inventory refused these units, so the delivery is still on the way; load it again, and check the quantity";
+    order_required() = "choose an order, or enter a tracking number";
+    gift_card_spent(sku) =
+        "a gift card {sku} has paid for another order, so it cannot come back; leave it out, or block it and refund an amount";
+    no_credit_note() =
+        "these goods were cancelled before the invoice, which leaves them out, so they have no credit note";
+    malformed_iban() =
+        "an IBAN looks like DE89 3704 0044 0532 0130 00; compare it with the bank statement";
+    invalid_iban_checksum() = "this IBAN has a typing error; compare it with the bank statement";
+    iban_outside_eea() = "use an account in the EU, Iceland, Liechtenstein or Norway";
+    account_holder_required() = "enter the name that the bank has for this account";
+    seller_email_required() =
+        "the seller gets a message about a new IBAN, so enter the seller's e-mail address first";
+    too_many_days(max) = "use at most {max} days";
+    stripe_not_configured() = "this shop takes no payments with Stripe, so choose another way";
+    payouts_stopped() =
+        "payouts have stopped, because the shop was restored from a backup; compare them with the bank and Stripe, and then let them continue";
+    payout_managed_by_stripe() =
+        "Stripe reports what becomes of this payout; to take it back, reverse the transfer at Stripe";
+    payout_state_regression() = "a payout cannot return to an earlier state";
+    shop_account_required() = "enter the shop's own bank account first";
+    no_payable_sellers() =
+        "no seller can get money by bank file now; that needs euros whose return window has ended, and an IBAN that counts";
+    bank_file_failed() =
+        "a payout of this file has failed, and the next file pays its money; the bank must not get this file any more";
+    no_sales_in_currency() = "this seller has sold nothing in this currency";
+    exceeds_debt(amount) = "the seller owes only {amount}";
+    no_proceeds_from_order() = "this seller got no money in this currency from this order";
+    charge_too_high(amount) = "only {amount} of the seller's part of this order can be charged";
+    invalid_adjustment_amount() = "enter an amount above zero that is not too high";
+    unexpected_order() = "only a charge names an order";
+    reason_required() = "tell the seller the reason";
+    stripe_balance_insufficient() = "the shop has too little money at Stripe";
+    stripe_account_restricted() = "Stripe has restricted the seller's account";
+    transfer_reversed() = "the transfer was reversed at Stripe";
+    tax_number_required(name) =
+        "this document is issued as soon as {name} has entered a tax number";
+    invalid_order_id() as invalid_id = "an order id is a UUID";
+    invalid_batch_id() as invalid_id = "use a UUID";
+    invalid_address_country() as invalid_country_code =
+        "an ISO 3166-1 alpha-2 code such as DE or US";
+    invalid_setting_id(max) = "an id has 1 to {max} letters, digits, '-', '_' and '.'";
+    allocation_unavailable() as service_unavailable =
+        "the inventory does not answer now; repeat the command, or name the lines";
+    catalog_unavailable() as service_unavailable =
+        "the catalog does not answer now; repeat the same request";
+    stock_unavailable() as service_unavailable =
+        "the inventory does not answer now; repeat the same request";
+    transition_unavailable() as service_unavailable =
+        "orders cannot be changed now; repeat the command";
+    recording_unavailable() as service_unavailable =
+        "the shop cannot change orders now; repeat the command";
+    retry_later() as database_unavailable = "PostgreSQL does not answer; repeat the request later";
+    batch_not_stoppable() = "it is too late to stop this; open the order to see what has happened";
+    idempotency_key_required() =
+        "send a fresh UUID as Idempotency-Key, and the same one when you repeat the command";
+    unnamed_checkout() as idempotency_key_required =
+        "send cart_id, quote_id or the header Idempotency-Key, so that a repeated request buys nothing twice";
+    idempotency_key_reused() =
+        "this Idempotency-Key belongs to another change; reload the page, and look whether the first change was made";
+    gift_card_key_reused() as idempotency_key_reused =
+        "this Idempotency-Key belongs to a card with another balance; use a new one";
+    command_key_reused() as idempotency_key_reused =
+        "this Idempotency-Key belongs to another command of this order; use a new one";
+    booking_key_reused() as idempotency_key_reused =
+        "this Idempotency-Key belongs to another booking; use a new one";
+    end_before_start() = "use a time after `from`";
+    balance_too_low(max) = "use 1 to {max} minor units";
+    balance_too_high(max) = "use 1 to {max} minor units";
+    command_not_allowed(state, command, allowed) =
+        "the order is {state}, so {command} is not possible; possible: {allowed}";
+    invalid_purchase_limit() = "use 1 to 10000, or null for no limit";
+    value_taken() = "another object has this value; use another one";
+    rate_out_of_range(max) = "use 0 to {max} parts per million; 190000 is 19 %";
+    effect_out_of_range(max_rate, max_amount) =
+        "use 0 to {max_rate} parts per million, amounts of 0 to {max_amount}, and quantities from 1";
+    invalid_quote_id() as invalid_value = "the `quote_id` of a quote";
+    quote_outdated() =
+        "nothing was bought; show the shopper the new price, and check out again with its `quote_id`";
+    invalid_return_filter() as invalid_choice = "use `requested`";
+    invalid_sort() as invalid_choice = "use `placed_at` or `-placed_at`";
+    incomplete_comparison() as required = "send `before_from` and `before_to`";
+    usage_limit_fixed() = "the shop counts the uses; to end the discount, set `conditions.until`";
+}
+
+/// Decodes the reason of a payout, a booking or a failed capture. These records are permanent and
+/// hold only a text: one of the following, or the words of staff or of the payment provider.
+pub fn stored_reason(stored: &str) -> Message {
+    match stored.strip_prefix(&provider_refused("").text) {
+        Some(reason) => provider_refused(reason),
+        None => Message::among(
+            stored,
+            [
+                payment_voided(),
+                stripe_balance_insufficient(),
+                stripe_account_restricted(),
+                transfer_reversed(),
+            ],
+        ),
+    }
+}
