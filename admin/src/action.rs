@@ -199,12 +199,11 @@ fn check_outcomes(answer: &Value) -> Result<(), Refused> {
         .iter()
         .filter(|outcome| outcome["problem"].is_object())
         .collect();
-    let Some(reason) = refused.first().map(|first| &first["problem"]["detail"]) else {
+    let Some(first) = refused.first() else {
         return Ok(());
     };
-    let reason = reason
-        .as_str()
-        .map_or_else(|| t!("refused-no-reason"), reason::plain);
+    let reason =
+        reason::of_field(&first["problem"], "detail").unwrap_or_else(|| t!("refused-no-reason"));
     let detail = t!(
         "refused-some",
         count = refused.len(),
@@ -244,6 +243,8 @@ fn without_stock(form: &Form, answer: &Value, refused: Refused) -> Result<Next, 
         return Ok(Next::Link(format!("/products/{id}?done=uncounted")));
     }
     if let Value::Object(members) = &mut problem {
+        // The title of the type would replace this one.
+        members.remove("type");
         let title = t!("refused-stock");
         members.insert("title".to_owned(), json!(title));
         members.insert("version".to_owned(), answer["version"].clone());

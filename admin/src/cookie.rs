@@ -1,5 +1,7 @@
 //! The cookies that keep the session and the language of a colleague.
 
+use crate::messages;
+
 use axum::response::Response;
 use http::{HeaderMap, HeaderValue, header};
 use storefront_service::ProblemResponse;
@@ -50,7 +52,7 @@ pub(crate) fn from_this_site(headers: &HeaderMap) -> Result<(), ProblemResponse>
     match headers.get("sec-fetch-site").map(HeaderValue::as_bytes) {
         None | Some(b"same-origin" | b"none") => Ok(()),
         Some(_) => Err(Problem::new(ProblemType::Forbidden)
-            .detail("a page of another site sent this request")
+            .detail(messages::cross_site_request())
             .into()),
     }
 }

@@ -12,8 +12,7 @@ use storefront_types::{SELLER_PREFIX, SellerId};
 
 use crate::{
     form::{Form, WrongField},
-    reason::plain,
-    typed,
+    reason, typed,
     words::t,
 };
 
@@ -173,8 +172,8 @@ pub(crate) fn refused(counts: &[Count], problem: &Value) -> Vec<WrongField> {
         let name = param["name"].as_str().unwrap_or_default();
         let sku = name.strip_prefix("on_hand.").unwrap_or_default();
         if let Some(count) = counts.iter().find(|count| count.sku == sku) {
-            let reason = param["reason"].as_str().unwrap_or_default();
-            fields.push(wrong(&count.field, sku, plain(reason)));
+            let reason = reason::of_field(param, "reason").unwrap_or_default();
+            fields.push(wrong(&count.field, sku, reason));
         }
     }
     fields

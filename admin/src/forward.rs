@@ -22,7 +22,7 @@ use storefront_types::{CallContext, Problem, ProblemType};
 
 use crate::{
     config::Config,
-    cookie,
+    cookie, messages,
     operations::Sources,
     owners::{self, Owner},
 };
@@ -114,8 +114,7 @@ pub(crate) async fn body(request: Request<Body>, limit: usize) -> Result<Bytes, 
 }
 
 fn too_large(limit: usize) -> Problem {
-    Problem::new(ProblemType::BodyTooLarge)
-        .detail(format!("a body may have at most {} MiB", limit >> 20))
+    Problem::new(ProblemType::BodyTooLarge).detail(messages::upload_too_large(limit >> 20))
 }
 
 /// The largest body that a service takes at a path. A service refuses a much larger one before it has
@@ -206,12 +205,12 @@ impl Services {
             }
             Err(PeerError::Unavailable(error)) => {
                 tracing::info!(error, "a service is unavailable");
-                let detail = "no instance of the service answers; try again in a few seconds";
+                let detail = messages::service_unavailable();
                 Err(Problem::new(ProblemType::Unavailable).detail(detail).into())
             }
             Err(PeerError::Unknown(error)) => {
                 tracing::warn!(error, "the outcome of a request is unknown");
-                let detail = "the service did not answer in time; look at the result before you repeat a change";
+                let detail = messages::upstream_timeout();
                 Err(Problem::new(ProblemType::UpstreamTimeout)
                     .detail(detail)
                     .into())
@@ -236,7 +235,7 @@ impl Services {
             .await
             .map_err(|error| {
                 tracing::info!(%error, "a service sends no file");
-                let detail = "no instance of the service answers; try again in a few seconds";
+                let detail = messages::service_unavailable();
                 Problem::new(ProblemType::Unavailable).detail(detail).into()
             })
     }
@@ -285,13 +284,13 @@ impl Services {
             (answer, _) => answer?,
         };
         if answer.status.is_server_error() {
-            let detail = "accounts are not available now; try again in a few seconds";
+            let detail = accounts_api::messages::accounts_unavailable();
             return Err(Problem::new(ProblemType::Unavailable).detail(detail).into());
         }
         if !answer.status.is_success() {
             self.forget(secret);
             return Err(Problem::new(ProblemType::Unauthenticated)
-                .detail("sign in, or send a valid API key")
+                .detail(messages::sign_in_required())
                 .into());
         }
         let token: StaffToken = serde_json::from_slice(&answer.body)

@@ -44,6 +44,7 @@ impl Language {
     }
 
     /// Makes this the current language while `work` runs.
+    #[cfg(test)]
     pub(crate) fn speak<T>(self, work: impl FnOnce() -> T) -> T {
         CURRENT.sync_scope(self, work)
     }

@@ -24,6 +24,7 @@ mod jobs;
 mod label;
 mod language;
 mod ledger;
+mod messages;
 mod names;
 mod newsletter;
 mod operations;

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-use crate::{form::Form, label::label, reason::translated, refusal::choice, typed, words::t};
+use crate::{form::Form, label::label, reason::with_suggestions, refusal::choice, typed, words::t};
 
 /// The catalog answers there.
 pub(crate) const PATH: &str = "products/names";
@@ -147,10 +147,7 @@ pub(crate) fn replace(
             }
             let like: Vec<&str> = strings(&told[text]["like"]);
             let id = format!("unknown-{}", KINDS[kind]);
-            let question = texts::lookup::question(&like);
-            let question = translated(question.trim_start());
-            let reason = format!("{} {question}", t!(&id, name = text));
-            let reason = reason.trim_end();
+            let reason = with_suggestions(t!(&id, name = text), &like);
             let field = form.field_of(place);
             if let Some(field) = field.filter(|_| choices.is_empty()) {
                 let typed = form.get(field).unwrap_or_default();

@@ -3,39 +3,14 @@
 
 use fluent_bundle::FluentArgs;
 use serde_json::{Map, Value, json};
-use storefront_types::Money;
+use storefront_types::{Money, ProblemType};
 
 use crate::{
     form::{Form, WrongField},
     label::{capitalized, label},
-    reason::{plain, translated},
-    view,
+    reason, view,
     words::{self, t},
 };
-
-/// Titles of problems that are for programs, with the texts that say them to staff.
-const TITLES: &[(&str, &str)] = &[
-    ("The request is not valid", "refused-check"),
-    ("The command is not acceptable", "refused-check"),
-    ("Another object uses this value", "refused-check"),
-    ("The key was used for another request", "refused-page-used"),
-    ("The id was used for another command", "refused-page-used"),
-    ("An Idempotency-Key header is required", "refused-page-used"),
-    ("The Idempotency-Key is malformed", "refused-page-used"),
-    ("An If-Match header is required", "refused-changed"),
-    ("The object has changed", "refused-changed"),
-    ("The request body is too large", "refused-too-large"),
-    ("An upstream did not answer in time", "refused-too-late"),
-    ("The outcome is not known", "refused-too-late"),
-    ("A required service is unavailable", "refused-no-answer"),
-    ("An upstream gave an invalid answer", "refused-no-answer"),
-    ("No leader is known", "refused-no-answer"),
-    ("This node is not the leader", "refused-no-answer"),
-    ("Too many commands wait", "refused-no-answer"),
-    ("A session is required", "refused-signed-out"),
-    ("The method is not allowed here", "this-did-not-work"),
-    ("The body must be application/json", "this-did-not-work"),
-];
 
 /// A button that repeats the form with another value.
 pub(crate) fn choice(label: &str, name: &str, value: &str) -> Value {
@@ -75,29 +50,23 @@ fn detail(fields: &[Value]) -> String {
     fields.iter().map(sentence).collect::<Vec<_>>().join(" ")
 }
 
-fn title(given: &str) -> String {
-    match TITLES.iter().find(|(known, _)| *known == given) {
-        Some((_, id)) => t!(id),
-        None => translated(given),
-    }
-}
-
 /// Says what happened, for a problem that is not about fields.
-fn told(members: &Map<String, Value>) -> Option<String> {
-    if let Some(permission) = members.get("permission").and_then(Value::as_str) {
+fn told(problem: &Value) -> Option<String> {
+    if let Some(permission) = problem["permission"].as_str() {
         let name = words::find(&format!("permission-{permission}"), &FluentArgs::new());
         let name = name.unwrap_or_else(|| permission.to_owned());
         return Some(t!("refused-permission", permission = name));
     }
-    match members.get("detail").and_then(Value::as_str) {
-        Some(detail) => Some(capitalized(&plain(detail))),
-        None => (*members.get("status")? == 404).then(|| t!("refused-not-found")),
+    match reason::of_field(problem, "detail") {
+        Some(detail) => Some(capitalized(&detail)),
+        None => (problem["status"] == 404).then(|| t!("refused-not-found")),
     }
 }
 
 /// Adds to the problem of a service what staff need: the names of the fields on the page, and the
 /// buttons that answer a question.
 pub(crate) fn explained(form: Option<&Form>, mut problem: Value) -> Value {
+    let told = told(&problem);
     let Value::Object(members) = &mut problem else {
         return problem;
     };
@@ -112,13 +81,14 @@ pub(crate) fn explained(form: Option<&Form>, mut problem: Value) -> Value {
         .map(|param| {
             let name = param["name"].as_str().unwrap_or_default();
             let field = field_of(name);
-            let reason = plain(param["reason"].as_str().unwrap_or_default());
+            let reason = reason::of_field(param, "reason");
             json!({"field": field, "label": label(name), "reason": reason})
         })
         .collect();
-    let title = members.get("title").and_then(Value::as_str).map(title);
+    let kind = members.get("type").and_then(Value::as_str);
+    let title = kind.and_then(ProblemType::from_uri).and_then(reason::title);
     let (title, told) = match fields.is_empty() {
-        true => (title, told(members)),
+        true => (title, told),
         false => (Some(t!("refused-check")), Some(detail(&fields))),
     };
     members.extend(title.map(|title| ("title".to_owned(), json!(title))));

@@ -7,7 +7,7 @@ use storefront_types::Currency;
 use texts::{
     code,
     number::{self, NumberError, Separators},
-    term,
+    term::{self, UnknownTerm},
     zone::{UnknownZone, Zone},
 };
 use time::{
@@ -25,9 +25,9 @@ use crate::{
 /// A value of the type, or what the person can do about the text.
 type Read = Result<Value, String>;
 
-/// Says an error of the shared readers in the current language.
-pub(crate) fn told(error: impl ToString) -> String {
-    reason::translated(&error.to_string())
+/// Says in the current language that a country, currency or language is unknown.
+pub(crate) fn told(error: UnknownTerm) -> String {
+    reason::translated(&error.message())
 }
 
 /// The spellings that it suggests are those of the current language.
@@ -43,7 +43,7 @@ fn not_read(error: NumberError) -> String {
             thousands = thousands,
             decimal = with_decimal_sign(&decimal),
         ),
-        error => told(error),
+        error => reason::translated(&error.message()),
     }
 }
 
@@ -121,7 +121,9 @@ pub(crate) fn time(text: &str, zone: &str) -> Read {
     }
     let zone: Zone = match zone {
         "" => Zone::utc(),
-        name => name.parse().map_err(|error: UnknownZone| told(error))?,
+        name => name
+            .parse()
+            .map_err(|error: UnknownZone| reason::translated(&error.message()))?,
     };
     let text = match text.len() {
         16 => format!("{text}:00"),
@@ -168,9 +170,9 @@ const LIST_SIGNS: [char; 7] = [
 ];
 
 /// Reads each part of a list, such as `DE, Austria`.
-fn each<T: ToString, E: ToString>(text: &str, read: impl Fn(&str) -> Result<T, E>) -> Read {
+fn each<T: ToString>(text: &str, read: impl Fn(&str) -> Result<T, UnknownTerm>) -> Read {
     let texts: Vec<&str> = text.split(LIST_SIGNS).map(str::trim).collect();
-    let known: Result<Vec<String>, E> = texts
+    let known: Result<Vec<String>, UnknownTerm> = texts
         .into_iter()
         .filter(|part| !part.is_empty())
         .map(|part| read(part).map(|known| known.to_string()))

@@ -200,11 +200,14 @@ pub(crate) fn environment() -> Environment<'static> {
     pages.add_filter("tenths", |number: f64| {
         with_decimal_sign(&format!("{number:.1}"))
     });
-    pages.add_filter("plain", |text: Option<String>| {
-        reason::plain(&text.unwrap_or_default())
+    pages.add_filter("translated", reason::filter);
+    pages.add_filter("stored_reason", |text: &str| {
+        reason::translated(&orders_api::messages::stored_reason(text))
     });
-    pages.add_filter("translated", |text: Option<String>| {
-        reason::translated(&text.unwrap_or_default())
+    pages.add_filter("pause_reason", |text: Option<&str>| {
+        reason::translated(&notifications_api::messages::pause_reason(
+            text.unwrap_or_default(),
+        ))
     });
     pages.add_filter("list_query", list_query);
     pages.add_function("fresh_key", || uuid::Uuid::now_v7().to_string());

@@ -23,7 +23,7 @@ macro_rules! areas {
 
 areas! {
     "common", "customers", "deliveries", "discounts", "fields", "home", "import", "ledger", "messages", "operations", "orders",
-    "products", "refusals", "sales", "scripts", "sellers", "services", "settings", "staff", "stock",
+    "problems", "products", "refusals", "sales", "scripts", "sellers", "settings", "staff", "stock",
 }
 
 type Bundle = FluentBundle<FluentResource>;
@@ -65,6 +65,14 @@ pub(crate) fn find(id: &str, values: &FluentArgs<'_>) -> Option<String> {
     let pattern = bundle.get_message(id)?.value()?;
     let text = bundle.format_pattern(pattern, Some(values), &mut Vec::new());
     Some(text.into_owned())
+}
+
+/// Like [`find`], but returns nothing if a value is missing.
+pub(crate) fn find_complete(id: &str, values: &FluentArgs<'_>) -> Option<String> {
+    let bundle = &BUNDLES[Language::current() as usize];
+    let mut errors = Vec::new();
+    let text = bundle.format_pattern(bundle.get_message(id)?.value()?, Some(values), &mut errors);
+    errors.is_empty().then(|| text.into_owned())
 }
 
 /// See [`t`]. A missing text shows its id, because the rest of the answer still helps.

@@ -60,36 +60,3 @@ refused-large-picture = ein Bild darf höchstens 15 MB groß sein; verkleinern S
 refused-empty-file = die Datei ist leer; wählen Sie eine andere, oder exportieren Sie sie erneut
 refused-large-export = es gibt mehr als 50.000 Treffer; wählen Sie einen Zeitraum oder Status und exportieren Sie erneut
 refused-large-newsletter = mehr als 200.000 Adressen passen nicht in eine Datei; lesen Sie sie mit einem Programm und einem API-Schlüssel aus
-
-## What answers for programs mean to staff
-
-means-unknown = das passt hier nicht; ändern Sie es und versuchen Sie es noch einmal
-means-needed = füllen Sie dieses Feld aus
-means-old-page = diese Seite ist veraltet; laden Sie sie neu
-means-from-list = wählen Sie einen Wert aus der Liste
-means-yes-or-no = wählen Sie Ja oder Nein
-means-not-negative = verwenden Sie eine ganze Zahl ab 0
-means-at-least-one = verwenden Sie eine Zahl ab 1
-means-whole = verwenden Sie eine ganze Zahl
-means-limit = verwenden Sie 1 bis 10.000, oder lassen Sie das Feld für „unbegrenzt“ leer
-means-too-high = dieser Betrag ist zu hoch
-means-too-long = dieser Text ist zu lang
-means-rate = verwenden Sie einen Prozentsatz von 0 bis 100 %
-means-effect = verwenden Sie einen Prozentsatz von 0 bis 100 %, keinen negativen Betrag und mindestens 1 Stück
-means-later = wählen Sie einen Zeitpunkt nach dem Beginn
-means-list-changed = Diese Liste hat sich geändert. Öffnen Sie sie wieder auf der ersten Seite.
-means-taken = dieser Name oder Code ist schon vergeben; verwenden Sie einen anderen
-means-page-used = Mit dieser Seite wurde schon eine andere Änderung abgeschickt. Laden Sie sie neu und prüfen Sie, ob diese ausgeführt wurde.
-means-load-again = Laden Sie die Seite neu und wiederholen Sie Ihre Änderung.
-means-no-database = Die Datenbank des Shops antwortet gerade nicht. Versuchen Sie es gleich noch einmal.
-means-currency = verwenden Sie das Kürzel einer Währung, etwa EUR
-means-country = verwenden Sie den Namen oder das Kürzel eines Landes, etwa DE
-means-small-letters = verwenden Sie Kleinbuchstaben, Ziffern und Bindestriche
-means-broken-link = dieser Link ist unvollständig
-means-no-answer = Der Shop kann das gerade nicht erledigen. Versuchen Sie es in ein paar Sekunden noch einmal.
-means-too-late = Das hat zu lange gedauert. Prüfen Sie das Ergebnis, bevor Sie eine Änderung wiederholen.
-means-too-large = Das ist mehr, als der Shop auf einmal annimmt. Teilen Sie es auf.
-means-cancelled = Die Bestellung ist storniert.
-means-left = Die Bestellung ist schon versendet.
-means-too-late-to-stop = Das lässt sich nicht mehr stoppen. Öffnen Sie die Bestellung, um zu sehen, was passiert ist.
-means-not-in-this-state = Das geht bei dieser Bestellung gerade nicht. Öffnen Sie sie, um den Grund zu sehen; vielleicht wartet sie auf eine Überweisung oder die Abholung.

@@ -60,36 +60,3 @@ refused-large-picture = a picture may have at most 15 MB; make it smaller
 refused-empty-file = the file is empty; choose another one, or export it again
 refused-large-export = more than 50,000 orders fit; choose a period or a status, and export again
 refused-large-newsletter = more than 200,000 addresses do not fit into a file; read them with a program and an API key
-
-## What answers for programs mean to staff
-
-means-unknown = this does not fit here; change it, and try again
-means-needed = fill in this field
-means-old-page = this page is older than the shop; load it again
-means-from-list = choose one of the values in the list
-means-yes-or-no = choose yes or no
-means-not-negative = use a whole number that is not negative
-means-at-least-one = use a number of at least 1
-means-whole = use a whole number
-means-limit = use 1 to 10,000, or leave it empty for no limit
-means-too-high = this amount is too high
-means-too-long = this text is too long
-means-rate = use a rate from 0 to 100 %
-means-effect = use a rate from 0 to 100 %, an amount that is not negative, and at least 1 unit
-means-later = choose a time after the beginning
-means-list-changed = This list has changed. Open it again from its first page.
-means-taken = something else has this name or code already; use another one
-means-page-used = This page was already used for another change. Load it again, and look whether that one was made.
-means-load-again = Load the page again, and repeat your change.
-means-no-database = The database of the shop does not answer now. Try again in a moment.
-means-currency = use the code of a currency, such as EUR
-means-country = use the name or the code of a country, such as DE
-means-small-letters = use small letters, digits and hyphens
-means-broken-link = this link is not complete
-means-no-answer = The shop cannot do this now. Try again in a few seconds.
-means-too-late = This took too long. Look at the result before you repeat a change.
-means-too-large = This is more than the shop takes at once. Divide it into parts.
-means-cancelled = The order is cancelled.
-means-left = The order has left already.
-means-too-late-to-stop = It is too late to stop this. Open the order to see what has happened.
-means-not-in-this-state = The order does not allow this now. Open it to see why; for example, it may wait for a bank transfer or for pick-up.

@@ -1,5 +1,6 @@
 //! Staff read what discounts do, and choose their products from lists.
 
+use orders_api::messages;
 use serde_json::{Value, json};
 
 use super::shop::Shop;
@@ -80,24 +81,21 @@ async fn a_new_discount_needs_a_name_and_no_id() {
 
 #[tokio::test]
 async fn a_refused_discount_is_explained_to_people() {
-    let refused = |name: &str, reason: &str| {
-        json!({"title": "The request is not valid", "status": 400, "detail": format!("{name}: {reason}"),
-            "invalid_params": [{"name": name, "reason": reason}]})
-    };
+    let refused = |name, reason| json!(storefront_service::invalid_field(name, reason).0);
     for (name, reason, told) in [
         (
             "name",
-            "another object has this value; use another one",
+            messages::value_taken(),
             "Name: something else has this name",
         ),
         (
             "conditions.until",
-            "use a time after `from`",
+            messages::end_before_start(),
             "Until: choose a time after the beginning",
         ),
         (
             "draft.id",
-            "an id has 1 to 64 letters, digits, '-', '_' and '.' at line 1 column 360",
+            messages::invalid_setting_id(64),
             "Name: use letters from A to Z",
         ),
     ] {

@@ -244,7 +244,7 @@ async fn a_new_location_needs_a_yes() {
 async fn nobody_reads_messages_for_programs() {
     let refused = |reason: &str| {
         json!({"title": "The request is not valid", "status": 400, "detail": format!("default_country: {reason}"),
-            "invalid_params": [{"name": "default_country", "reason": reason}]})
+            "invalid_params": [{"name": "default_country", "reason": reason, "code": "invalid_value"}]})
     };
     let reason = "invalid type: string \"x\", expected struct Money at line 1 column 360";
     let shop = Shop::start(&[("POST markets", 400, refused(reason))]).await;

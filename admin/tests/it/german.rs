@@ -101,9 +101,10 @@ async fn amounts_are_read_as_germans_write_them() {
 #[tokio::test]
 async fn refusals_of_services_are_german_if_their_kind_is_known() {
     let problem = json!({"status": 400, "title": "The request is not valid", "invalid_params": [
-        {"name": "title", "reason": "use 1 to 500 characters on one line"},
-        {"name": "tags", "reason": "invalid type: null, expected a sequence"},
-        {"name": "vendor", "reason": "a newer catalog has another rule"},
+        {"name": "title", "reason": "use 1 to 500 characters on one line",
+            "code": "invalid_line", "params": {"max": 500}},
+        {"name": "tags", "reason": "invalid type: null, expected a sequence", "code": "required"},
+        {"name": "vendor", "reason": "a newer catalog has another rule", "code": "newer_rule"},
     ]});
     let shop = shop(&[
         ("GET products/7", 200, lamp()),

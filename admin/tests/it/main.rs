@@ -18,7 +18,6 @@ mod operations;
 mod order_parts;
 mod payouts;
 mod sellers;
-mod sentences;
 mod shop;
 mod texts;
 mod ways_to_pay;

@@ -54,7 +54,9 @@ fn texts(language: &str) -> BTreeMap<String, BTreeSet<String>> {
 fn german_has_the_same_texts_with_the_same_values() {
     let english = texts("en");
     let german = texts("de");
-    for id in english.keys().chain(german.keys()) {
+    // The services write the English texts of problems. The tests of `reason` check these ids.
+    let ids = english.keys().chain(german.keys());
+    for id in ids.filter(|id| !id.starts_with("problem-")) {
         assert_eq!(german.get(id), english.get(id), "{id}");
     }
 }
