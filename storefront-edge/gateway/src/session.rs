@@ -16,7 +16,7 @@ use orders_api::{NEW_SESSION_HEADER, SESSION_COOKIE, SESSION_TOKEN_HEADER, paths
 use storefront_service::ProblemResponse;
 use storefront_token::{Claims, SigningKeys, Verifier, bearer};
 use storefront_types::{Problem, ProblemType, Region, ShopperId};
-use time::OffsetDateTime;
+use time::{Duration, OffsetDateTime};
 use uuid::Uuid;
 
 use crate::{
@@ -25,9 +25,7 @@ use crate::{
 };
 
 /// Browsers keep the cookie for 30 days, as long as a guest's token is valid.
-const COOKIE_ATTRIBUTES: &str = "; Path=/; HttpOnly; SameSite=Lax; Max-Age=2592000";
-
-const SIGNED_OUT: &str = "session=; Path=/; HttpOnly; SameSite=Lax; Max-Age=0";
+const COOKIE_MAX_AGE: Duration = Duration::days(30);
 
 /// Requests that start a session if there is none. Codes for the sign-in belong to the browser that
 /// asked for them, so that a stranger cannot use up the attempts of others.
@@ -203,9 +201,8 @@ fn from_other_site(method: &Method, headers: &HeaderMap) -> bool {
 
 /// Removes the session cookie.
 pub fn without_session(mut response: Response) -> Response {
-    response
-        .headers_mut()
-        .insert(header::SET_COOKIE, HeaderValue::from_static(SIGNED_OUT));
+    let removal = cookies::build(SESSION_COOKIE, "", Duration::ZERO);
+    cookies::set(response.headers_mut(), removal);
     response
 }
 
@@ -229,10 +226,7 @@ pub async fn with_session(
     // A session belongs to one region. Without it, the client can start one in a region that works.
     let new = new.filter(|_| response.status() != StatusCode::SERVICE_UNAVAILABLE);
     let headers = response.headers_mut();
-    if headers
-        .get(header::SET_COOKIE)
-        .is_some_and(|cookie| cookie == SIGNED_OUT)
-    {
+    if cookies::is_removed(headers, SESSION_COOKIE) {
         return response;
     }
     // After a registration, `orders` names the token of the new account.
@@ -241,11 +235,10 @@ pub async fn with_session(
         .and_then(|token| token.to_str().ok())
         .map(str::to_owned);
     if let Some(token) = from_orders.or(new) {
-        if let Ok(cookie) =
-            HeaderValue::try_from(format!("{SESSION_COOKIE}={token}{COOKIE_ATTRIBUTES}"))
-        {
-            headers.append(header::SET_COOKIE, cookie);
-        }
+        cookies::set(
+            headers,
+            cookies::build(SESSION_COOKIE, &token, COOKIE_MAX_AGE),
+        );
         set(headers, SESSION_TOKEN_HEADER, Some(token));
         headers.insert(
             header::CACHE_CONTROL,

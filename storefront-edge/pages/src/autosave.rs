@@ -5,9 +5,10 @@
 //! after a sign-in, and after the end of a session.
 
 use axum::response::Response;
-use http::{HeaderMap, HeaderValue, header};
+use http::HeaderMap;
 use serde::Serialize;
 use storefront_edge_gateway::cookies;
+use time::Duration;
 
 use crate::forms::CheckoutForm;
 
@@ -15,7 +16,7 @@ const COOKIE: &str = "typed";
 
 /// Three hours: long enough to look for another product, or to wait for a code. Other people may
 /// use the browser later. The script has the same time.
-const MAX_AGE_S: u32 = 3 * 60 * 60;
+const MAX_AGE: Duration = Duration::hours(3);
 
 /// The fields of the form that do not belong to one price.
 #[derive(Serialize)]
@@ -43,11 +44,9 @@ pub(crate) fn read(headers: &HeaderMap) -> Option<CheckoutForm> {
     Some(form)
 }
 
-fn set(response: &mut Response, value: &str, max_age_s: u32) {
-    let cookie = format!("{COOKIE}={value}; Path=/; SameSite=Lax; Max-Age={max_age_s}");
-    let cookie = HeaderValue::try_from(cookie).ok();
-    let cookie = cookie.map(|cookie| (header::SET_COOKIE, cookie));
-    response.headers_mut().extend(cookie);
+fn set(response: &mut Response, value: &str, max_age: Duration) {
+    let cookie = cookies::build(COOKIE, value, max_age).http_only(false);
+    cookies::set(response.headers_mut(), cookie);
 }
 
 /// Adds the cookie to the response to a form, unless the response ends it. A script keeps the text
@@ -56,9 +55,7 @@ pub(crate) fn keep(mut response: Response, headers: &HeaderMap, form: &CheckoutF
     let is_from_script = headers
         .get("sec-fetch-dest")
         .is_some_and(|dest| dest == "empty");
-    let ends = |cookie: &HeaderValue| cookie.as_bytes().starts_with(b"typed=");
-    let mut cookies = response.headers().get_all(header::SET_COOKIE).iter();
-    if is_from_script || cookies.any(ends) {
+    if is_from_script || cookies::is_removed(response.headers(), COOKIE) {
         return response;
     }
     let typed = SavedFields {
@@ -75,13 +72,13 @@ pub(crate) fn keep(mut response: Response, headers: &HeaderMap, form: &CheckoutF
         way_to_pay: &form.way_to_pay,
     };
     if let Some(value) = cookies::encode(&typed) {
-        set(&mut response, &value, MAX_AGE_S);
+        set(&mut response, &value, MAX_AGE);
     }
     response
 }
 
 /// Ends the cookie after a purchase or a sign-out.
 pub(crate) fn forget(mut response: Response) -> Response {
-    set(&mut response, "", 0);
+    set(&mut response, "", Duration::ZERO);
     response
 }

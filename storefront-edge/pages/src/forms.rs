@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use axum::extract::Request;
 use bytes::Bytes;
-use http::{HeaderMap, HeaderValue, Method, header};
+use cookie::CookieBuilder;
+use http::{HeaderMap, Method, header};
 use orders_api::{
     Address, CheckoutQuote, CheckoutRequest, Contact, Destination, MAX_CART_SELLERS, QuoteRequest,
     WayToPay, has_postcodes,
@@ -14,6 +15,7 @@ use storefront_edge_gateway::{cookies, sign_in::json_headers, take_body};
 use storefront_edge_traffic::upstream::Answer;
 use storefront_types::{CallContext, Country, Problem, ProblemType, SellerId};
 use texts::{clean, is_email, region};
+use time::Duration;
 
 use crate::{Shop, cost, security, theme::texts::Text};
 
@@ -257,12 +259,9 @@ impl CheckoutForm {
     }
 
     /// Creates a cookie that keeps the form while the shopper is at the payment provider.
-    pub(crate) fn to_cookie(&self) -> Option<HeaderValue> {
+    pub(crate) fn to_cookie(&self) -> Option<CookieBuilder<'static>> {
         let form = cookies::encode(self)?;
-        HeaderValue::try_from(format!(
-            "{FORM_COOKIE}={form}; Path=/checkout; HttpOnly; SameSite=Lax; Max-Age=900"
-        ))
-        .ok()
+        Some(cookies::build(FORM_COOKIE, form, Duration::minutes(15)).path("/checkout"))
     }
 
     pub(crate) fn from_cookie(headers: &HeaderMap) -> Option<Self> {
@@ -366,9 +365,9 @@ mod tests {
             city: "ห".repeat(120),
             ..CheckoutForm::default()
         };
-        let cookie = form.to_cookie().unwrap();
+        let cookie = form.to_cookie().unwrap().to_string();
         assert!(cookie.len() < 4_096, "browsers drop larger cookies");
-        let pair = cookie.to_str().unwrap().split(';').next().unwrap();
+        let pair = cookie.split(';').next().unwrap();
         let headers = HeaderMap::from_iter([(
             header::COOKIE,
             format!("session=x; {pair}; theme=dark").parse().unwrap(),

@@ -7,6 +7,7 @@
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 use axum::extract::Request;
+use cookie::Cookie;
 use http::{HeaderMap, HeaderName, HeaderValue, header};
 use orders_api::SESSION_COOKIE;
 use storefront_edge_gateway::cookies;
@@ -136,10 +137,8 @@ pub fn secure_cookies(headers: &mut HeaderMap) {
         return;
     };
     for cookie in cookies.iter_mut() {
-        let is_secure = |text: &str| {
-            text.split(';')
-                .any(|part| part.trim().eq_ignore_ascii_case("secure"))
-        };
+        let is_secure =
+            |text: &str| Cookie::parse(text).is_ok_and(|cookie| cookie.secure() == Some(true));
         let Some(plain) = cookie.to_str().ok().filter(|text| !is_secure(text)) else {
             continue;
         };

@@ -336,7 +336,7 @@ async fn a_shopper_pays_at_the_provider_and_comes_back_to_the_order() {
         .await;
     let cookie = answer.headers()["set-cookie"].to_str().unwrap().to_owned();
     assert!(
-        cookie.contains("; Path=/checkout; HttpOnly; SameSite=Lax"),
+        cookie.contains("; HttpOnly; SameSite=Lax; Path=/checkout;"),
         "{cookie}"
     );
     let cookie = cookie.split(';').next().unwrap();

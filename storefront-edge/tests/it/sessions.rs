@@ -106,7 +106,7 @@ async fn a_first_line_starts_a_session_that_browsers_and_programs_can_keep() {
     .await;
     let token = text(&headers, SESSION_TOKEN_HEADER);
     assert_eq!(claims(token).home.as_str(), "eu");
-    let cookie = format!("session={token}; Path=/; HttpOnly; SameSite=Lax; Max-Age=2592000");
+    let cookie = format!("session={token}; HttpOnly; SameSite=Lax; Path=/; Max-Age=2592000");
     assert_eq!(text(&headers, "set-cookie"), &*cookie);
     assert_eq!(text(&headers, "cache-control"), "private, no-store");
     let asked = orders.asked(paths::CART_ADD).remove(0);

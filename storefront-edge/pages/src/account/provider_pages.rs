@@ -8,7 +8,7 @@ use axum::{
     response::Response,
 };
 use bytes::Bytes;
-use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
+use http::{HeaderMap, Method, StatusCode};
 use minijinja::{context, value::Serde};
 use serde::Deserialize;
 use storefront_edge_gateway::{cookies, sign_in::json_headers};
@@ -47,16 +47,10 @@ pub(super) async fn start(
             let Ok(ProviderSignIn { url, state }) = serde_json::from_slice(&answer.body) else {
                 return html::not_found(&shop);
             };
-            let cookie = format!(
-                "{STATE_COOKIE}={state}; Path=/sign-in/with; HttpOnly; SameSite=Lax; Max-Age={}",
-                PROVIDER_PATIENCE.as_secs()
-            );
+            let max_age = PROVIDER_PATIENCE.try_into().unwrap_or_default();
+            let cookie = cookies::build(STATE_COOKIE, state.to_string(), max_age);
             let mut response = html::see_other(&url);
-            response.headers_mut().extend(
-                HeaderValue::try_from(cookie)
-                    .ok()
-                    .map(|cookie| (header::SET_COOKIE, cookie)),
-            );
+            cookies::set(response.headers_mut(), cookie.path("/sign-in/with"));
             response
         }
         Ok(answer) => html::problem(&shop, &forms::problem_of(&answer)),

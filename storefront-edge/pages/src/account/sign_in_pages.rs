@@ -217,14 +217,10 @@ pub(super) async fn form(
         return html::see_other(next_page(&headers));
     }
     let mut page = contact_page(&shop, &context, StatusCode::OK, "", None).await;
-    let cookie = next.filter(|path| is_own_page(path)).and_then(|path| {
-        HeaderValue::try_from(format!(
-            "{NEXT_COOKIE}={path}; Path=/; HttpOnly; SameSite=Lax; Max-Age=900"
-        ))
-        .ok()
-    });
-    page.headers_mut()
-        .extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
+    if let Some(path) = next.filter(|path| is_own_page(path)) {
+        let cookie = cookies::build(NEXT_COOKIE, path, time::Duration::minutes(15));
+        cookies::set(page.headers_mut(), cookie);
+    }
     page
 }
 

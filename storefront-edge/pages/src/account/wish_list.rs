@@ -7,13 +7,15 @@ use axum::{
 };
 use bytes::Bytes;
 use catalog_api::ProductPage;
-use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
+use cookie::CookieBuilder;
+use http::{HeaderMap, Method, StatusCode};
 use minijinja::{context, value::Serde};
 use serde::Deserialize;
 use storefront_edge_gateway::cookies;
 use storefront_service::Context;
 use storefront_token::Kind;
 use storefront_types::{CallContext, Problem, ProductId};
+use time::Duration;
 
 use super::account_pages;
 use crate::{Shop, forms, html, site::Visit, view};
@@ -38,18 +40,14 @@ fn in_cookie(headers: &HeaderMap) -> Vec<ProductId> {
         .collect()
 }
 
-fn cookie(products: &[ProductId]) -> Option<HeaderValue> {
+fn cookie(products: &[ProductId]) -> CookieBuilder<'static> {
     let ids: Vec<String> = products
         .iter()
         .take(MAX_OF_GUEST)
         .map(|id| id.uuid().simple().to_string())
         .collect();
-    let age = if ids.is_empty() { 0 } else { 31_536_000 };
-    HeaderValue::try_from(format!(
-        "{COOKIE}={}; Path=/; HttpOnly; SameSite=Lax; Max-Age={age}",
-        ids.join(".")
-    ))
-    .ok()
+    let days = if ids.is_empty() { 0 } else { 365 };
+    cookies::build(COOKIE, ids.join("."), Duration::days(days))
 }
 
 /// Changes the list, and returns it with a new cookie. After a guest signs in, the products move to
@@ -59,7 +57,7 @@ async fn update(
     context: &CallContext,
     headers: &HeaderMap,
     change: impl FnOnce(&mut Vec<ProductId>),
-) -> Result<(Vec<ProductId>, Option<HeaderValue>), Problem> {
+) -> Result<(Vec<ProductId>, Option<CookieBuilder<'static>>), Problem> {
     let mut products = in_cookie(headers);
     if shop
         .sessions
@@ -68,7 +66,7 @@ async fn update(
     {
         let before = products.clone();
         change(&mut products);
-        let changed = (products != before).then(|| cookie(&products)).flatten();
+        let changed = (products != before).then(|| cookie(&products));
         return Ok((products, changed));
     }
     let moved = !products.is_empty();
@@ -91,13 +89,13 @@ async fn update(
         )
         .await?;
     }
-    Ok((products, moved.then(|| cookie(&[])).flatten()))
+    Ok((products, moved.then(|| cookie(&[]))))
 }
 
-fn with_cookie(mut response: Response, cookie: Option<HeaderValue>) -> Response {
-    response
-        .headers_mut()
-        .extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
+fn with_cookie(mut response: Response, cookie: Option<CookieBuilder<'static>>) -> Response {
+    if let Some(cookie) = cookie {
+        cookies::set(response.headers_mut(), cookie);
+    }
     response
 }
 

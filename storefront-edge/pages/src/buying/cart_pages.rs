@@ -5,15 +5,16 @@ use axum::{
     response::Response,
 };
 use bytes::Bytes;
-use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
+use http::{HeaderMap, Method, StatusCode};
 use minijinja::{Value, context, value::Serde};
 use orders_api::{Cart, CartChange, CartRefusal, CouponRequest, DiscountReason, paths};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use storefront_edge_gateway::sign_in::json_headers;
+use storefront_edge_gateway::{cookies, sign_in::json_headers};
 use storefront_service::Context;
 use storefront_token::Kind;
 use storefront_types::{CallContext, Problem, ProblemType, Sku};
+use time::Duration;
 
 use crate::{
     Shop,
@@ -38,12 +39,8 @@ pub(super) fn content(cart: &Cart, goods: &Goods) -> Value {
 const COUNT_COOKIE: &str = "items";
 
 pub(super) fn with_count(mut response: Response, units: u64) -> Response {
-    let cookie = HeaderValue::try_from(format!(
-        "{COUNT_COOKIE}={units}; Path=/; SameSite=Lax; Max-Age=2592000"
-    ));
-    response
-        .headers_mut()
-        .extend(cookie.ok().map(|cookie| (header::SET_COOKIE, cookie)));
+    let cookie = cookies::build(COUNT_COOKIE, units.to_string(), Duration::days(30));
+    cookies::set(response.headers_mut(), cookie.http_only(false));
     response
 }
 

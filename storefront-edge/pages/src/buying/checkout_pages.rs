@@ -15,6 +15,7 @@ use orders_api::{Cart, CartChange, CheckoutQuote, NextAction, Order, PartGoods, 
 use serde::de::DeserializeOwned;
 use storefront_edge_gateway::{
     checkout::{self, WAITING_TICKET},
+    cookies,
     sign_in::json_headers,
 };
 use storefront_edge_traffic::waiting_room;
@@ -522,7 +523,7 @@ fn payment(shop: &Shop, form: &CheckoutForm, url: &str, is_automatic: bool) -> R
         context! { url, is_automatic },
     );
     if let Some(cookie) = form.to_cookie() {
-        response.headers_mut().append(header::SET_COOKIE, cookie);
+        cookies::set(response.headers_mut(), cookie);
     }
     response
 }

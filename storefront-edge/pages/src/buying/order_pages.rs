@@ -21,14 +21,14 @@ use serde_json::json;
 use storefront_edge_gateway::cookies;
 use storefront_service::Context;
 use storefront_types::{CallContext, Problem, ProblemType, Quantity, Sku};
-use time::OffsetDateTime;
+use time::{Duration, OffsetDateTime};
 use uuid::Uuid;
 
 use super::{cart_pages, receipt};
 use crate::{Shop, catalog::goods, forms, html, theme::texts::Text, view};
 
 /// The browser forgets the proof after 30 days, like the session. The link in the mail still works.
-const PROOF_ATTRIBUTES: &str = "; Path=/; HttpOnly; SameSite=Lax; Max-Age=2592000";
+const PROOF_MAX_AGE: Duration = Duration::days(30);
 
 #[derive(Deserialize)]
 pub(super) struct Older {
@@ -71,13 +71,10 @@ impl Link {
 
     /// Makes the browser remember this proof.
     pub(super) fn remember(&self, mut response: Response, id: Uuid) -> Response {
-        let cookie = serde_urlencoded::to_string(self)
-            .ok()
-            .map(|proof| format!("{}={proof}{PROOF_ATTRIBUTES}", cookie_name(id)))
-            .and_then(|cookie| HeaderValue::try_from(cookie).ok());
-        response
-            .headers_mut()
-            .extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
+        if let Ok(proof) = serde_urlencoded::to_string(self) {
+            let cookie = cookies::build(cookie_name(id), proof, PROOF_MAX_AGE);
+            cookies::set(response.headers_mut(), cookie);
+        }
         response
     }
 

@@ -2,22 +2,23 @@
 //! notice a wrong address. The order itself shows its contact only to staff.
 
 use axum::response::Response;
-use http::{HeaderMap, HeaderValue, header};
+use http::HeaderMap;
 use storefront_edge_gateway::cookies;
+use time::Duration;
 use uuid::Uuid;
 
 const COOKIE: &str = "receipt";
 
 /// Ten minutes: the confirmation has arrived by then.
-const MAX_AGE_S: u32 = 10 * 60;
+const MAX_AGE: Duration = Duration::minutes(10);
 
 pub(super) fn remember(mut response: Response, order: Uuid, contact: &str) -> Response {
-    let cookie = cookies::encode(&(order, contact.trim())).and_then(|value| {
-        let attributes = format!("Path=/; HttpOnly; SameSite=Lax; Max-Age={MAX_AGE_S}");
-        HeaderValue::try_from(format!("{COOKIE}={value}; {attributes}")).ok()
-    });
-    let cookie = cookie.map(|cookie| (header::SET_COOKIE, cookie));
-    response.headers_mut().extend(cookie);
+    if let Some(value) = cookies::encode(&(order, contact.trim())) {
+        cookies::set(
+            response.headers_mut(),
+            cookies::build(COOKIE, value, MAX_AGE),
+        );
+    }
     response
 }
 
