@@ -58,6 +58,7 @@ impl LiveStock {
     }
 
     /// Returns whether the inventory has confirmed the stock in the last seconds.
+    #[inline]
     pub fn is_current(&self, now: Instant) -> bool {
         self.freshness.is_current(now)
     }
@@ -69,6 +70,7 @@ impl LiveStock {
     }
 
     /// The time of the inventory up to which this edge has all changes.
+    #[inline]
     pub fn as_of(&self) -> Option<OffsetDateTime> {
         self.freshness.as_of()
     }
@@ -167,6 +169,7 @@ impl Changes {
         self.buckets[usize::from(bucket.0)].fetch_max(version, Ordering::AcqRel);
     }
 
+    #[inline]
     pub fn is_changed(&self, buckets: &[Bucket], since: Version) -> bool {
         buckets
             .iter()
@@ -222,6 +225,7 @@ impl Freshness {
         }
     }
 
+    #[inline]
     fn as_of(&self) -> Option<OffsetDateTime> {
         let ms = self.as_of_ms.load(Ordering::Acquire);
         if ms == UNKNOWN {
@@ -236,6 +240,7 @@ impl Freshness {
         self.first_update.notified().await;
     }
 
+    #[inline]
     fn is_current(&self, now: Instant) -> bool {
         let advanced_ms = self.advanced_ms.load(Ordering::Acquire);
         advanced_ms != NEVER

@@ -28,6 +28,7 @@ pub enum PageKind {
 
 impl PageKind {
     /// Takes the target of a request, with or without a language such as `/de`.
+    #[inline]
     pub fn at(target: &str) -> Option<Self> {
         let path = target.split_once('?').map_or(target, |(path, _)| path);
         let path = match path.as_bytes() {
@@ -74,6 +75,7 @@ struct SmallCart {
 }
 
 impl Visits {
+    #[inline]
     pub fn opened(&self, page: PageKind, is_arrival: bool) {
         self.pages[page as usize].fetch_add(1, Relaxed);
         if is_arrival {

@@ -42,6 +42,7 @@ pub struct Shop {
 impl Deref for Shop {
     type Target = Arc<Storefront>;
 
+    #[inline]
     fn deref(&self) -> &Arc<Storefront> {
         &self.services
     }

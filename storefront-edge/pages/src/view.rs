@@ -123,6 +123,7 @@ pub(crate) struct PageRequest {
 
 /// Returns true for data and images of the catalog, which the HTTP cache has. A single product is
 /// a page, because the edge adds the current stock.
+#[inline]
 pub fn is_catalog_data(target: &str) -> bool {
     let path = target.split('?').next().unwrap_or_default();
     path.starts_with("/images/") || path.starts_with("/v1/") && !is_product_json(path)

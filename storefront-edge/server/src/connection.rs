@@ -122,16 +122,19 @@ impl ConnectionState {
         }
     }
 
+    #[inline]
     pub(crate) fn phase(&self) -> Phase {
         self.phase.get()
     }
 
+    #[inline]
     pub(crate) fn enter(&self, phase: Phase) {
         self.phase.set(phase);
         self.since.set(self.now.get());
     }
 
     /// Records that the client has sent bytes. On an idle connection, they begin the next request.
+    #[inline]
     pub(crate) fn has_read(&self) {
         if self.phase.get() == Phase::Idle {
             self.enter(Phase::ReadingHead);
@@ -139,6 +142,7 @@ impl ConnectionState {
     }
 
     /// Records whether the socket took data.
+    #[inline]
     pub(crate) fn has_written(&self, is_written: bool) {
         match (is_written, self.blocked.get()) {
             (false, None) => self.blocked.set(Some(self.now.get())),
@@ -148,6 +152,7 @@ impl ConnectionState {
     }
 
     /// Begins a request. It ends when the returned value is dropped.
+    #[inline]
     pub(crate) fn begin_request(self: &Rc<Self>) -> ActiveRequest {
         self.requests.set(self.requests.get() + 1);
         self.phase.set(Phase::Responding);
@@ -194,6 +199,7 @@ impl ConnectionState {
     }
 
     /// Returns the last command, and registers the calling task for the next one.
+    #[inline]
     pub(crate) fn take_command(&self, cx: &Context<'_>) -> Option<Command> {
         let mut waker = self.waker.borrow_mut();
         if !waker
@@ -210,6 +216,7 @@ impl ConnectionState {
 pub(crate) struct ActiveRequest(Rc<ConnectionState>);
 
 impl Drop for ActiveRequest {
+    #[inline]
     fn drop(&mut self) {
         let left = self.0.requests.get() - 1;
         self.0.requests.set(left);

@@ -62,6 +62,7 @@ pub struct SimpleRequest<'a> {
 
 impl<'a> SimpleRequest<'a> {
     /// The value of a header, unless it is missing or repeated.
+    #[inline]
     pub fn header(&self, name: &str) -> Option<&'a [u8]> {
         let mut values = self
             .headers
@@ -244,10 +245,12 @@ impl Transport {
         self.unread = Bytes::copy_from_slice(bytes);
     }
 
+    #[inline]
     pub(crate) fn has_unread(&self) -> bool {
         !self.unread.is_empty()
     }
 
+    #[inline]
     pub(crate) fn is_tls(&self) -> bool {
         matches!(self.stream, Either::Right(_))
     }
@@ -270,6 +273,7 @@ impl Transport {
     }
 
     /// Waits for bytes or the end of the stream, without a buffer.
+    #[inline]
     pub(crate) fn poll_readable(&self, cx: &mut Context<'_>) -> Poll<()> {
         let tcp = match &self.stream {
             _ if self.has_unread() => return Poll::Ready(()),

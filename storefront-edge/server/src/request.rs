@@ -31,6 +31,7 @@ pub(crate) type AnyBody<B> = Either<B, Full<Bytes>>;
 /// Returns true for a value of `X-Forwarded-Proto` that means HTTPS. Use only the header of a
 /// trusted proxy. Anyone else could change the response of an origin, which the cache then sends to
 /// others.
+#[inline]
 pub(crate) fn is_forwarded_https(proto: Option<&[u8]>) -> bool {
     proto.is_some_and(|proto| {
         proto
@@ -191,6 +192,7 @@ fn check<B>(request: &Request<B>) -> Result<(), (StatusCode, &'static str)> {
 }
 
 /// Checks for characters of a host and a port (RFC 3986 section 3.2.2). User names are not allowed.
+#[inline]
 pub(crate) fn is_host(host: &[u8]) -> bool {
     host.iter()
         .all(|byte| byte.is_ascii_alphanumeric() || b"-._~%!$&'()*+,;=:[]".contains(byte))
