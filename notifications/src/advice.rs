@@ -48,9 +48,8 @@ impl PartAdvice {
 }
 
 fn address(place: &PickUpPlace) -> String {
-    let at = &place.address;
-    let city = format!("{} {}", at.postal_code, at.city);
-    [&at.name, &at.line1, city.trim(), &place.hours].join("\n")
+    let lines = place.address.postal().domestic_lines();
+    format!("{}\n{}", lines.join("\n"), place.hours)
 }
 
 impl Advice {

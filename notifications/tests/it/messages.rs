@@ -532,3 +532,30 @@ async fn a_requested_return_gets_the_address_for_the_parcel() {
     let html = message.html.unwrap();
     assert!(html.contains("<bdi>مصباح مكتب</bdi>"), "{html}");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_pick_up_address_has_the_layout_of_its_country() {
+    let running = Running::start().await;
+    let _service = running.notifications("eu").await;
+    for (country, region, expected) in [
+        ("US", Some("TX"), "Town, TX 123"),
+        ("DE", None, "123 Town"),
+        ("GB", None, "Town\n123"),
+        ("JP", Some("Tokyo"), "Town, Tokyo\n123"),
+    ] {
+        let to = format!("{}@example.org", country.to_lowercase());
+        let order = running.order(email(&to));
+        let address = json!({
+            "name": "Shop", "line1": "Street 1", "line2": "Rear", "city": "Town",
+            "region": region, "postal_code": "123", "country": country,
+        });
+        running.change(&order, |order| {
+            order["order"]["status"] = "allocated".into();
+            order["order"]["pick_up"] = json!({"place": {"address": address, "hours": "Daily"}});
+        });
+        running.publish("order-ready", &order, 3).await;
+        let text = running.first(&to).await.text.replace("\r\n", "\n");
+        let expected = format!("Shop\nStreet 1\nRear\n{expected}\nDaily");
+        assert!(text.contains(&expected), "{text}");
+    }
+}
