@@ -182,6 +182,11 @@ impl CheckoutForm {
         }
     }
 
+    /// The address as the order will have it: with `Tokyo` where the form has the code `13`.
+    pub(crate) fn normalized_address(&self) -> Address {
+        self.address().checked().unwrap_or_else(|_| self.address())
+    }
+
     /// True if the shopper has nothing left to type.
     pub(crate) fn is_complete(&self) -> bool {
         let country = self.country.trim().to_uppercase();
@@ -351,7 +356,7 @@ pub(crate) fn wrong_fields(problem: &Problem) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use http::HeaderMap;
+    use http::{HeaderMap, HeaderValue};
 
     use super::*;
 

@@ -1,8 +1,13 @@
-//! Contacts and regions as shoppers type them into the checkout form, without JavaScript.
+//! Contacts and addresses, as shoppers type them without JavaScript and as pages show them.
 
-use serde_json::json;
+use axum::{Json, Router, routing::get};
+use serde_json::{Value, json};
 
-use super::buying::{Browser, CART};
+use super::{
+    buying::{Browser, CART, order},
+    sessions::token,
+    shop::Shop,
+};
 
 const ADDRESS: &str = "cart_id=8a0c6a39-0d5e-8c5e-9d5e-3f9a5b1c2d3e&name=Ann&line1=Street+1\
     &city=Town&postal_code=1&contact=a%40b.example";
@@ -77,5 +82,58 @@ async fn a_contact_may_be_copied_from_anywhere() {
         );
         browser.post("/checkout", &form).await;
         assert_eq!(browser.last()["contact"], sent, "{typed}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_checkout_summarizes_the_address_in_the_layout_of_its_country() {
+    let browser = Browser::start(&[]).await;
+    for (place, expected) in [
+        ("country=US&region=TX", "Town, TX 1"),
+        ("country=DE", "1 Town"),
+        ("country=GB&line2=%3Ci%3E", "&lt;i&gt;, Town, 1"),
+        ("country=JP&region=13", "Town, Tokyo, 1"),
+    ] {
+        let page = update(&browser, "/checkout/update", place).await;
+        let expected = format!("<b>Ann</b>, Street 1, {expected}<br>");
+        assert!(page.contains(&expected), "{expected}: {page}");
+    }
+}
+
+async fn page_of(order: Value) -> String {
+    let routes = Router::new().route(orders_api::paths::ORDER, get(Json(order)));
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let orders = format!("eu={}", listener.local_addr().unwrap());
+    tokio::spawn(async move { axum::serve(listener, routes).await });
+    // The same server stands in for an inventory without stock.
+    let shop = Shop::start(&orders, &["--orders", &orders]).await;
+    let request = reqwest::Client::new().get(format!("{}/orders/{CART}", shop.base));
+    let page = request.bearer_auth(token("eu")).send().await.unwrap();
+    page.text().await.unwrap()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_order_shows_addresses_in_the_layout_of_their_country() {
+    for (country, region, expected) in [
+        ("US", Some("TX"), "Town, TX 123"),
+        ("DE", None, "123 Town"),
+        ("GB", None, "Town<br>123"),
+        ("JP", Some("Tokyo"), "Town, Tokyo<br>123"),
+    ] {
+        let address = json!({
+            "name": "A & B", "line1": "Street 1", "city": "Town", "region": region,
+            "postal_code": "123", "country": country,
+        });
+        let mut order = order();
+        order["lines"] = json!([{"sku": "LAMP-S", "title": "Lamp", "quantity": 1, "unit_price": order["total"]}]);
+        order["delivery_address"] = address.clone();
+        let page = page_of(order.clone()).await;
+        let delivery = format!("<address>A &amp; B<br>Street 1<br>{expected}<br>");
+        assert!(page.contains(&delivery), "{delivery}: {page}");
+
+        order["pick_up"] = json!({"place": {"address": address}});
+        let page = page_of(order).await;
+        let pick_up = format!("<b>A &amp; B</b><br>Street 1<br>{expected}</address>");
+        assert!(page.contains(&pick_up), "{pick_up}: {page}");
     }
 }

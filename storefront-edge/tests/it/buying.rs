@@ -188,7 +188,7 @@ impl Browser {
     }
 }
 
-fn order() -> Value {
+pub(crate) fn order() -> Value {
     json!({"id": CART, "number": "1", "status": "placed", "lines": [], "total": dollars(4_200), "placed_at": "2026-01-01T00:00:00Z",
         "discounts": [], "shipping": dollars(0), "shipping_method": "standard", "tax": dollars(0), "tax_included": true,
         "delivery_address": {"name": "Ann", "line1": "Street 1", "city": "Oslo", "postal_code": "1", "country": "NO"}})

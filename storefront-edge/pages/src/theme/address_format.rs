@@ -1,11 +1,14 @@
-//! How people write addresses in each country.
+//! Template functions for postal addresses: the form fields of each country, and formatting.
 
-use minijinja::{Value, value::Serde};
+use minijinja::{
+    Error, Value,
+    value::{Kwargs, Serde},
+};
 use orders_api::has_postcodes;
 use serde::Serialize;
-use texts::region;
+use texts::{address::PostalAddress, region};
 
-/// Countries that write the city before the postcode.
+/// Countries whose form asks for the city before the postcode.
 const CITY_FIRST: &str = "AE AU BR CA CN GB IE IN JP KR MX NZ SG TH TW US ZA";
 
 #[derive(Serialize)]
@@ -37,6 +40,32 @@ pub(super) fn address_format(country: &str) -> Value {
         is_city_first: has(CITY_FIRST, &country),
         region,
     }))
+}
+
+/// The template filter `postal_lines`. It omits the country, whose name a theme translates, and
+/// with `name=false` the recipient.
+pub(super) fn postal_lines(to: &Value, options: Kwargs) -> Result<Vec<String>, Error> {
+    let has_name = options.get::<Option<bool>>("name")?.unwrap_or(true);
+    options.assert_all_used()?;
+    let field = |name: &str| {
+        let value = to.get_attr(name).unwrap_or_default();
+        value.as_str().unwrap_or_default().to_owned()
+    };
+    let name = if has_name {
+        field("name")
+    } else {
+        String::new()
+    };
+    let address = PostalAddress {
+        name: &name,
+        line1: &field("line1"),
+        line2: &field("line2"),
+        city: &field("city"),
+        region: &field("region"),
+        postal_code: &field("postal_code"),
+        country: &field("country"),
+    };
+    Ok(address.domestic_lines())
 }
 
 /// An entry of the list of regions.

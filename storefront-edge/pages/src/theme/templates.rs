@@ -14,7 +14,7 @@ use minijinja_contrib::filters::striptags;
 use storefront_types::Money;
 
 use super::{
-    address_format::{address_format, regions},
+    address_format::{address_format, postal_lines, regions},
     assets, carrier,
     swatch::swatch,
     texts::Phrases,
@@ -52,6 +52,7 @@ pub(super) fn environment(
     environment.add_filter("date", move |at: &str, options: Kwargs| {
         texts.date(at, &options)
     });
+    environment.add_filter("postal_lines", postal_lines);
     environment.add_filter("decimal", decimal);
     environment.add_filter("list_price", cost::list_price);
     environment.add_filter("label", cost::label);
