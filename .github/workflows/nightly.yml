@@ -95,7 +95,7 @@ jobs:
     timeout-minutes: 120
     env:
       # Stock, checkout, payment, prices and the rules of the cache: a defect there costs money.
-      CRITICAL: /(inventory-raft/src/(ledger|storage|raft|server/batcher)|orders/src/(checkout|payment|pricing|recovery)|storefront-edge/(http-cache/policy/src|src/checkout))
+      CRITICAL: /(inventory-raft/src/(ledger|storage|raft|server/batcher)|orders/(checkout/src/(checkout|payment_recovery)|payments|pricing|records/src/(payment|recovery))|storefront-edge/(http-cache/policy/src|src/checkout))
     steps:
       - uses: actions/checkout@v7
         with: {persist-credentials: false}

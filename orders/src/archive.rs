@@ -15,8 +15,6 @@ use storefront_service::database::DatabaseArgs;
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-use crate::database;
-
 /// Shoppers can return an order for months, and the inventory remembers it for two days. The times
 /// in the ids of orders begin in 1970.
 const AGES_S: RangeInclusive<u64> = 90 * 86_400..=50 * 366 * 86_400;
@@ -229,7 +227,7 @@ pub async fn archive(args: ArchiveArgs) -> anyhow::Result<ExitCode> {
     };
     let mut orders = file("orders");
     let movements = file("stock");
-    database::migrate(&args.database.url)
+    orders_db::migrate(&args.database.url)
         .await
         .context("PostgreSQL does not answer, so nothing changed")?;
     let mut sql = PgConnection::connect(&args.database.url).await?;

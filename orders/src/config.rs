@@ -2,16 +2,16 @@
 
 use std::{path::PathBuf, time::Duration};
 
+use orders_finance::LedgerArgs;
+use orders_outbox::{EventArgs, OutboxArgs};
+use orders_payments::{PaymentArgs, SandboxArgs};
+use orders_records::Output;
 use storefront_service::{ServiceArgs, database::DatabaseArgs};
 use storefront_tls::InventoryTlsArgs;
 use storefront_types::Region;
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 
 use crate::archive::ArchiveArgs;
-use crate::ledger::LedgerArgs;
-use crate::outbox::{EventArgs, OutboxArgs};
-use crate::output::Output;
-use crate::payment::{PaymentArgs, sandbox::SandboxArgs};
 
 /// The service for carts, checkouts and orders.
 #[derive(Clone, Debug, clap::Parser)]

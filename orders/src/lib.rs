@@ -1,46 +1,24 @@
-//! Carts, checkouts and orders.
+//! The `orders` service: wires the feature crates in this folder, and has the operator commands.
 
-mod accounting;
 mod archive;
-mod assistants;
-mod business;
-mod cart;
-mod checkout;
 mod config;
-mod database;
-mod digital;
-mod document;
-mod fault;
-mod gift_cards;
-mod http;
-mod incoming;
-mod jobs;
-mod ledger;
-mod order;
-mod outbox;
-mod output;
-mod payment;
-mod prices;
-pub mod pricing;
+mod features;
 pub mod program;
-mod recovery;
+mod reconcile;
+mod routes;
+mod schema;
 mod serve;
-mod session;
-mod settings;
-mod state;
-mod stock_history;
+mod webhook;
 
 pub use archive::{ArchiveArgs, archive};
 pub use config::{Command, Config, ReconcileArgs, ServeArgs};
-pub use http::{admin_openapi, openapi};
-pub use ledger::{LedgerArgs, compare_ledger};
-pub use outbox::{EventArgs, KafkaSecurityArgs, OutboxArgs, event_schemas, outbox_tool};
-pub use output::Output;
-pub use payment::{
-    CaptureTime, PaymentArgs, ProviderName,
-    sandbox::{SandboxArgs, serve_sandbox},
-};
-pub use recovery::run_once;
+pub use orders_finance::{LedgerArgs, compare_ledger};
+pub use orders_outbox::{EventArgs, KafkaSecurityArgs, OutboxArgs, event_schemas, outbox_tool};
+pub use orders_payments::{CaptureTime, PaymentArgs, ProviderName, SandboxArgs, serve_sandbox};
+pub use orders_pricing as pricing;
+pub use orders_records::Output;
+pub use reconcile::run_once;
+pub use routes::{admin_openapi, openapi};
 #[doc(hidden)]
 pub use serve::assemble;
 pub use serve::serve;

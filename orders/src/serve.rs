@@ -1,42 +1,12 @@
 //! `orders serve`.
 
-use std::time::Duration;
-
 use axum::Router;
-use catalog_api::CatalogClient;
-use inventory_api::InventoryClient;
-use storefront_service::{
-    Listeners, PortAccess, Readiness, StaffGuard, background_context, connect_redis, jobs::Jobs,
-};
+use orders_checkout::Sessions;
+use storefront_service::{Listeners, PortAccess, Readiness, jobs::Jobs};
 use storefront_token::Verifier;
 use tokio_util::sync::CancellationToken;
 
-use crate::{
-    accounting::Sales,
-    assistants::AssistantStore,
-    business::BusinessStore,
-    cart::{Carts, Holds},
-    checkout::{Acknowledger, Checkouts, Commands, LiveServices, OwnUnits, Quotes},
-    config::ServeArgs,
-    database::{self, Connections},
-    digital::Digital,
-    document::Documents,
-    http::{self, admin_router},
-    incoming::{Deliveries, Receipts},
-    ledger::Ledger,
-    order::{LifeStore, OrderLinks, OrderStore},
-    outbox,
-    payment::{PaymentStore, References, Till},
-    prices::Catalog,
-    recovery::PaymentRecovery,
-    session::Sessions,
-    settings::{CurrentSettings, SettingStore},
-    state::{Desk, Shop},
-    stock_history::StockHistory,
-};
-
-/// Redis normally answers within a millisecond. After this time, a command has failed.
-const REDIS_TIMEOUT: Duration = Duration::from_millis(250);
+use crate::{config::ServeArgs, features::Features, routes, schema::SchemaKeeper};
 
 /// Serves one region until `shutdown`. Starts and serves also while PostgreSQL or Redis is
 /// unavailable.
@@ -61,78 +31,43 @@ pub async fn serve(
 pub fn assemble(args: &ServeArgs, readiness: &Readiness) -> anyhow::Result<(Router, Jobs)> {
     args.service.install()?;
     begin_counters();
-    let relays = outbox::relays(
+    let relays = orders_outbox::relays(
         &args.events,
         &args.region,
         &args.database.url,
         &args.redis_url,
     )?;
     let mut jobs = Jobs::new(readiness).with_restart_counter("orders_background_restarts_total");
-    let sql = database::pool(&args.database.url)?;
-    let life = LifeStore::new(sql.clone());
-    let links = OrderLinks::new(sql.clone(), &args.shop_url);
-    let checkouts = checkouts(args, &sql, &life, &links, &mut jobs)?;
-    let orders = checkouts.orders.clone();
-    let inventory = checkouts.services.inventory.clone();
-    let payments = PaymentRecovery {
-        checkouts: checkouts.clone(),
-        older_than: args.payment.reconcile_after(),
-    };
-    let digital = Digital {
-        sql: sql.clone(),
-        links: links.clone(),
-    };
-    let business = BusinessStore::new(sql.clone(), &args.seller);
-    let documents = Documents {
-        sql: sql.clone(),
-        life: life.clone(),
-        business: business.clone(),
-        settings: checkouts.quotes.settings.clone(),
-        catalog: CatalogClient::new(&args.catalog),
-    };
-    let desk = Desk {
-        life: life.clone(),
-        orders: orders.clone(),
-        inventory: inventory.clone(),
-        payments: checkouts.till.store.clone(),
-        settings: SettingStore::new(sql.clone()),
-        documents: documents.clone(),
-        sales: Sales { sql: sql.clone() },
-        ledger: Ledger {
-            sql: sql.clone(),
-            catalog: documents.catalog.clone(),
-            connect: args.payment.connect(&links)?,
-        },
-        assistants: AssistantStore::new(sql.clone(), &args.shop_url),
-        business: business.clone(),
-        links: links.clone(),
-        digital: digital.clone(),
-        sql: sql.clone(),
-        checkouts: checkouts.clone(),
-        incoming: Deliveries { sql: sql.clone() },
-        receipts: Receipts {
-            sql: sql.clone(),
-            inventory: inventory.clone(),
-        },
-        stock: StockHistory {
-            sql: sql.clone(),
-            inventory: inventory.clone(),
-        },
-    };
+    let sql = orders_db::pool(&args.database.url)?;
+
     let verifier = Verifier::open(&args.token_keys_file)?;
-    let guard = StaffGuard::new(verifier.clone(), &http::admin_openapi());
-    let admin = admin_router(desk.clone(), guard);
-    crate::jobs::start(&mut jobs, args, readiness, &desk, &payments, relays);
-    let sessions = Sessions(verifier);
-    let routes = http::router(Shop {
-        sessions,
-        checkouts,
-        payments,
-        desk,
-        links,
-        catalog: CatalogClient::new(&args.catalog),
-    });
-    Ok((routes.merge(admin), jobs))
+    let features = Features::new(args, sql.clone(), Sessions(verifier.clone()), &mut jobs)?;
+    let keeper = SchemaKeeper {
+        url: args.database.url.clone(),
+        sql: sql.clone(),
+        links: features.checkout.links.clone(),
+        settings: features.settings.current.clone(),
+        readiness: readiness.clone(),
+        is_migrated: CancellationToken::new(),
+    };
+    // An instance that starts during an outage sells before it has migrated the schema.
+    jobs.start(
+        "schema",
+        "the schema or its partitions are not current",
+        &keeper,
+        SchemaKeeper::run,
+    );
+    jobs.start(
+        "database-watch",
+        "PostgreSQL commits nothing",
+        &sql,
+        orders_db::watch,
+    );
+    features.start_early_jobs(&mut jobs, args);
+    jobs.wait_for(keeper.is_migrated.cancelled_owned());
+    orders_outbox::start_jobs(&mut jobs, relays);
+    features.start_jobs(&mut jobs);
+    Ok((routes::router(features.into_routes(), verifier), jobs))
 }
 
 /// Shows the counters of failed orders before their first event. Otherwise Prometheus would see no
@@ -143,55 +78,4 @@ fn begin_counters() {
     for reason in ["never", "given_up"] {
         metrics::counter!("orders_payments_failed_total", "reason" => reason).increment(0);
     }
-}
-
-fn checkouts(
-    args: &ServeArgs,
-    sql: &Connections,
-    life: &LifeStore,
-    links: &OrderLinks,
-    jobs: &mut Jobs,
-) -> anyhow::Result<Checkouts> {
-    let inventory = InventoryClient::new(args.inventory.clone())
-        .with_tls(args.inventory_tls.clone().open()?.as_ref());
-    let redis = connect_redis(&args.redis_url, REDIS_TIMEOUT)?;
-    let payments = args.payment.open(links, References::new(redis.clone()))?;
-    let carts = Carts::new(sql.clone(), redis.clone(), args.region.clone());
-    let holds = Holds::new(&carts, inventory.clone(), args.payment.hold_shares());
-    let orders = OrderStore::new(sql.clone());
-    Ok(Checkouts {
-        quotes: Quotes {
-            settings: CurrentSettings::new(SettingStore::new(sql.clone()), redis),
-            inventory: inventory.clone(),
-            payments: payments.clone(),
-            orders: orders.clone(),
-            customer: None,
-            own: OwnUnits::default(),
-        },
-        gift_cards: sql.clone(),
-        carts,
-        acknowledger: Acknowledger::start(orders.clone(), inventory.clone(), jobs),
-        orders,
-        catalog: Catalog::new(CatalogClient::new(&args.catalog)),
-
-        till: Till {
-            payments: payments.clone(),
-            store: PaymentStore::new(sql.clone()),
-            life: life.clone(),
-        },
-        services: LiveServices {
-            commands: Commands::new(inventory.clone()),
-            inventory,
-            payments,
-            hold: args.payment.hold(),
-            shop_url: args.shop_url.trim_end_matches('/').into(),
-            context: background_context(),
-            holds,
-            network: None,
-        },
-        price_valid: args.price_valid(),
-        has_order_limits: true,
-        needs_way_to_pay: true,
-        language: None,
-    })
 }

@@ -53,10 +53,10 @@ fn prepare(root: &Path, postgres: &Postgres) -> anyhow::Result<usize> {
     // An interrupted run may have left queries that no longer exist.
     let _ = fs::remove_dir_all(&heard);
     fs::create_dir_all(&heard)?;
-    // The new modification time makes the compiler check every query again.
+    // Every crate with queries depends on this one, so the compiler checks them all again.
     File::options()
         .append(true)
-        .open(orders.join("src/lib.rs"))?
+        .open(orders.join("db/src/lib.rs"))?
         .set_modified(SystemTime::now())?;
     let mut cargo = cargo();
     cargo

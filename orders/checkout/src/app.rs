@@ -1,0 +1,15 @@
+//! The state of this feature's routes and jobs.
+
+use orders_db::Connections;
+use orders_records::OrderLinks;
+
+use crate::{checkout::Checkouts, session::Sessions};
+
+/// Cheap to clone.
+#[derive(Clone)]
+pub struct App {
+    pub sql: Connections,
+    pub sessions: Sessions,
+    pub checkouts: Checkouts,
+    pub links: OrderLinks,
+}

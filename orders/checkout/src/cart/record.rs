@@ -1,0 +1,709 @@
+//! A shopper's cart, and the rules by which it becomes at most one order. Pure.
+
+#![cfg_attr(not(test), deny(clippy::disallowed_methods, clippy::disallowed_types))]
+
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use catalog_api::PriceQuote;
+use orders_api::{Cart, CartChange, CartLine as ShownLine, CartRefusal, Draft, PartGoods};
+use orders_pricing::{DeliveryPlace, Place, Priced};
+use orders_records::EnteredCard;
+use serde::{Deserialize, Serialize};
+use storefront_types::{Currency, IdempotencyKey, Money, OrderId, Sku};
+use uuid::Uuid;
+
+use super::{
+    id::{MAX_SUCCESSORS, new_id, successor},
+    line::{self, CartLine, ParkedCart},
+};
+
+/// Checkouts that a cart remembers. A client repeats a lost request within minutes.
+const MAX_CHECKOUTS: usize = 16;
+
+/// The record notes confirmed prices once a minute.
+const NOTE_PRICES_EVERY_S: i64 = 60;
+
+/// Units of an order.
+pub(super) type Units = Vec<(Sku, u32)>;
+
+/// The currency that the shopper's pages have.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum WantedCurrency {
+    /// The cart keeps its own.
+    AsItIs,
+    /// The one in which the merchant keeps the prices.
+    OfMerchant,
+    Given(Currency),
+}
+
+/// A checkout that was sent to the inventory, or is about to be.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NamedCheckout {
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    key: Option<IdempotencyKey>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    quote: Option<String>,
+    cart: OrderId,
+    /// The order that the cart became.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    order: Option<OrderId>,
+}
+
+/// The address of a guest who registered. Nobody has proved it, so it gives no rights.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Registered {
+    pub(crate) email: String,
+    pub(crate) phone_number: String,
+    /// Seconds since the Unix epoch.
+    pub(crate) at: i64,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CartRecord {
+    /// The id of the order that this cart becomes. An empty cart gets a new id with its first line.
+    pub id: OrderId,
+    /// Increases with every change. 0 means that no store has the record.
+    pub version: i64,
+    #[serde(default)]
+    pub lines: Vec<CartLine>,
+    /// When the shopper last saw current prices, in seconds since the Unix epoch.
+    #[serde(default)]
+    pub(crate) priced_at: i64,
+    /// When PostgreSQL last confirmed that this cart is not sold, in seconds since the Unix epoch.
+    #[serde(default)]
+    pub(crate) checked_at: i64,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub checkouts: Vec<NamedCheckout>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refusal: Option<Refusal>,
+    /// Codes of discounts, as the shopper entered them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub codes: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub gift_cards: Vec<EnteredCard>,
+    /// The last quote. A change of the cart ends it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub quote: Option<CartQuote>,
+    /// The last price that the shopper saw, unless it is the sum of the lines.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) shown_price: Option<ShownPrice>,
+    /// A cart that the shopper emptied after a checkout. It may still hold units.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) emptied: Option<OrderId>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) registered: Option<Registered>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) parked: Vec<ParkedCart>,
+    /// The platform that sent the shopper.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) via: Option<String>,
+    /// Only the guests of assistants have one, and they have no lines.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub draft: Option<Box<Draft>>,
+}
+
+/// The cart that a checkout names.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Named {
+    Live,
+    /// Another cart than the live one. Look up its outcome, and never buy it.
+    Earlier(OrderId),
+    /// The key belongs to the checkout of another cart.
+    KeyReused,
+    Nothing,
+}
+
+/// Missing units of a line.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Shortage {
+    pub sku: Sku,
+    pub requested: u64,
+    pub available: u64,
+}
+
+/// The last refused cart. A repeated checkout of it gets the same response.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Refusal {
+    cart: OrderId,
+    lines: Vec<Shortage>,
+}
+
+/// The most that a checkout without a quote may charge.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct ShownPrice {
+    total: Money,
+    /// Minor units of `total` that gift cards do not pay.
+    to_pay: i64,
+}
+
+impl ShownPrice {
+    pub(crate) fn of(priced: &Priced) -> Self {
+        let total = priced.goods();
+        let gift_cards = priced.quote.total - priced.quote.to_pay;
+        Self {
+            total,
+            to_pay: (total.amount() - gift_cards).max(0),
+        }
+    }
+}
+
+/// A price that the shop has promised for some minutes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CartQuote {
+    pub id: String,
+    /// Seconds since the Unix epoch.
+    pub at: i64,
+    /// The place that decides about taxes.
+    pub delivery: Place,
+    /// The place that the address names, if it is another one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub address: Option<Place>,
+    pub priced: Priced,
+}
+
+impl CartQuote {
+    pub fn place(&self) -> DeliveryPlace {
+        let place = DeliveryPlace {
+            taxes: self.delivery.clone(),
+            address: self.address.clone(),
+        };
+        place.with_code()
+    }
+}
+
+/// The inventory's decision about a cart.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Decision {
+    /// The id that the cart had when the checkout began.
+    pub(crate) first: OrderId,
+    /// The last id that the inventory decided, `first` or one of its successors.
+    pub(crate) last: OrderId,
+    /// The units that `last` bought. `None` means that `last` can never be bought.
+    pub(crate) sold: Option<Units>,
+}
+
+impl Default for CartRecord {
+    fn default() -> Self {
+        Self {
+            id: OrderId::new(Uuid::nil()),
+            version: 0,
+            lines: Vec::new(),
+            priced_at: 0,
+            checked_at: 0,
+            checkouts: Vec::new(),
+            refusal: None,
+            codes: Vec::new(),
+            gift_cards: Vec::new(),
+            quote: None,
+            shown_price: None,
+            emptied: None,
+            registered: None,
+            parked: Vec::new(),
+            via: None,
+            draft: None,
+        }
+    }
+}
+
+impl CartRecord {
+    /// Replaces everything but the version, which guards the next write.
+    pub fn replace(&mut self, content: Self) {
+        *self = Self {
+            version: self.version,
+            ..content
+        };
+    }
+
+    /// Adds units. `now` is in seconds since the Unix epoch.
+    pub fn add(&mut self, quote: &PriceQuote, quantity: u32, now: i64) -> Result<(), CartRefusal> {
+        if self.lines.is_empty() {
+            (self.id, self.checked_at, self.priced_at) = (new_id(), now, now);
+            self.via = None;
+        }
+        line::add(&mut self.lines, quote, quantity)?;
+        self.changed();
+        Ok(())
+    }
+
+    pub(crate) fn update(&mut self, sku: &Sku, quantity: u32) -> Result<(), CartRefusal> {
+        let was_undecided = self.is_undecided();
+        line::update(&mut self.lines, sku, quantity)?;
+        if was_undecided && self.lines.is_empty() {
+            self.emptied = Some(self.id);
+        }
+        self.changed();
+        Ok(())
+    }
+
+    /// Ends the quote. A shopper who changes the cart has also seen the notes about changed prices.
+    pub(crate) fn changed(&mut self) {
+        self.quote = None;
+        self.lines.iter_mut().for_each(|line| line.old_price = None);
+    }
+
+    /// The codes of discounts, and the ids of gift cards.
+    pub(crate) fn entered_codes(&self) -> Vec<String> {
+        let cards = self
+            .gift_cards
+            .iter()
+            .map(|card| card.id.as_str().to_owned());
+        self.codes.iter().cloned().chain(cards).collect()
+    }
+
+    /// The price without discounts and gift cards.
+    pub(crate) fn list_price(&self) -> Option<ShownPrice> {
+        self.total().map(|total| ShownPrice {
+            total,
+            to_pay: total.amount(),
+        })
+    }
+
+    /// Returns whether the shopper has last seen this price or a higher one.
+    pub(crate) fn has_shown(&self, priced: &Priced) -> bool {
+        self.shown_price.or(self.list_price()).is_some_and(|shown| {
+            priced.quote.currency == shown.total.currency()
+                && priced.quote.total <= shown.total.amount()
+                && priced.quote.to_pay <= shown.to_pay
+        })
+    }
+
+    /// The currency of the first line with a price.
+    pub fn currency(&self) -> Option<Currency> {
+        let price = self.lines.iter().find_map(|line| line.unit_price);
+        price.map(Money::currency)
+    }
+
+    /// The wanted currency, or another one in which all lines have a price. `None` if there is
+    /// none.
+    fn common_currency(&self, quotes: &[PriceQuote], wanted: WantedCurrency) -> Option<Currency> {
+        let quote_of = |line: &CartLine| quotes.iter().find(|quote| quote.sku == line.sku);
+        let quotes: Vec<&PriceQuote> = self.lines.iter().filter_map(quote_of).collect();
+        let first = quotes.first()?;
+        let of_merchant = first.unit_price.currency();
+        let wanted = match wanted {
+            WantedCurrency::AsItIs => None,
+            WantedCurrency::OfMerchant => Some(of_merchant),
+            WantedCurrency::Given(currency) => Some(currency),
+        };
+        let others = first.other_prices.iter().map(|price| price.currency());
+        let mut candidates = wanted
+            .into_iter()
+            .chain(self.currency())
+            .chain([of_merchant])
+            .chain(others);
+        candidates.find(|currency| {
+            let has_price = |quote: &&PriceQuote| {
+                quote.in_currency(*currency).unit_price.currency() == *currency
+            };
+            quotes.iter().all(has_price)
+        })
+    }
+
+    /// Takes over current prices. `quotes` lacks the SKUs that the shop no longer sells. Returns
+    /// whether a price changed.
+    pub(crate) fn reprice(
+        &mut self,
+        quotes: &[PriceQuote],
+        wanted: WantedCurrency,
+        now: i64,
+    ) -> bool {
+        let list_price = self.list_price();
+        let mut has_changed = false;
+        let mut prices = self.lines.iter().filter_map(|line| line.unit_price);
+        let known = prices.next().map(Money::currency);
+        let is_mixed = prices.any(|price| Some(price.currency()) != known);
+        let common = self.common_currency(quotes, wanted);
+        for line in &mut self.lines {
+            let quote = quotes.iter().find(|quote| quote.sku == line.sku);
+            let currency = common.or(line.unit_price.map(Money::currency)).or(known);
+            let price = quote.map(|quote| {
+                currency.map_or(quote.unit_price, |currency| {
+                    quote.in_currency(currency).unit_price
+                })
+            });
+            if line.unit_price != price {
+                has_changed = true;
+                line.old_price = line
+                    .old_price
+                    .or(line.unit_price)
+                    .filter(|old| Some(*old) != price);
+                if let (Some(old), Some(new)) = (line.unit_price, price)
+                    && old.currency() != new.currency()
+                {
+                    // The quote has the old currency.
+                    self.quote = None;
+                    // If the whole cart changes, the shopper chose it, which is no news. After a
+                    // sign-in, only the lines of one of the two carts change.
+                    if !is_mixed {
+                        line.old_price = None;
+                    }
+                }
+                line.unit_price = price;
+            }
+            if let Some(quote) = quote {
+                line.title.clone_from(&quote.title);
+                line.attributes.clone_from(&quote.attributes);
+            }
+        }
+        if has_changed {
+            self.shown_price = self.shown_price.or(list_price);
+        }
+        // An unchanged cart is not written again for each look at it.
+        if has_changed || now - self.priced_at >= NOTE_PRICES_EVERY_S {
+            self.priced_at = now;
+        }
+        has_changed
+    }
+
+    /// Finds the cart that a checkout names, and remembers a new checkout of the live cart.
+    ///
+    /// An unknown quote names the live cart. The checkout buys it only if it has the same quote.
+    pub(crate) fn name_checkout(
+        &mut self,
+        cart: Option<OrderId>,
+        quote: Option<&str>,
+        key: Option<&IdempotencyKey>,
+    ) -> Named {
+        let quoted = || {
+            self.checkouts
+                .iter()
+                .find(|known| quote.is_some() && known.quote.as_deref() == quote)
+        };
+        let named = match (cart, key.and_then(|key| self.checkout_of(key))) {
+            (Some(cart), Some(known)) if cart != known => return Named::KeyReused,
+            (Some(cart), _) | (None, Some(cart)) => cart,
+            (None, None) if key.is_some() || quote.is_some() => {
+                quoted().map_or(self.id, |known| known.cart)
+            }
+            (None, None) => return Named::Nothing,
+        };
+        if named != self.id {
+            return Named::Earlier(named);
+        }
+        let checkout = NamedCheckout {
+            key: key.cloned(),
+            quote: quote.map(str::to_owned),
+            cart: named,
+            order: None,
+        };
+        if !self.lines.is_empty() && !self.checkouts.contains(&checkout) {
+            self.checkouts.push(checkout);
+            self.checkouts
+                .drain(..self.checkouts.len().saturating_sub(MAX_CHECKOUTS));
+        }
+        Named::Live
+    }
+
+    /// The cart that a checkout with this key named.
+    pub fn checkout_of(&self, key: &IdempotencyKey) -> Option<OrderId> {
+        self.checkouts
+            .iter()
+            .find(|known| known.key.as_ref() == Some(key))
+            .map(|known| known.cart)
+    }
+
+    /// Returns whether the shopper began the checkout with the key `later` after that with `key`.
+    pub(crate) fn is_superseded(
+        &self,
+        key: &IdempotencyKey,
+        later: Option<&IdempotencyKey>,
+    ) -> bool {
+        let last = |key| {
+            self.checkouts
+                .iter()
+                .rposition(|known| known.key.as_ref() == key)
+        };
+        last(Some(key)) < last(later)
+    }
+
+    /// The order that a cart became, if this record knows it.
+    pub(crate) fn order_of(&self, cart: OrderId) -> Option<OrderId> {
+        self.checkouts
+            .iter()
+            .filter(|checkout| checkout.cart == cart)
+            .find_map(|checkout| checkout.order)
+    }
+
+    /// Returns whether a checkout of this cart began and its outcome is not in the record yet.
+    pub fn is_undecided(&self) -> bool {
+        !self.lines.is_empty()
+            && self
+                .checkouts
+                .iter()
+                .any(|checkout| checkout.cart == self.id)
+    }
+
+    /// Continues the cart under the next id, without the sold units. Changes nothing if the
+    /// decision is about another cart.
+    pub(crate) fn settle(&mut self, decision: &Decision) {
+        let ids = std::iter::successors(Some(decision.first), |id| Some(successor(*id)))
+            .take(MAX_SUCCESSORS + 1);
+        let mut decided = ids.take_while(|id| *id != successor(decision.last));
+        if decided.any(|id| id == self.id) {
+            self.id = successor(decision.last);
+            self.quote = None;
+            if let Some(sold) = &decision.sold {
+                line::subtract(&mut self.lines, sold);
+                self.shown_price = None;
+                self.codes.clear();
+                self.gift_cards.clear();
+                self.via = None;
+            }
+        }
+        if decision.sold.is_some() {
+            let bought = self
+                .checkouts
+                .iter_mut()
+                .filter(|checkout| checkout.cart == decision.first);
+            bought.for_each(|checkout| checkout.order = Some(decision.last));
+        }
+    }
+
+    /// Continues with the cart of a guest who signed in. The guest's cart keeps its id, because a
+    /// checkout of it may be running.
+    pub(crate) fn take_over(&mut self, guest: &Self) {
+        if self.id == guest.id {
+            line::join(&mut self.lines, &guest.lines);
+        } else {
+            if !self.lines.is_empty() {
+                self.parked.push(ParkedCart {
+                    id: self.id,
+                    lines: std::mem::take(&mut self.lines),
+                });
+            }
+            (self.id, self.checked_at, self.priced_at) =
+                (guest.id, guest.checked_at, guest.priced_at);
+            self.lines.clone_from(&guest.lines);
+            self.codes.clone_from(&guest.codes);
+            self.gift_cards.clone_from(&guest.gift_cards);
+            self.via.clone_from(&guest.via);
+            self.shown_price = guest.shown_price;
+        }
+        self.checkouts.extend(guest.checkouts.iter().cloned());
+        self.checkouts
+            .drain(..self.checkouts.len().saturating_sub(MAX_CHECKOUTS));
+        self.quote = None;
+    }
+
+    /// Empties the guest's copy of a cart that an account has taken over.
+    pub(crate) fn give_away(&mut self, taken: &Self) {
+        if self.id == taken.id && self.lines == taken.lines {
+            (self.lines, self.codes, self.gift_cards, self.quote) =
+                (Vec::new(), Vec::new(), Vec::new(), None);
+        }
+    }
+
+    /// Adds the lines of a parked cart, without the units that it bought.
+    pub(crate) fn join_parked(&mut self, id: OrderId, sold: &[(Sku, u32)]) {
+        let Some(at) = self.parked.iter().position(|parked| parked.id == id) else {
+            return;
+        };
+        let mut parked = self.parked.remove(at);
+        line::subtract(&mut parked.lines, sold);
+        if self.lines.is_empty() && !parked.lines.is_empty() {
+            self.id = new_id();
+        }
+        line::join(&mut self.lines, &parked.lines);
+        self.quote = None;
+    }
+
+    /// Remembers why the inventory refused a cart.
+    pub(crate) fn note_refusal(&mut self, cart: OrderId, lines: Vec<Shortage>) {
+        self.refusal = Some(Refusal { cart, lines });
+    }
+
+    pub(crate) fn refusal_of(&self, cart: OrderId) -> Option<&[Shortage]> {
+        self.refusal
+            .as_ref()
+            .filter(|refusal| refusal.cart == cart)
+            .map(|refusal| &refusal.lines[..])
+    }
+
+    /// Joins this copy with PostgreSQL's `row`, which another region has changed since.
+    ///
+    /// The copies of one cart keep the lines of both, because they still become one order. If the
+    /// ids differ, the row counts alone: the inventory may already have sold our lines under our
+    /// id. Only an empty row that does not follow our id leaves our cart as it is.
+    pub fn merge(&self, row: &Self) -> Self {
+        let keeps_ours =
+            row.lines.is_empty() && !ids_to_check(self.id, &BTreeMap::new()).contains(&row.id);
+        let mut merged = if keeps_ours {
+            self.clone()
+        } else {
+            row.clone()
+        };
+        if self.id == row.id {
+            line::join(&mut merged.lines, &self.lines);
+            merged.checked_at = self.checked_at.min(row.checked_at);
+            merged.priced_at = self.priced_at.min(row.priced_at);
+        }
+        for checkout in self.checkouts.iter().chain(&row.checkouts) {
+            if !merged.checkouts.contains(checkout) {
+                merged.checkouts.push(checkout.clone());
+            }
+        }
+        // The merge can bring the lines of an emptied cart back.
+        merged.emptied = self
+            .emptied
+            .or(row.emptied)
+            .filter(|id| *id != merged.id || merged.lines.is_empty());
+        merged.refusal = self.refusal.clone().or(merged.refusal);
+        merged.registered = self.registered.clone().or(merged.registered);
+        let drafts = [&self.draft, &row.draft].into_iter().flatten();
+        merged.draft = drafts.max_by_key(|draft| draft.version).cloned();
+        for parked in &self.parked {
+            if !merged.parked.contains(parked) {
+                merged.parked.push(parked.clone());
+            }
+        }
+        merged.version = self.version.max(row.version) + 1;
+        merged
+    }
+
+    /// Removes what was bought under this cart's id or a successor of it. `orders` has the orders
+    /// with the ids of [`ids_to_check`].
+    pub(crate) fn remove_sold(&mut self, orders: &BTreeMap<OrderId, Units>) {
+        let ids = ids_to_check(self.id, orders);
+        let Some(last) = ids.iter().rposition(|id| orders.contains_key(id)) else {
+            return;
+        };
+        ids.iter()
+            .filter_map(|id| orders.get(id))
+            .for_each(|units| line::subtract(&mut self.lines, units));
+        self.id = successor(ids[last]);
+    }
+
+    /// Returns whether a quote for `other` also fits this cart.
+    pub(crate) fn is_priced_like(&self, other: &Self) -> bool {
+        self.id == other.id
+            && self.lines == other.lines
+            && self.codes == other.codes
+            && self.gift_cards == other.gift_cards
+    }
+
+    pub(crate) fn line_of(&self, sku: &Sku) -> Option<&CartLine> {
+        self.lines.iter().find(|line| line.sku == *sku)
+    }
+
+    pub(crate) fn title_of(&self, sku: &Sku) -> String {
+        let line = self.line_of(sku);
+        line.map(|line| line.title.clone()).unwrap_or_default()
+    }
+
+    /// The units, sorted by SKU.
+    pub fn units(&self) -> Units {
+        let units: BTreeMap<&Sku, u32> = self
+            .lines
+            .iter()
+            .map(|line| (&line.sku, line.quantity))
+            .collect();
+        units
+            .into_iter()
+            .map(|(sku, quantity)| (sku.clone(), quantity))
+            .collect()
+    }
+
+    /// The sum of all lines. `None` for an empty cart, for several currencies, and beyond the limit
+    /// of money.
+    pub fn total(&self) -> Option<Money> {
+        let mut parts = self
+            .lines
+            .iter()
+            .filter_map(|line| Some(line.unit_price?.checked_mul(line.quantity)));
+        let first = parts.next()?.ok()?;
+        parts.try_fold(first, |sum, part| sum.checked_add(part.ok()?).ok())
+    }
+
+    /// The cart as the API shows it, without discounts.
+    pub fn shown(&self) -> Cart {
+        let mut lines = Vec::new();
+        let mut changes = Vec::new();
+        let mut currencies = BTreeSet::new();
+        for line in self.lines.clone() {
+            let no_withdrawal = line.lacks_withdrawal();
+            let CartLine {
+                sku,
+                title,
+                quantity,
+                unit_price,
+                old_price,
+                ..
+            } = line;
+            let Some(price) = unit_price else {
+                changes.push(CartChange::SoldNoMore { sku, quantity });
+                continue;
+            };
+            currencies.insert(price.currency());
+            if let Some(from) = old_price {
+                changes.push(CartChange::PriceChanged {
+                    sku: sku.clone(),
+                    title: title.clone(),
+                    from,
+                    to: price,
+                });
+            }
+            lines.push(ShownLine {
+                sku,
+                title,
+                quantity,
+                unit_price: price,
+                no_withdrawal,
+            });
+        }
+        if currencies.len() > 1 {
+            changes.push(CartChange::MixedCurrencies {
+                currencies: currencies.into_iter().collect(),
+            });
+        }
+        let id = (!self.lines.is_empty()).then_some(self.id);
+        let gift_cards = self
+            .gift_cards
+            .iter()
+            .map(|card| card.id.as_str().to_owned())
+            .collect();
+        let on_sale = self.lines.iter().filter(|line| line.unit_price.is_some());
+        let sellers = on_sale.map(|line| (&line.sku, line.attributes.seller.as_ref()));
+        Cart {
+            id,
+            lines,
+            parts: match self.has_goods_of_sellers() {
+                true => PartGoods::of(sellers),
+                false => Vec::new(),
+            },
+            discounts: Vec::new(),
+            codes: self.codes.clone(),
+            gift_cards,
+            total: self.total(),
+            changes,
+        }
+    }
+
+    /// A shop without sellers can have old SKUs that begin with `seller:`. It gets its first seller
+    /// only when they are gone, so the SKUs decide in every other cart.
+    pub(crate) fn has_goods_of_sellers(&self) -> bool {
+        self.lines
+            .iter()
+            .any(|line| line.attributes.owner.is_some())
+    }
+}
+
+/// The ids under which a cart may have been bought: `first`, and successors up to
+/// [`MAX_SUCCESSORS`] after the last known order.
+pub(crate) fn ids_to_check(first: OrderId, orders: &BTreeMap<OrderId, Units>) -> Vec<OrderId> {
+    let mut ids = Vec::new();
+    let mut since_order = 0;
+    let mut id = first;
+    while since_order <= MAX_SUCCESSORS {
+        since_order = if orders.contains_key(&id) {
+            1
+        } else {
+            since_order + 1
+        };
+        ids.push(id);
+        id = successor(id);
+    }
+    ids
+}

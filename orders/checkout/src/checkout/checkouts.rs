@@ -1,0 +1,241 @@
+//! What a checkout uses, what it results in, and the search for its order.
+
+use std::{sync::Arc, time::Duration};
+
+use inventory_api::ReservationState;
+use orders_api::{CheckoutQuote, Order, OrderStatus, PartGoods};
+use orders_db::Connections;
+use orders_records::{AcceptedOrder, OrderStore, Till};
+use storefront_token::{Claims, Kind};
+use storefront_types::{CallContext, OrderId};
+
+use super::{Acknowledger, LiveServices, purchase::Service, purchase::Services, quotes::Quotes};
+use crate::{
+    cart::{
+        CartError, CartLine, CartRecord, Carts, Decision, MAX_SUCCESSORS, Owner, Shortage,
+        TooMuchHeld, successor,
+    },
+    prices::Catalog,
+};
+
+/// Everything that a checkout uses. Cheap to clone.
+#[derive(Clone)]
+pub struct Checkouts {
+    pub carts: Carts,
+    pub orders: OrderStore,
+    pub catalog: Catalog,
+    pub quotes: Quotes,
+    /// Has the gift cards.
+    pub gift_cards: Connections,
+    pub services: LiveServices,
+    pub acknowledger: Acknowledger,
+    pub till: Till,
+    /// The shop honours a price that the shopper saw for this time.
+    pub price_valid: Duration,
+    /// Staff sell as many units as they want.
+    pub has_order_limits: bool,
+    /// Staff can take an order without saying how it is paid.
+    pub needs_way_to_pay: bool,
+    /// The language of the request.
+    pub language: Option<Arc<str>>,
+}
+
+/// The order that this checkout or an earlier one made.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Bought {
+    /// PostgreSQL has the order.
+    Placed(Box<Order>),
+    /// The inventory has the order, and PostgreSQL gets it later.
+    Accepted(Box<Order>),
+}
+
+/// Why the shopper has no order.
+#[derive(Clone, Debug, PartialEq)]
+pub enum NotBought {
+    Refused(Vec<Shortage>),
+    /// The merchant sells fewer units in one order.
+    OverLimit(Vec<Shortage>),
+    TooMuchHeld(TooMuchHeld),
+    Declined(String),
+    ActionNeeded(String),
+    PaidTooLate,
+    /// The shopper did not see this price. Nothing was bought.
+    PriceChanged {
+        /// The lines with their old prices.
+        lines: Vec<CartLine>,
+        quote: Box<CheckoutQuote>,
+        /// Coupons and gift cards that the inventory refused.
+        used_up: Vec<String>,
+    },
+    /// No shipping method delivers the cart to this address.
+    NotDelivered,
+    /// The sellers of these parts do not deliver to this address.
+    NotDeliveredBy(Vec<PartGoods>),
+    /// The shop does not offer this way to pay for this delivery.
+    NotPayable,
+    /// The shop no longer sells these.
+    NotSold(Vec<Shortage>),
+    MixedCurrencies,
+    TooLarge,
+    EmptyCart,
+    /// The request names no cart.
+    Unnamed,
+    /// The key belongs to another cart than the request names.
+    KeyReused,
+    /// The named cart was not bought, and the shopper has another cart now.
+    GivenUp,
+    /// A sign-in changed the cart.
+    CartMoved,
+    PaymentPending,
+    Unavailable(Service),
+    /// The payment provider takes no more payments for this time.
+    Busy(Duration),
+    /// There may be an order.
+    Unknown,
+}
+
+/// The order of a cart, if there is one.
+pub enum Found {
+    Recorded(Box<Order>),
+    Accepted(Box<Order>),
+    /// The inventory holds the units until the shopper has paid.
+    Held,
+    Nothing,
+    /// A service does not answer.
+    Unknown,
+}
+
+/// The ids under which a cart may have been bought.
+pub(super) fn ids(first: OrderId) -> Vec<OrderId> {
+    std::iter::successors(Some(first), |id| Some(successor(*id)))
+        .take(MAX_SUCCESSORS + 1)
+        .collect()
+}
+
+impl From<CartError> for NotBought {
+    fn from(error: CartError) -> Self {
+        tracing::warn!(%error, "a checkout cannot read its cart");
+        Self::Unavailable(Service::Database)
+    }
+}
+
+impl Checkouts {
+    pub fn with_context(&self, context: CallContext) -> Self {
+        let mut checkouts = self.clone();
+        checkouts.services.context = context;
+        checkouts
+    }
+
+    /// For a signed-in shopper, prices contain the discounts for customers.
+    pub(crate) fn for_shopper(mut self, claims: &Claims) -> Self {
+        self.quotes.customer = (claims.kind == Kind::Shopper).then_some(claims.sub);
+        self
+    }
+
+    /// Continues the cart without the lines of a decided checkout.
+    pub(super) async fn settle(&self, owner: &Owner, decision: Decision) -> Option<CartRecord> {
+        let change = self.carts.change(owner, |cart| {
+            cart.settle(&decision);
+            Ok(())
+        });
+        let settled = change.await.inspect_err(|error| {
+            tracing::info!(%error, cart = %decision.first, "a cart will be updated when the shopper opens it");
+        });
+        settled.ok().map(|(cart, ())| cart)
+    }
+
+    /// Looks for an order that a cart or one of its successors became.
+    pub async fn find(&self, owner: &Owner, first: OrderId) -> Found {
+        self.look_up(owner, &ids(first)).await
+    }
+
+    /// The order of an earlier checkout whose response was lost.
+    pub(super) async fn bought_before(&self, owner: &Owner, cart: OrderId) -> Option<Bought> {
+        match self.find_and_settle(owner, cart).await.0 {
+            Found::Recorded(order) => Some(Bought::Placed(order)),
+            Found::Accepted(order) => Some(Bought::Accepted(order)),
+            Found::Held | Found::Nothing | Found::Unknown => None,
+        }
+    }
+
+    pub(super) async fn look_up(&self, owner: &Owner, ids: &[OrderId]) -> Found {
+        let recorded = self.orders.find(ids, owner.shopper).await;
+        if let Ok(Some(order)) = recorded {
+            return Found::Recorded(Box::new(order));
+        }
+        let reservations =
+            futures_util::future::join_all(ids.iter().map(|id| self.services.reservation(*id)))
+                .await;
+        let mut is_known = recorded.is_ok();
+        for (id, reservation) in ids.iter().zip(reservations) {
+            let Ok(reservation) = reservation else {
+                is_known = false;
+                continue;
+            };
+            let Some(reservation) = reservation else {
+                continue;
+            };
+            match (reservation.state, AcceptedOrder::of(&reservation)) {
+                (ReservationState::Confirmed | ReservationState::Reserved, Some(order)) => {
+                    let owns =
+                        self.orders
+                            .owns(owner.shopper, order.shopper, order.contact.as_ref());
+                    match owns.await {
+                        Ok(true) => {}
+                        Ok(false) => continue,
+                        // Without PostgreSQL, nobody can sign in.
+                        Err(_) if order.shopper == owner.shopper => {}
+                        Err(_) => return Found::Unknown,
+                    }
+                    if reservation.state == ReservationState::Reserved {
+                        return Found::Held;
+                    }
+                    return Found::Accepted(Box::new(order.show(*id, OrderStatus::Accepted)));
+                }
+
+                // PostgreSQL got the order after the first look.
+                (ReservationState::Acknowledged, _) => {
+                    return match self.orders.find(&[*id], owner.shopper).await {
+                        Ok(Some(order)) => Found::Recorded(Box::new(order)),
+                        Ok(None) => Found::Nothing,
+                        Err(_) => Found::Unknown,
+                    };
+                }
+                _ => {}
+            }
+        }
+        if is_known {
+            Found::Nothing
+        } else {
+            Found::Unknown
+        }
+    }
+
+    /// Updates a cart whose last checkout had no known outcome, for example because the process
+    /// died.
+    pub(crate) async fn settle_undecided(&self, owner: &Owner, cart: CartRecord) -> CartRecord {
+        self.find_and_settle(owner, cart.id).await.1.unwrap_or(cart)
+    }
+
+    /// Like [`Self::find`]. If there is an order, also returns the cart without its units.
+    pub(super) async fn find_and_settle(
+        &self,
+        owner: &Owner,
+        first: OrderId,
+    ) -> (Found, Option<CartRecord>) {
+        let found = self.find(owner, first).await;
+        let (Found::Recorded(order) | Found::Accepted(order)) = &found else {
+            return (found, None);
+        };
+        let sold = order
+            .lines
+            .iter()
+            .map(|line| (line.sku.clone(), line.quantity));
+        let decision = Decision {
+            first,
+            last: order.id,
+            sold: Some(sold.collect()),
+        };
+        (found, self.settle(owner, decision).await)
+    }
+}

@@ -1,0 +1,138 @@
+//! Sends the commands of checkouts to the inventory. Those that wait at the same time share a
+//! request, and each keeps its own id and outcome.
+
+use std::{sync::Arc, time::Duration};
+
+use inventory_api::{
+    BatchRequest, ClientError, CommandRequest, InventoryClient, Outcome, OutcomeCode,
+    PurchaseRequest, ReservationCommand, ReserveRequest,
+};
+use orders_db::{Batcher, DatabaseError, Timing};
+use storefront_types::{CallContext, ReservationId};
+
+/// Commands of one request. With usual orders, that is far below the inventory's limit of 1 MiB.
+const MAX_BATCH: usize = 64;
+
+const TIMING: Timing = Timing {
+    // So a leader on another continent costs one round trip.
+    overlap_after: Duration::from_millis(20),
+    spacing: Duration::from_millis(25),
+};
+
+/// Enough requests at once that none waits while the others try for 5 s to find a leader.
+const LANES: usize = 256;
+
+/// Longer than the client tries.
+const PATIENCE: Duration = Duration::from_secs(6);
+
+#[derive(Clone)]
+pub(super) enum Command {
+    Purchase(PurchaseRequest),
+    Reserve(ReserveRequest),
+    Confirm(ReservationId),
+}
+
+struct Call {
+    context: CallContext,
+    command: Command,
+}
+
+type Called = Result<Outcome, ClientError>;
+
+/// Cheap to clone.
+#[derive(Clone)]
+pub struct Commands {
+    purchases: Batcher<Call, Called>,
+    /// A full inventory refuses a whole batch with a purchase. It must still confirm what is paid.
+    confirmations: Batcher<Call, Called>,
+}
+
+impl Commands {
+    pub fn new(inventory: InventoryClient) -> Self {
+        let send = move |calls: Arc<Vec<Call>>| {
+            let inventory = inventory.clone();
+            async move {
+                let outcomes = send_all(&inventory, &calls).await;
+                outcomes.into_iter().map(Ok).collect()
+            }
+        };
+        let start = |name| Batcher::timed(name, MAX_BATCH, LANES, TIMING, send.clone());
+        Self {
+            purchases: start("purchase"),
+            confirmations: start("confirm"),
+        }
+    }
+
+    pub(super) async fn send(&self, context: &CallContext, command: Command) -> Called {
+        let context = context.clone();
+        let batcher = match command {
+            Command::Purchase(_) | Command::Reserve(_) => &self.purchases,
+            Command::Confirm(_) => &self.confirmations,
+        };
+        let sent = batcher.load_within(Call { context, command }, PATIENCE);
+        sent.await.unwrap_or_else(|error| {
+            Err(match error {
+                DatabaseError::Full => ClientError::NotExecuted {
+                    waited: Duration::ZERO,
+                },
+                _ => ClientError::OutcomeUnknown { waited: PATIENCE },
+            })
+        })
+    }
+}
+
+async fn send_all(inventory: &InventoryClient, calls: &[Call]) -> Vec<Called> {
+    if let [first, _, ..] = calls {
+        let commands = calls.iter().map(in_batch).collect();
+        let request = BatchRequest { commands };
+        match inventory.batch(&first.context, &request).await {
+            Ok(outcomes) if outcomes.len() == calls.len() => {
+                return outcomes.into_iter().map(as_if_alone).map(Ok).collect();
+            }
+            Err(ClientError::NotExecuted { waited }) => {
+                return each(calls, || ClientError::NotExecuted { waited });
+            }
+            Err(ClientError::OutcomeUnknown { waited }) => {
+                return each(calls, || ClientError::OutcomeUnknown { waited });
+            }
+            // One invalid or very large command must not fail the others. The inventory executes
+            // each id once, so it may get them again.
+            _ => {}
+        }
+    }
+    let mut alone = Vec::with_capacity(calls.len());
+    for call in calls {
+        alone.push(send_alone(inventory, call));
+    }
+    futures_util::future::join_all(alone).await
+}
+
+fn each(calls: &[Call], error: impl Fn() -> ClientError) -> Vec<Called> {
+    calls.iter().map(|_| Err(error())).collect()
+}
+
+fn in_batch(call: &Call) -> CommandRequest {
+    match call.command.clone() {
+        Command::Purchase(request) => CommandRequest::Purchase(request),
+        Command::Reserve(request) => CommandRequest::Reserve(request),
+        Command::Confirm(id) => CommandRequest::Confirm(ReservationCommand { id }),
+    }
+}
+
+async fn send_alone(inventory: &InventoryClient, call: &Call) -> Called {
+    let context = &call.context;
+    match &call.command {
+        Command::Purchase(request) => inventory.purchase(context, request).await,
+        Command::Reserve(request) => inventory.reserve(context, request).await,
+        Command::Confirm(id) => inventory.confirm(context, *id).await,
+    }
+}
+
+/// Only a batch says whether a refusal is a repetition. A checkout must not end differently because
+/// others ran beside it.
+fn as_if_alone(outcome: Outcome) -> Outcome {
+    Outcome {
+        replayed: outcome.replayed && outcome.outcome == OutcomeCode::Ok,
+        ..outcome
+    }
+}

@@ -1,0 +1,164 @@
+//! Discounts for customers: for the first order, or with a number of uses for each customer.
+//!
+//! The inventory counts the uses of each customer, as it counts those of all customers together. So
+//! two checkouts at the same time cannot use a discount twice, also while PostgreSQL is stopped.
+
+use inventory_api::{BatchRequest, ClientError, CommandRequest, InAdvanceRequest, Stock};
+use orders_pricing::{
+    Customer, Discount, Id, customer_sku, discount_of_customer_sku, virtual_location,
+};
+use storefront_types::{CallContext, CommandId, ShopperId, Sku};
+use uuid::Uuid;
+
+use super::{own_units::OwnUnits, quotes::Quotes};
+use crate::cart::Shortage;
+
+/// How often a customer may use a discount.
+pub(super) struct Limit {
+    pub(super) discount: Id,
+    pub(super) sku: Sku,
+    uses: u32,
+    is_first_order: bool,
+}
+
+/// All discounts for the first order share one use, so that nobody has two first orders.
+fn limits(discounts: &[Discount], customer: ShopperId) -> Vec<Limit> {
+    let mut limits = Vec::new();
+    for Discount { id, conditions, .. } in discounts {
+        let first = conditions.first_order.then_some((None, 1));
+        // Nobody has two first orders, so no customer reaches a second limit. The inventory never
+        // forgets what it counts.
+        let uses = conditions.max_uses_per_customer;
+        let uses = uses.filter(|_| !conditions.first_order);
+        let uses = uses.map(|uses| (Some(id), uses));
+        let counted = first.into_iter().chain(uses).filter_map(|(of, uses)| {
+            Some(Limit {
+                discount: id.clone(),
+                sku: customer_sku(of, customer)?,
+                uses,
+                is_first_order: of.is_none(),
+            })
+        });
+        limits.extend(counted);
+    }
+    limits
+}
+
+/// A guest could order under a new name each time, so all limits count as reached.
+fn guest(discounts: &[Discount]) -> Customer {
+    let reached = |discount: &Discount| (discount.id.clone(), u32::MAX);
+    Customer {
+        orders: u32::MAX,
+        discount_uses: discounts.iter().map(reached).collect(),
+    }
+}
+
+/// The uses that are gone. The inventory sells them in advance, because they never arrive.
+fn used(stock: &Stock, own: &OwnUnits) -> u64 {
+    let allowed = stock.in_advance.map_or(0, |in_advance| in_advance.units);
+    allowed.saturating_sub(own.available(stock))
+}
+
+impl Quotes {
+    /// What discounts need to know about the shopper, and the limits that the purchase has to count.
+    pub(super) async fn customer(
+        &self,
+        context: &CallContext,
+        discounts: &[Discount],
+        refused: &[Shortage],
+    ) -> (Customer, Vec<Limit>) {
+        let Some(shopper) = self.customer else {
+            return (guest(discounts), Vec::new());
+        };
+        let limits = limits(discounts, shopper);
+        let mut customer = Customer::default();
+        for limit in &limits {
+            let used = match refused.iter().any(|refused| refused.sku == limit.sku) {
+                true => limit.uses,
+                false => {
+                    let stock = self.own.stock(&self.inventory, context, &limit.sku).await;
+                    // Without an answer, the purchase decides.
+                    let used = stock.map_or(0, |stock| used(&stock, &self.own));
+                    u32::try_from(used).unwrap_or(u32::MAX)
+                }
+            };
+            if limit.is_first_order {
+                customer.orders = customer.orders.max(used);
+            } else {
+                customer.discount_uses.insert(limit.discount.clone(), used);
+            }
+        }
+        if limits.iter().any(|limit| limit.is_first_order) && customer.orders == 0 {
+            // Nobody gets this discount while PostgreSQL cannot say whether there are earlier orders.
+            let has_ordered = Box::pin(self.orders.has_ordered(shopper));
+            let has_ordered = has_ordered.await.unwrap_or(true);
+            customer.orders = u32::from(has_ordered);
+        }
+        (customer, limits)
+    }
+
+    /// Tells the inventory how often the customer may use the discounts of a price, unless it knows.
+    /// A repeated command changes nothing.
+    pub(super) async fn allow(
+        &self,
+        context: &CallContext,
+        redeemed: &[(Sku, u32)],
+    ) -> Result<(), ClientError> {
+        let mut commands = Vec::new();
+        for (sku, _) in redeemed {
+            let Some(discount) = discount_of_customer_sku(sku) else {
+                continue;
+            };
+            let uses = match discount {
+                "" => Some(1),
+                id => {
+                    let settings = self.settings.get().await;
+                    settings.and_then(|settings| {
+                        settings.discount(id)?.conditions.max_uses_per_customer
+                    })
+                }
+            };
+            let (Some(uses), Some(location)) = (uses, virtual_location()) else {
+                continue;
+            };
+            let known = self.own.stock(&self.inventory, context, sku).await.ok();
+            let known = known.and_then(|stock| stock.in_advance);
+            if known.is_none_or(|known| known.units != u64::from(uses)) {
+                commands.push(CommandRequest::InAdvance(InAdvanceRequest {
+                    id: CommandId::new(Uuid::now_v7()),
+                    sku: sku.clone(),
+                    location,
+                    units: uses.into(),
+                }));
+            }
+        }
+        if commands.is_empty() {
+            return Ok(());
+        }
+        let batch = BatchRequest { commands };
+        self.inventory.batch(context, &batch).await.map(drop)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_first_order_needs_one_count() {
+        let of = |conditions: serde_json::Value| -> Vec<String> {
+            let discount = json!({"id": "welcome", "effect": {"kind": "order", "off": {"ppm": 100_000}}, "conditions": conditions});
+            let discount: Discount = serde_json::from_value(discount).unwrap();
+            let limits = limits(&[discount], ShopperId::new(Uuid::nil()));
+            limits.iter().map(|limit| limit.sku.to_string()).collect()
+        };
+        let nil = Uuid::nil();
+        let first = format!("coupon::{nil}");
+        let both = json!({"first_order": true, "max_uses_per_customer": 1});
+        assert_eq!(of(both), [first]);
+        let once = json!({"max_uses_per_customer": 1});
+        assert_eq!(of(once), [format!("coupon:welcome:{nil}")]);
+    }
+}

@@ -1,0 +1,91 @@
+//! Prices a cart that no shopper has yet, by the rules of a checkout.
+
+use orders_api::{Estimate, QuoteRequest, Saving};
+use orders_pricing::{Effect, Priced, QuoteLine, Settings};
+
+use super::{
+    checkouts::{Checkouts, NotBought},
+    quotes::{self, Choice, NoQuote, Offers},
+};
+use crate::cart::CartRecord;
+
+/// Returns whether a discount lowers the sum of all goods, and not certain products.
+pub(super) fn is_for_order(settings: &Settings, id: &str) -> bool {
+    let discount = settings.discount(id);
+    discount.is_some_and(|discount| matches!(discount.effect, Effect::Order { .. }))
+}
+
+fn savings(priced: &Priced, settings: &Settings) -> Vec<Saving> {
+    let saving = |discount: orders_api::Deduction| {
+        let part = |line: &QuoteLine| {
+            let mut parts = line.discounts.iter();
+            let part = parts.find(|part| part.id.as_str() == discount.id)?;
+            Some((line.sku.clone(), part.amount))
+        };
+        let lines = priced.quote.lines.iter().filter_map(part).collect();
+        let known = settings.discount(&discount.id);
+        Saving {
+            code: known.and_then(|known| known.code.clone()),
+            amount: discount.amount.amount(),
+            lines,
+            is_for_order: is_for_order(settings, &discount.id),
+            id: discount.id,
+        }
+    };
+    priced.cost().discounts.into_iter().map(saving).collect()
+}
+
+impl Checkouts {
+    /// `None` if the shop does not deliver like this.
+    async fn price_if_delivered(
+        &self,
+        cart: &CartRecord,
+        choice: Choice,
+    ) -> Result<Option<Priced>, NotBought> {
+        let priced = self.quotes.price(&self.services.context, cart, choice);
+        match priced.await {
+            Ok(priced) => Ok(Some(priced)),
+            Err(
+                NoQuote::NotDelivered
+                | NoQuote::NotDeliveredBy(_)
+                | NoQuote::NotPayable
+                | NoQuote::EmptyCart,
+            ) => Ok(None),
+            Err(reason @ (NoQuote::Unavailable | NoQuote::Invalid)) => Err(reason.into()),
+        }
+    }
+
+    /// Returns the price, the discounts and the reasons against codes. The caller adds the cart.
+    pub(crate) async fn estimate(
+        &self,
+        cart: &CartRecord,
+        delivery: Option<QuoteRequest>,
+    ) -> Result<Estimate, NotBought> {
+        let mut estimate = Estimate::default();
+        let mut priced = None;
+        if let Some(request) = delivery
+            && let Ok(choice) = self.choice_of(request).await
+            && let Some(place) = choice.delivery.clone()
+            && let Some(mut delivered) = self.price_if_delivered(cart, choice).await?
+        {
+            priced = Some(delivered.clone());
+            let offers = Offers::of(&mut delivered);
+            let quote = quotes::stored(cart, place, delivered);
+            estimate.quote = Some(quotes::shown(cart, &quote, &offers, self.price_valid));
+        }
+        if priced.is_none() {
+            priced = self.price_if_delivered(cart, Choice::default()).await?;
+        }
+        if let Some(priced) = priced
+            && let Some(settings) = self.quotes.settings.get().await
+        {
+            estimate.savings = savings(&priced, &settings);
+            for code in &cart.codes {
+                let reason = self.quotes.reason_against(&priced, code).await;
+                let useless = reason.map(|reason| (code.clone(), reason));
+                estimate.useless_codes.extend(useless);
+            }
+        }
+        Ok(estimate)
+    }
+}

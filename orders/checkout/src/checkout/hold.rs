@@ -1,0 +1,142 @@
+//! The hold of a cart: the reservation that keeps its units while the shopper pays. Only the
+//! inventory knows it, so every region finds the same one.
+
+use futures_util::future::try_join_all;
+use inventory_api::{ClientError, ReservationState};
+use orders_api::CheckoutRequest;
+use orders_records::AcceptedOrder;
+use storefront_types::{IdempotencyKey, OrderId};
+use tokio::time::timeout;
+
+use super::{
+    checkouts::{Checkouts, ids},
+    own_units::{LEADER_TIMEOUT, OwnUnits},
+    purchase::Services,
+    purchase::{Attempts, release_hold},
+    quotes,
+};
+use crate::cart::{CartRecord, Owner};
+
+/// Returns whether the shopper has removed nothing from the cart that the held order has.
+fn covers(cart: &CartRecord, held: &AcceptedOrder) -> bool {
+    let codes = cart.entered_codes();
+    held.codes.iter().all(|code| codes.contains(code))
+        && held.lines().all(|(held, _)| {
+            cart.line_of(&held.sku)
+                .is_some_and(|line| line.quantity >= held.quantity)
+        })
+}
+
+/// Returns whether a request asks again for the held order.
+pub(super) fn is_retry(
+    (owner, key, request): (&Owner, Option<&IdempotencyKey>, &CheckoutRequest),
+    cart: &CartRecord,
+    held: &AcceptedOrder,
+) -> bool {
+    let CheckoutRequest {
+        delivery_address,
+        cart_id: _,
+        quote_id,
+        contact,
+        payment_method,
+        way_to_pay,
+    } = request;
+    let names_its_price = match (quote_id, key) {
+        (Some(id), _) => *id == quotes::id_of(cart.id, &held.priced),
+        (None, Some(key)) => Some(key) == held.key.as_ref(),
+        (None, None) => {
+            let mut units = held.units();
+            units.sort();
+            cart.units() == units
+                && cart.entered_codes() == held.codes
+                && cart.has_shown(&held.priced)
+        }
+    };
+    names_its_price
+        && covers(cart, held)
+        && owner.shopper == held.shopper
+        && *delivery_address == held.address
+        && *contact == held.contact
+        && held
+            .payment
+            .as_ref()
+            .is_some_and(|payment| payment.method == *payment_method)
+        && way_to_pay.is_none_or(|way| way == held.priced.way_to_pay())
+}
+
+impl Checkouts {
+    /// Asks the inventory how far the checkouts of a cart have come.
+    pub(super) async fn attempts(&self, first: OrderId) -> Result<Attempts, ClientError> {
+        let ids = ids(first);
+        let found = try_join_all(ids.iter().map(|id| self.services.reservation(*id))).await?;
+        let mut attempts = Attempts::none(first);
+        // A checkout uses an id only after the one before it has ended.
+        for (nth, reservation) in found.iter().enumerate() {
+            let Some(reservation) = reservation else {
+                continue;
+            };
+            if matches!(
+                reservation.state,
+                ReservationState::Released | ReservationState::Expired
+            ) {
+                attempts.ended = nth + 1;
+                continue;
+            }
+            attempts.ended = nth;
+            if reservation.state == ReservationState::Reserved {
+                attempts.held = AcceptedOrder::of(reservation).map(Box::new);
+            }
+            break;
+        }
+        Ok(attempts)
+    }
+
+    /// Lets prices and stock count what the cart holds.
+    pub(super) fn credit(&mut self, attempts: &Attempts) {
+        self.quotes.own = OwnUnits::new(attempts.held.iter().flat_map(|held| held.taken()));
+    }
+
+    /// Call this after each look at a cart and each change of it. Releases the hold if the shopper
+    /// has removed a part of it, and otherwise makes it available to the cart. If the inventory does
+    /// not answer, the next call does this, or the hold expires.
+    pub(crate) async fn follow_hold(&mut self, owner: &Owner, cart: &CartRecord) {
+        self.release_emptied(owner, cart).await;
+        if cart.is_undecided() {
+            Box::pin(self.release_unless(cart.id, |held| covers(cart, held))).await;
+        }
+    }
+
+    /// Releases the hold of the shopper's former cart.
+    pub(super) async fn release_emptied(&mut self, owner: &Owner, cart: &CartRecord) {
+        if let Some(emptied) = cart.emptied
+            && Box::pin(self.release_unless(emptied, |_| false)).await
+        {
+            let forget = self
+                .carts
+                .change(owner, |cart| Ok(cart.emptied.take_if(|id| *id == emptied)));
+            // Otherwise, the next call asks the inventory once more.
+            let _ = forget.await;
+        }
+    }
+
+    /// Returns whether the inventory has answered.
+    async fn release_unless(
+        &mut self,
+        cart: OrderId,
+        stays: impl Fn(&AcceptedOrder) -> bool,
+    ) -> bool {
+        let followed = async {
+            let mut attempts = timeout(LEADER_TIMEOUT, self.attempts(cart)).await??;
+            if attempts.held.take_if(|held| !stays(held)).is_some() {
+                release_hold(&self.services, attempts.id()).await?;
+            }
+            anyhow::Ok(attempts)
+        };
+        let followed = followed.await;
+        match &followed {
+            Ok(attempts) => self.credit(attempts),
+            Err(error) => tracing::warn!(%error, %cart, "the hold of a cart is checked later"),
+        }
+        followed.is_ok()
+    }
+}

@@ -1,0 +1,55 @@
+//! Stock as one cart sees it: what the cart holds is available to that cart.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use inventory_api::{ClientError, Consistency, InventoryClient, Stock};
+use storefront_types::{CallContext, Sku};
+
+/// Longest wait for the nearest node. Without an answer, the purchase decides.
+const LOCAL_TIMEOUT: Duration = Duration::from_millis(300);
+
+/// Longest wait of a cart for the inventory's leader. A new connection to another continent takes
+/// half a second.
+pub(crate) const LEADER_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The goods, uses of discounts and money of gift cards that a cart holds. `None` before its first
+/// checkout.
+#[derive(Clone, Debug, Default)]
+pub struct OwnUnits(Option<BTreeMap<Sku, u32>>);
+
+impl OwnUnits {
+    pub(super) fn new(units: impl IntoIterator<Item = (Sku, u32)>) -> Self {
+        Self(Some(units.into_iter().collect()))
+    }
+
+    pub(crate) fn timeout(&self) -> Duration {
+        if self.0.is_some() {
+            LEADER_TIMEOUT
+        } else {
+            LOCAL_TIMEOUT
+        }
+    }
+
+    /// After a checkout, asks the leader: the nearest node may not know yet that the hold has begun
+    /// or ended.
+    pub async fn stock(
+        &self,
+        inventory: &InventoryClient,
+        context: &CallContext,
+        sku: &Sku,
+    ) -> Result<Stock, ClientError> {
+        let consistency = match self.0 {
+            Some(_) => Consistency::Linearizable,
+            None => Consistency::Local,
+        };
+        let inventory = inventory.clone().with_deadline(self.timeout());
+        // Few carts need this, and the box keeps the state of the others small.
+        let stock = Box::pin(inventory.stock(context, sku, consistency)).await?;
+        Ok(stock.unwrap_or_else(|| Stock::none(sku.clone())))
+    }
+
+    pub fn available(&self, stock: &Stock) -> u64 {
+        let held = self.0.as_ref().and_then(|units| units.get(&stock.sku));
+        stock.available() + u64::from(held.copied().unwrap_or(0))
+    }
+}

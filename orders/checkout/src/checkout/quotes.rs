@@ -1,0 +1,400 @@
+//! Prices a cart with the merchant's settings.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    time::Duration,
+};
+
+use inventory_api::InventoryClient;
+use orders_api::{CheckoutQuote, Deduction, PartGoods, PaymentOffer, QuotedLine, ShippingOffer};
+use orders_payments::Payments;
+use orders_pricing::{
+    Cart, DeliveryPlace, DiscountReason, GiftCard, Id, Line, Offer, Priced, PricingError, Settings,
+    Subject, Wanted, WayOffer, coupon_sku, gift_card_sku,
+};
+use orders_records::{EnteredCard, OrderStore};
+use orders_settings::CurrentSettings;
+use sha2::{Digest, Sha256};
+use storefront_types::{CallContext, Money, OrderId, SellerId, ShopperId, Sku};
+use time::OffsetDateTime;
+
+use super::own_units::OwnUnits;
+use crate::cart::{CartLine, CartQuote, CartRecord, Shortage};
+
+/// Why a cart has no price.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum NoQuote {
+    /// No store with the settings has answered yet.
+    Unavailable,
+    EmptyCart,
+    /// No shipping method delivers this cart to this address.
+    NotDelivered,
+    /// The sellers of these parts do not deliver to this address.
+    NotDeliveredBy(Vec<PartGoods>),
+    /// The shopper cannot pay like this for this delivery.
+    NotPayable,
+    /// The cart or a setting is out of bounds.
+    Invalid,
+}
+
+impl From<PricingError> for NoQuote {
+    fn from(error: PricingError) -> Self {
+        match error {
+            PricingError::InvalidCart => Self::Invalid,
+            PricingError::ShippingUnavailable => Self::NotDelivered,
+            PricingError::WayToPayUnavailable => Self::NotPayable,
+        }
+    }
+}
+
+/// The shopper's choices besides the lines.
+#[derive(Clone, Debug, Default)]
+pub struct Choice {
+    /// By default, the country of the market.
+    pub delivery: Option<DeliveryPlace>,
+    /// By default, the cheapest method.
+    pub method: Option<Id>,
+    /// By default, the cheapest method of each seller.
+    pub seller_methods: BTreeMap<SellerId, Id>,
+    /// `None`: the price does not depend on the payment.
+    pub payment: Option<Wanted>,
+    /// Coupons and gift cards that the inventory has just refused.
+    pub refused: Vec<Shortage>,
+}
+
+/// Cheap to clone.
+#[derive(Clone)]
+pub struct Quotes {
+    pub settings: CurrentSettings,
+    pub inventory: InventoryClient,
+    pub payments: Payments,
+    pub orders: OrderStore,
+    /// The account of the shopper. Guests have no discounts for customers.
+    pub customer: Option<ShopperId>,
+    pub own: OwnUnits,
+}
+
+impl Quotes {
+    /// Returns what the cart costs at the prices in its record. The quote has all details, see
+    /// [`stored`].
+    pub async fn price(
+        &self,
+        context: &CallContext,
+        cart: &CartRecord,
+        choice: Choice,
+    ) -> Result<Priced, NoQuote> {
+        let settings = self.settings.get().await.ok_or(NoQuote::Unavailable)?;
+        let mut input = arrange(&settings, cart, choice.delivery)?;
+        input.shipping_method = choice.method;
+        input.seller_methods = choice.seller_methods;
+        input.payment = choice.payment;
+        input.smallest_payment = self.payments.smallest(input.market.currency);
+        // The units with which the inventory counts the uses of discounts.
+        let mut limited: Vec<(Id, Sku)> = Vec::new();
+        for discount in input
+            .discounts
+            .iter_mut()
+            .filter(|discount| discount.max_redemptions.is_some())
+        {
+            let Some(sku) = coupon_sku(&discount.id) else {
+                continue;
+            };
+            discount.used_up = self.units(context, &sku, &choice.refused).await == Some(0);
+            limited.push((discount.id.clone(), sku));
+        }
+        let (customer, limits) = self
+            .customer(context, &input.discounts, &choice.refused)
+            .await;
+        input.customer = customer;
+        limited.extend(limits.into_iter().map(|limit| (limit.discount, limit.sku)));
+        let is_usable = |card: &&EnteredCard| {
+            card.currency == input.market.currency && !settings.is_blocked(&card.id)
+        };
+        for card in cart.gift_cards.iter().filter(is_usable) {
+            let Some(sku) = gift_card_sku(&card.id) else {
+                continue;
+            };
+            let balance = self
+                .units(context, &sku, &choice.refused)
+                .await
+                .and_then(|units| i64::try_from(units).ok());
+            input.gift_cards.push(GiftCard {
+                id: card.id.clone(),
+                balance: balance.unwrap_or(0),
+            });
+        }
+        let quote = orders_pricing::quote(&input).map_err(|error| no_quote(error, &input, cart))?;
+        let is_applied = |id: &Id| {
+            let used = |why: &orders_pricing::Explanation| {
+                why.subject == Subject::Discount(id.clone())
+                    && matches!(why.result, DiscountReason::Applied { .. })
+            };
+            quote.explain.iter().any(used)
+        };
+        let coupons = limited
+            .into_iter()
+            .filter(|(id, _)| is_applied(id))
+            .map(|(_, sku)| sku);
+        // Discounts for the first order share one unit.
+        let coupons: BTreeSet<Sku> = coupons.collect();
+        let coupons = coupons.into_iter().map(|sku| (sku, 1));
+        let cards = quote
+            .gift_cards
+            .iter()
+            .filter_map(|card| Some((gift_card_sku(&card.id)?, u32::try_from(card.amount).ok()?)));
+        let redeemed = coupons.chain(cards).collect();
+        let seller = |line: &CartLine| Some((line.sku.clone(), line.attributes.seller.clone()?));
+        let sellers = cart.lines.iter().filter_map(seller).collect();
+        let lacks_withdrawal = |line: &&CartLine| line.attributes.no_withdrawal;
+        let no_withdrawal = cart
+            .lines
+            .iter()
+            .filter(lacks_withdrawal)
+            .map(|line| line.sku.clone())
+            .collect();
+        Ok(Priced {
+            tax_included: input.market.tax_included,
+            redeemed,
+            sellers,
+            no_withdrawal,
+            language: None,
+            via: None,
+            quote,
+        })
+    }
+
+    /// Returns whether a gift card that pays a part of this price was blocked since the quote.
+    pub(crate) async fn has_blocked_card(&self, priced: &Priced) -> bool {
+        let cards = &priced.quote.gift_cards;
+        if cards.is_empty() {
+            return false;
+        }
+        let settings = self.settings.get().await;
+        settings.is_some_and(|settings| cards.iter().any(|card| settings.is_blocked(&card.id)))
+    }
+
+    /// A code as the merchant writes it. An unknown one stays as it is.
+    pub(crate) async fn spelled(&self, code: &str) -> String {
+        match self.settings.get().await {
+            Some(settings) => settings.spelled(code),
+            None => code.to_owned(),
+        }
+    }
+
+    /// Why an entered code does not lower the price. `None`: it does.
+    pub(crate) async fn reason_against(
+        &self,
+        priced: &Priced,
+        code: &str,
+    ) -> Option<DiscountReason> {
+        let id = self.settings.get().await?.discount_of(code)?.id.clone();
+        let why = priced
+            .quote
+            .explain
+            .iter()
+            .find(|why| why.subject == Subject::Discount(id.clone()))?;
+        (!matches!(why.result, DiscountReason::Applied { .. })).then(|| why.result.clone())
+    }
+
+    /// The remaining uses or balance, with what the cart holds.
+    async fn units(&self, context: &CallContext, sku: &Sku, refused: &[Shortage]) -> Option<u64> {
+        if let Some(refused) = refused.iter().find(|refused| refused.sku == *sku) {
+            return Some(refused.available);
+        }
+        let stock = self.own.stock(&self.inventory, context, sku).await.ok()?;
+        Some(self.own.available(&stock))
+    }
+}
+
+/// Names the sellers who do not deliver, so that the shopper can buy the rest.
+fn no_quote(error: PricingError, input: &Cart, cart: &CartRecord) -> NoQuote {
+    if error != PricingError::ShippingUnavailable {
+        return error.into();
+    }
+    let sellers = orders_pricing::sellers_without_delivery(input);
+    let mut parts = cart.shown().parts;
+    parts.retain(|part| part.seller.as_ref().is_some_and(|id| sellers.contains(id)));
+    if parts.is_empty() {
+        NoQuote::NotDelivered
+    } else {
+        NoQuote::NotDeliveredBy(parts)
+    }
+}
+
+/// The lines with their prices and everything that discounts, taxes and shipping depend on.
+pub fn lines(cart: &CartRecord) -> Vec<Line> {
+    let is_own = !cart.has_goods_of_sellers();
+    let line = |line: &CartLine| {
+        Some(Line {
+            sku: line.sku.clone(),
+            quantity: line.quantity,
+            unit_price: line.unit_price?.amount(),
+            tax_category: line.attributes.tax_category.clone(),
+            weight_g: line.attributes.weight_g,
+            collections: line.attributes.collections.clone(),
+            tags: line.attributes.tags.clone(),
+            discountable: line.attributes.discountable,
+            supply: line.attributes.supply,
+            is_own,
+        })
+    };
+    cart.lines.iter().filter_map(line).collect()
+}
+
+fn arrange(
+    settings: &Arc<Settings>,
+    cart: &CartRecord,
+    delivery: Option<DeliveryPlace>,
+) -> Result<Cart, NoQuote> {
+    let currency = cart
+        .lines
+        .iter()
+        .find_map(|line| line.unit_price)
+        .ok_or(NoQuote::EmptyCart)?
+        .currency();
+    let lines = lines(cart);
+    let input = settings.cart(
+        OffsetDateTime::now_utc(),
+        currency,
+        delivery,
+        lines,
+        cart.codes.clone(),
+    )?;
+    Ok(input)
+}
+
+/// The same cart at the same price has the same quote id, in every region and at any time.
+pub(super) fn id_of(cart: OrderId, priced: &Priced) -> String {
+    // The checkout adds these to the quote.
+    let priced = Priced {
+        language: None,
+        via: None,
+        ..priced.clone()
+    };
+    let hash = Sha256::digest(serde_json::to_vec(&(cart, &priced)).unwrap_or_default());
+    hex::encode(&hash[..16])
+}
+
+/// The quote as carts and orders keep it.
+pub(super) fn stored(cart: &CartRecord, delivery: DeliveryPlace, priced: Priced) -> CartQuote {
+    let priced = Priced {
+        quote: priced.quote.into_stored(),
+        ..priced
+    };
+    CartQuote {
+        id: id_of(cart.id, &priced),
+        at: OffsetDateTime::now_utc().unix_timestamp(),
+        delivery: delivery.taxes,
+        address: delivery.address,
+        priced,
+    }
+}
+
+/// The part of each discount that is not for shipping.
+pub(crate) fn discounts_on_goods(priced: &Priced) -> Vec<Deduction> {
+    let mut sums: BTreeMap<&Id, i64> = BTreeMap::new();
+    for deduction in priced.quote.lines.iter().flat_map(|line| &line.discounts) {
+        *sums.entry(&deduction.id).or_default() += deduction.amount;
+    }
+    let money = |amount| Money::new(amount, priced.quote.currency);
+    sums.into_iter()
+        .map(|(id, amount)| Deduction {
+            id: id.as_str().to_owned(),
+            amount: money(amount),
+        })
+        .collect()
+}
+
+/// What the shopper can choose. Orders do not keep it.
+pub(super) struct Offers {
+    methods: Vec<Offer>,
+    /// The methods of each part.
+    by_part: Vec<Vec<Offer>>,
+    ways_to_pay: Vec<WayOffer>,
+}
+
+impl Offers {
+    /// Takes the offers out of a quote.
+    pub(super) fn of(priced: &mut Priced) -> Self {
+        let parts = priced.quote.parts.iter_mut();
+        Self {
+            by_part: parts
+                .map(|part| std::mem::take(&mut part.shipping_methods))
+                .collect(),
+            methods: std::mem::take(&mut priced.quote.shipping_methods),
+            ways_to_pay: std::mem::take(&mut priced.quote.ways_to_pay),
+        }
+    }
+}
+
+/// The quote as the API shows it.
+pub(super) fn shown(
+    cart: &CartRecord,
+    quote: &CartQuote,
+    offers: &Offers,
+    valid: Duration,
+) -> CheckoutQuote {
+    let priced = &quote.priced;
+    let money = |amount| Money::new(amount, priced.quote.currency);
+    let line = |line: &orders_pricing::QuoteLine| QuotedLine {
+        sku: line.sku.clone(),
+        title: cart.title_of(&line.sku),
+        quantity: line.quantity,
+        unit_price: money(line.unit_price),
+        amount: money(line.amount),
+        no_withdrawal: cart
+            .line_of(&line.sku)
+            .is_some_and(CartLine::lacks_withdrawal),
+    };
+    let offer = |offer: &Offer| ShippingOffer {
+        id: offer.id.as_str().to_owned(),
+        price: money(offer.price),
+        days: offer.days,
+        pick_up: offer.pick_up.clone(),
+    };
+    let way = |offer: &WayOffer| PaymentOffer {
+        way: offer.way,
+        fee: money(offer.fee),
+        text: offer.text.clone(),
+    };
+    let ends_at =
+        OffsetDateTime::from_unix_timestamp(quote.at).unwrap_or(OffsetDateTime::UNIX_EPOCH) + valid;
+    let mut cost = priced.cost();
+    for (part, methods) in cost.parts.iter_mut().zip(&offers.by_part) {
+        part.shipping_methods = methods.iter().map(offer).collect();
+    }
+    CheckoutQuote {
+        quote_id: quote.id.clone(),
+        cart_id: cart.id,
+        lines: priced.quote.lines.iter().map(line).collect(),
+        shipping_methods: offers.methods.iter().map(offer).collect(),
+        ways_to_pay: offers.ways_to_pay.iter().map(way).collect(),
+        way_to_pay: (!offers.ways_to_pay.is_empty()).then(|| priced.way_to_pay()),
+        cost,
+        to_pay: priced.to_pay(),
+        valid_until: ends_at,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use storefront_types::Currency;
+
+    use super::*;
+    use crate::cart::tests::quote;
+
+    #[test]
+    fn an_old_sku_that_looks_like_that_of_a_seller_sells_as_the_shops_own() {
+        let settings = Arc::new(Settings::default());
+        let mut old = quote("seller:old:1", 500, Currency::EUR);
+        for (owner, parts) in [(old.sku.seller(), 1), (None, 0)] {
+            old.attributes.owner = owner;
+            let mut cart = CartRecord::default();
+            cart.add(&old, 1, 10).unwrap();
+            assert_eq!(cart.shown().parts.len(), parts);
+            let input = arrange(&settings, &cart, None).unwrap();
+            assert_eq!(orders_pricing::quote(&input).unwrap().parts.len(), parts);
+        }
+    }
+}

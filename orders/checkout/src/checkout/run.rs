@@ -1,0 +1,362 @@
+//! One checkout from the request to the response.
+
+use inventory_api::OutcomeLine;
+use orders_api::{CheckoutRequest, OrderStatus};
+use orders_db::fault;
+use orders_pricing::{Priced, is_redemption};
+use orders_records::{AcceptedOrder, NewOrder, PaymentChoice};
+use storefront_types::{IdempotencyKey, OrderId};
+use time::OffsetDateTime;
+
+use super::{
+    checkouts::{Bought, Checkouts, Found, NotBought, ids},
+    hold::is_retry,
+    price::Accepted,
+    purchase::{Attempts, Purchase, Service, purchase},
+};
+use crate::cart::{CartLine, CartRecord, Decision, Named, Owner, Shortage, now};
+
+/// PostgreSQL must confirm older carts, because the inventory forgets a sale after two days.
+const CHECK_AFTER_S: i64 = 24 * 60 * 60;
+
+type Outcome = Result<Bought, NotBought>;
+
+/// The inventory names no number for a SKU that never had stock. The cart knows it.
+fn shortage(line: OutcomeLine, wanted: &[CartLine]) -> Shortage {
+    let in_cart = || wanted.iter().find(|wanted| wanted.sku == line.sku);
+    let requested = line
+        .requested
+        .or_else(|| in_cart().map(|wanted| wanted.quantity.into()));
+    Shortage {
+        requested: requested.unwrap_or_default(),
+        sku: line.sku,
+        available: line.available.unwrap_or_default(),
+    }
+}
+
+impl Checkouts {
+    /// Buys the cart that the request names, at most once.
+    pub async fn run(
+        mut self,
+        owner: &Owner,
+        key: Option<IdempotencyKey>,
+        request: CheckoutRequest,
+    ) -> Outcome {
+        let named = self.carts.change(owner, |cart| {
+            let may_hold = cart.is_undecided();
+            let named =
+                cart.name_checkout(request.cart_id, request.quote_id.as_deref(), key.as_ref());
+            Ok((named, may_hold))
+        });
+        let (mut cart, (named, may_hold)) = named.await?;
+        match named {
+            Named::Live if cart.lines.is_empty() => {
+                return self.bought_with_key(owner, key.as_ref()).await;
+            }
+            Named::Live => {}
+            Named::Earlier(id) => return self.outcome(owner, id, &cart).await,
+            Named::KeyReused => return Err(NotBought::KeyReused),
+            Named::Nothing => return Err(NotBought::Unnamed),
+        }
+        let named = cart.id;
+        if now() - cart.checked_at > CHECK_AFTER_S {
+            cart = self.carts.check(owner).await?;
+        }
+        if cart.id != named {
+            return self.outcome(owner, named, &cart).await;
+        }
+        self.release_emptied(owner, &cart).await;
+        let mut earlier = Attempts::none(cart.id);
+        if may_hold {
+            let found = self.attempts(cart.id).await;
+            earlier = found.map_err(|_| NotBought::Unavailable(Service::Inventory))?;
+            self.credit(&earlier);
+        }
+        if let Some(held) = &earlier.held
+            && is_retry((owner, key.as_ref(), &request), &cart, held)
+            && !self.quotes.has_blocked_card(&held.priced).await
+        {
+            let result = purchase(&self.services, &earlier, held).await;
+            return self.finish(owner, &request, &cart, result).await;
+        }
+        self.confirm(owner, key, request, cart, earlier).await
+    }
+
+    /// Prices a new confirmation of the shopper, and buys it in the place of an earlier one.
+    async fn confirm(
+        &self,
+        owner: &Owner,
+        key: Option<IdempotencyKey>,
+        request: CheckoutRequest,
+        mut cart: CartRecord,
+        earlier: Attempts,
+    ) -> Outcome {
+        let named = cart.id;
+        if let Err(over_limit) = self.check_limits(&cart).await {
+            // The merchant may have set the limit after an earlier request bought the cart.
+            return self.bought_before(owner, cart.id).await.ok_or(over_limit);
+        }
+        let priced = match self
+            .accepted_price(owner, &mut cart, &request, &earlier)
+            .await?
+        {
+            Accepted::Price(priced) => *priced,
+            Accepted::Bought(bought) => return Ok(bought),
+        };
+        if cart.id != named {
+            return self.outcome(owner, named, &cart).await;
+        }
+        let mut order = self.order(owner, key, &request, &cart, priced)?;
+        if let Some(held) = &earlier.held {
+            let is_late = order
+                .key
+                .as_ref()
+                .is_some_and(|key| cart.is_superseded(key, held.key.as_ref()));
+            if is_late && !held.is_confirmed_like(&order) {
+                return Err(NotBought::GivenUp);
+            }
+            // The clock of the instance that made the hold may be ahead.
+            order.placed_at_ms = order.placed_at_ms.max(held.placed_at_ms + 1);
+        }
+        let allowed = self
+            .quotes
+            .allow(&self.services.context, &order.priced.redeemed)
+            .await;
+        if let Err(error) = allowed {
+            tracing::warn!(%error, "a checkout cannot count the uses of a discount");
+            return Err(NotBought::Unavailable(Service::Inventory));
+        }
+        if let Err(held) = self.hold_unpaid(earlier.id(), &order).await {
+            // An earlier request may have bought the cart, and its own units count against it.
+            return self.bought_before(owner, cart.id).await.ok_or(held);
+        }
+        let result = purchase(&self.services, &earlier, &order).await;
+        self.follow_unpaid(earlier.id(), &order, &result).await;
+        self.finish(owner, &request, &cart, result).await
+    }
+
+    async fn check_limits(&self, cart: &CartRecord) -> Result<(), NotBought> {
+        if !self.has_order_limits {
+            return Ok(());
+        }
+        let Some(settings) = self.quotes.settings.get().await else {
+            return Ok(());
+        };
+        let over = |line: &CartLine| {
+            let most = settings.most_units(&line.sku)?;
+            (line.quantity > most).then(|| Shortage {
+                sku: line.sku.clone(),
+                requested: line.quantity.into(),
+                available: most.into(),
+            })
+        };
+        let over: Vec<Shortage> = cart.lines.iter().filter_map(over).collect();
+        if over.is_empty() {
+            Ok(())
+        } else {
+            Err(NotBought::OverLimit(over))
+        }
+    }
+
+    fn order(
+        &self,
+        owner: &Owner,
+        key: Option<IdempotencyKey>,
+        request: &CheckoutRequest,
+        cart: &CartRecord,
+        priced: Priced,
+    ) -> Result<AcceptedOrder, NotBought> {
+        let placed_at_ms =
+            i64::try_from(OffsetDateTime::now_utc().unix_timestamp_nanos() / 1_000_000)
+                .unwrap_or_default();
+        let needs_payment = priced.to_pay().amount() > 0
+            && priced.quote.pay_later.is_none()
+            && self.services.payments.are_taken();
+        let payment = needs_payment.then(|| PaymentChoice {
+            provider: self.services.payments.name().to_owned(),
+            method: request.payment_method.clone(),
+            // Digital goods leave right after the payment.
+            waits_for_shipment: self.services.payments.wait_for_shipment()
+                && !priced.has_digital_goods(),
+        });
+        let order = AcceptedOrder {
+            shopper: owner.shopper,
+            key,
+            contact: request.contact.clone(),
+            address: request.delivery_address.clone(),
+            titles: priced
+                .quote
+                .lines
+                .iter()
+                .map(|line| cart.title_of(&line.sku))
+                .collect(),
+            priced: Priced {
+                language: self.language.as_deref().map(str::to_owned),
+                via: cart.via.clone(),
+                ..priced
+            },
+            codes: cart.entered_codes(),
+            placed_at_ms,
+            payment,
+        };
+        if order.fits() {
+            Ok(order)
+        } else {
+            Err(NotBought::TooLarge)
+        }
+    }
+
+    /// Records the order, and continues the cart without it.
+    async fn finish(
+        &self,
+        owner: &Owner,
+        request: &CheckoutRequest,
+        cart: &CartRecord,
+        result: Purchase,
+    ) -> Outcome {
+        let first = cart.id;
+        let settle = |last, sold| self.settle(owner, Decision { first, last, sold });
+        Err(match result {
+            Purchase::Sold {
+                id,
+                order,
+                reference,
+            } => {
+                let new = NewOrder {
+                    id,
+                    content: *order,
+                    reference,
+                };
+                let settled = settle(id, Some(new.content.units()));
+                let (_, bought) = tokio::join!(settled, self.record(new));
+                return Ok(bought);
+            }
+            Purchase::Recorded { id } => {
+                let order = self
+                    .orders
+                    .find(&[id], owner.shopper)
+                    .await
+                    .ok()
+                    .flatten()
+                    .ok_or(NotBought::Unknown)?;
+                settle(
+                    id,
+                    Some(
+                        order
+                            .lines
+                            .iter()
+                            .map(|line| (line.sku.clone(), line.quantity))
+                            .collect(),
+                    ),
+                )
+                .await;
+                return Ok(Bought::Placed(Box::new(order)));
+            }
+            Purchase::Refused { last, lines } => {
+                let (coupons, lines): (Vec<Shortage>, Vec<Shortage>) = lines
+                    .into_iter()
+                    .map(|line| shortage(line, &cart.lines))
+                    .partition(|line| is_redemption(&line.sku));
+                if lines.is_empty() && !coupons.is_empty() {
+                    settle(last, None).await;
+                    return Err(self.without_coupon(owner, request, coupons).await);
+                }
+                let note = self.carts.change(owner, |cart| {
+                    cart.settle(&Decision {
+                        first,
+                        last,
+                        sold: None,
+                    });
+                    cart.note_refusal(first, lines.clone());
+                    Ok(())
+                });
+                // Without the note, a repetition gets `checkout-given-up`.
+                let _ = note.await;
+                NotBought::Refused(lines)
+            }
+            Purchase::Declined { last, reason } => {
+                settle(last, None).await;
+                NotBought::Declined(reason)
+            }
+            Purchase::PaidTooLate { last } => {
+                settle(last, None).await;
+                NotBought::PaidTooLate
+            }
+            Purchase::OutOfIds { last } => {
+                settle(last, None).await;
+                NotBought::Unavailable(Service::Inventory)
+            }
+            Purchase::TooMuchHeld(held) => NotBought::TooMuchHeld(held),
+            Purchase::Superseded => NotBought::GivenUp,
+            Purchase::Moved => NotBought::CartMoved,
+            Purchase::ActionNeeded { url } => NotBought::ActionNeeded(url),
+            Purchase::PaymentPending => NotBought::PaymentPending,
+            Purchase::Unavailable(service) => NotBought::Unavailable(service),
+            Purchase::Busy { retry_after } => NotBought::Busy(retry_after),
+            Purchase::Unknown => NotBought::Unknown,
+        })
+    }
+
+    /// Writes an accepted order to PostgreSQL, and takes its payment.
+    pub async fn record(&self, order: NewOrder) -> Bought {
+        let show = |status| Box::new(order.content.show(order.id, status));
+        if let Err(error) = self.orders.record(order.clone()).await {
+            tracing::debug!(%error, order = %order.id, "PostgreSQL gets an accepted order later");
+            return Bought::Accepted(show(OrderStatus::Accepted));
+        }
+        fault::after("record");
+        self.acknowledger.recorded(order.id.into());
+        fault::after("acknowledge");
+        if order
+            .content
+            .payment
+            .as_ref()
+            .is_some_and(|payment| !payment.waits_for_shipment)
+        {
+            let till = self.till.clone();
+            let id = order.id;
+            let reference = order.reference.clone();
+            // The shopper need not wait for it. The recovery captures what this does not.
+            tokio::spawn(async move {
+                if let Err(error) = till.capture(id, reference.as_deref()).await {
+                    tracing::info!(%error, order = %id, "a payment is not captured yet; the recovery will do it");
+                }
+            });
+        }
+        Bought::Placed(show(OrderStatus::Placed))
+    }
+
+    /// The cart is empty: either this checkout bought it, or there is nothing to buy.
+    async fn bought_with_key(&self, owner: &Owner, key: Option<&IdempotencyKey>) -> Outcome {
+        let key = key.ok_or(NotBought::EmptyCart)?;
+        match self.orders.find_by_key(key, owner.shopper).await {
+            Ok(Some(order)) => Ok(Bought::Placed(Box::new(order))),
+            // The cart was filled, and perhaps bought, moments ago.
+            Ok(None) if self.carts.may_lack_changes(owner) => Err(NotBought::Unknown),
+            Ok(None) => Err(NotBought::EmptyCart),
+            Err(_) => Err(NotBought::Unavailable(Service::Database)),
+        }
+    }
+
+    /// Finds out what a cart became that is no longer the shopper's `live` cart.
+    async fn outcome(&self, owner: &Owner, first: OrderId, live: &CartRecord) -> Outcome {
+        if let Some(lines) = live.refusal_of(first) {
+            return Err(NotBought::Refused(lines.to_vec()));
+        }
+        let found = match live.order_of(first) {
+            Some(order) => self.look_up(owner, &[order]).await,
+            None => self.find(owner, first).await,
+        };
+        Err(match found {
+            Found::Recorded(order) => return Ok(Bought::Placed(order)),
+            Found::Accepted(order) => return Ok(Bought::Accepted(order)),
+            Found::Held => NotBought::PaymentPending,
+            Found::Nothing if ids(first).contains(&live.id) => NotBought::GivenUp,
+            Found::Nothing if live.version > 0 && !self.carts.may_lack_changes(owner) => {
+                NotBought::GivenUp
+            }
+            // The shopper's home region may have a cart that PostgreSQL lacks, and still sell it.
+            Found::Nothing | Found::Unknown => NotBought::Unknown,
+        })
+    }
+}

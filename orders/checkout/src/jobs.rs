@@ -1,0 +1,76 @@
+//! The background jobs of carts and payments.
+
+use std::time::Duration;
+
+use orders_db::{Connections, low_priority};
+use storefront_service::jobs::{Job, Jobs};
+use time::OffsetDateTime;
+
+use crate::{
+    app::App,
+    cart::{self, Carts},
+    payment_recovery::PaymentRecovery,
+};
+
+/// Starts the jobs that must run before the schema is migrated.
+pub fn start_early_jobs(jobs: &mut Jobs, app: &App) {
+    jobs.start(
+        "carts",
+        "carts are not saved, so a failover loses their changes",
+        &app.checkouts.carts,
+        Carts::write_behind,
+    );
+}
+
+pub fn start_jobs(jobs: &mut Jobs, app: &App, payments: &PaymentRecovery) {
+    jobs.start(
+        "sweep",
+        "idle carts are not deleted",
+        &app.sql,
+        low_priority(sweep),
+    );
+    if app.checkouts.till.payments.are_taken() {
+        start_payments(jobs, payments);
+    }
+}
+
+fn start_payments(jobs: &mut Jobs, payments: &PaymentRecovery) {
+    jobs.start(
+        "captures",
+        "payments are not captured",
+        payments,
+        PaymentRecovery::run_captures,
+    );
+    jobs.start(
+        "payments",
+        "shoppers who paid and left have no order",
+        payments,
+        PaymentRecovery::run,
+    );
+    jobs.start(
+        "authorisations",
+        "expired authorisations go unnoticed",
+        payments,
+        PaymentRecovery::run_checks,
+    );
+    jobs.start(
+        "old-payment-events",
+        "old webhook events are not deleted",
+        payments,
+        PaymentRecovery::forget_events,
+    );
+}
+
+/// Pause between two deletions of idle carts. 500 carts in 10 s are four million a day.
+const SWEEP: Duration = Duration::from_secs(10);
+
+async fn sweep(sql: Connections, job: Job) {
+    loop {
+        job.pause(SWEEP).await;
+        if let Some(deleted @ 1..) =
+            job.note(cart::delete_idle(&sql, OffsetDateTime::now_utc()).await)
+        {
+            tracing::info!(deleted, "deleted idle carts");
+        }
+    }
+}

@@ -1,0 +1,27 @@
+//! Carts and checkouts. docs/develop/carts.md explains how a cart becomes exactly one order.
+
+mod app;
+mod cart;
+mod checkout;
+mod jobs;
+mod payment_recovery;
+mod prices;
+mod response;
+mod routes;
+mod session;
+mod validation;
+
+pub use app::App;
+pub use cart::{CartError, CartRecord, Carts, HoldShares, Holds, Owner, successor};
+pub use checkout::{
+    Acknowledger, Bought, Checkouts, Commands, Found, LiveServices, OwnUnits, Quotes, lines,
+    purchase_lines,
+};
+pub use jobs::{start_early_jobs, start_jobs};
+pub use payment_recovery::PaymentRecovery;
+pub use prices::Catalog;
+pub use response::{not_bought, respond};
+pub use routes::routes;
+pub use routes::status::lookup_unavailable;
+pub use session::Sessions;
+pub use validation::{checked, checked_contact, known_region};

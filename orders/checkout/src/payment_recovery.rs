@@ -1,0 +1,244 @@
+//! Finishes payments that their checkouts left behind: captures the payments of recorded orders,
+//! and confirms or voids authorised payments without an order.
+
+use std::time::Duration;
+
+use futures_util::{StreamExt, stream};
+use orders_db::DatabaseError;
+use orders_payments::{PaymentError, Subject};
+use orders_records::{Due, NewOrder, Recorded, Taken, Till, look_again};
+use storefront_service::{
+    background_context,
+    jobs::{Job, Progress, skip_failed},
+};
+use storefront_types::OrderId;
+use time::OffsetDateTime;
+
+use crate::checkout::{Checkouts, Finished, LiveServices, finish_paid};
+
+/// Pause between two passes.
+const EVERY: Duration = Duration::from_secs(2);
+
+/// Payments without an order are as old as `--payment-reconcile-after-ms` at least, so a search
+/// each third of this time is early enough. Providers allow few searches, for all instances
+/// together.
+const SEARCHES_PER_AGE: u32 = 3;
+
+/// Pause between two looks for payments that wait for their first parcel, or for old events.
+const CHECK_EVERY: Duration = Duration::from_secs(60);
+
+/// Orders at a time.
+const PARALLEL: usize = 8;
+
+/// Captures of one pass. They take a few seconds.
+const CAPTURES_PER_PASS: usize = 200;
+
+/// Payments of one page of the provider's list, and pages of one pass.
+const PAGE: u32 = 50;
+const PAGES: usize = 4;
+
+#[derive(Clone)]
+pub struct PaymentRecovery {
+    /// Records the orders of shoppers who paid and left.
+    pub checkouts: Checkouts,
+    /// A younger payment belongs to a running checkout.
+    pub older_than: Duration,
+}
+
+/// Where the next pass continues in the provider's list.
+type Place = Option<(OffsetDateTime, String)>;
+
+impl PaymentRecovery {
+    /// Never ends.
+    pub(crate) async fn run_captures(self, job: Job) {
+        job.every(EVERY, || self.capture_due()).await;
+    }
+
+    /// Never ends.
+    pub(crate) async fn run_checks(self, job: Job) {
+        job.pause(EVERY).await;
+        job.every(CHECK_EVERY, || self.check_waiting()).await;
+    }
+
+    /// Deletes old events of the provider. Never ends.
+    pub(crate) async fn forget_events(self, job: Job) {
+        job.every(CHECK_EVERY, || async {
+            let deleted = self.till().store.forget_events().await;
+            deleted.map(|deleted| Progress::more_if(deleted > 0))
+        })
+        .await;
+    }
+
+    /// Finishes payments without an order. Never ends.
+    pub async fn run(self, job: Job) {
+        let search_every = EVERY.max(self.older_than / SEARCHES_PER_AGE);
+        let mut place = None;
+        job.pause(EVERY).await;
+        loop {
+            job.note(self.finish_all(&mut place).await);
+            // A list that has more pages goes on soon.
+            job.pause(if place.is_some() { EVERY } else { search_every })
+                .await;
+        }
+    }
+
+    fn till(&self) -> &Till {
+        &self.checkouts.till
+    }
+
+    async fn capture_due(&self) -> Result<(), DatabaseError> {
+        // Few at a time, so that each capture ends long before its lease.
+        for _ in 0..CAPTURES_PER_PASS / PARALLEL {
+            let till = self.till();
+            let due = till
+                .store
+                .claim(till.payments.name(), PARALLEL as i64)
+                .await?;
+            let is_last = due.len() < PARALLEL;
+            stream::iter(due)
+                .for_each_concurrent(PARALLEL, |due| async move { self.capture(&due).await })
+                .await;
+            if is_last {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    async fn capture(&self, due: &Due) {
+        let Err(error) = self
+            .till()
+            .capture(due.order, due.reference.as_deref())
+            .await
+        else {
+            return;
+        };
+        tracing::info!(%error, order = %due.order, attempts = due.attempts, "a payment is not captured yet");
+        skip_failed::<()>(due.order, Err(&error));
+        // If this fails, the next attempt begins when the lease ends.
+        let is_due_again = self.till().store.put_off(due, &error.to_string()).await;
+        if skip_failed(due.order, is_due_again) == Some(false) {
+            tracing::error!(order = %due.order, "a capture failed too often; see GET /admin/v1/payments");
+            metrics::counter!("orders_payments_failed_total", "reason" => "given_up").increment(1);
+        }
+    }
+
+    /// Finishes authorised payments that have no recorded order.
+    async fn finish_all(&self, place: &mut Place) -> Result<(), PaymentError> {
+        for _ in 0..PAGES {
+            // A cursor is valid only for the query that returned it. If the provider refuses the
+            // cursor, the next pass starts from the beginning.
+            let last = place.take();
+            let before = last.as_ref().map_or_else(
+                || OffsetDateTime::now_utc() - self.older_than,
+                |(before, _)| *before,
+            );
+            let cursor = last.as_ref().map(|(_, cursor)| cursor.as_str());
+            let page = self
+                .till()
+                .payments
+                .uncaptured(before, PAGE, cursor)
+                .await?;
+            stream::iter(page.items)
+                .for_each_concurrent(PARALLEL, |(order, reference)| async move {
+                    let finished = self.finish(order, Some(&reference)).await;
+                    if skip_failed(order, finished) == Some(Finished::Later) {
+                        let why = "the inventory or the provider does not answer";
+                        skip_failed::<()>(order, Err(why));
+                    }
+                })
+                .await;
+            *place = page.next_cursor.map(|cursor| (before, cursor));
+            if place.is_none() {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Looks for payments that the provider cancelled before their goods were shipped. Its webhook
+    /// comes earlier, but not every shop has one.
+    async fn check_waiting(&self) -> Result<(), DatabaseError> {
+        let till = self.till();
+        let name = till.payments.name();
+        for order in till.store.waiting(name, PARALLEL as i64).await? {
+            skip_failed(order, till.check(order).await);
+        }
+        Ok(())
+    }
+
+    /// Does what an event of the provider asks for. `false`: a service does not answer, and the
+    /// provider must send the event again.
+    pub async fn hear(&self, subject: Subject) -> bool {
+        match subject {
+            Subject::Payment {
+                order,
+                reference,
+                has_ended: false,
+            } => matches!(
+                self.finish(order, reference.as_deref()).await,
+                Ok(Finished::Sold | Finished::Voided | Finished::NotPaid)
+            ),
+            // The shop itself cancels payments that it does not need. Only that of an order matters.
+            Subject::Payment { order, .. } => self.till().check(order).await.is_ok(),
+            Subject::Refund {
+                order,
+                id,
+                has_failed,
+            } => look_again(&self.till().life, order, id, has_failed)
+                .await
+                .is_ok(),
+            // The ledger hears these.
+            Subject::Account { .. } | Subject::Transfer { .. } => true,
+        }
+    }
+
+    /// Finishes the checkout of an authorised payment. Safe to repeat, also while the checkout
+    /// runs.
+    pub async fn finish(
+        &self,
+        order: OrderId,
+        reference: Option<&str>,
+    ) -> Result<Finished, DatabaseError> {
+        let finished = match self.till().store.order(order, reference).await? {
+            // The inventory may have forgotten a recorded order.
+            Some(Recorded::Stands | Recorded::Cancelled) => return Ok(Finished::Sold),
+            Some(Recorded::OtherPayment) => match self.till().void_other(order, reference).await {
+                Ok(Taken::Voided) => Finished::Voided,
+                Ok(Taken::Captured | Taken::Never) => return Ok(Finished::Sold),
+                Err(_) => Finished::Later,
+            },
+            None => {
+                let services = LiveServices {
+                    context: background_context(),
+                    ..self.checkouts.services.clone()
+                };
+                match finish_paid(&services, order, reference).await {
+                    Finished::Bought {
+                        id,
+                        order,
+                        reference,
+                    } => {
+                        let new = NewOrder {
+                            id,
+                            content: *order,
+                            reference,
+                        };
+                        // Without PostgreSQL, the recovery of orders records it later.
+                        self.checkouts.record(new).await;
+                        Finished::Sold
+                    }
+                    finished => finished,
+                }
+            }
+        };
+        match finished {
+            Finished::Sold | Finished::Bought { .. } => {
+                tracing::info!(%order, "finished the checkout of a shopper who paid and left")
+            }
+            Finished::Voided => tracing::info!(%order, "voided a payment without an order"),
+            Finished::NotPaid | Finished::Later => {}
+        }
+        Ok(finished)
+    }
+}

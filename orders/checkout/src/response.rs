@@ -1,0 +1,230 @@
+//! The outcome of a checkout as an HTTP response and as a metric label.
+
+use std::time::Duration;
+
+use axum::response::Response;
+use http::StatusCode;
+use orders_api::{CheckoutQuote, NextAction};
+use orders_http::unavailable;
+use serde_json::json;
+use storefront_service::{ProblemResponse, invalid, private};
+use storefront_types::{Problem, ProblemType};
+use time::format_description::well_known::Rfc3339;
+
+use crate::{
+    cart::{CartLine, Shortage, TooMuchHeld},
+    checkout::{Bought, NotBought, Service},
+};
+
+pub(crate) fn outcome(result: &Result<Bought, NotBought>) -> &'static str {
+    let reason = match result {
+        Ok(Bought::Placed(_)) => return "placed",
+        Ok(Bought::Accepted(_)) => return "accepted",
+        Err(reason) => reason,
+    };
+    match reason {
+        NotBought::Refused(_)
+        | NotBought::NotSold(_)
+        | NotBought::OverLimit(_)
+        | NotBought::TooMuchHeld(_) => "refused",
+        NotBought::PriceChanged { .. } => "price_changed",
+        NotBought::Declined(_) => "declined",
+        NotBought::GivenUp | NotBought::CartMoved | NotBought::PaidTooLate => "given_up",
+        NotBought::ActionNeeded(_) | NotBought::PaymentPending => "payment_pending",
+        NotBought::Unnamed
+        | NotBought::KeyReused
+        | NotBought::EmptyCart
+        | NotBought::TooLarge
+        | NotBought::MixedCurrencies
+        | NotBought::NotDelivered
+        | NotBought::NotDeliveredBy(_)
+        | NotBought::NotPayable => "invalid",
+        NotBought::Unavailable(_) => "unavailable",
+        NotBought::Busy(_) => "busy",
+        NotBought::Unknown => "unknown",
+    }
+}
+
+fn refused(lines: &[Shortage], detail: impl Into<String>) -> Problem {
+    Problem::new(ProblemType::InsufficientStock)
+        .detail(detail)
+        .lines(lines.iter().map(|line| json!(line)).collect())
+}
+
+/// `held_by` is `shopper` or `network`, and `free_at` says when the units are free again.
+fn too_much_held(held: &TooMuchHeld) -> Problem {
+    let TooMuchHeld {
+        lines,
+        free_at,
+        is_network,
+    } = held;
+    let free_at = free_at.and_then(|at| at.replace_nanosecond(0).ok()?.format(&Rfc3339).ok());
+    let detail = match (&free_at, is_network) {
+        (Some(at), false) => format!(
+            "nothing was bought, because another order of this shopper is not paid yet; pay or cancel it, order fewer units, or wait until {at}"
+        ),
+        (Some(at), true) => format!(
+            "nothing was bought, because other orders from this network are not paid yet; pay or cancel them, order fewer units, or wait until {at}"
+        ),
+        (None, _) => "nothing was bought, because several earlier orders of these products were not paid; order fewer units".to_owned(),
+    };
+    let holder = if *is_network { "network" } else { "shopper" };
+    refused(lines, detail)
+        .member("held_by", holder)
+        .member("free_at", free_at)
+}
+
+/// Has the new quote, and the lines whose prices changed.
+fn price_changed(lines: &[CartLine], quote: &CheckoutQuote, used_up: &[String]) -> Problem {
+    let detail = match used_up {
+        [] => "nothing was bought; show the shopper the new price, and check out again with its `quote_id`".to_owned(),
+        names => format!("nothing was bought, because {} is used up; show the shopper the new price", names.join(", ")),
+    };
+    let changed = lines.iter().filter_map(
+        |CartLine {
+             sku,
+             quantity,
+             unit_price,
+             old_price,
+             ..
+         }| {
+            let from = (*old_price)?;
+            Some(json!({"sku": sku, "quantity": quantity, "from": from, "to": unit_price}))
+        },
+    );
+    Problem::new(ProblemType::PriceChanged)
+        .detail(detail)
+        .lines(changed.collect())
+        .member("quote", quote)
+}
+
+pub fn respond(result: Result<Bought, NotBought>) -> Result<Response, ProblemResponse> {
+    match result {
+        Ok(Bought::Placed(order)) => Ok(private(StatusCode::CREATED, &order)),
+        Ok(Bought::Accepted(order)) => Ok(private(StatusCode::ACCEPTED, &order)),
+        Err(reason) => Err(not_bought(reason)),
+    }
+}
+
+/// Says why nothing was bought, and what the client can do.
+pub fn not_bought(reason: NotBought) -> ProblemResponse {
+    let problem = |kind: ProblemType, detail: &str| Problem::new(kind).detail(detail);
+    match reason {
+        NotBought::Refused(lines) | NotBought::NotSold(lines) => refused(
+            &lines,
+            "nothing was bought; lower the quantities of these lines or remove them, and check out again with a new key",
+        )
+        .into(),
+        NotBought::OverLimit(lines) => refused(
+            &lines,
+            "nothing was bought, because the shop sells fewer units of these products in one order; lower the quantities",
+        )
+        .into(),
+        NotBought::TooMuchHeld(held) => too_much_held(&held).into(),
+        NotBought::Declined(reason) => {
+            let advice = match reason.as_str() {
+                "amount_too_small" => "add something to the cart, or choose another way to pay",
+                "amount_too_large" => "divide the cart, or choose another way to pay",
+                _ => "try another card with a new key",
+            };
+            let detail = format!(
+                "the provider declined the payment ({reason}), and nothing was bought; {advice}"
+            );
+            problem(ProblemType::PaymentDeclined, &detail)
+                .member("reason", json!(reason))
+                .into()
+        }
+        NotBought::ActionNeeded(url) => {
+            let detail = "the shopper must confirm the payment on this page; afterwards, repeat the same request";
+            problem(ProblemType::PaymentActionRequired, detail)
+                .member("next_action", json!(NextAction::Redirect { url }))
+                .into()
+        }
+        NotBought::PriceChanged {
+            lines,
+            quote,
+            used_up,
+        } => price_changed(&lines, &quote, &used_up).into(),
+        NotBought::NotDelivered => {
+            let reason = "no shipping method, or not the chosen one, delivers this cart to this address; choose another one";
+            invalid("delivery_address", reason)
+        }
+        NotBought::NotDeliveredBy(parts) => {
+            let names: Vec<&str> = parts.iter().filter_map(|part| part.name.as_deref()).collect();
+            let reason = format!(
+                "no shipping method of {} delivers these goods to this address; remove them, or choose another address",
+                names.join(", ")
+            );
+            let problem = invalid("delivery_address", &reason).0;
+            problem.member("parts", &parts).into()
+        }
+        NotBought::NotPayable => {
+            let reason = "the shop does not offer this way to pay for this delivery; choose another one, or another delivery";
+            invalid("way_to_pay", reason)
+        }
+        NotBought::MixedCurrencies => problem(
+            ProblemType::MixedCurrencies,
+            "buy the lines of each currency separately",
+        )
+        .into(),
+        NotBought::TooLarge => invalid(
+            "cart",
+            "the cart is too large for one order; remove some lines",
+        ),
+        NotBought::EmptyCart => {
+            problem(ProblemType::EmptyCart, "add something to the cart first").into()
+        }
+        NotBought::Unnamed => {
+            let detail = "send cart_id, quote_id or the header Idempotency-Key, so that a repeated request buys nothing twice";
+            problem(ProblemType::MissingIdempotencyKey, detail).into()
+        }
+        NotBought::KeyReused => problem(
+            ProblemType::IdempotencyKeyReused,
+            "this key belongs to another cart; send a new key",
+        )
+        .into(),
+        NotBought::GivenUp => {
+            let detail = "this cart was not bought, and the shopper has changed it since; show the current cart, and check out with a new key";
+            problem(ProblemType::CheckoutGivenUp, detail).into()
+        }
+        NotBought::PaidTooLate => {
+            let detail = "the payment took too long, so the shop gave the money back; check out again with a new key";
+            problem(ProblemType::CheckoutGivenUp, detail).into()
+        }
+        NotBought::CartMoved => problem(
+            ProblemType::CheckoutGivenUp,
+            "a sign-in changed the cart; show it, and check out again",
+        )
+        .into(),
+        NotBought::PaymentPending => problem(
+            ProblemType::UnknownOutcome,
+            "the provider has not decided about the payment; repeat the same request",
+        )
+        .into(),
+        NotBought::Unavailable(Service::Catalog) => {
+            unavailable("the shop does not know its prices now; nothing was bought, try again")
+        }
+        NotBought::Unavailable(Service::Inventory) => {
+            unavailable("the inventory has no leader now; repeat the same request")
+        }
+        NotBought::Unavailable(Service::Payments) => {
+            unavailable("the payment provider does not answer; repeat the same request")
+        }
+        NotBought::Unavailable(Service::Database) => {
+            unavailable("the shop cannot read the cart now; repeat the same request")
+        }
+        NotBought::Busy(wait) => {
+            let detail = "the payment provider takes no more payments at this moment; the shop holds the units, so repeat the same request";
+            // Clients wait for whole seconds.
+            let wait = Duration::from_secs(wait.as_secs() + 1);
+            problem(ProblemType::TooManyRequests, detail)
+                .retry_after(wait)
+                .into()
+        }
+        NotBought::Unknown => problem(
+            ProblemType::UnknownOutcome,
+            "the order may exist; repeat the same request to find out",
+        )
+        .into(),
+    }
+}

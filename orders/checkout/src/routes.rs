@@ -1,0 +1,51 @@
+//! The routes of this feature.
+
+mod cart;
+mod checkout;
+mod coupons;
+mod prepared_carts;
+mod registration;
+mod sign_in;
+pub(crate) mod status;
+
+use std::sync::Arc;
+
+use axum::{
+    Router,
+    routing::{get, post},
+};
+use orders_api::paths;
+use orders_http::Routes;
+use utoipa_axum::{router::OpenApiRouter, routes};
+
+use crate::app::App;
+
+pub fn routes() -> Routes<Arc<App>> {
+    let public = OpenApiRouter::new()
+        .routes(routes!(registration::register))
+        .routes(routes!(cart::show))
+        .routes(routes!(cart::add))
+        .routes(routes!(cart::update))
+        .routes(routes!(cart::remove))
+        .routes(routes!(coupons::add))
+        .routes(routes!(coupons::remove))
+        .routes(routes!(coupons::quote))
+        .routes(routes!(checkout::checkout))
+        .routes(routes!(status::checkout_state));
+    let internal = Router::new()
+        .route(paths::JOIN, post(sign_in::join))
+        .route(
+            paths::DRAFT,
+            get(prepared_carts::read_draft).put(prepared_carts::write_draft),
+        )
+        .route(paths::NEW_DRAFT, get(prepared_carts::read_new_draft))
+        .route(paths::CHECK_CODE, post(prepared_carts::check_code))
+        .route(paths::ESTIMATE, post(prepared_carts::estimate))
+        .route(paths::FILL_CART, post(prepared_carts::fill))
+        .route(paths::CART_FATE, get(prepared_carts::fate));
+    Routes {
+        public,
+        internal,
+        ..Routes::default()
+    }
+}

@@ -1,0 +1,298 @@
+//! Carts.
+
+use std::sync::{
+    Arc,
+    atomic::{AtomicI64, Ordering},
+};
+
+use axum::extract::State;
+use http::{HeaderMap, StatusCode};
+use inventory_api::Consistency;
+use orders_api::{Cart, CartRefusal, CartRemoveRequest, CartRequest, CartUpdateRequest};
+use orders_http::{Answer, unavailable};
+use serde::Deserialize;
+use storefront_service::{Context, ProblemResponse, StrictJson, StrictQuery, invalid, private};
+use storefront_types::{CallContext, InvalidCurrency, Problem, ProblemType, Sku};
+use tokio::time::timeout;
+use utoipa::IntoParams;
+
+use crate::{
+    app::App,
+    cart::{CartError, CartRecord, Owner, WantedCurrency, now},
+    checkout::{Checkouts, LEADER_TIMEOUT},
+};
+
+/// The second in which the leader last answered. Further new carts of that second do not ask it.
+static LEADER_ANSWERED_AT: AtomicI64 = AtomicI64::new(0);
+
+impl From<CartError> for ProblemResponse {
+    fn from(error: CartError) -> Self {
+        match error {
+            CartError::Change(refusal) => {
+                let field = match refusal {
+                    CartRefusal::TooManyUnits => "quantity",
+                    CartRefusal::TooManyLines
+                    | CartRefusal::TooManySellers
+                    | CartRefusal::NotInCart
+                    | CartRefusal::OtherCurrency => "sku",
+                };
+                let why = refusal.to_string();
+                Problem::new(ProblemType::InvalidRequest)
+                    .detail(format!("{field}: {why}"))
+                    .invalid_param(field, why)
+                    .member("reason", refusal)
+                    .into()
+            }
+            CartError::Unavailable(reason) => {
+                tracing::warn!(reason, "a cart cannot be read or written");
+                unavailable("the shop cannot read or write carts now; try again in a few seconds")
+            }
+        }
+    }
+}
+
+impl App {
+    /// The cart at current prices, or at the last known ones if no catalog answers. Afterwards, `checkouts`
+    /// knows what the cart holds.
+    pub async fn current(
+        &self,
+        checkouts: &mut Checkouts,
+        owner: &Owner,
+        wanted: WantedCurrency,
+    ) -> Result<CartRecord, ProblemResponse> {
+        let carts = &self.checkouts.carts;
+        let mut cart = carts.load(owner).await?.record;
+        // A far region can need longer than the shopper waits. The next look then has the result.
+        let settling = cart.is_undecided().then(|| {
+            let checkouts = checkouts.clone();
+            let owner = owner.clone();
+            let cart = cart.clone();
+            tokio::spawn(async move { checkouts.settle_undecided(&owner, cart).await })
+        });
+        let settled = async { timeout(LEADER_TIMEOUT, settling?).await.ok()?.ok() };
+        let (settled, ()) = tokio::join!(settled, checkouts.follow_hold(owner, &cart));
+        cart = settled.unwrap_or(cart);
+        if !cart.parked.is_empty() {
+            cart = checkouts.join_parked(owner, cart).await;
+        }
+        if cart.version > 0 && carts.needs_check(&cart) {
+            let carts = carts.clone();
+            let owner = owner.clone();
+            tokio::spawn(async move {
+                if let Err(error) = carts.check(&owner).await {
+                    tracing::debug!(%error, "a cart is compared with PostgreSQL later");
+                }
+            });
+        }
+        if cart.lines.is_empty() {
+            return Ok(cart);
+        }
+        let skus: Vec<Sku> = cart.lines.iter().map(|line| line.sku.clone()).collect();
+        match checkouts
+            .catalog
+            .prices(&checkouts.services.context, &skus)
+            .await
+        {
+            Ok(prices) => Ok(carts
+                .change(owner, |cart| Ok(cart.reprice(&prices, wanted, now())))
+                .await?
+                .0),
+            Err(error) => {
+                tracing::warn!(%error, "a cart shows its last known prices");
+                Ok(cart)
+            }
+        }
+    }
+
+    /// Refuses the first line of a cart if this region reaches neither PostgreSQL nor the
+    /// inventory's leader. Nobody could buy the cart here, and no other region could read it. After
+    /// the refusal, the client can start a cart in another region.
+    pub(crate) async fn check_new_cart(
+        &self,
+        context: &CallContext,
+        owner: &Owner,
+        sku: &Sku,
+    ) -> Result<(), ProblemResponse> {
+        if !orders_db::is_unavailable()
+            || LEADER_ANSWERED_AT.load(Ordering::Relaxed) == now()
+            || !self
+                .checkouts
+                .carts
+                .load(owner)
+                .await?
+                .record
+                .lines
+                .is_empty()
+        {
+            return Ok(());
+        }
+        let inventory = self
+            .checkouts
+            .services
+            .inventory
+            .clone()
+            .with_deadline(LEADER_TIMEOUT);
+        let stock = Box::pin(inventory.stock(context, sku, Consistency::Linearizable)).await;
+        if stock.is_ok() {
+            LEADER_ANSWERED_AT.store(now(), Ordering::Relaxed);
+        }
+        stock.map(drop).map_err(|error| {
+            tracing::warn!(%error, "refusing a new cart, because neither PostgreSQL nor the inventory answers");
+            unavailable("this region can sell nothing now; use another region, or try again in a few seconds")
+        })
+    }
+}
+
+/// The currency in which the merchant keeps the prices.
+const OF_MERCHANT: &str = "own";
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(super) struct CartQuery {
+    /// The cart changes to this currency if all of its products have such a price. `own` stands for
+    /// the currency in which the merchant keeps the prices.
+    #[param(pattern = "^(own|[A-Z]{3})$")]
+    currency: Option<String>,
+}
+
+impl CartQuery {
+    fn wanted(&self) -> Result<WantedCurrency, ProblemResponse> {
+        match self.currency.as_deref() {
+            None => Ok(WantedCurrency::AsItIs),
+            Some(OF_MERCHANT) => Ok(WantedCurrency::OfMerchant),
+            Some(code) => code
+                .parse()
+                .map(WantedCurrency::Given)
+                .map_err(|error: InvalidCurrency| invalid("currency", &error.to_string())),
+        }
+    }
+}
+
+/// Returns the cart, with notes about changed prices and missing stock. A client without a session
+/// gets an empty cart.
+#[utoipa::path(get, tag = "cart_routes", path = orders_api::paths::CART, extensions(("x-session" = json!("optional"))), params(CartQuery),
+    responses((status = 200, body = Cart), (status = 400, body = Problem), (status = 401, body = Problem), (status = 503, body = Problem)))]
+pub(super) async fn show(
+    State(app): State<Arc<App>>,
+    Context(context): Context,
+    StrictQuery(query): StrictQuery<CartQuery>,
+    headers: HeaderMap,
+) -> Answer {
+    let wanted = query.wanted()?;
+    let cart = match app.sessions.of(&headers)? {
+        Some(claims) => {
+            let owner = Owner::from(&*claims);
+            let mut checkouts = app.checkouts.with_context(context).for_shopper(&claims);
+            let cart = app.current(&mut checkouts, &owner, wanted).await?;
+            let shown = checkouts.show(&owner, &cart).await;
+            checkouts.with_stock(shown).await
+        }
+        None => Cart::default(),
+    };
+    Ok(private(StatusCode::OK, &cart))
+}
+
+/// Adds units to the cart.
+#[utoipa::path(post, tag = "cart_routes", path = orders_api::paths::CART_ADD, extensions(("x-session" = json!("optional"))), request_body = CartRequest,
+    responses((status = 200, body = Cart), (status = 400, body = Problem), (status = 401, body = Problem), (status = 404, body = Problem), (status = 503, body = Problem)))]
+pub(super) async fn add(
+    State(app): State<Arc<App>>,
+    Context(context): Context,
+    headers: HeaderMap,
+    StrictJson(CartRequest {
+        sku,
+        quantity,
+        currency,
+    }): StrictJson<CartRequest>,
+) -> Answer {
+    let claims = app.sessions.needed(&headers)?;
+    let owner = Owner::from(&*claims);
+    let quote = app
+        .checkouts
+        .catalog
+        .recent_price(&context, &sku)
+        .await
+        .map_err(|error| {
+            tracing::warn!(%error, "no catalog answers");
+            unavailable("the shop does not know its prices now; try again in a few seconds")
+        })?;
+    let Some(quote) = quote else {
+        let detail = format!("this shop does not sell {sku}");
+        return Err(Problem::new(ProblemType::UnknownSku)
+            .detail(detail)
+            .invalid_param("sku", "not on sale")
+            .into());
+    };
+    let quote = match currency {
+        Some(currency) => quote.in_currency(currency),
+        None => quote,
+    };
+    app.check_new_cart(&context, &owner, &sku).await?;
+    let add = async || {
+        let carts = &app.checkouts.carts;
+        let added = carts.change(&owner, |cart| cart.add(&quote, quantity.get(), now()));
+        added.await.map(|(cart, ())| cart)
+    };
+    let mut checkouts = app.checkouts.with_context(context).for_shopper(&claims);
+    let mut added = add().await;
+    // The whole cart follows the page on which the shopper saw the price.
+    if let Some(currency) = currency
+        && match &added {
+            Ok(cart) => cart.currency() != Some(currency),
+            Err(error) => matches!(error, CartError::Change(CartRefusal::OtherCurrency)),
+        }
+    {
+        let wanted = WantedCurrency::Given(currency);
+        // The box keeps this rare case out of the state that each request copies.
+        let changed = Box::pin(app.current(&mut checkouts, &owner, wanted)).await;
+        added = match added {
+            // The units are in the cart, whatever its currency is.
+            Ok(cart) => Ok(changed.unwrap_or(cart)),
+            Err(_) => add().await,
+        };
+    }
+    let shown = checkouts.show_changed(&owner, &added?).await;
+    Ok(private(StatusCode::OK, &shown))
+}
+
+/// Sets the quantity of a line. Quantity 0 removes it.
+#[utoipa::path(post, tag = "cart_routes", path = orders_api::paths::CART_UPDATE, request_body = CartUpdateRequest,
+    responses((status = 200, body = Cart), (status = 400, body = Problem), (status = 401, body = Problem), (status = 503, body = Problem)))]
+pub(crate) async fn update(
+    State(app): State<Arc<App>>,
+    Context(context): Context,
+    headers: HeaderMap,
+    StrictJson(CartUpdateRequest { sku, quantity }): StrictJson<CartUpdateRequest>,
+) -> Answer {
+    let claims = app.sessions.needed(&headers)?;
+    let owner = Owner::from(&*claims);
+    let (cart, ()) = app
+        .checkouts
+        .carts
+        .change(&owner, |cart| cart.update(&sku, quantity))
+        .await?;
+    let mut checkouts = app.checkouts.with_context(context).for_shopper(&claims);
+    let shown = checkouts.show_changed(&owner, &cart).await;
+    Ok(private(StatusCode::OK, &checkouts.with_stock(shown).await))
+}
+
+/// Removes a line.
+#[utoipa::path(post, tag = "cart_routes", path = orders_api::paths::CART_REMOVE, request_body = CartRemoveRequest,
+    responses((status = 200, body = Cart), (status = 400, body = Problem), (status = 401, body = Problem), (status = 503, body = Problem)))]
+pub(super) async fn remove(
+    State(app): State<Arc<App>>,
+    Context(context): Context,
+    headers: HeaderMap,
+    StrictJson(body): StrictJson<CartRemoveRequest>,
+) -> Answer {
+    let claims = app.sessions.needed(&headers)?;
+    let owner = Owner::from(&*claims);
+    let (cart, ()) = app
+        .checkouts
+        .carts
+        .change(&owner, |cart| cart.update(&body.sku, 0))
+        .await?;
+    let mut checkouts = app.checkouts.with_context(context).for_shopper(&claims);
+    let shown = checkouts.show_changed(&owner, &cart).await;
+    Ok(private(StatusCode::OK, &shown))
+}

@@ -1,0 +1,87 @@
+//! Validates the address, contact and payment method of a checkout request.
+
+use orders_api::{CheckoutRequest, Contact};
+use storefront_service::{ProblemResponse, invalid};
+use storefront_types::{Country, Problem, ProblemType};
+use texts::{Email, PhoneNumber, code, region};
+
+/// Longest id of a payment method. Stripe's ids have less than 40 bytes.
+const MAX_METHOD_BYTES: usize = 64;
+
+/// Brings a contact into its normal form. A phone number without its country code belongs to
+/// `country`. An error has the name of the field and the reason.
+fn parse_contact(
+    contact: Contact,
+    country: Option<Country>,
+) -> Result<Contact, (&'static str, &'static str)> {
+    match contact {
+        Contact::Email(text) => Email::parse(&text)
+            .map(|email| Contact::Email(email.as_str().to_owned()))
+            .map_err(|reason| ("contact.email", reason)),
+        Contact::PhoneNumber(text) => PhoneNumber::parse(&text, country)
+            .map(|number| Contact::PhoneNumber(number.as_str().to_owned()))
+            .map_err(|reason| ("contact.phone_number", reason)),
+    }
+}
+
+/// Checks a contact alone.
+pub fn checked_contact(
+    contact: Contact,
+    country: Option<Country>,
+) -> Result<Contact, ProblemResponse> {
+    parse_contact(contact, country).map_err(|(field, reason)| invalid(field, reason))
+}
+
+/// Cleans and checks all fields, so that one response names all mistakes.
+pub fn checked(mut request: CheckoutRequest) -> Result<CheckoutRequest, ProblemResponse> {
+    let mut problem = Problem::new(ProblemType::InvalidRequest);
+    let country = code::fold(&request.delivery_address.country).parse().ok();
+    match request.delivery_address.clone().checked() {
+        Ok(address) => request.delivery_address = address,
+        Err(mistakes) => {
+            for (field, reason) in mistakes {
+                problem = problem.invalid_param(format!("delivery_address.{field}"), reason);
+            }
+        }
+    }
+    let given = request.contact.take();
+    match given.map(|given| parse_contact(given, country)).transpose() {
+        Ok(contact) => request.contact = contact,
+        Err((field, reason)) => problem = problem.invalid_param(field, reason),
+    }
+    let is_plain = |id: &str| {
+        id.bytes()
+            .all(|byte| byte.is_ascii_alphanumeric() || byte == b'_' || byte == b'-')
+    };
+    if let Some(method) = &request.payment_method
+        && (method.is_empty() || method.len() > MAX_METHOD_BYTES || !is_plain(method))
+    {
+        problem = problem.invalid_param(
+            "payment_method",
+            "the payment provider's id of a card, such as pm_card_visa",
+        );
+    }
+    if request
+        .quote_id
+        .as_ref()
+        .is_some_and(|id| id.is_empty() || id.len() > MAX_METHOD_BYTES || !is_plain(id))
+    {
+        problem = problem.invalid_param("quote_id", "the `quote_id` of a quote");
+    }
+    if problem.invalid_params.is_empty() {
+        Ok(request)
+    } else {
+        Err(problem.into())
+    }
+}
+
+/// Refuses a region that is no clear one of its country, because the price could be wrong.
+pub fn known_region(
+    field: &str,
+    country: Country,
+    region: Option<&str>,
+) -> Result<(), ProblemResponse> {
+    region::written(country.as_str(), region.unwrap_or_default())
+        .map(drop)
+        .map_err(|unknown| invalid(field, &unknown.to_string()))
+}

@@ -1,0 +1,206 @@
+//! Access to PostgreSQL. Every call has a deadline, because checkouts must continue while the
+//! database is down.
+
+mod batcher;
+mod circuit_breaker;
+mod connections;
+mod error;
+pub mod fault;
+mod months;
+mod priority;
+
+use std::{
+    future::Future,
+    sync::{LazyLock, Mutex, PoisonError},
+    time::{Duration, Instant},
+};
+
+use sqlx::{ConnectOptions, migrate::MigrateError, postgres::PgConnectOptions};
+use storefront_service::{
+    database::{CONNECT_LIMIT, Session},
+    in_database_span,
+    jobs::Job,
+};
+
+use circuit_breaker::{CircuitBreaker, PROBE_EVERY};
+
+pub use batcher::{Batched, Batcher, Timing};
+pub use connections::Connections;
+pub use error::DatabaseError;
+pub use months::{keep_months_ahead, make_months};
+pub use priority::low_priority;
+pub use priority::{RunningCheckout, after_sale, give_way};
+
+/// Longest time for a call, including the wait for a connection.
+const DEADLINE: Duration = Duration::from_millis(1_500);
+
+/// PostgreSQL cancels a statement before our deadline. Its error message proves that the server is
+/// slow, and not down.
+const STATEMENT_MS: &str = "1200";
+
+/// Longest wait of a statement for a lock. Migrations must wait for locks and hold them for less
+/// time than this.
+const LOCK_MS: &str = "1000";
+
+/// PostgreSQL ends a transaction that receives no statement for this time, which releases its
+/// locks.
+const IDLE_MS: &str = "5000";
+
+/// PostgreSQL also closes a connection whose client acknowledges no result for 20 s, which releases
+/// its locks. The probes of every [`Session`] only notice a client that vanished between statements.
+const NOTICED_WHEN_GONE: [(&str, &str); 1] = [("tcp_user_timeout", "20000")];
+
+/// All calls of this process share one circuit breaker.
+static CIRCUIT_BREAKER: Mutex<CircuitBreaker> = Mutex::new(CircuitBreaker::new());
+
+/// The circuit breaker measures time from here.
+static PROCESS_START: LazyLock<Instant> = LazyLock::new(Instant::now);
+
+/// Creates a pool that connects at its first use.
+pub fn pool(url: &str) -> Result<Connections, sqlx::Error> {
+    let bounds = [
+        ("statement_timeout", STATEMENT_MS),
+        ("lock_timeout", LOCK_MS),
+        ("idle_in_transaction_session_timeout", IDLE_MS),
+    ];
+    // PostgreSQL plans to read a new table from its beginning to its end, and keeps the plan while
+    // the table grows. Every statement has an index. A query that has to read a whole small table
+    // then seems so expensive that PostgreSQL would compile it, which takes up to a second.
+    let plans = [("enable_seqscan", "off"), ("jit", "off")];
+    let session = Session::new(bounds.into_iter().chain(plans).chain(NOTICED_WHEN_GONE));
+    let options = url.parse::<PgConnectOptions>()?.application_name("orders");
+    Ok(Connections::new(options, session))
+}
+
+/// The session of a connection outside of the pool, which holds locks for a long time.
+pub fn lasting_session() -> Session {
+    Session::new(NOTICED_WHEN_GONE)
+}
+
+/// Applies the missing migrations, one instance at a time. It opens its own connection, because a
+/// migration may exceed the pool's statement timeout.
+pub async fn migrate(url: &str) -> Result<(), DatabaseError> {
+    migrate_connecting_within(url, CONNECT_LIMIT).await
+}
+
+/// Like [`migrate`], but notices an outage as early as a request does.
+pub async fn migrate_unless_slow(url: &str) -> Result<(), DatabaseError> {
+    migrate_connecting_within(url, DEADLINE).await
+}
+
+async fn migrate_connecting_within(url: &str, limit: Duration) -> Result<(), DatabaseError> {
+    let options = url
+        .parse::<PgConnectOptions>()?
+        .application_name("orders migration");
+    let mut sql = tokio::time::timeout(limit, options.connect())
+        .await
+        .map_err(|_| DatabaseError::NoAnswer { after: limit })??;
+    tokio::time::timeout(limit, lasting_session().begin(&mut sql))
+        .await
+        .map_err(|_| DatabaseError::NoAnswer { after: limit })??;
+    // During a rolling upgrade, an older instance may restart after a newer one has migrated the
+    // schema.
+    sqlx::migrate!("../migrations")
+        .set_ignore_missing(true)
+        .run_direct(None, &mut sql, false)
+        .await
+        .map_err(|error| match error {
+            MigrateError::Execute(error) => error.into(),
+            error => sqlx::Error::from(error).into(),
+        })
+}
+
+/// Probes PostgreSQL once a second while it is down, so that no request has to. Never returns.
+pub async fn watch(sql: Connections, job: Job) {
+    circuit_breaker(CircuitBreaker::use_background_probe);
+    let probe = || async {
+        metrics::gauge!("orders_database_connections_busy").set(sql.busy() as f64);
+        if is_unavailable() {
+            let committed = tokio::time::timeout(DEADLINE, probe_commit(&sql)).await;
+            committed.map_err(|_| DatabaseError::NoAnswer { after: DEADLINE })??;
+            tracing::info!("PostgreSQL answers again");
+            circuit_breaker(|breaker| breaker.answered(PROCESS_START.elapsed()));
+        }
+        anyhow::Ok(())
+    };
+    job.every(PROBE_EVERY, probe).await;
+}
+
+/// Commits a small transaction, as recording an order does. This proves that the pool has a free
+/// connection, and that commits reach the disk and the synchronous standby. A server can accept
+/// connections and still fail at both.
+async fn probe_commit(sql: &Connections) -> Result<(), sqlx::Error> {
+    let message = sqlx::query_scalar!(
+        r#"select pg_logical_emit_message(true, 'orders', 'is it there?')::text as "at!""#
+    );
+    message.fetch_one(sql).await.map(drop)
+}
+
+/// Runs database work under the deadline. While PostgreSQL is down, calls fail at once, so that a
+/// checkout does not wait for each of its queries.
+pub async fn within<T>(
+    work: impl Future<Output = Result<T, sqlx::Error>>,
+) -> Result<T, DatabaseError> {
+    let began = PROCESS_START.elapsed();
+    if !circuit_breaker(|breaker| breaker.allows_call(began)) {
+        return Err(DatabaseError::Unavailable);
+    }
+    let result = match tokio::time::timeout(DEADLINE, in_database_span(work)).await {
+        Ok(result) => result.map_err(DatabaseError::from),
+        Err(_) => Err(DatabaseError::NoAnswer { after: DEADLINE }),
+    };
+    let now = PROCESS_START.elapsed();
+    let has_opened = circuit_breaker(|breaker| {
+        let was_open = breaker.is_open();
+        match &result {
+            Err(error) if error.is_timeout() => breaker.timed_out(began, now),
+            Err(error) if error.is_disconnect() => breaker.open(now),
+            _ => breaker.answered(now),
+        }
+        breaker.is_open() && !was_open
+    });
+    if has_opened {
+        tracing::warn!("PostgreSQL does not answer; checkouts continue without it");
+    }
+    result
+}
+
+/// Runs a statement for a batch, and returns a result for each item. If PostgreSQL refuses the batch,
+/// its halves are tried alone, down to the items at fault. One of 256 costs 16 more statements.
+pub async fn bisecting<'a, T, R, F>(batch: &'a [T], statement: impl Fn(&'a [T]) -> F) -> Batched<R>
+where
+    F: Future<Output = Result<Vec<R>, sqlx::Error>>,
+{
+    let mut results = Vec::with_capacity(batch.len());
+    let mut chunks = vec![batch];
+    while let Some(chunk) = chunks.pop().filter(|chunk| !chunk.is_empty()) {
+        match within(statement(chunk)).await {
+            Ok(done) => results.extend(done.into_iter().map(Ok)),
+            Err(error) if error.is_temporary() => {
+                // Only the first item learns the reason.
+                results.push(Err(error));
+                results.resize_with(batch.len(), || Err(DatabaseError::Unavailable));
+                break;
+            }
+            Err(error) if chunk.len() == 1 => results.push(Err(error)),
+            Err(_) => {
+                let (left, right) = chunk.split_at(chunk.len() / 2);
+                chunks.extend([right, left]);
+            }
+        }
+    }
+    results
+}
+
+/// Returns true from the first call that PostgreSQL did not answer until it answers again.
+pub fn is_unavailable() -> bool {
+    circuit_breaker(|breaker| breaker.is_open())
+}
+
+fn circuit_breaker<T>(call: impl FnOnce(&mut CircuitBreaker) -> T) -> T {
+    call(
+        &mut CIRCUIT_BREAKER
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner),
+    )
+}

@@ -1,0 +1,83 @@
+//! Keeps the work after a sale out of the way of checkouts: it has its own connections to
+//! PostgreSQL, and pauses while many shoppers buy.
+
+use std::{
+    sync::atomic::{AtomicUsize, Ordering},
+    time::Duration,
+};
+
+use futures_util::{FutureExt, future::BoxFuture};
+use storefront_service::jobs::Job;
+use tokio::time::{Instant, sleep};
+
+/// With this many checkouts at once, they wait for each other. At 20 ms each, that is 400 a second.
+const RUSH: usize = 8;
+
+/// Longest pause. So the work continues slowly, however long a sale takes.
+const LONGEST_PAUSE: Duration = Duration::from_secs(1);
+
+/// Interval at which paused work looks at the checkouts.
+const LOOK_EVERY: Duration = Duration::from_millis(100);
+
+static CHECKOUTS: AtomicUsize = AtomicUsize::new(0);
+
+tokio::task_local! {
+    static AFTER_SALE: ();
+}
+
+/// Runs work for which no shopper waits.
+pub fn after_sale<F: Future>(work: F) -> impl Future<Output = F::Output> {
+    AFTER_SALE.scope((), work)
+}
+
+pub(crate) fn is_after_sale() -> bool {
+    AFTER_SALE.try_with(|()| ()).is_ok()
+}
+
+/// Counts a checkout until it is dropped.
+pub struct RunningCheckout(());
+
+impl RunningCheckout {
+    pub fn begin() -> Self {
+        CHECKOUTS.fetch_add(1, Ordering::Relaxed);
+        Self(())
+    }
+}
+
+impl Drop for RunningCheckout {
+    fn drop(&mut self) {
+        CHECKOUTS.fetch_sub(1, Ordering::Relaxed);
+    }
+}
+
+/// Pauses during a rush. Call this before a batch of work, and never in a transaction.
+pub async fn give_way() {
+    let until = Instant::now() + LONGEST_PAUSE;
+    while CHECKOUTS.load(Ordering::Relaxed) >= RUSH && Instant::now() < until {
+        sleep(LOOK_EVERY).await;
+    }
+}
+
+/// Wraps a job in [`after_sale`].
+pub fn low_priority<S, W>(work: impl Fn(S, Job) -> W) -> impl Fn(S, Job) -> BoxFuture<'static, ()>
+where
+    W: Future<Output = ()> + Send + 'static,
+{
+    move |state, job| after_sale(work(state, job)).boxed()
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::FutureExt;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn work_pauses_during_a_rush_but_not_for_ever() {
+        let mut rush: Vec<_> = (0..RUSH).map(|_| RunningCheckout::begin()).collect();
+        assert!(give_way().now_or_never().is_none());
+        give_way().await;
+        rush.pop();
+        assert!(give_way().now_or_never().is_some());
+    }
+}

@@ -1,0 +1,15 @@
+//! The merchant's month: documents in a table and as one PDF, and the sales of any period.
+
+mod best_sellers;
+mod one_stop;
+mod period;
+mod sales;
+mod split;
+mod table;
+mod visits;
+
+pub(crate) use best_sellers::ProductSales;
+pub(crate) use period::{Month, Step, starts};
+pub use sales::Sales;
+pub(crate) use sales::{CountrySales, Totals};
+pub(crate) use table::Table;

@@ -1,0 +1,398 @@
+//! Invoices and credit notes.
+//!
+//! An invoice gets its number when the money arrives or the first goods leave, and a credit note when
+//! money goes back. A background task numbers them in this order, so a sale of thousands of orders a
+//! second does not wait for numbers without gaps. To look at a document changes nothing.
+
+mod commission;
+mod content;
+mod numbers;
+mod of_sellers;
+mod page;
+mod print;
+mod seller_words;
+mod shown;
+mod sub_orders;
+mod words;
+
+use std::time::{Duration, Instant};
+
+use catalog_api::{CatalogClient, Good, GoodsRequest};
+use futures_util::{StreamExt, stream};
+use orders_db::{Connections, DatabaseError, give_way};
+use orders_records::{Dossier, LifeStore, provision};
+use orders_settings::{BusinessStore, CurrentSettings};
+use paper::{Paper, PaperError};
+use storefront_service::{
+    background_context,
+    jobs::{Job, Progress, skip_failed},
+};
+use storefront_types::SellerId;
+use time::OffsetDateTime;
+
+use content::{Issuer, OnBehalf, Timing};
+use numbers::{Due, Ready};
+use shown::Shown;
+
+pub(crate) use content::{Content, Seller, Taxed};
+pub(crate) use numbers::{Issued, Kind, Place};
+
+/// Pause between two looks at the queue.
+const EVERY: Duration = Duration::from_secs(1);
+
+/// Longest wait of a request for a document that is in the queue.
+const PATIENCE: Duration = Duration::from_secs(3);
+
+/// Orders that are read at the same time.
+const AT_ONCE: usize = 8;
+
+/// The catalog may have other goods under the SKUs of older orders.
+const SAME_GOODS: time::Duration = time::Duration::days(1);
+
+/// Cheap to clone.
+#[derive(Clone)]
+pub struct Documents {
+    pub sql: Connections,
+    pub life: LifeStore,
+    pub business: BusinessStore,
+    pub settings: CurrentSettings,
+    /// Has the titles in other languages.
+    pub catalog: CatalogClient,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Name {
+    Invoice,
+    /// Counts the refunds of the order from 1.
+    CreditNote(usize),
+}
+
+impl Name {
+    /// `invoice`, or `credit-note-1` and so on.
+    pub fn parse(text: &str) -> Option<Self> {
+        match text.strip_prefix("credit-note-") {
+            Some(number) => number
+                .parse()
+                .ok()
+                .filter(|number| *number > 0)
+                .map(Self::CreditNote),
+            None => (text == "invoice").then_some(Self::Invoice),
+        }
+    }
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum DocumentError {
+    #[error("the order has no such refund")]
+    NotFound,
+    #[error("the order was cancelled before it was paid, so it has no invoice")]
+    NoSale,
+    #[error("the invoice comes when the order is paid, or when its first parcel leaves")]
+    NotYet,
+    #[error(
+        "these goods were cancelled before the invoice, which leaves them out, so they have no credit note"
+    )]
+    BeforeInvoice,
+    #[error("the document gets its number in a moment")]
+    InQueue,
+    #[error("this document is issued as soon as {0} has entered a tax number")]
+    NoTaxNumber(String),
+    #[error(transparent)]
+    Database(#[from] DatabaseError),
+    #[error("the page cannot be made: {0}")]
+    Template(#[from] askama::Error),
+    #[error(transparent)]
+    Paper(#[from] PaperError),
+}
+
+impl Documents {
+    /// Returns a document as an HTML page to print. An order with goods of sellers has one for each
+    /// part, and `seller` chooses one of them.
+    pub async fn page(
+        &self,
+        order: &Dossier,
+        seller: Option<&SellerId>,
+        name: Name,
+    ) -> Result<String, DocumentError> {
+        Ok(page::page(&self.shown(order, seller, name).await?)?)
+    }
+
+    pub async fn pdf(
+        &self,
+        order: &Dossier,
+        seller: Option<&SellerId>,
+        name: Name,
+    ) -> Result<Vec<u8>, DocumentError> {
+        Ok(print::in_background(self.shown(order, seller, name).await?).await?)
+    }
+
+    async fn shown(
+        &self,
+        order: &Dossier,
+        seller: Option<&SellerId>,
+        name: Name,
+    ) -> Result<Vec<Shown>, DocumentError> {
+        let part = seller.map(|seller| order.of_part(Some(seller)).ok_or(DocumentError::NotFound));
+        let part = part.transpose()?;
+        let credits = &part.as_ref().unwrap_or(order).credits;
+        let (kind, version) = match name {
+            Name::Invoice => (Kind::Invoice, 1),
+            Name::CreditNote(number) => {
+                let credit = number.checked_sub(1).and_then(|nth| credits.get(nth));
+                let credit = credit.ok_or(DocumentError::NotFound)?;
+                if credit.is_before_invoice() {
+                    return Err(DocumentError::BeforeInvoice);
+                }
+                (Kind::CreditNote, credit.version)
+            }
+        };
+        if !order.life.parts.is_empty() {
+            return self.shown_by_part(order, seller, (kind, version)).await;
+        }
+        let issued = self.issued(order, kind, version).await?;
+        let content = match &issued.content {
+            Some(content) => content.clone(),
+            // A former version has just issued it.
+            None => {
+                let due = Due {
+                    order: order.id,
+                    kind,
+                    version,
+                    taxed_at: issued.taxed_at,
+                };
+                self.content(order, None, &due)
+                    .await
+                    .ok_or(DocumentError::NotFound)?
+            }
+        };
+        Ok(vec![Shown::new(order.id, &issued, &content)])
+    }
+
+    /// Waits for the number if the document is in the queue.
+    async fn issued(
+        &self,
+        order: &Dossier,
+        kind: Kind,
+        version: i32,
+    ) -> Result<Issued, DocumentError> {
+        let began = Instant::now();
+        loop {
+            // A document leaves the queue when it gets its number, so look at the queue first.
+            let is_due = numbers::is_due(&self.sql, order.id).await?;
+            if let Some(issued) = numbers::find(&self.sql, order.id, kind, version).await? {
+                return Ok(issued);
+            }
+            if !is_due {
+                return Err(match order.life.is_cancelled && !order.life.has_money() {
+                    true => DocumentError::NoSale,
+                    false => DocumentError::NotYet,
+                });
+            }
+            // The documents before it may need a catalog that does not answer.
+            let left = PATIENCE.saturating_sub(began.elapsed());
+            let issued = tokio::time::timeout(left, self.issue_next()).await;
+            if issued.unwrap_or(Ok(0))? == 0 {
+                // The background task may have been faster.
+                let found = numbers::find(&self.sql, order.id, kind, version).await?;
+                return found.ok_or(DocumentError::InQueue);
+            }
+        }
+    }
+
+    /// Numbers the documents in the queue. Never ends.
+    pub async fn run(self, job: Job) {
+        job.every(EVERY, || self.pass()).await;
+    }
+
+    async fn pass(&self) -> Result<Progress, DatabaseError> {
+        give_way().await;
+        let old = numbers::number_old(&self.sql, &self.seller().in_lines()).await;
+        // After a failure, `issue_next` numbers them, but more slowly.
+        let old = skip_failed("old invoices", old).unwrap_or(0);
+        Ok(Progress::more_if(old > 0 || self.issue_next().await? > 0))
+    }
+
+    /// Returns the number of documents that are no longer in the queue.
+    async fn issue_next(&self) -> Result<usize, DatabaseError> {
+        let due = numbers::next(&self.sql).await?;
+        let count = due.len();
+        if !due.is_empty() {
+            // A document never changes, and this process may not know the seller yet.
+            self.business.read().await?;
+        }
+        let ready: Vec<_> = stream::iter(due)
+            .map(|due| async move { self.or_postpone(due, self.prepare(due).await).await })
+            .buffered(AT_ONCE)
+            .collect()
+            .await;
+        let ready = ready.into_iter().collect::<Result<Vec<_>, _>>()?;
+        let ready: Vec<Ready> = ready.into_iter().flatten().flatten().collect();
+        if !ready.is_empty() {
+            self.issue(&ready).await?;
+        }
+        Ok(count)
+    }
+
+    /// Numbers these documents together, or alone if PostgreSQL refuses one of them. That one tries
+    /// again later, and does not keep the others waiting.
+    async fn issue(&self, ready: &[Ready]) -> Result<(), DatabaseError> {
+        match numbers::issue(&self.sql, ready).await {
+            Err(error) if !error.is_temporary() => {}
+            done => return done,
+        }
+        for one in ready {
+            let issued = numbers::issue(&self.sql, std::slice::from_ref(one)).await;
+            self.or_postpone(one.due, issued).await?;
+        }
+        Ok(())
+    }
+
+    /// Moves a document that fails by its own fault to the end of the queue.
+    async fn or_postpone<T>(
+        &self,
+        due: Due,
+        result: Result<T, DatabaseError>,
+    ) -> Result<Option<T>, DatabaseError> {
+        match &result {
+            Err(error) if !error.is_temporary() => {
+                tracing::error!(%error, order = %due.order, "an order has no invoice yet");
+                numbers::postpone(&self.sql, due).await?;
+                Ok(skip_failed(due.order, result))
+            }
+            _ => result.map(Some),
+        }
+    }
+
+    /// `None`: the document needs no number.
+    async fn prepare(&self, due: Due) -> Result<Option<Ready>, DatabaseError> {
+        let Some(order) = self.life.read(due.order).await? else {
+            numbers::forget(&self.sql, due).await?;
+            return Ok(None);
+        };
+        // Every paid order comes here, whichever version took its money.
+        if order.priced.has_digital_goods() && order.life.has_money() && !order.life.is_cancelled {
+            provision::want_late(&self.sql, order.id).await?;
+        }
+        self.prepare_parts(&order, &due).await?;
+        let Some(content) = self.content(&order, None, &due).await else {
+            numbers::forget(&self.sql, due).await?;
+            return Ok(None);
+        };
+        Ok(Some(Ready {
+            due,
+            address: order.address,
+            content,
+        }))
+    }
+
+    /// The business as of some seconds ago.
+    fn seller(&self) -> Seller {
+        let known = self.business.known();
+        Seller {
+            name: known.business.name.clone(),
+            address: known.business.address.clone(),
+            tax_number: known.business.tax_number.clone(),
+            contact: known.business.contact.clone(),
+        }
+    }
+
+    /// The document of a seller's part, or of the shop's own goods. `None`: the part has no share in
+    /// this sale or refund.
+    async fn content(
+        &self,
+        whole: &Dossier,
+        seller: Option<&SellerId>,
+        due: &Due,
+    ) -> Option<Content> {
+        let part = match whole.life.parts.is_empty() {
+            true => None,
+            false => Some(whole.of_part(seller)?),
+        };
+        let order = part.as_ref().unwrap_or(whole);
+        let known = self.business.known();
+        let language = self.language(order).await;
+        let issuer = Issuer {
+            titles: self.titles(order, &language).await,
+            language,
+            time_zone: known.zone.to_string(),
+            // The document of a seller gets the name together with its number.
+            seller: seller.map_or_else(|| self.seller(), |_| Seller::default()),
+            taxed_at: due.taxed_at,
+            on_behalf: seller.map(|seller| OnBehalf {
+                of: seller.clone(),
+                by: known.business.name.clone(),
+            }),
+            timing: Timing::of(whole, due.taxed_at),
+        };
+        match due.kind {
+            Kind::Invoice => {
+                Some(Content::invoice(order, &issuer)).filter(|invoice| !invoice.rows.is_empty())
+            }
+            Kind::CreditNote => {
+                let mut credits = order.credits.iter();
+                let credit = credits.find(|credit| credit.version == due.version)?;
+                Some(Content::credit_note(order, credit, &issuer))
+            }
+        }
+    }
+
+    /// The language of the purchase. Orders of former versions have that of their market.
+    pub async fn language(&self, order: &Dossier) -> String {
+        if let Some(language) = &order.priced.language {
+            return language.clone();
+        }
+        let settings = self.settings.get().await;
+        let country = order.address.country.parse().ok();
+        let currency = order.priced.quote.currency;
+        let market = settings
+            .as_deref()
+            .and_then(|known| known.market(currency, country));
+        market.map_or_else(|| "en".to_owned(), |market| market.language.clone())
+    }
+
+    /// The titles of the lines in a language. Those of the purchase count if no catalog answers.
+    pub async fn titles(&self, order: &Dossier, language: &str) -> Vec<String> {
+        let mut titles = order.titles.clone();
+        if OffsetDateTime::now_utc() - order.placed_at > SAME_GOODS {
+            return titles;
+        }
+        let lines = &order.priced.quote.lines;
+        let request = GoodsRequest {
+            skus: lines.iter().map(|line| line.sku.clone()).collect(),
+            language: Some(language.to_owned()),
+        };
+        let goods = self.catalog.goods(&background_context(), &request).await;
+        for good in goods.map(|goods| goods.goods).unwrap_or_default() {
+            let place = lines.iter().position(|line| line.sku == good.sku);
+            if let Some(title) = place.and_then(|at| titles.get_mut(at)) {
+                *title = full_title(good);
+            }
+        }
+        titles
+    }
+
+    /// Returns up to `limit` documents whose tax belongs to a period, after one of them.
+    pub(crate) async fn of_period(
+        &self,
+        period: (OffsetDateTime, OffsetDateTime),
+        after: Option<&Place>,
+        limit: i64,
+    ) -> Result<Vec<Issued>, DatabaseError> {
+        numbers::of_period(&self.sql, period, after, limit).await
+    }
+}
+
+/// The title of a product with its options.
+pub fn full_title(good: Good) -> String {
+    match good.options.is_empty() {
+        true => good.title,
+        false => format!("{} \u{2013} {}", good.title, good.options.join(" / ")),
+    }
+}
+
+/// Adds a document to a paper. Documents without content are in the archive of old orders.
+pub(crate) fn print(paper: &mut Paper, issued: &Issued) {
+    if let Some(content) = &issued.content {
+        print::add(paper, &Shown::new(issued.order, issued, content));
+    }
+}

@@ -1,0 +1,161 @@
+//! Reads balances and bookings. A balance is always the sum of its bookings.
+
+use orders_api::order_number;
+use orders_records::{Amounts, BookingKind};
+use serde::Serialize;
+use sqlx::{FromRow, Row, postgres::PgRow};
+use storefront_types::{Currency, Money, OrderId, Page, SellerId};
+use time::OffsetDateTime;
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+use super::{
+    payout::PayoutWay,
+    state::{Ledger, Outcome, currency_of, in_time, money_of, named, seller_of},
+};
+
+/// A seller's money in one currency.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub(crate) struct SellerBalance {
+    seller: SellerId,
+    /// For parts that are paid, but not completely shipped.
+    pub(super) open: Money,
+    /// For shipped parts, without what was paid out. Below zero, the seller owes the shop money.
+    pub(super) due: Money,
+    /// The part of `due` whose return window has ended.
+    payable: Money,
+    paid_out: Money,
+    way: PayoutWay,
+    /// Why the seller cannot get a payout in this way: `no_iban`, `new_iban`, `not_euro`, or
+    /// `no_stripe_account`.
+    obstacle: Option<String>,
+}
+
+const BALANCES: &str = "
+    select balance.*, case
+        when way = 'bank_file' and currency <> 'EUR' then 'not_euro'
+        when way = 'bank_file' and iban is null then 'no_iban'
+        when way = 'bank_file' and not coalesce(counts_at <= now(), false) then 'new_iban'
+        when way = 'stripe' and is_ready is not true then 'no_stripe_account' end as obstacle
+    from seller_balance balance left join bank_account using (seller) left join stripe_account using (seller)
+    where seller = any($1) order by seller, currency";
+
+impl SellerBalance {
+    fn read(row: &PgRow) -> sqlx::Result<Self> {
+        let payable: i64 = row.try_get("payable")?;
+        Ok(Self {
+            seller: seller_of(row)?,
+            open: money_of(row, "open")?,
+            due: money_of(row, "due")?,
+            payable: Money::new(payable.max(0), currency_of(row)?),
+            paid_out: money_of(row, "paid_out")?,
+            way: named(row, "way", PayoutWay::parse)?,
+            obstacle: row.try_get("obstacle")?,
+        })
+    }
+}
+
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub(crate) struct ShownBooking {
+    pub(crate) id: i64,
+    #[serde(with = "time::serde::rfc3339")]
+    #[schema(value_type = String, format = DateTime)]
+    pub(super) at: OffsetDateTime,
+    pub(super) kind: BookingKind,
+    /// `null` for the shop's own part of an order.
+    seller: Option<SellerId>,
+    pub(super) currency: Currency,
+    pub(super) amounts: Amounts,
+    order_id: Option<OrderId>,
+    pub(super) order_number: Option<String>,
+    pub(super) payout_id: Option<Uuid>,
+    pub(super) reason: Option<String>,
+}
+
+impl ShownBooking {
+    fn read(row: &PgRow) -> sqlx::Result<Self> {
+        let order_id = row
+            .try_get::<Option<Uuid>, _>("order_id")?
+            .map(OrderId::new);
+        Ok(Self {
+            id: row.try_get("id")?,
+            at: row.try_get("at")?,
+            kind: named(row, "kind", BookingKind::parse)?,
+            seller: row.try_get::<&str, _>("seller")?.parse().ok(),
+            currency: currency_of(row)?,
+            amounts: Amounts::from_row(row)?,
+            order_id,
+            order_number: order_id.map(order_number),
+            payout_id: row.try_get("payout_id")?,
+            reason: row.try_get("reason")?,
+        })
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(crate) enum BookingFilter {
+    /// With a seller, only the bookings of that part.
+    Order(OrderId, Option<SellerId>),
+    /// From the first time, and before the second.
+    Period(SellerId, (OffsetDateTime, OffsetDateTime)),
+}
+
+impl Ledger {
+    /// Returns the next sellers who have bookings.
+    pub(crate) async fn sellers(
+        &self,
+        after: Option<&SellerId>,
+        limit: u32,
+    ) -> Outcome<Page<SellerId>> {
+        let list = sqlx::query(
+            "select distinct seller from ledger_account where seller > $1 order by seller limit $2",
+        );
+        let list = list
+            .bind(after.map_or("", SellerId::as_str))
+            .bind(i64::from(limit) + 1);
+        let rows = in_time(async { Ok(list.fetch_all(&self.sql).await?) }).await?;
+        let sellers = rows.iter().map(seller_of).collect::<sqlx::Result<_>>()?;
+        Ok(Page::first(sellers, limit, SellerId::to_string))
+    }
+
+    pub(crate) async fn balances(&self, sellers: &[SellerId]) -> Outcome<Vec<SellerBalance>> {
+        let sellers: Vec<&str> = sellers.iter().map(SellerId::as_str).collect();
+        let list = sqlx::query(BALANCES).bind(sellers);
+        let rows = in_time(async { Ok(list.fetch_all(&self.sql).await?) }).await?;
+        Ok(rows
+            .iter()
+            .map(SellerBalance::read)
+            .collect::<sqlx::Result<_>>()?)
+    }
+
+    /// The oldest first, after the booking with the id `after`.
+    pub(crate) async fn bookings(
+        &self,
+        filter: &BookingFilter,
+        after: Option<i64>,
+        limit: u32,
+    ) -> Outcome<Page<ShownBooking>> {
+        let list = match filter {
+            BookingFilter::Order(order, seller) => sqlx::query(
+                "select * from booking where order_id = $1 and ($2::text is null or seller = $2) and id > coalesce($3, 0) order by id limit $4",
+            )
+            .bind(order.uuid())
+            .bind(seller.as_ref().map(SellerId::as_str)),
+            BookingFilter::Period(seller, (from, to)) => sqlx::query(
+                "select * from booking where seller = $1 and at >= $2 and at < $3
+                     and (at, id) > (coalesce((select at from booking where id = $4 and seller = $1), $2), coalesce($4, 0))
+                 order by at, id limit $5",
+            )
+            .bind(seller.as_str())
+            .bind(*from)
+            .bind(*to),
+        };
+        let list = list.bind(after).bind(i64::from(limit) + 1);
+        let rows = in_time(async { Ok(list.fetch_all(&self.sql).await?) }).await?;
+        let bookings = rows
+            .iter()
+            .map(ShownBooking::read)
+            .collect::<sqlx::Result<_>>()?;
+        Ok(Page::first(bookings, limit, |last| last.id.to_string()))
+    }
+}

@@ -1,0 +1,15 @@
+//! Invoices, accounting, sales reports, and the ledger and payouts of sellers.
+
+mod accounting;
+mod app;
+mod document;
+mod jobs;
+mod ledger;
+mod routes;
+
+pub use accounting::Sales;
+pub use app::App;
+pub use document::{DocumentError, Documents, Name, full_title};
+pub use jobs::start_jobs;
+pub use ledger::{Ledger, LedgerArgs, compare_ledger};
+pub use routes::routes;

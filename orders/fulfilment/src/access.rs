@@ -1,0 +1,126 @@
+//! Who may see an order: its shopper, or a guest with the signed link and the postcode.
+
+use http::HeaderMap;
+use orders_http::{client, unavailable};
+use orders_records::{Dossier, Postcode};
+use serde::Deserialize;
+use storefront_service::{ProblemResponse, invalid};
+use storefront_types::{CallContext, OrderId, Problem, ProblemType};
+use utoipa::IntoParams;
+
+use crate::{app::App, transition::recorded};
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct LinkQuery {
+    /// From the order's `link`. Without it, the request needs the shopper's session.
+    pub(crate) token: Option<String>,
+    /// The postcode of the delivery address. A request with `token` needs it.
+    pub(crate) postal_code: Option<String>,
+}
+
+pub(crate) fn later(error: &dyn std::fmt::Display) -> ProblemResponse {
+    tracing::warn!(%error, "an order cannot be read");
+    unavailable("the shop cannot read orders now; try again in a few seconds")
+}
+
+impl App {
+    /// Records an accepted order first, if PostgreSQL lacks it.
+    pub(crate) async fn dossier(
+        &self,
+        context: &CallContext,
+        id: OrderId,
+    ) -> Result<Option<Dossier>, ProblemResponse> {
+        match self.life.read(id).await.map_err(|error| later(&error))? {
+            None if recorded(self, context, id).await? => {
+                self.life.read(id).await.map_err(|error| later(&error))
+            }
+            found => Ok(found),
+        }
+    }
+
+    /// An unknown order and a wrong token get the same response.
+    pub(crate) async fn linked(
+        &self,
+        context: &CallContext,
+        id: OrderId,
+        token: &str,
+    ) -> Result<Option<Dossier>, ProblemResponse> {
+        if !self.links.is_valid(id, token) {
+            return Err(ProblemType::NotFound.into());
+        }
+        self.dossier(context, id).await
+    }
+
+    /// The order of the shopper who sends the request, or of a guest who has the order's link and
+    /// knows the postcode.
+    pub(crate) async fn authorized(
+        &self,
+        context: &CallContext,
+        headers: &HeaderMap,
+        id: &str,
+        link: &LinkQuery,
+    ) -> Result<Dossier, ProblemResponse> {
+        let id: OrderId = id
+            .parse()
+            .map_err(|_| invalid("id", "an order id is a UUID"))?;
+        let missing = || ProblemResponse::from(ProblemType::NotFound);
+        let Some(token) = &link.token else {
+            let shopper = self.sessions.needed(headers)?.sub;
+            let order = self.dossier(context, id).await?.ok_or_else(missing)?;
+            let owns = self
+                .orders
+                .owns(shopper, order.shopper, order.contact.as_ref());
+            let owns = owns.await.map_err(|error| later(&error))?;
+            return owns.then_some(order).ok_or_else(missing);
+        };
+        let guess = link.postal_code.as_deref();
+        let guess = guess
+            .ok_or_else(|| invalid("postal_code", "send the postcode of the delivery address"))?;
+        let dossier = self.linked(context, id, token).await?.ok_or_else(missing)?;
+        self.check_postcode(&dossier, client(headers).as_deref(), guess)
+            .await?;
+        Ok(dossier)
+    }
+
+    pub(crate) async fn check_postcode(
+        &self,
+        order: &Dossier,
+        client: Option<&str>,
+        guess: &str,
+    ) -> Result<(), ProblemResponse> {
+        let is_right = order.address.is_known_by(guess);
+        let client = client.unwrap_or_default();
+        if self.count_guess(order.id, client, is_right).await? {
+            return Ok(());
+        }
+        let detail = "this is not the postcode of the delivery address; correct it and try again";
+        Err(Problem::new(ProblemType::Forbidden)
+            .detail(detail)
+            .invalid_param("postal_code", detail)
+            .into())
+    }
+
+    /// Returns whether the guess is right. Fails after too many wrong ones.
+    pub(crate) async fn count_guess(
+        &self,
+        order: OrderId,
+        client: &str,
+        is_right: bool,
+    ) -> Result<bool, ProblemResponse> {
+        let checked = self.links.check_postcode(order, client, is_right).await;
+        match checked.map_err(|error| later(&error))? {
+            Postcode::Right => Ok(true),
+            Postcode::Wrong => Ok(false),
+            Postcode::TooManyGuesses { wait } => {
+                let minutes = wait.as_secs().div_ceil(60);
+                let detail = format!("too many wrong answers; try again in {minutes} minutes");
+                Err(Problem::new(ProblemType::TooManyRequests)
+                    .detail(detail)
+                    .retry_after(wait)
+                    .into())
+            }
+        }
+    }
+}

@@ -1,0 +1,27 @@
+//! The state of this feature's routes and jobs.
+
+use catalog_api::CatalogClient;
+use inventory_api::InventoryClient;
+use orders_checkout::{Checkouts, Sessions};
+use orders_db::Connections;
+use orders_finance::Documents;
+use orders_records::{LifeStore, OrderLinks, OrderStore};
+use orders_settings::{BusinessStore, SettingStore};
+use orders_stock::Digital;
+
+/// Cheap to clone.
+#[derive(Clone)]
+pub struct App {
+    pub sql: Connections,
+    pub inventory: InventoryClient,
+    pub catalog: CatalogClient,
+    pub sessions: Sessions,
+    pub life: LifeStore,
+    pub orders: OrderStore,
+    pub links: OrderLinks,
+    pub settings: SettingStore,
+    pub business: BusinessStore,
+    pub documents: Documents,
+    pub digital: Digital,
+    pub checkouts: Checkouts,
+}

@@ -1,0 +1,355 @@
+//! Stores and does the work of staff that continues without them: on many orders, or after a delay.
+
+use std::time::Duration;
+
+use axum::{extract::FromRequestParts, response::Response};
+use futures_util::future::join_all;
+use http::{HeaderMap, StatusCode, request::Parts as RequestParts};
+use orders_api::{CancelCommand, OrderBatch, RefundCommand, ShipCommand};
+use orders_db::DatabaseError;
+use orders_http::{Answer, database_unavailable, required_key};
+use orders_records::{BatchPart, Dossier, LifeCommand, NewBatch, Parts, TransitionError, Wish};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use sha2::{Digest, Sha256};
+use storefront_service::{
+    ProblemResponse, background_context, invalid,
+    jobs::{Job, Progress, skip_failed},
+};
+use storefront_token::Permission;
+use storefront_types::{OrderId, Problem, ProblemType};
+use utoipa::{IntoParams, ToSchema};
+use uuid::Uuid;
+
+use crate::{
+    app::App,
+    commands::{self, actor, reason, tags, wish},
+    redaction::for_staff,
+    transition::{carry_out, recorded, refusal},
+};
+
+/// Orders that one instance changes at the same time for a batch.
+pub(crate) const AT_ONCE: usize = 8;
+
+/// Orders of all batches that wait. A shop has ten colleagues who change as many as possible.
+pub(crate) const MAX_WAITING: i64 = 10_000;
+
+/// The dashboard asks for 30 seconds. The longer an order waits, the more can happen to it.
+const MAX_DELAY_S: u32 = 600;
+
+/// Staff wait for the result, so an instance looks often.
+const EVERY: Duration = Duration::from_millis(300);
+
+/// With a pause of 30 s after each, an order is tried for 10 minutes while a service does not answer.
+const MAX_ATTEMPTS: i32 = 20;
+
+const FORGET_EVERY: Duration = Duration::from_secs(3_600);
+
+/// The query of a command that can wait. Other parameters mean nothing.
+#[derive(Clone, Copy, Debug, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct Delay {
+    /// The order changes after this many seconds, unless somebody stops it. The answer is then `202`
+    /// with the work, and the request needs an `Idempotency-Key`.
+    #[param(minimum = 0, maximum = 600)]
+    pub(crate) delay_s: Option<u32>,
+}
+
+impl<S: Send + Sync> FromRequestParts<S> for Delay {
+    type Rejection = ProblemResponse;
+
+    async fn from_request_parts(parts: &mut RequestParts, _: &S) -> Result<Self, ProblemResponse> {
+        let mut pairs = parts.uri.query().unwrap_or_default().split('&');
+        let Some(text) = pairs.find_map(|pair| pair.strip_prefix("delay_s=")) else {
+            return Ok(Self { delay_s: None });
+        };
+        match text.parse::<u32>() {
+            Ok(seconds) if seconds <= MAX_DELAY_S => Ok(Self {
+                delay_s: Some(seconds),
+            }),
+            _ => Err(invalid(
+                "delay_s",
+                &format!("use 0 to {MAX_DELAY_S} seconds"),
+            )),
+        }
+    }
+}
+
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[serde(tag = "action", content = "values", rename_all = "snake_case")]
+pub(crate) enum Action {
+    Tag {
+        #[serde(default)]
+        add: Vec<String>,
+        #[serde(default)]
+        remove: Vec<String>,
+    },
+    /// Needs the permission `refunds`.
+    Cancel(CancelCommand),
+    /// Needs the permission `ship`.
+    Ship(ShipCommand),
+    /// Needs the permission `refunds`.
+    Refund(RefundCommand),
+}
+
+/// The permission to begin and to stop the action with this name.
+pub(crate) fn permission(action: &str) -> Permission {
+    match action {
+        "tag" => Permission::Orders,
+        "ship" => Permission::Ship,
+        _ => Permission::Refunds,
+    }
+}
+
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub(crate) struct Item {
+    pub(crate) id: OrderId,
+    /// For `ship`: the tracking number of this order.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(max_length = 100)]
+    tracking: Option<String>,
+    /// For `ship`: the carrier of this order, if it has another one than the others.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(max_length = 60)]
+    carrier: Option<String>,
+    /// For `ship`: the number of a parcel that has left. It gets the tracking number, and nothing is
+    /// shipped.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) parcel: Option<u32>,
+}
+
+impl Item {
+    const fn of(id: OrderId) -> Self {
+        Self {
+            id,
+            tracking: None,
+            carrier: None,
+            parcel: None,
+        }
+    }
+}
+
+impl Action {
+    pub(crate) const fn name(&self) -> &'static str {
+        match self {
+            Self::Tag { .. } => "tag",
+            Self::Cancel(_) => "cancel",
+            Self::Ship(_) => "ship",
+            Self::Refund(_) => "refund",
+        }
+    }
+
+    /// Returns the reason, and the command for one order.
+    fn command(&self, item: &Item) -> Result<(Option<&str>, LifeCommand), ProblemResponse> {
+        Ok(match self {
+            Self::Tag { add, remove } => (
+                None,
+                LifeCommand::Tag {
+                    add: tags(add)?,
+                    remove: tags(remove)?,
+                },
+            ),
+            Self::Cancel(said) => (said.reason.as_deref(), commands::cancel(said)?),
+            Self::Refund(said) => (said.reason.as_deref(), commands::refund(said)?),
+            Self::Ship(said) => {
+                let tracking = item.tracking.as_ref().or(said.tracking.as_ref());
+                let carrier = item.carrier.as_deref().unwrap_or(&said.carrier);
+                let command = match (item.parcel, tracking) {
+                    (Some(parcel), Some(tracking)) => {
+                        commands::track(parcel, Some(carrier), tracking)?
+                    }
+                    (Some(_), None) => return Err(invalid("items", "enter the tracking number")),
+                    (None, tracking) => commands::ship(&ShipCommand {
+                        carrier: carrier.to_owned(),
+                        tracking: tracking.cloned(),
+                        ..said.clone()
+                    })?,
+                };
+                (said.reason.as_deref(), command)
+            }
+        })
+    }
+
+    pub(crate) fn wish(&self, item: &Item, headers: &HeaderMap) -> Result<Wish, ProblemResponse> {
+        let (reason, command) = self.command(item)?;
+        wish(&item.id.to_string(), headers, reason, command)
+    }
+}
+
+/// Builds the work of the request that this task handles. The same request is the same work.
+pub(crate) fn new_batch(
+    headers: &HeaderMap,
+    action: &Action,
+    items: &[Item],
+    delay_s: u32,
+) -> Result<NewBatch, ProblemResponse> {
+    let key = required_key(headers)?;
+    // An invalid command changes nothing.
+    for item in items {
+        let (why, _) = action.command(item)?;
+        reason(why)?;
+    }
+    let actor = actor();
+    let request = json!([actor, key.as_str(), action, items]);
+    let hash = Sha256::digest(request.to_string());
+    Ok(NewBatch {
+        id: Uuid::new_v8(std::array::from_fn(|at| hash[at])),
+        actor,
+        action: json!(action),
+        items: items.iter().map(|item| (item.id, json!(item))).collect(),
+        delay_s,
+        key: None,
+        refund: None,
+    })
+}
+
+pub(crate) fn accepted(batch: &OrderBatch) -> Response {
+    let mut response = for_staff(batch);
+    *response.status_mut() = StatusCode::ACCEPTED;
+    response
+}
+
+impl App {
+    pub(crate) async fn shown_batch(&self, id: Uuid) -> Result<OrderBatch, ProblemResponse> {
+        let found = self.life.batch(id).await.map_err(database_unavailable)?;
+        found.ok_or_else(|| ProblemType::NotFound.into())
+    }
+
+    /// Stores work for the instances.
+    pub(crate) async fn begin_batch(&self, batch: &NewBatch) -> Answer {
+        let is_full = self.life.has_waiting(MAX_WAITING).await;
+        if is_full.map_err(database_unavailable)? {
+            let detail = "the shop still works on 10,000 other orders; try again in a few minutes";
+            return Err(Problem::new(ProblemType::TooManyRequests)
+                .detail(detail)
+                .into());
+        }
+        let added = self.life.add_batch(batch).await;
+        added.map_err(database_unavailable)?;
+        Ok(accepted(&self.shown_batch(batch.id).await?))
+    }
+
+    /// Lets a command on one order wait. What the order does not allow now is refused at once.
+    pub(crate) async fn later(
+        &self,
+        id: &str,
+        headers: &HeaderMap,
+        action: Action,
+        delay_s: u32,
+    ) -> Answer {
+        let order: OrderId = id
+            .parse()
+            .map_err(|_| invalid("id", "an order id is a UUID"))?;
+        let item = Item::of(order);
+        let wish = action.wish(&item, headers)?;
+        let mut batch = new_batch(headers, &action, &[item], delay_s)?;
+        let known = self.life.batch(batch.id).await;
+        if let Some(known) = known.map_err(database_unavailable)? {
+            return Ok(accepted(&known));
+        }
+        let mut tried = self.life.rehearse(&wish).await;
+        if matches!(tried, Err(TransitionError::NotFound))
+            && recorded(self, &background_context(), order).await?
+        {
+            tried = self.life.rehearse(&wish).await;
+        }
+        batch.refund = tried.map_err(|error| refusal(order, error))?;
+        batch.key = wish.key;
+        self.begin_batch(&batch).await
+    }
+
+    pub(crate) async fn change_one(&self, wish: &Wish) -> Result<Dossier, ProblemResponse> {
+        if matches!(wish.command, LifeCommand::Ship { .. }) {
+            self.allocate_as(&wish.order.to_string(), &wish.actor)
+                .await?;
+        }
+        carry_out(self, &background_context(), wish).await
+    }
+
+    /// Gives a scanned number to a parcel that left without one while the colleague was scanning.
+    /// Returns `false` if there is no such parcel.
+    async fn track_instead(&self, wish: &Wish) -> Result<bool, ProblemResponse> {
+        let LifeCommand::Ship {
+            carrier,
+            tracking: Some(tracking),
+            ..
+        } = &wish.command
+        else {
+            return Ok(false);
+        };
+        let found = self.life.read(wish.order).await;
+        let found = found.map_err(database_unavailable)?;
+        let Some(parcel) = found.and_then(|order| order.life.parcel_for(tracking)) else {
+            return Ok(false);
+        };
+        let track = Wish {
+            command: commands::track(parcel, Some(carrier), tracking)?,
+            key: None,
+            ..wish.clone()
+        };
+        self.change_one(&track).await.map(|_| true)
+    }
+
+    async fn do_part(&self, part: &BatchPart) -> Result<(), ProblemResponse> {
+        let unreadable = |error: serde_json::Error| invalid("items", &error.to_string());
+        let action: Action = serde_json::from_value(part.action.clone()).map_err(unreadable)?;
+        let item: Item = serde_json::from_value(part.item.clone()).map_err(unreadable)?;
+        let (why, command) = action.command(&item)?;
+        let wish = Wish {
+            order: item.id,
+            command,
+            actor: part.actor.clone(),
+            reason: reason(why)?,
+            key: Some(part.key.clone()),
+            seen: None,
+        };
+        let Err(refused) = self.change_one(&wish).await else {
+            return Ok(());
+        };
+        let is_scanned = item.tracking.is_some() && refused.0.status == 409;
+        if is_scanned && self.track_instead(&wish).await? {
+            return Ok(());
+        }
+        Err(refused)
+    }
+
+    /// Does a part of a batch, and notes the result.
+    async fn finish(&self, part: &BatchPart) {
+        let problem = match self.do_part(part).await {
+            Ok(()) => None,
+            // A service does not answer. The order is due again after the lease.
+            Err(ProblemResponse(problem))
+                if problem.status >= 500 && part.attempts < MAX_ATTEMPTS =>
+            {
+                skip_failed::<()>(&part.key, Err(problem.detail.unwrap_or(problem.title)));
+                return;
+            }
+            Err(ProblemResponse(problem)) => Some(problem.detail.unwrap_or(problem.title)),
+        };
+        let noted = self.life.finish_part(part, problem.as_deref()).await;
+        skip_failed(&part.key, noted);
+    }
+
+    /// Works on some orders.
+    pub(crate) async fn work_on(&self, parts: Parts) -> Result<Progress, DatabaseError> {
+        let parts = self.life.claim_parts(parts, AT_ONCE as i64).await?;
+        join_all(parts.iter().map(|part| self.finish(part))).await;
+        Ok(Progress::more_if(!parts.is_empty()))
+    }
+
+    /// Records parcels that staff have marked as shipped, without the rest of the delay. Otherwise
+    /// a shopper could get the money back for goods that are on their way.
+    pub(crate) async fn ship_what_waits(&self, order: OrderId) {
+        skip_failed(order, self.work_on(Parts::Shipments(order)).await);
+    }
+}
+
+/// Does the work that staff began at any instance. Never returns.
+pub(crate) async fn run_batches(app: App, job: Job) {
+    job.every(EVERY, || app.work_on(Parts::Due)).await;
+}
+
+/// Deletes old batches. Never returns.
+pub(crate) async fn forget_batches(app: App, job: Job) {
+    job.every(FORGET_EVERY, || app.life.forget_batches()).await;
+}

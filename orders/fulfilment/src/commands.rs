@@ -1,0 +1,246 @@
+//! Validates the commands of staff.
+
+use http::HeaderMap;
+use orders_api::{
+    CancelCommand, MAX_CART_LINES, RefundCommand, RefundedGoods, ReturnLine, ShipCommand,
+    UnitsFrom, UnitsOf,
+};
+use orders_http::{calling_seller, idempotency_key, required_key};
+use orders_outbox::{ReturnedUnits, Units, UnitsAt};
+use orders_pricing::MAX_AMOUNT;
+use orders_records::{LifeCommand, WantedRefund, Wish};
+use storefront_service::{ProblemResponse, Staff, invalid};
+use storefront_types::Money;
+use texts::clean;
+
+/// Longest texts in characters.
+const MAX_REASON: usize = 500;
+const MAX_CARRIER: usize = 60;
+const MAX_TRACKING: usize = 100;
+pub(crate) const MAX_REFERENCE: usize = 200;
+
+/// A bounded text of one line.
+pub(crate) fn text(name: &str, text: &str, most: usize) -> Result<String, ProblemResponse> {
+    let text = clean::line(text);
+    if text.is_empty() || clean::length(&text) > most {
+        return Err(invalid(name, &format!("use 1 to {most} characters")));
+    }
+    Ok(text)
+}
+
+pub(crate) fn optional(
+    name: &str,
+    given: Option<&str>,
+    most: usize,
+) -> Result<Option<String>, ProblemResponse> {
+    given.map(|given| text(name, given, most)).transpose()
+}
+
+pub(crate) fn reason(given: Option<&str>) -> Result<Option<String>, ProblemResponse> {
+    optional("reason", given, MAX_REASON)
+}
+
+fn bounded<T>(lines: &[T]) -> Result<(), ProblemResponse> {
+    match lines.len() {
+        0..=MAX_CART_LINES => Ok(()),
+        _ => Err(invalid(
+            "lines",
+            &format!("an order has at most {MAX_CART_LINES} lines"),
+        )),
+    }
+}
+
+pub(crate) fn units(lines: &[UnitsOf]) -> Result<Vec<Units>, ProblemResponse> {
+    bounded(lines)?;
+    Ok(lines
+        .iter()
+        .map(|line| Units {
+            sku: line.sku.clone(),
+            quantity: line.quantity.get(),
+        })
+        .collect())
+}
+
+pub(crate) fn allocate(lines: Vec<UnitsFrom>) -> Result<LifeCommand, ProblemResponse> {
+    // A line may come from several places.
+    if lines.len() > 4 * MAX_CART_LINES {
+        return Err(invalid(
+            "lines",
+            &format!("at most {} of them", 4 * MAX_CART_LINES),
+        ));
+    }
+    let line = |line: UnitsFrom| UnitsAt {
+        sku: line.sku,
+        quantity: line.quantity.get(),
+        location: line.location,
+    };
+    Ok(LifeCommand::Allocate {
+        lines: lines.into_iter().map(line).collect(),
+    })
+}
+
+pub(crate) fn ship(said: &ShipCommand) -> Result<LifeCommand, ProblemResponse> {
+    Ok(LifeCommand::Ship {
+        carrier: text("carrier", &said.carrier, MAX_CARRIER)?,
+        tracking: optional("tracking", said.tracking.as_deref(), MAX_TRACKING)?,
+        lines: units(&said.lines)?,
+    })
+}
+
+/// Gives a parcel that has left another tracking number.
+pub(crate) fn track(
+    parcel: u32,
+    carrier: Option<&str>,
+    tracking: &str,
+) -> Result<LifeCommand, ProblemResponse> {
+    Ok(LifeCommand::Track {
+        parcel,
+        carrier: optional("carrier", carrier, MAX_CARRIER)?,
+        tracking: text("tracking", tracking, MAX_TRACKING)?,
+    })
+}
+
+pub(crate) fn take_back(lines: Vec<ReturnLine>) -> Result<LifeCommand, ProblemResponse> {
+    bounded(&lines)?;
+    let line = |ReturnLine {
+                    sku,
+                    quantity,
+                    restock,
+                    location,
+                }| ReturnedUnits {
+        sku,
+        quantity: quantity.get(),
+        restock,
+        location,
+    };
+    Ok(LifeCommand::Return {
+        lines: lines.into_iter().map(line).collect(),
+    })
+}
+
+pub(crate) fn cancel(said: &CancelCommand) -> Result<LifeCommand, ProblemResponse> {
+    let command = match units(&said.lines)? {
+        lines if lines.is_empty() => LifeCommand::Cancel,
+        lines => LifeCommand::CancelUnits { lines },
+    };
+    Ok(command.for_seller(said.seller.as_ref()))
+}
+
+pub(crate) fn refund(said: &RefundCommand) -> Result<LifeCommand, ProblemResponse> {
+    Ok(refund_of_any_part(said)?.for_seller(said.seller.as_ref()))
+}
+
+fn refund_of_any_part(said: &RefundCommand) -> Result<LifeCommand, ProblemResponse> {
+    let (lines, restock) = match (said.lines.as_slice(), said.amount, said.goods) {
+        (lines @ [_, ..], None, RefundedGoods::Keep) => {
+            return Ok(LifeCommand::Refund(WantedRefund::Lines(units(lines)?)));
+        }
+        ([], Some(amount), RefundedGoods::Keep) => {
+            return Ok(LifeCommand::Refund(WantedRefund::Amount(amount)));
+        }
+        (lines @ [_, ..], None, goods) => (units(lines)?, goods == RefundedGoods::Restock),
+        ([], Some(_), _) => return Err(invalid("goods", "name the goods in lines, or use keep")),
+        _ => return Err(invalid("amount", "send either lines or an amount")),
+    };
+    // A return also refunds its units, unless they were refunded before.
+    let returned = |Units { sku, quantity }: Units| ReturnedUnits {
+        sku,
+        quantity,
+        restock,
+        location: None,
+    };
+    Ok(LifeCommand::Return {
+        lines: lines.into_iter().map(returned).collect(),
+    })
+}
+
+/// The sender of the request that this task handles.
+pub(crate) fn actor() -> String {
+    Staff::current().map_or_else(|| "staff".to_owned(), |staff| staff.to_string())
+}
+
+/// Builds the command of a member of staff. It needs an `Idempotency-Key` if its repetition would
+/// have another effect. That of a seller reaches only the seller's part.
+pub(crate) fn wish(
+    id: &str,
+    headers: &HeaderMap,
+    why: Option<&str>,
+    command: LifeCommand,
+) -> Result<Wish, ProblemResponse> {
+    let order = id
+        .parse()
+        .map_err(|_| invalid("id", "an order id is a UUID"))?;
+    let needs_key = matches!(
+        command.plain(),
+        LifeCommand::Ship { .. }
+            | LifeCommand::CancelUnits { .. }
+            | LifeCommand::Return { .. }
+            | LifeCommand::Refund(_)
+            | LifeCommand::Receive {
+                amount: Some(_),
+                ..
+            }
+            | LifeCommand::PayBack { .. }
+    );
+    let key = if needs_key {
+        Some(required_key(headers)?)
+    } else {
+        idempotency_key(headers)?
+    };
+    let seller = calling_seller();
+    // Two sellers may choose the same key for one order.
+    let key = key.map(|key| match &seller {
+        Some(seller) => format!("seller:{seller} {}", key.as_str()),
+        None => key.as_str().to_owned(),
+    });
+    Ok(Wish {
+        order,
+        command: command.for_seller(seller.as_ref()),
+        actor: actor(),
+        reason: reason(why)?,
+        key,
+        seen: None,
+    })
+}
+
+/// Longest tag in characters.
+const MAX_TAG: usize = 40;
+
+pub(crate) fn tags(tags: &[String]) -> Result<Vec<String>, ProblemResponse> {
+    tags.iter().map(|tag| text("tags", tag, MAX_TAG)).collect()
+}
+
+/// Money that came or went has no minus sign.
+pub(crate) fn positive(amount: Money) -> Result<Money, ProblemResponse> {
+    match amount.amount() {
+        1..=MAX_AMOUNT => Ok(amount),
+        ..=0 => Err(invalid("amount", "use an amount above 0")),
+        _ => Err(invalid("amount", "the amount is too large")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn texts_of_people_count_characters() {
+        for (typed, kept) in [
+            (
+                "Too small.\r\nThe colour is wrong.",
+                "Too small. The colour is wrong.",
+            ),
+            (" 00340\u{a0}4346\t", "00340 4346"),
+            ("\u{202a}DHL\u{202c}\0", "DHL"),
+        ] {
+            assert_eq!(text("reason", typed, 500).ok().as_deref(), Some(kept));
+        }
+        for letter in ["\u{6771}", "\u{e01}", "\u{5d0}", "\u{1f98a}"] {
+            assert!(text("reason", &letter.repeat(500), 500).is_ok());
+            assert!(text("reason", &letter.repeat(501), 500).is_err());
+        }
+        for blank in ["", " \r\n", "\u{200b}"] {
+            assert!(text("reason", blank, 500).is_err(), "{blank:?}");
+        }
+    }
+}

@@ -1,0 +1,86 @@
+//! Other services verify a purchase, and export or erase a customer's data.
+
+use std::sync::Arc;
+
+use axum::{
+    extract::{Path, State},
+    response::{IntoResponse, Response},
+};
+use http::StatusCode;
+use orders_api::{EraseRequest, PurchaseAnswer, PurchaseRequest};
+use orders_checkout::{CartRecord, Owner};
+use orders_http::{database_unavailable, unavailable};
+use storefront_service::{ProblemResponse, StrictJson, private};
+use storefront_types::ShopperId;
+
+use crate::app::App;
+
+/// Says whether a shopper bought one of some SKUs, and did not cancel the order.
+pub(crate) async fn purchases(
+    State(app): State<Arc<App>>,
+    StrictJson(PurchaseRequest { shopper_id, skus }): StrictJson<PurchaseRequest>,
+) -> Result<Response, ProblemResponse> {
+    let has_bought = app
+        .checkouts
+        .orders
+        .has_bought(shopper_id, &skus)
+        .await
+        .map_err(|error| {
+            tracing::info!(%error, "a purchase cannot be verified now");
+            unavailable("PostgreSQL does not answer; repeat the request later")
+        })?;
+    Ok(private(StatusCode::OK, &PurchaseAnswer { has_bought }))
+}
+
+/// Returns the cart, and all orders with their history.
+pub(crate) async fn customer_data(
+    State(app): State<Arc<App>>,
+    Path(shopper): Path<ShopperId>,
+) -> Result<Response, ProblemResponse> {
+    let data = app
+        .checkouts
+        .orders
+        .customer_data(shopper)
+        .await
+        .map_err(database_unavailable)?;
+    Ok(private(StatusCode::OK, &data))
+}
+
+/// Deletes the cart of an erased account, and the contacts, notes and reasons of its closed orders.
+/// Invoices keep their addresses, because tax law requires them.
+pub(crate) async fn erase(
+    State(app): State<Arc<App>>,
+    StrictJson(EraseRequest {
+        shopper_id: shopper,
+        home,
+    }): StrictJson<EraseRequest>,
+) -> Result<Response, ProblemResponse> {
+    let empty = |cart: &mut CartRecord| {
+        // The recovery of an unfinished checkout still needs the cart.
+        if !cart.is_undecided() && *cart != CartRecord::default() {
+            cart.replace(CartRecord::default());
+        }
+        Ok(cart.is_undecided())
+    };
+    let (_, is_undecided) = app
+        .checkouts
+        .carts
+        .change(&Owner { shopper, home }, empty)
+        .await?;
+    let has_open_orders = app
+        .checkouts
+        .orders
+        .erase_contacts(shopper)
+        .await
+        .map_err(|error| {
+            tracing::warn!(%error, "the contacts of an erased account are deleted later");
+            unavailable("PostgreSQL does not answer; repeat the request later")
+        })?;
+    let is_done = !is_undecided && !has_open_orders;
+    Ok(if is_done {
+        StatusCode::NO_CONTENT
+    } else {
+        StatusCode::ACCEPTED
+    }
+    .into_response())
+}

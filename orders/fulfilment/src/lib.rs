@@ -1,0 +1,22 @@
+//! What shoppers, staff and other services do with a placed order: read, ship, cancel, return and
+//! refund it. The rules of these transitions are in `orders-records`.
+
+mod access;
+mod allocation;
+mod app;
+mod bulk_actions;
+mod commands;
+mod documents;
+mod internal;
+mod jobs;
+mod redaction;
+mod routes;
+mod shopper;
+mod staff;
+mod sub_orders;
+mod transition;
+mod view;
+
+pub use app::App;
+pub use jobs::start_jobs;
+pub use routes::routes;

@@ -1,0 +1,6 @@
+//! Routes for shoppers.
+
+pub(crate) mod history;
+pub(crate) mod push;
+pub(crate) mod returns;
+pub(crate) mod tracking;

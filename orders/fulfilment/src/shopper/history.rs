@@ -1,0 +1,105 @@
+//! A shopper's order history, and one order.
+
+use std::sync::Arc;
+
+use axum::extract::{Path, State};
+use http::{HeaderMap, StatusCode};
+use orders_api::{Order, OrderHistory, OrderStatus};
+use orders_checkout::{Found, Owner, lookup_unavailable};
+use orders_http::{Answer, cursor};
+use serde::Deserialize;
+use storefront_service::{Context, ProblemResponse, StrictQuery, invalid, page_limit, private};
+use storefront_types::{CallContext, OrderId, Page, Problem, ProblemType};
+use utoipa::IntoParams;
+
+use crate::app::App;
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct PageQuery {
+    #[param(minimum = 1, maximum = 200)]
+    limit: Option<u32>,
+    /// `next_cursor` of the previous page.
+    #[param(pattern = "^[1-9][0-9]{0,18}[.][0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$")]
+    cursor: Option<String>,
+}
+
+impl App {
+    /// Adds parcels, refunds and the right to withdraw. If PostgreSQL is unavailable, the order
+    /// lacks them.
+    async fn complete(&self, order: Order) -> Order {
+        if order.status == OrderStatus::Accepted {
+            return self.with_withdrawal(order).await;
+        }
+        match self.life.read(order.id).await {
+            Ok(Some(dossier)) => self.shown(&dossier).await,
+            _ => order,
+        }
+    }
+}
+
+/// Returns the shopper's orders, newest first.
+#[utoipa::path(get, tag = "order_routes", path = orders_api::paths::ORDERS, params(PageQuery),
+    responses((status = 200, body = OrderHistory), (status = 400, body = Problem), (status = 401, body = Problem), (status = 503, body = Problem)))]
+pub(crate) async fn history(
+    State(app): State<Arc<App>>,
+    headers: HeaderMap,
+    StrictQuery(query): StrictQuery<PageQuery>,
+) -> Answer {
+    let claims = app.sessions.needed(&headers)?;
+    let limit = page_limit(query.limit)?;
+    let after = cursor(query.cursor.as_deref())?;
+    let unreadable = |error| {
+        tracing::warn!(%error, "the order history cannot be read");
+        lookup_unavailable()
+    };
+    let orders = &app.checkouts.orders;
+    let Page { items, next_cursor } = orders
+        .history(claims.sub, after, limit)
+        .await
+        .map_err(unreadable)?;
+    let archived_before = match next_cursor {
+        Some(_) => None,
+        None => orders.archived_before().await.map_err(unreadable)?,
+    };
+    Ok(private(
+        StatusCode::OK,
+        &OrderHistory {
+            items,
+            next_cursor,
+            archived_before,
+        },
+    ))
+}
+
+/// Returns one of the shopper's orders, also before PostgreSQL has it.
+#[utoipa::path(get, tag = "order_routes", path = orders_api::paths::ORDER, params(("id" = OrderId, Path)),
+    responses((status = 200, body = Order), (status = 400, body = Problem), (status = 401, body = Problem), (status = 404, body = Problem), (status = 503, body = Problem)))]
+pub(crate) async fn one(
+    State(app): State<Arc<App>>,
+    Context(context): Context,
+    headers: HeaderMap,
+    Path(id): Path<String>,
+) -> Answer {
+    let order = own(&app, context, &headers, &id).await?;
+    Ok(private(StatusCode::OK, &app.complete(order).await))
+}
+
+/// Finds an order of the shopper who sends the request.
+pub(crate) async fn own(
+    app: &App,
+    context: CallContext,
+    headers: &HeaderMap,
+    id: &str,
+) -> Result<Order, ProblemResponse> {
+    let owner = Owner::from(&*app.sessions.needed(headers)?);
+    let id: OrderId = id
+        .parse()
+        .map_err(|_| invalid("id", "an order id is a UUID"))?;
+    match app.checkouts.with_context(context).find(&owner, id).await {
+        Found::Recorded(order) | Found::Accepted(order) if order.id == id => Ok(*order),
+        Found::Unknown => Err(lookup_unavailable()),
+        _ => Err(ProblemType::NotFound.into()),
+    }
+}

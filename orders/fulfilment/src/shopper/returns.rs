@@ -1,0 +1,133 @@
+//! Shoppers cancel their orders, or send goods back. Guests can do it with the link from the mail.
+
+use std::sync::Arc;
+
+use axum::{
+    extract::{Path, State},
+    response::Response,
+};
+use http::{HeaderMap, StatusCode};
+use orders_api::{CancelRequest, ConsumerRules, Order, ReturnRequestBody, WithdrawalRequest};
+use orders_checkout::checked_contact;
+use orders_http::idempotency_key;
+use orders_records::{Dossier, LifeCommand, Statement, Wish};
+use storefront_service::{Context, ProblemResponse, StrictJson, StrictQuery, invalid, private};
+use storefront_types::{Problem, ProblemType};
+
+use crate::{
+    access::LinkQuery,
+    app::App,
+    commands::{reason, text, units},
+    transition::{carry_out, count, free_hold, refusal},
+};
+
+/// Longest name in characters, like that of an address.
+const MAX_NAME: usize = 120;
+
+fn wish(
+    order: &Dossier,
+    command: LifeCommand,
+    why: Option<&str>,
+    key: Option<String>,
+) -> Result<Wish, ProblemResponse> {
+    let actor = "shopper".to_owned();
+    let reason = reason(why)?;
+    Ok(Wish {
+        order: order.id,
+        command,
+        actor,
+        reason,
+        key,
+        seen: None,
+    })
+}
+
+/// Cancels what was not shipped yet of the shopper's order. Safe to repeat.
+#[utoipa::path(post, tag = "cancel_route", path = orders_api::paths::CANCEL, request_body = CancelRequest, params(("id" = storefront_types::OrderId, Path), LinkQuery),
+    responses((status = 200, body = Order), (status = 400, body = Problem), (status = 401, body = Problem), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem), (status = 429, body = Problem), (status = 503, body = Problem)))]
+pub(crate) async fn cancel(
+    State(app): State<Arc<App>>,
+    Context(context): Context,
+    headers: HeaderMap,
+    Path(id): Path<String>,
+    StrictQuery(link): StrictQuery<LinkQuery>,
+    StrictJson(body): StrictJson<CancelRequest>,
+) -> Result<Response, ProblemResponse> {
+    let order = app.authorized(&context, &headers, &id, &link).await?;
+    let wish = wish(&order, LifeCommand::Cancel, body.reason.as_deref(), None)?;
+    app.ship_what_waits(order.id).await;
+    let done = carry_out(&app, &context, &wish).await?;
+    Ok(private(StatusCode::OK, &app.shown(&done).await))
+}
+
+/// Requests the return of shipped units. With an `Idempotency-Key`, a repetition requests nothing
+/// twice.
+#[utoipa::path(post, tag = "cancel_route", path = orders_api::paths::RETURNS, request_body = ReturnRequestBody,
+    params(("id" = storefront_types::OrderId, Path), LinkQuery, ("Idempotency-Key" = Option<String>, Header)),
+    responses((status = 200, body = Order), (status = 400, body = Problem), (status = 401, body = Problem), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem), (status = 429, body = Problem), (status = 503, body = Problem)))]
+pub(crate) async fn request_return(
+    State(app): State<Arc<App>>,
+    Context(context): Context,
+    headers: HeaderMap,
+    Path(id): Path<String>,
+    StrictQuery(link): StrictQuery<LinkQuery>,
+    StrictJson(body): StrictJson<ReturnRequestBody>,
+) -> Result<Response, ProblemResponse> {
+    let order = app.authorized(&context, &headers, &id, &link).await?;
+    let key = idempotency_key(&headers)?.map(|key| format!("shopper {}", key.as_str()));
+    let wish = wish(
+        &order,
+        LifeCommand::RequestReturn {
+            lines: units(&body.lines)?,
+            is_withdrawal: false,
+        },
+        body.reason.as_deref(),
+        key,
+    )?;
+    let done = carry_out(&app, &context, &wish).await?;
+    Ok(private(StatusCode::OK, &app.shown(&done).await))
+}
+
+/// Withdraws from the contract about some units, which the shop cannot decline. It cancels what was
+/// not shipped, and refunds the other units when they come back. The shopper gets a confirmation.
+/// With an `Idempotency-Key`, a repetition changes nothing.
+#[utoipa::path(post, tag = "cancel_route", path = orders_api::paths::WITHDRAWALS, request_body = WithdrawalRequest,
+    params(("id" = storefront_types::OrderId, Path), LinkQuery, ("Idempotency-Key" = Option<String>, Header)),
+    responses((status = 200, body = Order), (status = 400, body = Problem), (status = 401, body = Problem), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem), (status = 429, body = Problem), (status = 503, body = Problem)))]
+pub(crate) async fn withdraw(
+    State(app): State<Arc<App>>,
+    Context(context): Context,
+    headers: HeaderMap,
+    Path(id): Path<String>,
+    StrictQuery(link): StrictQuery<LinkQuery>,
+    StrictJson(body): StrictJson<WithdrawalRequest>,
+) -> Result<Response, ProblemResponse> {
+    let order = app.authorized(&context, &headers, &id, &link).await?;
+    let key = idempotency_key(&headers)?.map(|key| format!("shopper {}", key.as_str()));
+    let contact = match body.contact {
+        Some(contact) => {
+            let country = order.address.country.parse().ok();
+            Some(checked_contact(contact, country)?)
+        }
+        None => order.contact.clone(),
+    };
+    let contact = contact.ok_or_else(|| invalid("contact", "say who gets the confirmation"))?;
+    let statement = Statement {
+        lines: units(&body.lines)?,
+        name: text("name", &body.name, MAX_NAME)?,
+        contact: Some(contact),
+    };
+    if app.rules_of(&order.order()).await == ConsumerRules::None {
+        let detail = "the law of this market has no right to withdraw; ask for a return";
+        return Err(Problem::new(ProblemType::OrderConflict)
+            .detail(detail)
+            .into());
+    }
+    app.ship_what_waits(order.id).await;
+    let life = &app.life;
+    let done = life.withdraw(order.id, &statement, key.as_deref()).await;
+    count("withdraw", done.is_ok());
+    let done = done.map_err(|error| refusal(order.id, error))?;
+    free_hold(&app, &done).await;
+    Ok(private(StatusCode::OK, &app.shown(&done).await))
+}

@@ -1,0 +1,125 @@
+//! Guests find and track their orders.
+
+use std::sync::Arc;
+
+use axum::{
+    extract::{Path, State},
+    response::Response,
+};
+use http::HeaderMap;
+use orders_api::{
+    FindOrderRequest, FoundOrder, Order, OrderStatus, TrackedOrder, order_number, paths,
+};
+use orders_checkout::checked_contact;
+use orders_http::client;
+use serde::Deserialize;
+use storefront_service::{Context, ProblemResponse, StrictJson, StrictQuery, invalid, private};
+use storefront_types::{OrderId, Problem, ProblemType};
+use utoipa::IntoParams;
+
+use crate::{access::later, app::App};
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct TrackQuery {
+    /// From the order's `link`.
+    token: String,
+    /// The postcode of the delivery address.
+    postal_code: Option<String>,
+}
+
+/// What people may see who know the order, but not enough about its shopper.
+fn without_details(order: &Order) -> TrackedOrder {
+    let mut parcels = order.parcels.clone();
+    parcels.iter_mut().for_each(|parcel| parcel.lines.clear());
+    TrackedOrder {
+        number: order.number.clone(),
+        status: order.status,
+        parcels,
+        order: None,
+    }
+}
+
+/// Shows an order to a guest who has its link. The status and the parcels need no session. The
+/// whole order also needs the postcode of the delivery address.
+#[utoipa::path(get, tag = "track_routes", path = paths::TRACK, params(("id" = OrderId, Path), TrackQuery),
+    responses((status = 200, body = TrackedOrder), (status = 400, body = Problem), (status = 403, body = Problem), (status = 404, body = Problem), (status = 429, body = Problem), (status = 503, body = Problem)))]
+pub(crate) async fn track(
+    State(app): State<Arc<App>>,
+    Context(context): Context,
+    headers: HeaderMap,
+    Path(id): Path<String>,
+    StrictQuery(query): StrictQuery<TrackQuery>,
+) -> Result<Response, ProblemResponse> {
+    let id: OrderId = id
+        .parse()
+        .map_err(|_| invalid("id", "an order id is a UUID"))?;
+    let Some(dossier) = app.linked(&context, id, &query.token).await? else {
+        // The inventory can forget an order only after PostgreSQL has it, so this order is on its
+        // way there.
+        let number = order_number(id);
+        let status = OrderStatus::Accepted;
+        return Ok(private(
+            http::StatusCode::OK,
+            &TrackedOrder {
+                number,
+                status,
+                parcels: Vec::new(),
+                order: None,
+            },
+        ));
+    };
+    let order = app.shown(&dossier).await;
+    let mut tracked = without_details(&order);
+    if let Some(guess) = &query.postal_code {
+        app.check_postcode(&dossier, client(&headers).as_deref(), guess)
+            .await?;
+        tracked.order = Some(order);
+    }
+    Ok(private(http::StatusCode::OK, &tracked))
+}
+
+/// Finds the order of a guest who lacks its link, but knows its number and postcode.
+#[utoipa::path(post, tag = "track_routes", path = paths::FIND_ORDER, request_body = FindOrderRequest,
+    responses((status = 200, body = FoundOrder), (status = 400, body = Problem), (status = 404, body = Problem), (status = 429, body = Problem), (status = 503, body = Problem)))]
+pub(crate) async fn find(
+    State(app): State<Arc<App>>,
+    headers: HeaderMap,
+    StrictJson(known): StrictJson<FindOrderRequest>,
+) -> Result<Response, ProblemResponse> {
+    let missing = || {
+        let detail = "no order has this number, postcode and contact; correct them and try again";
+        ProblemResponse::from(Problem::new(ProblemType::NotFound).detail(detail))
+    };
+    let order = app.life.by_number(&known.number).await;
+    let order = order.map_err(|error| later(&error))?;
+    let order = order.ok_or_else(missing)?;
+    let country = order.address.country.parse().ok();
+    let contact = known
+        .contact
+        .map(|contact| checked_contact(contact, country));
+    let contact = contact.transpose()?;
+    let is_right = (contact.is_none() || order.contact == contact)
+        && order.address.is_known_by(&known.postal_code);
+    let client = client(&headers).unwrap_or_default();
+    if !app.count_guess(order.id, &client, is_right).await? {
+        return Err(missing());
+    }
+    let token = match contact {
+        None => None,
+        Some(_) => {
+            // The link ends with its token.
+            let link = app.links.link(order.id);
+            let token = link.as_deref().and_then(|link| link.split_once("token="));
+            let (_, token) = token.ok_or_else(|| later(&"there is no key for links yet"))?;
+            Some(token.to_owned())
+        }
+    };
+    let found = FoundOrder {
+        id: order.id,
+        token,
+        tracked: without_details(&order.order()),
+    };
+    Ok(private(http::StatusCode::OK, &found))
+}

@@ -1,0 +1,53 @@
+//! Staff see who ordered, also without an account.
+
+use std::sync::Arc;
+
+use axum::extract::State;
+use http::StatusCode;
+use orders_api::{Buyer, paths::admin};
+use orders_http::{Answer, cursor, database_unavailable};
+use serde::Deserialize;
+use storefront_service::{StrictQuery, invalid, private};
+use storefront_types::Page;
+use texts::clean;
+use utoipa::IntoParams;
+
+use crate::app::App;
+
+/// Longest search text, in characters.
+const MAX_SEARCH: usize = 200;
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct BuyerQuery {
+    /// Words of a name, an e-mail address or a phone number.
+    #[param(max_length = 200)]
+    q: Option<String>,
+    /// `next_cursor` of the previous page.
+    cursor: Option<String>,
+}
+
+/// Lists the people of the latest orders by their contact, guests and customers with an account.
+/// Each page covers 200 orders, and names a person once.
+#[utoipa::path(get, path = admin::BUYERS, extensions(("x-permission" = json!("customers"))), params(BuyerQuery),
+    responses((status = 200, body = Page<Buyer>)))]
+pub(crate) async fn list(
+    State(app): State<Arc<App>>,
+    StrictQuery(query): StrictQuery<BuyerQuery>,
+) -> Answer {
+    let text = query.q.map(|text| clean::line(&text));
+    let text = text.filter(|text| !text.is_empty());
+    if text
+        .as_ref()
+        .is_some_and(|text| clean::length(text) > MAX_SEARCH || text.contains('\0'))
+    {
+        return Err(invalid("q", "use at most 200 characters"));
+    }
+    let after = cursor(query.cursor.as_deref())?;
+    let page = app.life.buyers(text.as_deref(), after).await;
+    Ok(private(
+        StatusCode::OK,
+        &page.map_err(database_unavailable)?,
+    ))
+}

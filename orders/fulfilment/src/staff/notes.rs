@@ -1,0 +1,70 @@
+//! Staff add and delete notes on an order.
+
+use std::sync::Arc;
+
+use axum::extract::{Path, State};
+use http::HeaderMap;
+use orders_api::{NoteRequest, OrderDetail, paths::admin};
+use orders_http::{Answer, database_unavailable, idempotency_key};
+use storefront_service::{ProblemResponse, Staff, StrictJson, invalid};
+use storefront_types::{OrderId, Problem, ProblemType};
+use texts::clean;
+use uuid::Uuid;
+
+use crate::app::App;
+
+const MAX_NOTE: usize = 2_000;
+
+/// Adds a note for staff.
+#[utoipa::path(post, path = admin::NOTES, extensions(("x-permission" = json!("orders"))), request_body = NoteRequest, params(("id" = OrderId, Path)),
+    responses((status = 200, body = OrderDetail), (status = 404, body = Problem)))]
+pub(crate) async fn add_note(
+    State(app): State<Arc<App>>,
+    Path(id): Path<String>,
+    staff: Staff,
+    headers: HeaderMap,
+    StrictJson(NoteRequest { text }): StrictJson<NoteRequest>,
+) -> Answer {
+    let order: OrderId = id
+        .parse()
+        .map_err(|_| invalid("id", "an order id is a UUID"))?;
+    let text = clean::paragraphs(&text);
+    if text.is_empty() || clean::length(&text) > MAX_NOTE {
+        return Err(invalid("text", "use 1 to 2,000 characters"));
+    }
+    let key = idempotency_key(&headers)?
+        .map_or_else(|| Uuid::new_v4().to_string(), |key| key.as_str().to_owned());
+    if !app
+        .life
+        .add_note(order, &key, &staff.to_string(), &text)
+        .await
+        .map_err(database_unavailable)?
+    {
+        return Err(ProblemType::NotFound.into());
+    }
+    app.show(&id).await
+}
+
+/// Deletes a note that the same colleague wrote.
+#[utoipa::path(delete, path = admin::NOTE, extensions(("x-permission" = json!("orders"))), params(("id" = OrderId, Path), ("number" = i32, Path)),
+    responses((status = 200, body = OrderDetail), (status = 404, body = Problem)))]
+pub(crate) async fn delete_note(
+    State(app): State<Arc<App>>,
+    Path((id, number)): Path<(String, String)>,
+    staff: Staff,
+) -> Answer {
+    let detail = "you can delete only notes that you wrote";
+    let not_found = || ProblemResponse::from(Problem::new(ProblemType::NotFound).detail(detail));
+    let (Ok(order), Ok(number)) = (id.parse(), number.parse()) else {
+        return Err(not_found());
+    };
+    if !app
+        .life
+        .delete_note(order, number, &staff.to_string())
+        .await
+        .map_err(database_unavailable)?
+    {
+        return Err(not_found());
+    }
+    app.show(&id).await
+}

@@ -1,0 +1,197 @@
+//! Staff take orders by phone.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use axum::extract::State;
+use http::{HeaderMap, StatusCode};
+use orders_api::{
+    Address, CheckoutQuote, CheckoutRequest, Contact, Destination, Order, QuoteRequest, UnitsOf,
+    WayToPay, paths::admin,
+};
+use orders_checkout::{Bought, CartError, CartRecord, Owner, checked, not_bought, respond};
+use orders_http::{Answer, database_unavailable, required_key, unavailable};
+use orders_payments::Payments;
+use orders_pricing::{Id, Place};
+use serde::Deserialize;
+use sha2::{Digest, Sha256};
+use storefront_service::{Context, ProblemResponse, Staff, StrictJson, invalid, private};
+use storefront_types::{
+    CallContext, Currency, IdempotencyKey, Problem, ProblemType, ShopperId, Sku,
+};
+use time::OffsetDateTime;
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+use crate::app::App;
+
+/// No region has this name, so every instance reads these carts from PostgreSQL. A request that is
+/// repeated in another region finds the same cart.
+const HOME: &str = "phone";
+
+/// An order that a customer gives by phone and pays later, for example by bank transfer.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct PhoneOrder {
+    delivery_address: Address,
+    /// The shop sends the confirmation there.
+    contact: Option<Contact>,
+    #[schema(min_items = 1, max_items = 50)]
+    lines: Vec<UnitsOf>,
+    /// By default, each product has the currency of its first price.
+    currency: Option<Currency>,
+    /// By default, the cheapest method.
+    #[schema(value_type = Option<Id>)]
+    shipping_method: Option<String>,
+    /// A way to pay of the market. By default, the order has no instructions and no time limit.
+    way_to_pay: Option<WayToPay>,
+    /// Returns the price, and takes no order.
+    #[serde(default)]
+    only_price: bool,
+}
+
+pub(crate) fn request(
+    delivery_address: Address,
+    contact: Option<Contact>,
+) -> Result<CheckoutRequest, ProblemResponse> {
+    checked(CheckoutRequest {
+        delivery_address,
+        contact,
+        cart_id: None,
+        quote_id: None,
+        payment_method: None,
+        way_to_pay: None,
+    })
+}
+
+pub(crate) fn place(address: &Address) -> Result<Place, ProblemResponse> {
+    let country = address
+        .country
+        .parse()
+        .map_err(|_| invalid("delivery_address.country", "use a code such as DE"))?;
+    let place = Place {
+        country,
+        region: address.region.clone(),
+    };
+    Ok(place.with_code())
+}
+
+impl App {
+    /// Returns a cart with these units at the prices of the catalog.
+    pub(crate) async fn cart(
+        &self,
+        context: &CallContext,
+        lines: &[(Sku, u32)],
+        currency: Option<Currency>,
+    ) -> Result<CartRecord, ProblemResponse> {
+        let skus: Vec<Sku> = lines.iter().map(|(sku, _)| sku.clone()).collect();
+        let prices = self
+            .checkouts
+            .catalog
+            .prices(context, &skus)
+            .await
+            .map_err(|error| {
+                tracing::warn!(%error, "staff get no prices");
+                unavailable("the shop does not know its prices now; try again in a few seconds")
+            })?;
+        let mut cart = CartRecord::default();
+        for (at, (sku, quantity)) in lines.iter().enumerate() {
+            let quote = prices.iter().find(|quote| quote.sku == *sku);
+            let quote = quote.map(|quote| {
+                currency.map_or_else(|| quote.clone(), |currency| quote.in_currency(currency))
+            });
+            let quote = quote.filter(|quote| {
+                currency.is_none_or(|currency| quote.unit_price.currency() == currency)
+            });
+            let reason = || {
+                invalid(
+                    &format!("lines[{at}].sku"),
+                    &format!("the shop does not sell {sku} in this currency"),
+                )
+            };
+            cart.add(
+                &quote.ok_or_else(reason)?,
+                *quantity,
+                OffsetDateTime::now_utc().unix_timestamp(),
+            )
+            .map_err(CartError::from)?;
+        }
+        Ok(cart)
+    }
+}
+
+/// Takes an order by phone through the usual checkout, without a payment provider. Staff record the
+/// payment when the money arrives.
+#[utoipa::path(post, path = admin::ORDERS, extensions(("x-permission" = json!("sell"))), request_body = PhoneOrder,
+    params(("Idempotency-Key" = inline(IdempotencyKey), Header)),
+    responses((status = 200, body = CheckoutQuote), (status = 201, body = Order), (status = 202, body = Order), (status = 400, body = Problem), (status = 409, body = Problem)))]
+pub(crate) async fn create(
+    State(app): State<Arc<App>>,
+    Context(context): Context,
+    staff: Staff,
+    headers: HeaderMap,
+    StrictJson(order): StrictJson<PhoneOrder>,
+) -> Answer {
+    let key = required_key(&headers)?;
+    let mut request = request(order.delivery_address.clone(), order.contact.clone())?;
+    request.way_to_pay = order.way_to_pay;
+    let lines: Vec<_> = order
+        .lines
+        .iter()
+        .map(|line| (line.sku.clone(), line.quantity.get()))
+        .collect();
+    let goods = app.cart(&context, &lines, order.currency).await?;
+    let mut checkouts = app.checkouts.with_context(context.clone());
+    checkouts.services.payments = Payments::new(None);
+    checkouts.has_order_limits = false;
+    checkouts.needs_way_to_pay = false;
+    // Each request has a customer of its own, so that a repetition finds the cart.
+    let hash = Sha256::digest(format!("order by phone {staff} {}", key.as_str()));
+    let shopper = ShopperId::new(Uuid::new_v8(std::array::from_fn(|at| hash[at])));
+    let owner = Owner {
+        shopper,
+        home: HOME.parse().map_err(|_| ProblemType::Internal)?,
+    };
+    let fill = |cart: &mut CartRecord| {
+        if cart.checkout_of(&key).is_none() && cart.lines != goods.lines {
+            cart.replace(goods.clone());
+        }
+        Ok(())
+    };
+    let (cart, ()) = checkouts.carts.change(&owner, fill).await?;
+    if !cart.lines.is_empty() {
+        let Place { country, region } = place(&request.delivery_address)?;
+        let to = Destination {
+            country,
+            region,
+            name: None,
+            line1: None,
+            line2: None,
+            city: None,
+            postal_code: Some(request.delivery_address.postal_code.clone()),
+        };
+        let wanted = QuoteRequest {
+            delivery_address: to,
+            shipping_method: order.shipping_method,
+            seller_methods: BTreeMap::new(),
+            way_to_pay: order.way_to_pay,
+        };
+        match checkouts.quote(&owner, cart, wanted).await {
+            Ok(quote) if order.only_price => return Ok(private(StatusCode::OK, &quote)),
+            Ok(quote) => request.quote_id = Some(quote.quote_id),
+            Err(reason) => return Err(not_bought(reason)),
+        }
+    }
+    let bought = checkouts.run(&owner, Some(key.clone()), request).await;
+    if let Ok(Bought::Placed(order)) = &bought {
+        app.life
+            .add_note(
+                order.id,
+                key.as_str(),
+                &staff.to_string(),
+                "Took this order by phone.",
+            )
+            .await
+            .map_err(database_unavailable)?;
+    }
+    respond(bought)
+}

@@ -1,0 +1,54 @@
+//! Staff tell a shopper that an order waits, and hand it over.
+
+use std::sync::Arc;
+
+use axum::extract::{Path, State};
+use http::HeaderMap;
+use orders_api::{OrderDetail, PlainCommand, paths::admin};
+use orders_http::Answer;
+use orders_records::LifeCommand;
+use storefront_service::{StrictJson, background_context};
+use storefront_types::{OrderId, Problem};
+
+use crate::{app::App, commands::wish, redaction::for_staff, transition::carry_out};
+
+impl App {
+    async fn change_pick_up(
+        &self,
+        id: &str,
+        headers: &HeaderMap,
+        body: &PlainCommand,
+        command: LifeCommand,
+    ) -> Answer {
+        let wish = wish(id, headers, body.reason.as_deref(), command)?;
+        self.allocate_first(id).await?;
+        let done = carry_out(self, &background_context(), &wish).await?;
+        Ok(for_staff(&done.detail()))
+    }
+}
+
+/// Sends the shopper the message that the order waits. Safe to repeat.
+#[utoipa::path(post, path = admin::READY, extensions(("x-permission" = json!("ship"))), request_body = PlainCommand, params(("id" = OrderId, Path)),
+    responses((status = 200, body = OrderDetail), (status = 409, body = Problem)))]
+pub(crate) async fn make_ready(
+    State(app): State<Arc<App>>,
+    Path(id): Path<String>,
+    headers: HeaderMap,
+    StrictJson(body): StrictJson<PlainCommand>,
+) -> Answer {
+    app.change_pick_up(&id, &headers, &body, LifeCommand::Ready)
+        .await
+}
+
+/// Records that the shopper has picked up the order. Safe to repeat.
+#[utoipa::path(post, path = admin::HAND_OVER, extensions(("x-permission" = json!("ship"))), request_body = PlainCommand, params(("id" = OrderId, Path)),
+    responses((status = 200, body = OrderDetail), (status = 409, body = Problem)))]
+pub(crate) async fn hand_over(
+    State(app): State<Arc<App>>,
+    Path(id): Path<String>,
+    headers: HeaderMap,
+    StrictJson(body): StrictJson<PlainCommand>,
+) -> Answer {
+    app.change_pick_up(&id, &headers, &body, LifeCommand::HandOver)
+        .await
+}

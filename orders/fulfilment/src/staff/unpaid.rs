@@ -1,0 +1,67 @@
+//! Staff see which orders wait for money without the payment provider, and record what they sent
+//! back. `life_routes` records what came.
+
+use std::sync::Arc;
+
+use axum::extract::{Path, State};
+use http::{HeaderMap, StatusCode};
+use orders_api::{AwaitedPayment, OrderDetail, PayBackCommand, paths::admin};
+use orders_http::{Answer, database_unavailable};
+use orders_records::LifeCommand;
+use serde::Deserialize;
+use storefront_service::{StrictJson, StrictQuery, background_context, page_limit, private};
+use storefront_types::{IdempotencyKey, OrderId, Page, Problem};
+use utoipa::IntoParams;
+use uuid::Uuid;
+
+use crate::{
+    app::App,
+    commands::{MAX_REFERENCE, optional, positive, wish},
+    redaction::for_staff,
+    transition::carry_out,
+};
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct AwaitedQuery {
+    #[param(minimum = 1, maximum = 200)]
+    limit: Option<u32>,
+    /// `next_cursor` of the previous page.
+    #[param(value_type = Option<String>, format = Uuid)]
+    cursor: Option<Uuid>,
+}
+
+/// Lists the orders that wait for money, or for the shop to send some back. The oldest come first.
+#[utoipa::path(get, path = admin::AWAITED_PAYMENTS, extensions(("x-permission" = json!("refunds"))), params(AwaitedQuery),
+    responses((status = 200, body = Page<AwaitedPayment>)))]
+pub(crate) async fn list(
+    State(app): State<Arc<App>>,
+    StrictQuery(query): StrictQuery<AwaitedQuery>,
+) -> Answer {
+    let limit = page_limit(query.limit)?;
+    let page = app.life.awaited_payments(query.cursor, limit).await;
+    Ok(private(
+        StatusCode::OK,
+        &page.map_err(database_unavailable)?,
+    ))
+}
+
+/// Records that the shop sent money back without the payment provider.
+#[utoipa::path(post, path = admin::PAY_BACK, extensions(("x-permission" = json!("refunds"))), request_body = PayBackCommand,
+    params(("id" = OrderId, Path), ("Idempotency-Key" = inline(IdempotencyKey), Header)),
+    responses((status = 200, body = OrderDetail), (status = 409, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn pay_back(
+    State(app): State<Arc<App>>,
+    Path(id): Path<String>,
+    headers: HeaderMap,
+    StrictJson(body): StrictJson<PayBackCommand>,
+) -> Answer {
+    let command = LifeCommand::PayBack {
+        amount: positive(body.amount)?,
+        reference: optional("reference", body.reference.as_deref(), MAX_REFERENCE)?,
+    };
+    let wish = wish(&id, &headers, None, command)?;
+    let done = carry_out(&app, &background_context(), &wish).await?;
+    Ok(for_staff(&done.detail()))
+}

@@ -1,0 +1,176 @@
+//! Completes an order for display: right of withdrawal, return addresses, digital goods.
+
+use orders_api::{
+    ConsumerRules, Order, OrderDetail, OrderLine, ReturnRequest, ReturnState, WithdrawalRight,
+};
+use orders_http::{Answer, calling_seller, database_unavailable, no_such_order, unavailable};
+use orders_outbox::Units;
+use orders_records::{Dossier, units_of};
+use storefront_service::{ProblemResponse, background_context, invalid};
+use storefront_types::{OrderId, SellerId};
+use time::OffsetDateTime;
+
+use crate::{app::App, redaction::for_staff};
+
+impl App {
+    /// Adds the right to withdraw to an order that PostgreSQL does not have yet.
+    pub(crate) async fn with_withdrawal(&self, mut order: Order) -> Order {
+        if self.rules_of(&order).await == ConsumerRules::Eu {
+            let units = |line: &OrderLine| {
+                units_of(Units {
+                    sku: line.sku.clone(),
+                    quantity: line.quantity,
+                })
+            };
+            order.withdrawal = Some(WithdrawalRight {
+                lines: order.lines.iter().filter_map(units).collect(),
+                until: None,
+                parts: Vec::new(),
+            });
+        }
+        order
+    }
+
+    /// The order as its shopper sees it, with the right to withdraw and earlier withdrawals.
+    pub(crate) async fn shown(&self, dossier: &Dossier) -> Order {
+        let mut order = dossier.order();
+        order.withdrawal = self.withdrawal_right(dossier, &order).await;
+        let is_open = |request: &ReturnRequest| request.state == ReturnState::Requested;
+        if order.cost.parts.is_empty() && order.returns.iter().any(is_open) {
+            order.return_address = self.business.return_address();
+        }
+        // The order also helps without the address of a seller.
+        self.add_return_addresses(&mut order).await.ok();
+        match self.digital.goods(dossier).await {
+            Ok(digital) => order.digital = digital,
+            Err(error) => tracing::warn!(%error, "an order is shown without its digital goods"),
+        }
+        match self.life.withdrawals(dossier.id).await {
+            Ok(withdrawals) => order.withdrawals = withdrawals,
+            Err(error) => tracing::warn!(%error, "an order is shown without its withdrawals"),
+        }
+        // A guest with the link may be somebody else.
+        order
+            .withdrawals
+            .iter_mut()
+            .for_each(|withdrawal| withdrawal.contact = None);
+        order
+    }
+
+    /// The rules that protect the shopper. Until the shop knows its markets, the law of the EU
+    /// counts.
+    pub(crate) async fn rules_of(&self, order: &Order) -> ConsumerRules {
+        let country = order.delivery_address.country.parse().ok();
+        let currency = order.cost.total.currency();
+        let settings = self.checkouts.quotes.settings.get().await;
+        settings.map_or(ConsumerRules::Eu, |settings| {
+            settings.consumer_rules(currency, country)
+        })
+    }
+
+    /// What the shopper can withdraw from now.
+    pub(crate) async fn withdrawal_right(
+        &self,
+        dossier: &Dossier,
+        order: &Order,
+    ) -> Option<WithdrawalRight> {
+        if self.rules_of(order).await == ConsumerRules::None {
+            return None;
+        }
+        let excluded = self.life.without_withdrawal(dossier).await.ok()?;
+        let now = OffsetDateTime::now_utc();
+        let units = dossier.life.withdrawable(&excluded, now);
+        let lines: Vec<_> = units.into_iter().filter_map(units_of).collect();
+        let mut parts = dossier.life.withdrawal_periods();
+        parts.retain(|part| lines.iter().any(|units| units.sku.seller() == part.seller));
+        (!lines.is_empty()).then(|| WithdrawalRight {
+            lines,
+            until: dossier.life.withdrawal_ends(),
+            parts,
+        })
+    }
+}
+
+impl App {
+    /// The details of a seller that the catalog does not know are empty.
+    pub(crate) async fn seller_details(
+        &self,
+        seller: &SellerId,
+    ) -> Result<catalog_api::SellerDetails, ProblemResponse> {
+        let context = background_context();
+        let found = self.catalog.seller(&context, seller).await;
+        let found = found.map_err(|error| {
+            tracing::warn!(%error, %seller, "no catalog says who a seller is");
+            unavailable("the shop cannot read the address of a seller now; try again")
+        })?;
+        Ok(found.map(|record| record.details).unwrap_or_default())
+    }
+
+    /// Says for each part with an open return where its goods go.
+    pub(crate) async fn add_return_addresses(
+        &self,
+        order: &mut Order,
+    ) -> Result<(), ProblemResponse> {
+        for part in &mut order.cost.parts {
+            let is_expected = order.returns.iter().any(|request| {
+                let mut units = request.lines.iter();
+                request.state == ReturnState::Requested
+                    && units.any(|units| part.goods.skus.contains(&units.sku))
+            });
+            if is_expected {
+                part.return_address = match &part.goods.seller {
+                    Some(seller) => self.seller_details(seller).await?.address_for_returns(),
+                    None => self.business.return_address(),
+                };
+            }
+        }
+        Ok(())
+    }
+}
+
+impl App {
+    pub(crate) async fn show(&self, id: &str) -> Answer {
+        let (dossier, detail) = self.dossier_and_detail(id).await?;
+        let Some(seller) = calling_seller() else {
+            return Ok(for_staff(&detail));
+        };
+        let mut part = dossier.for_seller(&seller).ok_or_else(no_such_order)?;
+        // Who declines a return must know whether the shopper may withdraw.
+        part.order.withdrawal = detail.order.withdrawal.and_then(|mut right| {
+            right
+                .lines
+                .retain(|units| units.sku.seller().as_ref() == Some(&seller));
+            right
+                .parts
+                .retain(|part| part.seller.as_ref() == Some(&seller));
+            right.until = right.parts.first().map(|own| own.until);
+            (!right.lines.is_empty()).then_some(right)
+        });
+        Ok(for_staff(&part))
+    }
+
+    pub async fn detail(&self, id: &str) -> Result<OrderDetail, ProblemResponse> {
+        Ok(self.dossier_and_detail(id).await?.1)
+    }
+
+    pub(crate) async fn dossier_and_detail(
+        &self,
+        id: &str,
+    ) -> Result<(Dossier, OrderDetail), ProblemResponse> {
+        let id: OrderId = id
+            .parse()
+            .map_err(|_| invalid("id", "an order id is a UUID"))?;
+        let found = self.life.read(id).await.map_err(database_unavailable)?;
+        let dossier = found.ok_or_else(no_such_order)?;
+        let mut detail = dossier.detail();
+        detail.order.withdrawal = self.withdrawal_right(&dossier, &detail.order).await;
+        detail.order.link = self.links.link(id);
+        detail.order.withdrawals = self
+            .life
+            .withdrawals(id)
+            .await
+            .map_err(database_unavailable)?;
+        detail.notes = self.life.notes(id).await.map_err(database_unavailable)?;
+        Ok((dossier, detail))
+    }
+}

@@ -1,0 +1,10 @@
+//! What the routes of all features of `orders` share.
+
+mod request;
+mod response;
+mod routes;
+pub mod unknown_names;
+
+pub use request::{calling_seller, client, cursor, idempotency_key, required_key};
+pub use response::{Answer, database_unavailable, inventory_refused, no_such_order, unavailable};
+pub use routes::{Documents, Routes};

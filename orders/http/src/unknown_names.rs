@@ -1,0 +1,77 @@
+//! Warns about names that no product on sale has. Programs may create the products later, so nothing
+//! is refused.
+
+use catalog_api::{CatalogClient, ProductNames};
+use serde_json::{Value, json};
+use storefront_service::background_context;
+
+/// The names of products, tags and categories in a discount.
+pub fn of_discount(discount: &Value) -> ProductNames {
+    let mut names = ProductNames::default();
+    collect(discount, &mut names);
+    names
+}
+
+fn collect(value: &Value, names: &mut ProductNames) {
+    match value {
+        Value::Object(fields) => {
+            for (field, value) in fields {
+                let found = match field.as_str() {
+                    "skus" => &mut names.skus,
+                    "tags" => &mut names.tags,
+                    "collections" => &mut names.categories,
+                    _ => {
+                        collect(value, names);
+                        continue;
+                    }
+                };
+                let texts = value.as_array().into_iter().flatten();
+                found.extend(texts.filter_map(Value::as_str).map(str::to_owned));
+            }
+        }
+        Value::Array(items) => items.iter().for_each(|item| collect(item, names)),
+        _ => {}
+    }
+}
+
+/// Adds `warnings` to an answer. If no catalog answers, there are none.
+pub async fn warn(catalog: &CatalogClient, names: &ProductNames, answer: &mut Value) {
+    if *names == ProductNames::default() {
+        return;
+    }
+    let asked = catalog.unknown_names(&background_context(), names).await;
+    let Ok(unknown) = asked else { return };
+    let kinds = [
+        ("SKU", &unknown.skus),
+        ("tag", &unknown.tags),
+        ("category", &unknown.categories),
+    ];
+    let warnings: Vec<String> = kinds
+        .into_iter()
+        .flat_map(|(kind, names)| names.iter().map(move |name| warning(kind, name)))
+        .collect();
+    if !warnings.is_empty() {
+        answer["warnings"] = json!(warnings);
+    }
+}
+
+fn warning(kind: &str, name: &str) -> String {
+    format!("no product on sale has the {kind} {name:?}; look whether it is misspelt")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_discount_names_products_in_many_places() {
+        let items = |sku: &str| json!({"skus": [sku], "tags": ["sale"], "collections": []});
+        let names = of_discount(&json!({
+            "id": "lamps", "combines_with": ["order"], "conditions": {"items": items("A")},
+            "effect": {"kind": "buy_x_get_y", "buy": {"items": items("B")}, "get": {"items": items("C")}},
+        }));
+        assert_eq!(names.skus.into_iter().collect::<Vec<_>>(), ["A", "B", "C"]);
+        assert_eq!(names.tags.into_iter().collect::<Vec<_>>(), ["sale"]);
+        assert!(names.categories.is_empty());
+    }
+}

@@ -1,0 +1,43 @@
+//! Limits the size of the outbox while a sink is down, by dropping the oldest events.
+
+use sqlx::PgConnection;
+
+/// Maximum number of rows that one statement drops. The relay runs it every 2 s, so it can drop
+/// 2,500 rows per second. That is more than the orders that we expect.
+const DROP_LIMIT: i64 = 5_000;
+
+/// Returns the approximate number of rows, from the first and the last id. Failed transactions
+/// leave gaps between the ids.
+pub(crate) async fn row_count(sql: &mut PgConnection) -> Result<i64, sqlx::Error> {
+    let rows = sqlx::query_scalar!(
+        r#"select coalesce((select id from outbox order by id desc limit 1) - (select id from outbox order by id limit 1) + 1, 0) as "rows!""#
+    );
+    rows.fetch_one(sql).await
+}
+
+/// Drops the oldest rows above `max`, and adds them to the `missed` count of each sink that has not
+/// received them. Returns the number of dropped rows.
+pub(crate) async fn drop_excess(sql: &mut PgConnection, max: i64) -> Result<u64, sqlx::Error> {
+    let dropped = sqlx::query_scalar!(
+        r#"with dropped as (
+               delete from outbox where id in (
+                   select id from outbox where id <= (select id from outbox order by id desc limit 1) - $1 order by id limit $2)
+               returning transaction_id, id
+           ), noted as (
+               update outbox_sink as sink set missed_at = now(), missed = missed + untold.rows
+               from (select name, count(*) as rows from dropped join outbox_sink as behind
+                         on (dropped.transaction_id, dropped.id) > (behind.transaction_id, behind.row_id) group by name) as untold
+               where untold.name = sink.name
+           )
+           select count(*) as "dropped!" from dropped"#,
+        max,
+        DROP_LIMIT,
+    );
+    Ok(u64::try_from(dropped.fetch_one(sql).await?).unwrap_or_default())
+}
+
+/// Returns how many events the outbox dropped before the sink received them.
+pub(crate) async fn missed(sql: &mut PgConnection, sink: &str) -> Result<i64, sqlx::Error> {
+    let missed = sqlx::query_scalar!("select missed from outbox_sink where name = $1", sink);
+    Ok(missed.fetch_optional(sql).await?.unwrap_or(0))
+}

@@ -1,0 +1,23 @@
+//! The payment provider: its port, the Stripe adapter, and the sandbox that imitates Stripe.
+
+mod args;
+mod http;
+mod messages;
+mod port;
+mod rate_limiter;
+mod references;
+mod sandbox;
+mod stripe;
+#[cfg(test)]
+mod tests;
+
+pub use args::{PaymentArgs, ProviderName};
+pub use messages::{
+    Authorisation, CaptureTime, Captured, Charge, EventError, Found, PaymentError, PaymentState,
+    Refund, Refunded, Subject, Voided,
+};
+
+pub use port::Payments;
+pub use references::References;
+pub use sandbox::{SandboxArgs, serve_sandbox};
+pub use stripe::{Connect, NewTransfer, ShopMark, Transfer, Transferred};

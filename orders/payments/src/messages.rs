@@ -1,0 +1,199 @@
+//! What the shop asks a payment provider, and what the provider answers.
+
+use std::time::Duration;
+
+use storefront_types::{Money, OrderId};
+use time::OffsetDateTime;
+use uuid::Uuid;
+
+/// When the shop takes the money of an authorised payment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+pub enum CaptureTime {
+    /// Right after the checkout
+    Checkout,
+    /// When the first parcel leaves
+    Shipment,
+}
+
+/// A payment to authorise. Repeat a request with the same values.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Charge {
+    pub order: OrderId,
+    pub amount: Money,
+    /// The provider's id of a card or the like. Without it, the shopper pays on the provider's
+    /// page.
+    pub method: Option<String>,
+    /// Where the provider's or the bank's page sends the shopper afterwards. The provider's page
+    /// needs it. Without it, the provider declines cards whose bank asks the shopper.
+    pub return_url: Option<String>,
+    /// The provider's page closes at this time.
+    pub page_until: OffsetDateTime,
+}
+
+/// The answer to a request for an authorisation, with the provider's id of the payment or of its
+/// page. Pass the id to later calls for the order, so that no request has to search for it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Begun {
+    pub authorisation: Authorisation,
+    pub reference: Option<String>,
+}
+
+impl From<Authorisation> for Begun {
+    fn from(authorisation: Authorisation) -> Self {
+        let reference = match &authorisation {
+            Authorisation::Authorised { reference } => Some(reference.clone()),
+            _ => None,
+        };
+        Self {
+            authorisation,
+            reference,
+        }
+    }
+}
+
+/// The answer to a request for an authorisation.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Authorisation {
+    /// The bank reserved the money, under this reference of the provider.
+    Authorised { reference: String },
+    /// Final. Another method needs another order id.
+    Declined { reason: String },
+    /// The shopper must open this page, to pay or to confirm the payment with the bank. Ask again
+    /// when the shopper returns.
+    ActionNeeded { url: String },
+    /// The provider decides later. Ask again, or wait for the webhook.
+    Pending,
+    /// The order has a payment that cannot pay for it: it is voided or expired, or has another
+    /// amount or method.
+    Unusable,
+    /// The request did not reach the provider. Try again later.
+    Away,
+    /// The provider takes no more requests at this moment, and this one did nothing.
+    Busy { retry_after: Duration },
+    /// The provider may have created the payment. Ask again to find it.
+    Unknown,
+}
+
+/// The state of a payment at the provider.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum PaymentState {
+    Pending,
+    Authorised,
+    Captured,
+    Voided,
+    Declined { reason: String },
+}
+
+/// A payment as the provider has it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Found {
+    pub reference: String,
+    pub amount: Money,
+    pub state: PaymentState,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Captured {
+    /// Captured now or earlier, under this reference.
+    Done { reference: String },
+    /// It can never be captured: voided, expired at the provider, or refused. An operator must look
+    /// at it.
+    Never,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Voided {
+    /// Voided now or earlier, or there was no payment.
+    Done,
+    /// The payment was already captured. Refund it.
+    AlreadyCaptured,
+}
+
+/// Money to return from a captured payment.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Refund {
+    pub order: OrderId,
+    /// Names the refund, so that the provider gives it once.
+    pub id: Uuid,
+    pub amount: Money,
+    /// An earlier attempt may have reached the provider.
+    pub is_repeated: bool,
+}
+
+/// What became of a refund.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Refunded {
+    Done,
+    /// The provider will return the money later, and may still fail.
+    Pending,
+    /// The money cannot go back this way, for example because the card is closed.
+    Failed,
+    /// The payment has only this much left, and nothing went back. The merchant may have refunded a
+    /// part on the provider's own pages.
+    TooMuch {
+        left: Money,
+    },
+}
+
+/// A failed call. The variants say what the caller can do.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum PaymentError {
+    #[error("the payment provider was not reached: {0}")]
+    Away(String),
+    #[error("the payment provider takes no more requests for {} ms", .0.as_millis())]
+    Busy(Duration),
+    #[error("the payment provider gave no clear answer: {0}")]
+    Unknown(String),
+    /// Repeating it does not help.
+    #[error("the payment provider refused: {0}")]
+    Refused(String),
+}
+
+/// What a provider tells the shop by itself.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Event {
+    pub id: String,
+    /// `None` if this shop has nothing to do.
+    pub subject: Option<Subject>,
+}
+
+/// The event only says where to look. Ask the provider for the state.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Subject {
+    Payment {
+        order: OrderId,
+        reference: Option<String>,
+        /// The provider cancelled the payment.
+        has_ended: bool,
+    },
+    Refund {
+        order: OrderId,
+        id: Uuid,
+        /// The shopper does not get the money, even if an earlier event said so.
+        has_failed: bool,
+    },
+    /// The account of a seller, by the provider's id.
+    Account {
+        id: String,
+    },
+    Transfer {
+        payout: Uuid,
+    },
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum EventError {
+    #[error("this shop takes no webhooks; configure the endpoint's secret")]
+    NotConfigured,
+    #[error("{0}")]
+    Forged(String),
+    #[error("the event has no id")]
+    Malformed,
+}
+
+/// Orders with an authorisation that the shop has neither captured nor voided.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Uncaptured {
+    pub items: Vec<(OrderId, String)>,
+    pub next_cursor: Option<String>,
+}

@@ -1,0 +1,254 @@
+//! The port between the shop and its payment provider.
+//!
+//! A provider is an implementation of [`Provider`] in a folder of its own, and a name in
+//! `args.rs`. An order has one payment. Its id names the payment, so a repeated request finds it
+//! and never creates a second one.
+
+use std::{sync::Arc, time::Duration};
+
+use async_trait::async_trait;
+use http::HeaderMap;
+use storefront_types::{Currency, Money, OrderId};
+use time::OffsetDateTime;
+
+use crate::{
+    messages::{
+        Authorisation, Begun, CaptureTime, Captured, Charge, Event, EventError, Found,
+        PaymentError, Refund, Refunded, Uncaptured, Voided,
+    },
+    references::References,
+};
+
+/// Longest wait for one call of a provider. A card's bank takes one to three seconds.
+pub(crate) const CALL: Duration = Duration::from_secs(5);
+
+pub(crate) type Called<T> = Result<T, PaymentError>;
+
+/// A payment provider. Each call is safe to repeat.
+///
+/// A `reference` is the provider's own id of a payment or of a payment page, as an earlier answer
+/// had it. Without one, the provider has to search by the order's id.
+#[async_trait]
+pub trait Provider: Send + Sync {
+    /// As stored beside a payment and in an order's memo.
+    fn name(&self) -> &'static str;
+
+    /// The amount that the provider takes for a price. It is the price itself, except for a
+    /// fraction of a unit that the provider cannot take.
+    fn charged(&self, price: Money) -> Money;
+
+    /// The smallest payment in minor units.
+    fn smallest(&self, currency: Currency) -> i64;
+
+    /// Authorises the payment of an order, or says what became of it since the last request.
+    async fn authorise(&self, charge: &Charge, reference: Option<&str>) -> Begun;
+
+    /// Finds the payment of an order, and creates none.
+    async fn find(&self, order: OrderId, reference: Option<&str>) -> Called<Option<Found>>;
+
+    /// Takes the money of an authorised payment.
+    async fn capture(&self, reference: &str) -> Called<Captured>;
+
+    /// Releases the money, or closes the page where the shopper could still pay.
+    async fn void(&self, order: OrderId, reference: Option<&str>) -> Called<Voided>;
+
+    async fn refund(&self, reference: &str, refund: &Refund) -> Called<Refunded>;
+
+    /// Returns a page of this shop's authorisations that are older than `before` and neither
+    /// captured nor voided.
+    async fn uncaptured(
+        &self,
+        before: OffsetDateTime,
+        limit: u32,
+        cursor: Option<&str>,
+    ) -> Called<Uncaptured>;
+
+    /// Verifies and reads a webhook.
+    fn read_event(
+        &self,
+        headers: &HeaderMap,
+        body: &[u8],
+        now: OffsetDateTime,
+    ) -> Result<Event, EventError>;
+}
+
+/// The configured provider. Cheap to clone.
+#[derive(Clone)]
+pub struct Payments {
+    /// `None`: orders are complete without a payment.
+    provider: Option<Arc<dyn Provider>>,
+    references: References,
+    capture: CaptureTime,
+}
+
+impl Payments {
+    pub fn new(provider: Option<Arc<dyn Provider>>) -> Self {
+        Self {
+            provider,
+            references: References::default(),
+            capture: CaptureTime::Checkout,
+        }
+    }
+
+    pub(crate) fn capturing_at(self, capture: CaptureTime) -> Self {
+        Self { capture, ..self }
+    }
+
+    pub(crate) fn remembering(self, references: References) -> Self {
+        Self { references, ..self }
+    }
+
+    /// Returns whether new orders are paid when their first parcel leaves.
+    pub fn wait_for_shipment(&self) -> bool {
+        self.capture == CaptureTime::Shipment
+    }
+
+    /// Returns whether shoppers have to pay.
+    pub fn are_taken(&self) -> bool {
+        self.provider.is_some()
+    }
+
+    /// Returns the provider's name, as stored beside a payment and in an order's memo.
+    pub fn name(&self) -> &'static str {
+        self.provider
+            .as_ref()
+            .map_or("none", |provider| provider.name())
+    }
+
+    /// See [`Provider::charged`].
+    pub fn charged(&self, price: Money) -> Money {
+        self.provider
+            .as_ref()
+            .map_or(price, |provider| provider.charged(price))
+    }
+
+    /// The smallest payment in minor units. Without a provider, it is 0.
+    pub fn smallest(&self, currency: Currency) -> i64 {
+        self.provider
+            .as_ref()
+            .map_or(0, |provider| provider.smallest(currency))
+    }
+
+    /// Authorises the order's payment, or finds the one that an earlier request authorised.
+    /// `is_first`: no earlier request can have begun a payment.
+    pub async fn authorise(&self, charge: &Charge, is_first: bool) -> Authorisation {
+        // A shop that took payments earlier can still hold stock for one. Nobody can pay for it any
+        // more.
+        let Some(provider) = &self.provider else {
+            return Authorisation::Unusable;
+        };
+        let known = if is_first {
+            None
+        } else {
+            self.references.of(charge.order).await
+        };
+        let begun = tokio::time::timeout(CALL, provider.authorise(charge, known.as_deref()))
+            .await
+            .unwrap_or_else(|_| Authorisation::Unknown.into());
+        if let Some(reference) = begun.reference.filter(|new| Some(new) != known.as_ref()) {
+            self.references.remember(charge.order, &reference).await;
+        }
+        let outcome = match &begun.authorisation {
+            Authorisation::Authorised { .. } => "authorised",
+            Authorisation::Declined { .. } => "declined",
+            Authorisation::ActionNeeded { .. } => "action_needed",
+            Authorisation::Pending => "pending",
+            Authorisation::Unusable => "unusable",
+            Authorisation::Away => "away",
+            Authorisation::Busy { .. } => "busy",
+            Authorisation::Unknown => "unknown",
+        };
+        metrics::counter!("orders_payment_authorisations_total", "outcome" => outcome).increment(1);
+        begun.authorisation
+    }
+
+    /// Finds the payment of an order, and creates none. Pass its reference if you know it.
+    pub async fn find(&self, order: OrderId, reference: Option<&str>) -> Called<Option<Found>> {
+        let Some(provider) = &self.provider else {
+            return Ok(None);
+        };
+        let known = self.known(order, reference).await;
+        bounded(provider.find(order, known.as_deref())).await
+    }
+
+    /// Takes the money.
+    pub async fn capture(&self, order: OrderId, reference: Option<&str>) -> Called<Captured> {
+        let Some(provider) = &self.provider else {
+            return Ok(Captured::Never);
+        };
+        let reference = self.reference(order, reference).await?;
+        bounded(provider.capture(&reference)).await
+    }
+
+    /// Releases the money, or closes the page where the shopper could still pay.
+    pub async fn void(&self, order: OrderId, reference: Option<&str>) -> Called<Voided> {
+        let Some(provider) = &self.provider else {
+            return Ok(Voided::Done);
+        };
+        let known = self.known(order, reference).await;
+        bounded(provider.void(order, known.as_deref())).await
+    }
+
+    /// Refunds captured money.
+    pub async fn refund(&self, reference: Option<&str>, refund: &Refund) -> Called<Refunded> {
+        let Some(provider) = &self.provider else {
+            return Err(PaymentError::Refused(
+                "this shop takes no payments".to_owned(),
+            ));
+        };
+        let reference = self.reference(refund.order, reference).await?;
+        bounded(provider.refund(&reference, refund)).await
+    }
+
+    /// See [`Provider::uncaptured`].
+    pub async fn uncaptured(
+        &self,
+        before: OffsetDateTime,
+        limit: u32,
+        cursor: Option<&str>,
+    ) -> Called<Uncaptured> {
+        let Some(provider) = &self.provider else {
+            return Ok(Uncaptured::default());
+        };
+        bounded(provider.uncaptured(before, limit, cursor)).await
+    }
+
+    /// Verifies and reads a webhook.
+    pub fn read_event(
+        &self,
+        headers: &HeaderMap,
+        body: &[u8],
+        now: OffsetDateTime,
+    ) -> Result<Event, EventError> {
+        match &self.provider {
+            Some(provider) => provider.read_event(headers, body, now),
+            None => Err(EventError::NotConfigured),
+        }
+    }
+
+    async fn known(&self, order: OrderId, reference: Option<&str>) -> Option<String> {
+        match reference {
+            Some(reference) => Some(reference.to_owned()),
+            None => self.references.of(order).await,
+        }
+    }
+
+    /// Returns the reference of a payment that exists. If the provider does not find it now, it
+    /// will later.
+    async fn reference(&self, order: OrderId, reference: Option<&str>) -> Called<String> {
+        if let Some(known) = self.known(order, reference).await {
+            return Ok(known);
+        }
+        let missing =
+            || PaymentError::Unknown("the provider does not find the order's payment".to_owned());
+        let found = self.find(order, None).await?.ok_or_else(missing)?;
+        self.references.remember(order, &found.reference).await;
+        Ok(found.reference)
+    }
+}
+
+pub(crate) async fn bounded<T>(call: impl Future<Output = Called<T>>) -> Called<T> {
+    tokio::time::timeout(CALL, call)
+        .await
+        .unwrap_or_else(|_| Err(PaymentError::Unknown(format!("no answer within {CALL:?}"))))
+}

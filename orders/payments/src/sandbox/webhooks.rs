@@ -1,0 +1,120 @@
+//! Sends events in Stripe's format: signed, at least once, in no particular order.
+
+use std::{sync::Arc, time::Duration};
+
+use http::Method;
+use serde_json::{Value, json};
+use time::OffsetDateTime;
+use tokio::sync::mpsc;
+use uuid::Uuid;
+
+use super::objects::complete;
+use crate::{http::Client, stripe::signature::sign};
+
+/// Events that wait for delivery. The provider drops further ones, and the shop finds these
+/// payments without them.
+const QUEUE: usize = 10_000;
+
+/// Attempts for each event and receiver. The pause doubles after each.
+const ATTEMPTS: u32 = 5;
+const PAUSE: Duration = Duration::from_millis(200);
+
+/// Longest wait for a receiver.
+const TIMEOUT: Duration = Duration::from_secs(5);
+
+#[derive(Clone)]
+pub(super) struct Webhooks {
+    queue: mpsc::Sender<Event>,
+    secret: Arc<[u8]>,
+    /// Stripe tells about the accounts of sellers only at an endpoint of their own.
+    connect_secret: Option<Arc<[u8]>>,
+}
+
+struct Event {
+    body: String,
+    secret: Arc<[u8]>,
+}
+
+impl Webhooks {
+    /// `secrets` has one in each line.
+    pub(super) fn start(receivers: &[String], secrets: &[u8]) -> anyhow::Result<Self> {
+        let (queue, events) = mpsc::channel(QUEUE);
+        let receivers = receivers
+            .iter()
+            .map(|url| Client::to(url))
+            .collect::<anyhow::Result<_>>()?;
+        tokio::spawn(run(receivers, events));
+        let lines = secrets.split(|byte| *byte == b'\n');
+        let mut secrets = lines.map(|line| Arc::<[u8]>::from(line.trim_ascii()));
+        Ok(Self {
+            queue,
+            secret: secrets.next().unwrap_or_default(),
+            connect_secret: secrets.next(),
+        })
+    }
+
+    /// Queues the event for a changed object, if shops listen for it. Never waits.
+    pub(super) fn send(&self, object: &Value) {
+        let kind = match (object["object"].as_str(), object["status"].as_str()) {
+            (Some("account"), _) => "account.updated",
+            (Some("transfer"), _) if object["amount_reversed"] == 0 => "transfer.created",
+            (Some("transfer"), _) => "transfer.reversed",
+            (Some("refund"), Some("failed")) => "refund.failed",
+            // Stripe tells nothing about a refund that succeeds at once.
+            (Some("refund"), Some("succeeded")) if object["is_settled"] == true => "refund.updated",
+            (Some("refund"), _) => return,
+            (_, Some("requires_capture")) => "payment_intent.amount_capturable_updated",
+            (_, Some("requires_payment_method")) => "payment_intent.payment_failed",
+            (_, Some("canceled")) => "payment_intent.canceled",
+            _ => return,
+        };
+        let secret = match kind {
+            "account.updated" => self.connect_secret.clone(),
+            _ => Some(Arc::clone(&self.secret)),
+        };
+        let Some(secret) = secret else { return };
+        let id = format!("evt_{}", Uuid::new_v4().simple());
+        let created = OffsetDateTime::now_utc().unix_timestamp();
+        let event = json!({"id": id, "object": "event", "type": kind, "created": created, "data": {"object": complete(object.clone())}});
+        let body = event.to_string();
+        if self.queue.try_send(Event { body, secret }).is_err() {
+            tracing::warn!(
+                kind,
+                "too many webhooks wait for delivery; this one is dropped"
+            );
+        }
+    }
+}
+
+async fn run(receivers: Vec<Client>, mut events: mpsc::Receiver<Event>) {
+    while let Some(event) = events.recv().await {
+        for receiver in &receivers {
+            deliver(receiver, &event.secret, &event.body).await;
+        }
+    }
+}
+
+async fn deliver(receiver: &Client, secret: &[u8], event: &str) {
+    let mut pause = PAUSE;
+    for _ in 0..ATTEMPTS {
+        let header = sign(
+            secret,
+            OffsetDateTime::now_utc().unix_timestamp(),
+            event.as_bytes(),
+        );
+        let request = receiver
+            .request(Method::POST, "")
+            .header("content-type", "application/json");
+        let request = request.header("stripe-signature", header);
+        match tokio::time::timeout(TIMEOUT, receiver.send(request, event.to_owned())).await {
+            Ok(Ok(answer)) if answer.status().is_success() => return,
+            Ok(Ok(answer)) => {
+                tracing::info!(status = %answer.status(), "the shop refused a webhook")
+            }
+            Ok(Err(error)) => tracing::info!(?error, "the shop did not get a webhook"),
+            Err(_) => tracing::info!("the shop did not answer a webhook"),
+        }
+        tokio::time::sleep(pause).await;
+        pause *= 2;
+    }
+}

@@ -1,0 +1,231 @@
+//! Verifies and reads Stripe's webhooks. An event only says where to look: `orders` then asks
+//! Stripe for the state.
+
+use std::{path::Path, sync::Arc};
+
+use http::HeaderMap;
+use serde::Deserialize;
+use storefront_types::OrderId;
+use time::OffsetDateTime;
+
+use super::{reply::PAGE, signature};
+use crate::messages::{Event, EventError, Subject};
+
+const MIN_SECRET_BYTES: usize = 16;
+
+/// Longest id of an event.
+const MAX_ID_BYTES: usize = 128;
+
+/// Stripe's header, and an older one of the test provider.
+const SIGNATURES: [&str; 2] = ["stripe-signature", "payment-signature"];
+
+/// The secret that Stripe signs with. Without one, the shop refuses all webhooks.
+#[derive(Clone, Default)]
+pub struct Webhooks {
+    secret: Option<Arc<[u8]>>,
+}
+
+#[derive(Deserialize)]
+struct EventBody {
+    id: String,
+    #[serde(default)]
+    data: Data,
+}
+
+#[derive(Default, Deserialize)]
+struct Data {
+    #[serde(default)]
+    object: Object,
+}
+
+/// A payment, a charge, which has the metadata of its payment, a refund, an account or a transfer.
+#[derive(Default, Deserialize)]
+struct Object {
+    #[serde(default)]
+    object: String,
+    #[serde(default)]
+    id: Option<String>,
+    #[serde(default)]
+    status: Option<String>,
+    #[serde(default)]
+    payment_intent: Option<String>,
+    #[serde(default)]
+    transfer_group: Option<String>,
+    #[serde(default)]
+    metadata: Metadata,
+}
+
+#[derive(Default, Deserialize)]
+struct Metadata {
+    #[serde(default)]
+    order_id: Option<String>,
+    #[serde(default)]
+    refund_id: Option<String>,
+    #[serde(default)]
+    paid_on: Option<String>,
+    #[serde(default)]
+    shop: Option<String>,
+}
+
+impl Object {
+    /// What this shop has to do because of the object.
+    fn subject(self, shop: Option<&str>) -> Option<Subject> {
+        if self.metadata.shop.is_some() && self.metadata.shop.as_deref() != shop {
+            return None;
+        }
+        if self.object == "account" {
+            return Some(Subject::Account { id: self.id? });
+        }
+        if self.object == "transfer" {
+            let payout = self.transfer_group?.parse().ok()?;
+            return Some(Subject::Transfer { payout });
+        }
+        let order: OrderId = self.metadata.order_id?.parse().ok()?;
+        let status = self.status.as_deref().unwrap_or_default();
+        if self.object == "refund" {
+            return Some(Subject::Refund {
+                order,
+                id: self.metadata.refund_id?.parse().ok()?,
+                has_failed: matches!(status, "failed" | "canceled"),
+            });
+        }
+        let is_payment = self.object == "payment_intent";
+        let may_try_again =
+            status == "requires_payment_method" && self.metadata.paid_on.as_deref() == Some(PAGE);
+        (!may_try_again).then_some(Subject::Payment {
+            order,
+            reference: if is_payment {
+                self.id
+            } else {
+                self.payment_intent
+            },
+            has_ended: is_payment && status == "canceled",
+        })
+    }
+}
+
+impl Webhooks {
+    pub fn new(secret_file: Option<&Path>) -> anyhow::Result<Self> {
+        let Some(path) = secret_file else {
+            return Ok(Self::default());
+        };
+        let secret =
+            std::fs::read(path).map_err(|error| anyhow::anyhow!("{}: {error}", path.display()))?;
+        let secret = secret.trim_ascii();
+        anyhow::ensure!(
+            secret.len() >= MIN_SECRET_BYTES,
+            "{} needs a secret of at least 16 bytes",
+            path.display()
+        );
+        Ok(Self {
+            secret: Some(secret.into()),
+        })
+    }
+
+    /// Verifies the signature before it reads the body. `shop` is the mark of this shop.
+    pub(super) fn read(
+        &self,
+        headers: &HeaderMap,
+        body: &[u8],
+        now: OffsetDateTime,
+        shop: Option<&str>,
+    ) -> Result<Event, EventError> {
+        let secret = self.secret.as_deref().ok_or(EventError::NotConfigured)?;
+        let signed = SIGNATURES
+            .iter()
+            .find_map(|name| headers.get(*name)?.to_str().ok());
+        let verify = |secret: &[u8]| {
+            signature::verify(
+                secret,
+                signed.unwrap_or_default(),
+                body,
+                now.unix_timestamp(),
+            )
+        };
+        // Each endpoint has a secret of its own, and the accounts of sellers need a second endpoint.
+        let lines = secret.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii);
+        let mut secrets = lines.filter(|line| line.len() >= MIN_SECRET_BYTES);
+        verify(secret)
+            .or_else(|error| secrets.find_map(|line| verify(line).ok()).ok_or(error))
+            .map_err(|error| EventError::Forged(error.to_string()))?;
+        let event: EventBody = serde_json::from_slice(body).map_err(|_| EventError::Malformed)?;
+        if event.id.is_empty() || event.id.len() > MAX_ID_BYTES {
+            return Err(EventError::Malformed);
+        }
+        Ok(Event {
+            id: event.id,
+            subject: event.data.object.subject(shop),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+    use uuid::Uuid;
+
+    use super::*;
+
+    const SECRET: &[u8] = b"whsec_of_these_tests";
+
+    fn read(object: &Value) -> Option<Subject> {
+        let webhooks = Webhooks {
+            secret: Some(SECRET.into()),
+        };
+        let now = OffsetDateTime::UNIX_EPOCH;
+        let body = json!({"id": "evt_1", "data": {"object": object}}).to_string();
+        let signed = signature::sign(SECRET, now.unix_timestamp(), body.as_bytes());
+        let mut headers = HeaderMap::new();
+        headers.insert("stripe-signature", signed.parse().unwrap());
+        let event = webhooks.read(&headers, body.as_bytes(), now, Some("mine"));
+        event.unwrap().subject
+    }
+
+    #[test]
+    fn a_shop_hears_only_of_its_own_payments() {
+        let order = Uuid::from_u128(7);
+        let payment = |shop: Option<&str>| {
+            json!({"object": "payment_intent", "id": "pi_1", "status": "requires_capture",
+                "metadata": {"order_id": order, "shop": shop}})
+        };
+        let own = Some(Subject::Payment {
+            order: OrderId::new(order),
+            reference: Some("pi_1".to_owned()),
+            has_ended: false,
+        });
+        assert_eq!(read(&payment(Some("mine"))), own);
+        assert_eq!(read(&payment(Some("other"))), None);
+        assert_eq!(
+            read(&payment(None)),
+            own,
+            "earlier versions marked no payments"
+        );
+    }
+
+    #[test]
+    fn a_declined_shopper_who_can_try_another_card_is_no_news() {
+        let declined = |paid_on: &str| {
+            json!({"object": "payment_intent", "id": "pi_1", "status": "requires_payment_method",
+                "metadata": {"order_id": Uuid::nil(), "paid_on": paid_on}})
+        };
+        assert_eq!(read(&declined(PAGE)), None);
+        assert!(read(&declined("")).is_some());
+    }
+
+    #[test]
+    fn a_refund_names_itself_and_its_order() {
+        let id = Uuid::from_u128(8);
+        let refund = |status: &str| {
+            json!({"object": "refund", "id": "re_1", "status": status, "payment_intent": "pi_1",
+                "metadata": {"order_id": Uuid::nil(), "refund_id": id}})
+        };
+        for (status, has_failed) in [("succeeded", false), ("failed", true), ("canceled", true)] {
+            let expected = Subject::Refund {
+                order: OrderId::new(Uuid::nil()),
+                id,
+                has_failed,
+            };
+            assert_eq!(read(&refund(status)), Some(expected));
+        }
+    }
+}

@@ -1,0 +1,73 @@
+//! Parts of a country with taxes of their own, which an address names by its postcode. Pure.
+//!
+//! `defaults.json` has the rates, and `docs/merchants/invoices.md` the sources.
+
+use storefront_types::Country;
+use texts::code::fold;
+
+use crate::cart::TaxRate;
+
+/// Countries, the beginnings of postcodes, and the regions of ISO 3166-2 that they belong to.
+const REGIONS: [(&str, &str, &str); 14] = [
+    ("ES", "35", "GC"),
+    ("ES", "38", "TF"),
+    ("ES", "51", "CE"),
+    ("ES", "52", "ML"),
+    ("FI", "22", "01"),
+    ("GB", "BT", "NIR"),
+    ("GR", "63086", "69"),
+    ("GR", "63087", "69"),
+    ("PT", "90", "30"),
+    ("PT", "91", "30"),
+    ("PT", "92", "30"),
+    ("PT", "93", "30"),
+    ("PT", "94", "30"),
+    ("PT", "9", "20"),
+];
+
+/// Shorter digits are the code of a region, such as `6` for Styria.
+const MIN_POSTCODE: usize = 3;
+
+/// A postcode without spaces and dashes. Letters before a number go too, because people write
+/// `AX-22100` or `D-27498`.
+fn plain(country: &str, postal_code: &str) -> String {
+    let mut code = fold(postal_code);
+    code.retain(|c| c.is_ascii_alphanumeric());
+    match country {
+        "GB" => code,
+        _ => code.trim_start_matches(char::is_alphabetic).to_owned(),
+    }
+}
+
+/// Returns the region with taxes of its own that a postcode belongs to. A longer one goes before a
+/// shorter one.
+pub(crate) fn special<'a>(
+    country: Country,
+    postal_code: &str,
+    rates: impl IntoIterator<Item = &'a TaxRate>,
+) -> Option<&'a String> {
+    let code = plain(country.as_str(), postal_code);
+    let mut known = REGIONS.iter();
+    let named = known.find(|(of, start, _)| *of == country.as_str() && code.starts_with(start));
+    let has_code = |region: &&String| {
+        named.is_some_and(|(.., name)| *name == region.as_str())
+            || is_postcode(region) && code.starts_with(region.as_str())
+    };
+    let rates = rates.into_iter().filter(|rate| rate.country == country);
+    rates
+        .filter_map(|rate| rate.region.as_ref())
+        .filter(has_code)
+        .max_by_key(|region| region.len())
+}
+
+/// Returns whether a region in the settings is the beginning of a postcode, such as `78266` for
+/// Büsingen.
+pub(crate) fn is_postcode(region: &str) -> bool {
+    region.len() >= MIN_POSTCODE && region.bytes().all(|b| b.is_ascii_digit())
+}
+
+/// Returns whether a region in the settings is already in the form in which places are compared.
+pub(crate) fn is_code(country: &str, region: &str) -> bool {
+    let mut known = REGIONS.iter();
+    is_postcode(region) || known.any(|(of, _, code)| *of == country && *code == region)
+}

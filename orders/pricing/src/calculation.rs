@@ -1,0 +1,270 @@
+//! Computes a quote: shipping, discounts, tax, payment fee, then gift cards.
+
+use catalog_api::Supply;
+use orders_api::{PickUpPlace, WayToPay};
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    area,
+    cart::{Cart, GiftCard, Line, Place},
+    combine, conditions,
+    discount::Class,
+    minimum_charge,
+    payment_method::{self, Handover, Terms},
+    quote::{Deduction, Offer, PayLater, Quote, QuoteLine, Shipping, WayOffer},
+    shipping, sub_orders, tax,
+};
+
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema, thiserror::Error,
+)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum PricingError {
+    #[error(
+        "the cart or a setting is outside its bounds, or an id is repeated; check the cart, then the shop's settings"
+    )]
+    InvalidCart,
+    #[error(
+        "no shipping method, or not the chosen one, delivers this cart to this address; choose another method or address"
+    )]
+    ShippingUnavailable,
+    #[error(
+        "the shop does not offer this way to pay for this delivery; choose another one, or another delivery"
+    )]
+    WayToPayUnavailable,
+}
+
+/// Prices a cart with the largest saving that its discounts allow.
+pub fn quote(cart: &Cart) -> Result<Quote, PricingError> {
+    if !cart.is_valid() {
+        return Err(PricingError::InvalidCart);
+    }
+    if cart.sellers().is_empty() {
+        quote_one_part(cart)
+    } else {
+        quote_parts(cart)
+    }
+}
+
+/// Prices the goods of each seller alone. The shopper then pays once for the sum.
+fn quote_parts(cart: &Cart) -> Result<Quote, PricingError> {
+    let priced = |part: Cart| {
+        let quote = quote_one_part(&part)?;
+        Ok((part, quote))
+    };
+    let priced = sub_orders::divide(cart).into_iter().map(priced);
+    let priced: Vec<_> = priced.collect::<Result<_, PricingError>>()?;
+    let mut quote = sub_orders::add(cart, &priced).ok_or(PricingError::InvalidCart)?;
+
+    let choice = choose_payment(cart, quote.total, Handover::BySellers)?;
+    quote.ways_to_pay = way_offers(&choice);
+    if let Some((way, terms)) = choice.chosen {
+        let mut taxes = tax::Taxes::new(cart, &cart.delivery);
+        for line in &quote.lines {
+            if line.supply != Supply::GiftCard {
+                taxes.add(line.amount, line.tax_ppm);
+            }
+        }
+        let without_fee = taxes.clone().into_rows();
+        let later = pay_later(way, terms, cart, &mut taxes);
+        let with_fee = taxes.into_rows();
+        quote.taxes =
+            sub_orders::add_taxes(quote.taxes.iter().chain(&with_fee), without_fee.iter());
+        quote.tax += later.tax;
+        quote.total += later.total;
+        quote.pay_later = Some(later);
+    }
+    quote.gift_cards = pay_with_gift_cards(&cart.gift_cards, quote.total);
+    let by_cards: i64 = quote.gift_cards.iter().map(|card| card.amount).sum();
+    quote.to_pay = quote.total - by_cards;
+    let needs_provider =
+        quote.pay_later.is_none() && cart.payment.is_some_and(|wanted| wanted.has_provider);
+    // The shop cannot waive money that belongs to sellers.
+    if needs_provider && quote.total >= cart.smallest_payment {
+        minimum_charge::keep_payable(&mut quote, cart.smallest_payment);
+    }
+    Ok(quote)
+}
+
+fn way_offers(choice: &payment_method::Choice<'_>) -> Vec<WayOffer> {
+    let offers = choice.offers.iter();
+    offers
+        .map(|(way, terms)| WayOffer {
+            way: *way,
+            fee: terms.fee,
+            text: terms.text.clone(),
+        })
+        .collect()
+}
+
+fn quote_one_part(cart: &Cart) -> Result<Quote, PricingError> {
+    let shipping_methods = shipping::offers(cart);
+    let chosen = match &cart.shipping_method {
+        Some(id) if cart.needs_shipping() => shipping_methods.iter().find(|offer| offer.id == *id),
+        _ => shipping_methods.first(),
+    };
+    let Offer {
+        id: method,
+        price,
+        pick_up,
+        ..
+    } = chosen.cloned().ok_or(PricingError::ShippingUnavailable)?;
+
+    let mut lines: Vec<&Line> = cart.lines.iter().collect();
+    lines.sort_unstable_by(|a, b| a.sku.cmp(&b.sku));
+    let (usable, mut explain) = conditions::usable(cart);
+    let candidates = combine::Candidates::new(&lines, price, &usable);
+    let applied = candidates.best();
+    explain.extend(candidates.explain(&applied));
+    explain.sort_unstable_by(|a, b| a.subject.cmp(&b.subject));
+
+    let place = pick_up.as_ref().and_then(|place| taxed_at(place, cart));
+    let mut taxes = tax::Taxes::new(cart, place.as_ref().unwrap_or(&cart.delivery));
+    let priced = lines.iter().zip(candidates.deductions(&applied));
+    let lines: Vec<QuoteLine> = priced
+        .map(|(line, discounts)| quote_line(line, discounts, &mut taxes))
+        .collect();
+
+    let discount = applied
+        .iter()
+        .filter(|saving| saving.class() == Class::Shipping)
+        .map(|saving| saving.amount)
+        .sum();
+    let amount = price - discount;
+    let tax = taxes.add_service(amount, cart.market.shipping_tax);
+    let shipping = Shipping {
+        method,
+        price,
+        discount,
+        amount,
+        tax,
+        total: taxes.total(amount, tax),
+        pick_up,
+    };
+
+    let handover = match shipping.pick_up {
+        Some(_) => Handover::PickUp,
+        None if cart.needs_shipping() => Handover::Parcel,
+        None => Handover::Electronic,
+    };
+    let delivered = lines.iter().map(|line| line.total).sum::<i64>() + shipping.total;
+    let choice = choose_payment(cart, delivered, handover)?;
+    let pay_later = choice
+        .chosen
+        .map(|(way, terms)| pay_later(way, terms, cart, &mut taxes));
+    let ways_to_pay = way_offers(&choice);
+    let total = delivered + pay_later.as_ref().map_or(0, |later| later.total);
+    let gift_cards = pay_with_gift_cards(&cart.gift_cards, total);
+    let taxes = taxes.into_rows();
+    let needs_provider =
+        pay_later.is_none() && cart.payment.is_some_and(|wanted| wanted.has_provider);
+    let mut quote = Quote {
+        currency: cart.market.currency,
+        subtotal: lines.iter().map(|line| line.subtotal).sum(),
+        discount: applied.iter().map(|saving| saving.amount).sum(),
+        tax: taxes.iter().map(|row| row.tax).sum(),
+        total,
+        to_pay: total - gift_cards.iter().map(|card| card.amount).sum::<i64>(),
+        lines,
+        shipping,
+        shipping_methods,
+        ways_to_pay,
+        pay_later,
+        taxes,
+        gift_cards,
+        explain,
+        parts: Vec::new(),
+    };
+    if needs_provider {
+        minimum_charge::keep_payable(&mut quote, cart.smallest_payment);
+    }
+    Ok(quote)
+}
+
+/// The place whose taxes a shopper pays who picks up the goods.
+fn taxed_at(pick_up: &PickUpPlace, cart: &Cart) -> Option<Place> {
+    let place = Place::of(pick_up)?;
+    let special = area::special(place.country, &pick_up.address.postal_code, &cart.tax_rates);
+    Some(Place {
+        region: special.cloned().or(place.region),
+        country: place.country,
+    })
+}
+
+/// An order that costs nothing, or that gift cards pay, needs no other payment.
+fn choose_payment(
+    cart: &Cart,
+    price: i64,
+    handover: Handover,
+) -> Result<payment_method::Choice<'_>, PricingError> {
+    let Some(wanted) = cart.payment else {
+        return Ok(payment_method::Choice::default());
+    };
+    let cards = pay_with_gift_cards(&cart.gift_cards, price);
+    if cards.iter().map(|card| card.amount).sum::<i64>() == price {
+        return Ok(payment_method::Choice::default());
+    }
+    cart.ways_to_pay
+        .choose(wanted, handover)
+        .ok_or(PricingError::WayToPayUnavailable)
+}
+
+fn pay_later(way: WayToPay, terms: &Terms, cart: &Cart, taxes: &mut tax::Taxes<'_>) -> PayLater {
+    let tax = taxes.add_service(terms.fee, cart.market.shipping_tax);
+    PayLater {
+        way,
+        text: terms.text.clone(),
+        days: terms.days,
+        fee: terms.fee,
+        tax,
+        total: taxes.total(terms.fee, tax),
+    }
+}
+
+fn quote_line(line: &Line, discounts: Vec<Deduction>, taxes: &mut tax::Taxes<'_>) -> QuoteLine {
+    let subtotal = line.subtotal();
+    let amount = subtotal
+        - discounts
+            .iter()
+            .map(|discount| discount.amount)
+            .sum::<i64>();
+    let mut tax_ppm = 0;
+    let mut tax = 0;
+    if line.is_money() {
+        taxes.add_money(amount);
+    } else {
+        tax_ppm = taxes.rate(&line.tax_category);
+        tax = taxes.add(amount, tax_ppm);
+    }
+    QuoteLine {
+        sku: line.sku.clone(),
+        quantity: line.quantity,
+        unit_price: line.unit_price,
+        subtotal,
+        discounts,
+        amount,
+        tax_ppm,
+        tax,
+        total: taxes.total(amount, tax),
+        supply: line.supply,
+    }
+}
+
+/// The smallest balance pays first, so that few cards with a rest remain.
+fn pay_with_gift_cards(cards: &[GiftCard], mut to_pay: i64) -> Vec<Deduction> {
+    let mut cards: Vec<&GiftCard> = cards.iter().collect();
+    cards.sort_unstable_by(|a, b| (a.balance, &a.id).cmp(&(b.balance, &b.id)));
+    let mut pay = |card: &GiftCard| {
+        let amount = card.balance.min(to_pay);
+        to_pay -= amount;
+        Deduction {
+            id: card.id.clone(),
+            amount,
+        }
+    };
+    cards
+        .into_iter()
+        .map(&mut pay)
+        .filter(|paid| paid.amount > 0)
+        .collect()
+}

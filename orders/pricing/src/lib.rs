@@ -1,0 +1,57 @@
+//! Computes what a cart costs: discounts, shipping, tax and gift cards.
+//!
+//! Pure: the same cart always gives the same quote, in any order of its lines, discounts and codes.
+//! All amounts are in minor units of the market's currency, and every rounding is half up.
+
+#![cfg_attr(not(test), deny(clippy::disallowed_methods, clippy::disallowed_types))]
+#![cfg_attr(not(test), deny(clippy::float_arithmetic))]
+
+mod area;
+mod calculation;
+mod cart;
+mod check;
+mod combine;
+mod commission;
+mod conditions;
+mod discount;
+mod minimum_charge;
+mod name;
+mod payment_method;
+mod priced;
+mod quote;
+mod refund;
+mod rounding;
+mod savings;
+mod setting;
+mod settings;
+mod shipping;
+mod steps;
+mod sub_orders;
+mod tax;
+#[cfg(test)]
+mod tests;
+
+pub use cart::{
+    Cart, Customer, DeliveryPlace, GiftCard, Line, MAX_BALANCE, Market, Method, Place,
+    ShippingRate, ShippingTax, TaxRate,
+};
+pub use commission::{Commission, SellerTerms};
+pub use conditions::same_code;
+pub use discount::{Buy, Class, Conditions, Discount, Effect, Get, Items, MAX_AMOUNT, Off, Per};
+pub use orders_api::{DiscountReason, Id, InvalidId};
+pub use priced::{
+    Priced, coupon_sku, customer_sku, discount_of_customer_sku, gift_card_of, gift_card_sku,
+    is_coupon, is_redemption, virtual_location,
+};
+pub use quote::{
+    Deduction, Explanation, Offer, Part, PayLater, Quote, QuoteLine, Shipping, Subject, Tax,
+    WayOffer,
+};
+pub use refund::refund;
+pub use setting::{MarketSettings, Setting, TaxZone};
+pub use settings::Settings;
+pub use sub_orders::sellers_without_delivery;
+
+pub use payment_method::{Terms, Wanted, WaysToPay};
+
+pub use calculation::{PricingError, quote};

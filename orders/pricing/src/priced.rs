@@ -1,0 +1,193 @@
+//! A quote with everything that a purchase at its price needs.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use orders_api::{
+    Cost, Deduction, DiscountReason, Id, OrderPart, PartGoods, PaymentFee, PickUp, WayToPay,
+};
+use serde::{Deserialize, Serialize};
+use storefront_types::{
+    COUPON_PREFIX, GIFT_CARD_PREFIX, LocationId, Money, SellerId, ShopperId, Sku,
+};
+use time::OffsetDateTime;
+
+use crate::quote::{Part, Quote, Subject};
+
+/// Carts keep it for some minutes, and orders forever.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Priced {
+    /// From [`Quote::into_stored`].
+    pub quote: Quote,
+    /// `false` means that the tax comes on top of the prices.
+    pub tax_included: bool,
+    /// One unit for each use of a limited discount, and minor units of gift cards. The purchase
+    /// takes them out of the inventory with the goods.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub redeemed: Vec<(Sku, u32)>,
+    /// The seller of each SKU that the shop does not sell itself.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub sellers: BTreeMap<Sku, String>,
+    /// Goods whose purchase the shopper cannot withdraw from.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub no_withdrawal: BTreeSet<Sku>,
+    /// The language in which the shopper bought, such as `de`. Carts and orders of former versions
+    /// lack it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub language: Option<String>,
+    /// The platform that sent the shopper. It is the first tag of the order.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub via: Option<String>,
+}
+
+/// The inventory counts the remaining uses of a limited discount as stock of this SKU.
+pub fn coupon_sku(discount: &Id) -> Option<Sku> {
+    Sku::parse(&format!("{COUPON_PREFIX}{}", discount.as_str())).ok()
+}
+
+/// The inventory counts how often a customer uses a discount with this SKU. Without a discount, it
+/// counts the first order.
+pub fn customer_sku(discount: Option<&Id>, customer: ShopperId) -> Option<Sku> {
+    let discount = discount.map_or("", Id::as_str);
+    Sku::parse(&format!("{COUPON_PREFIX}{discount}:{customer}")).ok()
+}
+
+/// The discount of a [`customer_sku`]. Empty for the first order.
+pub fn discount_of_customer_sku(sku: &Sku) -> Option<&str> {
+    let (discount, _) = sku.as_str().strip_prefix(COUPON_PREFIX)?.split_once(':')?;
+    Some(discount)
+}
+
+/// The inventory counts the balance of a gift card as stock of this SKU, in minor units.
+pub fn gift_card_sku(card: &Id) -> Option<Sku> {
+    Sku::parse(&format!("{GIFT_CARD_PREFIX}{}", card.as_str())).ok()
+}
+
+/// Coupons and gift cards have no warehouse. The inventory keeps their stock at this location.
+pub fn virtual_location() -> Option<LocationId> {
+    "virtual".parse().ok()
+}
+
+pub fn is_coupon(sku: &Sku) -> bool {
+    sku.as_str().starts_with(COUPON_PREFIX)
+}
+
+/// The gift card whose balance is the stock of this SKU.
+pub fn gift_card_of(sku: &Sku) -> Option<&str> {
+    sku.as_str().strip_prefix(GIFT_CARD_PREFIX)
+}
+
+/// Returns whether a SKU is a coupon or gift card instead of goods.
+pub fn is_redemption(sku: &Sku) -> bool {
+    sku.is_redemption()
+}
+
+impl Priced {
+    fn money(&self, amount: i64) -> Money {
+        Money::new(amount, self.quote.currency)
+    }
+
+    pub fn total(&self) -> Money {
+        self.money(self.quote.total)
+    }
+
+    /// Returns whether the shopper gets some goods without a parcel.
+    pub fn has_digital_goods(&self) -> bool {
+        self.quote.lines.iter().any(|line| line.supply.is_digital())
+    }
+
+    /// The part of the total that gift cards do not pay.
+    pub fn to_pay(&self) -> Money {
+        self.money(self.quote.to_pay)
+    }
+
+    /// Where the shopper picks up the goods, and since when they wait there.
+    pub fn pick_up(&self, ready_at: Option<OffsetDateTime>) -> Option<PickUp> {
+        let place = self.quote.shipping.pick_up.clone()?;
+        Some(PickUp { place, ready_at })
+    }
+
+    /// How the shopper pays, or would pay if the order cost anything.
+    pub fn way_to_pay(&self) -> WayToPay {
+        self.quote
+            .pay_later
+            .as_ref()
+            .map_or(WayToPay::Online, |later| later.way)
+    }
+
+    /// The goods after their discounts, without shipping. A cart shows this sum.
+    pub fn goods(&self) -> Money {
+        self.money(self.quote.lines.iter().map(|line| line.amount).sum())
+    }
+
+    /// The part of a seller, or that of the shop. See [`Quote::of_part`].
+    pub fn of_part(&self, seller: Option<&SellerId>) -> Option<Self> {
+        let mut part = Self {
+            quote: self.quote.of_part(seller)?,
+            redeemed: Vec::new(),
+            ..self.clone()
+        };
+        let is_own = |sku: &Sku| sku.seller().as_ref() == seller;
+        part.sellers.retain(|sku, _| is_own(sku));
+        part.no_withdrawal.retain(is_own);
+        Some(part)
+    }
+
+    /// The parts as the API shows them.
+    fn parts(&self) -> Vec<OrderPart> {
+        let lines = self.quote.lines.iter();
+        let goods = PartGoods::of(lines.map(|line| (&line.sku, self.sellers.get(&line.sku))));
+        let shown = |(goods, part): (PartGoods, &Part)| OrderPart {
+            goods,
+            shipping: self.money(part.shipping.price),
+            shipping_method: part.shipping.method.as_str().to_owned(),
+            days: part.days,
+            total: self.money(part.total),
+            shipping_methods: Vec::new(),
+            status: None,
+            due_at: None,
+            return_address: String::new(),
+        };
+        goods
+            .into_iter()
+            .zip(&self.quote.parts)
+            .map(shown)
+            .collect()
+    }
+
+    pub fn cost(&self) -> Cost {
+        let quote = &self.quote;
+        let applied = quote.explain.iter().filter_map(|explanation| {
+            match (&explanation.subject, &explanation.result) {
+                (Subject::Discount(id), DiscountReason::Applied { saved }) => Some((id, *saved)),
+                _ => None,
+            }
+        });
+        let deduction = |(id, amount): (&Id, i64)| Deduction {
+            id: id.as_str().to_owned(),
+            amount: self.money(amount),
+        };
+        Cost {
+            discounts: applied.map(deduction).collect(),
+            shipping: self.money(quote.shipping.price),
+            shipping_method: quote.shipping.method.as_str().to_owned(),
+            fee: quote
+                .pay_later
+                .as_ref()
+                .filter(|later| later.fee > 0)
+                .map(|later| PaymentFee {
+                    way: later.way,
+                    amount: self.money(later.fee),
+                    tax: self.money(later.tax),
+                }),
+            tax: self.money(quote.tax),
+            tax_included: self.tax_included,
+            total: self.total(),
+            gift_cards: quote
+                .gift_cards
+                .iter()
+                .map(|card| deduction((&card.id, card.amount)))
+                .collect(),
+            parts: self.parts(),
+        }
+    }
+}

@@ -1,0 +1,219 @@
+//! All settings of a shop, indexed for quotes. They complete a shopper's lines to a [`Cart`].
+
+mod delivery;
+mod discounts;
+mod markets;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use orders_api::Id;
+use storefront_types::{Country, Currency, SellerId, Sku};
+use texts::code::{self, fold};
+use time::OffsetDateTime;
+
+use crate::{
+    PricingError,
+    cart::{Cart, Customer, DeliveryPlace, Line, Market, Method, Place, TaxRate},
+    commission::SellerTerms,
+    discount::Discount,
+    setting::{MarketSettings, Setting},
+};
+
+/// What only quotes with goods of one seller need.
+#[derive(Clone, Debug, Default)]
+struct SellerSettings {
+    shipping: Vec<Method>,
+    automatic: Vec<Discount>,
+}
+
+/// All settings, arranged so that a quote reads only those that it needs.
+#[derive(Clone, Debug)]
+pub struct Settings {
+    markets: Vec<MarketSettings>,
+    taxes: BTreeMap<Country, Vec<TaxRate>>,
+    shipping: Vec<Method>,
+    automatic: Vec<Discount>,
+    /// A released shop can have several codes that are the same today, such as `SAVE-10` with a
+    /// hyphen and with a dash.
+    by_code: BTreeMap<String, Vec<Discount>>,
+    /// The keys of `by_code` by their form without spaces and dashes.
+    by_joined_code: BTreeMap<String, Vec<String>>,
+    blocked: BTreeSet<Id>,
+    order_limits: BTreeMap<Option<Sku>, u32>,
+    by_seller: BTreeMap<SellerId, SellerSettings>,
+    terms: BTreeMap<Option<SellerId>, SellerTerms>,
+}
+
+impl Default for Settings {
+    fn default() -> Self {
+        Setting::defaults().into_iter().collect()
+    }
+}
+
+impl FromIterator<Setting> for Settings {
+    fn from_iter<T: IntoIterator<Item = Setting>>(settings: T) -> Self {
+        let mut markets = Vec::new();
+        let mut taxes = BTreeMap::<_, Vec<_>>::new();
+        let mut shipping = Vec::new();
+        let mut automatic = Vec::new();
+        let mut by_code = BTreeMap::<_, Vec<_>>::new();
+        let mut blocked = BTreeSet::new();
+        let mut order_limits = BTreeMap::new();
+        let mut by_seller = BTreeMap::<_, SellerSettings>::new();
+        let mut terms = BTreeMap::new();
+        for setting in settings {
+            match setting {
+                Setting::Market(market) => markets.push(market),
+                Setting::Tax(zone) => taxes
+                    .entry(zone.country)
+                    .or_default()
+                    .extend(zone.into_rates()),
+                Setting::Shipping(method) => {
+                    let list = match method.seller.clone() {
+                        Some(seller) => &mut by_seller.entry(seller).or_default().shipping,
+                        None => &mut shipping,
+                    };
+                    list.push(Method {
+                        zones: method.zones.into_iter().map(Place::with_code).collect(),
+                        ..method
+                    });
+                }
+                Setting::Discount(discount) => match discount.code.as_deref().map(fold) {
+                    Some(code) => by_code.entry(code).or_default().push(discount),
+                    None => match discount.seller.clone() {
+                        Some(id) => by_seller.entry(id).or_default().automatic.push(discount),
+                        None => automatic.push(discount),
+                    },
+                },
+                Setting::BlockedCard { id } => drop(blocked.insert(id)),
+                Setting::OrderLimit { sku, units } => drop(order_limits.insert(sku, units)),
+                Setting::SellerTerms(agreed) => drop(terms.insert(agreed.seller.clone(), agreed)),
+            }
+        }
+        let mut by_joined_code = BTreeMap::<_, Vec<_>>::new();
+        for known in by_code.keys() {
+            let joined = code::joined(known);
+            if !joined.is_empty() {
+                by_joined_code
+                    .entry(joined)
+                    .or_default()
+                    .push(known.clone());
+            }
+        }
+        Self {
+            markets,
+            taxes,
+            shipping,
+            automatic,
+            by_code,
+            by_joined_code,
+            blocked,
+            order_limits,
+            by_seller,
+            terms,
+        }
+    }
+}
+
+impl Settings {
+    /// Adds the settings to the lines that a shopper wants to buy. `currency` is the currency of
+    /// the lines' prices.
+    ///
+    /// Set the other fields of the cart before you quote it, such as `shipping_method`, `customer`,
+    /// `gift_cards`, and `used_up` of its discounts. Without an address, the quote is for the
+    /// market's default country.
+    pub fn cart(
+        &self,
+        now: OffsetDateTime,
+        currency: Currency,
+        delivery: Option<DeliveryPlace>,
+        lines: Vec<Line>,
+        codes: Vec<String>,
+    ) -> Result<Cart, PricingError> {
+        let country = delivery.as_ref().map(|place| place.taxes.country);
+        let market = self
+            .market(currency, country)
+            .ok_or(PricingError::ShippingUnavailable)?;
+        let is_estimate = delivery.is_none();
+        let by_default = Place {
+            country: market.default_country,
+            region: None,
+        };
+        let DeliveryPlace {
+            taxes: delivery,
+            address,
+        } = delivery.map_or(by_default.into(), DeliveryPlace::with_code);
+        let entered: BTreeMap<&Id, &Discount> = codes
+            .iter()
+            .filter_map(|code| self.discount_of(code))
+            .map(|discount| (&discount.id, discount))
+            .collect();
+        let codes = codes.into_iter().map(|code| self.spelled(&code)).collect();
+        let mut tax_rates = self
+            .taxes
+            .get(&delivery.country)
+            .cloned()
+            .unwrap_or_default();
+        // Who picks up the goods pays the tax of that place.
+        for country in self.places().filter(|country| *country != delivery.country) {
+            tax_rates.extend(self.taxes.get(&country).into_iter().flatten().cloned());
+        }
+        let mut cart = Cart {
+            now,
+            market: Market {
+                id: market.id.clone(),
+                currency,
+                tax_included: market.tax_included,
+                shipping_tax: market.shipping_tax,
+            },
+            tax_rates,
+            delivery,
+            address,
+            lines,
+            shipping_methods: self.shipping.clone(),
+            shipping_method: None,
+            seller_methods: BTreeMap::new(),
+            commissions: BTreeMap::new(),
+            is_estimate,
+            discounts: self
+                .automatic
+                .iter()
+                .chain(entered.into_values())
+                .cloned()
+                .collect(),
+            codes,
+            customer: Customer::default(),
+            gift_cards: Vec::new(),
+            ways_to_pay: market.ways_to_pay.clone(),
+            payment: None,
+            smallest_payment: 0,
+        };
+        for seller in cart.sellers() {
+            if let Some(own) = self.by_seller.get(&seller) {
+                cart.shipping_methods.extend(own.shipping.iter().cloned());
+                cart.discounts.extend(own.automatic.iter().cloned());
+            }
+            let own = self.terms.get(&Some(seller.clone()));
+            if let Some(terms) = own.or_else(|| self.terms.get(&None)) {
+                cart.commissions.insert(seller, terms.commission(currency));
+            }
+        }
+        Ok(cart)
+    }
+
+    pub fn is_blocked(&self, gift_card: &Id) -> bool {
+        self.blocked.contains(gift_card)
+    }
+
+    /// The most units of a product that the merchant sells in one order.
+    pub fn most_units(&self, sku: &Sku) -> Option<u32> {
+        // Most shops set no limit.
+        if self.order_limits.is_empty() {
+            return None;
+        }
+        let own = self.order_limits.get(&Some(sku.clone()));
+        own.or_else(|| self.order_limits.get(&None)).copied()
+    }
+}

@@ -1,0 +1,146 @@
+//! Where the shop delivers, and at which price.
+
+use std::collections::BTreeSet;
+
+use orders_api::{Delivery, DeliveryMethod, ShippingOffer};
+use storefront_types::{Country, Currency, Money, SellerId};
+
+use super::Settings;
+use crate::{
+    area,
+    cart::{DeliveryPlace, Method, Place},
+};
+
+impl Settings {
+    /// The shipping methods of the shop and of all sellers.
+    pub(crate) fn all_methods(&self) -> impl Iterator<Item = &Method> {
+        let of_sellers = self.by_seller.values().flat_map(|own| &own.shipping);
+        self.shipping.iter().chain(of_sellers)
+    }
+
+    /// The countries in which shoppers can pick up goods, each once.
+    pub(crate) fn places(&self) -> impl Iterator<Item = Country> {
+        let places = self
+            .shipping
+            .iter()
+            .filter_map(|method| method.pick_up.as_ref());
+        let countries: BTreeSet<Country> = places
+            .filter_map(|place| place.address.country.parse().ok())
+            .collect();
+        countries.into_iter()
+    }
+
+    /// Returns whether a shipping method delivers to a country, or to a part of it.
+    pub fn delivers_to(&self, country: Country) -> bool {
+        let covers = |method: &Method| match method.pick_up.as_ref().and_then(Place::of) {
+            Some(place) => place.country == country,
+            None => {
+                method.zones.is_empty() || method.zones.iter().any(|zone| zone.country == country)
+            }
+        };
+        self.all_methods().any(covers)
+    }
+
+    /// The place of an address. Some parts of a country have taxes of their own, and only the postcode
+    /// tells them apart.
+    pub fn place(
+        &self,
+        country: Country,
+        region: Option<String>,
+        postal_code: &str,
+    ) -> DeliveryPlace {
+        let place = Place { country, region }.with_code();
+        let rates = self.taxes.get(&country).into_iter().flatten();
+        let Some(region) = area::special(country, postal_code, rates) else {
+            return place.into();
+        };
+        let taxes = Place {
+            region: Some(region.clone()),
+            country,
+        };
+        DeliveryPlace {
+            address: (place != taxes).then_some(place),
+            taxes,
+        }
+    }
+
+    /// Returns whether tax or shipping can differ within a country.
+    pub fn has_regions(&self, country: Country) -> bool {
+        let mut taxes = self.taxes.get(&country).into_iter().flatten();
+        let zones = self.all_methods().flat_map(|method| &method.zones);
+        taxes.any(|rate| rate.region.is_some())
+            || zones
+                .filter(|zone| zone.country == country)
+                .any(|zone| zone.region.is_some())
+    }
+
+    /// Returns the price of each shipping method in a country, for a light parcel. By default, the
+    /// country is that of the market.
+    pub fn delivery(&self, currency: Currency, country: Option<Country>) -> Option<Delivery> {
+        self.delivery_by(None, currency, country)
+    }
+
+    /// Like [`Self::delivery`], for the goods of a seller.
+    pub fn delivery_by(
+        &self,
+        seller: Option<&SellerId>,
+        currency: Currency,
+        country: Option<Country>,
+    ) -> Option<Delivery> {
+        let own = seller.and_then(|seller| self.by_seller.get(seller));
+        let own = own.map(|own| &own.shipping).filter(|own| !own.is_empty());
+        let country = country.or_else(|| Some(self.market(currency, None)?.default_country))?;
+        let place = Place {
+            country,
+            region: None,
+        };
+        let money = |amount| Money::new(amount, currency);
+        let delivers = |method: &&Method| {
+            let has_currency = method.currency.is_none_or(|accepted| accepted == currency);
+            has_currency
+                && (seller.is_none() || method.pick_up.is_none())
+                && (method.zones.is_empty() || method.zones.iter().any(|zone| zone.covers(&place)))
+        };
+        let shown = |method: &Method| {
+            let price = method
+                .rates
+                .iter()
+                .filter(|rate| rate.from_subtotal == 0)
+                .map(|rate| rate.price)
+                .min()?;
+            let free = method
+                .rates
+                .iter()
+                .filter(|rate| rate.price == 0 && price > 0)
+                .map(|rate| rate.from_subtotal)
+                .min();
+            let offer = ShippingOffer {
+                id: method.id.as_str().to_owned(),
+                price: money(price),
+                days: method.days,
+                pick_up: method.pick_up.clone(),
+            };
+            Some(DeliveryMethod {
+                offer,
+                free_from: free.map(money),
+            })
+        };
+        let mut methods: Vec<DeliveryMethod> = own
+            .unwrap_or(&self.shipping)
+            .iter()
+            .filter(delivers)
+            .filter_map(shown)
+            .collect();
+        methods.sort_by_key(|method| (method.offer.price.amount(), method.offer.id.clone()));
+        let (places, methods) = methods
+            .into_iter()
+            .partition(|method| method.offer.pick_up.is_some());
+        let consumer_rules = self.consumer_rules(currency, Some(country));
+        Some(Delivery {
+            country,
+            methods,
+            places,
+            consumer_rules,
+        })
+    }
+}

@@ -1,0 +1,394 @@
+//! Tests of the settings.
+
+use serde_json::json;
+
+use super::*;
+use crate::{Quote, quote};
+
+const CHRISTMAS: OffsetDateTime = time::macros::datetime!(2026-12-24 12:00 UTC);
+
+fn lamp() -> Line {
+    serde_json::from_value(json!({"sku": "LAMP", "quantity": 2, "unit_price": 11_900})).unwrap()
+}
+
+fn settings(more: serde_json::Value) -> Settings {
+    let more: Vec<Setting> = serde_json::from_value(more).unwrap();
+    Setting::defaults().into_iter().chain(more).collect()
+}
+
+fn price(
+    settings: &Settings,
+    currency: Currency,
+    country: Option<&str>,
+    codes: &[&str],
+) -> Result<Quote, PricingError> {
+    let delivery = country.map(|country| {
+        let country = country.parse().unwrap();
+        DeliveryPlace::from(Place {
+            country,
+            region: None,
+        })
+    });
+    let codes = codes.iter().map(|code| (*code).to_owned()).collect();
+    quote(&settings.cart(CHRISTMAS, currency, delivery, vec![lamp()], codes)?)
+}
+
+#[test]
+fn a_new_shop_has_free_shipping_and_includes_tax() {
+    let settings = Settings::default();
+    let countries = settings.taxes.len();
+    assert_eq!(countries, 29, "the EU's 27, Monaco and Northern Ireland");
+    for (currency, country, tax) in [
+        (Currency::EUR, None, 3_800),
+        (Currency::EUR, Some("DE"), 3_800),
+        (Currency::EUR, Some("HU"), 5_060),
+        (Currency::USD, Some("US"), 0),
+    ] {
+        let quote = price(&settings, currency, country, &[]).unwrap();
+        assert_eq!(quote.total, 23_800, "{country:?}");
+        assert_eq!(quote.to_pay, 23_800, "{country:?}");
+        assert_eq!(quote.tax, tax, "{country:?}");
+        assert_eq!(quote.shipping.total, 0, "{country:?}");
+        assert_eq!(quote.currency, currency);
+    }
+}
+
+#[test]
+fn delivery_is_known_before_there_is_a_cart() {
+    let settings = settings(json!([{"kind": "shipping", "value": {
+        "id": "express", "currency": "EUR", "zones": [{"country": "DE"}], "days": {"from": 1, "to": 2},
+        "rates": [{"price": 900}, {"price": 1_900, "up_to_g": 30_000}, {"price": 0, "from_subtotal": 7_500}],
+    }}]));
+    let delivery = settings.delivery(Currency::EUR, None).unwrap();
+    assert_eq!(
+        serde_json::to_value(delivery).unwrap(),
+        json!({"country": "DE", "consumer_rules": "eu", "methods": [
+            {"id": "standard", "price": {"amount": 0, "currency": "EUR"}, "days": {"from": 2, "to": 4}},
+            {"id": "express", "price": {"amount": 900, "currency": "EUR"}, "days": {"from": 1, "to": 2}, "free_from": {"amount": 7_500, "currency": "EUR"}},
+        ]})
+    );
+    assert_eq!(
+        settings
+            .delivery(Currency::EUR, "FR".parse().ok())
+            .unwrap()
+            .methods
+            .len(),
+        1
+    );
+}
+
+#[test]
+fn special_areas_have_their_taxes() {
+    let settings = Settings::default();
+    for (country, region, postal_code, ppm) in [
+        ("MC", None, "98000", 200_000),
+        ("FR", None, "75001", 200_000),
+        ("FR", None, "97400", 0),
+        ("ES", Some("M"), "28001", 210_000),
+        ("ES", Some("GC"), "35001", 0),
+        ("ES", None, "38001", 0),
+        ("ES", Some("CE"), "", 0),
+        ("ES", None, "52001", 0),
+        ("FI", None, "22100", 0),
+        ("FI", None, "AX-22100", 0),
+        ("DE", None, "D-27498", 0),
+        ("ES", None, "\u{ff13}\u{ff15}001", 0),
+        ("FI", None, "00100", 255_000),
+        ("AX", None, "22100", 0),
+        ("GR", None, "630 86", 0),
+        ("IT", Some("SO"), "23041", 0),
+        ("IT", Some("SO"), "23100", 220_000),
+        ("IT", Some("CO"), "22061", 0),
+        ("DE", None, "78266", 0),
+        ("DE", None, "27498", 0),
+        ("DE", None, "10115", 190_000),
+        ("PT", None, "9000-001", 220_000),
+        ("PT", None, "9500-001", 160_000),
+        ("PT", None, "1000-001", 230_000),
+        ("GB", None, "BT1 1AA", 200_000),
+        ("GB", None, "SW1A 1AA", 0),
+        ("AT", None, "6991", 190_000),
+        ("AT", Some("6"), "8010", 200_000),
+        ("CH", None, "8001", 0),
+    ] {
+        let region = region.map(str::to_owned);
+        let place = settings.place(country.parse().unwrap(), region, postal_code);
+        let cart = settings.cart(
+            CHRISTMAS,
+            Currency::EUR,
+            Some(place),
+            vec![lamp()],
+            Vec::new(),
+        );
+        let taxes = quote(&cart.unwrap()).unwrap().taxes;
+        let rate = taxes.first().map_or(0, |tax| tax.ppm);
+        assert_eq!(rate, ppm, "{country} {postal_code}");
+    }
+    assert!(
+        Setting::defaults()
+            .iter()
+            .all(|one| one.invalid_fields().is_empty())
+    );
+}
+
+#[test]
+fn places_with_taxes_of_their_own_get_the_parcels_of_their_region() {
+    for (country, region, postal_code, ppm) in [
+        ("IT", "SO", "23041", 0),
+        ("IT", "SO", "23100", 220_000),
+        ("DE", "BW", "78266", 0),
+        ("DE", "SH", "27498", 0),
+        ("AT", "7", "6691", 190_000),
+        ("AT", "8", "6991", 190_000),
+    ] {
+        let settings = settings(json!([{"kind": "shipping", "value": {
+            "id": "near", "zones": [{"country": country, "region": region}], "rates": [{"price": 0}]}}]));
+        let at = |region: &str| {
+            let country = country.parse().unwrap();
+            let place = settings.place(country, Some(region.to_owned()), postal_code);
+            let lines = vec![lamp()];
+            let cart = settings.cart(CHRISTMAS, Currency::EUR, Some(place), lines, Vec::new());
+            quote(&cart.unwrap()).unwrap()
+        };
+        let near = at(region);
+        assert_eq!(near.shipping_methods.len(), 2, "{country} {postal_code}");
+        let rate = near.taxes.first().map_or(0, |tax| tax.ppm);
+        assert_eq!(rate, ppm, "{country} {postal_code}");
+        let far = at("other");
+        assert_eq!(far.shipping_methods.len(), 1, "{country} {postal_code}");
+    }
+}
+
+#[test]
+fn exempt_goods_have_no_tax() {
+    let voucher = Line {
+        tax_category: "exempt".to_owned(),
+        ..lamp()
+    };
+    let cart = Settings::default()
+        .cart(CHRISTMAS, Currency::EUR, None, vec![voucher], Vec::new())
+        .unwrap();
+    assert_eq!(quote(&cart).unwrap().tax, 0);
+}
+
+#[test]
+fn the_most_specific_market_sells() {
+    let settings = settings(json!([
+        {"kind": "market", "value": {"id": "us", "currency": "USD", "countries": ["US"], "default_country": "US",
+            "language": "en", "tax_included": false}},
+        {"kind": "tax", "value": {"id": "US-CA", "country": "US", "region": "CA", "rates": {"standard": 72_500}}},
+    ]));
+    let market = |currency, country: &str| {
+        settings
+            .market(currency, country.parse().ok())
+            .unwrap()
+            .id
+            .clone()
+    };
+    assert_eq!(
+        market(Currency::USD, "US"),
+        Id::try_from("us".to_owned()).unwrap()
+    );
+    assert_eq!(market(Currency::EUR, "US"), market(Currency::USD, "DE"));
+    let delivery = Place {
+        country: "US".parse().unwrap(),
+        region: Some("CA".to_owned()),
+    };
+    let cart = settings
+        .cart(
+            CHRISTMAS,
+            Currency::USD,
+            Some(delivery.into()),
+            vec![lamp()],
+            Vec::new(),
+        )
+        .unwrap();
+    assert_eq!(quote(&cart).unwrap().total, 23_800 + 1_726);
+}
+
+#[test]
+fn consumers_have_the_rules_of_their_market() {
+    let settings = settings(json!([
+        {"kind": "market", "value": {"id": "ch", "countries": ["CH"], "default_country": "CH",
+            "language": "de", "tax_included": true, "consumer_rules": "eu"}},
+        {"kind": "market", "value": {"id": "fr", "countries": ["FR"], "default_country": "FR",
+            "language": "fr", "tax_included": true, "consumer_rules": "none"}},
+    ]));
+    for (currency, country, rules) in [
+        (Currency::EUR, None, ConsumerRules::Eu),
+        (Currency::EUR, Some("DE"), ConsumerRules::Eu),
+        (Currency::USD, Some("US"), ConsumerRules::None),
+        (Currency::EUR, Some("CH"), ConsumerRules::Eu),
+        (Currency::EUR, Some("FR"), ConsumerRules::None),
+    ] {
+        let country = country.map(|country| country.parse().unwrap());
+        assert_eq!(
+            settings.consumer_rules(currency, country),
+            rules,
+            "{country:?}"
+        );
+    }
+}
+
+#[test]
+fn pages_show_prices_as_the_market_of_their_currency_does() {
+    // The market without a currency sells in dollars too, to consumers in the EU.
+    let rules = settings(json!([])).price_rules();
+    let dollar = rules.of(Currency::USD).unwrap();
+    assert!(!dollar.tax_included);
+    assert_eq!(dollar.consumer_rules, ConsumerRules::Eu);
+    let euro = rules.of(Currency::EUR).unwrap();
+    assert!(euro.tax_included);
+    assert_eq!(euro.consumer_rules, ConsumerRules::Eu);
+    assert!(rules.has_withdrawal());
+
+    let markets: Vec<Setting> = serde_json::from_value(json!([
+        {"kind": "market", "value": {"id": "us", "currency": "USD", "default_country": "US", "language": "en", "tax_included": false}},
+        {"kind": "market", "value": {"id": "de", "currency": "EUR", "default_country": "DE", "language": "de", "tax_included": true}},
+    ])).unwrap();
+    let rules = markets.into_iter().collect::<Settings>().price_rules();
+    let of = |currency| rules.of(currency).map(|rule| rule.consumer_rules);
+    assert_eq!(of(Currency::USD), Some(ConsumerRules::None));
+    assert_eq!(of(Currency::EUR), Some(ConsumerRules::Eu));
+    assert_eq!(of("CHF".parse().unwrap()), None);
+}
+
+#[test]
+fn each_spelling_of_a_region_has_the_same_tax_and_shipping() {
+    for stored in ["CA", "ca", "California", "Calif.", "US-CA"] {
+        let settings = settings(json!([
+            {"kind": "tax", "value": {"id": "t", "country": "US", "region": stored, "rates": {"standard": 72_500}}},
+            {"kind": "shipping", "value": {"id": "coast", "zones": [{"country": "US", "region": stored}], "rates": [{"price": 0}]}},
+        ]));
+        let at = |region: &str| {
+            let place = Place {
+                country: "US".parse().unwrap(),
+                region: Some(region.to_owned()),
+            };
+            let cart = settings.cart(
+                CHRISTMAS,
+                Currency::USD,
+                Some(place.into()),
+                vec![lamp()],
+                Vec::new(),
+            );
+            quote(&cart.unwrap()).unwrap()
+        };
+        for typed in [
+            "CA",
+            "ca",
+            "CA ",
+            "California",
+            "CALIFORNIA",
+            "Calif.",
+            "US-CA",
+            "Kalifornien",
+            "\u{ff23}\u{ff21}",
+            "State of California",
+        ] {
+            let quote = at(typed);
+            assert_ne!(quote.tax, 0, "{stored} {typed}");
+            assert_eq!(quote.shipping_methods.len(), 2, "{stored} {typed}");
+        }
+        for other in ["NV", "Nevada", "Atlantis", ""] {
+            let quote = at(other);
+            assert_eq!(quote.tax, 0, "{stored} {other}");
+            assert_eq!(quote.shipping_methods.len(), 1, "{stored} {other}");
+        }
+    }
+}
+
+#[test]
+fn codes_work_however_they_are_typed() {
+    for (stored, entered) in [
+        (
+            "GR\u{dc}SSE",
+            vec!["gr\u{fc}sse", "Gr\u{fc}sse", "gr\u{fc}\u{df}e"],
+        ),
+        (
+            "SAVE-10",
+            vec!["save\u{2013}10", "SAVE\u{2011}10\u{a0}", "\u{200b}save-10"],
+        ),
+        (
+            "\u{418}\u{42e}\u{41b}\u{42c}",
+            vec!["\u{438}\u{44e}\u{43b}\u{44c}"],
+        ),
+        (
+            "save10",
+            vec!["\u{ff33}\u{ff21}\u{ff36}\u{ff25}\u{ff11}\u{ff10}"],
+        ),
+    ] {
+        let settings = settings(json!([{"kind": "discount", "value": {
+            "id": "winter", "code": stored, "effect": {"kind": "order", "off": {"ppm": 100_000}}}}]));
+        for code in entered {
+            let quote = price(&settings, Currency::EUR, None, &[code]).unwrap();
+            assert_eq!(quote.discount, 2_380, "{stored} {code}");
+        }
+    }
+}
+
+#[test]
+fn spaces_and_hyphens_only_tell_codes_apart_that_both_exist() {
+    let off = |ppm: u32| json!({"kind": "order", "off": {"ppm": ppm}});
+    let settings = settings(json!([
+        {"kind": "discount", "value": {"id": "one", "code": "SAVE-10", "effect": off(100_000)}},
+        {"kind": "discount", "value": {"id": "two", "code": "Spring 5", "effect": off(50_000)}},
+        {"kind": "discount", "value": {"id": "three", "code": "SPRING5", "effect": off(200_000)}},
+    ]));
+    for (code, saved) in [
+        ("save10", 2_380),
+        ("SAVE 10", 2_380),
+        ("SAVE-10", 2_380),
+        ("SAVE1", 0),
+        ("spring 5", 1_190),
+        ("spring5", 4_760),
+        ("spring-5", 0),
+        ("-", 0),
+    ] {
+        let quote = price(&settings, Currency::EUR, None, &[code]).unwrap();
+        assert_eq!(quote.discount, saved, "{code}");
+    }
+    let both = price(&settings, Currency::EUR, None, &["SAVE-10", "save10"]).unwrap();
+    assert_eq!(both.discount, 2_380);
+}
+
+#[test]
+fn stored_codes_that_are_the_same_today_stay_apart() {
+    let off = |ppm: u32| json!({"kind": "order", "off": {"ppm": ppm}});
+    let settings = settings(json!([
+        {"kind": "discount", "value": {"id": "one", "code": "SAVE-10", "effect": off(100_000)}},
+        {"kind": "discount", "value": {"id": "two", "code": "SAVE\u{2013}10", "effect": off(200_000)}},
+    ]));
+    let saved = |codes: &[&str]| {
+        price(&settings, Currency::EUR, None, codes)
+            .unwrap()
+            .discount
+    };
+    assert_eq!(saved(&["save-10"]), 2_380);
+    assert_eq!(saved(&["save\u{2013}10"]), 4_760);
+    assert_eq!(saved(&["save\u{2014}10"]), 2_380);
+}
+
+#[test]
+fn a_code_is_secret_until_the_shopper_enters_it() {
+    let settings = settings(json!([
+        {"kind": "discount", "value": {"id": "winter", "code": "Winter10", "effect": {"kind": "order", "off": {"ppm": 100_000}}}},
+        {"kind": "discount", "value": {"id": "sale", "effect": {"kind": "order", "off": {"ppm": 50_000}}}},
+    ]));
+    assert_eq!(
+        price(&settings, Currency::EUR, None, &[]).unwrap().discount,
+        1_190
+    );
+    let quote = price(&settings, Currency::EUR, None, &[" wINTER10", "winter10"]).unwrap();
+    assert_eq!(quote.discount, 2_380);
+    assert_eq!(quote.explain.len(), 2);
+}
+
+#[test]
+fn without_a_market_or_a_method_nothing_can_be_delivered() {
+    let nothing: Settings = Vec::new().into_iter().collect();
+    assert_eq!(
+        price(&nothing, Currency::EUR, Some("DE"), &[]),
+        Err(PricingError::ShippingUnavailable)
+    );
+}

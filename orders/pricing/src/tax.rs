@@ -1,0 +1,103 @@
+//! Tax of each line, of shipping and of a fee, at the place where the shopper gets the goods.
+
+use std::collections::BTreeMap;
+
+use crate::{
+    cart::{Cart, EXEMPT, Place, STANDARD, ShippingTax, TaxRate},
+    quote::Tax,
+    rounding::{ONE, fraction, spread},
+};
+
+/// The rates of one place, and the tax so far.
+#[derive(Clone)]
+pub(crate) struct Taxes<'a> {
+    included: bool,
+    rates: Vec<&'a TaxRate>,
+    /// Taxed amount and tax for each rate.
+    rows: BTreeMap<u32, (i64, i64)>,
+    /// The price of sold gift cards. They have no part in the rates of shipping.
+    money: i64,
+}
+
+impl<'a> Taxes<'a> {
+    /// Uses the rates of the region if it has any, else those of the country.
+    pub(crate) fn new(cart: &'a Cart, address: &Place) -> Self {
+        let of = |region: Option<&String>| -> Vec<&'a TaxRate> {
+            let rates = cart.tax_rates.iter();
+            rates
+                .filter(|rate| rate.country == address.country && rate.region.as_ref() == region)
+                .collect()
+        };
+        let regional = of(address.region.as_ref());
+        let rates = if regional.is_empty() {
+            of(None)
+        } else {
+            regional
+        };
+        Self {
+            included: cart.market.tax_included,
+            rates,
+            rows: BTreeMap::new(),
+            money: 0,
+        }
+    }
+
+    /// The rate of a tax category, else of `standard`, else 0. Exempt goods have no tax. If the
+    /// settings repeat a category, the highest rate counts.
+    pub(crate) fn rate(&self, category: &str) -> u32 {
+        let of = |category: &str| {
+            self.rates
+                .iter()
+                .filter(|rate| rate.category == category)
+                .map(|rate| rate.ppm)
+                .max()
+        };
+        of(category)
+            .or_else(|| of(STANDARD).filter(|_| category != EXEMPT))
+            .unwrap_or(0)
+    }
+
+    /// Returns the tax that `amount` includes, or that comes on top of it.
+    pub(crate) fn add(&mut self, amount: i64, ppm: u32) -> i64 {
+        let tax = fraction(amount, ppm, if self.included { ONE + ppm } else { ONE });
+        let (base, sum) = self.rows.entry(ppm).or_default();
+        *base += amount;
+        *sum += tax;
+        tax
+    }
+
+    /// Counts the price of a gift card, which has no tax.
+    pub(crate) fn add_money(&mut self, amount: i64) {
+        self.money += amount;
+    }
+
+    /// The tax of shipping, or of a fee. Call this after all lines were added. Free goods have no
+    /// proportions, so a service then has the rate of shipping.
+    pub(crate) fn add_service(&mut self, amount: i64, how: ShippingTax) -> i64 {
+        let (rates, bases): (Vec<u32>, Vec<i64>) = self
+            .rows
+            .iter()
+            .map(|(ppm, (base, _))| (*ppm, *base))
+            .unzip();
+        if how == ShippingTax::OwnRate || bases.iter().sum::<i64>() == 0 {
+            return self.add(amount, self.rate("shipping"));
+        }
+        rates
+            .into_iter()
+            .zip(spread(amount, &bases))
+            .map(|(ppm, part)| self.add(part, ppm))
+            .sum()
+    }
+
+    /// Returns the price with tax.
+    pub(crate) fn total(&self, amount: i64, tax: i64) -> i64 {
+        if self.included { amount } else { amount + tax }
+    }
+
+    pub(crate) fn into_rows(mut self) -> Vec<Tax> {
+        self.rows.entry(0).or_default().0 += self.money;
+        let rows = self.rows.into_iter().filter(|(_, (base, _))| *base > 0);
+        rows.map(|(ppm, (base, tax))| Tax { ppm, base, tax })
+            .collect()
+    }
+}

@@ -1,0 +1,354 @@
+//! Reads everything that PostgreSQL has about an order.
+
+mod sub_orders;
+
+use catalog_api::Supply;
+use orders_api::{
+    Address, Contact, EffectState, HistoryEntry, Order, OrderDetail, OrderLine, OrderStatus,
+    Parcel, Refund, RefundState, ReturnRequest, ReturnState, UnitsOf, order_number,
+};
+use orders_outbox::Units;
+use orders_pricing::{Priced, QuoteLine, gift_card_of};
+use sqlx::{PgConnection, types::Json};
+use storefront_types::{Money, OrderId, Quantity, SellerId, ShopperId};
+use time::OffsetDateTime;
+
+use crate::{
+    accepted::AcceptedOrder,
+    command::Change,
+    effect::EffectBody,
+    gift_cards, provision,
+    state::{Life, LifeLine},
+};
+
+/// An order with its history and its unfinished effects.
+#[derive(Clone, Debug)]
+pub struct Dossier {
+    pub id: OrderId,
+    pub shopper: ShopperId,
+    pub priced: Priced,
+    pub placed_at: OffsetDateTime,
+    pub life: Life,
+    pub address: Address,
+    pub contact: Option<Contact>,
+    /// The titles of the lines.
+    pub titles: Vec<String>,
+    /// In the order of the refunds.
+    pub credits: Vec<Credit>,
+    history: Vec<HistoryEntry>,
+    effects: Vec<EffectState>,
+    refunds: Vec<Refund>,
+}
+
+/// A refund, as the order before and after it.
+#[derive(Clone, Debug)]
+pub struct Credit {
+    /// The order's version after the refund.
+    pub version: i32,
+    pub before: Life,
+    pub after: Life,
+}
+
+impl Credit {
+    /// The units were cancelled before the invoice, which then leaves them out. They have no credit
+    /// note.
+    pub fn is_before_invoice(&self) -> bool {
+        let after = &self.after;
+        !after.is_cancelled && !after.has_money() && after.parcels.is_empty()
+    }
+}
+
+fn unreadable(error: impl std::error::Error + Send + Sync + 'static) -> sqlx::Error {
+    sqlx::Error::Decode(Box::new(error))
+}
+
+/// `None`: PostgreSQL does not have the order.
+pub async fn read(sql: &mut PgConnection, id: OrderId) -> Result<Option<Dossier>, sqlx::Error> {
+    let order = sqlx::query!(
+        r#"select shopper_id, price as "price: Json<Priced>", delivery_address as "address: Json<Address>",
+                  contact as "contact: Json<Contact>", placed_at
+           from shop_order where id = $1"#,
+        id.uuid(),
+    );
+    let Some(order) = order.fetch_optional(&mut *sql).await? else {
+        return Ok(None);
+    };
+    let items = sqlx::query_scalar!(
+        "select title from order_item where order_id = $1 and position > 0 order by position",
+        id.uuid(),
+    );
+    let titles = items.fetch_all(&mut *sql).await?;
+    let mut dossier = Dossier {
+        id,
+        shopper: ShopperId::new(order.shopper_id),
+        life: Life::placed(&order.price.0),
+        priced: order.price.0,
+        placed_at: order.placed_at,
+        address: order.address.0,
+        contact: order.contact.map(|contact| contact.0),
+        titles,
+        credits: Vec::new(),
+        history: Vec::new(),
+        effects: Vec::new(),
+        refunds: Vec::new(),
+    };
+    if dossier.priced.has_digital_goods() {
+        let opened = provision::opened(sql, id).await?;
+        dossier.priced.no_withdrawal.extend(opened);
+    }
+    dossier.placed_entry();
+    dossier.read_history(sql).await?;
+    dossier.read_effects(sql).await?;
+    dossier.read_used_cards(sql).await?;
+    Ok(Some(dossier))
+}
+
+impl Dossier {
+    /// An order that nobody has changed.
+    pub fn placed(id: OrderId, order: &AcceptedOrder) -> Self {
+        let mut dossier = Self {
+            id,
+            shopper: order.shopper,
+            priced: order.priced.clone(),
+            placed_at: order.placed_at(),
+            life: Life::placed(&order.priced),
+            address: order.address.clone(),
+            contact: order.contact.clone(),
+            titles: order.titles.clone(),
+            credits: Vec::new(),
+            history: Vec::new(),
+            effects: Vec::new(),
+            refunds: Vec::new(),
+        };
+        dossier.placed_entry();
+        dossier
+    }
+
+    fn placed_entry(&mut self) {
+        self.history.push(HistoryEntry {
+            version: 1,
+            status: OrderStatus::Placed,
+            by: "shopper".to_owned(),
+            reason: None,
+            change: serde_json::json!({"kind": "placed"}),
+            at: self.placed_at,
+        });
+    }
+
+    async fn read_history(&mut self, sql: &mut PgConnection) -> Result<(), sqlx::Error> {
+        let done = sqlx::query!(
+            "select version, change, status, actor, reason, at from order_transition where order_id = $1 order by version",
+            self.id.uuid(),
+        );
+        for row in done.fetch_all(sql).await? {
+            let change: Change = serde_json::from_value(row.change.clone()).map_err(unreadable)?;
+            let before = (change.refund() > 0).then(|| self.life.clone());
+            self.life.apply(&change, row.at);
+            self.credits.extend(before.map(|before| Credit {
+                version: row.version,
+                before,
+                after: self.life.clone(),
+            }));
+            let status = OrderStatus::parse(&row.status).unwrap_or(self.life.status());
+            let version = row.version;
+            let by = row.actor;
+            let reason = row.reason;
+            let change = row.change;
+            let at = row.at;
+            self.history.push(HistoryEntry {
+                version,
+                status,
+                by,
+                reason,
+                change,
+                at,
+            });
+        }
+        Ok(())
+    }
+
+    async fn read_used_cards(&mut self, sql: &mut PgConnection) -> Result<(), sqlx::Error> {
+        for line in &mut self.life.lines {
+            if line.supply == Supply::GiftCard && line.shipped > 0 {
+                line.used = gift_cards::used(sql, self.id, &line.sku, line.shipped).await?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn read_effects(&mut self, sql: &mut PgConnection) -> Result<(), sqlx::Error> {
+        let wanted = sqlx::query!(
+            r#"select version, kind, body as "body: Json<EffectBody>", attempts, last_error, done_at, result as "result: Json<RefundState>"
+               from order_effect where order_id = $1 order by version, id"#,
+            self.id.uuid(),
+        );
+        for row in wanted.fetch_all(sql).await? {
+            let kind = row.kind;
+            let version = row.version;
+            let is_done = row.done_at.is_some();
+            match row.body.0 {
+                EffectBody::Refund {
+                    amount, is_paid, ..
+                } => {
+                    // No provider has money of an order with a bill.
+                    let at_first = match self.life.bill.is_some() && !is_paid {
+                        true => RefundState::NothingTaken,
+                        false => RefundState::Pending,
+                    };
+                    let state = row.result.map_or(at_first, |state| state.0);
+                    self.refunds.push(Refund {
+                        amount,
+                        state,
+                        gift_card: None,
+                    });
+                }
+                EffectBody::Restock { sku, quantity, .. } => {
+                    if let Some(card) = gift_card_of(&sku) {
+                        let state = if is_done {
+                            RefundState::Done
+                        } else {
+                            RefundState::Pending
+                        };
+                        let amount = Money::new(i64::from(quantity), self.priced.quote.currency);
+                        self.refunds.push(Refund {
+                            amount,
+                            state,
+                            gift_card: Some(card.to_owned()),
+                        });
+                    }
+                }
+            }
+            let attempts = row.attempts;
+            let last_error = row.last_error.filter(|_| !is_done);
+            self.effects.push(EffectState {
+                kind,
+                version,
+                is_done,
+                attempts,
+                last_error,
+            });
+        }
+        Ok(())
+    }
+
+    /// The part of a seller, or that of the shop, as if it were a whole order: its price, its life, its
+    /// titles and its refunds. History and contact stay those of the whole order.
+    pub fn of_part(&self, seller: Option<&SellerId>) -> Option<Self> {
+        let lines = self.priced.quote.lines.iter().zip(&self.titles);
+        let own = lines.filter(|(line, _)| line.sku.seller().as_ref() == seller);
+        let credit = |credit: &Credit| {
+            let before = credit.before.of_part(seller)?;
+            let after = credit.after.of_part(seller)?;
+            (after.refunded > before.refunded).then_some(Credit {
+                version: credit.version,
+                before,
+                after,
+            })
+        };
+        Some(Self {
+            priced: self.priced.of_part(seller)?,
+            life: self.life.of_part(seller)?,
+            titles: own.map(|(_, title)| title.clone()).collect(),
+            credits: self.credits.iter().filter_map(credit).collect(),
+            ..self.clone()
+        })
+    }
+
+    /// The time of the last change.
+    pub fn changed_at(&self) -> OffsetDateTime {
+        self.history.last().map_or(self.placed_at, |entry| entry.at)
+    }
+
+    /// Refunds without the payment provider are done when staff have recorded them.
+    fn refunds(&self) -> Vec<Refund> {
+        let is_paid_back = self.life.bill.is_some() && self.life.balance() >= 0;
+        let mut refunds = self.refunds.clone();
+        for refund in &mut refunds {
+            if is_paid_back && refund.state == RefundState::ByHand {
+                refund.state = RefundState::Done;
+            }
+        }
+        refunds
+    }
+
+    /// The order as its shopper sees it.
+    pub fn order(&self) -> Order {
+        let line = |((line, life), title): ((&QuoteLine, &LifeLine), &String)| OrderLine {
+            sku: line.sku.clone(),
+            title: title.clone(),
+            quantity: line.quantity,
+            unit_price: Money::new(line.unit_price, self.priced.quote.currency),
+            cancelled: life.cancelled,
+            seller: self.priced.sellers.get(&line.sku).cloned(),
+        };
+        let units = |units: &Units| {
+            Some(UnitsOf {
+                sku: units.sku.clone(),
+                quantity: Quantity::new(units.quantity).ok()?,
+            })
+        };
+        let parcel = |parcel: &crate::state::Parcel| Parcel {
+            number: parcel.number,
+            carrier: parcel.carrier.clone(),
+            tracking: parcel.tracking.clone(),
+            lines: parcel.lines.iter().filter_map(units).collect(),
+            shipped_at: parcel.shipped_at,
+            delivered_at: parcel.delivered_at,
+        };
+        let request = |request: &crate::state::ReturnRequest| ReturnRequest {
+            number: request.number,
+            lines: request.lines.iter().filter_map(units).collect(),
+            state: match request.has_arrived() {
+                _ if request.is_declined => ReturnState::Declined,
+                true => ReturnState::Received,
+                false => ReturnState::Requested,
+            },
+            is_withdrawal: request.is_withdrawal,
+        };
+        let mut cost = self.priced.cost();
+        self.describe(&mut cost.parts);
+        Order {
+            id: self.id,
+            number: order_number(self.id),
+            status: self.life.status(),
+            lines: self
+                .priced
+                .quote
+                .lines
+                .iter()
+                .zip(&self.life.lines)
+                .zip(&self.titles)
+                .map(line)
+                .collect(),
+            cost,
+            delivery_address: self.address.clone(),
+            placed_at: self.placed_at,
+            parcels: self.life.parcels.iter().map(parcel).collect(),
+            refunds: self.refunds(),
+            returns: self.life.returns.iter().map(request).collect(),
+            payment: self.life.payment(self.id, self.placed_at),
+            pick_up: self.priced.pick_up(self.life.ready_at),
+            withdrawal: None,
+            withdrawals: Vec::new(),
+            return_address: String::new(),
+            digital: Vec::new(),
+            link: None,
+        }
+    }
+
+    /// The order as staff see it.
+    pub fn detail(&self) -> OrderDetail {
+        OrderDetail {
+            order: self.order(),
+            contact: self.contact.clone(),
+            shopper_id: self.shopper,
+            version: self.life.version,
+            is_paid: self.life.has_money(),
+            allowed: self.life.allowed().into_iter().map(str::to_owned).collect(),
+            history: self.history.clone(),
+            effects: self.effects.clone(),
+            notes: Vec::new(),
+            tags: self.life.tags.clone(),
+        }
+    }
+}

@@ -1,0 +1,180 @@
+//! An order as one of its sellers sees it, and the state of its parts. Pure.
+
+#![cfg_attr(not(test), deny(clippy::disallowed_methods, clippy::disallowed_types))]
+
+use orders_api::{HistoryEntry, OrderDetail, OrderPart, Refund, RefundState, WayToPay};
+use storefront_types::{Money, SellerId, ShopperId, Sku};
+use time::{Duration, OffsetDateTime, Weekday};
+use uuid::Uuid;
+
+use super::{Credit, Dossier};
+use crate::{command::Change, state::Life};
+
+/// Working days that a seller has whose shipping method promises no time.
+const USUAL_DAYS: u8 = 10;
+
+/// The commands that sellers may give. Whoever ships an order allocates it first.
+const OF_SELLERS: [&str; 6] = ["allocate", "ship", "deliver", "cancel", "return", "refund"];
+
+/// Holidays differ in each country, so they count as working days.
+fn after_working_days(mut at: OffsetDateTime, mut days: u8) -> OffsetDateTime {
+    while days > 0 {
+        at = at.saturating_add(Duration::DAY);
+        days -= u8::from(!matches!(at.weekday(), Weekday::Saturday | Weekday::Sunday));
+    }
+    at
+}
+
+/// The part of a change that concerns a seller, and whether that is all of it. `before` and `after`
+/// are the seller's part.
+fn own_change(
+    mut change: Change,
+    seller: &SellerId,
+    before: &Life,
+    after: &Life,
+) -> Option<(Change, bool)> {
+    fn keep<T>(lines: &mut Vec<T>, is_own: impl FnMut(&T) -> bool) -> Option<bool> {
+        let all = lines.len();
+        lines.retain(is_own);
+        (!lines.is_empty()).then_some(lines.len() == all)
+    }
+    let is_own = |sku: &Sku| sku.seller().as_ref() == Some(seller);
+    let is_whole = match &mut change {
+        Change::Paid { reference, amount } => {
+            *reference = None;
+            *amount = None;
+            false
+        }
+        Change::Corrected => false,
+        Change::Cancelled { .. } => (!before.is_cancelled).then_some(false)?,
+        Change::Refunded { lines, .. } if lines.is_empty() => {
+            (after.refunded > before.refunded).then_some(true)?
+        }
+        Change::Shipped { lines, .. }
+        | Change::Provided { lines, .. }
+        | Change::HandedOver { lines, .. }
+        | Change::CancelledInPart { lines, .. }
+        | Change::Refunded { lines, .. }
+        | Change::ReturnRequested { lines, .. } => keep(lines, |units| is_own(&units.sku))?,
+        Change::Returned { lines, .. } => keep(lines, |units| is_own(&units.sku))?,
+        Change::Tracked { parcel, .. } | Change::Delivered { parcel } => {
+            let mut parcels = after.parcels.iter();
+            parcels.any(|own| own.number == *parcel).then_some(true)?
+        }
+        Change::ReturnDeclined { number } => {
+            let mut returns = after.returns.iter();
+            returns.any(|own| own.number == *number).then_some(true)?
+        }
+        Change::Received { .. }
+        | Change::PaidBack { .. }
+        | Change::Ready
+        | Change::Allocated { .. }
+        | Change::Tagged { .. } => return None,
+    };
+    if let Change::Cancelled { refund }
+    | Change::CancelledInPart { refund, .. }
+    | Change::Returned { refund, .. }
+    | Change::Refunded { refund, .. } = &mut change
+    {
+        *refund = after.refunded - before.refunded;
+    }
+    Some((change, is_whole))
+}
+
+impl Dossier {
+    /// The order without everything that a seller must not see: other parts, the contact, the payment,
+    /// notes and tags. `None` if it has no goods of this seller.
+    pub fn for_seller(&self, seller: &SellerId) -> Option<OrderDetail> {
+        let part = self.of_part(Some(seller))?;
+        let mut order = part.order();
+        order.payment = None;
+        order.refunds = part.credits.iter().map(|one| self.refund(one)).collect();
+        let mut allowed = part.life.allowed();
+        allowed.retain(|command| OF_SELLERS.contains(command));
+        Some(OrderDetail {
+            order,
+            contact: None,
+            shopper_id: ShopperId::new(Uuid::nil()),
+            version: self.life.version,
+            is_paid: self.life.has_money(),
+            allowed: allowed.into_iter().map(str::to_owned).collect(),
+            history: self.history_for(seller),
+            effects: Vec::new(),
+            notes: Vec::new(),
+            tags: Vec::new(),
+        })
+    }
+
+    /// A refund, without the card or account that gets it.
+    fn refund(&self, credit: &Credit) -> Refund {
+        let mut effects = self.effects.iter();
+        let waits = effects.any(|effect| effect.version == credit.version && !effect.is_done);
+        let amount = credit.after.refunded - credit.before.refunded;
+        Refund {
+            amount: Money::new(amount, self.priced.quote.currency),
+            state: match () {
+                () if !credit.after.has_money() => RefundState::NothingTaken,
+                () if waits || self.life.balance() < 0 => RefundState::Pending,
+                () => RefundState::Done,
+            },
+            gift_card: None,
+        }
+    }
+
+    fn history_for(&self, seller: &SellerId) -> Vec<HistoryEntry> {
+        let mut life = Life::placed(&self.priced);
+        let own = |entry: &HistoryEntry| {
+            let change: Change = serde_json::from_value(entry.change.clone()).ok()?;
+            let before = life.of_part(Some(seller))?;
+            life.apply(&change, entry.at);
+            let after = life.of_part(Some(seller))?;
+            let (change, is_whole) = own_change(change, seller, &before, &after)?;
+            Some(HistoryEntry {
+                status: after.status(),
+                // A reason may speak of the goods of others.
+                reason: entry.reason.clone().filter(|_| is_whole),
+                change: serde_json::to_value(change).ok()?,
+                ..entry.clone()
+            })
+        };
+        let placed = self.history.iter().take(1).cloned();
+        let changes = self.history.iter().skip(1).filter_map(own);
+        placed.chain(changes).collect()
+    }
+
+    /// The promised time begins when the goods may leave.
+    fn may_leave_since(&self) -> OffsetDateTime {
+        let waits = self.priced.way_to_pay() == WayToPay::BankTransfer;
+        let mut history = self.history.iter();
+        let paid = history.find(|entry| waits && entry.change["kind"] == "paid");
+        paid.map_or(self.placed_at, |entry| entry.at)
+    }
+
+    /// Adds their status and their promised time to the parts of this order.
+    pub(super) fn describe(&self, parts: &mut [OrderPart]) {
+        for part in parts {
+            let Some(life) = self.life.of_part(part.goods.seller.as_ref()) else {
+                continue;
+            };
+            let allowed = life.allowed();
+            let waits = allowed.contains(&"allocate") || allowed.contains(&"ship");
+            let days = part.days.map_or(USUAL_DAYS, |days| days.to.max(1));
+            part.status = Some(life.status());
+            part.due_at = waits.then(|| after_working_days(self.may_leave_since(), days));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use time::macros::datetime;
+
+    use super::*;
+
+    #[test]
+    fn weekends_are_no_working_days() {
+        let friday = datetime!(2026-12-04 15:00 UTC);
+        let due = after_working_days(friday, 2);
+        assert_eq!(due, datetime!(2026-12-08 15:00 UTC));
+    }
+}

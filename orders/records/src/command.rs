@@ -1,0 +1,323 @@
+//! Commands on orders, the changes that they make, and the reasons to refuse them.
+
+use std::collections::BTreeSet;
+
+use orders_api::{Address, Contact, OrderStatus};
+use orders_outbox::{ReturnedUnits, Units, UnitsAt};
+use serde::{Deserialize, Serialize};
+use storefront_types::{Currency, Money, SellerId, Sku};
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum Command {
+    /// The money arrived as a whole.
+    Pay {
+        reference: Option<String>,
+    },
+    /// Some money arrived without the payment provider.
+    Receive {
+        amount: Option<Money>,
+        reference: Option<String>,
+        /// The shop accepts it as the whole price.
+        is_enough: bool,
+    },
+    /// The shop sent money back without the payment provider.
+    PayBack {
+        amount: Money,
+        reference: Option<String>,
+    },
+    /// Cancels the order, unless some money came or a parcel left.
+    Expire,
+    Allocate {
+        lines: Vec<UnitsAt>,
+    },
+    /// The order waits where its shopper picks it up.
+    Ready,
+    /// The shopper has picked up everything.
+    HandOver,
+    /// Digital goods are ready for their shopper.
+    Provide {
+        lines: Vec<Units>,
+    },
+    /// Without lines, the parcel has all units that are left.
+    Ship {
+        carrier: String,
+        tracking: Option<String>,
+        lines: Vec<Units>,
+    },
+    /// Gives a parcel that has left another tracking number.
+    Track {
+        parcel: u32,
+        /// `None` keeps the carrier.
+        carrier: Option<String>,
+        tracking: String,
+    },
+    Deliver {
+        parcel: u32,
+    },
+    Cancel,
+    /// Cancels units that were not shipped.
+    CancelUnits {
+        lines: Vec<Units>,
+    },
+    Return {
+        lines: Vec<ReturnedUnits>,
+    },
+    Refund(Refund),
+    RequestReturn {
+        lines: Vec<Units>,
+        /// The shopper withdraws from the contract, so the shop cannot decline.
+        #[serde(skip_serializing_if = "std::ops::Not::not")]
+        is_withdrawal: bool,
+    },
+    DeclineReturn {
+        number: u32,
+    },
+    /// First removes tags, then adds others.
+    Tag {
+        add: Vec<String>,
+        remove: Vec<String>,
+    },
+    Correct {
+        contact: Option<Contact>,
+        address: Address,
+    },
+    /// A command that may see and change only the part of one seller.
+    ForSeller {
+        seller: SellerId,
+        command: Box<Command>,
+    },
+}
+
+/// An order has at most this many tags.
+const MAX_TAGS: usize = 20;
+
+/// Returns the new tags in alphabetical order, or `None` if nothing changes.
+pub(crate) fn tagged(
+    known: &[String],
+    add: &[String],
+    remove: &[String],
+) -> Result<Option<Vec<String>>, Refused> {
+    let kept = known.iter().filter(|tag| !remove.contains(tag));
+    let tags: BTreeSet<&String> = kept.chain(add).collect();
+    if tags.len() > MAX_TAGS {
+        return Err(Refused::TooManyTags);
+    }
+    Ok((!tags.iter().copied().eq(known)).then(|| tags.into_iter().cloned().collect()))
+}
+
+/// Money for a shopper who keeps the goods, or sends them back later.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Refund {
+    /// Refunds the price that the shopper paid for these units.
+    Lines(Vec<Units>),
+    Amount(Money),
+}
+
+impl Command {
+    /// Limits the command to the part of a seller, if there is one.
+    pub fn for_seller(self, seller: Option<&SellerId>) -> Self {
+        match seller {
+            Some(seller) if matches!(&self, Self::ForSeller { seller: named, .. } if named == seller) => {
+                self
+            }
+            Some(seller) => Self::ForSeller {
+                seller: seller.clone(),
+                command: Box::new(self),
+            },
+            None => self,
+        }
+    }
+
+    /// What the command does, for whichever part.
+    pub fn plain(&self) -> &Self {
+        match self {
+            Self::ForSeller { command, .. } => command.plain(),
+            _ => self,
+        }
+    }
+
+    pub fn name(&self) -> &'static str {
+        match self {
+            Self::ForSeller { command, .. } => command.name(),
+            Self::Pay { .. } | Self::Receive { .. } => "pay",
+            Self::PayBack { .. } => "pay-back",
+            Self::Expire => "expire",
+            Self::Ready => "ready",
+            Self::HandOver => "hand-over",
+            Self::Provide { .. } => "provide",
+            Self::Allocate { .. } => "allocate",
+            Self::Ship { .. } => "ship",
+            Self::Track { .. } => "track",
+            Self::Deliver { .. } => "deliver",
+            Self::Cancel | Self::CancelUnits { .. } => "cancel",
+            Self::Return { .. } => "return",
+            Self::Refund(_) => "refund",
+            Self::RequestReturn { .. } => "request-return",
+            Self::DeclineReturn { .. } => "decline-return",
+            Self::Tag { .. } => "tag",
+            Self::Correct { .. } => "correct",
+        }
+    }
+}
+
+/// PostgreSQL keeps these forever, so fields are only added.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum Change {
+    Paid {
+        reference: Option<String>,
+        /// What came last, in minor units, if staff counted it.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        amount: Option<i64>,
+    },
+    /// Money that does not complete the price, or that came in addition to it.
+    Received {
+        reference: Option<String>,
+        amount: i64,
+    },
+    /// The shop sent money back without the payment provider.
+    PaidBack {
+        reference: Option<String>,
+        amount: i64,
+    },
+    /// The order waits where its shopper picks it up.
+    Ready,
+    /// The shopper picked up the order.
+    HandedOver {
+        parcel: u32,
+        lines: Vec<Units>,
+    },
+    /// The shopper can use digital goods.
+    Provided {
+        parcel: u32,
+        lines: Vec<Units>,
+    },
+    Allocated {
+        lines: Vec<UnitsAt>,
+    },
+    Shipped {
+        parcel: u32,
+        carrier: String,
+        tracking: Option<String>,
+        lines: Vec<Units>,
+    },
+    /// A parcel that has left got another tracking number.
+    Tracked {
+        parcel: u32,
+        carrier: String,
+        tracking: String,
+    },
+    Delivered {
+        parcel: u32,
+    },
+    Cancelled {
+        refund: i64,
+    },
+    /// The other units are still to be shipped, or were shipped before.
+    CancelledInPart {
+        lines: Vec<Units>,
+        refund: i64,
+    },
+    Returned {
+        lines: Vec<ReturnedUnits>,
+        refund: i64,
+    },
+    /// No goods came back. Without lines, the merchant chose the amount.
+    Refunded {
+        lines: Vec<Units>,
+        refund: i64,
+        /// Without lines: the seller whose part pays, if it is not the shop.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        seller: Option<SellerId>,
+    },
+    ReturnRequested {
+        number: u32,
+        lines: Vec<Units>,
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        is_withdrawal: bool,
+    },
+    ReturnDeclined {
+        number: u32,
+    },
+    Tagged {
+        tags: Vec<String>,
+    },
+    /// Staff corrected the contact or the address. The history has no personal data.
+    Corrected,
+}
+
+impl Change {
+    /// The money that goes back, in minor units.
+    pub const fn refund(&self) -> i64 {
+        match self {
+            Self::Cancelled { refund }
+            | Self::CancelledInPart { refund, .. }
+            | Self::Returned { refund, .. }
+            | Self::Refunded { refund, .. } => *refund,
+            _ => 0,
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Refused {
+    /// The order's status does not allow it. `allowed` has the commands that are possible.
+    NotNow {
+        status: OrderStatus,
+        wanted: &'static str,
+        allowed: Vec<&'static str>,
+    },
+    UnknownLine {
+        sku: Sku,
+    },
+    UnknownParcel {
+        parcel: u32,
+    },
+    UnknownReturn {
+        number: u32,
+    },
+    /// The shopper withdrew from the contract with this return.
+    IsWithdrawal {
+        number: u32,
+    },
+    /// The line has fewer units left.
+    TooMany {
+        sku: Sku,
+        requested: u32,
+        possible: u32,
+    },
+    /// The shopper paid less, or got the rest back already.
+    TooMuch {
+        possible: Money,
+    },
+    /// The order has another currency.
+    OtherCurrency {
+        currency: Currency,
+    },
+    /// The payment provider takes the money of the order, or staff record it as a whole.
+    PaidAsAWhole,
+    /// A gift card of this line has paid for another order.
+    CardIsUsed {
+        sku: Sku,
+    },
+    /// The shop has no money for the order.
+    NoMoney,
+    TwiceNamed {
+        sku: Sku,
+    },
+    Empty,
+    /// The order has no goods of this seller.
+    NoSuchPart,
+    /// The order has parts of sellers, and the command does not say which one it means.
+    WhichPart,
+    /// The payment provider has cancelled the payment, so the shop would give the goods away.
+    PaymentLost,
+    TooOften,
+    TooManyTags,
+    /// The confirmation of a withdrawal would go to a phone that the order does not know.
+    OtherPhone,
+    /// Enough strangers got a confirmation of a withdrawal.
+    TooManyContacts,
+}

@@ -1,0 +1,275 @@
+//! Gift cards. A card's balance is stock in the inventory, so two orders never spend the same
+//! money.
+
+use hmac::{Hmac, KeyInit, Mac};
+use orders_db::{Connections, DatabaseError, within};
+use orders_pricing::Id;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use sha2::{Digest, Sha256};
+use sqlx::{AssertSqlSafe, Connection, PgConnection};
+use storefront_service::audit::record_change;
+use storefront_types::{Currency, DEFAULT_PAGE_LIMIT, GIFT_CARD_PREFIX, Money, OrderId, Sku};
+use texts::code::fold;
+use time::OffsetDateTime;
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+/// Letters and digits that people do not mix up. [`symbol`] understands those that are missing.
+const SYMBOLS: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
+
+/// 100 bits. Nobody can guess them, also not from the id.
+const CODE_SYMBOLS: usize = 20;
+
+/// No code has the letters O, I and L, so they stand for the digits that look like them.
+fn symbol(typed: char) -> char {
+    match typed {
+        'O' => '0',
+        'I' | 'L' => '1',
+        _ => typed,
+    }
+}
+
+/// The id of the card with this code. Ids appear in logs and change feeds, so they must not reveal
+/// the code.
+pub fn id_of(code: &str) -> Id {
+    let plain: String = fold(code)
+        .chars()
+        .filter(char::is_ascii_alphanumeric)
+        .map(symbol)
+        .collect();
+    let hash = hex::encode(&Sha256::digest(plain)[..16]);
+    // 32 hexadecimal digits are a valid id, so this parser never fails.
+    Id::try_from(hash).unwrap_or_else(|_| unreachable!("hexadecimal digits are a valid id"))
+}
+
+/// Derives the code from the request, so that a repeated request gets the same one. No database has
+/// it.
+pub fn code_of(request: &str, secret: &[u8]) -> String {
+    let mac = Hmac::<Sha256>::new_from_slice(secret)
+        .unwrap_or_else(|_| unreachable!("a key can have any length"));
+    let hash = mac
+        .chain_update(b"gift card")
+        .chain_update(request)
+        .finalize()
+        .into_bytes();
+    let symbols: Vec<u8> = hash
+        .iter()
+        .take(CODE_SYMBOLS)
+        .map(|byte| SYMBOLS[usize::from(byte % 32)])
+        .collect();
+    symbols
+        .chunks(5)
+        .map(String::from_utf8_lossy)
+        .collect::<Vec<_>>()
+        .join("-")
+}
+
+/// Names a sold card, so that each attempt issues the same one.
+pub fn sale(order: OrderId, sku: &Sku, nth: u32) -> String {
+    format!("order {order} {sku} {nth}")
+}
+
+/// The inventory counts the balance of a sold card as the stock of this SKU.
+pub fn sold_balance(sale: &str, secret: &[u8]) -> String {
+    let id = id_of(&code_of(sale, secret));
+    format!("{GIFT_CARD_PREFIX}{}", id.as_str())
+}
+
+/// Counts the cards of a line up to the last one that has paid for an order. The shop takes cards
+/// back from the end, so these stay with their buyer.
+pub async fn used(
+    sql: &mut PgConnection,
+    order: OrderId,
+    sku: &Sku,
+    units: u32,
+) -> Result<u32, sqlx::Error> {
+    let secret = sqlx::query_scalar::<_, Vec<u8>>("select key from link_key");
+    let secret = secret.fetch_one(&mut *sql).await?;
+    let balance = |nth| sold_balance(&sale(order, sku, nth), &secret);
+    let balances: Vec<String> = (0..units).map(balance).collect();
+    let last = sqlx::query_scalar::<_, Option<i32>>(
+        "select max(array_position($1::text[], sku)) from order_item join shop_order on id = order_id
+         where sku = any($1) and status <> 'cancelled'",
+    );
+    let last = last.bind(balances).fetch_one(sql).await?;
+    Ok(last.map_or(0, i32::unsigned_abs))
+}
+
+/// Returns the card with this code, unless it is blocked.
+pub async fn find(sql: &Connections, code: &str) -> Result<Option<EnteredCard>, DatabaseError> {
+    let id = id_of(code);
+    let card = list(sql, Some(&id), None)
+        .await?
+        .pop()
+        .filter(|card| !card.is_blocked);
+    Ok(card.and_then(|card| {
+        Some(EnteredCard {
+            id,
+            currency: card.currency.parse().ok()?,
+        })
+    }))
+}
+
+/// A card as staff see it.
+#[derive(Debug, Serialize, ToSchema, sqlx::FromRow)]
+pub struct Card {
+    pub id: String,
+    pub currency: String,
+    /// The first balance in minor units.
+    amount: i64,
+    #[serde(with = "time::serde::rfc3339")]
+    #[schema(value_type = String, format = DateTime)]
+    pub created_at: OffsetDateTime,
+    is_blocked: bool,
+}
+
+/// Returns a page of cards, the newest first, or a single card.
+pub async fn list(
+    sql: &Connections,
+    id: Option<&Id>,
+    before: Option<(OffsetDateTime, Uuid)>,
+) -> Result<Vec<Card>, DatabaseError> {
+    let which = if id.is_some() {
+        "id = $1"
+    } else {
+        "$1::text is null"
+    };
+    let (at, last) =
+        before.unwrap_or((OffsetDateTime::now_utc() + time::Duration::DAY, Uuid::max()));
+    let cards = format!(
+        "select id, currency, amount, created_at,
+             exists (select from setting where kind = 'blocked_card' and setting.id = gift_card.id) as is_blocked
+         from gift_card where {which} and (created_at, id) < ($2, $3) order by created_at desc, id desc limit $4"
+    );
+    let cards = sqlx::query_as(AssertSqlSafe(cards))
+        .bind(id.map(Id::as_str))
+        .bind(at)
+        .bind(last.simple().to_string());
+    within(cards.bind(i64::from(DEFAULT_PAGE_LIMIT)).fetch_all(sql)).await
+}
+
+/// Blocks a card, or allows it again. All instances know it after two seconds.
+pub async fn set_blocked(
+    sql: &Connections,
+    id: &Id,
+    is_blocked: bool,
+) -> Result<(), DatabaseError> {
+    let change = match is_blocked {
+        true => {
+            "insert into setting (kind, id, value) values ('blocked_card', $1, jsonb_build_object('id', $1::text)) on conflict do nothing"
+        }
+        false => "delete from setting where kind = 'blocked_card' and id = $1",
+    };
+    within(async {
+        let mut sql = sql.acquire().await?;
+        let mut transaction = sql.begin().await?;
+        if sqlx::query(change)
+            .bind(id.as_str())
+            .execute(&mut *transaction)
+            .await?
+            .rows_affected()
+            > 0
+        {
+            let [before, after] =
+                [!is_blocked, is_blocked].map(|is_blocked| json!({"is_blocked": is_blocked}));
+            record_change(
+                &mut transaction,
+                ("giftcard", id.as_str()),
+                Some((0, &before)),
+                Some((0, &after)),
+            )
+            .await?;
+        }
+        transaction.commit().await
+    })
+    .await
+}
+
+/// Issues a card, and returns its id and its code. `None`: the same request has issued a card with
+/// another balance before. The recovery gives the balance to the inventory within seconds.
+pub async fn issue(
+    sql: &Connections,
+    request: &str,
+    balance: Money,
+) -> Result<Option<(Id, String)>, DatabaseError> {
+    let secret = within(async {
+        sqlx::query_scalar!("select key from link_key")
+            .fetch_one(sql)
+            .await
+    })
+    .await?;
+    let code = code_of(request, &secret);
+    let id = id_of(&code);
+    let currency = balance.currency();
+    let issued = within(async {
+        let issue = sqlx::query!(
+            "insert into gift_card (id, currency, amount) values ($1, $2, $3) on conflict do nothing",
+            id.as_str(),
+            currency.as_str(),
+            balance.amount(),
+        );
+        let mut sql = sql.acquire().await?;
+        let mut transaction = sql.begin().await?;
+        if issue.execute(&mut *transaction).await?.rows_affected() > 0 {
+            record_change(
+                &mut transaction,
+                ("giftcard", id.as_str()),
+                None,
+                Some((0, &json!({"balance": balance}))),
+            )
+            .await?;
+        }
+        transaction.commit().await
+    });
+    issued.await?;
+    let card = list(sql, Some(&id), None).await?.pop();
+    Ok(card
+        .filter(|card| card.amount == balance.amount() && card.currency == currency.as_str())
+        .map(|_| (id, code)))
+}
+
+/// A gift card that the shopper entered. Its balance is in the inventory.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EnteredCard {
+    pub id: Id,
+    pub currency: Currency,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_code_can_be_typed_in_any_way() {
+        let code = code_of("staff:1 a", b"secret");
+        assert_eq!(code.len(), CODE_SYMBOLS + 3);
+        assert!(code != code_of("staff:1 b", b"secret") && code != code_of("staff:1 a", b"other"));
+        for (written, typed) in [
+            ("20010-ABCDE-FGHJK-MNPQR", " 20010 abcde fghjk mnpqr "),
+            ("20010-ABCDE-FGHJK-MNPQR", "2OOiO-ABCDE-FGHJK-MNPQR"),
+            (
+                "20010-ABCDE-FGHJK-MNPQR",
+                "200l0\u{2013}ABCDE\u{2013}FGHJK\u{2013}MNPQR",
+            ),
+            (
+                "20010-ABCDE-FGHJK-MNPQR",
+                "\u{200b}20010ABCDEFGHJKMNPQR\u{a0}",
+            ),
+            (
+                "20010-ABCDE-FGHJK-MNPQR",
+                "\u{ff12}0010\u{30fc}\u{ff21}BCDE-FGHJK-MNPQR",
+            ),
+        ] {
+            assert_eq!(id_of(written), id_of(typed), "{typed:?}");
+        }
+    }
+
+    /// Orders and the inventory of a released shop have this id.
+    #[test]
+    fn the_id_of_a_card_never_changes() {
+        let plain = "20010ABCDEFGHJKMNPQR";
+        let hash = hex::encode(&Sha256::digest(plain)[..16]);
+        assert_eq!(id_of("20010-ABCDE-FGHJK-MNPQR").as_str(), hash);
+    }
+}

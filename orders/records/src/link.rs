@@ -1,0 +1,220 @@
+//! Signed links to orders, for guests without a session.
+//!
+//! Whoever has the link sees the status and the parcels. The rest of the order also needs the
+//! postcode of the delivery address, so a forwarded or leaked link does not reveal the address.
+
+use std::{
+    sync::{Arc, OnceLock},
+    time::Duration,
+};
+
+use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use hmac::{Hmac, KeyInit, Mac};
+use orders_db::{Connections, DatabaseError, within};
+use orders_payments::ShopMark;
+use sha2::Sha256;
+use storefront_types::{OrderId, Sku};
+
+/// 128 bits. Nobody can guess them, and the link stays short.
+const TAG_BYTES: usize = 16;
+
+/// A client's guesses of an order's postcode in an hour. A German city has up to 200 postcodes, so a thief of
+/// a link needs a day for one.
+const MAX_GUESSES: i32 = 10;
+
+/// Cheap to clone.
+#[derive(Clone)]
+pub struct OrderLinks {
+    sql: Connections,
+    shop_url: Arc<str>,
+    /// PostgreSQL has the key, so that all instances accept the same links. Empty until the first
+    /// connection.
+    key: Arc<OnceLock<Vec<u8>>>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Postcode {
+    Right,
+    Wrong,
+    /// Further guesses count after `wait`.
+    TooManyGuesses {
+        wait: Duration,
+    },
+}
+
+fn is_tag(token: &str, mac: Option<Hmac<Sha256>>) -> bool {
+    let tag = URL_SAFE_NO_PAD
+        .decode(token)
+        .ok()
+        .filter(|tag| tag.len() == TAG_BYTES);
+    tag.zip(mac)
+        .is_some_and(|(tag, mac)| mac.verify_truncated_left(&tag).is_ok())
+}
+
+impl OrderLinks {
+    pub fn new(sql: Connections, shop_url: &str) -> Self {
+        Self {
+            sql,
+            shop_url: shop_url.trim_end_matches('/').into(),
+            key: Arc::default(),
+        }
+    }
+
+    /// Call this once the schema is there.
+    pub async fn load(&self) -> Result<(), DatabaseError> {
+        let key = within(async {
+            sqlx::query_scalar!("select key from link_key")
+                .fetch_one(&self.sql)
+                .await
+        })
+        .await?;
+        self.key.get_or_init(|| key);
+        Ok(())
+    }
+
+    fn mac(&self, order: OrderId) -> Option<Hmac<Sha256>> {
+        let mac = Hmac::<Sha256>::new_from_slice(self.key.get()?).ok()?;
+        Some(
+            mac.chain_update(b"order link")
+                .chain_update(order.as_bytes()),
+        )
+    }
+
+    pub fn mark_source(&self) -> ShopMark {
+        let links = self.clone();
+        Arc::new(move || links.shop_mark())
+    }
+
+    /// Marks what belongs to this shop at another company, such as a payment. A copy of the database
+    /// behind another address is another shop. `None` while PostgreSQL has not answered since the
+    /// start of this process.
+    fn shop_mark(&self) -> Option<String> {
+        let mac = Hmac::<Sha256>::new_from_slice(self.key.get()?).ok()?;
+        let address = url::Url::parse(&self.shop_url).ok();
+        let host = address.as_ref().and_then(url::Url::host_str);
+        let mac = mac
+            .chain_update(b"shop")
+            .chain_update(host.unwrap_or_default());
+        Some(hex::encode(&mac.finalize().into_bytes()[..TAG_BYTES]))
+    }
+
+    /// The page of an order. `None` while PostgreSQL has not answered since the start of this
+    /// process.
+    pub fn link(&self, order: OrderId) -> Option<String> {
+        let tag = self.mac(order)?.finalize().into_bytes();
+        Some(format!(
+            "{}/orders/{order}/track?token={}",
+            self.shop_url,
+            URL_SAFE_NO_PAD.encode(&tag[..TAG_BYTES])
+        ))
+    }
+
+    /// The secret behind all links, and behind the codes of gift cards. `None` while PostgreSQL has
+    /// not answered since the start of this process.
+    pub fn secret(&self) -> Option<&[u8]> {
+        self.key.get().map(Vec::as_slice)
+    }
+
+    pub fn shop_url(&self) -> &str {
+        &self.shop_url
+    }
+
+    fn mac_of(&self, statement: &str) -> Option<Hmac<Sha256>> {
+        let mac = Hmac::<Sha256>::new_from_slice(self.key.get()?).ok()?;
+        Some(mac.chain_update(b"signed\n").chain_update(statement))
+    }
+
+    /// Proves that the shop made this statement, in another link than that of an order.
+    pub fn sign(&self, statement: &str) -> Option<String> {
+        let tag = self.mac_of(statement)?.finalize().into_bytes();
+        Some(URL_SAFE_NO_PAD.encode(&tag[..TAG_BYTES]))
+    }
+
+    /// Compares in constant time.
+    pub fn has_signed(&self, statement: &str, token: &str) -> bool {
+        is_tag(token, self.mac_of(statement))
+    }
+
+    /// The page of a product.
+    pub fn product(&self, handle: &str, sku: &Sku) -> String {
+        let query: String = form_urlencoded::Serializer::new(String::new())
+            .append_pair("variant", sku.as_str())
+            .finish();
+        format!(
+            "{}/products/{}?{query}",
+            self.shop_url,
+            form_urlencoded::byte_serialize(handle.as_bytes()).collect::<String>()
+        )
+    }
+
+    /// Compares in constant time.
+    pub fn is_valid(&self, order: OrderId, token: &str) -> bool {
+        is_tag(token, self.mac(order))
+    }
+
+    /// Counts a guess before it says whether it is right, so that simultaneous guesses do not exceed
+    /// the limit.
+    /// Each `client` has guesses of its own, so that a stranger who got the link locks out nobody.
+    pub async fn check_postcode(
+        &self,
+        order: OrderId,
+        client: &str,
+        is_right: bool,
+    ) -> Result<Postcode, DatabaseError> {
+        let known = within(async {
+            let count = sqlx::query!(
+                r#"with old as (delete from link_guess where order_id = $1 and client <> $2 and since < now() - interval '1 hour')
+                   insert into link_guess as known (order_id, client) values ($1, $2)
+                   on conflict (order_id, client) do update set
+                       guesses = case when known.since < now() - interval '1 hour' then 1 else known.guesses + 1 end,
+                       since = case when known.since < now() - interval '1 hour' then now() else known.since end
+                   returning guesses, extract(epoch from since + interval '1 hour' - now())::float8 as "wait_s!""#,
+                order.uuid(),
+                client,
+            );
+            count.fetch_one(&self.sql).await
+        });
+        let known = known.await?;
+        if known.guesses > MAX_GUESSES {
+            let wait = Duration::from_secs_f64(known.wait_s.clamp(1.0, 3_600.0));
+            return Ok(Postcode::TooManyGuesses { wait });
+        }
+        if !is_right {
+            return Ok(Postcode::Wrong);
+        }
+        within(async {
+            sqlx::query!(
+                "delete from link_guess where order_id = $1 and client = $2",
+                order.uuid(),
+                client
+            )
+            .execute(&self.sql)
+            .await
+        })
+        .await?;
+        Ok(Postcode::Right)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_link_opens_one_order() {
+        let links = OrderLinks::new(
+            orders_db::pool("postgres://localhost/none").unwrap(),
+            "https://shop.example/",
+        );
+        let [one, other] = [1, 2].map(|id| OrderId::new(uuid::Uuid::from_u128(id)));
+        assert_eq!(links.link(one), None, "there is no key yet");
+        assert!(!links.is_valid(one, ""), "there is no key yet");
+        links.key.set(b"key".to_vec()).unwrap();
+        let link = links.link(one).unwrap();
+        let (page, token) = link.split_once("?token=").unwrap();
+        assert_eq!(page, format!("https://shop.example/orders/{one}/track"));
+        assert!(links.is_valid(one, token));
+        assert!(!links.is_valid(other, token));
+        assert!(!links.is_valid(one, &token[1..]));
+    }
+}

@@ -1,0 +1,7 @@
+//! Lists and search of orders, for staff.
+
+mod buyers;
+pub(crate) mod orders;
+pub(crate) mod search;
+pub(crate) mod search_index;
+mod unpaid;

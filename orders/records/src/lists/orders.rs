@@ -1,0 +1,279 @@
+//! The list of orders for staff, and the figures of the dashboard's first page.
+
+use orders_api::{Backlog, OrderStatus, OrderSummary, Tasks};
+use orders_db::{DatabaseError, within};
+use sqlx::{Postgres, QueryBuilder, Row, postgres::PgRow};
+use storefront_types::{Currency, Money, OrderId, Page, SellerId, ShopperId};
+use time::OffsetDateTime;
+use uuid::Uuid;
+
+use super::search_index::{Sieve, Wanted, push_tag};
+use crate::{Dossier, LifeStore, is_same_number};
+
+/// The dashboard shows a larger number as "1,000+".
+pub(crate) const MAX_COUNT: i64 = 1_001;
+
+/// Finds the return requests of the last 90 days that staff have not decided.
+const OPEN_RETURNS: &str = "select order_id from open_return where at > now() - interval '90 days'";
+
+/// Whether goods wait for a bank transfer. The column with the id of the order, and `)`, follow.
+pub(crate) const WAITS: &str = "exists (select from awaited_payment where way = 'bank_transfer' and missing > 0 and order_id = ";
+
+/// Whether only sellers have something to ship. It continues like [`WAITS`].
+const WAITS_FOR_SELLERS: &str =
+    "exists (select from seller_part where due_at is not null and not shop_ships and order_id = ";
+
+/// Which orders to list. An empty filter lists all of them.
+#[derive(Clone, Debug, Default)]
+pub struct OrderFilter {
+    pub statuses: Vec<OrderStatus>,
+    pub seller: Option<String>,
+    /// Words of a name, an e-mail address, an order number or an SKU.
+    pub search: Option<String>,
+    pub wants_return: bool,
+    pub tag: Option<String>,
+    pub from: Option<OffsetDateTime>,
+    pub is_newest_first: bool,
+    pub after: Option<(OffsetDateTime, Uuid)>,
+}
+
+/// `sifted` has the orders of the page, if the list has a search or a tag.
+fn query(filter: &OrderFilter, sifted: Option<&[Uuid]>, limit: u32) -> QueryBuilder<Postgres> {
+    let order = if filter.is_newest_first { " desc" } else { "" };
+    let mut query = QueryBuilder::new("select o.*, items.units, items.title, ");
+    query
+        .push(WAITS)
+        .push("o.id) as waits, ")
+        .push(WAITS_FOR_SELLERS)
+        .push("o.id) as waits_for_sellers from (select * from (");
+    // PostgreSQL chooses the right index for a single status whose name it knows, but not for a
+    // list of them.
+    let is_one_part = filter.statuses.is_empty() || sifted.is_some();
+    let parts: Vec<&[OrderStatus]> = match is_one_part {
+        true => vec![filter.statuses.as_slice()],
+        false => filter.statuses.chunks(1).collect(),
+    };
+    for (nth, statuses) in parts.into_iter().enumerate() {
+        query.push(if nth == 0 { "" } else { " union all " });
+        query.push(
+            "(select id, status, version, shopper_id, total_amount, currency, placed_at, tags, delivery_address ->> 'name' as name,
+                delivery_address ->> 'city' as city from ",
+        );
+        match sifted {
+            Some(ids) => {
+                // With `id = any(…)`, a stored plan can read all orders by time to find these.
+                query.push("(select known.* from unnest(");
+                query.push_bind(ids.to_vec()).push(
+                    ") wanted (id), lateral (select * from shop_order where id = wanted.id limit 1) known) sifted",
+                );
+            }
+            None => {
+                query.push("shop_order where true");
+                add_conditions(&mut query, filter, statuses);
+            }
+        }
+        query
+            .push(format_args!(" order by placed_at{order}, id{order} limit "))
+            .push_bind(i64::from(limit) + 1)
+            .push(")");
+    }
+    query
+        .push(format_args!(
+            ") found order by placed_at{order}, id{order} limit "
+        ))
+        .push_bind(i64::from(limit) + 1);
+    query.push(
+        ") o left join lateral (
+            select sum(quantity)::bigint as units, (array_agg(title order by position))[1] as title
+            from order_item where order_id = o.id and position > 0) items on true",
+    );
+    query.push(format_args!(" order by o.placed_at{order}, o.id{order}"));
+    query
+}
+
+/// Adds all conditions but that of the [`Sieve`], each after `and`.
+fn add_conditions(
+    query: &mut QueryBuilder<Postgres>,
+    filter: &OrderFilter,
+    statuses: &[OrderStatus],
+) {
+    if !statuses.is_empty() {
+        let names: Vec<&str> = statuses.iter().map(|status| status.as_str()).collect();
+        query.push(format_args!(" and status in ('{}')", names.join("', '")));
+    }
+    if let Some(seller) = &filter.seller {
+        query
+            .push(" and exists (select from jsonb_each_text(price -> 'sellers') where value = ")
+            .push_bind(seller.clone());
+        query.push(")");
+    }
+    if filter.wants_return {
+        // With `in`, PostgreSQL may read all orders by time to find a few returns.
+        query.push(format_args!(" and id = any(array({OPEN_RETURNS}))"));
+    }
+    if let Some(tag) = filter.tag.as_ref().filter(|_| filter.search.is_some()) {
+        query.push(" and ");
+        push_tag(query, tag);
+    }
+    if let Some(from) = filter.from {
+        query.push(" and placed_at >= ").push_bind(from);
+    }
+    if let Some((at, id)) = filter.after {
+        let beyond = if filter.is_newest_first { "<" } else { ">" };
+        query
+            .push(format_args!(" and (placed_at, id) {beyond} ("))
+            .push_bind(at)
+            .push(", ")
+            .push_bind(id)
+            .push(")");
+    }
+}
+
+fn summary(row: &PgRow) -> Result<OrderSummary, sqlx::Error> {
+    let unreadable =
+        |error: storefront_types::InvalidCurrency| sqlx::Error::Decode(Box::new(error));
+    let currency: Currency = row
+        .try_get::<String, _>("currency")?
+        .parse()
+        .map_err(unreadable)?;
+    let id = OrderId::new(row.try_get("id")?);
+    Ok(OrderSummary {
+        id,
+        number: orders_api::order_number(id),
+        status: OrderStatus::parse(row.try_get("status")?).unwrap_or(OrderStatus::Placed),
+        version: row.try_get("version")?,
+        shopper_id: ShopperId::new(row.try_get("shopper_id")?),
+        name: row.try_get::<Option<_>, _>("name")?.unwrap_or_default(),
+        city: row.try_get::<Option<_>, _>("city")?.unwrap_or_default(),
+        units: row
+            .try_get::<Option<i64>, _>("units")?
+            .unwrap_or_default()
+            .unsigned_abs(),
+        title: row.try_get::<Option<_>, _>("title")?.unwrap_or_default(),
+        total: Money::new(row.try_get("total_amount")?, currency),
+        placed_at: row.try_get("placed_at")?,
+        tags: row.try_get("tags")?,
+        waits_for_transfer: row.try_get("waits")?,
+        waits_for_sellers: row.try_get("waits_for_sellers")?,
+    })
+}
+
+/// `rows` has one more than `limit` if another page follows.
+pub(crate) fn page_of(rows: &[PgRow], limit: u32) -> Result<Page<OrderSummary>, sqlx::Error> {
+    let items = rows.iter().map(summary).collect::<Result<_, _>>()?;
+    let cursor =
+        |last: &OrderSummary| format!("{}.{}", last.placed_at.unix_timestamp_nanos(), last.id);
+    Ok(Page::first(items, limit, cursor))
+}
+
+impl LifeStore {
+    pub async fn by_number(&self, number: &str) -> Result<Option<Dossier>, DatabaseError> {
+        let filter = OrderFilter {
+            search: Some(number.to_owned()),
+            ..OrderFilter::default()
+        };
+        let found = self.list(&filter, 1).await?.items.pop();
+        match found.filter(|found| is_same_number(number, &found.number)) {
+            Some(found) => self.read(found.id).await,
+            None => Ok(None),
+        }
+    }
+
+    pub async fn list(
+        &self,
+        filter: &OrderFilter,
+        limit: u32,
+    ) -> Result<Page<OrderSummary>, DatabaseError> {
+        let sieve = match &filter.search {
+            Some(text) => Some(Sieve::of_search(&self.sql, text).await?),
+            None => filter.tag.clone().map(Sieve::Tag),
+        };
+        let wanted = Wanted {
+            conditions: |query: &mut QueryBuilder<Postgres>| {
+                add_conditions(query, filter, &filter.statuses);
+            },
+            is_newest_first: filter.is_newest_first,
+            orders: limit + 1,
+        };
+        let sifted = match sieve {
+            Some(sieve) => Some(sieve.sift(&self.sql, &wanted).await?),
+            None => None,
+        };
+        let mut query = query(filter, sifted.as_deref(), limit);
+        within(async { page_of(&query.build().fetch_all(&self.sql).await?, limit) }).await
+    }
+
+    /// Returns when an order was placed. `None`: PostgreSQL does not have it, or not for this seller.
+    pub async fn placed_at(
+        &self,
+        order: Uuid,
+        seller: Option<&SellerId>,
+    ) -> Result<Option<OffsetDateTime>, DatabaseError> {
+        let find = sqlx::query_scalar(
+            "select placed_at from shop_order where id = $1
+             and ($2::text is null or exists (select from seller_part where order_id = $1 and seller = $2))",
+        );
+        let find = find.bind(order).bind(seller.map(SellerId::as_str));
+        within(async { find.fetch_optional(&self.sql).await }).await
+    }
+
+    pub async fn backlog(&self) -> Result<Backlog, DatabaseError> {
+        let counts = sqlx::query(
+            "select (select count(*) from (select from outbox limit $1) x) as events,
+                (select count(*) from (select from order_effect where done_at is null and kind = 'refund' limit $1) x) as refunds,
+                (select count(*) from (select from order_effect where done_at is null and kind = 'restock' limit $1) x) as units",
+        );
+        let row = within(async { counts.bind(MAX_COUNT).fetch_one(&self.sql).await }).await?;
+        let count = |name: &str| row.try_get::<i64, _>(name).map(i64::unsigned_abs);
+        Ok(Backlog {
+            events: count("events")?,
+            refunds: count("refunds")?,
+            returned_units: count("units")?,
+        })
+    }
+
+    pub async fn tasks(&self) -> Result<Tasks, DatabaseError> {
+        let mut counts = QueryBuilder::<Postgres>::new(
+            "select (select count(*) from (select from shop_order where status in ",
+        );
+        counts
+            .push("('placed', 'paid', 'allocated', 'partly_shipped') and not ")
+            .push(WAITS)
+            .push("shop_order.id) and not ")
+            .push(WAITS_FOR_SELLERS)
+            .push("shop_order.id) limit ")
+            .push_bind(MAX_COUNT)
+            .push(") x) as to_ship, ");
+        counts
+            .push("(select count(*) from (select from payment where state = 'failed' limit ")
+            .push_bind(MAX_COUNT);
+        counts
+            .push(") x) as payments, (select count(distinct order_id) from (")
+            .push(OPEN_RETURNS)
+            .push(" limit ");
+        counts
+            .push_bind(MAX_COUNT)
+            .push(
+                ") x) as returns, (select placed_at from shop_order where status = 'paid' and not ",
+            )
+            .push(WAITS_FOR_SELLERS)
+            .push("shop_order.id) order by placed_at limit 1) as oldest, ");
+        counts
+            .push("(select count(*) from (select from reorder_point where available < units limit ")
+            .push_bind(MAX_COUNT);
+        counts
+            .push(") x) as low_stock, (select count(*) from (select from seller_part where due_at < now() limit ")
+            .push_bind(MAX_COUNT);
+        counts.push(") x) as late");
+        let row = within(async { counts.build().fetch_one(&self.sql).await }).await?;
+        let count = |name: &str| row.try_get::<i64, _>(name).map(i64::unsigned_abs);
+        Ok(Tasks {
+            to_ship: count("to_ship")?,
+            failed_payments: count("payments")?,
+            returns: count("returns")?,
+            low_stock: count("low_stock")?,
+            late_parts: Some(count("late")?).filter(|late| *late > 0),
+            oldest_to_ship: row.try_get("oldest")?,
+        })
+    }
+}

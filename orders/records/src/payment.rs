@@ -1,0 +1,5 @@
+//! The payments of recorded orders: captures and refunds.
+
+pub(crate) mod captures;
+pub(crate) mod settlement;
+pub(crate) mod store;

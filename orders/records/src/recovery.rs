@@ -1,0 +1,8 @@
+//! Finishes what crashes and outages left undone. Every instance runs these jobs, and each one is
+//! idempotent.
+
+pub(crate) mod claims;
+pub(crate) mod effects;
+pub(crate) mod orders;
+pub(crate) mod refund;
+pub(crate) mod unpaid;

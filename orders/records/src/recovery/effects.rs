@@ -1,0 +1,442 @@
+//! Returns units to stock and money to shoppers after a cancellation or a return. Repeats each
+//! effect until it succeeds: the inventory and the payment provider know it by its id.
+
+use std::time::Duration;
+
+use inventory_api::{Consistency, InventoryClient, Outcome, OutcomeCode, ReceiveRequest};
+use orders_api::RefundState;
+use orders_db::{Connections, DatabaseError, within};
+use orders_payments::Refund;
+use sqlx::types::Json;
+use storefront_service::{
+    background_context,
+    jobs::{Job, skip_failed},
+};
+use storefront_types::{CallContext, LocationId, Money, OrderId, Quantity, Sku};
+use time::OffsetDateTime;
+use uuid::Uuid;
+
+use super::refund::{self, RefundDue, Refunds};
+use crate::{EffectBody, LifeStore, Part, Plan, SECOND_SALE, part_id, receipt_id, spread};
+
+/// Pause between two passes, unless a new effect wakes the task earlier.
+const EVERY: Duration = Duration::from_secs(1);
+
+/// Effects of one pass. Each takes a few milliseconds.
+const CLAIMED: i64 = 50;
+
+/// Other instances leave a claimed effect alone for this time. If the instance dies, the effect
+/// waits as long. Two instances may try a slow effect at the same time, which is harmless.
+const LEASE_S: i64 = 10;
+
+/// Longest wait between two attempts.
+const MAX_WAIT_S: i64 = 300;
+
+/// The same for refunds. A provider repeats the error of each attempt for a day, so there must be
+/// few.
+const MAX_REFUND_WAIT_S: i64 = 3_600;
+
+/// Pause between two looks at a refund that the provider has accepted. Its webhook comes earlier.
+const ACCEPTED_S: i64 = 6 * 3_600;
+
+#[derive(Clone)]
+pub(crate) struct Effects {
+    pub(crate) life: LifeStore,
+    pub(crate) inventory: InventoryClient,
+    pub(crate) refunds: Refunds,
+}
+
+struct Claimed {
+    id: Uuid,
+    order: OrderId,
+    version: i32,
+    body: EffectBody,
+    attempts: i32,
+}
+
+/// Try again later. Operators read the text.
+#[derive(Debug, thiserror::Error)]
+enum NotDone {
+    #[error(transparent)]
+    Database(#[from] DatabaseError),
+    #[error("{0}")]
+    Later(String),
+    #[error("the payment provider has accepted the refund, and returns the money later")]
+    Accepted,
+}
+
+impl NotDone {
+    fn wait_s(&self, effect: &Claimed) -> i64 {
+        let longest_s = match effect.body {
+            EffectBody::Refund { .. } => MAX_REFUND_WAIT_S,
+            EffectBody::Restock { .. } => MAX_WAIT_S,
+        };
+        match self {
+            Self::Accepted => ACCEPTED_S,
+            Self::Database(_) | Self::Later(_) => {
+                (1_i64 << effect.attempts.clamp(0, 20)).min(longest_s)
+            }
+        }
+    }
+}
+
+fn later(error: impl std::fmt::Display) -> NotDone {
+    NotDone::Later(error.to_string())
+}
+
+impl Effects {
+    pub(crate) async fn run(self, job: Job) {
+        loop {
+            job.pause_until(EVERY, self.life.wanted.notified()).await;
+            while let Some(1..) = job.note(self.pass().await) {}
+        }
+    }
+
+    /// Tries the effects that are due and returns their number.
+    pub(crate) async fn pass(&self) -> Result<usize, DatabaseError> {
+        let claimed = claim(&self.life.sql).await?;
+        for effect in &claimed {
+            match self.bring_about(effect).await {
+                Ok(result) => {
+                    metrics::counter!("orders_effects_total", "kind" => effect.body.kind(), "outcome" => "done").increment(1);
+                    skip_failed(effect.order, done(&self.life.sql, effect.id, result).await);
+                }
+                Err(error) => {
+                    tracing::warn!(%error, order = %effect.order, kind = effect.body.kind(), "an effect of an order is tried again later");
+                    metrics::counter!("orders_effects_total", "kind" => effect.body.kind(), "outcome" => "later").increment(1);
+                    skip_failed(effect.order, put_off(&self.life.sql, effect, &error).await);
+                    if !matches!(error, NotDone::Accepted) {
+                        skip_failed::<()>(effect.order, Err(error));
+                    }
+                }
+            }
+        }
+        Ok(claimed.len())
+    }
+
+    async fn bring_about(&self, effect: &Claimed) -> Result<Option<RefundState>, NotDone> {
+        let context = background_context();
+        match &effect.body {
+            EffectBody::Restock {
+                sku,
+                plan: Some(plan),
+                ..
+            } => self
+                .receive(&context, effect.id, sku, plan)
+                .await
+                .map(|()| None),
+            EffectBody::Restock {
+                sku,
+                quantity,
+                location,
+                plan: None,
+            } => {
+                let plan = self
+                    .plan(&context, effect, (sku, *quantity), location.as_ref())
+                    .await?;
+                let plan = keep_plan(&self.life.sql, effect.id, &plan).await?;
+                orders_db::fault::after("plan");
+                self.receive(&context, effect.id, sku, &plan)
+                    .await
+                    .map(|()| None)
+            }
+            EffectBody::Refund {
+                amount,
+                is_whole,
+                is_paid,
+            } => {
+                let due = RefundDue {
+                    refund: Refund {
+                        order: effect.order,
+                        id: effect.id,
+                        amount: *amount,
+                        is_repeated: effect.attempts > 1,
+                    },
+                    is_whole: *is_whole,
+                    is_paid: *is_paid,
+                };
+                match self.refunds.void_or_refund(&due).await {
+                    Ok(refund::Outcome::Known(RefundState::Pending)) => Err(NotDone::Accepted),
+                    Ok(refund::Outcome::Known(state)) => Ok(Some(state)),
+                    Ok(refund::Outcome::TooMuch { left }) => {
+                        split(&self.life.sql, effect.id, &due, left).await?;
+                        Ok(Some(RefundState::ByHand))
+                    }
+                    Err(error) => Err(NotDone::Later(error)),
+                }
+            }
+        }
+    }
+
+    /// Chooses the location that the command named, else the locations that gave the units, else
+    /// one that has the SKU.
+    async fn plan(
+        &self,
+        context: &CallContext,
+        effect: &Claimed,
+        (sku, quantity): (&Sku, u32),
+        said: Option<&LocationId>,
+    ) -> Result<Plan, NotDone> {
+        let now_ms = OffsetDateTime::now_utc().unix_timestamp_nanos() / 1_000_000;
+        let made_at_ms = u64::try_from(now_ms).unwrap_or_default();
+        if let Some(location) = said {
+            return Ok(Plan {
+                parts: vec![(location.clone(), quantity)],
+                made_at_ms,
+            });
+        }
+        let gave = self.gave(context, effect, sku).await?;
+        let others = match gave.is_empty() {
+            true => {
+                let stock = self
+                    .inventory
+                    .stock(context, sku, Consistency::Linearizable)
+                    .await
+                    .map_err(later)?;
+                stock
+                    .map(|stock| stock.locations.into_iter().map(|at| at.location).collect())
+                    .unwrap_or_default()
+            }
+            false => Vec::new(),
+        };
+        let back = came_back(&self.life.sql, effect, sku).await?;
+        let parts = spread(&gave, &back, &others, quantity);
+        let nowhere = || {
+            NotDone::Later(format!(
+                "no location has {sku}; receive some units of it, and the shop repeats this"
+            ))
+        };
+        Ok(Plan {
+            parts: parts.ok_or_else(nowhere)?,
+            made_at_ms,
+        })
+    }
+
+    /// The units of a SKU that each location gave: from the order's allocation, else from the
+    /// inventory.
+    async fn gave(
+        &self,
+        context: &CallContext,
+        effect: &Claimed,
+        sku: &Sku,
+    ) -> Result<Vec<Part>, NotDone> {
+        let known = match effect.version {
+            // The allocation belongs to the first sale.
+            SECOND_SALE => None,
+            _ => self
+                .life
+                .read(effect.order)
+                .await?
+                .and_then(|found| found.life.allocated),
+        };
+        let known: Vec<Part> = known
+            .unwrap_or_default()
+            .into_iter()
+            .filter(|line| line.sku == *sku)
+            .map(|line| (line.location, line.quantity))
+            .collect();
+        if !known.is_empty() {
+            return Ok(known);
+        }
+        let reservation = self
+            .inventory
+            .reservation(context, effect.order.into())
+            .await
+            .map_err(later)?;
+        let lines = reservation.map(|found| found.lines).unwrap_or_default();
+        let own = lines
+            .into_iter()
+            .filter(|line| line.sku == *sku)
+            .flat_map(|line| line.allocations);
+        Ok(own
+            .map(|part| {
+                (
+                    part.location,
+                    u32::try_from(part.quantity).unwrap_or(u32::MAX),
+                )
+            })
+            .collect())
+    }
+
+    async fn receive(
+        &self,
+        context: &CallContext,
+        effect: Uuid,
+        sku: &Sku,
+        plan: &Plan,
+    ) -> Result<(), NotDone> {
+        for (nth, (location, quantity)) in plan.parts.iter().enumerate() {
+            let quantity = Quantity::new(*quantity).map_err(later)?;
+            let id = receipt_id(effect, nth, plan);
+            let sku = sku.clone();
+            let location = location.clone();
+            let request = ReceiveRequest {
+                id,
+                sku,
+                location,
+                quantity,
+            };
+            let Outcome { outcome, .. } = self
+                .inventory
+                .receive(context, &request)
+                .await
+                .map_err(later)?;
+            if outcome != OutcomeCode::Ok {
+                let reason = format!(
+                    "the inventory refused receipt {}: {outcome:?}; see its ledger",
+                    request.id
+                );
+                return Err(NotDone::Later(reason));
+            }
+            orders_db::fault::after("receipt");
+        }
+        Ok(())
+    }
+}
+
+async fn claim(sql: &Connections) -> Result<Vec<Claimed>, DatabaseError> {
+    within(async {
+        let rows = sqlx::query!(
+            r#"update order_effect set attempts = attempts + 1, next_attempt_at = now() + $2::bigint * interval '1 second'
+               where id in (select id from order_effect where done_at is null and next_attempt_at <= now()
+                            order by next_attempt_at limit $1 for update skip locked)
+               returning id, order_id, version, body, attempts"#,
+            CLAIMED,
+            LEASE_S,
+        );
+        let rows = rows.fetch_all(sql).await?.into_iter();
+        Ok(rows
+            .filter_map(|row| {
+                Some(Claimed {
+                    id: row.id,
+                    order: OrderId::new(row.order_id),
+                    version: row.version,
+                    body: skip_failed(row.order_id, serde_json::from_value(row.body))?,
+                    attempts: row.attempts,
+                })
+            })
+            .collect())
+    })
+    .await
+}
+
+/// Stores the plan unless there is one already. Returns the stored plan.
+async fn keep_plan(sql: &Connections, id: Uuid, plan: &Plan) -> Result<Plan, DatabaseError> {
+    within(async {
+        let kept = sqlx::query_scalar!(
+            r#"update order_effect set body = case when jsonb_typeof(body -> 'plan') = 'object' then body
+                                                   else jsonb_set(body, '{plan}', $2) end
+               where id = $1 returning body as "body: Json<EffectBody>""#,
+            id,
+            Json(plan) as _,
+        );
+        match kept.fetch_one(sql).await?.0 {
+            EffectBody::Restock { plan: Some(kept), .. } => Ok(kept),
+            _ => Ok(plan.clone()),
+        }
+    })
+    .await
+}
+
+/// The units of a SKU that other effects of the same sale already return.
+async fn came_back(
+    sql: &Connections,
+    effect: &Claimed,
+    sku: &Sku,
+) -> Result<Vec<Part>, DatabaseError> {
+    within(async {
+        let planned = sqlx::query_scalar!(
+            r#"select body as "body: Json<EffectBody>" from order_effect where order_id = $1 and kind = 'restock' and (version = $2) = $3"#,
+            effect.order.uuid(),
+            SECOND_SALE,
+            effect.version == SECOND_SALE,
+        );
+        let bodies = planned.fetch_all(sql).await?.into_iter();
+        let parts = bodies.filter_map(|body| match body.0 {
+            EffectBody::Restock { sku: own, plan: Some(plan), .. } if own == *sku => Some(plan.parts),
+            _ => None,
+        });
+        Ok(parts.flatten().collect())
+    })
+    .await
+}
+
+async fn done(
+    sql: &Connections,
+    id: Uuid,
+    result: Option<RefundState>,
+) -> Result<(), DatabaseError> {
+    let result = result.map(Json);
+    let update = sqlx::query!(
+        "update order_effect set done_at = now(), last_error = null, result = $2 where id = $1 and done_at is null",
+        id,
+        result as _,
+    );
+    within(update.execute(sql)).await.map(drop)
+}
+
+/// Divides a refund: the provider returns what is left of the payment, and staff return the rest.
+async fn split(
+    sql: &Connections,
+    id: Uuid,
+    due: &RefundDue,
+    left: Money,
+) -> Result<(), DatabaseError> {
+    let part = |amount| EffectBody::Refund {
+        amount,
+        is_whole: false,
+        is_paid: due.is_paid,
+    };
+    let wanted = due.refund.amount;
+    let rest = Money::new(wanted.amount() - left.amount(), wanted.currency());
+    let split = sqlx::query(
+        "with rest as (
+             update order_effect set body = $2, done_at = now(), last_error = null, result = $3
+             where id = $1 and done_at is null returning order_id, version, kind
+         )
+         insert into order_effect (id, order_id, version, kind, body)
+         select $4, order_id, version, kind, $5 from rest on conflict (id) do nothing",
+    );
+    let split = split
+        .bind(id)
+        .bind(Json(part(rest)))
+        .bind(Json(RefundState::ByHand))
+        .bind(part_id(id))
+        .bind(Json(part(left)));
+    within(split.execute(sql)).await.map(drop)
+}
+
+/// Looks at a refund again, because the provider has news about it. A refund can fail days after
+/// the provider called it done.
+pub async fn look_again(
+    life: &LifeStore,
+    order: OrderId,
+    refund: Uuid,
+    has_failed: bool,
+) -> Result<(), DatabaseError> {
+    let update = sqlx::query(
+        "update order_effect set done_at = null, result = null, next_attempt_at = now()
+         where id = $1 and order_id = $2 and kind = 'refund' and attempts > 0
+             and (done_at is null or ($3 and result = '\"done\"'::jsonb))",
+    );
+    let update = update.bind(refund).bind(order.uuid()).bind(has_failed);
+    within(update.execute(&life.sql)).await?;
+    life.wanted.notify_one();
+    Ok(())
+}
+
+async fn put_off(
+    sql: &Connections,
+    effect: &Claimed,
+    error: &NotDone,
+) -> Result<(), DatabaseError> {
+    let wait_s = error.wait_s(effect);
+    let error = error.to_string();
+    let update = sqlx::query!(
+        "update order_effect set last_error = $2, next_attempt_at = now() + $3::bigint * interval '1 second' where id = $1 and done_at is null",
+        effect.id,
+        error.as_str(),
+        wait_s,
+    );
+    within(update.execute(sql)).await.map(drop)
+}

@@ -1,0 +1,690 @@
+//! The state of an order, computed from its changes, and the commands that it allows. Pure.
+//!
+//! ```text
+//! placed ─► paid ─► allocated ─► partly_shipped ─► shipped ─► delivered
+//!    └────────┴─────────┴─► cancelled    └─────────────┴───────────┴─► partly_returned ─► returned
+//! ```
+//! After the first parcel has left, a cancellation ends only the units that are left. The order is
+//! then shipped, delivered and returned without them.
+//!
+//! An order can be allocated and shipped before its money arrives, except for a bank transfer.
+
+#![cfg_attr(not(test), deny(clippy::disallowed_methods, clippy::disallowed_types))]
+
+mod digital;
+mod payment;
+mod pick_up;
+mod sub_orders;
+#[cfg(test)]
+mod tests;
+mod tracking;
+mod withdrawal;
+
+use catalog_api::Supply;
+use orders_api::OrderStatus;
+use orders_outbox::{ReturnedUnits, Units, UnitsAt};
+use orders_pricing::{Priced, refund};
+use storefront_types::{Money, Sku};
+use time::OffsetDateTime;
+
+use crate::{
+    bill::Bill,
+    command::{Change, Command, Refund, Refused, tagged},
+};
+
+/// Limit of changes. An order with 50 lines has 150 if each line is shipped, delivered and returned
+/// alone. More would come from a defective program.
+pub(crate) const MAX_TRANSITIONS: i32 = 500;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LifeLine {
+    pub sku: Sku,
+    pub ordered: u32,
+    /// The price of all ordered units with tax, after discounts, in minor units.
+    pub total: i64,
+    /// Cancelled after the first parcel had left.
+    pub cancelled: u32,
+    pub shipped: u32,
+    pub returned: u32,
+    /// Units whose money went back.
+    pub refunded: u32,
+    pub supply: Supply,
+    /// Gift cards that cannot come back, because they have paid for other orders.
+    pub used: u32,
+}
+
+impl LifeLine {
+    /// Units that the shopper gets in the end.
+    const fn wanted(&self) -> u32 {
+        self.ordered - self.cancelled
+    }
+
+    /// Units that are still to be shipped.
+    pub const fn left(&self) -> u32 {
+        self.wanted() - self.shipped
+    }
+
+    /// The price of `units` more units whose money goes back.
+    fn refund(&self, units: u32) -> i64 {
+        refund(self.total, self.ordered, self.refunded, units).unwrap_or(0)
+    }
+
+    /// Units that came back or were never sent get their money back, unless they already got it.
+    fn refund_gone(&mut self) {
+        self.refunded = self.refunded.max(self.cancelled + self.returned);
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Parcel {
+    pub number: u32,
+    pub carrier: String,
+    pub tracking: Option<String>,
+    pub lines: Vec<Units>,
+    pub shipped_at: OffsetDateTime,
+    pub(crate) delivered_at: Option<OffsetDateTime>,
+}
+
+/// A shopper wants to send goods back.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ReturnRequest {
+    pub number: u32,
+    pub lines: Vec<Units>,
+    /// Units that have not arrived yet.
+    pub expected: Vec<Units>,
+    pub(crate) is_declined: bool,
+    /// The shopper withdrew from the contract, so the shop cannot decline.
+    pub is_withdrawal: bool,
+}
+
+impl ReturnRequest {
+    pub(crate) fn has_arrived(&self) -> bool {
+        self.expected.iter().all(|units| units.quantity == 0)
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Life {
+    pub version: i32,
+    pub lines: Vec<LifeLine>,
+    pub parcels: Vec<Parcel>,
+    pub returns: Vec<ReturnRequest>,
+    pub allocated: Option<Vec<UnitsAt>>,
+    pub is_paid: bool,
+    pub is_cancelled: bool,
+    /// The price that the shopper accepted.
+    total: Money,
+    /// The price of the delivery and of the way to pay, with tax, in minor units.
+    services: i64,
+    /// Gift cards paid everything, or the order was free.
+    is_settled: bool,
+    /// The sum of all refunds, in minor units.
+    pub refunded: i64,
+    pub tags: Vec<String>,
+    /// `None` if the payment provider takes the money.
+    pub bill: Option<Bill>,
+    is_picked_up: bool,
+    /// When the shop told the shopper that the order waits.
+    pub(crate) ready_at: Option<OffsetDateTime>,
+    /// Empty if all goods are the shop's own. The shop's part comes first.
+    pub parts: Vec<sub_orders::LifePart>,
+}
+
+impl Life {
+    /// A new order at the price that its shopper accepted.
+    pub fn placed(priced: &Priced) -> Self {
+        let quote = &priced.quote;
+        let line = |line: &orders_pricing::QuoteLine| LifeLine {
+            sku: line.sku.clone(),
+            ordered: line.quantity,
+            total: line.total,
+            cancelled: 0,
+            shipped: 0,
+            returned: 0,
+            refunded: 0,
+            supply: line.supply,
+            used: 0,
+        };
+        Self {
+            version: 1,
+            lines: quote.lines.iter().map(line).collect(),
+            parcels: Vec::new(),
+            returns: Vec::new(),
+            allocated: None,
+            is_paid: false,
+            is_cancelled: false,
+            total: priced.total(),
+            services: quote.services(),
+            is_settled: quote.to_pay == 0,
+            refunded: 0,
+            tags: priced.via.iter().cloned().collect(),
+            bill: Bill::of(priced),
+            is_picked_up: quote.shipping.pick_up.is_some(),
+            ready_at: None,
+            parts: sub_orders::of(quote),
+        }
+    }
+
+    /// Units that the shopper gets in the end, shipped units, and returned units.
+    fn sums(&self) -> (u64, u64, u64) {
+        self.lines
+            .iter()
+            .fold((0, 0, 0), |(wanted, shipped, returned), line| {
+                (
+                    wanted + u64::from(line.wanted()),
+                    shipped + u64::from(line.shipped),
+                    returned + u64::from(line.returned),
+                )
+            })
+    }
+
+    pub fn status(&self) -> OrderStatus {
+        let (wanted, shipped, returned) = self.sums();
+        let is_delivered = self
+            .parcels
+            .iter()
+            .all(|parcel| parcel.delivered_at.is_some());
+        match () {
+            () if self.is_cancelled => OrderStatus::Cancelled,
+            () if returned > 0 && returned == wanted => OrderStatus::Returned,
+            () if returned > 0 && shipped == wanted => OrderStatus::PartlyReturned,
+            () if shipped > 0 && shipped < wanted => OrderStatus::PartlyShipped,
+            () if shipped > 0 && is_delivered => OrderStatus::Delivered,
+            () if shipped > 0 => OrderStatus::Shipped,
+            () if self.allocated.is_some() => OrderStatus::Allocated,
+            () if self.is_paid => OrderStatus::Paid,
+            () => OrderStatus::Placed,
+        }
+    }
+
+    /// Returns whether the shop has the whole price. Gift cards may have paid it.
+    pub fn has_money(&self) -> bool {
+        self.is_paid || self.is_settled
+    }
+
+    /// The commands that are possible now.
+    pub fn allowed(&self) -> Vec<&'static str> {
+        let (wanted, shipped, returned) = self.sums();
+        let is_open = !self.is_cancelled;
+        let rows = [
+            ("pay", is_open && !self.has_money()),
+            (
+                "allocate",
+                is_open && self.allocated.is_none() && self.has_units_to_pack() && self.may_leave(),
+            ),
+            (
+                "ship",
+                is_open
+                    && self.allocated.is_some()
+                    && self.has_units_to_pack()
+                    && !self.is_picked_up
+                    && self.may_leave(),
+            ),
+            ("ready", self.may_be_picked_up() && self.ready_at.is_none()),
+            ("hand-over", self.may_be_picked_up()),
+            ("pay-back", self.balance() < 0),
+            (
+                "deliver",
+                self.parcels
+                    .iter()
+                    .any(|parcel| parcel.delivered_at.is_none()),
+            ),
+            ("cancel", is_open && shipped < wanted),
+            ("return", returned < shipped),
+            (
+                "refund",
+                is_open && (self.is_paid || self.is_settled) && self.refunded < self.total.amount(),
+            ),
+        ];
+        rows.into_iter()
+            .filter_map(|(name, is_allowed)| is_allowed.then_some(name))
+            .collect()
+    }
+
+    /// Returns what a command changes. `None` means that it was done before.
+    pub(crate) fn decide(&self, command: &Command) -> Result<Option<Change>, Refused> {
+        let change = match command {
+            Command::ForSeller { seller, command } => return self.decide_for(seller, command),
+            Command::Pay { .. } if self.is_paid => return Ok(None),
+            Command::Allocate { .. } if self.allocated.is_some() => return Ok(None),
+            Command::Cancel if self.is_cancelled || self.rest_is_cancelled() => return Ok(None),
+            Command::Deliver { parcel } => {
+                match self.parcels.iter().find(|known| known.number == *parcel) {
+                    Some(known) if known.delivered_at.is_some() => return Ok(None),
+                    Some(_) => Change::Delivered { parcel: *parcel },
+                    None => return Err(Refused::UnknownParcel { parcel: *parcel }),
+                }
+            }
+            Command::Pay { reference } => {
+                self.check("pay")?;
+                let missing = self.bill.as_ref().map(|bill| bill.missing(self.refunded));
+                Change::Paid {
+                    reference: reference.clone(),
+                    amount: missing,
+                }
+            }
+            Command::Receive {
+                amount,
+                reference,
+                is_enough,
+            } => match self.receive(*amount, reference.as_ref(), *is_enough)? {
+                Some(change) => change,
+                None => return Ok(None),
+            },
+            Command::PayBack { amount, reference } => self.pay_back(*amount, reference.as_ref())?,
+            Command::Expire => return self.expire(),
+            Command::Ready => match self.make_ready()? {
+                Some(change) => change,
+                None => return Ok(None),
+            },
+            Command::HandOver => match self.hand_over()? {
+                Some(change) => change,
+                None => return Ok(None),
+            },
+            Command::Provide { lines } => self.provide(lines)?,
+            Command::Allocate { lines } => {
+                self.check("allocate")?;
+                Change::Allocated {
+                    lines: lines.clone(),
+                }
+            }
+            Command::Track {
+                parcel,
+                carrier,
+                tracking,
+            } => match self.track(*parcel, carrier.as_deref(), tracking)? {
+                Some(change) => change,
+                None => return Ok(None),
+            },
+            Command::Cancel => {
+                self.check("cancel")?;
+                self.cancelled(self.to_ship(&[])?)
+            }
+            Command::CancelUnits { lines } => {
+                self.check("cancel")?;
+                self.cancelled(self.to_ship(lines)?)
+            }
+            Command::Ship {
+                carrier,
+                tracking,
+                lines,
+            } => {
+                self.check("ship")?;
+                let carrier = carrier.clone();
+                let tracking = tracking.clone();
+                let lines = match lines.is_empty() {
+                    true => self.usual_parcel()?,
+                    false => self.to_pack(lines)?,
+                };
+                Change::Shipped {
+                    parcel: self.next_parcel(),
+                    carrier,
+                    tracking,
+                    lines,
+                }
+            }
+            Command::Return { lines } => {
+                self.check("return")?;
+                self.check_units(
+                    lines.iter().map(|line| (&line.sku, line.quantity)),
+                    |line| line.shipped - line.returned,
+                )?;
+                self.with_refund(Change::Returned {
+                    lines: lines.clone(),
+                    refund: 0,
+                })
+            }
+            Command::Refund(Refund::Lines(lines)) => {
+                self.check("refund")?;
+                self.check_units(
+                    lines.iter().map(|line| (&line.sku, line.quantity)),
+                    |line| line.ordered - line.refunded,
+                )?;
+                self.with_refund(Change::Refunded {
+                    lines: lines.clone(),
+                    refund: 0,
+                    seller: None,
+                })
+            }
+            Command::Refund(Refund::Amount(amount)) => {
+                self.check("refund")?;
+                let part = self.usual_part();
+                let possible = match part {
+                    Some(part) => part.total - part.refunded,
+                    None if self.parts.is_empty() => self.total.amount() - self.refunded,
+                    None => return Err(Refused::WhichPart),
+                };
+                let currency = self.total.currency();
+                if amount.currency() != currency {
+                    return Err(Refused::OtherCurrency { currency });
+                }
+                if !(1..=possible).contains(&amount.amount()) {
+                    return Err(Refused::TooMuch {
+                        possible: Money::new(possible, currency),
+                    });
+                }
+                Change::Refunded {
+                    lines: Vec::new(),
+                    refund: amount.amount(),
+                    seller: part.and_then(|part| part.seller.clone()),
+                }
+            }
+            Command::RequestReturn {
+                lines,
+                is_withdrawal,
+            } => {
+                self.check("return")?;
+                self.check_units(
+                    lines.iter().map(|line| (&line.sku, line.quantity)),
+                    |line| self.returnable(line, *is_withdrawal),
+                )?;
+                Change::ReturnRequested {
+                    number: self.returns.last().map_or(1, |last| last.number + 1),
+                    lines: lines.clone(),
+                    is_withdrawal: *is_withdrawal,
+                }
+            }
+            Command::DeclineReturn { number } => {
+                match self.returns.iter().find(|known| known.number == *number) {
+                    Some(known) if known.is_declined => return Ok(None),
+                    Some(known) if known.is_withdrawal => {
+                        return Err(Refused::IsWithdrawal { number: *number });
+                    }
+                    Some(known) if known.has_arrived() => {
+                        return Err(self.not_now("decline-return"));
+                    }
+                    Some(_) => Change::ReturnDeclined { number: *number },
+                    None => return Err(Refused::UnknownReturn { number: *number }),
+                }
+            }
+            Command::Tag { add, remove } => match tagged(&self.tags, add, remove)? {
+                Some(tags) => Change::Tagged { tags },
+                None => return Ok(None),
+            },
+            Command::Correct { .. } => Change::Corrected,
+        };
+        self.check_used_cards(&change)?;
+        if self.version >= MAX_TRANSITIONS {
+            Err(Refused::TooOften)
+        } else {
+            Ok(Some(change))
+        }
+    }
+
+    fn check(&self, wanted: &'static str) -> Result<(), Refused> {
+        if self.allowed().contains(&wanted) {
+            Ok(())
+        } else {
+            Err(self.not_now(wanted))
+        }
+    }
+
+    fn not_now(&self, wanted: &'static str) -> Refused {
+        Refused::NotNow {
+            status: self.status(),
+            wanted,
+            allowed: self.allowed(),
+        }
+    }
+
+    fn rest_is_cancelled(&self) -> bool {
+        self.lines.iter().any(|line| line.cancelled > 0)
+            && self.lines.iter().all(|line| line.left() == 0)
+    }
+
+    fn next_parcel(&self) -> u32 {
+        self.parcels.last().map_or(1, |last| last.number + 1)
+    }
+
+    /// Cancels units that were not shipped. The order ends with the last one, unless the shopper
+    /// got others.
+    fn cancelled(&self, lines: Vec<Units>) -> Change {
+        let is_named = |line: &LifeLine| {
+            let named = lines.iter().filter(|units| units.sku == line.sku);
+            line.left() == named.map(|units| units.quantity).sum::<u32>()
+        };
+        let is_end = self
+            .lines
+            .iter()
+            .all(|line| line.shipped == 0 && is_named(line));
+        self.with_refund(if is_end {
+            Change::Cancelled { refund: 0 }
+        } else {
+            Change::CancelledInPart { lines, refund: 0 }
+        })
+    }
+
+    /// Units that the shopper has, and no open request names. A withdrawal also takes those of a
+    /// request that the shop could decline.
+    fn returnable(&self, line: &LifeLine, is_withdrawal: bool) -> u32 {
+        let open = self
+            .returns
+            .iter()
+            .filter(|request| !request.is_declined && (request.is_withdrawal || !is_withdrawal))
+            .flat_map(|request| &request.expected);
+        let expected: u32 = open
+            .filter(|units| units.sku == line.sku)
+            .map(|units| units.quantity)
+            .sum();
+        (line.shipped - line.returned).saturating_sub(expected)
+    }
+
+    fn to_ship(&self, asked: &[Units]) -> Result<Vec<Units>, Refused> {
+        if asked.is_empty() {
+            let left = self.lines.iter().filter(|line| line.left() > 0);
+            return Ok(left
+                .map(|line| Units {
+                    sku: line.sku.clone(),
+                    quantity: line.left(),
+                })
+                .collect());
+        }
+        self.check_units(
+            asked.iter().map(|line| (&line.sku, line.quantity)),
+            LifeLine::left,
+        )?;
+        Ok(asked.to_vec())
+    }
+
+    /// Checks that the order has each line with enough units `left`, and that the command names
+    /// each line once.
+    fn check_units<'a>(
+        &self,
+        asked: impl Iterator<Item = (&'a Sku, u32)>,
+        left: impl Fn(&LifeLine) -> u32,
+    ) -> Result<(), Refused> {
+        let mut seen: Vec<&Sku> = Vec::new();
+        for (sku, quantity) in asked {
+            let line = self.lines.iter().find(|line| line.sku == *sku);
+            let line = line.ok_or_else(|| Refused::UnknownLine { sku: sku.clone() })?;
+            if seen.contains(&sku) {
+                return Err(Refused::TwiceNamed { sku: sku.clone() });
+            }
+            seen.push(sku);
+            let possible = left(line);
+            if quantity == 0 || quantity > possible {
+                return Err(Refused::TooMany {
+                    sku: sku.clone(),
+                    requested: quantity,
+                    possible,
+                });
+            }
+        }
+        if seen.is_empty() {
+            Err(Refused::Empty)
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Returns whether every unit's money went back. Then the price of the services went back, too.
+    pub fn is_refunded_whole(&self) -> bool {
+        self.lines.iter().all(|line| line.refunded == line.ordered)
+    }
+
+    /// Adds the refund: the price of the units, and that of the services with the last unit. The
+    /// merchant may have refunded a part before, so the shopper gets at most what is left.
+    fn with_refund(&self, mut change: Change) -> Change {
+        let mut after = self.clone();
+        after.apply(&change, OffsetDateTime::UNIX_EPOCH);
+        let units = self
+            .lines
+            .iter()
+            .zip(&after.lines)
+            .map(|(before, after)| before.refund(after.refunded - before.refunded));
+        let has_services = after.is_refunded_whole() && !self.is_refunded_whole();
+        let due = match self.parts.is_empty() {
+            true => units.sum::<i64>() + if has_services { self.services } else { 0 },
+            false => self.due_by_part(&after).into_iter().sum(),
+        };
+        if let Change::Cancelled { refund }
+        | Change::CancelledInPart { refund, .. }
+        | Change::Returned { refund, .. }
+        | Change::Refunded { refund, .. } = &mut change
+        {
+            *refund = due.min(self.total.amount() - self.refunded);
+        }
+        change
+    }
+
+    /// Applies a change. Changes come in the order in which they were decided.
+    pub fn apply(&mut self, change: &Change, at: OffsetDateTime) {
+        let before = (change.refund() > 0 && !self.parts.is_empty()).then(|| self.clone());
+        self.version += 1;
+        self.refunded += change.refund();
+        match change {
+            Change::Paid { amount, .. } => {
+                self.is_paid = true;
+                self.count(*amount, true);
+            }
+            Change::Received { amount, .. } => self.count(Some(*amount), false),
+            Change::PaidBack { amount, .. } => self.count(Some(-amount), false),
+            Change::Ready => self.ready_at = Some(at),
+            Change::HandedOver { parcel, lines } => self.handed_over(*parcel, lines, at),
+            Change::Provided { parcel, lines } => self.provided(*parcel, lines, at),
+            Change::Allocated { lines } => self.allocated = Some(lines.clone()),
+            Change::Tagged { tags } => self.tags.clone_from(tags),
+            Change::Corrected => {}
+            Change::Cancelled { .. } => {
+                self.is_cancelled = true;
+                self.lines
+                    .iter_mut()
+                    .for_each(|line| line.refunded = line.ordered);
+            }
+            Change::CancelledInPart { lines, .. } => {
+                self.each(lines, |line, units| line.cancelled += units)
+            }
+            Change::Refunded { lines, .. } => {
+                self.each(lines, |line, units| line.refunded += units)
+            }
+            Change::Shipped {
+                parcel,
+                carrier,
+                tracking,
+                lines,
+            } => {
+                self.each(lines, |line, units| line.shipped += units);
+                self.parcels.push(Parcel {
+                    number: *parcel,
+                    carrier: carrier.clone(),
+                    tracking: tracking.clone(),
+                    lines: lines.clone(),
+                    shipped_at: at,
+                    delivered_at: None,
+                });
+            }
+            Change::Tracked {
+                parcel,
+                carrier,
+                tracking,
+            } => self.tracked(*parcel, carrier, tracking),
+            Change::Delivered { parcel } => {
+                self.parcels
+                    .iter_mut()
+                    .filter(|known| known.number == *parcel)
+                    .for_each(|known| known.delivered_at = Some(at));
+            }
+            Change::Returned { lines, .. } => {
+                let units = |line: &ReturnedUnits| Units {
+                    sku: line.sku.clone(),
+                    quantity: line.quantity,
+                };
+                let lines: Vec<Units> = lines.iter().map(units).collect();
+                self.each(&lines, |line, units| line.returned += units);
+                lines.into_iter().for_each(|units| self.arrived(units));
+            }
+            Change::ReturnRequested {
+                number,
+                lines,
+                is_withdrawal,
+            } => {
+                if *is_withdrawal {
+                    lines.iter().for_each(|units| self.take_over(units));
+                }
+                let expected = lines.clone();
+                let lines = lines.clone();
+                self.returns.push(ReturnRequest {
+                    number: *number,
+                    lines,
+                    expected,
+                    is_declined: false,
+                    is_withdrawal: *is_withdrawal,
+                });
+            }
+            Change::ReturnDeclined { number } => {
+                self.returns
+                    .iter_mut()
+                    .filter(|known| known.number == *number)
+                    .for_each(|known| known.is_declined = true);
+            }
+        }
+        if let Some(before) = before {
+            self.count_refund(&before, change);
+        }
+    }
+
+    fn each(&mut self, units: &[Units], change: impl Fn(&mut LifeLine, u32)) {
+        for Units { sku, quantity } in units {
+            for line in self.lines.iter_mut().filter(|line| line.sku == *sku) {
+                change(line, *quantity);
+                line.refund_gone();
+            }
+        }
+    }
+
+    /// Takes units out of open requests that the shop could decline, because a withdrawal names
+    /// them now.
+    fn take_over(&mut self, units: &Units) {
+        let line = self.lines.iter().find(|line| line.sku == units.sku);
+        let free = line.map_or(0, |line| self.returnable(line, false));
+        let mut taken = units.quantity.saturating_sub(free);
+        let open = |request: &ReturnRequest| !request.is_declined && !request.is_withdrawal;
+        for request in self.returns.iter_mut().filter(|request| open(request)) {
+            let lines = request.lines.iter_mut().zip(&mut request.expected);
+            for (named, expected) in lines.filter(|(named, _)| named.sku == units.sku) {
+                let now = expected.quantity.min(taken);
+                expected.quantity -= now;
+                named.quantity -= now;
+                taken -= now;
+            }
+        }
+        self.returns
+            .retain(|request| request.lines.iter().any(|units| units.quantity > 0));
+    }
+
+    /// The oldest request that expects these units gets them.
+    fn arrived(&mut self, mut units: Units) {
+        let open = self
+            .returns
+            .iter_mut()
+            .filter(|request| !request.is_declined)
+            .flat_map(|request| &mut request.expected);
+        for expected in open.filter(|expected| expected.sku == units.sku) {
+            let now = expected.quantity.min(units.quantity);
+            expected.quantity -= now;
+            units.quantity -= now;
+        }
+    }
+}
+
+pub(crate) use withdrawal::may_confirm_to;

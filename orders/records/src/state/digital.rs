@@ -1,0 +1,82 @@
+//! Digital goods, which leave without a parcel. Pure.
+
+use orders_api::NO_SHIPPING;
+use orders_outbox::Units;
+use time::OffsetDateTime;
+
+use super::{Life, LifeLine, Parcel};
+use crate::command::{Change, Refused};
+
+impl Life {
+    /// Units of a digital line that the shopper may use. They end with a withdrawal or a refund,
+    /// because nothing has to travel back.
+    pub fn kept(&self, line: &LifeLine) -> u32 {
+        self.returnable(line, true)
+            .min(line.ordered - line.refunded)
+    }
+
+    /// Units that the shopper withdrew from, and that have not come back yet.
+    pub fn withdrawn(&self, line: &LifeLine) -> u32 {
+        line.shipped - line.returned - self.returnable(line, true)
+    }
+
+    /// Returns whether staff still have to ship something, or to hand it over.
+    pub(super) fn has_units_to_pack(&self) -> bool {
+        let mut lines = self.lines.iter();
+        lines.any(|line| !line.supply.is_digital() && line.left() > 0)
+    }
+
+    /// The units of a parcel. Digital goods stay out of it, because they wait for the money and then
+    /// leave by themselves.
+    pub(super) fn to_pack(&self, asked: &[Units]) -> Result<Vec<Units>, Refused> {
+        let is_digital = |units: &Units| {
+            let mut lines = self.lines.iter();
+            lines.any(|line| line.sku == units.sku && line.supply.is_digital())
+        };
+        let mut lines = self.to_ship(asked)?;
+        lines.retain(|units| !is_digital(units));
+        if lines.is_empty() {
+            return Err(Refused::Empty);
+        }
+        Ok(lines)
+    }
+
+    /// Refuses to refund a gift card that has paid for another order.
+    pub(super) fn check_used_cards(&self, change: &Change) -> Result<(), Refused> {
+        if self.lines.iter().all(|line| line.used == 0) {
+            return Ok(());
+        }
+        let mut after = self.clone();
+        after.apply(change, OffsetDateTime::UNIX_EPOCH);
+        for (before, after) in self.lines.iter().zip(after.lines) {
+            if after.refunded > before.refunded && after.refunded + after.used > after.ordered {
+                return Err(Refused::CardIsUsed { sku: after.sku });
+            }
+        }
+        Ok(())
+    }
+
+    /// The shopper can use these units now.
+    pub(super) fn provide(&self, lines: &[Units]) -> Result<Change, Refused> {
+        if self.is_cancelled || !self.has_money() {
+            return Err(self.not_now("provide"));
+        }
+        Ok(Change::Provided {
+            parcel: self.next_parcel(),
+            lines: self.to_ship(lines)?,
+        })
+    }
+
+    /// Digital goods are a parcel that arrived at once, so that they can be returned like others.
+    pub(super) fn provided(&mut self, number: u32, lines: &[Units], at: OffsetDateTime) {
+        self.each(lines, |line, units| line.shipped += units);
+        self.parcels.push(Parcel {
+            number,
+            carrier: NO_SHIPPING.to_owned(),
+            tracking: None,
+            lines: lines.to_vec(),
+            shipped_at: at,
+            delivered_at: Some(at),
+        });
+    }
+}

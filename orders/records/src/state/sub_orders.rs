@@ -1,0 +1,261 @@
+//! The money and the commands of each seller's part of an order. Pure.
+
+use orders_api::WayToPay;
+use orders_outbox::Units;
+use orders_pricing::Quote;
+use storefront_types::{Money, SellerId, Sku};
+use time::OffsetDateTime;
+
+use super::{Life, LifeLine, Parcel, ReturnRequest};
+use crate::{
+    bill::Bill,
+    command::{Change, Command, Refused},
+};
+
+/// The money of what one seller, or the shop itself, delivers. The amounts are in minor units with
+/// tax, and those of all parts add up to those of the order.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LifePart {
+    /// `None`: the shop.
+    pub seller: Option<SellerId>,
+    /// What the shopper pays. The shop's part includes the fee of the way to pay.
+    pub total: i64,
+    pub refunded: i64,
+    /// Goes back with the last unit of the part.
+    delivery: i64,
+    /// Goes back with the last unit of the order.
+    fee: i64,
+}
+
+/// Returns nothing for an order without goods of sellers.
+pub(super) fn of(quote: &Quote) -> Vec<LifePart> {
+    let new = |seller, total, delivery| LifePart {
+        seller,
+        total,
+        refunded: 0,
+        delivery,
+        fee: 0,
+    };
+    let parts = quote.parts.iter();
+    let mut parts: Vec<LifePart> = parts
+        .map(|part| new(part.seller.clone(), part.total, part.shipping.total))
+        .collect();
+    let fee = quote.pay_later.as_ref().map_or(0, |later| later.total);
+    if fee > 0 && !parts.is_empty() {
+        if parts[0].seller.is_some() {
+            parts.insert(0, new(None, 0, 0));
+        }
+        parts[0].fee = fee;
+        parts[0].total += fee;
+    }
+    parts
+}
+
+fn is_of(sku: &Sku, seller: Option<&SellerId>) -> bool {
+    sku.seller().as_ref() == seller
+}
+
+fn units_of(units: &[Units], seller: Option<&SellerId>) -> Vec<Units> {
+    let own = units.iter().filter(|units| is_of(&units.sku, seller));
+    own.cloned().collect()
+}
+
+impl Life {
+    /// The part of a seller, or that of the shop, as if it were a whole order. Parcels and returns keep
+    /// their numbers.
+    pub fn of_part(&self, seller: Option<&SellerId>) -> Option<Self> {
+        if self.parts.is_empty() {
+            return seller.is_none().then(|| self.clone());
+        }
+        let mut parts = self.parts.iter();
+        let part = parts.find(|part| part.seller.as_ref() == seller)?;
+        let lines = self.lines.iter().filter(|line| is_of(&line.sku, seller));
+        let lines: Vec<LifeLine> = lines.cloned().collect();
+        let parcels = self.parcels.iter().map(|parcel| Parcel {
+            lines: units_of(&parcel.lines, seller),
+            ..parcel.clone()
+        });
+        let returns = self.returns.iter().map(|request| ReturnRequest {
+            lines: units_of(&request.lines, seller),
+            expected: units_of(&request.expected, seller),
+            ..request.clone()
+        });
+        let is_gone = !lines.is_empty() && lines.iter().all(|line| line.wanted() == 0);
+        Some(Self {
+            parcels: parcels.filter(|parcel| !parcel.lines.is_empty()).collect(),
+            returns: returns.filter(|one| !one.lines.is_empty()).collect(),
+            allocated: self.allocated.clone().map(|mut units| {
+                units.retain(|units| is_of(&units.sku, seller));
+                units
+            }),
+            is_cancelled: self.is_cancelled || is_gone,
+            total: Money::new(part.total, self.total.currency()),
+            services: part.delivery + part.fee,
+            refunded: part.refunded,
+            parts: vec![part.clone()],
+            lines,
+            ..self.clone()
+        })
+    }
+
+    /// When the last parcel left. `None` while units wait, and if nothing was shipped.
+    pub(crate) fn shipped_whole_at(&self) -> Option<OffsetDateTime> {
+        let is_done = self.lines.iter().all(|line| line.left() == 0);
+        let times = self.parcels.iter().map(|parcel| parcel.shipped_at);
+        times.max().filter(|_| is_done)
+    }
+
+    /// The sellers whose goods leave only after a bank transfer.
+    pub(crate) fn sellers_waiting_for_money(&self) -> Vec<SellerId> {
+        let way = self.bill.as_ref().map(Bill::way);
+        let has_units = |seller: &&SellerId| {
+            let mut lines = self.lines.iter();
+            lines.any(|line| line.left() > 0 && is_of(&line.sku, Some(*seller)))
+        };
+        let sellers = self.parts.iter().filter_map(|part| part.seller.as_ref());
+        let waiting = sellers.filter(|_| way == Some(WayToPay::BankTransfer));
+        waiting.filter(has_units).cloned().collect()
+    }
+
+    /// What each part gives back between this state and a later one.
+    pub(super) fn due_by_part(&self, after: &Self) -> Vec<i64> {
+        let is_end = after.is_refunded_whole() && !self.is_refunded_whole();
+        let due = |part: &LifePart| {
+            let lines = self.lines.iter().zip(&after.lines);
+            let lines: Vec<_> = lines
+                .filter(|(line, _)| is_of(&line.sku, part.seller.as_ref()))
+                .collect();
+            let is_back = |line: &LifeLine| line.refunded == line.ordered;
+            let is_last = lines.iter().all(|(_, after)| is_back(after))
+                && !lines.iter().all(|(before, _)| is_back(before));
+            let units = lines
+                .iter()
+                .map(|(before, after)| before.refund(after.refunded - before.refunded));
+            let delivery = if is_last { part.delivery } else { 0 };
+            let fee = if is_end { part.fee } else { 0 };
+            (units.sum::<i64>() + delivery + fee).min(part.total - part.refunded)
+        };
+        self.parts.iter().map(due).collect()
+    }
+
+    /// Counts the refund of a change, which led from `before` to this state.
+    pub(super) fn count_refund(&mut self, before: &Self, change: &Change) {
+        let due = before.due_by_part(self);
+        for (part, due) in self.parts.iter_mut().zip(due) {
+            part.refunded += match change {
+                Change::Refunded {
+                    lines,
+                    refund,
+                    seller,
+                } if lines.is_empty() => i64::from(part.seller == *seller) * refund,
+                _ => due,
+            };
+        }
+    }
+
+    /// The part that pays a refund which names neither lines nor a seller: the only one, or else
+    /// the shop's own.
+    pub(super) fn usual_part(&self) -> Option<&LifePart> {
+        match &self.parts[..] {
+            [only] => Some(only),
+            parts => parts.iter().find(|part| part.seller.is_none()),
+        }
+    }
+
+    /// What a parcel has whose lines nobody named. Staff who ship many orders at once must not mark the
+    /// goods of sellers as shipped, because that leads to a payout.
+    pub(super) fn usual_parcel(&self) -> Result<Vec<Units>, Refused> {
+        let all = self.to_pack(&[])?;
+        if self.parts.is_empty() {
+            return Ok(all);
+        }
+        let own = units_of(&all, None);
+        if own.is_empty() {
+            Err(Refused::WhichPart)
+        } else {
+            Ok(own)
+        }
+    }
+
+    /// Decides about a command that may see and change only the part of this seller.
+    pub(super) fn decide_for(
+        &self,
+        seller: &SellerId,
+        command: &Command,
+    ) -> Result<Option<Change>, Refused> {
+        let part = self.of_part(Some(seller)).ok_or(Refused::NoSuchPart)?;
+        match command {
+            // The shop may have packed the goods of several sellers together.
+            Command::Track { parcel, .. } | Command::Deliver { parcel } => {
+                let is_own =
+                    |known: &Parcel| known.number == *parcel && self.parcels.contains(known);
+                if !part.parcels.iter().any(is_own) {
+                    return Err(Refused::UnknownParcel { parcel: *parcel });
+                }
+            }
+            Command::Ship {
+                carrier,
+                tracking,
+                lines,
+            } => {
+                part.check("ship")?;
+                return self.decide(&Command::Ship {
+                    carrier: carrier.clone(),
+                    tracking: tracking.clone(),
+                    lines: part.to_pack(lines)?,
+                });
+            }
+            Command::Cancel
+            | Command::CancelUnits { .. }
+            | Command::Return { .. }
+            | Command::Refund(_)
+            | Command::DeclineReturn { .. } => {}
+            _ => return Err(Refused::NoSuchPart),
+        }
+        // The part refuses what belongs to others. The whole order gives numbers and amounts.
+        match part.decide(command)? {
+            None => Ok(None),
+            Some(Change::Cancelled { .. }) => self.decide(&Command::CancelUnits {
+                lines: part.to_ship(&[])?,
+            }),
+            Some(Change::CancelledInPart { lines, .. }) => {
+                self.decide(&Command::CancelUnits { lines })
+            }
+            Some(Change::Refunded {
+                lines,
+                refund,
+                seller,
+            }) if lines.is_empty() => Ok(Some(Change::Refunded {
+                lines,
+                refund,
+                seller,
+            })),
+            Some(_) => self.decide(command),
+        }
+    }
+
+    /// Makes one request for a return of each part, because each seller decides about the own goods.
+    pub fn by_part(&self, change: Change) -> Vec<Change> {
+        let Change::ReturnRequested {
+            number,
+            lines,
+            is_withdrawal,
+        } = &change
+        else {
+            return vec![change];
+        };
+        if self.parts.is_empty() {
+            return vec![change];
+        }
+        let parts = self.parts.iter();
+        let lines = parts.map(|part| units_of(lines, part.seller.as_ref()));
+        let requests = (*number..).zip(lines.filter(|lines| !lines.is_empty()));
+        requests
+            .map(|(number, lines)| Change::ReturnRequested {
+                number,
+                lines,
+                is_withdrawal: *is_withdrawal,
+            })
+            .collect()
+    }
+}

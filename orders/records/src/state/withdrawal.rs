@@ -1,0 +1,206 @@
+//! Which units a shopper can withdraw from, until when, and what follows. Pure.
+
+use std::collections::BTreeSet;
+
+use orders_api::{Contact, WithdrawalPeriod};
+use orders_outbox::Units;
+use storefront_types::{SellerId, Sku};
+use time::{Duration, OffsetDateTime, Weekday};
+
+use super::{Life, LifeLine};
+use crate::command::{Command, Refused};
+
+/// Days after the one of the last delivery (Directive 2011/83/EU, article 9).
+const DAYS: i64 = 14;
+
+/// The clocks of the EU, with its overseas regions, differ from UTC by at most this time.
+const ZONES: Duration = Duration::hours(4);
+
+/// Withdrawals of an order whose confirmation goes to another address than its own. With more, an
+/// order could send messages to any number of strangers.
+const MAX_TO_OTHERS: usize = 5;
+
+/// Decides whether `contact` may get the confirmation of a withdrawal. `own` is the contact of the
+/// order, and `earlier` has those of its earlier withdrawals.
+pub(crate) fn may_confirm_to(
+    contact: &Contact,
+    own: Option<&Contact>,
+    earlier: &[Contact],
+) -> Result<(), Refused> {
+    // Everybody can withdraw from all goods one after the other, also without a contact in the order.
+    let own = own.or(earlier.first());
+    if own == Some(contact) {
+        return Ok(());
+    }
+    // The shop pays for each message to a phone.
+    if matches!(contact, Contact::PhoneNumber(_)) {
+        return Err(Refused::OtherPhone);
+    }
+    let others = earlier.iter().filter(|known| Some(*known) != own);
+    match others.count() < MAX_TO_OTHERS {
+        true => Ok(()),
+        false => Err(Refused::TooManyContacts),
+    }
+}
+
+/// The end of the last day, wherever the buyer lives. A period ends on a working day (Regulation
+/// (EEC, Euratom) No 1182/71, article 3). Holidays differ in each country, so they do not count.
+fn end_of_period(delivered: OffsetDateTime) -> OffsetDateTime {
+    let mut last = (delivered.to_offset(time::UtcOffset::UTC) + ZONES).date();
+    last = last.saturating_add(Duration::days(DAYS));
+    while matches!(last.weekday(), Weekday::Saturday | Weekday::Sunday) {
+        last = last.saturating_add(Duration::DAY);
+    }
+    last.saturating_add(Duration::DAY).midnight().assume_utc() + ZONES
+}
+
+impl Life {
+    /// The end of the period, or `None` until everything was delivered.
+    pub fn withdrawal_ends(&self) -> Option<OffsetDateTime> {
+        if self.lines.iter().any(|line| line.left() > 0) {
+            return None;
+        }
+        let delivered: Option<Vec<_>> = self
+            .parcels
+            .iter()
+            .map(|parcel| parcel.delivered_at)
+            .collect();
+        delivered?.into_iter().max().map(end_of_period)
+    }
+
+    /// The periods of the parts that were delivered. Each part is a contract of its own, so a slow
+    /// seller does not lengthen the periods of the others.
+    pub fn withdrawal_periods(&self) -> Vec<WithdrawalPeriod> {
+        let period = |seller: &Option<SellerId>| {
+            Some(WithdrawalPeriod {
+                until: self.of_part(seller.as_ref())?.withdrawal_ends()?,
+                seller: seller.clone(),
+            })
+        };
+        let parts = self.parts.iter();
+        parts.filter_map(|part| period(&part.seller)).collect()
+    }
+
+    /// Units that the shopper can withdraw from now. `excluded` are goods without this right.
+    pub fn withdrawable(&self, excluded: &BTreeSet<Sku>, now: OffsetDateTime) -> Vec<Units> {
+        if self.is_cancelled || self.withdrawal_ends().is_some_and(|end| end <= now) {
+            return Vec::new();
+        }
+        let units = |line: &LifeLine| Units {
+            sku: line.sku.clone(),
+            quantity: line.left() + self.returnable(line, true).saturating_sub(line.used),
+        };
+        let periods = self.withdrawal_periods();
+        let is_over = |line: &LifeLine| {
+            let mut periods = periods.iter();
+            periods.any(|period| period.until <= now && period.seller == line.sku.seller())
+        };
+        let lines = self
+            .lines
+            .iter()
+            .filter(|line| !excluded.contains(&line.sku) && !is_over(line));
+        lines
+            .map(units)
+            .filter(|units| units.quantity > 0)
+            .collect()
+    }
+
+    /// The commands that carry out a withdrawal: units that are still here are cancelled, and the
+    /// others come back.
+    pub fn withdraw(
+        &self,
+        asked: &[Units],
+        excluded: &BTreeSet<Sku>,
+        now: OffsetDateTime,
+    ) -> Result<Vec<Command>, Refused> {
+        let possible = self.withdrawable(excluded, now);
+        if possible.is_empty() {
+            return Err(self.not_now("withdraw"));
+        }
+        let possible = |line: &LifeLine| {
+            let known = possible.iter().find(|units| units.sku == line.sku);
+            known.map_or(0, |units| units.quantity)
+        };
+        self.check_units(
+            asked.iter().map(|line| (&line.sku, line.quantity)),
+            possible,
+        )?;
+        let mut here = Vec::new();
+        let mut sent = Vec::new();
+        for Units { sku, quantity } in asked {
+            let lines = self.lines.iter().filter(|line| line.sku == *sku);
+            let left = lines.map(LifeLine::left).sum::<u32>().min(*quantity);
+            for (units, list) in [(left, &mut here), (quantity - left, &mut sent)] {
+                if units > 0 {
+                    list.push(Units {
+                        sku: sku.clone(),
+                        quantity: units,
+                    });
+                }
+            }
+        }
+        let mut commands = Vec::new();
+        if !here.is_empty() {
+            commands.push(Command::CancelUnits { lines: here });
+        }
+        if !sent.is_empty() {
+            commands.push(Command::RequestReturn {
+                lines: sent,
+                is_withdrawal: true,
+            });
+        }
+        Ok(commands)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use time::macros::datetime;
+
+    use super::*;
+
+    #[test]
+    fn few_strangers_get_a_confirmation() {
+        let email = |name: &str| Contact::Email(format!("{name}@example.org"));
+        let phone = |number: &str| Contact::PhoneNumber(number.to_owned());
+        let own = phone("+4930123456");
+        let mut earlier = Vec::new();
+        for nth in 0..MAX_TO_OTHERS {
+            let other = email(&nth.to_string());
+            assert_eq!(may_confirm_to(&other, Some(&own), &earlier), Ok(()));
+            earlier.push(other);
+        }
+        let refused = may_confirm_to(&email("one-more"), Some(&own), &earlier);
+        assert_eq!(refused, Err(Refused::TooManyContacts));
+        assert_eq!(may_confirm_to(&own, Some(&own), &earlier), Ok(()));
+        let other = phone("+4930123457");
+        let refused = may_confirm_to(&other, Some(&own), &[]);
+        assert_eq!(refused, Err(Refused::OtherPhone));
+        assert_eq!(may_confirm_to(&other, None, &[]), Err(Refused::OtherPhone));
+        // Without a contact in the order, that of the first withdrawal always works.
+        assert_eq!(may_confirm_to(&email("0"), None, &earlier), Ok(()));
+    }
+
+    #[test]
+    fn the_period_ends_after_fourteen_days_on_a_working_day() {
+        for (delivered, end) in [
+            // A Tuesday, and the Tuesday two weeks later.
+            (
+                datetime!(2026-12-01 15:00 UTC),
+                datetime!(2026-12-16 04:00 UTC),
+            ),
+            // The last day would be a Saturday.
+            (
+                datetime!(2026-12-05 15:00 UTC),
+                datetime!(2026-12-22 04:00 UTC),
+            ),
+            // In Helsinki, it is Wednesday already.
+            (
+                datetime!(2026-12-01 23:00 UTC),
+                datetime!(2026-12-17 04:00 UTC),
+            ),
+        ] {
+            assert_eq!(end_of_period(delivered), end, "{delivered}");
+        }
+    }
+}

@@ -1,0 +1,372 @@
+//! Recorded orders in PostgreSQL.
+
+use std::{collections::HashMap, sync::Arc};
+
+use inventory_api::{InventoryClient, MAX_BATCH_COMMANDS};
+use orders_api::{Address, Contact, Order, PushSubscription};
+use orders_db::{Batcher, Connections, DatabaseError, within};
+use orders_pricing::Priced;
+use sqlx::{AssertSqlSafe, types::Json};
+use storefront_service::{background_context, jobs::skip_failed};
+use storefront_types::{IdempotencyKey, OrderId, Page, ReservationId, ShopperId, Sku};
+use time::OffsetDateTime;
+use uuid::Uuid;
+
+use crate::{
+    recorder::{self, columns::NewOrder},
+    rows::{self, ItemRow, OrderRow},
+    unpaid,
+};
+
+/// Cheap to clone.
+#[derive(Clone)]
+pub struct OrderStore {
+    sql: Connections,
+    new: Batcher<NewOrder, ()>,
+}
+
+/// Many shops never record that a parcel arrived. This long after its last change, a shipped order
+/// needs no contact any more. Shoppers can return goods for 14 days, and parcels take some.
+const ARRIVED_AFTER_DAYS: u32 = 30;
+
+impl OrderStore {
+    pub fn new(sql: Connections) -> Self {
+        let recording = sql.clone();
+        let record = move |batch: Arc<Vec<NewOrder>>| {
+            let sql = recording.clone();
+            async move { recorder::record(&sql, &batch).await }
+        };
+        // One batch at a time. A second one at the same time would halve the batches.
+        Self {
+            sql,
+            new: Batcher::timed("record", recorder::MAX_BATCH, 1, recorder::TIMING, record),
+        }
+    }
+
+    /// Records an accepted order with its items, payment and event. Safe to repeat.
+    pub async fn record(&self, order: NewOrder) -> Result<(), DatabaseError> {
+        let is_awaited = order.content.priced.quote.pay_later.is_some();
+        let awaited = is_awaited.then(|| order.clone());
+        self.new.load(order).await?;
+        // The inventory keeps the order until both are done.
+        match awaited {
+            Some(order) => unpaid::begin(&self.sql, &order).await,
+            None => Ok(()),
+        }
+    }
+
+    /// Lets the inventory drop its copies of recorded orders, but only of those whose commit a second
+    /// statement proves. Returns their number. The recovery records the others again.
+    pub async fn acknowledge(
+        &self,
+        inventory: &InventoryClient,
+        recorded: &[ReservationId],
+    ) -> anyhow::Result<usize> {
+        let mut acknowledged = 0;
+        for ids in recorded.chunks(MAX_BATCH_COMMANDS) {
+            let ids: Vec<Uuid> = ids.iter().map(|id| id.uuid()).collect();
+            let committed = within(recorder::committed(&self.sql, &ids)).await?;
+            if committed.len() < ids.len()
+                && let Some(id) = ids.iter().find(|id| !committed.contains(id))
+            {
+                let lacking = "PostgreSQL lacks an order that it confirmed; the inventory keeps it";
+                skip_failed::<()>(id, Err(lacking));
+            }
+            if !committed.is_empty() {
+                acknowledged += committed.len();
+                let ids = committed.into_iter().map(ReservationId::new).collect();
+                inventory.acknowledge(&background_context(), ids).await?;
+            }
+        }
+        Ok(acknowledged)
+    }
+
+    /// The first of these orders that exists and belongs to the shopper.
+    pub async fn find(
+        &self,
+        ids: &[OrderId],
+        shopper: ShopperId,
+    ) -> Result<Option<Order>, DatabaseError> {
+        let ids: Vec<Uuid> = ids.iter().map(|id| id.uuid()).collect();
+        let orders = within(async {
+            let rows = sqlx::query_as!(
+                OrderRow,
+                r#"select id, price as "price: Json<Priced>", delivery_address as "delivery_address: Json<Address>", placed_at, status
+                   from shop_order where id = any($1) and owner_of(shopper_id, contact) = $2 order by array_position($1, id) limit 1"#,
+                &ids,
+                shopper.uuid(),
+            );
+            self.with_items(rows.fetch_all(&self.sql).await?).await
+        });
+        Ok(orders.await?.pop())
+    }
+
+    /// The order that a checkout with this key made.
+    pub async fn find_by_key(
+        &self,
+        key: &IdempotencyKey,
+        shopper: ShopperId,
+    ) -> Result<Option<Order>, DatabaseError> {
+        let orders = within(async {
+            let rows = sqlx::query_as!(
+                OrderRow,
+                r#"select id, price as "price: Json<Priced>", delivery_address as "delivery_address: Json<Address>", placed_at, status
+                   from shop_order where shopper_id in (select $1 union all select guest_id from guest_link where account_id = $1)
+                     and owner_of(shopper_id, contact) = $1 and idempotency_key = $2 order by placed_at desc limit 1"#,
+                shopper.uuid(),
+                key.as_str(),
+            );
+            self.with_items(rows.fetch_all(&self.sql).await?).await
+        });
+        Ok(orders.await?.pop())
+    }
+
+    /// A shopper's orders, newest first, after a cursor.
+    pub async fn history(
+        &self,
+        shopper: ShopperId,
+        after: Option<(OffsetDateTime, Uuid)>,
+        limit: u32,
+    ) -> Result<Page<Order>, DatabaseError> {
+        let (before, id) = after.unwrap_or((
+            OffsetDateTime::now_utc() + time::Duration::days(1),
+            Uuid::max(),
+        ));
+        let orders = within(async {
+            let rows = sqlx::query_as!(
+                OrderRow,
+                r#"select id, price as "price: Json<Priced>", delivery_address as "delivery_address: Json<Address>", placed_at, status
+                   from shop_order
+                   where shopper_id in (select $1 union all select guest_id from guest_link where account_id = $1)
+                     and owner_of(shopper_id, contact) = $1 and (placed_at, id) < ($2, $3)
+                   order by placed_at desc, id desc limit $4"#,
+                shopper.uuid(),
+                before,
+                id,
+                i64::from(limit) + 1,
+            );
+            self.with_items(rows.fetch_all(&self.sql).await?).await
+        });
+        let cursor =
+            |last: &Order| format!("{}.{}", last.placed_at.unix_timestamp_nanos(), last.id);
+        Ok(Page::first(orders.await?, limit, cursor))
+    }
+
+    /// Returns whether a shopper has an order that was not canceled. Orders in the archive do not
+    /// count.
+    pub async fn has_ordered(&self, shopper: ShopperId) -> Result<bool, DatabaseError> {
+        let ordered = sqlx::query_scalar(
+            "select exists (select from shop_order
+               where shopper_id in (select $1 union all select guest_id from guest_link where account_id = $1)
+                 and owner_of(shopper_id, contact) = $1 and status <> 'cancelled')",
+        );
+        within(ordered.bind(shopper.uuid()).fetch_one(&self.sql)).await
+    }
+
+    /// `orders archive` has moved orders from before this time into files.
+    pub async fn archived_before(&self) -> Result<Option<OffsetDateTime>, DatabaseError> {
+        within(sqlx::query_scalar("select before from archive").fetch_optional(&self.sql)).await
+    }
+
+    /// Gives the orders of a guest to an account, if their contact is the address that the account
+    /// has proved. Orders that are recorded later follow.
+    pub async fn link(
+        &self,
+        guest: ShopperId,
+        account: ShopperId,
+        address: &str,
+    ) -> Result<(), DatabaseError> {
+        let link = sqlx::query!(
+            "insert into guest_link (guest_id, address, account_id) values ($1, $2, $3) on conflict do nothing",
+            guest.uuid(),
+            address,
+            account.uuid(),
+        );
+        within(link.execute(&self.sql)).await.map(drop)
+    }
+
+    /// Returns whether an order of the shopper has one of these SKUs. Cancelled and returned orders
+    /// do not count.
+    pub async fn has_bought(
+        &self,
+        shopper: ShopperId,
+        skus: &[Sku],
+    ) -> Result<bool, DatabaseError> {
+        let skus: Vec<&str> = skus.iter().map(Sku::as_str).collect();
+        let found = sqlx::query_scalar(
+            "select exists (select from shop_order join order_item on order_id = shop_order.id
+                 where shopper_id in (select $1 union all select guest_id from guest_link where account_id = $1)
+                     and owner_of(shopper_id, contact) = $1 and status not in ('cancelled', 'returned') and sku = any($2))",
+        );
+        within(found.bind(shopper.uuid()).bind(skus).fetch_one(&self.sql)).await
+    }
+
+    /// Notes that a browser shows messages about an order. Does nothing if the order has enough
+    /// browsers.
+    pub async fn add_browser(
+        &self,
+        order: OrderId,
+        browser: &PushSubscription,
+        most: i64,
+    ) -> Result<(), DatabaseError> {
+        let PushSubscription {
+            endpoint,
+            p256dh,
+            auth,
+        } = browser;
+        let add = sqlx::query(
+            "insert into order_browser (order_id, endpoint, p256dh, auth) select $1, $2, $3, $4
+             where (select count(*) from order_browser where order_id = $1) < $5 on conflict do nothing",
+        );
+        let add = add
+            .bind(order.uuid())
+            .bind(endpoint)
+            .bind(p256dh)
+            .bind(auth)
+            .bind(most);
+        within(add.execute(&self.sql)).await.map(drop)
+    }
+
+    pub async fn browsers(&self, order: OrderId) -> Result<Vec<PushSubscription>, DatabaseError> {
+        let found = sqlx::query_as::<_, (String, String, String)>(
+            "select endpoint, p256dh, auth from order_browser where order_id = $1",
+        );
+        let found = within(found.bind(order.uuid()).fetch_all(&self.sql)).await?;
+        Ok(found
+            .into_iter()
+            .map(|(endpoint, p256dh, auth)| PushSubscription {
+                endpoint,
+                p256dh,
+                auth,
+            })
+            .collect())
+    }
+
+    /// Returns what PostgreSQL has about an account: the cart, and the rows that belong to its
+    /// orders.
+    pub async fn customer_data(
+        &self,
+        account: ShopperId,
+    ) -> Result<serde_json::Value, DatabaseError> {
+        let read = sqlx::query_scalar(
+            "with own as (select * from shop_order
+                          where shopper_id in (select $1 union all select guest_id from guest_link where account_id = $1)
+                              and owner_of(shopper_id, contact) = $1),
+                  ids as (select array(select id from own) as list)
+             select jsonb_build_object(
+                 'cart', (select record from cart where shopper_id = $1),
+                 'orders', (select jsonb_agg(to_jsonb(own) - 'idempotency_key' order by placed_at) from own),
+                 'items', (select jsonb_agg(to_jsonb(item) order by order_id, position) from order_item item where order_id = any(ids.list)),
+                 'history', (select jsonb_agg(jsonb_build_object('order_id', order_id, 'at', at, 'change', change, 'reason', reason, 'withdrawal', withdrawal)
+                                              order by order_id, version) from order_transition where order_id = any(ids.list)),
+                 'notes', (select jsonb_agg(jsonb_build_object('order_id', order_id, 'at', at, 'text', text) order by order_id, number)
+                           from order_note where order_id = any(ids.list)),
+                 'payments', (select jsonb_agg(to_jsonb(payment)) from payment where order_id = any(ids.list)),
+                 'documents', (select jsonb_agg(one) from (select to_jsonb(document) as one from document where order_id = any(ids.list) union all
+                                                           select to_jsonb(seller_document) from seller_document where order_id = any(ids.list)) issued),
+                 'licence_keys', (select jsonb_agg(jsonb_build_object('order_id', order_id, 'sku', sku, 'content', content) order by id)
+                                  from licence_key where order_id = any(ids.list)),
+                 'opened_downloads', (select jsonb_agg(to_jsonb(opened) order by at) from opened_download opened where order_id = any(ids.list)),
+                 'browsers', (select jsonb_agg(to_jsonb(browser)) from order_browser browser where order_id = any(ids.list)))
+             from ids",
+        );
+        within(read.bind(account.uuid()).fetch_one(&self.sql)).await
+    }
+
+    /// Deletes the contacts of an erased account's closed orders, and what people wrote about them.
+    /// Returns whether there are open ones.
+    ///
+    /// Opened downloads stay, because they prove that the right to withdraw has ended. Sold licence
+    /// keys stay, so that nobody else gets them.
+    pub async fn erase_contacts(&self, account: ShopperId) -> Result<bool, DatabaseError> {
+        let owned = "shopper_id in (select $1 union all select guest_id from guest_link where account_id = $1)
+                     and owner_of(shopper_id, contact) = $1 and contact is not null";
+        let closed = format!(
+            "(status in ('delivered', 'cancelled', 'partly_returned', 'returned')
+              or status = 'shipped' and not exists (
+                  select from order_transition where order_id = shop_order.id and at > now() - interval '{ARRIVED_AFTER_DAYS} days'))"
+        );
+        let erase = format!("update shop_order set contact = null where {owned} and {closed}");
+        let browsers = format!(
+            "delete from order_browser where order_id in (select id from shop_order where {owned})"
+        );
+        // Staff may have written about the customer.
+        let notes = format!(
+            "delete from order_note where order_id in (select id from shop_order where {owned} and {closed})"
+        );
+        // The names of withdrawals stay as proof, like those of the addresses.
+        let history = format!(
+            "update order_transition set withdrawal = withdrawal - 'contact', reason = null
+             where (withdrawal is not null or reason is not null)
+                 and order_id in (select id from shop_order where {owned} and {closed})"
+        );
+        let open = format!("select exists (select from shop_order where {owned} and not {closed})");
+        within(async {
+            // While the contacts are there, they name the owner.
+            sqlx::query(AssertSqlSafe(browsers))
+                .bind(account.uuid())
+                .execute(&self.sql)
+                .await?;
+            sqlx::query(AssertSqlSafe(notes))
+                .bind(account.uuid())
+                .execute(&self.sql)
+                .await?;
+            sqlx::query(AssertSqlSafe(history))
+                .bind(account.uuid())
+                .execute(&self.sql)
+                .await?;
+            sqlx::query(AssertSqlSafe(erase))
+                .bind(account.uuid())
+                .execute(&self.sql)
+                .await?;
+            let has_open: bool = sqlx::query_scalar(AssertSqlSafe(open))
+                .bind(account.uuid())
+                .fetch_one(&self.sql)
+                .await?;
+            if !has_open {
+                sqlx::query("delete from guest_link where account_id = $1")
+                    .bind(account.uuid())
+                    .execute(&self.sql)
+                    .await?;
+            }
+            Ok(has_open)
+        })
+        .await
+    }
+
+    /// Returns whether `shopper` may see and change an order. Only PostgreSQL's `owner_of` decides
+    /// this, here and in every list: an order belongs to whoever placed it, or to the account that took
+    /// over the guest's orders with this contact.
+    pub async fn owns(
+        &self,
+        shopper: ShopperId,
+        placed_by: ShopperId,
+        contact: Option<&Contact>,
+    ) -> Result<bool, DatabaseError> {
+        let owns = sqlx::query_scalar("select owner_of($1, $2) = $3")
+            .bind(placed_by.uuid())
+            .bind(contact.map(Json))
+            .bind(shopper.uuid());
+        within(owns.fetch_one(&self.sql)).await
+    }
+
+    async fn with_items(&self, rows: Vec<OrderRow>) -> Result<Vec<Order>, sqlx::Error> {
+        if rows.is_empty() {
+            return Ok(Vec::new());
+        }
+        let ids: Vec<Uuid> = rows.iter().map(|row| row.id).collect();
+        let found = sqlx::query_as!(
+            ItemRow,
+            "select order_id, sku, title, quantity, unit_amount from order_item
+             where order_id = any($1) and position > 0 order by order_id, position",
+            &ids,
+        );
+        let mut items: HashMap<Uuid, Vec<ItemRow>> = HashMap::new();
+        for item in found.fetch_all(&self.sql).await? {
+            items.entry(item.order_id).or_default().push(item);
+        }
+        rows.iter()
+            .map(|row| rows::order(row, items.get(&row.id).into_iter().flatten()))
+            .collect()
+    }
+}

@@ -1,0 +1,579 @@
+//! Changes orders in PostgreSQL. One SQL transaction checks a command, and writes the change with
+//! its effects and its event.
+//!
+//! Each transaction locks the order before it writes anything. PostgreSQL therefore numbers the
+//! transactions in the sequence of their changes, which the relay of the outbox needs.
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use catalog_api::Supply;
+use orders_api::{Contact, UnitsOf, Withdrawal};
+use orders_db::{Connections, DatabaseError, within};
+use orders_outbox::{OutboxRow, Units};
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+use sqlx::{Connection, PgConnection, Row, types::Json};
+use storefront_types::{Money, OrderId, Quantity, Sku};
+use time::OffsetDateTime;
+use tokio::sync::Notify;
+
+use crate::{
+    aggregate::{self, Dossier},
+    booking,
+    command::{Change, Command, Refused},
+    effect::{Effect, effects},
+    provision,
+    publish::event_of,
+    state::may_confirm_to,
+    sub_order_store, unpaid,
+};
+
+/// A command on an order, with its author.
+#[derive(Clone, Debug)]
+pub struct Wish {
+    pub order: OrderId,
+    pub command: Command,
+    pub actor: String,
+    pub reason: Option<String>,
+    /// The client's key for the command. `orders` executes each key once.
+    pub key: Option<String>,
+    /// The version that the caller has seen. `None` accepts every version.
+    pub seen: Option<i32>,
+}
+
+/// What a shopper says to withdraw from the contract. PostgreSQL keeps it as a proof.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Statement {
+    pub lines: Vec<Units>,
+    pub name: String,
+    /// Gets the confirmation. `None` after the shopper's account was erased.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub contact: Option<Contact>,
+}
+
+/// The reason why a command changed nothing.
+#[derive(Debug, thiserror::Error)]
+pub enum TransitionError {
+    #[error("PostgreSQL has no such order")]
+    NotFound,
+    #[error("the order does not allow it: {0:?}")]
+    Refused(Refused),
+    /// The key belongs to a command with other content.
+    #[error("the key was used for another command")]
+    KeyReused,
+    #[error("the order has the version {0} now")]
+    Changed(i32),
+    #[error(transparent)]
+    Database(#[from] DatabaseError),
+}
+
+/// Cheap to clone.
+#[derive(Clone)]
+pub struct LifeStore {
+    pub sql: Connections,
+    /// Wakes the recovery after a change, because there may be new effects.
+    pub wanted: Arc<Notify>,
+}
+
+type Decided<T> = Result<T, TransitionError>;
+
+impl LifeStore {
+    pub fn new(sql: Connections) -> Self {
+        Self {
+            sql,
+            wanted: Arc::new(Notify::new()),
+        }
+    }
+
+    pub async fn read(&self, id: OrderId) -> Result<Option<Dossier>, DatabaseError> {
+        within(async {
+            let mut sql = self.sql.acquire().await?;
+            aggregate::read(&mut sql, id).await
+        })
+        .await
+    }
+
+    /// Executes a command, unless it was executed before. Returns the order afterwards.
+    pub async fn transition(&self, wish: &Wish) -> Decided<Dossier> {
+        let decided = within(async {
+            let mut sql = self.sql.acquire().await?;
+            let mut transaction = sql.begin().await?;
+            let decided = decide(&mut transaction, wish).await?;
+            // A commit also releases the lock of an order that did not change.
+            transaction.commit().await?;
+            Ok(decided)
+        });
+        let dossier = decided.await??;
+        orders_db::fault::after("transition");
+        self.wanted.notify_one();
+        Ok(dossier)
+    }
+
+    /// Books what the ledger lacks of an order. Each change does this by itself.
+    pub async fn book(&self, id: OrderId) -> Result<(), DatabaseError> {
+        within(async {
+            let mut sql = self.sql.acquire().await?;
+            let mut transaction = sql.begin().await?;
+            lock(&mut transaction, id).await?;
+            if let Some(dossier) = aggregate::read(&mut transaction, id).await? {
+                booking::follow(&mut transaction, &dossier).await?;
+            }
+            transaction.commit().await
+        })
+        .await
+    }
+
+    /// Checks a command without executing it. Returns the money that would go back.
+    pub async fn rehearse(&self, wish: &Wish) -> Decided<Option<Money>> {
+        let decided = within(async {
+            let mut sql = self.sql.acquire().await?;
+            let Some(mut dossier) = aggregate::read(&mut sql, wish.order).await? else {
+                return Ok(Err(TransitionError::NotFound));
+            };
+            // Whoever ships an order allocates it first.
+            let is_shipment = matches!(wish.command.plain(), Command::Ship { .. });
+            if is_shipment && dossier.life.allowed().contains(&"allocate") {
+                dossier.life.allocated = Some(Vec::new());
+            }
+            let currency = dossier.priced.quote.currency;
+            let has_money = dossier.life.has_money();
+            let judged = judge(&mut sql, wish, &dossier).await?;
+            Ok(judged.map(|change| {
+                let refund = change.map_or(0, |change| change.refund());
+                (has_money && refund > 0).then(|| Money::new(refund, currency))
+            }))
+        });
+        decided.await?
+    }
+
+    /// Withdraws from the contract, unless the same request did so before. Returns the order
+    /// afterwards.
+    pub async fn withdraw(
+        &self,
+        order: OrderId,
+        statement: &Statement,
+        key: Option<&str>,
+    ) -> Decided<Dossier> {
+        let decided = within(async {
+            let mut sql = self.sql.acquire().await?;
+            let mut transaction = sql.begin().await?;
+            let decided = withdraw(&mut transaction, order, statement, key).await?;
+            // The shop does all that the shopper says, or nothing.
+            if decided.is_ok() {
+                transaction.commit().await?;
+            }
+            Ok(decided)
+        });
+        let dossier = decided.await??;
+        self.wanted.notify_one();
+        Ok(dossier)
+    }
+
+    /// Returns the goods of an order whose purchase the shopper cannot withdraw from any more.
+    pub async fn without_withdrawal(
+        &self,
+        order: &Dossier,
+    ) -> Result<BTreeSet<Sku>, DatabaseError> {
+        within(async { without_withdrawal(&mut *self.sql.acquire().await?, order).await }).await
+    }
+
+    /// Returns the withdrawals of an order, the oldest first.
+    pub async fn withdrawals(&self, order: OrderId) -> Result<Vec<Withdrawal>, DatabaseError> {
+        within(async { withdrawals(&mut *self.sql.acquire().await?, order).await }).await
+    }
+
+    /// Records that the provider has the money. If the order was cancelled in the meantime, the
+    /// recovery refunds it.
+    pub async fn paid(&self, order: OrderId, reference: Option<&str>) -> Result<(), DatabaseError> {
+        let command = Command::Pay {
+            reference: reference.map(str::to_owned),
+        };
+        let actor = "payments".to_owned();
+        match self
+            .transition(&Wish {
+                order,
+                command,
+                actor,
+                reason: None,
+                key: None,
+                seen: None,
+            })
+            .await
+        {
+            Err(TransitionError::Database(error)) => Err(error),
+            _ => Ok(()),
+        }
+    }
+}
+
+async fn lock(sql: &mut PgConnection, id: OrderId) -> Result<(), sqlx::Error> {
+    let lock = sqlx::query!(
+        "select pg_advisory_xact_lock(hashtextextended($1::text, 0))",
+        id.to_string()
+    );
+    lock.fetch_one(sql).await.map(drop)
+}
+
+/// Tells whether the provider can never capture the payment of an order.
+async fn has_lost_payment(sql: &mut PgConnection, id: OrderId) -> Result<bool, sqlx::Error> {
+    sqlx::query_scalar(
+        "select exists (select from payment where order_id = $1 and state = 'failed')",
+    )
+    .bind(id.uuid())
+    .fetch_one(sql)
+    .await
+}
+
+async fn decide(sql: &mut PgConnection, wish: &Wish) -> Result<Decided<Dossier>, sqlx::Error> {
+    lock(sql, wish.order).await?;
+    let Some(dossier) = aggregate::read(sql, wish.order).await? else {
+        return Ok(Err(TransitionError::NotFound));
+    };
+    match judge(sql, wish, &dossier).await? {
+        Err(refused) => Ok(Err(refused)),
+        Ok(None) => Ok(Ok(dossier)),
+        Ok(Some(change)) => {
+            let fingerprint = fingerprint(wish);
+            let after = record_by_part(sql, wish, dossier, change, &fingerprint, None);
+            Ok(after.await?.ok_or(TransitionError::NotFound))
+        }
+    }
+}
+
+/// Records a change, or one for each part that it concerns. The last one has the key and completes
+/// the withdrawal. Returns the order afterwards.
+async fn record_by_part(
+    sql: &mut PgConnection,
+    wish: &Wish,
+    mut dossier: Dossier,
+    change: Change,
+    fingerprint: &[u8],
+    withdrawal: Option<(u32, &Statement)>,
+) -> Result<Option<Dossier>, sqlx::Error> {
+    let changes = dossier.life.by_part(change);
+    for (nth, change) in (1..).zip(&changes) {
+        let is_last = nth == changes.len();
+        let wish = Wish {
+            key: wish.key.clone().filter(|_| is_last),
+            ..wish.clone()
+        };
+        let completed = withdrawal.filter(|_| is_last);
+        record(sql, &wish, &dossier, change, fingerprint, completed).await?;
+        let Some(after) = aggregate::read(sql, wish.order).await? else {
+            return Ok(None);
+        };
+        dossier = after;
+    }
+    sub_order_store::follow(sql, &dossier).await?;
+    booking::follow(sql, &dossier).await?;
+    Ok(Some(dossier))
+}
+
+/// Returns what a command changes. `None` means that it was done before.
+async fn judge(
+    sql: &mut PgConnection,
+    wish: &Wish,
+    dossier: &Dossier,
+) -> Result<Decided<Option<Change>>, sqlx::Error> {
+    let fingerprint = fingerprint(wish);
+    match known(sql, wish.order, wish.key.as_deref(), &fingerprint).await? {
+        Known::No => {}
+        Known::Done => return Ok(Ok(None)),
+        Known::Other => return Ok(Err(TransitionError::KeyReused)),
+    }
+    if wish.seen.is_some_and(|seen| seen != dossier.life.version) {
+        return Ok(Err(TransitionError::Changed(dossier.life.version)));
+    }
+    let leaves = match wish.command.plain() {
+        Command::Ship { .. } => true,
+        // A repetition changes nothing.
+        Command::HandOver => dossier.life.lines.iter().any(|line| line.left() > 0),
+        _ => false,
+    };
+    if leaves && !dossier.life.is_paid && has_lost_payment(sql, wish.order).await? {
+        return Ok(Err(TransitionError::Refused(Refused::PaymentLost)));
+    }
+    let decided = dossier.life.decide(&wish.command);
+    Ok(decided.map_err(TransitionError::Refused))
+}
+
+/// Whether an order has a command with this key.
+enum Known {
+    No,
+    Done,
+    /// The key belongs to a command with other content.
+    Other,
+}
+
+async fn known(
+    sql: &mut PgConnection,
+    order: OrderId,
+    key: Option<&str>,
+    fingerprint: &[u8],
+) -> Result<Known, sqlx::Error> {
+    let Some(key) = key else {
+        return Ok(Known::No);
+    };
+    let before = sqlx::query_scalar!(
+        "select fingerprint from order_transition where order_id = $1 and command_key = $2",
+        order.uuid(),
+        key,
+    );
+    Ok(match before.fetch_optional(sql).await? {
+        Some(before) if before.as_deref() == Some(fingerprint) => Known::Done,
+        Some(_) => Known::Other,
+        None => Known::No,
+    })
+}
+
+async fn withdraw(
+    sql: &mut PgConnection,
+    order: OrderId,
+    statement: &Statement,
+    key: Option<&str>,
+) -> Result<Decided<Dossier>, sqlx::Error> {
+    lock(sql, order).await?;
+    let Some(mut dossier) = aggregate::read(sql, order).await? else {
+        return Ok(Err(TransitionError::NotFound));
+    };
+    let fingerprint = Sha256::digest(serde_json::to_vec(statement).unwrap_or_default()).to_vec();
+    match known(sql, order, key, &fingerprint).await? {
+        Known::No => {}
+        Known::Done => return Ok(Ok(dossier)),
+        Known::Other => return Ok(Err(TransitionError::KeyReused)),
+    }
+    let earlier = withdrawals(sql, order).await?;
+    let number = u32::try_from(earlier.len() + 1).unwrap_or(u32::MAX);
+    let told: Vec<Contact> = earlier.into_iter().filter_map(|one| one.contact).collect();
+    if let Some(contact) = &statement.contact
+        && let Err(refused) = may_confirm_to(contact, dossier.contact.as_ref(), &told)
+    {
+        return Ok(Err(TransitionError::Refused(refused)));
+    }
+    let now = OffsetDateTime::now_utc();
+    let excluded = without_withdrawal(sql, &dossier).await?;
+    let commands = match dossier.life.withdraw(&statement.lines, &excluded, now) {
+        Ok(commands) => commands,
+        Err(refused) => return Ok(Err(TransitionError::Refused(refused))),
+    };
+    let last = commands.len() - 1;
+    for (nth, command) in commands.into_iter().enumerate() {
+        let change = match dossier.life.decide(&command) {
+            Ok(Some(change)) => change,
+            Ok(None) => continue,
+            Err(refused) => return Ok(Err(TransitionError::Refused(refused))),
+        };
+        let is_last = nth == last;
+        let wish = Wish {
+            order,
+            command,
+            actor: "shopper".to_owned(),
+            reason: None,
+            key: key.filter(|_| is_last).map(str::to_owned),
+            seen: None,
+        };
+        let completed = is_last.then_some((number, statement));
+        let after = record_by_part(sql, &wish, dossier, change, &fingerprint, completed);
+        let Some(after) = after.await? else {
+            return Ok(Err(TransitionError::NotFound));
+        };
+        dossier = after;
+    }
+    Ok(Ok(dossier))
+}
+
+/// Goods without the right, downloads that the shopper has opened, and licence keys that the shopper
+/// can read.
+async fn without_withdrawal(
+    sql: &mut PgConnection,
+    order: &Dossier,
+) -> Result<BTreeSet<Sku>, sqlx::Error> {
+    let mut excluded = order.priced.no_withdrawal.clone();
+    let lines = order.priced.quote.lines.iter().zip(&order.life.lines);
+    let mut has_downloads = false;
+    for (line, life) in lines {
+        has_downloads |= line.supply == Supply::Download;
+        if line.supply == Supply::LicenceKey && life.shipped > 0 {
+            excluded.insert(line.sku.clone());
+        }
+    }
+    if has_downloads {
+        let opened: Vec<String> =
+            sqlx::query_scalar("select sku from opened_download where order_id = $1")
+                .bind(order.id.uuid())
+                .fetch_all(sql)
+                .await?;
+        excluded.extend(opened.iter().filter_map(|sku| Sku::parse(sku).ok()));
+    }
+    Ok(excluded)
+}
+
+/// The units as the API shows them.
+pub fn units_of(units: Units) -> Option<UnitsOf> {
+    let quantity = Quantity::new(units.quantity).ok()?;
+    Some(UnitsOf {
+        sku: units.sku,
+        quantity,
+    })
+}
+
+async fn withdrawals(
+    sql: &mut PgConnection,
+    order: OrderId,
+) -> Result<Vec<Withdrawal>, sqlx::Error> {
+    let find = "select withdrawal, at from order_transition where order_id = $1 and withdrawal is not null order by version";
+    let rows = sqlx::query(find).bind(order.uuid()).fetch_all(sql).await?;
+    let withdrawal = |(number, row): (u32, &sqlx::postgres::PgRow)| {
+        let Json(statement): Json<Statement> = row.try_get("withdrawal")?;
+        Ok(Withdrawal {
+            number,
+            lines: statement.lines.into_iter().filter_map(units_of).collect(),
+            name: statement.name,
+            contact: statement.contact,
+            at: row.try_get("at")?,
+        })
+    };
+    (1..).zip(&rows).map(withdrawal).collect()
+}
+
+/// SHA-256 of the command, without its author and reason, because a colleague may repeat it.
+fn fingerprint(wish: &Wish) -> Vec<u8> {
+    Sha256::digest(serde_json::to_vec(&wish.command).unwrap_or_default()).to_vec()
+}
+
+/// Writes the change, the new status, the effects and the event. `withdrawal` is what the change
+/// completes, with its number.
+async fn record(
+    sql: &mut PgConnection,
+    wish: &Wish,
+    dossier: &Dossier,
+    change: &Change,
+    fingerprint: &[u8],
+    withdrawal: Option<(u32, &Statement)>,
+) -> Result<(), sqlx::Error> {
+    let mut after = dossier.life.clone();
+    after.apply(change, dossier.placed_at);
+    let id = wish.order.uuid();
+    let version = after.version;
+    let status = after.status().as_str();
+    sqlx::query!(
+        "insert into order_transition (order_id, version, change, status, actor, reason, command_key, fingerprint)
+         values ($1, $2, $3, $4, $5, $6, $7, $8)",
+        id,
+        version,
+        Json(change) as _,
+        status,
+        wish.actor,
+        wish.reason,
+        wish.key,
+        fingerprint,
+    )
+    .execute(&mut *sql)
+    .await?;
+    if let Some((_, statement)) = withdrawal {
+        sqlx::query(
+            "update order_transition set withdrawal = $3 where order_id = $1 and version = $2",
+        )
+        .bind(id)
+        .bind(version)
+        .bind(Json(statement))
+        .execute(&mut *sql)
+        .await?;
+    }
+    sqlx::query!(
+        "update shop_order set status = $2, version = $3 where id = $1",
+        id,
+        status,
+        version,
+    )
+    .execute(&mut *sql)
+    .await?;
+    if matches!(change, Change::Shipped { .. } | Change::HandedOver { .. }) {
+        // Only payments that wait for the first goods to leave have no date.
+        sqlx::query!(
+            "update payment set due_at = now() where order_id = $1 and due_at is null",
+            id
+        )
+        .execute(&mut *sql)
+        .await?;
+    }
+    if let Command::Correct { contact, address } = &wish.command {
+        // The order stays with its owner, whom the former contact names.
+        let correct = sqlx::query(
+            "update shop_order set shopper_id = owner_of(shopper_id, contact), contact = $2, delivery_address = $3 where id = $1",
+        );
+        correct
+            .bind(id)
+            .bind(contact.as_ref().map(Json))
+            .bind(Json(address))
+            .execute(&mut *sql)
+            .await?;
+    }
+    if let Change::Tagged { tags } = change {
+        sqlx::query("update shop_order set tags = $2 where id = $1")
+            .bind(id)
+            .bind(tags)
+            .execute(&mut *sql)
+            .await?;
+    }
+    unpaid::follow(sql, dossier, &after, change).await?;
+    if matches!(change, Change::Paid { .. }) && dossier.priced.has_digital_goods() {
+        provision::want(sql, &[wish.order]).await?;
+    }
+    let effects = effects(wish.order, &dossier.priced, &dossier.life, change);
+    write_effects(sql, wish.order, version, &effects).await?;
+    if let Some(event) = event_of(
+        wish.order,
+        dossier.priced.total(),
+        (&after, change),
+        wish.reason.as_deref(),
+        withdrawal.map(|(number, _)| number),
+    ) {
+        orders_outbox::insert(sql, &OutboxRow::new(wish.order, version, &event)?).await?;
+    }
+    if after.is_covered() {
+        Box::pin(record_covered(sql, wish.order)).await?;
+    }
+    Ok(())
+}
+
+/// Marks an order as paid whose earlier money is enough for the goods that remain.
+async fn record_covered(sql: &mut PgConnection, order: OrderId) -> Result<(), sqlx::Error> {
+    let Some(dossier) = aggregate::read(sql, order).await? else {
+        return Ok(());
+    };
+    let wish = Wish {
+        order,
+        command: Command::Pay { reference: None },
+        actor: "shop".to_owned(),
+        reason: None,
+        key: None,
+        seen: None,
+    };
+    match dossier.life.decide(&wish.command) {
+        Ok(Some(paid)) => record(sql, &wish, &dossier, &paid, &fingerprint(&wish), None).await,
+        _ => Ok(()),
+    }
+}
+
+/// Writes each effect once. The recovery executes them.
+pub(crate) async fn write_effects(
+    sql: &mut PgConnection,
+    order: OrderId,
+    version: i32,
+    effects: &[Effect],
+) -> Result<(), sqlx::Error> {
+    for effect in effects {
+        sqlx::query!(
+            "insert into order_effect (id, order_id, version, kind, body) values ($1, $2, $3, $4, $5) on conflict (id) do nothing",
+            effect.id,
+            order.uuid(),
+            version,
+            effect.body.kind(),
+            Json(&effect.body) as _,
+        )
+        .execute(&mut *sql)
+        .await?;
+    }
+    Ok(())
+}

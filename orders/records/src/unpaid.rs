@@ -1,0 +1,83 @@
+//! Notes in PostgreSQL what orders wait for that are paid without the payment provider.
+
+use orders_api::WayToPay;
+use orders_db::{Connections, DatabaseError, within};
+use sqlx::PgConnection;
+use storefront_types::OrderId;
+use time::OffsetDateTime;
+
+use crate::{
+    aggregate::Dossier, bill::Bill, command::Change, recorder::columns::NewOrder, state::Life,
+};
+
+/// What an order waits for.
+struct Wait {
+    order: OrderId,
+    way: WayToPay,
+    missing: i64,
+    until: Option<OffsetDateTime>,
+    is_cancelled_then: bool,
+}
+
+impl Wait {
+    async fn write(&self, sql: &mut PgConnection, statement: &'static str) -> sqlx::Result<()> {
+        let written = sqlx::query(statement)
+            .bind(self.order.uuid())
+            .bind(self.way.as_str())
+            .bind(self.missing)
+            .bind(self.until)
+            .bind(self.until.filter(|_| self.is_cancelled_then));
+        written.execute(sql).await.map(drop)
+    }
+}
+
+/// Notes that a new order waits for its money. Safe to repeat, also after the order has changed.
+pub(crate) async fn begin(sql: &Connections, order: &NewOrder) -> Result<(), DatabaseError> {
+    let Some(bill) = Bill::of(&order.content.priced) else {
+        return Ok(());
+    };
+    let since = Life::placed(&order.content.priced).time_to_pay_began(order.content.placed_at());
+    let wait = Wait {
+        order: order.id,
+        way: bill.way(),
+        missing: bill.missing(0),
+        until: since.and_then(|since| bill.ends_at(since)),
+        is_cancelled_then: true,
+    };
+    // Each change of the order writes the row again. The lock waits for a change that is under way.
+    let insert = "insert into awaited_payment (order_id, way, missing, until, cancel_at) select $1, $2, $3, $4, $5
+                  from shop_order where id = $1 and version = 1 for share on conflict do nothing";
+    within(async { wait.write(&mut *sql.acquire().await?, insert).await }).await
+}
+
+/// Notes what an order waits for after a change.
+pub(crate) async fn follow(
+    sql: &mut PgConnection,
+    order: &Dossier,
+    after: &Life,
+    change: &Change,
+) -> sqlx::Result<()> {
+    let Some(bill) = &after.bill else {
+        return Ok(());
+    };
+    let missing = after.balance();
+    if missing == 0 {
+        let done = sqlx::query("delete from awaited_payment where order_id = $1");
+        return done.bind(order.id.uuid()).execute(sql).await.map(drop);
+    }
+    let since = match change {
+        Change::Ready => Some(OffsetDateTime::now_utc()),
+        _ => after.time_to_pay_began(order.placed_at),
+    };
+    let since = since.filter(|_| missing > 0);
+    let wait = Wait {
+        order: order.id,
+        way: bill.way(),
+        missing,
+        until: since.and_then(|since| bill.ends_at(since)),
+        is_cancelled_then: after.may_expire(),
+    };
+    let upsert = "insert into awaited_payment (order_id, way, missing, until, cancel_at) values ($1, $2, $3, $4, $5)
+                  on conflict (order_id) do update set missing = $3, until = $4, cancel_at = $5";
+    wait.write(sql, upsert).await
+}

@@ -1,0 +1,21 @@
+//! The state of this feature's routes and jobs.
+
+use catalog_api::CatalogClient;
+use orders_db::Connections;
+
+use crate::{
+    assistants::AssistantStore,
+    business::BusinessStore,
+    store::{CurrentSettings, SettingStore},
+};
+
+/// Cheap to clone.
+#[derive(Clone)]
+pub struct App {
+    pub sql: Connections,
+    pub settings: SettingStore,
+    pub current: CurrentSettings,
+    pub business: BusinessStore,
+    pub assistants: AssistantStore,
+    pub catalog: CatalogClient,
+}

@@ -1,0 +1,253 @@
+//! The business behind the shop: the seller on invoices, and the shop's time zone.
+//!
+//! It has a table of its own, because older versions read all rows of `setting` and would not know
+//! its kind.
+
+use std::{
+    sync::{Arc, PoisonError, RwLock},
+    time::Duration,
+};
+
+use orders_api::{Business, StoredBusiness};
+use orders_db::{Connections, DatabaseError, within};
+use serde_json::Value;
+use sqlx::{Connection, Row, types::Json};
+use storefront_service::{
+    audit::{self, VersionConflict},
+    jobs::Job,
+};
+use storefront_types::InvalidParam;
+use texts::{clean, zone::Zone};
+
+/// A change counts everywhere after this time.
+const EVERY: Duration = Duration::from_secs(2);
+
+/// The object in the log of changes.
+const OBJECT: (&str, &str) = ("business", "shop");
+
+const MAX_NAME: usize = 200;
+const MAX_ADDRESS: usize = 1_000;
+const MAX_TAX_NUMBER: usize = 100;
+const MAX_CONTACT: usize = 500;
+
+/// The market that sells where no other one does is the default one.
+const READ: &str = "
+    select (select version from business) as version, (select value from business) as value,
+        (select value ->> 'default_country' from setting where kind = 'market'
+         order by value ->> 'countries' <> '[]', value ->> 'currency' is not null, id limit 1) as country";
+
+/// The business as of the last look at PostgreSQL.
+#[derive(Clone, Debug)]
+pub struct Known {
+    pub business: Business,
+    /// 0 until staff save it for the first time.
+    pub version: i64,
+    /// The time zone of the shop.
+    pub zone: Zone,
+    /// The country of the default market, such as `DE`. Empty while the shop has no market.
+    pub country: String,
+}
+
+/// The result of a change.
+pub enum Saved {
+    Now(Known),
+    /// Somebody else changed the business first.
+    Conflict(Box<VersionConflict>),
+}
+
+/// Cheap to clone.
+#[derive(Clone)]
+pub struct BusinessStore {
+    sql: Connections,
+    /// From the start options. It counts until staff save the business.
+    default: Arc<Business>,
+    known: Arc<RwLock<Arc<Known>>>,
+}
+
+impl BusinessStore {
+    /// `seller` has the name and the address in lines.
+    pub fn new(sql: Connections, seller: &str) -> Self {
+        let (name, address) = seller.split_once('\n').unwrap_or((seller, ""));
+        let default = Business {
+            name: name.trim().to_owned(),
+            address: address.trim().to_owned(),
+            ..Business::default()
+        };
+        let known = Known {
+            business: default.clone(),
+            version: 0,
+            zone: Zone::utc(),
+            country: String::new(),
+        };
+        Self {
+            sql,
+            default: Arc::new(default),
+            known: Arc::new(RwLock::new(Arc::new(known))),
+        }
+    }
+
+    /// Where shoppers send goods back. Empty if the merchant has not entered an address.
+    pub fn return_address(&self) -> String {
+        let business = &self.known().business;
+        match business.address.is_empty() {
+            true => String::new(),
+            false => format!("{}\n{}", business.name, business.address),
+        }
+    }
+
+    /// The time zone of the shop, as of some seconds ago. Needs no database.
+    pub fn zone(&self) -> Zone {
+        self.known().zone.clone()
+    }
+
+    /// The business as of some seconds ago. Needs no database.
+    pub fn known(&self) -> Arc<Known> {
+        let known = self.known.read().unwrap_or_else(PoisonError::into_inner);
+        Arc::clone(&known)
+    }
+
+    pub async fn read(&self) -> Result<Known, DatabaseError> {
+        let row = within(sqlx::query(READ).fetch_one(&self.sql)).await?;
+        let stored: Option<Json<Business>> = row.try_get("value")?;
+        let business = stored.map_or_else(|| (*self.default).clone(), |stored| stored.0);
+        let country: String = row.try_get::<Option<_>, _>("country")?.unwrap_or_default();
+        let chosen = business
+            .time_zone
+            .as_deref()
+            .and_then(|name| name.parse().ok());
+        let known = Known {
+            zone: chosen
+                .or_else(|| Zone::of_country(&country))
+                .unwrap_or_default(),
+            country,
+            version: row.try_get::<Option<i64>, _>("version")?.unwrap_or(0),
+            business,
+        };
+        let mut last = self.known.write().unwrap_or_else(PoisonError::into_inner);
+        *last = Arc::new(known.clone());
+        Ok(known)
+    }
+
+    /// Replaces the business if it still has the version of `before`.
+    pub async fn save(&self, before: &Known, business: &Business) -> Result<Saved, DatabaseError> {
+        let to_value = |business: &Business| serde_json::to_value(business).unwrap_or(Value::Null);
+        let [old, new] = [&before.business, business].map(to_value);
+        let saved = within(async {
+            let mut sql = self.sql.acquire().await?;
+            let mut transaction = sql.begin().await?;
+            let version: Option<i64> = sqlx::query_scalar(
+                "insert into business (version, value) select $1::bigint + 1, $2
+                 where $1 = 0 or exists (select from business)
+                 on conflict (is_only) do update set version = excluded.version, value = excluded.value
+                 where business.version = $1 returning version",
+            )
+            .bind(before.version)
+            .bind(&new)
+            .fetch_optional(&mut *transaction)
+            .await?;
+            if let Some(version) = version {
+                let from = Some((before.version, &old));
+                audit::record_change(&mut transaction, OBJECT, from, Some((version, &new))).await?;
+            }
+            transaction.commit().await?;
+            Ok(version)
+        });
+        let saved = saved.await?;
+        let now = self.read().await?;
+        if saved.is_some() {
+            return Ok(Saved::Now(now));
+        }
+        self.conflict(before.version, now.version).await
+    }
+
+    /// Explains why the business no longer has the version `seen`.
+    pub async fn conflict(&self, seen: i64, current: i64) -> Result<Saved, DatabaseError> {
+        let conflict = within(async {
+            let mut sql = self.sql.acquire().await?;
+            audit::version_conflict(&mut sql, OBJECT, seen, current).await
+        });
+        Ok(Saved::Conflict(Box::new(conflict.await?)))
+    }
+
+    /// Keeps [`Self::known`] current. Never ends.
+    pub async fn follow(self, job: Job) {
+        job.every(EVERY, || async { self.read().await.map(drop) })
+            .await;
+    }
+}
+
+impl Known {
+    pub fn shown(&self) -> StoredBusiness {
+        let business = self.business.clone();
+        StoredBusiness {
+            name: business.name,
+            address: business.address,
+            tax_number: business.tax_number,
+            contact: business.contact,
+            time_zone: business.time_zone,
+            zone: self.zone.to_string(),
+            version: self.version,
+        }
+    }
+}
+
+/// Removes what nobody sees, and names each wrong field.
+pub(crate) fn checked(business: Business) -> (Business, Vec<InvalidParam>) {
+    let business = Business {
+        name: clean::line(&business.name),
+        address: clean::paragraphs(&business.address),
+        tax_number: clean::line(&business.tax_number),
+        contact: clean::paragraphs(&business.contact),
+        time_zone: business.time_zone.filter(|zone| !zone.is_empty()),
+    };
+    let lengths = [
+        ("name", &business.name, MAX_NAME),
+        ("address", &business.address, MAX_ADDRESS),
+        ("tax_number", &business.tax_number, MAX_TAX_NUMBER),
+        ("contact", &business.contact, MAX_CONTACT),
+    ];
+    let wrong = |name: &str, reason: String| InvalidParam {
+        name: name.to_owned(),
+        reason,
+    };
+    let long = lengths
+        .into_iter()
+        .filter(|(_, text, most)| clean::length(text) > *most);
+    let mut mistakes: Vec<_> = long
+        .map(|(name, _, most)| wrong(name, format!("use at most {most} characters")))
+        .collect();
+    let zone = business.time_zone.as_deref().map(str::parse::<Zone>);
+    if let Some(Err(unknown)) = zone {
+        mistakes.push(wrong("time_zone", unknown.to_string()));
+    }
+    (business, mistakes)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn the_start_option_names_the_seller_until_staff_do() {
+        let sql = orders_db::pool("postgres://localhost/none").unwrap();
+        let store = BusinessStore::new(sql, "Common Goods GmbH\nHauptstr. 1\n10115 Berlin\nDE1");
+        let known = store.known();
+        assert_eq!(known.business.name, "Common Goods GmbH");
+        assert_eq!(known.business.address, "Hauptstr. 1\n10115 Berlin\nDE1");
+        assert_eq!(store.zone(), Zone::utc());
+    }
+
+    #[test]
+    fn each_wrong_field_is_named() {
+        let typed = Business {
+            name: " Shop\u{200b} ".to_owned(),
+            tax_number: "1".repeat(101),
+            time_zone: Some("Berlin".to_owned()),
+            ..Business::default()
+        };
+        let (business, wrong) = checked(typed);
+        assert_eq!(business.name, "Shop");
+        let names: Vec<&str> = wrong.iter().map(|wrong| wrong.name.as_str()).collect();
+        assert_eq!(names, ["tax_number", "time_zone"]);
+    }
+}

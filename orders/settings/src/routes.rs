@@ -1,0 +1,41 @@
+//! The routes of this feature.
+
+mod assistants;
+mod audit;
+mod business;
+mod contract_texts;
+mod delivery;
+mod order_limits;
+mod price_rules;
+mod pricing;
+mod pricing_openapi;
+
+use std::sync::Arc;
+
+use axum::{Router, routing::get};
+use orders_api::paths;
+use orders_http::Routes;
+use utoipa_axum::{router::OpenApiRouter, routes};
+
+use crate::app::App;
+
+pub fn routes() -> Routes<Arc<App>> {
+    let public = OpenApiRouter::new().routes(routes!(delivery::show));
+    let staff = OpenApiRouter::new()
+        .routes(routes!(business::show, business::change))
+        .routes(routes!(assistants::show, assistants::change))
+        .routes(routes!(assistants::new_key))
+        .routes(routes!(audit::list))
+        .routes(routes!(order_limits::list, order_limits::set))
+        .merge(pricing_openapi::routes());
+    let internal = Router::new()
+        .route(paths::ASSISTANTS, get(assistants::for_edge))
+        .route(paths::DELIVERS, get(price_rules::delivers))
+        .route(paths::PRICE_RULES, get(price_rules::price_rules))
+        .route(paths::CONTRACT_TEXTS, get(contract_texts::show));
+    Routes {
+        public,
+        staff,
+        internal,
+    }
+}

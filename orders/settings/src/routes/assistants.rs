@@ -1,0 +1,136 @@
+//! The settings for assistants: staff change them, and edges read them.
+
+use std::sync::Arc;
+
+use axum::{
+    extract::{Path, State},
+    response::Response,
+};
+use http::{HeaderMap, StatusCode};
+use orders_api::{Assistants, PlatformKey, StoredAssistants, paths::admin};
+use orders_http::{Answer, database_unavailable, unavailable};
+use serde_json::Value;
+use sha2::{Digest, Sha256};
+use storefront_service::{
+    ProblemResponse, StrictJson, audit::VersionConflict, expected_version, invalid, merge_patch,
+    parse_fields, private, with_etag,
+};
+use storefront_token::new_session_id;
+use storefront_types::{InvalidParam, Problem, ProblemType};
+
+use crate::{app::App, assistants::check};
+
+fn body(stored: &StoredAssistants) -> Response {
+    with_etag(private(StatusCode::OK, stored), stored.version)
+}
+
+/// 128 random bits in hexadecimal.
+fn random() -> Result<String, ProblemResponse> {
+    let bits = new_session_id().map_err(|_| ProblemType::Internal)?;
+    Ok(bits.simple().to_string())
+}
+
+/// Refuses the request if a field is wrong.
+fn refuse(wrong: Vec<InvalidParam>) -> Result<(), ProblemResponse> {
+    let Some(first) = wrong.first() else {
+        return Ok(());
+    };
+    let detail = format!("{}: {}", first.name, first.reason);
+    let problem = Problem {
+        invalid_params: wrong,
+        ..Problem::new(ProblemType::InvalidRequest).detail(detail)
+    };
+    Err(problem.into())
+}
+
+/// The settings for an edge.
+pub(crate) async fn for_edge(State(app): State<Arc<App>>) -> Answer {
+    let store = &app.assistants;
+    let stored = match store.last() {
+        Some(stored) => Some(stored),
+        None => store.read().await.ok(),
+    };
+    let stored = stored.ok_or_else(|| {
+        unavailable("the shop cannot read its settings now; try again in a few seconds")
+    })?;
+    Ok(body(&stored))
+}
+
+/// Returns the settings for assistants.
+#[utoipa::path(get, path = admin::ASSISTANTS, extensions(("x-permission" = json!("settings"))), responses((status = 200, body = StoredAssistants)))]
+pub(super) async fn show(State(app): State<Arc<App>>) -> Answer {
+    let stored = app.assistants.read().await.map_err(database_unavailable)?;
+    Ok(body(&stored))
+}
+
+fn patched(before: &Assistants, patch: Value) -> Result<Assistants, ProblemResponse> {
+    let mut document = serde_json::to_value(before).unwrap_or_default();
+    let Some(fields) = patch.as_object() else {
+        return Err(invalid("body", "send an object with the fields to change"));
+    };
+    // The type accepts unknown fields, because edges read the settings of newer versions.
+    if let Some(unknown) = fields.keys().find(|name| document.get(name).is_none()) {
+        return Err(invalid(unknown, "the settings have no such field"));
+    }
+    merge_patch(&mut document, patch);
+    let (parsed, mut wrong) = parse_fields::<Assistants>(document);
+    let mut settings = parsed.unwrap_or_default();
+    wrong.extend(check(&mut settings));
+    refuse(wrong)?;
+    settings.feed_key = match (before.has_feed, settings.has_feed) {
+        (true, true) => before.feed_key.clone(),
+        (false, true) => random()?,
+        (_, false) => String::new(),
+    };
+    Ok(settings)
+}
+
+/// Changes the settings for assistants with a JSON merge patch (RFC 7396). The feed gets a new
+/// address each time that it is switched on.
+#[utoipa::path(patch, path = admin::ASSISTANTS, extensions(("x-permission" = json!("settings"))),
+    params(("If-Match" = String, Header, description = "The `ETag`")),
+    request_body(content = Assistants, content_type = "application/merge-patch+json"),
+    responses((status = 200, body = StoredAssistants), (status = 400, body = Problem), (status = 412, body = VersionConflict), (status = 428, body = Problem)))]
+pub(super) async fn change(
+    State(app): State<Arc<App>>,
+    headers: HeaderMap,
+    StrictJson(patch): StrictJson<Value>,
+) -> axum::response::Result<Response> {
+    let seen = expected_version(&headers)?;
+    let store = &app.assistants;
+    let before = store.read().await.map_err(database_unavailable)?;
+    if before.version == seen {
+        let settings = patched(&before.settings, patch)?;
+        let saved = store.save(&before, settings).await;
+        if let Some(stored) = saved.map_err(database_unavailable)? {
+            return Ok(body(&stored));
+        }
+    }
+    let conflict = store.conflict(seen).await.map_err(database_unavailable)?;
+    Err(conflict.into())
+}
+
+/// Gives a platform a new API key. Its former key stops working within seconds.
+#[utoipa::path(post, path = admin::PLATFORM_KEY, extensions(("x-permission" = json!("settings"))), params(("name" = String, Path)),
+    responses((status = 201, body = PlatformKey), (status = 400, body = Problem), (status = 404, body = Problem)))]
+pub(crate) async fn new_key(State(app): State<Arc<App>>, Path(name): Path<String>) -> Answer {
+    let before = app.assistants.read().await.map_err(database_unavailable)?;
+    let mut settings = before.settings.clone();
+    let platform = settings.platforms.get_mut(&name).ok_or_else(|| {
+        Problem::new(ProblemType::NotFound).detail("no platform has this name; add it first")
+    })?;
+    let secret = format!("ucp_{}{}", random()?, random()?);
+    platform.key_hash = hex::encode(Sha256::digest(secret.as_bytes()));
+    refuse(check(&mut settings))?;
+    let saved = app.assistants.save(&before, settings).await;
+    if saved.map_err(database_unavailable)?.is_none() {
+        return Err(unavailable(
+            "somebody changed the settings at the same moment; try again",
+        ));
+    }
+    let key = PlatformKey {
+        platform: name,
+        secret,
+    };
+    Ok(private(StatusCode::CREATED, &key))
+}

@@ -1,0 +1,46 @@
+//! The price of delivery, before the shopper has a cart.
+
+use std::sync::Arc;
+
+use axum::{extract::State, response::Response};
+use http::StatusCode;
+use orders_api::Delivery;
+use orders_http::unavailable;
+use serde::Deserialize;
+use storefront_service::{ProblemResponse, StrictQuery, private};
+use storefront_types::{Country, Currency, Problem, ProblemType, SellerId};
+use utoipa::IntoParams;
+
+use crate::app::App;
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(super) struct DeliveryQuery {
+    /// The currency of the prices.
+    #[param(value_type = String, pattern = "^[A-Z]{3}$")]
+    currency: Currency,
+    /// By default, the country that the merchant chose for this currency.
+    #[param(value_type = Option<String>, pattern = "^[A-Z]{2}$")]
+    country: Option<Country>,
+    /// The methods for the goods of this seller. By default, those for the shop's own goods.
+    #[param(value_type = Option<String>, pattern = "^[a-z0-9][a-z0-9-]{1,29}$")]
+    seller: Option<SellerId>,
+}
+
+/// Returns the shipping methods for a country.
+#[utoipa::path(get, tag = "delivery_route", path = orders_api::paths::DELIVERY, params(DeliveryQuery),
+    responses((status = 200, body = Delivery), (status = 400, body = Problem), (status = 404, body = Problem), (status = 503, body = Problem)))]
+pub(super) async fn show(
+    State(app): State<Arc<App>>,
+    StrictQuery(query): StrictQuery<DeliveryQuery>,
+) -> Result<Response, ProblemResponse> {
+    let settings = app.current.get().await.ok_or_else(|| {
+        unavailable("the shop cannot read its settings now; try again in a few seconds")
+    })?;
+    let delivery = settings.delivery_by(query.seller.as_ref(), query.currency, query.country);
+    let delivery = delivery.ok_or_else(|| {
+        Problem::new(ProblemType::NotFound).detail("the shop has no market with this currency")
+    })?;
+    Ok(private(StatusCode::OK, &delivery))
+}

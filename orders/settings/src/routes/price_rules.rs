@@ -1,0 +1,35 @@
+//! Other services read the price display rules and the delivery countries.
+
+use std::sync::Arc;
+
+use axum::extract::{Path, State};
+use http::StatusCode;
+use orders_api::{DeliveryAnswer, PriceRules};
+use orders_http::{Answer, database_unavailable, unavailable};
+use storefront_service::private;
+use storefront_types::Country;
+
+use crate::app::App;
+
+/// Says how the shop shows prices and dates before it knows the shopper's country.
+pub(crate) async fn price_rules(State(app): State<Arc<App>>) -> Answer {
+    let settings = app.current.get().await;
+    let settings = settings.ok_or_else(|| unavailable("the shop does not know its markets yet"))?;
+    // A process that has just started does not know the zone yet, and pages must not change twice.
+    let business = app.business.read().await;
+    let zone = business.map_err(database_unavailable)?.zone;
+    let rules = PriceRules {
+        time_zone: Some(zone.to_string()),
+        ..settings.price_rules()
+    };
+    Ok(private(StatusCode::OK, &rules))
+}
+
+/// Says whether a shipping method delivers to a country, or to a part of it.
+pub(crate) async fn delivers(State(app): State<Arc<App>>, Path(country): Path<Country>) -> Answer {
+    let settings = app.current.get().await;
+    let settings =
+        settings.ok_or_else(|| unavailable("the shop does not know its shipping methods yet"))?;
+    let delivers = settings.delivers_to(country);
+    Ok(private(StatusCode::OK, &DeliveryAnswer { delivers }))
+}

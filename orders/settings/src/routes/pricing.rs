@@ -1,0 +1,300 @@
+//! Staff read and change the settings of prices: `/admin/v1/{markets,taxes,shipping,discounts}`.
+
+use std::sync::Arc;
+
+use axum::{
+    Extension, Router,
+    extract::{Path, State},
+    response::{IntoResponse, Response},
+    routing::get,
+};
+use catalog_api::CatalogClient;
+use http::{HeaderMap, HeaderValue, StatusCode, header};
+use orders_db::DatabaseError;
+use orders_http::{calling_seller, database_unavailable, unknown_names};
+use orders_pricing::{Id, Setting};
+use serde::{Deserialize, de::DeserializeOwned};
+use serde_json::{Value, json};
+use storefront_service::{
+    ProblemResponse, StrictJson, StrictQuery, expected_version, invalid, merge_patch, page_limit,
+    parse_fields, private, with_etag,
+};
+use storefront_types::{InvalidParam, Page, Problem, ProblemType, SellerId};
+use texts::code;
+use uuid::Uuid;
+
+use crate::{
+    app::App,
+    store::{Changed, Kind, SettingStore, Stored},
+};
+
+type Answer = axum::response::Result<Response>;
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct ListQuery {
+    limit: Option<u32>,
+    cursor: Option<String>,
+}
+
+/// Released programs may send other fields.
+#[derive(Debug, Deserialize)]
+struct ShowQuery {
+    /// Whether to name what no product on sale has.
+    #[serde(default)]
+    warnings: bool,
+}
+
+/// The path of the list. The path of an object adds its id.
+pub(super) const fn path(kind: Kind) -> &'static str {
+    match kind {
+        Kind::Market => "/admin/v1/markets",
+        Kind::Tax => "/admin/v1/taxes",
+        Kind::Shipping => "/admin/v1/shipping",
+        Kind::Discount => "/admin/v1/discounts",
+    }
+}
+
+pub(super) fn router() -> Router<Arc<App>> {
+    let add = |router: Router<Arc<App>>, kind| {
+        let list = get(list).post(create).layer(Extension(kind));
+        let object = get(show)
+            .patch(change)
+            .delete(delete)
+            .layer(Extension(kind));
+        router
+            .route(path(kind), list)
+            .route(&format!("{}/{{id}}", path(kind)), object)
+    };
+    Kind::ALL.iter().copied().fold(Router::new(), add)
+}
+
+async fn list(
+    State(app): State<Arc<App>>,
+    Extension(kind): Extension<Kind>,
+    StrictQuery(query): StrictQuery<ListQuery>,
+) -> Answer {
+    let limit = page_limit(query.limit)?;
+    let after = query.cursor.unwrap_or_default();
+    if after.contains('\0') {
+        return Err(invalid("cursor", "use the `next_cursor` of the previous page").into());
+    }
+    let seller = calling_seller().filter(|_| kind.has_sellers());
+    let Page { items, next_cursor } = app
+        .settings
+        .list(kind, seller.as_ref(), &after, limit)
+        .await
+        .map_err(database_unavailable)?;
+    let items = items
+        .into_iter()
+        .map(|stored| body(stored.value, stored.version))
+        .collect();
+    Ok(private(StatusCode::OK, &Page { items, next_cursor }))
+}
+
+async fn show(
+    State(app): State<Arc<App>>,
+    Extension(kind): Extension<Kind>,
+    Path(id): Path<String>,
+    StrictQuery(query): StrictQuery<ShowQuery>,
+) -> Answer {
+    let stored = read(&app.settings, kind, &id).await?;
+    let value = match query.warnings {
+        true => with_warnings(&app.catalog, kind, stored.value).await,
+        false => stored.value,
+    };
+    Ok(object(StatusCode::OK, value, stored.version))
+}
+
+/// The id of an object without one. That of a discount follows from its name, because shoppers see
+/// it as words.
+fn new_id(document: &Value) -> String {
+    let name = document["name"].as_str().and_then(code::short);
+    name.filter(|id| Id::try_from(id.clone()).is_ok())
+        .unwrap_or_else(|| Uuid::now_v7().to_string())
+}
+
+/// Makes a new object that of a seller. Its id begins with the short name, so that each seller can
+/// have a method `express`.
+fn give_to(seller: &SellerId, document: &mut Value) -> Result<(), ProblemResponse> {
+    let Value::Object(fields) = document else {
+        return Ok(());
+    };
+    if *fields.entry("seller").or_insert_with(|| json!(seller)) != json!(seller) {
+        return Err(invalid("seller", "leave it out; the object is yours"));
+    }
+    let prefix = format!("{seller}_");
+    if let Some(Value::String(id)) = fields.get_mut("id")
+        && !id.is_empty()
+        && !id.starts_with(&prefix)
+    {
+        // A UUID with its hyphens does not fit behind the longest name.
+        let short = Uuid::parse_str(id).map(|id| id.simple().to_string());
+        *id = format!("{prefix}{}", short.as_deref().unwrap_or(id));
+    }
+    Ok(())
+}
+
+async fn create(
+    State(app): State<Arc<App>>,
+    Extension(kind): Extension<Kind>,
+    StrictJson(mut document): StrictJson<Value>,
+) -> Answer {
+    let has_id = document.get("id").is_some();
+    let new_id = new_id(&document);
+    if let Value::Object(fields) = &mut document {
+        fields.entry("id").or_insert_with(|| json!(new_id));
+    }
+    if let Some(seller) = calling_seller() {
+        give_to(&seller, &mut document)?;
+    }
+    let (id, value) = parse(kind, document)?;
+    let created = match app.settings.create(kind, &id, &value).await {
+        Ok(Changed::Taken("id")) if !has_id => Ok(Changed::Taken("name")),
+        created => created,
+    };
+    let version = done(created)?;
+    let value = with_warnings(&app.catalog, kind, value).await;
+    let mut response = object(StatusCode::CREATED, value, version);
+    if let Ok(location) = HeaderValue::from_str(&format!("{}/{id}", path(kind))) {
+        response.headers_mut().insert(header::LOCATION, location);
+    }
+    Ok(response)
+}
+
+async fn change(
+    State(app): State<Arc<App>>,
+    Extension(kind): Extension<Kind>,
+    Path(id): Path<String>,
+    headers: HeaderMap,
+    StrictJson(patch): StrictJson<Value>,
+) -> Answer {
+    let stored = read_seen(&app.settings, kind, &id, &headers).await?;
+    if !patch.is_object() {
+        return Err(invalid("body", "send an object with the fields to change").into());
+    }
+    let mut document = stored.value.clone();
+    merge_patch(&mut document, patch);
+    let (new_id, value) = parse(kind, document)?;
+    if new_id != id {
+        return Err(invalid("id", "an id never changes; create another object").into());
+    }
+    if value["seller"] != stored.value["seller"] {
+        return Err(invalid("seller", "a seller never changes; create another object").into());
+    }
+    let version = done(app.settings.replace(kind, &stored, &value).await)?;
+    let value = with_warnings(&app.catalog, kind, value).await;
+    Ok(object(StatusCode::OK, value, version))
+}
+
+/// Says which names in a new discount no product has.
+async fn with_warnings(catalog: &CatalogClient, kind: Kind, mut value: Value) -> Value {
+    if kind == Kind::Discount {
+        let names = unknown_names::of_discount(&value);
+        unknown_names::warn(catalog, &names, &mut value).await;
+    }
+    value
+}
+
+async fn delete(
+    State(app): State<Arc<App>>,
+    Extension(kind): Extension<Kind>,
+    Path(id): Path<String>,
+    headers: HeaderMap,
+) -> Answer {
+    let stored = read_seen(&app.settings, kind, &id, &headers).await?;
+    done(app.settings.delete(kind, &stored).await)?;
+    Ok(StatusCode::NO_CONTENT.into_response())
+}
+
+async fn read(store: &SettingStore, kind: Kind, id: &str) -> Result<Stored, ProblemResponse> {
+    // PostgreSQL accepts no NUL in a text.
+    let found = if id.contains('\0') {
+        None
+    } else {
+        store.read(kind, id).await.map_err(database_unavailable)?
+    };
+    let is_own =
+        |found: &Stored| calling_seller().is_none_or(|id| found.value["seller"] == id.as_str());
+    found
+        .filter(is_own)
+        .ok_or_else(|| ProblemType::NotFound.into())
+}
+
+/// Returns the object if it still has the version that the caller has seen.
+async fn read_seen(
+    store: &SettingStore,
+    kind: Kind,
+    id: &str,
+    headers: &HeaderMap,
+) -> axum::response::Result<Stored> {
+    let seen = expected_version(headers)?;
+    let stored = read(store, kind, id).await?;
+    if stored.version != seen {
+        done(store.conflict(kind, id, seen).await)?;
+    }
+    Ok(stored)
+}
+
+/// Returns the id of a valid object, and the object with its defaults. The problem names every
+/// wrong field.
+fn parse(kind: Kind, document: Value) -> Result<(String, Value), ProblemResponse> {
+    let (setting, mut wrong) = match kind {
+        Kind::Market => parse_as(document, Setting::Market),
+        Kind::Tax => parse_as(document, Setting::Tax),
+        Kind::Shipping => parse_as(document, Setting::Shipping),
+        Kind::Discount => parse_as(document, Setting::Discount),
+    };
+    wrong.extend(setting.iter().flat_map(Setting::invalid_fields));
+    if let Some(first) = wrong.first() {
+        let detail = format!("{}: {}", first.name, first.reason);
+        return Err(Problem {
+            invalid_params: wrong,
+            ..Problem::new(ProblemType::InvalidRequest).detail(detail)
+        }
+        .into());
+    }
+    let value = serde_json::to_value(setting)
+        .ok()
+        .and_then(|mut setting| Some(setting.get_mut("value")?.take()));
+    let value = value.ok_or(ProblemType::Internal)?;
+    Ok((value["id"].as_str().unwrap_or_default().to_owned(), value))
+}
+
+fn parse_as<T: DeserializeOwned>(
+    document: Value,
+    kind: fn(T) -> Setting,
+) -> (Option<Setting>, Vec<InvalidParam>) {
+    let (parsed, wrong) = parse_fields(document);
+    let setting = parsed.map(|parsed| kind(parsed).cleaned());
+    (setting, wrong)
+}
+
+/// Returns the new version, or the response that refuses the change.
+fn done(changed: Result<Changed, DatabaseError>) -> axum::response::Result<i64> {
+    let problem = match changed {
+        Ok(Changed::To(version)) => return Ok(version),
+        Ok(Changed::Conflict(conflict)) => return Err((*conflict).into()),
+        Ok(Changed::NotFound) => ProblemType::NotFound.into(),
+        Ok(Changed::Taken(field)) => {
+            let reason = "another object has this value; use another one";
+            ProblemResponse(
+                Problem::new(ProblemType::AlreadyTaken)
+                    .detail(format!("{field}: {reason}"))
+                    .invalid_param(field, reason),
+            )
+        }
+        Ok(Changed::Full(field, reason)) => invalid(field, reason),
+        Err(error) => database_unavailable(error),
+    };
+    Err(problem.into())
+}
+
+fn object(status: StatusCode, value: Value, version: i64) -> Response {
+    with_etag(private(status, &body(value, version)), version)
+}
+
+fn body(mut value: Value, version: i64) -> Value {
+    value["version"] = json!(version);
+    value
+}

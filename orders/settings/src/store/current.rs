@@ -1,0 +1,107 @@
+//! The settings in memory, for quotes.
+
+use std::{sync::Arc, time::Duration};
+
+use orders_pricing::{Setting, Settings};
+use redis::{AsyncCommands, aio::ConnectionManager};
+use storefront_service::jobs::{Job, skip_failed};
+use tokio::sync::watch;
+
+use super::SettingStore;
+
+/// A changed price rule counts everywhere after this time.
+const EVERY: Duration = Duration::from_secs(2);
+
+/// Longest wait of a checkout right after the start of the process.
+const PATIENCE: Duration = Duration::from_secs(2);
+
+/// A copy in Redis, for an instance that starts while PostgreSQL is unavailable.
+const COPY: &str = "price-settings";
+
+/// Cheap to clone.
+#[derive(Clone)]
+pub struct CurrentSettings {
+    settings: Arc<watch::Sender<Option<Arc<Settings>>>>,
+    store: SettingStore,
+    redis: ConnectionManager,
+}
+
+impl CurrentSettings {
+    pub fn new(store: SettingStore, redis: ConnectionManager) -> Self {
+        Self {
+            settings: Arc::new(watch::Sender::new(None)),
+            store,
+            redis,
+        }
+    }
+
+    /// `None` if no store has answered since the start of the process.
+    pub async fn get(&self) -> Option<Arc<Settings>> {
+        if let Some(settings) = &*self.settings.borrow() {
+            return Some(settings.clone());
+        }
+        let mut settings = self.settings.subscribe();
+        let known = tokio::time::timeout(PATIENCE, settings.wait_for(Option::is_some)).await;
+        known.ok()?.ok()?.clone()
+    }
+
+    /// Never ends.
+    pub async fn follow(mut self, job: Job) {
+        let mut last = None;
+        loop {
+            let pass = async {
+                match self.store.mark().await {
+                    // Redis may have lost its data since the last change.
+                    Ok(mark) if last == Some(mark) => self.restore_copy().await,
+                    // A new database gets its first settings in a moment.
+                    Ok((0, _)) => {}
+                    Err(error) if last.is_none() && error.is_missing_table() => {}
+                    Ok(mark) => {
+                        let settings = self.store.load().await?;
+                        last = Some(mark);
+                        let copy = serde_json::to_string(&settings).unwrap_or_default();
+                        self.keep_copy(copy).await;
+                        self.replace(settings);
+                    }
+                    Err(error) => return Err(error),
+                }
+                Ok(())
+            };
+            if job.note(pass.await).is_none() && self.settings.borrow().is_none() {
+                self.read_copy().await;
+            }
+            job.pause(EVERY).await;
+        }
+    }
+
+    fn replace(&self, settings: Vec<Setting>) {
+        self.settings
+            .send_replace(Some(Arc::new(settings.into_iter().collect())));
+    }
+
+    async fn restore_copy(&mut self) {
+        if self
+            .redis
+            .exists::<_, bool>(COPY)
+            .await
+            .is_ok_and(|exists| !exists)
+            && let Ok(settings) = self.store.load().await
+        {
+            let copy = serde_json::to_string(&settings).unwrap_or_default();
+            self.keep_copy(copy).await;
+        }
+    }
+
+    async fn keep_copy(&mut self, copy: String) {
+        let kept = self.redis.set::<_, _, ()>(COPY, copy).await;
+        skip_failed("the copy in Redis", kept);
+    }
+
+    async fn read_copy(&mut self) {
+        let copy: Option<String> = self.redis.get(COPY).await.unwrap_or_default();
+        if let Some(settings) = copy.and_then(|copy| serde_json::from_str(&copy).ok()) {
+            tracing::info!("PostgreSQL does not answer; using Redis's copy of the price settings");
+            self.replace(settings);
+        }
+    }
+}

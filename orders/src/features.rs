@@ -1,0 +1,218 @@
+//! Wires the features of `orders` to their stores and clients.
+
+use std::{sync::Arc, time::Duration};
+
+use catalog_api::CatalogClient;
+use inventory_api::InventoryClient;
+use orders_checkout::{
+    Acknowledger, Carts, Catalog, Checkouts, Commands, HoldShares, Holds, LiveServices, OwnUnits,
+    PaymentRecovery, Quotes, Sessions,
+};
+use orders_db::Connections;
+use orders_finance::{Documents, Ledger, Sales};
+use orders_http::Routes;
+use orders_payments::References;
+use orders_records::{LifeStore, OrderLinks, OrderStore, PaymentStore, Till};
+use orders_settings::{AssistantStore, BusinessStore, CurrentSettings, SettingStore};
+use orders_stock::{Deliveries, Digital, Receipts, StockHistory};
+use storefront_service::{background_context, connect_redis, jobs::Jobs};
+
+use crate::{config::ServeArgs, routes::PerFeature, webhook};
+
+/// Redis normally answers within a millisecond. After this time, a command has failed.
+const REDIS_TIMEOUT: Duration = Duration::from_millis(250);
+
+pub(crate) struct Features {
+    pub(crate) settings: orders_settings::App,
+    records: orders_records::App,
+    stock: orders_stock::App,
+    finance: orders_finance::App,
+    pub(crate) checkout: orders_checkout::App,
+    fulfilment: orders_fulfilment::App,
+    webhook: webhook::App,
+}
+
+impl Features {
+    pub(crate) fn new(
+        args: &ServeArgs,
+        sql: Connections,
+        sessions: Sessions,
+        jobs: &mut Jobs,
+    ) -> anyhow::Result<Self> {
+        let life = LifeStore::new(sql.clone());
+        let links = OrderLinks::new(sql.clone(), &args.shop_url);
+        let checkouts = checkouts(args, &sql, &life, &links, jobs)?;
+        let inventory = checkouts.services.inventory.clone();
+        let catalog = CatalogClient::new(&args.catalog);
+        let business = BusinessStore::new(sql.clone(), &args.seller);
+        let digital = Digital {
+            sql: sql.clone(),
+            links: links.clone(),
+        };
+        let documents = Documents {
+            sql: sql.clone(),
+            life: life.clone(),
+            business: business.clone(),
+            settings: checkouts.quotes.settings.clone(),
+            catalog: catalog.clone(),
+        };
+        let ledger = Ledger {
+            sql: sql.clone(),
+            catalog: catalog.clone(),
+            connect: args.payment.connect(links.mark_source())?,
+        };
+        let payments = PaymentRecovery {
+            checkouts: checkouts.clone(),
+            older_than: args.payment.reconcile_after(),
+        };
+        Ok(Self {
+            settings: orders_settings::App {
+                sql: sql.clone(),
+                settings: SettingStore::new(sql.clone()),
+                current: checkouts.quotes.settings.clone(),
+                business: business.clone(),
+                assistants: AssistantStore::new(sql.clone(), &args.shop_url),
+                catalog: catalog.clone(),
+            },
+            records: orders_records::App {
+                orders: checkouts.orders.clone(),
+                life: life.clone(),
+                inventory: inventory.clone(),
+                till: checkouts.till.clone(),
+            },
+            stock: orders_stock::App {
+                sql: sql.clone(),
+                inventory: inventory.clone(),
+                catalog: catalog.clone(),
+                business: business.clone(),
+                life: life.clone(),
+                digital: digital.clone(),
+                stock: StockHistory {
+                    sql: sql.clone(),
+                    inventory: inventory.clone(),
+                },
+                incoming: Deliveries { sql: sql.clone() },
+                receipts: Receipts {
+                    sql: sql.clone(),
+                    inventory: inventory.clone(),
+                },
+            },
+            finance: orders_finance::App {
+                business: business.clone(),
+                documents: documents.clone(),
+                sales: Sales { sql: sql.clone() },
+                ledger: ledger.clone(),
+            },
+            checkout: orders_checkout::App {
+                sql: sql.clone(),
+                sessions: sessions.clone(),
+                checkouts: checkouts.clone(),
+                links: links.clone(),
+            },
+            fulfilment: orders_fulfilment::App {
+                orders: checkouts.orders.clone(),
+                settings: SettingStore::new(sql.clone()),
+                sql,
+                inventory,
+                catalog,
+                sessions,
+                life,
+                links,
+                business,
+                documents,
+                digital,
+                checkouts,
+            },
+            webhook: webhook::App { payments, ledger },
+        })
+    }
+
+    pub(crate) fn start_early_jobs(&self, jobs: &mut Jobs, args: &ServeArgs) {
+        orders_settings::start_early_jobs(jobs, &self.settings);
+        orders_checkout::start_early_jobs(jobs, &self.checkout);
+        orders_records::start_early_jobs(
+            jobs,
+            &self.records,
+            &args.database.url,
+            args.reconcile_after_ms,
+        );
+    }
+
+    pub(crate) fn start_jobs(&self, jobs: &mut Jobs) {
+        orders_settings::start_jobs(jobs, &self.settings);
+        orders_records::start_jobs(jobs, &self.records);
+        orders_stock::start_jobs(jobs, &self.stock);
+        orders_finance::start_jobs(jobs, &self.finance);
+        orders_checkout::start_jobs(jobs, &self.checkout, &self.webhook.payments);
+        orders_fulfilment::start_jobs(jobs, &self.fulfilment);
+    }
+
+    pub(crate) fn into_routes(self) -> PerFeature<Routes> {
+        [
+            orders_settings::routes().with_state(Arc::new(self.settings)),
+            orders_records::routes().with_state(Arc::new(self.records)),
+            orders_stock::routes().with_state(Arc::new(self.stock)),
+            orders_finance::routes().with_state(Arc::new(self.finance)),
+            orders_checkout::routes().with_state(Arc::new(self.checkout)),
+            orders_fulfilment::routes().with_state(Arc::new(self.fulfilment)),
+            webhook::routes().with_state(Arc::new(self.webhook)),
+        ]
+    }
+}
+
+fn checkouts(
+    args: &ServeArgs,
+    sql: &Connections,
+    life: &LifeStore,
+    links: &OrderLinks,
+    jobs: &mut Jobs,
+) -> anyhow::Result<Checkouts> {
+    let inventory = InventoryClient::new(args.inventory.clone())
+        .with_tls(args.inventory_tls.clone().open()?.as_ref());
+    let redis = connect_redis(&args.redis_url, REDIS_TIMEOUT)?;
+    let payments = args
+        .payment
+        .open(links.mark_source(), References::new(redis.clone()))?;
+    let carts = Carts::new(sql.clone(), redis.clone(), args.region.clone());
+    let shares = HoldShares {
+        session: args.payment.unpaid_session_percent,
+        network: args.payment.unpaid_network_percent,
+    };
+    let holds = Holds::new(&carts, inventory.clone(), shares);
+    let orders = OrderStore::new(sql.clone());
+    Ok(Checkouts {
+        quotes: Quotes {
+            settings: CurrentSettings::new(SettingStore::new(sql.clone()), redis),
+            inventory: inventory.clone(),
+            payments: payments.clone(),
+            orders: orders.clone(),
+            customer: None,
+            own: OwnUnits::default(),
+        },
+        gift_cards: sql.clone(),
+        carts,
+        acknowledger: Acknowledger::start(orders.clone(), inventory.clone(), jobs),
+        orders,
+        catalog: Catalog::new(CatalogClient::new(&args.catalog)),
+
+        till: Till {
+            payments: payments.clone(),
+            store: PaymentStore::new(sql.clone()),
+            life: life.clone(),
+        },
+        services: LiveServices {
+            commands: Commands::new(inventory.clone()),
+            inventory,
+            payments,
+            hold: args.payment.hold(),
+            shop_url: args.shop_url.trim_end_matches('/').into(),
+            context: background_context(),
+            holds,
+            network: None,
+        },
+        price_valid: args.price_valid(),
+        has_order_limits: true,
+        needs_way_to_pay: true,
+        language: None,
+    })
+}

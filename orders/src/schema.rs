@@ -1,0 +1,70 @@
+//! Migrates the schema at startup, and decides when this instance is ready.
+
+use std::time::Duration;
+
+use orders_db::{Connections, DatabaseError};
+use orders_records::OrderLinks;
+use orders_settings::{CurrentSettings, SettingStore};
+use storefront_service::{Readiness, jobs::Job};
+use time::OffsetDateTime;
+use tokio_util::sync::CancellationToken;
+
+/// Pause between two attempts to migrate the schema.
+const RETRY: Duration = Duration::from_millis(500);
+
+/// Migrates the schema, and decides when this instance may sell.
+#[derive(Clone)]
+pub(crate) struct SchemaKeeper {
+    pub(crate) url: String,
+    pub(crate) sql: Connections,
+    pub(crate) links: OrderLinks,
+    pub(crate) settings: CurrentSettings,
+    pub(crate) readiness: Readiness,
+    pub(crate) is_migrated: CancellationToken,
+}
+
+impl SchemaKeeper {
+    /// The instance is ready when the schema has the current partitions. It stays ready during
+    /// later outages of PostgreSQL.
+    ///
+    /// An instance that starts during an outage sells with the settings that Redis keeps. The
+    /// inventory keeps its orders until PostgreSQL is back. Without an outage, the instance waits
+    /// for the schema, so that an upgrade stops at a migration that fails.
+    pub(crate) async fn run(self, job: Job) {
+        self.sql.warm_up();
+        let mut sells_without_schema = false;
+        let mut is_first_attempt = true;
+        while let Err(error) = self.migrate(is_first_attempt).await {
+            let reason = format!("the schema is not migrated yet: {error}");
+            if !sells_without_schema && error.is_outage() && self.settings.get().await.is_some() {
+                tracing::warn!("selling without PostgreSQL, which records the orders later");
+                sells_without_schema = true;
+                self.readiness.set("database", Ok(()));
+            }
+            if sells_without_schema {
+                self.readiness.report_problem("database", Some(reason));
+            } else {
+                self.readiness.set("database", Err(reason));
+            }
+            job.failed(error);
+            is_first_attempt = false;
+            job.pause(RETRY).await;
+        }
+        self.readiness.set("database", Ok(()));
+        self.readiness.report_problem("database", None);
+        self.is_migrated.cancel();
+        orders_db::keep_months_ahead(self.sql, job).await;
+    }
+
+    async fn migrate(&self, is_first_attempt: bool) -> Result<(), DatabaseError> {
+        // During an outage, the instance sells only after the first attempt has failed.
+        if is_first_attempt {
+            orders_db::migrate_unless_slow(&self.url).await?;
+        } else {
+            orders_db::migrate(&self.url).await?;
+        }
+        orders_db::make_months(&self.sql, OffsetDateTime::now_utc()).await?;
+        SettingStore::new(self.sql.clone()).add_defaults().await?;
+        self.links.load().await
+    }
+}

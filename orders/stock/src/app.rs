@@ -1,0 +1,27 @@
+//! The state of this feature's routes and jobs.
+
+use catalog_api::CatalogClient;
+use inventory_api::InventoryClient;
+use orders_db::Connections;
+use orders_records::LifeStore;
+use orders_settings::BusinessStore;
+
+use crate::{
+    digital::Digital,
+    history::StockHistory,
+    incoming::{Deliveries, Receipts},
+};
+
+/// Cheap to clone.
+#[derive(Clone)]
+pub struct App {
+    pub sql: Connections,
+    pub inventory: InventoryClient,
+    pub catalog: CatalogClient,
+    pub business: BusinessStore,
+    pub life: LifeStore,
+    pub digital: Digital,
+    pub stock: StockHistory,
+    pub incoming: Deliveries,
+    pub receipts: Receipts,
+}

@@ -1,0 +1,88 @@
+//! Digital goods: files, texts from a list such as licence keys, and codes of gift cards.
+//!
+//! They leave when the order is paid. Each step is safe to repeat: a key belongs to one order, and the
+//! code of a gift card follows from the order.
+
+mod file;
+mod key;
+mod link;
+mod provide;
+mod take_back;
+
+use catalog_api::Supply;
+use orders_api::DigitalGood;
+use orders_db::{Connections, DatabaseError};
+use orders_records::{Dossier, OrderLinks, gift_cards};
+use storefront_types::{Money, Sku};
+
+pub(crate) use file::{MAX_FILE_BYTES, NewPart, NotStored, PART_BYTES, StoredFile};
+pub(crate) use key::KeyCount;
+pub(crate) use provide::Provider;
+
+/// Cheap to clone.
+#[derive(Clone)]
+pub struct Digital {
+    pub sql: Connections,
+    pub links: OrderLinks,
+}
+
+/// The units of a line that the shopper has.
+struct Owned<'a> {
+    sku: &'a Sku,
+    supply: Supply,
+    units: u32,
+    unit_price: Money,
+}
+
+fn owned(order: &Dossier) -> impl Iterator<Item = Owned<'_>> {
+    let quote = &order.priced.quote;
+    let lines = quote.lines.iter().zip(&order.life.lines);
+    lines
+        .filter(|(line, _)| line.supply.is_digital())
+        .map(|(line, life)| Owned {
+            sku: &line.sku,
+            supply: line.supply,
+            units: order.life.kept(life),
+            unit_price: Money::new(line.unit_price, quote.currency),
+        })
+        .filter(|owned| owned.units > 0)
+}
+
+/// Returns whether the shopper may still use a digital good of an order.
+pub(crate) fn is_owned(order: &Dossier, sku: &Sku) -> bool {
+    owned(order).any(|owned| owned.sku == sku)
+}
+
+impl Digital {
+    /// What the shopper of an order can use now. Needs PostgreSQL only for orders with digital goods.
+    pub async fn goods(&self, order: &Dossier) -> Result<Vec<DigitalGood>, DatabaseError> {
+        let mut goods = Vec::new();
+        for owned in owned(order).filter(|_| order.life.has_money()) {
+            let mut good = DigitalGood {
+                sku: owned.sku.clone(),
+                download: None,
+                codes: Vec::new(),
+                balance: None,
+            };
+            match owned.supply {
+                Supply::Download => good.download = self.download(order.id, owned.sku).await?,
+                Supply::LicenceKey => {
+                    good.codes = key::of_order(&self.sql, order.id, owned.sku).await?;
+                }
+                Supply::GiftCard => {
+                    // No card has the code of another secret.
+                    let secret = self.links.secret().ok_or(DatabaseError::Unavailable)?;
+                    let code = |nth| {
+                        let request = gift_cards::sale(order.id, owned.sku, nth);
+                        gift_cards::code_of(&request, secret)
+                    };
+                    good.codes = (0..owned.units).map(code).collect();
+                    good.balance = Some(owned.unit_price);
+                }
+                Supply::Counted | Supply::OnOrder => {}
+            }
+            goods.push(good);
+        }
+        Ok(goods)
+    }
+}

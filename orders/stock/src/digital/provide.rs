@@ -1,0 +1,150 @@
+//! Gives shoppers the digital goods of paid orders, and ends those that they gave back.
+
+use std::time::Duration;
+
+use catalog_api::Supply;
+use inventory_api::InventoryClient;
+use orders_db::DatabaseError;
+use orders_outbox::Units;
+use orders_records::{
+    Dossier, LifeCommand, LifeStore, TransitionError, Wish, gift_cards, provision,
+};
+use storefront_service::jobs::{Job, skip_failed};
+use storefront_types::{Money, OrderId, Sku};
+
+use super::{
+    Digital, file, key,
+    take_back::{self, NotYet},
+};
+
+/// Shoppers look at the page of their order right after they have paid.
+const EVERY: Duration = Duration::from_millis(300);
+
+/// Runs in every instance.
+#[derive(Clone)]
+pub(crate) struct Provider {
+    pub(crate) digital: Digital,
+    pub(crate) life: LifeStore,
+    pub(crate) inventory: InventoryClient,
+}
+
+/// Try again later.
+#[derive(Debug, thiserror::Error)]
+enum NotProvided {
+    #[error("the merchant has to upload the file, or more keys, of {0}")]
+    Missing(Sku),
+    #[error("PostgreSQL does not have the order yet")]
+    NotRecorded,
+    #[error(transparent)]
+    NotTakenBack(#[from] NotYet),
+    #[error("cannot change the order: {0}")]
+    Changed(#[from] TransitionError),
+    #[error(transparent)]
+    Database(#[from] DatabaseError),
+}
+
+impl Provider {
+    /// Never ends.
+    pub(crate) async fn run(self, job: Job) {
+        job.every(EVERY, || self.pass()).await;
+    }
+
+    /// Never ends.
+    pub(crate) async fn stock_keys(self, job: Job) {
+        job.every(EVERY, || key::receive(&self.digital.sql, &self.inventory))
+            .await;
+    }
+
+    async fn pass(&self) -> Result<(), DatabaseError> {
+        let sql = &self.digital.sql;
+        for order in provision::claim(sql).await? {
+            let noted = match skip_failed(order, self.provide(order).await) {
+                Some(()) => provision::done(sql, order).await,
+                None => provision::put_off(sql, order).await,
+            };
+            skip_failed(order, noted);
+        }
+        Ok(())
+    }
+
+    async fn provide(&self, id: OrderId) -> Result<(), NotProvided> {
+        let order = self.life.read(id).await?.ok_or(NotProvided::NotRecorded)?;
+        if order.life.is_cancelled {
+            // Somebody else can buy the keys that were ready.
+            let lines = order.priced.quote.lines.iter();
+            for line in lines.filter(|line| line.supply == Supply::LicenceKey) {
+                key::assign(&self.digital.sql, id, &line.sku, 0).await?;
+            }
+            return Ok(());
+        }
+        let mut ready = Vec::new();
+        let mut missing = None;
+        let lines = order.priced.quote.lines.iter().zip(&order.life.lines);
+        for (line, life) in lines.filter(|(line, _)| line.supply.is_digital()) {
+            let wanted = life.shipped + life.left();
+            let kept = order.life.kept(life) + life.left();
+            let price = Money::new(line.unit_price, order.priced.quote.currency);
+            let is_ready = self
+                .prepare(&order, (&line.sku, line.supply), (wanted, kept), price)
+                .await?;
+            if !is_ready {
+                missing = Some(line.sku.clone());
+            } else if life.left() > 0 {
+                ready.push(Units {
+                    sku: line.sku.clone(),
+                    quantity: life.left(),
+                });
+            }
+        }
+        if !ready.is_empty() {
+            orders_db::fault::after("prepare");
+            self.change(&order, LifeCommand::Provide { lines: ready })
+                .await?;
+        }
+        let lines = take_back::unused(&self.digital, &self.inventory, &order).await?;
+        if !lines.is_empty() {
+            self.change(&order, LifeCommand::Return { lines }).await?;
+        }
+        missing.map_or(Ok(()), |sku| Err(NotProvided::Missing(sku)))
+    }
+
+    /// Fails if somebody has changed the order since it was read.
+    async fn change(&self, order: &Dossier, command: LifeCommand) -> Result<(), TransitionError> {
+        let wish = Wish {
+            order: order.id,
+            command,
+            actor: "shop".to_owned(),
+            reason: None,
+            key: None,
+            seen: Some(order.life.version),
+        };
+        self.life.transition(&wish).await.map(drop)
+    }
+
+    /// Makes sure that the goods of a line exist. Returns `false` if the merchant has to add some.
+    /// The shopper gave back the units after the first `kept` ones.
+    async fn prepare(
+        &self,
+        order: &Dossier,
+        (sku, supply): (&Sku, Supply),
+        (units, kept): (u32, u32),
+        price: Money,
+    ) -> Result<bool, DatabaseError> {
+        let sql = &self.digital.sql;
+        match supply {
+            Supply::Download => Ok(file::current(sql, sku).await?.is_some()),
+            Supply::LicenceKey => key::assign(sql, order.id, sku, units).await,
+            Supply::GiftCard => {
+                for nth in (0..units).filter(|_| price.amount() > 0) {
+                    let sale = gift_cards::sale(order.id, sku, nth);
+                    let card = gift_cards::issue(sql, &sale, price).await?;
+                    if let Some((id, _)) = card.filter(|_| nth >= kept) {
+                        gift_cards::set_blocked(sql, &id, true).await?;
+                    }
+                }
+                Ok(true)
+            }
+            Supply::Counted | Supply::OnOrder => Ok(true),
+        }
+    }
+}

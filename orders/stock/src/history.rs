@@ -1,0 +1,290 @@
+//! The complete history of stock, and the reorder points. The inventory forgets a movement after
+//! two days, so PostgreSQL gets a copy of each one.
+
+use std::{collections::BTreeSet, time::Duration};
+
+use inventory_api::{ClientError, InventoryClient, Movement, Stock, StockPage};
+use orders_db::{Connections, DatabaseError, within};
+use orders_pricing::{is_redemption, virtual_location};
+use serde::Serialize;
+use serde_json::json;
+use sqlx::{PgConnection, Row, postgres::PgRow, types::Json};
+use storefront_service::{
+    Staff,
+    audit::record_change,
+    background_context,
+    jobs::{Job, skip_failed},
+};
+use storefront_types::{MAX_PAGE_LIMIT, Page, Sku};
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+/// Pause between two pages of SKUs. A million SKUs take three hours, and a small shop some seconds.
+const PAUSE: Duration = Duration::from_secs(2);
+
+/// Pause between two copied SKUs. Each copy asks the leader of the inventory, and without a pause,
+/// the first copy of a new shop slowed down its checkouts until they failed. A million new SKUs
+/// take 28 hours, less than the two days that the inventory remembers.
+const COPY_PAUSE: Duration = Duration::from_millis(100);
+
+/// The inventory starts with at most this many movements of a SKU.
+const MAX_LEDGER: u64 = 100_000;
+
+/// Shops have some, and chains some hundred. A list of more would help nobody.
+const MAX_LOCATIONS: i64 = 1_000;
+
+/// A change of the stock, and who made it.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct StockMovement {
+    #[serde(flatten)]
+    #[schema(value_type = Object)]
+    movement: Movement,
+    /// `staff:ID` or `key:ID`. Absent for checkouts: then `id` is the order's id.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    by: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reason: Option<String>,
+}
+
+/// Notes that the colleague of this request sent commands, for the history of their SKUs.
+pub(crate) async fn record_author(
+    sql: &mut PgConnection,
+    commands: &[Uuid],
+    reason: Option<&str>,
+) -> Result<(), sqlx::Error> {
+    let actor = Staff::current().map(|staff| staff.to_string());
+    let insert = "insert into stock_command (id, actor, reason) select id, $2, $3 from unnest($1) as id on conflict do nothing";
+    sqlx::query(insert)
+        .bind(commands)
+        .bind(actor.unwrap_or_default())
+        .bind(reason)
+        .execute(sql)
+        .await
+        .map(drop)
+}
+
+/// Cheap to clone.
+#[derive(Clone)]
+pub struct StockHistory {
+    pub sql: Connections,
+    pub inventory: InventoryClient,
+}
+
+impl StockHistory {
+    /// Copies the history of one SKU after the other. Never ends.
+    pub(crate) async fn follow(self, job: Job) {
+        let mut cursor = None;
+        loop {
+            job.pause(PAUSE).await;
+            cursor = job
+                .note(self.copy_page(cursor.as_deref()).await)
+                .unwrap_or(cursor);
+        }
+    }
+
+    /// Returns where the next page begins.
+    async fn copy_page(&self, cursor: Option<&str>) -> anyhow::Result<Option<String>> {
+        let StockPage {
+            items, next_cursor, ..
+        } = self
+            .inventory
+            .stock_page(&background_context(), MAX_PAGE_LIMIT, cursor)
+            .await?;
+        skip_failed("reorder points", self.remember(&items).await);
+        if self.copy(&items).await.is_err() {
+            for stock in &items {
+                skip_failed(&stock.sku, self.copy(std::slice::from_ref(stock)).await);
+            }
+        }
+        Ok(next_cursor)
+    }
+
+    /// Remembers where there is stock, and how far it is from the reorder points.
+    pub(crate) async fn remember(&self, stocks: &[Stock]) -> Result<(), DatabaseError> {
+        let goods = stocks.iter().filter(|stock| !is_redemption(&stock.sku));
+        let places = goods.flat_map(|stock| &stock.locations);
+        // Nobody sends a parcel there.
+        let places = places.filter(|at| Some(&at.location) != virtual_location().as_ref());
+        let names: BTreeSet<&str> = places.map(|at| at.location.as_str()).collect();
+        let insert = sqlx::query(
+            "insert into stock_location select * from unnest($1::text[]) on conflict do nothing",
+        );
+        let names = Vec::from_iter(names);
+        within(insert.bind(names).execute(&self.sql)).await?;
+        let available: Vec<_> = stocks
+            .iter()
+            .map(|stock| stock.available().cast_signed())
+            .collect();
+        let update = sqlx::query(
+            "update reorder_point set available = now.available from unnest($1::text[], $2::bigint[]) now (sku, available)
+             where reorder_point.sku = now.sku and reorder_point.available <> now.available",
+        );
+        let skus: Vec<_> = stocks.iter().map(|stock| stock.sku.as_str()).collect();
+        within(update.bind(skus).bind(available).execute(&self.sql)).await?;
+        Ok(())
+    }
+
+    /// Returns the names of all locations.
+    pub async fn locations(&self) -> Result<Vec<String>, DatabaseError> {
+        let names = sqlx::query_scalar("select name from stock_location order by name limit $1");
+        let names = names.bind(MAX_LOCATIONS).fetch_all(&self.sql);
+        within(names).await
+    }
+
+    /// Copies the movements that PostgreSQL lacks. Several instances may do this at the same time.
+    pub(crate) async fn copy(&self, stocks: &[Stock]) -> anyhow::Result<()> {
+        let skus: Vec<&str> = stocks.iter().map(|stock| stock.sku.as_str()).collect();
+        let copied = sqlx::query_scalar::<_, i64>(
+            "select coalesce((select max(version) from stock_movement where stock_movement.sku = known.sku), 0)
+             from unnest($1::text[]) with ordinality known (sku, nth) order by nth",
+        );
+        let copied = within(copied.bind(skus).fetch_all(&self.sql)).await?;
+        let behind = stocks
+            .iter()
+            .zip(copied)
+            .filter(|(stock, copied)| *copied < stock.version.cast_signed());
+        for (nth, (Stock { sku, version, .. }, copied)) in behind.enumerate() {
+            if nth > 0 {
+                tokio::time::sleep(COPY_PAUSE).await;
+            }
+            let mut cursor = (copied > 0).then(|| format!("{copied}.{version}"));
+            loop {
+                let page = self
+                    .inventory
+                    .ledger(
+                        &background_context(),
+                        sku,
+                        MAX_LEDGER,
+                        MAX_PAGE_LIMIT,
+                        cursor.as_deref(),
+                    )
+                    .await;
+                let page = match page {
+                    // The inventory has forgotten the next movement.
+                    Err(ClientError::Refused(_)) if cursor.take().is_some() => continue,
+                    page => page?,
+                };
+                let Some(page) = page else { break };
+                let insert = sqlx::query(
+                    "insert into stock_movement (sku, version, movement) select $1, (movement ->> 'version')::bigint, movement
+                     from unnest($2::jsonb[]) movement on conflict do nothing",
+                );
+                let movements: Vec<_> = page.items.iter().map(Json).collect();
+                within(insert.bind(sku.as_str()).bind(movements).execute(&self.sql)).await?;
+                cursor = page.next_cursor;
+                if cursor.is_none() {
+                    break;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the movements of a SKU before a version, the newest first.
+    pub async fn page(
+        &self,
+        sku: &Sku,
+        before: i64,
+        limit: u32,
+    ) -> Result<Page<StockMovement>, DatabaseError> {
+        let page = sqlx::query(
+            "select movement, actor, reason from stock_movement left join stock_command on id = (movement ->> 'id')::uuid
+             where sku = $1 and version < $2 order by version desc limit $3",
+        );
+        let rows = within(
+            page.bind(sku.as_str())
+                .bind(before)
+                .bind(i64::from(limit) + 1)
+                .fetch_all(&self.sql),
+        )
+        .await?;
+        let read = |row: &PgRow| {
+            let Json(movement) = row.try_get("movement")?;
+            Ok::<_, sqlx::Error>(StockMovement {
+                movement,
+                by: row.try_get("actor")?,
+                reason: row.try_get("reason")?,
+            })
+        };
+        let items = rows
+            .iter()
+            .take(limit as usize)
+            .map(read)
+            .collect::<Result<Vec<_>, _>>()?;
+        let last = items.last().filter(|_| rows.len() > limit as usize);
+        Ok(Page {
+            next_cursor: last.map(|last| last.movement.version.to_string()),
+            items,
+        })
+    }
+
+    /// Returns SKUs with fewer available units than their reorder point, by name. All begin with `prefix`.
+    pub(crate) async fn low(
+        &self,
+        prefix: &str,
+        after: &str,
+        limit: u32,
+    ) -> Result<Vec<String>, DatabaseError> {
+        let low = sqlx::query_scalar(
+            "select sku from reorder_point where available < units and sku > $1 and starts_with(sku, $3) order by sku limit $2",
+        );
+        within(
+            low.bind(after)
+                .bind(i64::from(limit))
+                .bind(prefix)
+                .fetch_all(&self.sql),
+        )
+        .await
+    }
+
+    /// Returns up to `most` of the SKUs that have a reorder point.
+    pub(crate) async fn with_reorder_point(
+        &self,
+        skus: &[&Sku],
+        most: i64,
+    ) -> Result<Vec<Sku>, DatabaseError> {
+        let skus: Vec<&str> = skus.iter().map(|sku| sku.as_str()).collect();
+        let find = sqlx::query_scalar::<_, String>(
+            "select sku from reorder_point where sku = any($1) and units > 0 limit $2",
+        );
+        let found = within(find.bind(skus).bind(most).fetch_all(&self.sql)).await?;
+        Ok(found
+            .iter()
+            .filter_map(|sku| Sku::parse(sku).ok())
+            .collect())
+    }
+
+    pub(crate) async fn reorder_point(&self, sku: &Sku) -> Result<Option<i64>, DatabaseError> {
+        let point =
+            sqlx::query_scalar("select units from reorder_point where sku = $1").bind(sku.as_str());
+        within(point.fetch_optional(&self.sql)).await
+    }
+
+    /// Nothing is below the reorder point 0.
+    pub(crate) async fn set_reorder_point(
+        &self,
+        stock: &Stock,
+        units: u32,
+    ) -> Result<(), DatabaseError> {
+        let set = sqlx::query(
+            "insert into reorder_point (sku, units, available) values ($1, $2, $3)
+             on conflict (sku) do update set units = excluded.units, available = excluded.available",
+        );
+        let set = set
+            .bind(stock.sku.as_str())
+            .bind(i64::from(units))
+            .bind(stock.available().cast_signed());
+        within(async {
+            let mut sql = self.sql.acquire().await?;
+            set.execute(&mut *sql).await?;
+            record_change(
+                &mut sql,
+                ("stock", stock.sku.as_str()),
+                None,
+                Some((0, &json!({"reorder_point": units}))),
+            )
+            .await
+        })
+        .await
+    }
+}

@@ -1,0 +1,57 @@
+//! The background jobs of this feature.
+
+use orders_db::low_priority;
+use storefront_service::jobs::Jobs;
+
+use crate::{
+    app::App,
+    coupons::{run_coupon_stock, run_gift_cards},
+    digital::Provider,
+    history::StockHistory,
+    incoming::Receipts,
+};
+
+pub fn start_jobs(jobs: &mut Jobs, app: &App) {
+    let stores = (app.sql.clone(), app.inventory.clone());
+    let provider = Provider {
+        digital: app.digital.clone(),
+        life: app.life.clone(),
+        inventory: app.inventory.clone(),
+    };
+    jobs.start(
+        "coupons",
+        "changed limits of coupons do not apply",
+        &stores,
+        run_coupon_stock,
+    );
+    jobs.start(
+        "gift-cards",
+        "new gift cards have no balance",
+        &stores,
+        run_gift_cards,
+    );
+    jobs.start(
+        "deliveries",
+        "received units are not in stock",
+        &app.receipts,
+        Receipts::run,
+    );
+    jobs.start(
+        "digital-goods",
+        "a shopper waits for digital goods",
+        &provider,
+        low_priority(Provider::run),
+    );
+    jobs.start(
+        "licence-keys",
+        "new licence keys are not for sale",
+        &provider,
+        low_priority(Provider::stock_keys),
+    );
+    jobs.start(
+        "stock-history",
+        "the stock history is not current",
+        &app.stock,
+        low_priority(StockHistory::follow),
+    );
+}

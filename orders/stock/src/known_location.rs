@@ -1,0 +1,138 @@
+//! Asks before a misspelt location becomes a new one. The inventory accepts every name.
+
+use inventory_api::Consistency;
+use orders_http::calling_seller;
+use orders_pricing::is_redemption;
+use storefront_service::{ProblemResponse, background_context, invalid};
+use storefront_types::{LocationId, Sku};
+use texts::lookup::{self, Found};
+
+use crate::app::App;
+
+/// SKUs that show where a new shop has its stock.
+const FIRST: u32 = 50;
+
+/// The letters and digits of a name. People confuse `eu1` with `eu-1`.
+fn letters(name: &str) -> String {
+    name.chars().filter(|c| *c != '-').collect()
+}
+
+/// Returns a question, with names that are like it, if a location is unknown. Programs may add a
+/// location without saying so (`None`), unless it only lacks a hyphen.
+fn question(
+    location: &str,
+    known: &[String],
+    is_new: Option<bool>,
+) -> Option<(String, Vec<String>)> {
+    let is_known = known.iter().any(|name| name == location);
+    if is_known || known.is_empty() || is_new == Some(true) {
+        return None;
+    }
+    let same = known.iter().find(|name| letters(name) == letters(location));
+    let like = match (
+        same,
+        lookup::find(location, known.iter().map(String::as_str)),
+    ) {
+        (Some(same), _) => vec![same.as_str()],
+        (None, _) if is_new.is_none() => return None,
+        (None, Found::Known(name)) => vec![name],
+        (None, Found::Like(like)) => like,
+    };
+    let question = lookup::question(&like);
+    let reason = match like[..] {
+        [] => format!(
+            "{location} would be a new location. The known ones are {}",
+            known.join(", ")
+        ),
+        _ => format!("{location} would be a new location.{question}"),
+    };
+    Some((reason, like.into_iter().map(str::to_owned).collect()))
+}
+
+impl App {
+    /// Refuses an unknown location with a question. `is_new` in the same request answers it.
+    pub(crate) async fn check_location(
+        &self,
+        field: &str,
+        sku: Option<&Sku>,
+        location: &LocationId,
+        is_new: Option<bool>,
+    ) -> Result<(), ProblemResponse> {
+        if let Some(seller) = calling_seller() {
+            return confirmed(field, location, &self.locations_of(&seller).await, is_new);
+        }
+        let mut known = self.stock.locations().await.unwrap_or_default();
+        if known.iter().any(|name| name == location.as_str()) || is_new == Some(true) {
+            return Ok(());
+        }
+        // The list follows the inventory with some seconds' delay.
+        let context = background_context();
+        let now = match sku {
+            Some(sku) => {
+                self.inventory
+                    .stock(&context, sku, Consistency::Local)
+                    .await
+            }
+            None => Ok(None),
+        };
+        let first = self.inventory.stock_page(&context, FIRST, None).await;
+        let stocks = now.ok().flatten().into_iter();
+        let stocks = stocks.chain(first.map(|page| page.items).unwrap_or_default());
+        let goods = stocks.filter(|stock| !is_redemption(&stock.sku));
+        known.extend(goods.flat_map(|stock| {
+            let places = stock.locations.into_iter();
+            places.map(|at| at.location.as_str().to_owned())
+        }));
+        known.sort_unstable();
+        known.dedup();
+        confirmed(field, location, &known, is_new)
+    }
+}
+
+fn confirmed(
+    field: &str,
+    location: &LocationId,
+    known: &[String],
+    is_new: Option<bool>,
+) -> Result<(), ProblemResponse> {
+    let Some((reason, like)) = question(location.as_str(), known, is_new) else {
+        return Ok(());
+    };
+    let ProblemResponse(problem) = invalid(field, &reason);
+    Err(problem
+        .member("like", like)
+        .member("confirm", "is_new")
+        .into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn programs_add_locations_and_people_are_asked() {
+        let known = ["eu-1", "main-street"].map(str::to_owned);
+        for (location, is_new, like) in [
+            ("eu-1", Some(false), None),
+            ("eu1", Some(false), Some(vec!["eu-1"])),
+            ("eu1", None, Some(vec!["eu-1"])),
+            ("mainstreet", None, Some(vec!["main-street"])),
+            ("eu1", Some(true), None),
+            ("eu-2", None, None),
+            ("eu-2", Some(false), Some(vec!["eu-1"])),
+            ("warehouse", None, None),
+            ("warehouse", Some(false), Some(vec![])),
+        ] {
+            let asked = question(location, &known, is_new).map(|(_, like)| like);
+            let like = like.map(|like| like.into_iter().map(str::to_owned).collect());
+            assert_eq!(asked, like, "{location} {is_new:?}");
+        }
+        assert_eq!(
+            question("eu1", &[], Some(false)),
+            None,
+            "the first location"
+        );
+        let (reason, _) = question("warehouse", &known, Some(false)).unwrap();
+        assert!(reason.ends_with("eu-1, main-street"), "{reason}");
+    }
+}

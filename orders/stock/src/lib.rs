@@ -1,0 +1,19 @@
+//! Stock as staff manage it: adjustments, history, incoming deliveries, digital goods, and the
+//! inventory behind coupons and gift cards.
+
+mod app;
+mod coupons;
+mod digital;
+mod history;
+mod incoming;
+mod jobs;
+mod known_location;
+mod routes;
+mod seller_stock;
+
+pub use app::App;
+pub use digital::Digital;
+pub use history::StockHistory;
+pub use incoming::{Deliveries, Receipts, book_again_since};
+pub use jobs::start_jobs;
+pub use routes::routes;

@@ -1,0 +1,256 @@
+//! Staff upload files and licence keys: `/admin/v1/stock/{sku}/digital`. Edges request the parts of a
+//! download.
+
+use std::sync::Arc;
+
+use axum::{
+    body::{Body, to_bytes},
+    extract::{Path, State},
+    response::{IntoResponse, Response},
+};
+use http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
+use orders_api::{FILE_BYTES_HEADER, FILE_ID_HEADER, FILE_NAME_HEADER};
+use orders_http::{Answer, database_unavailable};
+use orders_pricing::is_redemption;
+use serde::{Deserialize, Serialize};
+use storefront_service::{ProblemResponse, StrictJson, StrictQuery, invalid, private};
+use storefront_types::{OrderId, Problem, ProblemType, Sku};
+use texts::clean;
+use time::OffsetDateTime;
+use utoipa::{IntoParams, ToSchema};
+use uuid::Uuid;
+
+use crate::{
+    app::App,
+    digital::{KeyCount, MAX_FILE_BYTES, NewPart, NotStored, PART_BYTES, StoredFile, is_owned},
+};
+
+/// Size limit of one piece of a file.
+const MAX_PIECE_BYTES: usize = 8 * PART_BYTES;
+
+/// Keys of one request.
+const MAX_KEYS: usize = 10_000;
+
+/// Longest key. Some are small texts.
+const MAX_KEY_CHARS: usize = 2_000;
+
+const MAX_KEYS_BYTES: usize = 4 * 1024 * 1024;
+
+/// Longest name of a file, in characters.
+const MAX_NAME: usize = 200;
+
+/// A download may end that began before its link expired.
+const LONGEST_DOWNLOAD_S: i64 = 24 * 60 * 60;
+
+/// What the buyers of a SKU get.
+#[derive(Debug, Serialize, ToSchema)]
+pub(super) struct DigitalStock {
+    file: Option<StoredFile>,
+    keys: KeyCount,
+}
+
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct NewKeys {
+    /// Known keys are left out.
+    #[schema(min_items = 1, max_items = 10_000)]
+    keys: Vec<String>,
+}
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(super) struct Piece {
+    /// The name of the file, as buyers see it.
+    #[param(min_length = 1, max_length = 200)]
+    name: String,
+    /// All pieces of a file have the same id. A small file needs none.
+    upload: Option<Uuid>,
+    /// Where the piece begins: a multiple of 1,048,576 bytes.
+    #[serde(default)]
+    offset: u64,
+    /// More pieces follow.
+    #[serde(default)]
+    has_more: bool,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct PartQuery {
+    sku: Sku,
+    until: i64,
+    token: String,
+    #[serde(default)]
+    part: i32,
+    /// The file of the first part.
+    file: Option<Uuid>,
+}
+
+fn goods(sku: &str) -> Result<Sku, ProblemResponse> {
+    let sku = Sku::parse(sku).ok().filter(|sku| !is_redemption(sku));
+    sku.ok_or_else(|| ProblemType::NotFound.into())
+}
+
+async fn shown(app: &App, sku: &Sku) -> Answer {
+    let file = app.digital.file(sku).await.map_err(database_unavailable)?;
+    let keys = app.digital.keys(sku).await.map_err(database_unavailable)?;
+    Ok(private(StatusCode::OK, &DigitalStock { file, keys }))
+}
+
+/// Returns the file of a SKU, and how many licence keys it has.
+#[utoipa::path(get, path = "/admin/v1/stock/{sku}/digital", params(("sku" = Sku, Path)), extensions(("x-permission" = json!("any"))),
+    responses((status = 200, body = DigitalStock), (status = 404, body = Problem)))]
+pub(super) async fn show(State(app): State<Arc<App>>, Path(sku): Path<String>) -> Answer {
+    shown(&app, &goods(&sku)?).await
+}
+
+/// Adds licence keys. The shop sells as many as it has.
+#[utoipa::path(post, path = "/admin/v1/stock/{sku}/keys", params(("sku" = Sku, Path)), extensions(("x-permission" = json!("stock"))),
+    request_body = NewKeys, responses((status = 200, body = DigitalStock), (status = 400, body = Problem)))]
+pub(crate) async fn add_keys(
+    State(app): State<Arc<App>>,
+    Path(sku): Path<String>,
+    StrictJson(NewKeys { keys }): StrictJson<NewKeys, MAX_KEYS_BYTES>,
+) -> Answer {
+    let sku = goods(&sku)?;
+    let keys: Vec<String> = keys.iter().map(|key| clean::line(key)).collect();
+    let is_key = |key: &String| (1..=MAX_KEY_CHARS).contains(&clean::length(key));
+    if !(1..=MAX_KEYS).contains(&keys.len()) {
+        return Err(invalid("keys", &format!("send 1 to {MAX_KEYS} keys")));
+    }
+    if let Some(nth) = keys.iter().position(|key| !is_key(key)) {
+        let reason = format!("use 1 to {MAX_KEY_CHARS} characters");
+        return Err(invalid(&format!("keys[{nth}]"), &reason));
+    }
+    app.digital
+        .add_keys(&sku, &keys)
+        .await
+        .map_err(database_unavailable)?;
+    shown(&app, &sku).await
+}
+
+/// Replaces the file of a SKU. Large files come in several pieces of at most 8 MiB.
+#[utoipa::path(post, path = "/admin/v1/stock/{sku}/file", params(("sku" = Sku, Path), Piece), extensions(("x-permission" = json!("stock"))),
+    request_body(content = Vec<u8>, content_type = "application/octet-stream"),
+    responses((status = 200, body = DigitalStock), (status = 400, body = Problem), (status = 409, body = Problem)))]
+pub(crate) async fn upload(
+    State(app): State<Arc<App>>,
+    Path(sku): Path<String>,
+    StrictQuery(piece): StrictQuery<Piece>,
+    headers: HeaderMap,
+    body: Body,
+) -> Answer {
+    let sku = goods(&sku)?;
+    let content = to_bytes(body, MAX_PIECE_BYTES).await.map_err(|_| {
+        let detail = "a piece of a file has at most 8 MiB; send several";
+        Problem::new(ProblemType::BodyTooLarge).detail(detail)
+    })?;
+    let name = clean::line(&piece.name);
+    if !(1..=MAX_NAME).contains(&clean::length(&name)) {
+        return Err(invalid("name", &format!("use 1 to {MAX_NAME} characters")));
+    }
+    let is_aligned = |bytes: u64| bytes.is_multiple_of(PART_BYTES as u64);
+    let bytes = content.len() as u64;
+    if !is_aligned(piece.offset) || piece.has_more && !is_aligned(bytes) {
+        let reason = "each piece but the last one needs a multiple of 1,048,576 bytes";
+        return Err(invalid("offset", reason));
+    }
+    if bytes == 0 {
+        return Err(invalid("body", "the file is empty; choose another one"));
+    }
+    if piece.offset.saturating_add(bytes) > MAX_FILE_BYTES {
+        let detail = format!("a file may have at most {} MiB", MAX_FILE_BYTES >> 20);
+        return Err(Problem::new(ProblemType::BodyTooLarge)
+            .detail(detail)
+            .into());
+    }
+    let media_type = headers
+        .get(header::CONTENT_TYPE)
+        .and_then(|kind| kind.to_str().ok());
+    let part = NewPart {
+        file: piece.upload.unwrap_or_else(Uuid::now_v7),
+        name,
+        media_type: media_type.unwrap_or("application/octet-stream").to_owned(),
+        offset: piece.offset,
+        content,
+        is_last: !piece.has_more,
+    };
+    match app.digital.add_part(&sku, &part).await {
+        Ok(()) => shown(&app, &sku).await,
+        Err(NotStored::Database(error)) => Err(database_unavailable(error)),
+        Err(error @ NotStored::Incomplete) => Err(Problem::new(ProblemType::CommandRefused)
+            .detail(error.to_string())
+            .into()),
+    }
+}
+
+/// A part of a file, for an edge that sends the file to a shopper.
+pub(super) async fn part(
+    State(app): State<Arc<App>>,
+    Path(order): Path<OrderId>,
+    StrictQuery(query): StrictQuery<PartQuery>,
+) -> Answer {
+    let digital = &app.digital;
+    if !digital.is_signed(order, &query.sku, query.until, &query.token) {
+        return Err(ProblemType::NotFound.into());
+    }
+    let now = OffsetDateTime::now_utc().unix_timestamp();
+    let begun_s = if query.part == 0 {
+        0
+    } else {
+        LONGEST_DOWNLOAD_S
+    };
+    if now.saturating_sub(query.until) > begun_s {
+        let detail = "this link has expired; the page of the order has a new one";
+        return Err(Problem::new(ProblemType::Forbidden).detail(detail).into());
+    }
+    if query.part == 0 {
+        // The link in the shopper's mail outlives a withdrawal or a refund.
+        let found = app.life.read(order).await;
+        let found = found.map_err(database_unavailable)?;
+        if !found.is_some_and(|found| is_owned(&found, &query.sku)) {
+            return Err(ProblemType::NotFound.into());
+        }
+    }
+    let file = digital
+        .file_of_download(&query.sku, query.file)
+        .await
+        .map_err(database_unavailable)?
+        .ok_or(ProblemType::NotFound)?;
+    let content = digital
+        .part(file.id, query.part)
+        .await
+        .map_err(database_unavailable)?
+        .ok_or(ProblemType::NotFound)?;
+    if query.part == 0 {
+        let noted = digital.note_opened(order, &query.sku).await;
+        noted.map_err(database_unavailable)?;
+    }
+    Ok(answer(&file, content))
+}
+
+fn answer(file: &StoredFile, content: Vec<u8>) -> Response {
+    let mut response = content.into_response();
+    let name: String = form_urlencoded::byte_serialize(file.name.as_bytes()).collect();
+    let headers = [
+        (header::CONTENT_TYPE, file.media_type.clone()),
+        (header::CACHE_CONTROL, "private, no-store".to_owned()),
+        // Forms write a space as `+`, and headers do not.
+        (
+            HeaderName::from_static(FILE_NAME_HEADER),
+            name.replace('+', "%20"),
+        ),
+        (
+            HeaderName::from_static(FILE_BYTES_HEADER),
+            file.bytes.to_string(),
+        ),
+        (HeaderName::from_static(FILE_ID_HEADER), file.id.to_string()),
+    ];
+    for (name, value) in headers {
+        let value = HeaderValue::try_from(value);
+        response
+            .headers_mut()
+            .extend(value.ok().map(|value| (name, value)));
+    }
+    response
+}

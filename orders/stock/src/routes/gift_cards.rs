@@ -1,0 +1,169 @@
+//! Staff issue and block gift cards, and look at their balance: `/admin/v1/gift-cards`.
+
+use std::sync::Arc;
+
+use axum::extract::{Path, State};
+use http::{HeaderMap, StatusCode};
+use inventory_api::Consistency;
+use orders_http::{Answer, cursor, database_unavailable, required_key, unavailable};
+use orders_pricing::{Id, MAX_BALANCE, gift_card_sku};
+use orders_records::{Card, gift_cards};
+use serde::{Deserialize, Serialize};
+use storefront_service::{
+    ProblemResponse, Staff, StrictJson, StrictQuery, background_context, invalid, private,
+};
+use storefront_types::{
+    Currency, DEFAULT_PAGE_LIMIT, IdempotencyKey, Money, Page, Problem, ProblemType,
+};
+use utoipa::{IntoParams, ToSchema};
+
+use super::levels::HistoryQuery;
+use crate::{app::App, history::StockMovement};
+
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct NewGiftCard {
+    balance: NewBalance,
+}
+
+#[derive(Clone, Copy, Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct NewBalance {
+    #[schema(minimum = 1, maximum = 1_000_000_000)]
+    amount: i64,
+    currency: Currency,
+}
+
+#[derive(Debug, Serialize, ToSchema)]
+pub(super) struct IssuedGiftCard {
+    id: Id,
+    /// Only this response has the code. Whoever knows it can spend the balance.
+    code: String,
+    balance: Money,
+}
+
+#[derive(Debug, Serialize, ToSchema)]
+pub(super) struct CardDetail {
+    #[serde(flatten)]
+    card: Card,
+    balance: Money,
+    /// The latest changes of the balance in minor units, the newest first.
+    uses: Vec<StockMovement>,
+}
+
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct CardPatch {
+    /// A blocked card pays nothing. Its balance stays.
+    is_blocked: bool,
+}
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(super) struct CardQuery {
+    cursor: Option<String>,
+}
+
+/// Issues a gift card. It works after a second or two. A repeated request returns the same card.
+#[utoipa::path(post, path = "/admin/v1/gift-cards", request_body = NewGiftCard, extensions(("x-permission" = json!("gift-cards"))),
+    params(("Idempotency-Key" = inline(IdempotencyKey), Header)),
+    responses((status = 201, body = IssuedGiftCard), (status = 400, body = Problem, content_type = "application/problem+json"),
+        (status = 422, body = Problem, content_type = "application/problem+json"), (status = 503, body = Problem, content_type = "application/problem+json")))]
+pub(crate) async fn issue(
+    State(app): State<Arc<App>>,
+    staff: Staff,
+    headers: HeaderMap,
+    StrictJson(NewGiftCard { balance }): StrictJson<NewGiftCard>,
+) -> Answer {
+    let key = required_key(&headers)?;
+    if !(1..=MAX_BALANCE).contains(&balance.amount) {
+        return Err(invalid(
+            "balance.amount",
+            &format!("use 1 to {MAX_BALANCE} minor units"),
+        ));
+    }
+    let balance = Money::new(balance.amount, balance.currency);
+    let issued = gift_cards::issue(&app.sql, &format!("{staff} {key}"), balance)
+        .await
+        .map_err(database_unavailable)?;
+    let (id, code) = issued.ok_or_else(|| {
+        let detail = "this Idempotency-Key belongs to a card with another balance; use a new one";
+        ProblemResponse::from(Problem::new(ProblemType::IdempotencyKeyReused).detail(detail))
+    })?;
+    Ok(private(
+        StatusCode::CREATED,
+        &IssuedGiftCard { id, code, balance },
+    ))
+}
+
+/// Lists gift cards, the newest first.
+#[utoipa::path(get, path = "/admin/v1/gift-cards", params(CardQuery), extensions(("x-permission" = json!("gift-cards"))),
+    responses((status = 200, body = Page<Card>), (status = 400, body = Problem)))]
+pub(super) async fn list(
+    State(app): State<Arc<App>>,
+    StrictQuery(query): StrictQuery<CardQuery>,
+) -> Answer {
+    let before = cursor(query.cursor.as_deref())?;
+    let items = gift_cards::list(&app.sql, None, before)
+        .await
+        .map_err(database_unavailable)?;
+    let last = items
+        .last()
+        .filter(|_| items.len() == DEFAULT_PAGE_LIMIT as usize);
+    let next_cursor =
+        last.map(|last| format!("{}.{}", last.created_at.unix_timestamp_nanos(), last.id));
+    Ok(private(StatusCode::OK, &Page { items, next_cursor }))
+}
+
+/// Returns the balance of a gift card, and its uses.
+#[utoipa::path(get, path = "/admin/v1/gift-cards/{id}", params(("id" = String, Path)), extensions(("x-permission" = json!("gift-cards"))),
+    responses((status = 200, body = CardDetail), (status = 404, body = Problem), (status = 503, body = Problem)))]
+pub(super) async fn show(State(app): State<Arc<App>>, Path(id): Path<String>) -> Answer {
+    let id = Id::try_from(id).map_err(|_| ProblemType::NotFound)?;
+    let card = gift_cards::list(&app.sql, Some(&id), None)
+        .await
+        .map_err(database_unavailable)?
+        .pop()
+        .ok_or(ProblemType::NotFound)?;
+    let sku = gift_card_sku(&id).ok_or(ProblemType::NotFound)?;
+    let stock = app
+        .inventory
+        .stock(&background_context(), &sku, Consistency::Linearizable)
+        .await;
+    let stock = stock.map_err(|_| unavailable("the inventory does not answer; try again"))?;
+    let balance = stock
+        .as_ref()
+        .map_or(0, |stock| stock.on_hand().cast_signed());
+    let balance = Money::new(
+        balance,
+        card.currency.parse().map_err(|_| ProblemType::Internal)?,
+    );
+    let uses = match stock {
+        Some(stock) => app.history(stock, &HistoryQuery::default()).await?.items,
+        None => Vec::new(),
+    };
+    Ok(private(
+        StatusCode::OK,
+        &CardDetail {
+            card,
+            balance,
+            uses,
+        },
+    ))
+}
+
+/// Blocks a gift card, or allows it again.
+#[utoipa::path(patch, path = "/admin/v1/gift-cards/{id}", params(("id" = String, Path)), extensions(("x-permission" = json!("gift-cards"))),
+    request_body = CardPatch, responses((status = 200, body = CardDetail), (status = 404, body = Problem), (status = 503, body = Problem)))]
+pub(super) async fn change(
+    State(app): State<Arc<App>>,
+    Path(id): Path<String>,
+    StrictJson(patch): StrictJson<CardPatch>,
+) -> Answer {
+    let card = Id::try_from(id.clone()).map_err(|_| ProblemType::NotFound)?;
+    gift_cards::set_blocked(&app.sql, &card, patch.is_blocked)
+        .await
+        .map_err(database_unavailable)?;
+    show(State(app), Path(id)).await
+}
