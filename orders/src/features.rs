@@ -12,7 +12,7 @@ use orders_db::Connections;
 use orders_finance::{Documents, Ledger, Sales};
 use orders_http::Routes;
 use orders_payments::References;
-use orders_records::{LifeStore, OrderLinks, OrderStore, PaymentStore, Till};
+use orders_records::{OrderLinks, OrderStore, PaymentStore, Settlement, StateStore};
 use orders_settings::{AssistantStore, BusinessStore, CurrentSettings, SettingStore};
 use orders_stock::{Deliveries, Digital, Receipts, StockHistory};
 use storefront_service::{background_context, connect_redis, jobs::Jobs};
@@ -39,9 +39,9 @@ impl Features {
         sessions: Sessions,
         jobs: &mut Jobs,
     ) -> anyhow::Result<Self> {
-        let life = LifeStore::new(sql.clone());
+        let states = StateStore::new(sql.clone());
         let links = OrderLinks::new(sql.clone(), &args.shop_url);
-        let checkouts = checkouts(args, &sql, &life, &links, jobs)?;
+        let checkouts = checkouts(args, &sql, &states, &links, jobs)?;
         let inventory = checkouts.services.inventory.clone();
         let catalog = CatalogClient::new(&args.catalog);
         let business = BusinessStore::new(sql.clone(), &args.seller);
@@ -51,7 +51,7 @@ impl Features {
         };
         let documents = Documents {
             sql: sql.clone(),
-            life: life.clone(),
+            states: states.clone(),
             business: business.clone(),
             settings: checkouts.quotes.settings.clone(),
             catalog: catalog.clone(),
@@ -76,16 +76,16 @@ impl Features {
             },
             records: orders_records::App {
                 orders: checkouts.orders.clone(),
-                life: life.clone(),
+                states: states.clone(),
                 inventory: inventory.clone(),
-                till: checkouts.till.clone(),
+                settlement: checkouts.settlement.clone(),
             },
             stock: orders_stock::App {
                 sql: sql.clone(),
                 inventory: inventory.clone(),
                 catalog: catalog.clone(),
                 business: business.clone(),
-                life: life.clone(),
+                states: states.clone(),
                 digital: digital.clone(),
                 stock: StockHistory {
                     sql: sql.clone(),
@@ -116,7 +116,7 @@ impl Features {
                 inventory,
                 catalog,
                 sessions,
-                life,
+                states,
                 links,
                 business,
                 documents,
@@ -163,7 +163,7 @@ impl Features {
 fn checkouts(
     args: &ServeArgs,
     sql: &Connections,
-    life: &LifeStore,
+    states: &StateStore,
     links: &OrderLinks,
     jobs: &mut Jobs,
 ) -> anyhow::Result<Checkouts> {
@@ -195,10 +195,10 @@ fn checkouts(
         orders,
         catalog: Catalog::new(CatalogClient::new(&args.catalog)),
 
-        till: Till {
+        settlement: Settlement {
             payments: payments.clone(),
             store: PaymentStore::new(sql.clone()),
-            life: life.clone(),
+            states: states.clone(),
         },
         services: LiveServices {
             commands: Commands::new(inventory.clone()),
@@ -212,7 +212,7 @@ fn checkouts(
         },
         price_valid: args.price_valid(),
         has_order_limits: true,
-        needs_way_to_pay: true,
+        needs_payment_method: true,
         language: None,
     })
 }

@@ -44,12 +44,12 @@ fn refused(error: EventError) -> ProblemResponse {
 }
 
 /// `false`: the provider must send the event again.
-async fn hear(app: &App, subject: Subject) -> bool {
+async fn handle_event(app: &App, subject: Subject) -> bool {
     let ledger = &app.ledger;
     match subject {
-        Subject::Account { id } => ledger.hear_of_account(&id).await.is_ok(),
-        Subject::Transfer { payout } => ledger.hear_of_transfer(payout).await.is_ok(),
-        subject => app.payments.hear(subject).await,
+        Subject::Account { id } => ledger.handle_account_event(&id).await.is_ok(),
+        Subject::Transfer { payout } => ledger.handle_transfer_event(payout).await.is_ok(),
+        subject => app.payments.handle_event(subject).await,
     }
 }
 
@@ -64,13 +64,13 @@ pub(crate) async fn webhook(
     body: Bytes,
 ) -> Result<Response, ProblemResponse> {
     let now = OffsetDateTime::now_utc();
-    let till = &app.payments.checkouts.till;
-    let event = till
+    let settlement = &app.payments.checkouts.settlement;
+    let event = settlement
         .payments
         .read_event(&headers, &body, now)
         .map_err(refused)?;
-    let provider = till.payments.name();
-    let store = &till.store;
+    let provider = settlement.payments.name();
+    let store = &settlement.store;
     let again = || unavailable("this event cannot be taken now; send it again");
     match store.take_event(provider, &event.id, now).await {
         Ok(true) => {}
@@ -85,7 +85,7 @@ pub(crate) async fn webhook(
         }
     }
     if let Some(subject) = event.subject
-        && !hear(&app, subject).await
+        && !handle_event(&app, subject).await
     {
         // The provider sends the event again, and the shop must not ignore it then.
         let _ = store.give_event_back(provider, &event.id).await;

@@ -29,7 +29,7 @@ pub fn start_jobs(jobs: &mut Jobs, app: &App, payments: &PaymentRecovery) {
         &app.sql,
         low_priority(sweep),
     );
-    if app.checkouts.till.payments.are_taken() {
+    if app.checkouts.settlement.payments.are_taken() {
         start_payments(jobs, payments);
     }
 }

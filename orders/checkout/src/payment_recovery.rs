@@ -6,7 +6,7 @@ use std::time::Duration;
 use futures_util::{StreamExt, stream};
 use orders_db::DatabaseError;
 use orders_payments::{PaymentError, Subject};
-use orders_records::{Due, NewOrder, Recorded, Taken, Till, look_again};
+use orders_records::{Due, NewOrder, Recorded, Settlement, Taken, look_again};
 use storefront_service::{
     background_context,
     jobs::{Job, Progress, skip_failed},
@@ -63,7 +63,7 @@ impl PaymentRecovery {
     /// Deletes old events of the provider. Never ends.
     pub(crate) async fn forget_events(self, job: Job) {
         job.every(CHECK_EVERY, || async {
-            let deleted = self.till().store.forget_events().await;
+            let deleted = self.settlement().store.forget_events().await;
             deleted.map(|deleted| Progress::more_if(deleted > 0))
         })
         .await;
@@ -82,17 +82,17 @@ impl PaymentRecovery {
         }
     }
 
-    fn till(&self) -> &Till {
-        &self.checkouts.till
+    fn settlement(&self) -> &Settlement {
+        &self.checkouts.settlement
     }
 
     async fn capture_due(&self) -> Result<(), DatabaseError> {
         // Few at a time, so that each capture ends long before its lease.
         for _ in 0..CAPTURES_PER_PASS / PARALLEL {
-            let till = self.till();
-            let due = till
+            let settlement = self.settlement();
+            let due = settlement
                 .store
-                .claim(till.payments.name(), PARALLEL as i64)
+                .claim(settlement.payments.name(), PARALLEL as i64)
                 .await?;
             let is_last = due.len() < PARALLEL;
             stream::iter(due)
@@ -107,7 +107,7 @@ impl PaymentRecovery {
 
     async fn capture(&self, due: &Due) {
         let Err(error) = self
-            .till()
+            .settlement()
             .capture(due.order, due.reference.as_deref())
             .await
         else {
@@ -116,7 +116,11 @@ impl PaymentRecovery {
         tracing::info!(%error, order = %due.order, attempts = due.attempts, "a payment is not captured yet");
         skip_failed::<()>(due.order, Err(&error));
         // If this fails, the next attempt begins when the lease ends.
-        let is_due_again = self.till().store.put_off(due, &error.to_string()).await;
+        let is_due_again = self
+            .settlement()
+            .store
+            .put_off(due, &error.to_string())
+            .await;
         if skip_failed(due.order, is_due_again) == Some(false) {
             tracing::error!(order = %due.order, "a capture failed too often; see GET /admin/v1/payments");
             metrics::counter!("orders_payments_failed_total", "reason" => "given_up").increment(1);
@@ -135,7 +139,7 @@ impl PaymentRecovery {
             );
             let cursor = last.as_ref().map(|(_, cursor)| cursor.as_str());
             let page = self
-                .till()
+                .settlement()
                 .payments
                 .uncaptured(before, PAGE, cursor)
                 .await?;
@@ -159,17 +163,17 @@ impl PaymentRecovery {
     /// Looks for payments that the provider cancelled before their goods were shipped. Its webhook
     /// comes earlier, but not every shop has one.
     async fn check_waiting(&self) -> Result<(), DatabaseError> {
-        let till = self.till();
-        let name = till.payments.name();
-        for order in till.store.waiting(name, PARALLEL as i64).await? {
-            skip_failed(order, till.check(order).await);
+        let settlement = self.settlement();
+        let name = settlement.payments.name();
+        for order in settlement.store.waiting(name, PARALLEL as i64).await? {
+            skip_failed(order, settlement.check(order).await);
         }
         Ok(())
     }
 
     /// Does what an event of the provider asks for. `false`: a service does not answer, and the
     /// provider must send the event again.
-    pub async fn hear(&self, subject: Subject) -> bool {
+    pub async fn handle_event(&self, subject: Subject) -> bool {
         match subject {
             Subject::Payment {
                 order,
@@ -180,12 +184,12 @@ impl PaymentRecovery {
                 Ok(Finished::Sold | Finished::Voided | Finished::NotPaid)
             ),
             // The shop itself cancels payments that it does not need. Only that of an order matters.
-            Subject::Payment { order, .. } => self.till().check(order).await.is_ok(),
+            Subject::Payment { order, .. } => self.settlement().check(order).await.is_ok(),
             Subject::Refund {
                 order,
                 id,
                 has_failed,
-            } => look_again(&self.till().life, order, id, has_failed)
+            } => look_again(&self.settlement().states, order, id, has_failed)
                 .await
                 .is_ok(),
             // The ledger hears these.
@@ -200,14 +204,16 @@ impl PaymentRecovery {
         order: OrderId,
         reference: Option<&str>,
     ) -> Result<Finished, DatabaseError> {
-        let finished = match self.till().store.order(order, reference).await? {
+        let finished = match self.settlement().store.order(order, reference).await? {
             // The inventory may have forgotten a recorded order.
             Some(Recorded::Stands | Recorded::Cancelled) => return Ok(Finished::Sold),
-            Some(Recorded::OtherPayment) => match self.till().void_other(order, reference).await {
-                Ok(Taken::Voided) => Finished::Voided,
-                Ok(Taken::Captured | Taken::Never) => return Ok(Finished::Sold),
-                Err(_) => Finished::Later,
-            },
+            Some(Recorded::OtherPayment) => {
+                match self.settlement().void_other(order, reference).await {
+                    Ok(Taken::Voided) => Finished::Voided,
+                    Ok(Taken::Captured | Taken::Never) => return Ok(Finished::Sold),
+                    Err(_) => Finished::Later,
+                }
+            }
             None => {
                 let services = LiveServices {
                     context: background_context(),

@@ -150,7 +150,7 @@ pub fn not_bought(reason: NotBought) -> ProblemResponse {
             invalid("delivery_address", reason)
         }
         NotBought::NotDeliveredBy(parts) => {
-            let names: Vec<&str> = parts.iter().filter_map(|part| part.name.as_deref()).collect();
+            let names: Vec<&str> = parts.iter().filter_map(|sub_order| sub_order.name.as_deref()).collect();
             let reason = format!(
                 "no shipping method of {} delivers these goods to this address; remove them, or choose another address",
                 names.join(", ")

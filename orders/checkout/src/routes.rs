@@ -42,7 +42,7 @@ pub fn routes() -> Routes<Arc<App>> {
         .route(paths::CHECK_CODE, post(prepared_carts::check_code))
         .route(paths::ESTIMATE, post(prepared_carts::estimate))
         .route(paths::FILL_CART, post(prepared_carts::fill))
-        .route(paths::CART_FATE, get(prepared_carts::fate));
+        .route(paths::CART_FATE, get(prepared_carts::cart_outcome));
     Routes {
         public,
         internal,

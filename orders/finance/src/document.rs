@@ -20,7 +20,7 @@ use std::time::{Duration, Instant};
 use catalog_api::{CatalogClient, Good, GoodsRequest};
 use futures_util::{StreamExt, stream};
 use orders_db::{Connections, DatabaseError, give_way};
-use orders_records::{Dossier, LifeStore, provision};
+use orders_records::{OrderAggregate, StateStore, provision};
 use orders_settings::{BusinessStore, CurrentSettings};
 use paper::{Paper, PaperError};
 use storefront_service::{
@@ -53,7 +53,7 @@ const SAME_GOODS: time::Duration = time::Duration::days(1);
 #[derive(Clone)]
 pub struct Documents {
     pub sql: Connections,
-    pub life: LifeStore,
+    pub states: StateStore,
     pub business: BusinessStore,
     pub settings: CurrentSettings,
     /// Has the titles in other languages.
@@ -107,10 +107,10 @@ pub enum DocumentError {
 
 impl Documents {
     /// Returns a document as an HTML page to print. An order with goods of sellers has one for each
-    /// part, and `seller` chooses one of them.
+    /// sub-order, and `seller` chooses one of them.
     pub async fn page(
         &self,
-        order: &Dossier,
+        order: &OrderAggregate,
         seller: Option<&SellerId>,
         name: Name,
     ) -> Result<String, DocumentError> {
@@ -119,7 +119,7 @@ impl Documents {
 
     pub async fn pdf(
         &self,
-        order: &Dossier,
+        order: &OrderAggregate,
         seller: Option<&SellerId>,
         name: Name,
     ) -> Result<Vec<u8>, DocumentError> {
@@ -128,13 +128,14 @@ impl Documents {
 
     async fn shown(
         &self,
-        order: &Dossier,
+        order: &OrderAggregate,
         seller: Option<&SellerId>,
         name: Name,
     ) -> Result<Vec<Shown>, DocumentError> {
-        let part = seller.map(|seller| order.of_part(Some(seller)).ok_or(DocumentError::NotFound));
-        let part = part.transpose()?;
-        let credits = &part.as_ref().unwrap_or(order).credits;
+        let sub_order =
+            seller.map(|seller| order.of_part(Some(seller)).ok_or(DocumentError::NotFound));
+        let sub_order = sub_order.transpose()?;
+        let credits = &sub_order.as_ref().unwrap_or(order).credits;
         let (kind, version) = match name {
             Name::Invoice => (Kind::Invoice, 1),
             Name::CreditNote(number) => {
@@ -146,8 +147,10 @@ impl Documents {
                 (Kind::CreditNote, credit.version)
             }
         };
-        if !order.life.parts.is_empty() {
-            return self.shown_by_part(order, seller, (kind, version)).await;
+        if !order.state.sub_orders.is_empty() {
+            return self
+                .shown_by_sub_order(order, seller, (kind, version))
+                .await;
         }
         let issued = self.issued(order, kind, version).await?;
         let content = match &issued.content {
@@ -171,7 +174,7 @@ impl Documents {
     /// Waits for the number if the document is in the queue.
     async fn issued(
         &self,
-        order: &Dossier,
+        order: &OrderAggregate,
         kind: Kind,
         version: i32,
     ) -> Result<Issued, DocumentError> {
@@ -183,7 +186,7 @@ impl Documents {
                 return Ok(issued);
             }
             if !is_due {
-                return Err(match order.life.is_cancelled && !order.life.has_money() {
+                return Err(match order.state.is_cancelled && !order.state.has_money() {
                     true => DocumentError::NoSale,
                     false => DocumentError::NotYet,
                 });
@@ -265,15 +268,16 @@ impl Documents {
 
     /// `None`: the document needs no number.
     async fn prepare(&self, due: Due) -> Result<Option<Ready>, DatabaseError> {
-        let Some(order) = self.life.read(due.order).await? else {
+        let Some(order) = self.states.read(due.order).await? else {
             numbers::forget(&self.sql, due).await?;
             return Ok(None);
         };
         // Every paid order comes here, whichever version took its money.
-        if order.priced.has_digital_goods() && order.life.has_money() && !order.life.is_cancelled {
+        if order.priced.has_digital_goods() && order.state.has_money() && !order.state.is_cancelled
+        {
             provision::want_late(&self.sql, order.id).await?;
         }
-        self.prepare_parts(&order, &due).await?;
+        self.prepare_sub_orders(&order, &due).await?;
         let Some(content) = self.content(&order, None, &due).await else {
             numbers::forget(&self.sql, due).await?;
             return Ok(None);
@@ -296,19 +300,19 @@ impl Documents {
         }
     }
 
-    /// The document of a seller's part, or of the shop's own goods. `None`: the part has no share in
+    /// The document of a seller's sub-order, or of the shop's own goods. `None`: the sub-order has no share in
     /// this sale or refund.
     async fn content(
         &self,
-        whole: &Dossier,
+        whole: &OrderAggregate,
         seller: Option<&SellerId>,
         due: &Due,
     ) -> Option<Content> {
-        let part = match whole.life.parts.is_empty() {
+        let sub_order = match whole.state.sub_orders.is_empty() {
             true => None,
             false => Some(whole.of_part(seller)?),
         };
-        let order = part.as_ref().unwrap_or(whole);
+        let order = sub_order.as_ref().unwrap_or(whole);
         let known = self.business.known();
         let language = self.language(order).await;
         let issuer = Issuer {
@@ -337,7 +341,7 @@ impl Documents {
     }
 
     /// The language of the purchase. Orders of former versions have that of their market.
-    pub async fn language(&self, order: &Dossier) -> String {
+    pub async fn language(&self, order: &OrderAggregate) -> String {
         if let Some(language) = &order.priced.language {
             return language.clone();
         }
@@ -351,7 +355,7 @@ impl Documents {
     }
 
     /// The titles of the lines in a language. Those of the purchase count if no catalog answers.
-    pub async fn titles(&self, order: &Dossier, language: &str) -> Vec<String> {
+    pub async fn titles(&self, order: &OrderAggregate, language: &str) -> Vec<String> {
         let mut titles = order.titles.clone();
         if OffsetDateTime::now_utc() - order.placed_at > SAME_GOODS {
             return titles;

@@ -2,7 +2,7 @@
 
 use http::HeaderMap;
 use orders_http::{client, unavailable};
-use orders_records::{Dossier, Postcode};
+use orders_records::{OrderAggregate, Postcode};
 use serde::Deserialize;
 use storefront_service::{ProblemResponse, invalid};
 use storefront_types::{CallContext, OrderId, Problem, ProblemType};
@@ -27,14 +27,14 @@ pub(crate) fn later(error: &dyn std::fmt::Display) -> ProblemResponse {
 
 impl App {
     /// Records an accepted order first, if PostgreSQL lacks it.
-    pub(crate) async fn dossier(
+    pub(crate) async fn aggregate(
         &self,
         context: &CallContext,
         id: OrderId,
-    ) -> Result<Option<Dossier>, ProblemResponse> {
-        match self.life.read(id).await.map_err(|error| later(&error))? {
+    ) -> Result<Option<OrderAggregate>, ProblemResponse> {
+        match self.states.read(id).await.map_err(|error| later(&error))? {
             None if recorded(self, context, id).await? => {
-                self.life.read(id).await.map_err(|error| later(&error))
+                self.states.read(id).await.map_err(|error| later(&error))
             }
             found => Ok(found),
         }
@@ -46,11 +46,11 @@ impl App {
         context: &CallContext,
         id: OrderId,
         token: &str,
-    ) -> Result<Option<Dossier>, ProblemResponse> {
+    ) -> Result<Option<OrderAggregate>, ProblemResponse> {
         if !self.links.is_valid(id, token) {
             return Err(ProblemType::NotFound.into());
         }
-        self.dossier(context, id).await
+        self.aggregate(context, id).await
     }
 
     /// The order of the shopper who sends the request, or of a guest who has the order's link and
@@ -61,14 +61,14 @@ impl App {
         headers: &HeaderMap,
         id: &str,
         link: &LinkQuery,
-    ) -> Result<Dossier, ProblemResponse> {
+    ) -> Result<OrderAggregate, ProblemResponse> {
         let id: OrderId = id
             .parse()
             .map_err(|_| invalid("id", "an order id is a UUID"))?;
         let missing = || ProblemResponse::from(ProblemType::NotFound);
         let Some(token) = &link.token else {
             let shopper = self.sessions.needed(headers)?.sub;
-            let order = self.dossier(context, id).await?.ok_or_else(missing)?;
+            let order = self.aggregate(context, id).await?.ok_or_else(missing)?;
             let owns = self
                 .orders
                 .owns(shopper, order.shopper, order.contact.as_ref());
@@ -78,21 +78,21 @@ impl App {
         let guess = link.postal_code.as_deref();
         let guess = guess
             .ok_or_else(|| invalid("postal_code", "send the postcode of the delivery address"))?;
-        let dossier = self.linked(context, id, token).await?.ok_or_else(missing)?;
-        self.check_postcode(&dossier, client(headers).as_deref(), guess)
+        let aggregate = self.linked(context, id, token).await?.ok_or_else(missing)?;
+        self.check_postcode(&aggregate, client(headers).as_deref(), guess)
             .await?;
-        Ok(dossier)
+        Ok(aggregate)
     }
 
     pub(crate) async fn check_postcode(
         &self,
-        order: &Dossier,
+        order: &OrderAggregate,
         client: Option<&str>,
         guess: &str,
     ) -> Result<(), ProblemResponse> {
         let is_right = order.address.is_known_by(guess);
         let client = client.unwrap_or_default();
-        if self.count_guess(order.id, client, is_right).await? {
+        if self.count_attempt(order.id, client, is_right).await? {
             return Ok(());
         }
         let detail = "this is not the postcode of the delivery address; correct it and try again";
@@ -103,7 +103,7 @@ impl App {
     }
 
     /// Returns whether the guess is right. Fails after too many wrong ones.
-    pub(crate) async fn count_guess(
+    pub(crate) async fn count_attempt(
         &self,
         order: OrderId,
         client: &str,
@@ -113,7 +113,7 @@ impl App {
         match checked.map_err(|error| later(&error))? {
             Postcode::Right => Ok(true),
             Postcode::Wrong => Ok(false),
-            Postcode::TooManyGuesses { wait } => {
+            Postcode::TooManyAttempts { wait } => {
                 let minutes = wait.as_secs().div_ceil(60);
                 let detail = format!("too many wrong answers; try again in {minutes} minutes");
                 Err(Problem::new(ProblemType::TooManyRequests)

@@ -2,7 +2,7 @@
 
 use orders_http::{database_unavailable, no_such_order, unavailable};
 use orders_pricing::is_redemption;
-use orders_records::Wish;
+use orders_records::TransitionRequest;
 use storefront_service::{ProblemResponse, background_context, invalid};
 use storefront_types::OrderId;
 
@@ -24,15 +24,19 @@ impl App {
         let order: OrderId = id
             .parse()
             .map_err(|_| invalid("id", "an order id is a UUID"))?;
-        let found = self.life.read(order).await.map_err(database_unavailable)?;
+        let found = self
+            .states
+            .read(order)
+            .await
+            .map_err(database_unavailable)?;
         if found
             .ok_or_else(no_such_order)?
-            .life
+            .state
             .allowed()
             .contains(&"allocate")
         {
             let command = commands::allocate(self.as_taken(id).await?)?;
-            let wish = Wish {
+            let request = TransitionRequest {
                 order,
                 command,
                 actor: actor.to_owned(),
@@ -40,7 +44,7 @@ impl App {
                 key: None,
                 seen: None,
             };
-            carry_out(self, &background_context(), &wish).await?;
+            carry_out(self, &background_context(), &request).await?;
         }
         Ok(())
     }
@@ -61,18 +65,19 @@ impl App {
         let parts = lines.into_iter().flat_map(|line| {
             line.allocations
                 .into_iter()
-                .map(move |part| (line.sku.clone(), part))
+                .map(move |allocation| (line.sku.clone(), allocation))
         });
         // Coupons and gift cards are not goods.
         let from = parts
             .filter(|(sku, _)| !is_redemption(sku))
-            .filter_map(|(sku, part)| {
+            .filter_map(|(sku, allocation)| {
                 let quantity =
-                    storefront_types::Quantity::new(u32::try_from(part.quantity).ok()?).ok()?;
+                    storefront_types::Quantity::new(u32::try_from(allocation.quantity).ok()?)
+                        .ok()?;
                 Some(orders_api::UnitsFrom {
                     sku,
                     quantity,
-                    location: part.location,
+                    location: allocation.location,
                 })
             });
         Ok(from.collect())

@@ -5,7 +5,7 @@ use inventory_api::InventoryClient;
 use orders_checkout::{Checkouts, Sessions};
 use orders_db::Connections;
 use orders_finance::Documents;
-use orders_records::{LifeStore, OrderLinks, OrderStore};
+use orders_records::{OrderLinks, OrderStore, StateStore};
 use orders_settings::{BusinessStore, SettingStore};
 use orders_stock::Digital;
 
@@ -16,7 +16,7 @@ pub struct App {
     pub inventory: InventoryClient,
     pub catalog: CatalogClient,
     pub sessions: Sessions,
-    pub life: LifeStore,
+    pub states: StateStore,
     pub orders: OrderStore,
     pub links: OrderLinks,
     pub settings: SettingStore,

@@ -8,7 +8,9 @@ use http::{HeaderMap, StatusCode, request::Parts as RequestParts};
 use orders_api::{CancelCommand, OrderBatch, RefundCommand, ShipCommand};
 use orders_db::DatabaseError;
 use orders_http::{Answer, database_unavailable, required_key};
-use orders_records::{BatchPart, Dossier, LifeCommand, NewBatch, Parts, TransitionError, Wish};
+use orders_records::{
+    BatchItem, Claim, NewBatch, OrderAggregate, OrderCommand, TransitionError, TransitionRequest,
+};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use sha2::{Digest, Sha256};
@@ -23,7 +25,7 @@ use uuid::Uuid;
 
 use crate::{
     app::App,
-    commands::{self, actor, reason, tags, wish},
+    commands::{self, actor, reason, tags, transition_request},
     redaction::for_staff,
     transition::{carry_out, recorded, refusal},
 };
@@ -140,11 +142,11 @@ impl Action {
     }
 
     /// Returns the reason, and the command for one order.
-    fn command(&self, item: &Item) -> Result<(Option<&str>, LifeCommand), ProblemResponse> {
+    fn command(&self, item: &Item) -> Result<(Option<&str>, OrderCommand), ProblemResponse> {
         Ok(match self {
             Self::Tag { add, remove } => (
                 None,
-                LifeCommand::Tag {
+                OrderCommand::Tag {
                     add: tags(add)?,
                     remove: tags(remove)?,
                 },
@@ -170,9 +172,13 @@ impl Action {
         })
     }
 
-    pub(crate) fn wish(&self, item: &Item, headers: &HeaderMap) -> Result<Wish, ProblemResponse> {
+    pub(crate) fn transition_request(
+        &self,
+        item: &Item,
+        headers: &HeaderMap,
+    ) -> Result<TransitionRequest, ProblemResponse> {
         let (reason, command) = self.command(item)?;
-        wish(&item.id.to_string(), headers, reason, command)
+        transition_request(&item.id.to_string(), headers, reason, command)
     }
 }
 
@@ -211,20 +217,20 @@ pub(crate) fn accepted(batch: &OrderBatch) -> Response {
 
 impl App {
     pub(crate) async fn shown_batch(&self, id: Uuid) -> Result<OrderBatch, ProblemResponse> {
-        let found = self.life.batch(id).await.map_err(database_unavailable)?;
+        let found = self.states.batch(id).await.map_err(database_unavailable)?;
         found.ok_or_else(|| ProblemType::NotFound.into())
     }
 
     /// Stores work for the instances.
     pub(crate) async fn begin_batch(&self, batch: &NewBatch) -> Answer {
-        let is_full = self.life.has_waiting(MAX_WAITING).await;
+        let is_full = self.states.has_waiting(MAX_WAITING).await;
         if is_full.map_err(database_unavailable)? {
             let detail = "the shop still works on 10,000 other orders; try again in a few minutes";
             return Err(Problem::new(ProblemType::TooManyRequests)
                 .detail(detail)
                 .into());
         }
-        let added = self.life.add_batch(batch).await;
+        let added = self.states.add_batch(batch).await;
         added.map_err(database_unavailable)?;
         Ok(accepted(&self.shown_batch(batch.id).await?))
     }
@@ -241,115 +247,119 @@ impl App {
             .parse()
             .map_err(|_| invalid("id", "an order id is a UUID"))?;
         let item = Item::of(order);
-        let wish = action.wish(&item, headers)?;
+        let request = action.transition_request(&item, headers)?;
         let mut batch = new_batch(headers, &action, &[item], delay_s)?;
-        let known = self.life.batch(batch.id).await;
+        let known = self.states.batch(batch.id).await;
         if let Some(known) = known.map_err(database_unavailable)? {
             return Ok(accepted(&known));
         }
-        let mut tried = self.life.rehearse(&wish).await;
+        let mut tried = self.states.dry_run(&request).await;
         if matches!(tried, Err(TransitionError::NotFound))
             && recorded(self, &background_context(), order).await?
         {
-            tried = self.life.rehearse(&wish).await;
+            tried = self.states.dry_run(&request).await;
         }
         batch.refund = tried.map_err(|error| refusal(order, error))?;
-        batch.key = wish.key;
+        batch.key = request.key;
         self.begin_batch(&batch).await
     }
 
-    pub(crate) async fn change_one(&self, wish: &Wish) -> Result<Dossier, ProblemResponse> {
-        if matches!(wish.command, LifeCommand::Ship { .. }) {
-            self.allocate_as(&wish.order.to_string(), &wish.actor)
+    pub(crate) async fn change_one(
+        &self,
+        request: &TransitionRequest,
+    ) -> Result<OrderAggregate, ProblemResponse> {
+        if matches!(request.command, OrderCommand::Ship { .. }) {
+            self.allocate_as(&request.order.to_string(), &request.actor)
                 .await?;
         }
-        carry_out(self, &background_context(), wish).await
+        carry_out(self, &background_context(), request).await
     }
 
     /// Gives a scanned number to a parcel that left without one while the colleague was scanning.
     /// Returns `false` if there is no such parcel.
-    async fn track_instead(&self, wish: &Wish) -> Result<bool, ProblemResponse> {
-        let LifeCommand::Ship {
+    async fn track_instead(&self, request: &TransitionRequest) -> Result<bool, ProblemResponse> {
+        let OrderCommand::Ship {
             carrier,
             tracking: Some(tracking),
             ..
-        } = &wish.command
+        } = &request.command
         else {
             return Ok(false);
         };
-        let found = self.life.read(wish.order).await;
+        let found = self.states.read(request.order).await;
         let found = found.map_err(database_unavailable)?;
-        let Some(parcel) = found.and_then(|order| order.life.parcel_for(tracking)) else {
+        let Some(parcel) = found.and_then(|order| order.state.parcel_for(tracking)) else {
             return Ok(false);
         };
-        let track = Wish {
+        let track = TransitionRequest {
             command: commands::track(parcel, Some(carrier), tracking)?,
             key: None,
-            ..wish.clone()
+            ..request.clone()
         };
         self.change_one(&track).await.map(|_| true)
     }
 
-    async fn do_part(&self, part: &BatchPart) -> Result<(), ProblemResponse> {
+    async fn apply_item(&self, claimed: &BatchItem) -> Result<(), ProblemResponse> {
         let unreadable = |error: serde_json::Error| invalid("items", &error.to_string());
-        let action: Action = serde_json::from_value(part.action.clone()).map_err(unreadable)?;
-        let item: Item = serde_json::from_value(part.item.clone()).map_err(unreadable)?;
+        let action: Action = serde_json::from_value(claimed.action.clone()).map_err(unreadable)?;
+        let item: Item = serde_json::from_value(claimed.item.clone()).map_err(unreadable)?;
         let (why, command) = action.command(&item)?;
-        let wish = Wish {
+        let request = TransitionRequest {
             order: item.id,
             command,
-            actor: part.actor.clone(),
+            actor: claimed.actor.clone(),
             reason: reason(why)?,
-            key: Some(part.key.clone()),
+            key: Some(claimed.key.clone()),
             seen: None,
         };
-        let Err(refused) = self.change_one(&wish).await else {
+        let Err(refused) = self.change_one(&request).await else {
             return Ok(());
         };
         let is_scanned = item.tracking.is_some() && refused.0.status == 409;
-        if is_scanned && self.track_instead(&wish).await? {
+        if is_scanned && self.track_instead(&request).await? {
             return Ok(());
         }
         Err(refused)
     }
 
-    /// Does a part of a batch, and notes the result.
-    async fn finish(&self, part: &BatchPart) {
-        let problem = match self.do_part(part).await {
+    /// Does an item of a batch, and notes the result.
+    async fn finish(&self, claimed: &BatchItem) {
+        let problem = match self.apply_item(claimed).await {
             Ok(()) => None,
             // A service does not answer. The order is due again after the lease.
             Err(ProblemResponse(problem))
-                if problem.status >= 500 && part.attempts < MAX_ATTEMPTS =>
+                if problem.status >= 500 && claimed.attempts < MAX_ATTEMPTS =>
             {
-                skip_failed::<()>(&part.key, Err(problem.detail.unwrap_or(problem.title)));
+                skip_failed::<()>(&claimed.key, Err(problem.detail.unwrap_or(problem.title)));
                 return;
             }
             Err(ProblemResponse(problem)) => Some(problem.detail.unwrap_or(problem.title)),
         };
-        let noted = self.life.finish_part(part, problem.as_deref()).await;
-        skip_failed(&part.key, noted);
+        let noted = self.states.finish_item(claimed, problem.as_deref()).await;
+        skip_failed(&claimed.key, noted);
     }
 
     /// Works on some orders.
-    pub(crate) async fn work_on(&self, parts: Parts) -> Result<Progress, DatabaseError> {
-        let parts = self.life.claim_parts(parts, AT_ONCE as i64).await?;
-        join_all(parts.iter().map(|part| self.finish(part))).await;
-        Ok(Progress::more_if(!parts.is_empty()))
+    pub(crate) async fn work_on(&self, items: Claim) -> Result<Progress, DatabaseError> {
+        let items = self.states.claim_items(items, AT_ONCE as i64).await?;
+        join_all(items.iter().map(|claimed| self.finish(claimed))).await;
+        Ok(Progress::more_if(!items.is_empty()))
     }
 
     /// Records parcels that staff have marked as shipped, without the rest of the delay. Otherwise
     /// a shopper could get the money back for goods that are on their way.
     pub(crate) async fn ship_what_waits(&self, order: OrderId) {
-        skip_failed(order, self.work_on(Parts::Shipments(order)).await);
+        skip_failed(order, self.work_on(Claim::Shipments(order)).await);
     }
 }
 
 /// Does the work that staff began at any instance. Never returns.
 pub(crate) async fn run_batches(app: App, job: Job) {
-    job.every(EVERY, || app.work_on(Parts::Due)).await;
+    job.every(EVERY, || app.work_on(Claim::Due)).await;
 }
 
 /// Deletes old batches. Never returns.
 pub(crate) async fn forget_batches(app: App, job: Job) {
-    job.every(FORGET_EVERY, || app.life.forget_batches()).await;
+    job.every(FORGET_EVERY, || app.states.forget_batches())
+        .await;
 }

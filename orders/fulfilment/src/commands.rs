@@ -8,7 +8,7 @@ use orders_api::{
 use orders_http::{calling_seller, idempotency_key, required_key};
 use orders_outbox::{ReturnedUnits, Units, UnitsAt};
 use orders_pricing::MAX_AMOUNT;
-use orders_records::{LifeCommand, WantedRefund, Wish};
+use orders_records::{OrderCommand, TransitionRequest, WantedRefund};
 use storefront_service::{ProblemResponse, Staff, invalid};
 use storefront_types::Money;
 use texts::clean;
@@ -61,7 +61,7 @@ pub(crate) fn units(lines: &[UnitsOf]) -> Result<Vec<Units>, ProblemResponse> {
         .collect())
 }
 
-pub(crate) fn allocate(lines: Vec<UnitsFrom>) -> Result<LifeCommand, ProblemResponse> {
+pub(crate) fn allocate(lines: Vec<UnitsFrom>) -> Result<OrderCommand, ProblemResponse> {
     // A line may come from several places.
     if lines.len() > 4 * MAX_CART_LINES {
         return Err(invalid(
@@ -74,13 +74,13 @@ pub(crate) fn allocate(lines: Vec<UnitsFrom>) -> Result<LifeCommand, ProblemResp
         quantity: line.quantity.get(),
         location: line.location,
     };
-    Ok(LifeCommand::Allocate {
+    Ok(OrderCommand::Allocate {
         lines: lines.into_iter().map(line).collect(),
     })
 }
 
-pub(crate) fn ship(said: &ShipCommand) -> Result<LifeCommand, ProblemResponse> {
-    Ok(LifeCommand::Ship {
+pub(crate) fn ship(said: &ShipCommand) -> Result<OrderCommand, ProblemResponse> {
+    Ok(OrderCommand::Ship {
         carrier: text("carrier", &said.carrier, MAX_CARRIER)?,
         tracking: optional("tracking", said.tracking.as_deref(), MAX_TRACKING)?,
         lines: units(&said.lines)?,
@@ -92,15 +92,15 @@ pub(crate) fn track(
     parcel: u32,
     carrier: Option<&str>,
     tracking: &str,
-) -> Result<LifeCommand, ProblemResponse> {
-    Ok(LifeCommand::Track {
+) -> Result<OrderCommand, ProblemResponse> {
+    Ok(OrderCommand::Track {
         parcel,
         carrier: optional("carrier", carrier, MAX_CARRIER)?,
         tracking: text("tracking", tracking, MAX_TRACKING)?,
     })
 }
 
-pub(crate) fn take_back(lines: Vec<ReturnLine>) -> Result<LifeCommand, ProblemResponse> {
+pub(crate) fn take_back(lines: Vec<ReturnLine>) -> Result<OrderCommand, ProblemResponse> {
     bounded(&lines)?;
     let line = |ReturnLine {
                     sku,
@@ -113,30 +113,30 @@ pub(crate) fn take_back(lines: Vec<ReturnLine>) -> Result<LifeCommand, ProblemRe
         restock,
         location,
     };
-    Ok(LifeCommand::Return {
+    Ok(OrderCommand::Return {
         lines: lines.into_iter().map(line).collect(),
     })
 }
 
-pub(crate) fn cancel(said: &CancelCommand) -> Result<LifeCommand, ProblemResponse> {
+pub(crate) fn cancel(said: &CancelCommand) -> Result<OrderCommand, ProblemResponse> {
     let command = match units(&said.lines)? {
-        lines if lines.is_empty() => LifeCommand::Cancel,
-        lines => LifeCommand::CancelUnits { lines },
+        lines if lines.is_empty() => OrderCommand::Cancel,
+        lines => OrderCommand::CancelUnits { lines },
     };
     Ok(command.for_seller(said.seller.as_ref()))
 }
 
-pub(crate) fn refund(said: &RefundCommand) -> Result<LifeCommand, ProblemResponse> {
-    Ok(refund_of_any_part(said)?.for_seller(said.seller.as_ref()))
+pub(crate) fn refund(said: &RefundCommand) -> Result<OrderCommand, ProblemResponse> {
+    Ok(refund_of_any_sub_order(said)?.for_seller(said.seller.as_ref()))
 }
 
-fn refund_of_any_part(said: &RefundCommand) -> Result<LifeCommand, ProblemResponse> {
+fn refund_of_any_sub_order(said: &RefundCommand) -> Result<OrderCommand, ProblemResponse> {
     let (lines, restock) = match (said.lines.as_slice(), said.amount, said.goods) {
         (lines @ [_, ..], None, RefundedGoods::Keep) => {
-            return Ok(LifeCommand::Refund(WantedRefund::Lines(units(lines)?)));
+            return Ok(OrderCommand::Refund(WantedRefund::Lines(units(lines)?)));
         }
         ([], Some(amount), RefundedGoods::Keep) => {
-            return Ok(LifeCommand::Refund(WantedRefund::Amount(amount)));
+            return Ok(OrderCommand::Refund(WantedRefund::Amount(amount)));
         }
         (lines @ [_, ..], None, goods) => (units(lines)?, goods == RefundedGoods::Restock),
         ([], Some(_), _) => return Err(invalid("goods", "name the goods in lines, or use keep")),
@@ -149,7 +149,7 @@ fn refund_of_any_part(said: &RefundCommand) -> Result<LifeCommand, ProblemRespon
         restock,
         location: None,
     };
-    Ok(LifeCommand::Return {
+    Ok(OrderCommand::Return {
         lines: lines.into_iter().map(returned).collect(),
     })
 }
@@ -161,26 +161,26 @@ pub(crate) fn actor() -> String {
 
 /// Builds the command of a member of staff. It needs an `Idempotency-Key` if its repetition would
 /// have another effect. That of a seller reaches only the seller's part.
-pub(crate) fn wish(
+pub(crate) fn transition_request(
     id: &str,
     headers: &HeaderMap,
     why: Option<&str>,
-    command: LifeCommand,
-) -> Result<Wish, ProblemResponse> {
+    command: OrderCommand,
+) -> Result<TransitionRequest, ProblemResponse> {
     let order = id
         .parse()
         .map_err(|_| invalid("id", "an order id is a UUID"))?;
     let needs_key = matches!(
         command.plain(),
-        LifeCommand::Ship { .. }
-            | LifeCommand::CancelUnits { .. }
-            | LifeCommand::Return { .. }
-            | LifeCommand::Refund(_)
-            | LifeCommand::Receive {
+        OrderCommand::Ship { .. }
+            | OrderCommand::CancelUnits { .. }
+            | OrderCommand::Return { .. }
+            | OrderCommand::Refund(_)
+            | OrderCommand::Receive {
                 amount: Some(_),
                 ..
             }
-            | LifeCommand::PayBack { .. }
+            | OrderCommand::PayBack { .. }
     );
     let key = if needs_key {
         Some(required_key(headers)?)
@@ -193,7 +193,7 @@ pub(crate) fn wish(
         Some(seller) => format!("seller:{seller} {}", key.as_str()),
         None => key.as_str().to_owned(),
     });
-    Ok(Wish {
+    Ok(TransitionRequest {
         order,
         command: command.for_seller(seller.as_ref()),
         actor: actor(),

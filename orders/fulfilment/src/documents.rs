@@ -10,7 +10,7 @@ use http::{HeaderMap, HeaderValue, header};
 use orders_api::paths;
 use orders_finance::{DocumentError, Name};
 use orders_http::{calling_seller, unavailable};
-use orders_records::Dossier;
+use orders_records::OrderAggregate;
 use serde::Deserialize;
 use storefront_service::{Context, ProblemResponse, StrictQuery, invalid};
 use storefront_types::{OrderId, Problem, ProblemType};
@@ -68,8 +68,8 @@ pub(crate) async fn invoice(
         token: query.token,
         postal_code: query.postal_code,
     };
-    let dossier = app.authorized(&context, &headers, &id, &link).await?;
-    app.document(&dossier, Name::Invoice, format).await
+    let aggregate = app.authorized(&context, &headers, &id, &link).await?;
+    app.document(&aggregate, Name::Invoice, format).await
 }
 
 /// Returns a document as an HTML page to print: `invoice`, or `credit-note-1` for the first refund
@@ -89,7 +89,7 @@ pub(crate) async fn document(
         None => (name.as_str(), Format::Page),
     };
     let name = Name::parse(name).ok_or_else(|| ProblemResponse::from(ProblemType::NotFound))?;
-    let found = app.life.read(id).await.map_err(|error| later(&error))?;
+    let found = app.states.read(id).await.map_err(|error| later(&error))?;
     app.document(
         &found.ok_or_else(|| ProblemResponse::from(ProblemType::NotFound))?,
         name,
@@ -101,7 +101,7 @@ pub(crate) async fn document(
 impl App {
     pub async fn document(
         &self,
-        order: &Dossier,
+        order: &OrderAggregate,
         name: Name,
         format: Format,
     ) -> Result<Response, ProblemResponse> {

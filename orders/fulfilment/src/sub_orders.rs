@@ -1,4 +1,4 @@
-//! The parts of orders: which ones are late, what messages to their sellers say, and where their goods
+//! The sub-orders: which ones are late, what messages to their sellers say, and where their goods
 //! go back to.
 
 use std::sync::Arc;
@@ -13,13 +13,15 @@ use storefront_types::{MAX_PAGE_LIMIT, OrderId, Page, SellerId};
 
 use crate::app::App;
 
-/// Lists up to 200 parts of orders that their sellers have not shipped in the promised time, the
+/// Lists up to 200 sub-orders that their sellers have not shipped in the promised time, the
 /// latest one last.
 #[utoipa::path(get, path = admin::LATE_PARTS, extensions(("x-permission" = json!("orders")), ("x-seller" = json!(true))),
     responses((status = 200, body = Page<LatePart>)))]
 pub(crate) async fn late(State(app): State<Arc<App>>, staff: Staff) -> Answer {
     let scope = staff.scope();
-    let items = app.life.late_parts(scope.as_argument(), MAX_PAGE_LIMIT);
+    let items = app
+        .states
+        .late_sub_orders(scope.as_argument(), MAX_PAGE_LIMIT);
     let page = Page {
         items: items.await.map_err(database_unavailable)?,
         next_cursor: None,
@@ -27,22 +29,22 @@ pub(crate) async fn late(State(app): State<Arc<App>>, staff: Staff) -> Answer {
     Ok(private(StatusCode::OK, &page))
 }
 
-/// The part of a seller for `notifications`, which has no staff token.
+/// The sub-order of a seller for `notifications`, which has no staff token.
 pub(crate) async fn for_message(
     State(app): State<Arc<App>>,
     Path((id, seller)): Path<(OrderId, SellerId)>,
 ) -> Answer {
     give_way().await;
-    let found = after_sale(app.life.read(id)).await;
+    let found = after_sale(app.states.read(id)).await;
     let found = found.map_err(database_unavailable)?;
     let detail = found.and_then(|order| order.for_seller(&seller));
     let detail = detail.ok_or_else(no_such_order)?;
     let details = app.seller_details(&seller).await?;
-    let part = PartForSeller {
+    let sub_order = PartForSeller {
         detail,
         email: details.email,
         language: details.language,
         time_zone: app.business.zone().to_string(),
     };
-    Ok(private(StatusCode::OK, &part))
+    Ok(private(StatusCode::OK, &sub_order))
 }

@@ -1,7 +1,7 @@
 //! Applies a transition to an order, and turns its refusal into a problem.
 
 use orders_http::{no_such_order, unavailable};
-use orders_records::{Dossier, Refused, TransitionError, Wish, record_now};
+use orders_records::{OrderAggregate, Refused, TransitionError, TransitionRequest, record_now};
 use serde_json::json;
 use sha2::Digest;
 use storefront_service::{ProblemResponse, invalid};
@@ -10,8 +10,8 @@ use storefront_types::{CallContext, OrderId, Problem, ProblemType};
 use crate::app::App;
 
 /// Lets the shopper order more after the money came, or after the order ended.
-pub(crate) async fn free_hold(app: &App, order: &Dossier) {
-    if order.life.bill.is_some() && !order.life.may_expire() {
+pub(crate) async fn free_hold(app: &App, order: &OrderAggregate) {
+    if order.state.bill.is_some() && !order.state.may_expire() {
         app.checkouts.services.holds.free(order.id).await;
     }
 }
@@ -20,18 +20,20 @@ pub(crate) async fn free_hold(app: &App, order: &Dossier) {
 pub(crate) async fn carry_out(
     app: &App,
     context: &CallContext,
-    wish: &Wish,
-) -> Result<Dossier, ProblemResponse> {
-    let mut done = app.life.transition(wish).await;
-    if matches!(done, Err(TransitionError::NotFound)) && recorded(app, context, wish.order).await? {
-        done = app.life.transition(wish).await;
+    request: &TransitionRequest,
+) -> Result<OrderAggregate, ProblemResponse> {
+    let mut done = app.states.transition(request).await;
+    if matches!(done, Err(TransitionError::NotFound))
+        && recorded(app, context, request.order).await?
+    {
+        done = app.states.transition(request).await;
     }
-    let kind = wish.command.name();
+    let kind = request.command.name();
     count(kind, done.is_ok());
     if let Ok(order) = &done {
         free_hold(app, order).await;
     }
-    done.map_err(|error| refusal(wish.order, error))
+    done.map_err(|error| refusal(request.order, error))
 }
 
 pub(crate) fn count(command: &'static str, is_done: bool) {
@@ -157,8 +159,8 @@ fn problem(refused: &Refused) -> Problem {
             )
             .0
         }
-        Refused::NoSuchPart => no_such_order().0,
-        Refused::WhichPart => {
+        Refused::NoSuchSubOrder => no_such_order().0,
+        Refused::AmbiguousSubOrder => {
             let reason =
                 "this order has goods of sellers; name the lines, or the seller of a refund";
             invalid("lines", reason).0

@@ -5,7 +5,7 @@ use orders_api::{
 };
 use orders_http::{Answer, calling_seller, database_unavailable, no_such_order, unavailable};
 use orders_outbox::Units;
-use orders_records::{Dossier, units_of};
+use orders_records::{OrderAggregate, units_of};
 use storefront_service::{ProblemResponse, background_context, invalid};
 use storefront_types::{OrderId, SellerId};
 use time::OffsetDateTime;
@@ -32,20 +32,20 @@ impl App {
     }
 
     /// The order as its shopper sees it, with the right to withdraw and earlier withdrawals.
-    pub(crate) async fn shown(&self, dossier: &Dossier) -> Order {
-        let mut order = dossier.order();
-        order.withdrawal = self.withdrawal_right(dossier, &order).await;
+    pub(crate) async fn shown(&self, aggregate: &OrderAggregate) -> Order {
+        let mut order = aggregate.order();
+        order.withdrawal = self.withdrawal_right(aggregate, &order).await;
         let is_open = |request: &ReturnRequest| request.state == ReturnState::Requested;
         if order.cost.parts.is_empty() && order.returns.iter().any(is_open) {
             order.return_address = self.business.return_address();
         }
         // The order also helps without the address of a seller.
         self.add_return_addresses(&mut order).await.ok();
-        match self.digital.goods(dossier).await {
+        match self.digital.goods(aggregate).await {
             Ok(digital) => order.digital = digital,
             Err(error) => tracing::warn!(%error, "an order is shown without its digital goods"),
         }
-        match self.life.withdrawals(dossier.id).await {
+        match self.states.withdrawals(aggregate.id).await {
             Ok(withdrawals) => order.withdrawals = withdrawals,
             Err(error) => tracing::warn!(%error, "an order is shown without its withdrawals"),
         }
@@ -71,21 +71,25 @@ impl App {
     /// What the shopper can withdraw from now.
     pub(crate) async fn withdrawal_right(
         &self,
-        dossier: &Dossier,
+        aggregate: &OrderAggregate,
         order: &Order,
     ) -> Option<WithdrawalRight> {
         if self.rules_of(order).await == ConsumerRules::None {
             return None;
         }
-        let excluded = self.life.without_withdrawal(dossier).await.ok()?;
+        let excluded = self.states.without_withdrawal(aggregate).await.ok()?;
         let now = OffsetDateTime::now_utc();
-        let units = dossier.life.withdrawable(&excluded, now);
+        let units = aggregate.state.withdrawable(&excluded, now);
         let lines: Vec<_> = units.into_iter().filter_map(units_of).collect();
-        let mut parts = dossier.life.withdrawal_periods();
-        parts.retain(|part| lines.iter().any(|units| units.sku.seller() == part.seller));
+        let mut parts = aggregate.state.withdrawal_periods();
+        parts.retain(|sub_order| {
+            lines
+                .iter()
+                .any(|units| units.sku.seller() == sub_order.seller)
+        });
         (!lines.is_empty()).then(|| WithdrawalRight {
             lines,
-            until: dossier.life.withdrawal_ends(),
+            until: aggregate.state.withdrawal_ends(),
             parts,
         })
     }
@@ -106,19 +110,19 @@ impl App {
         Ok(found.map(|record| record.details).unwrap_or_default())
     }
 
-    /// Says for each part with an open return where its goods go.
+    /// Says for each sub-order with an open return where its goods go.
     pub(crate) async fn add_return_addresses(
         &self,
         order: &mut Order,
     ) -> Result<(), ProblemResponse> {
-        for part in &mut order.cost.parts {
+        for sub_order in &mut order.cost.parts {
             let is_expected = order.returns.iter().any(|request| {
                 let mut units = request.lines.iter();
                 request.state == ReturnState::Requested
-                    && units.any(|units| part.goods.skus.contains(&units.sku))
+                    && units.any(|units| sub_order.goods.skus.contains(&units.sku))
             });
             if is_expected {
-                part.return_address = match &part.goods.seller {
+                sub_order.return_address = match &sub_order.goods.seller {
                     Some(seller) => self.seller_details(seller).await?.address_for_returns(),
                     None => self.business.return_address(),
                 };
@@ -130,47 +134,47 @@ impl App {
 
 impl App {
     pub(crate) async fn show(&self, id: &str) -> Answer {
-        let (dossier, detail) = self.dossier_and_detail(id).await?;
+        let (aggregate, detail) = self.aggregate_and_detail(id).await?;
         let Some(seller) = calling_seller() else {
             return Ok(for_staff(&detail));
         };
-        let mut part = dossier.for_seller(&seller).ok_or_else(no_such_order)?;
+        let mut sub_order = aggregate.for_seller(&seller).ok_or_else(no_such_order)?;
         // Who declines a return must know whether the shopper may withdraw.
-        part.order.withdrawal = detail.order.withdrawal.and_then(|mut right| {
+        sub_order.order.withdrawal = detail.order.withdrawal.and_then(|mut right| {
             right
                 .lines
                 .retain(|units| units.sku.seller().as_ref() == Some(&seller));
             right
                 .parts
-                .retain(|part| part.seller.as_ref() == Some(&seller));
+                .retain(|sub_order| sub_order.seller.as_ref() == Some(&seller));
             right.until = right.parts.first().map(|own| own.until);
             (!right.lines.is_empty()).then_some(right)
         });
-        Ok(for_staff(&part))
+        Ok(for_staff(&sub_order))
     }
 
     pub async fn detail(&self, id: &str) -> Result<OrderDetail, ProblemResponse> {
-        Ok(self.dossier_and_detail(id).await?.1)
+        Ok(self.aggregate_and_detail(id).await?.1)
     }
 
-    pub(crate) async fn dossier_and_detail(
+    pub(crate) async fn aggregate_and_detail(
         &self,
         id: &str,
-    ) -> Result<(Dossier, OrderDetail), ProblemResponse> {
+    ) -> Result<(OrderAggregate, OrderDetail), ProblemResponse> {
         let id: OrderId = id
             .parse()
             .map_err(|_| invalid("id", "an order id is a UUID"))?;
-        let found = self.life.read(id).await.map_err(database_unavailable)?;
-        let dossier = found.ok_or_else(no_such_order)?;
-        let mut detail = dossier.detail();
-        detail.order.withdrawal = self.withdrawal_right(&dossier, &detail.order).await;
+        let found = self.states.read(id).await.map_err(database_unavailable)?;
+        let aggregate = found.ok_or_else(no_such_order)?;
+        let mut detail = aggregate.detail();
+        detail.order.withdrawal = self.withdrawal_right(&aggregate, &detail.order).await;
         detail.order.link = self.links.link(id);
         detail.order.withdrawals = self
-            .life
+            .states
             .withdrawals(id)
             .await
             .map_err(database_unavailable)?;
-        detail.notes = self.life.notes(id).await.map_err(database_unavailable)?;
-        Ok((dossier, detail))
+        detail.notes = self.states.notes(id).await.map_err(database_unavailable)?;
+        Ok((aggregate, detail))
     }
 }

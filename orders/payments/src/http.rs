@@ -14,7 +14,7 @@ use storefront_tls::{Connector, HttpClient};
 
 use crate::{
     messages::{Authorisation, PaymentError},
-    rate_limiter::Pace,
+    rate_limiter::RateLimiter,
 };
 
 /// Size limit of a response. A page of 100 payments has about 400 KiB.
@@ -71,7 +71,7 @@ pub(crate) struct Client {
     http: HttpClient<Full<Bytes>>,
     base: String,
     /// Providers limit the requests to each endpoint.
-    paces: Arc<Mutex<HashMap<String, Pace>>>,
+    rate_limiters: Arc<Mutex<HashMap<String, RateLimiter>>>,
 }
 
 /// The method and path of a request without the ids of objects, which have digits.
@@ -117,7 +117,7 @@ impl Client {
         Ok(Self {
             http: HttpClient::new(connector.within(CONNECT)),
             base,
-            paces: Arc::default(),
+            rate_limiters: Arc::default(),
         })
     }
 
@@ -140,26 +140,33 @@ impl Client {
         let endpoint = endpoint(&request);
         let latest = Instant::now() + LONGEST_WAIT;
         loop {
-            let start = self.pace(&endpoint, |pace| pace.start(Instant::now(), latest));
+            let start = self.rate_limiter(&endpoint, |rate_limiter| {
+                rate_limiter.start(Instant::now(), latest)
+            });
             tokio::time::sleep_until(start.map_err(Failed::Busy)?.into()).await;
             let answer = self.send_once(request.clone()).await?;
             let now = Instant::now();
             if answer.status() != StatusCode::TOO_MANY_REQUESTS {
-                self.pace(&endpoint, |pace| pace.taken(now));
+                self.rate_limiter(&endpoint, |rate_limiter| rate_limiter.taken(now));
                 return Ok(answer);
             }
-            self.pace(&endpoint, |pace| pace.refused(now, pause_of(&answer)));
+            self.rate_limiter(&endpoint, |rate_limiter| {
+                rate_limiter.refused(now, pause_of(&answer))
+            });
             metrics::counter!("orders_payment_requests_refused_total", "endpoint" => endpoint.clone())
                 .increment(1);
         }
     }
 
-    fn pace<T>(&self, endpoint: &str, act: impl FnOnce(&mut Pace) -> T) -> T {
-        let mut paces = self.paces.lock().unwrap_or_else(PoisonError::into_inner);
-        let pace = paces
+    fn rate_limiter<T>(&self, endpoint: &str, act: impl FnOnce(&mut RateLimiter) -> T) -> T {
+        let mut rate_limiters = self
+            .rate_limiters
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        let rate_limiter = rate_limiters
             .entry(endpoint.to_owned())
-            .or_insert_with(|| Pace::new(Instant::now()));
-        act(pace)
+            .or_insert_with(|| RateLimiter::new(Instant::now()));
+        act(rate_limiter)
     }
 
     async fn send_once(&self, request: Request<Full<Bytes>>) -> Result<Response<Value>, Failed> {

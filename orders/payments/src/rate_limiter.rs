@@ -23,7 +23,7 @@ const SHORTEST_GAP: Duration = Duration::from_millis(1);
 
 /// The pace of the requests to one endpoint.
 #[derive(Clone, Debug)]
-pub(crate) struct Pace {
+pub(crate) struct RateLimiter {
     gap: Duration,
     /// The next request may start at this time.
     next: Instant,
@@ -48,7 +48,7 @@ struct Refusal {
     least: Duration,
 }
 
-impl Pace {
+impl RateLimiter {
     pub(crate) fn new(now: Instant) -> Self {
         Self {
             gap: Duration::ZERO,
@@ -150,21 +150,21 @@ mod tests {
             second: 0,
             taken: 0,
         };
-        let mut paces = vec![Pace::new(began); instances];
+        let mut rate_limiters = vec![RateLimiter::new(began); instances];
         let mut taken = 0;
         let mut refused = 0;
         for ms in 0..seconds * 1_000 {
             let at = Duration::from_millis(ms);
-            for pace in &mut paces {
+            for rate_limiter in &mut rate_limiters {
                 let now = began + at;
-                if pace.start(now, now).is_err() {
+                if rate_limiter.start(now, now).is_err() {
                     continue;
                 }
                 if server.takes(at) {
-                    pace.taken(now);
+                    rate_limiter.taken(now);
                     taken += 1;
                 } else {
-                    pace.refused(now, SECOND);
+                    rate_limiter.refused(now, SECOND);
                     refused += 1;
                 }
             }
@@ -184,13 +184,13 @@ mod tests {
     #[test]
     fn a_rush_whose_refusals_come_first_goes_on_at_the_limit() {
         let now = Instant::now();
-        let mut pace = Pace::new(now);
-        pace.refused(now, SECOND);
+        let mut rate_limiter = RateLimiter::new(now);
+        rate_limiter.refused(now, SECOND);
         for _ in 0..25 {
-            pace.taken(now + SECOND / 2);
+            rate_limiter.taken(now + SECOND / 2);
         }
-        let first = pace.start(now + SECOND, now + 2 * SECOND).unwrap();
-        let second = pace.start(now + SECOND, now + 2 * SECOND).unwrap();
+        let first = rate_limiter.start(now + SECOND, now + 2 * SECOND).unwrap();
+        let second = rate_limiter.start(now + SECOND, now + 2 * SECOND).unwrap();
         assert_eq!(second - first, SECOND / 25);
     }
 
@@ -204,10 +204,10 @@ mod tests {
     #[test]
     fn a_caller_learns_how_long_the_others_will_take() {
         let now = Instant::now();
-        let mut pace = Pace::new(now);
-        pace.refused(now, SECOND);
-        assert_eq!(pace.start(now, now + 2 * SECOND), Ok(now + SECOND));
-        let wait = pace.start(now, now).unwrap_err();
+        let mut rate_limiter = RateLimiter::new(now);
+        rate_limiter.refused(now, SECOND);
+        assert_eq!(rate_limiter.start(now, now + 2 * SECOND), Ok(now + SECOND));
+        let wait = rate_limiter.start(now, now).unwrap_err();
         assert_eq!(wait, SECOND + LONGEST_GAP);
     }
 }

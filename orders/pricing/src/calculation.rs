@@ -40,17 +40,17 @@ pub fn quote(cart: &Cart) -> Result<Quote, PricingError> {
         return Err(PricingError::InvalidCart);
     }
     if cart.sellers().is_empty() {
-        quote_one_part(cart)
+        quote_one_sub_order(cart)
     } else {
-        quote_parts(cart)
+        quote_sub_orders(cart)
     }
 }
 
 /// Prices the goods of each seller alone. The shopper then pays once for the sum.
-fn quote_parts(cart: &Cart) -> Result<Quote, PricingError> {
-    let priced = |part: Cart| {
-        let quote = quote_one_part(&part)?;
-        Ok((part, quote))
+fn quote_sub_orders(cart: &Cart) -> Result<Quote, PricingError> {
+    let priced = |sub_order: Cart| {
+        let quote = quote_one_sub_order(&sub_order)?;
+        Ok((sub_order, quote))
     };
     let priced = sub_orders::divide(cart).into_iter().map(priced);
     let priced: Vec<_> = priced.collect::<Result<_, PricingError>>()?;
@@ -97,7 +97,7 @@ fn way_offers(choice: &payment_method::Choice<'_>) -> Vec<WayOffer> {
         .collect()
 }
 
-fn quote_one_part(cart: &Cart) -> Result<Quote, PricingError> {
+fn quote_one_sub_order(cart: &Cart) -> Result<Quote, PricingError> {
     let shipping_methods = shipping::offers(cart);
     let chosen = match &cart.shipping_method {
         Some(id) if cart.needs_shipping() => shipping_methods.iter().find(|offer| offer.id == *id),

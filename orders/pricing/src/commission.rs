@@ -1,4 +1,4 @@
-//! What the shop keeps of a seller's part.
+//! What the shop keeps of a seller's sub-order.
 
 use serde::{Deserialize, Serialize};
 use storefront_types::{Currency, Money, SellerId};
@@ -11,7 +11,7 @@ pub struct SellerTerms {
     pub seller: Option<SellerId>,
     /// Parts per million of what the shopper pays for a part.
     pub ppm: u32,
-    /// Comes on top for each part of an order in this currency.
+    /// Comes on top for each sub-order in this currency.
     pub fee: Option<Money>,
     /// The tax on the commission, in parts per million.
     pub tax_ppm: u32,
@@ -20,7 +20,7 @@ pub struct SellerTerms {
 /// The terms at the time of a quote. An order keeps them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Commission {
-    /// Parts per million of what the shopper pays for the part.
+    /// Parts per million of what the shopper pays for the sub-order.
     pub ppm: u32,
     /// In minor units of the quote's currency.
     pub fee: i64,

@@ -95,7 +95,7 @@ impl Priced {
         self.quote.lines.iter().any(|line| line.supply.is_digital())
     }
 
-    /// The part of the total that gift cards do not pay.
+    /// The share of the total that gift cards do not pay.
     pub fn to_pay(&self) -> Money {
         self.money(self.quote.to_pay)
     }
@@ -119,29 +119,29 @@ impl Priced {
         self.money(self.quote.lines.iter().map(|line| line.amount).sum())
     }
 
-    /// The part of a seller, or that of the shop. See [`Quote::of_part`].
+    /// The sub-order of a seller, or that of the shop. See [`Quote::of_part`].
     pub fn of_part(&self, seller: Option<&SellerId>) -> Option<Self> {
-        let mut part = Self {
+        let mut sub_order = Self {
             quote: self.quote.of_part(seller)?,
             redeemed: Vec::new(),
             ..self.clone()
         };
         let is_own = |sku: &Sku| sku.seller().as_ref() == seller;
-        part.sellers.retain(|sku, _| is_own(sku));
-        part.no_withdrawal.retain(is_own);
-        Some(part)
+        sub_order.sellers.retain(|sku, _| is_own(sku));
+        sub_order.no_withdrawal.retain(is_own);
+        Some(sub_order)
     }
 
-    /// The parts as the API shows them.
+    /// The sub-orders as the API shows them.
     fn parts(&self) -> Vec<OrderPart> {
         let lines = self.quote.lines.iter();
         let goods = PartGoods::of(lines.map(|line| (&line.sku, self.sellers.get(&line.sku))));
-        let shown = |(goods, part): (PartGoods, &Part)| OrderPart {
+        let shown = |(goods, sub_order): (PartGoods, &Part)| OrderPart {
             goods,
-            shipping: self.money(part.shipping.price),
-            shipping_method: part.shipping.method.as_str().to_owned(),
-            days: part.days,
-            total: self.money(part.total),
+            shipping: self.money(sub_order.shipping.price),
+            shipping_method: sub_order.shipping.method.as_str().to_owned(),
+            days: sub_order.days,
+            total: self.money(sub_order.total),
             shipping_methods: Vec::new(),
             status: None,
             due_at: None,

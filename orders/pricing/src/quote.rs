@@ -37,7 +37,7 @@ pub struct Quote {
     pub gift_cards: Vec<Deduction>,
     pub to_pay: i64,
     pub explain: Vec<Explanation>,
-    /// Missing if all goods are the shop's own. The shop's part comes first. Their totals and the fee
+    /// Missing if all goods are the shop's own. The shop's sub-order comes first. Their totals and the fee
     /// of the way to pay add up to `total`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub parts: Vec<Part>,
@@ -54,7 +54,7 @@ pub struct Part {
     /// The promised time of delivery.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub days: Option<DeliveryDays>,
-    /// Every method that delivers this part. Missing in a stored order.
+    /// Every method that delivers this sub-order. Missing in a stored order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub shipping_methods: Vec<Offer>,
     /// The saving of each applied discount.
@@ -89,7 +89,7 @@ pub struct QuoteLine {
     pub supply: Supply,
 }
 
-/// The part of a price that one discount or gift card covers.
+/// The share of a price that one discount or gift card covers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Deduction {
     pub id: Id,
@@ -175,7 +175,7 @@ impl Quote {
         self.ways_to_pay.clear();
         self.parts
             .iter_mut()
-            .for_each(|part| part.shipping_methods.clear());
+            .for_each(|sub_order| sub_order.shipping_methods.clear());
         self.lines
             .iter_mut()
             .for_each(|line| line.discounts.clear());

@@ -1,4 +1,4 @@
-//! Divides a cart into what each seller delivers, and adds the quotes of these parts.
+//! Divides a cart into what each seller delivers, and adds the quotes of these sub-orders.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +12,7 @@ use crate::{
     shipping,
 };
 
-/// Stands for the delivery of a part before the shopper has said where it goes.
+/// Stands for the delivery of a sub-order before the shopper has said where it goes.
 const NOT_KNOWN_YET: &str = "not-known-yet";
 
 /// Returns a cart for the shop's own goods, and one for those of each seller. They have no gift cards
@@ -23,12 +23,12 @@ pub(crate) fn divide(cart: &Cart) -> Vec<Cart> {
     let mut parts: Vec<Cart> = Vec::new();
     for owner in &owners {
         let lines = cart.lines.iter().filter(|line| line.sku.seller() == *owner);
-        // The first part also says why the codes of absent sellers save nothing.
+        // The first sub-order also says why the codes of absent sellers save nothing.
         let is_asked = |discount: &&Discount| {
             let is_absent = discount.code.is_some() && !owners.contains(&discount.seller);
             discount.seller == *owner || (is_absent && parts.is_empty())
         };
-        let mut part = Cart {
+        let mut sub_order = Cart {
             lines: lines.cloned().collect(),
             shipping_methods: methods(cart, owner.as_ref()),
             shipping_method: None,
@@ -37,14 +37,14 @@ pub(crate) fn divide(cart: &Cart) -> Vec<Cart> {
             payment: None,
             ..cart.clone()
         };
-        let is_first_parcel = part.needs_shipping() && !parts.iter().any(Cart::needs_shipping);
+        let is_first_parcel = sub_order.needs_shipping() && !parts.iter().any(Cart::needs_shipping);
         let named = owner.as_ref().and_then(|id| cart.seller_methods.get(id));
         let unnamed = cart.shipping_method.as_ref().filter(|_| is_first_parcel);
-        part.shipping_method = named.or(unnamed).cloned();
-        if cart.is_estimate && shipping::offers(&part).is_empty() {
-            part.shipping_methods.extend(not_known_yet());
+        sub_order.shipping_method = named.or(unnamed).cloned();
+        if cart.is_estimate && shipping::offers(&sub_order).is_empty() {
+            sub_order.shipping_methods.extend(not_known_yet());
         }
-        parts.push(part);
+        parts.push(sub_order);
     }
     parts
 }
@@ -79,19 +79,21 @@ fn not_known_yet() -> Option<Method> {
     })
 }
 
-/// Returns the sellers who have no method that delivers their part of the cart.
+/// Returns the sellers who have no method that delivers their sub-order of the cart.
 pub fn sellers_without_delivery(cart: &Cart) -> Vec<SellerId> {
     let parts = divide(cart);
     let stuck = parts
         .iter()
-        .filter(|part| shipping::offers(part).is_empty());
+        .filter(|sub_order| shipping::offers(sub_order).is_empty());
     stuck.filter_map(Cart::seller).collect()
 }
 
-/// Adds the quotes of the parts. The shopper still has to pay all of the result. Its shipping method
-/// and its offers are those of the first part with a parcel.
+/// Adds the quotes of the sub-orders. The shopper still has to pay all of the result. Its shipping method
+/// and its offers are those of the first sub-order with a parcel.
 pub(crate) fn add(cart: &Cart, parts: &[(Cart, Quote)]) -> Option<Quote> {
-    let with_parcel = parts.iter().find(|(part, _)| part.needs_shipping());
+    let with_parcel = parts
+        .iter()
+        .find(|(sub_order, _)| sub_order.needs_shipping());
     let (_, first) = with_parcel.or(parts.first())?;
     let quotes = || parts.iter().map(|(_, quote)| quote);
     let sum = |amount: fn(&Quote) -> i64| quotes().map(amount).sum::<i64>();
@@ -122,7 +124,7 @@ pub(crate) fn add(cart: &Cart, parts: &[(Cart, Quote)]) -> Option<Quote> {
         explain: explain(parts),
         parts: parts
             .iter()
-            .map(|(part, quote)| summary(part, quote))
+            .map(|(sub_order, quote)| summary(sub_order, quote))
             .collect(),
     })
 }
@@ -144,7 +146,7 @@ pub(crate) fn add_taxes<'a>(
         .collect()
 }
 
-/// A code is unknown only if no part knows it.
+/// A code is unknown only if no sub-order knows it.
 fn explain(parts: &[(Cart, Quote)]) -> Vec<Explanation> {
     let is_true = |why: &&Explanation| {
         let mut quotes = parts.iter();
@@ -158,9 +160,15 @@ fn explain(parts: &[(Cart, Quote)]) -> Vec<Explanation> {
     explain
 }
 
-fn summary(part: &Cart, quote: &Quote) -> Part {
-    let seller = part.seller();
-    let commission = |seller| part.commissions.get(seller).copied().unwrap_or_default();
+fn summary(sub_order: &Cart, quote: &Quote) -> Part {
+    let seller = sub_order.seller();
+    let commission = |seller| {
+        sub_order
+            .commissions
+            .get(seller)
+            .copied()
+            .unwrap_or_default()
+    };
     let mut offers = quote.shipping_methods.iter();
     let chosen = offers.find(|offer| offer.id == quote.shipping.method);
     let applied = |why: &Explanation| match (&why.subject, &why.result) {
@@ -185,18 +193,19 @@ fn summary(part: &Cart, quote: &Quote) -> Part {
 impl Quote {
     /// The shipping method of each seller.
     pub fn seller_methods(&self) -> BTreeMap<SellerId, Id> {
-        let chosen = |part: &Part| Some((part.seller.clone()?, part.shipping.method.clone()));
+        let chosen =
+            |sub_order: &Part| Some((sub_order.seller.clone()?, sub_order.shipping.method.clone()));
         self.parts.iter().filter_map(chosen).collect()
     }
 
-    /// The part of a seller, or that of the shop, as if it were a whole order that no gift card pays.
+    /// The sub-order of a seller, or that of the shop, as if it were a whole order that no gift card pays.
     /// The fee of the way to pay belongs to the shop, also if the shop delivers nothing.
     pub fn of_part(&self, seller: Option<&SellerId>) -> Option<Self> {
         if self.parts.is_empty() {
             return seller.is_none().then(|| self.clone());
         }
-        let is_meant = |part: &&Part| part.seller.as_ref() == seller;
-        let part = self.parts.iter().find(is_meant);
+        let is_meant = |sub_order: &&Part| sub_order.seller.as_ref() == seller;
+        let sub_order = self.parts.iter().find(is_meant);
         let pay_later = self.pay_later.clone().map(|mut later| {
             if seller.is_some() {
                 later.fee = 0;
@@ -206,18 +215,18 @@ impl Quote {
             later
         });
         let fee = pay_later.as_ref().map_or(0, |later| later.total);
-        if part.is_none() && fee == 0 {
+        if sub_order.is_none() && fee == 0 {
             return None;
         }
         let lines = self.lines.iter();
         let lines = lines.filter(|line| line.sku.seller().as_ref() == seller);
         let lines: Vec<_> = lines.cloned().collect();
-        let others = self.parts.iter().filter(|part| !is_meant(part));
-        let taxes = match part {
-            Some(part) if seller.is_some() => part.taxes.clone(),
+        let others = self.parts.iter().filter(|sub_order| !is_meant(sub_order));
+        let taxes = match sub_order {
+            Some(sub_order) if seller.is_some() => sub_order.taxes.clone(),
             _ => add_taxes(self.taxes.iter(), others.flat_map(|other| &other.taxes)),
         };
-        let discounts = || part.iter().flat_map(|part| &part.discounts);
+        let discounts = || sub_order.iter().flat_map(|sub_order| &sub_order.discounts);
         let applied = |discount: &Deduction| Explanation {
             subject: Subject::Discount(discount.id.clone()),
             result: DiscountReason::Applied {
@@ -232,12 +241,12 @@ impl Quote {
             total: 0,
             ..self.shipping.clone()
         };
-        let total = part.map_or(0, |part| part.total) + fee;
+        let total = sub_order.map_or(0, |sub_order| sub_order.total) + fee;
         Some(Self {
             currency: self.currency,
             subtotal: lines.iter().map(|line| line.subtotal).sum(),
             lines,
-            shipping: part.map_or_else(nothing, |part| part.shipping.clone()),
+            shipping: sub_order.map_or_else(nothing, |sub_order| sub_order.shipping.clone()),
             shipping_methods: Vec::new(),
             ways_to_pay: Vec::new(),
             pay_later,
@@ -248,7 +257,7 @@ impl Quote {
             gift_cards: Vec::new(),
             to_pay: total,
             explain: discounts().map(applied).collect(),
-            parts: part.into_iter().cloned().collect(),
+            parts: sub_order.into_iter().cloned().collect(),
         })
     }
 }

@@ -12,7 +12,7 @@ use storefront_types::{IdempotencyKey, Money, OrderId, ShopperId, Sku};
 use time::OffsetDateTime;
 use zstd::bulk::Compressor;
 
-use crate::state::Life;
+use crate::state::OrderState;
 
 /// Size limit of the JSON, so that a damaged memo cannot decompress to a huge text.
 const MAX_JSON_BYTES: usize = 1024 * 1024;
@@ -144,7 +144,7 @@ impl AcceptedOrder {
             parcels: Vec::new(),
             refunds: Vec::new(),
             returns: Vec::new(),
-            payment: Life::first_payment(&self.priced, id, self.placed_at()),
+            payment: OrderState::first_payment(&self.priced, id, self.placed_at()),
             pick_up: self.priced.pick_up(None),
             withdrawal: None,
             withdrawals: Vec::new(),

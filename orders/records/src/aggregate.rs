@@ -18,17 +18,17 @@ use crate::{
     command::Change,
     effect::EffectBody,
     gift_cards, provision,
-    state::{Life, LifeLine},
+    state::{LineState, OrderState},
 };
 
 /// An order with its history and its unfinished effects.
 #[derive(Clone, Debug)]
-pub struct Dossier {
+pub struct OrderAggregate {
     pub id: OrderId,
     pub shopper: ShopperId,
     pub priced: Priced,
     pub placed_at: OffsetDateTime,
-    pub life: Life,
+    pub state: OrderState,
     pub address: Address,
     pub contact: Option<Contact>,
     /// The titles of the lines.
@@ -45,8 +45,8 @@ pub struct Dossier {
 pub struct Credit {
     /// The order's version after the refund.
     pub version: i32,
-    pub before: Life,
-    pub after: Life,
+    pub before: OrderState,
+    pub after: OrderState,
 }
 
 impl Credit {
@@ -63,7 +63,10 @@ fn unreadable(error: impl std::error::Error + Send + Sync + 'static) -> sqlx::Er
 }
 
 /// `None`: PostgreSQL does not have the order.
-pub async fn read(sql: &mut PgConnection, id: OrderId) -> Result<Option<Dossier>, sqlx::Error> {
+pub async fn read(
+    sql: &mut PgConnection,
+    id: OrderId,
+) -> Result<Option<OrderAggregate>, sqlx::Error> {
     let order = sqlx::query!(
         r#"select shopper_id, price as "price: Json<Priced>", delivery_address as "address: Json<Address>",
                   contact as "contact: Json<Contact>", placed_at
@@ -78,10 +81,10 @@ pub async fn read(sql: &mut PgConnection, id: OrderId) -> Result<Option<Dossier>
         id.uuid(),
     );
     let titles = items.fetch_all(&mut *sql).await?;
-    let mut dossier = Dossier {
+    let mut aggregate = OrderAggregate {
         id,
         shopper: ShopperId::new(order.shopper_id),
-        life: Life::placed(&order.price.0),
+        state: OrderState::placed(&order.price.0),
         priced: order.price.0,
         placed_at: order.placed_at,
         address: order.address.0,
@@ -92,26 +95,26 @@ pub async fn read(sql: &mut PgConnection, id: OrderId) -> Result<Option<Dossier>
         effects: Vec::new(),
         refunds: Vec::new(),
     };
-    if dossier.priced.has_digital_goods() {
+    if aggregate.priced.has_digital_goods() {
         let opened = provision::opened(sql, id).await?;
-        dossier.priced.no_withdrawal.extend(opened);
+        aggregate.priced.no_withdrawal.extend(opened);
     }
-    dossier.placed_entry();
-    dossier.read_history(sql).await?;
-    dossier.read_effects(sql).await?;
-    dossier.read_used_cards(sql).await?;
-    Ok(Some(dossier))
+    aggregate.placed_entry();
+    aggregate.read_history(sql).await?;
+    aggregate.read_effects(sql).await?;
+    aggregate.read_used_cards(sql).await?;
+    Ok(Some(aggregate))
 }
 
-impl Dossier {
+impl OrderAggregate {
     /// An order that nobody has changed.
     pub fn placed(id: OrderId, order: &AcceptedOrder) -> Self {
-        let mut dossier = Self {
+        let mut aggregate = Self {
             id,
             shopper: order.shopper,
             priced: order.priced.clone(),
             placed_at: order.placed_at(),
-            life: Life::placed(&order.priced),
+            state: OrderState::placed(&order.priced),
             address: order.address.clone(),
             contact: order.contact.clone(),
             titles: order.titles.clone(),
@@ -120,8 +123,8 @@ impl Dossier {
             effects: Vec::new(),
             refunds: Vec::new(),
         };
-        dossier.placed_entry();
-        dossier
+        aggregate.placed_entry();
+        aggregate
     }
 
     fn placed_entry(&mut self) {
@@ -142,14 +145,14 @@ impl Dossier {
         );
         for row in done.fetch_all(sql).await? {
             let change: Change = serde_json::from_value(row.change.clone()).map_err(unreadable)?;
-            let before = (change.refund() > 0).then(|| self.life.clone());
-            self.life.apply(&change, row.at);
+            let before = (change.refund() > 0).then(|| self.state.clone());
+            self.state.apply(&change, row.at);
             self.credits.extend(before.map(|before| Credit {
                 version: row.version,
                 before,
-                after: self.life.clone(),
+                after: self.state.clone(),
             }));
-            let status = OrderStatus::parse(&row.status).unwrap_or(self.life.status());
+            let status = OrderStatus::parse(&row.status).unwrap_or(self.state.status());
             let version = row.version;
             let by = row.actor;
             let reason = row.reason;
@@ -168,7 +171,7 @@ impl Dossier {
     }
 
     async fn read_used_cards(&mut self, sql: &mut PgConnection) -> Result<(), sqlx::Error> {
-        for line in &mut self.life.lines {
+        for line in &mut self.state.lines {
             if line.supply == Supply::GiftCard && line.shipped > 0 {
                 line.used = gift_cards::used(sql, self.id, &line.sku, line.shipped).await?;
             }
@@ -191,7 +194,7 @@ impl Dossier {
                     amount, is_paid, ..
                 } => {
                     // No provider has money of an order with a bill.
-                    let at_first = match self.life.bill.is_some() && !is_paid {
+                    let at_first = match self.state.bill.is_some() && !is_paid {
                         true => RefundState::NothingTaken,
                         false => RefundState::Pending,
                     };
@@ -231,7 +234,7 @@ impl Dossier {
         Ok(())
     }
 
-    /// The part of a seller, or that of the shop, as if it were a whole order: its price, its life, its
+    /// The sub-order of a seller, or that of the shop, as if it were a whole order: its price, its state, its
     /// titles and its refunds. History and contact stay those of the whole order.
     pub fn of_part(&self, seller: Option<&SellerId>) -> Option<Self> {
         let lines = self.priced.quote.lines.iter().zip(&self.titles);
@@ -247,7 +250,7 @@ impl Dossier {
         };
         Some(Self {
             priced: self.priced.of_part(seller)?,
-            life: self.life.of_part(seller)?,
+            state: self.state.of_part(seller)?,
             titles: own.map(|(_, title)| title.clone()).collect(),
             credits: self.credits.iter().filter_map(credit).collect(),
             ..self.clone()
@@ -261,7 +264,7 @@ impl Dossier {
 
     /// Refunds without the payment provider are done when staff have recorded them.
     fn refunds(&self) -> Vec<Refund> {
-        let is_paid_back = self.life.bill.is_some() && self.life.balance() >= 0;
+        let is_paid_back = self.state.bill.is_some() && self.state.balance() >= 0;
         let mut refunds = self.refunds.clone();
         for refund in &mut refunds {
             if is_paid_back && refund.state == RefundState::ByHand {
@@ -273,12 +276,12 @@ impl Dossier {
 
     /// The order as its shopper sees it.
     pub fn order(&self) -> Order {
-        let line = |((line, life), title): ((&QuoteLine, &LifeLine), &String)| OrderLine {
+        let line = |((line, state), title): ((&QuoteLine, &LineState), &String)| OrderLine {
             sku: line.sku.clone(),
             title: title.clone(),
             quantity: line.quantity,
             unit_price: Money::new(line.unit_price, self.priced.quote.currency),
-            cancelled: life.cancelled,
+            cancelled: state.cancelled,
             seller: self.priced.sellers.get(&line.sku).cloned(),
         };
         let units = |units: &Units| {
@@ -310,24 +313,24 @@ impl Dossier {
         Order {
             id: self.id,
             number: order_number(self.id),
-            status: self.life.status(),
+            status: self.state.status(),
             lines: self
                 .priced
                 .quote
                 .lines
                 .iter()
-                .zip(&self.life.lines)
+                .zip(&self.state.lines)
                 .zip(&self.titles)
                 .map(line)
                 .collect(),
             cost,
             delivery_address: self.address.clone(),
             placed_at: self.placed_at,
-            parcels: self.life.parcels.iter().map(parcel).collect(),
+            parcels: self.state.parcels.iter().map(parcel).collect(),
             refunds: self.refunds(),
-            returns: self.life.returns.iter().map(request).collect(),
-            payment: self.life.payment(self.id, self.placed_at),
-            pick_up: self.priced.pick_up(self.life.ready_at),
+            returns: self.state.returns.iter().map(request).collect(),
+            payment: self.state.payment(self.id, self.placed_at),
+            pick_up: self.priced.pick_up(self.state.ready_at),
             withdrawal: None,
             withdrawals: Vec::new(),
             return_address: String::new(),
@@ -342,13 +345,18 @@ impl Dossier {
             order: self.order(),
             contact: self.contact.clone(),
             shopper_id: self.shopper,
-            version: self.life.version,
-            is_paid: self.life.has_money(),
-            allowed: self.life.allowed().into_iter().map(str::to_owned).collect(),
+            version: self.state.version,
+            is_paid: self.state.has_money(),
+            allowed: self
+                .state
+                .allowed()
+                .into_iter()
+                .map(str::to_owned)
+                .collect(),
             history: self.history.clone(),
             effects: self.effects.clone(),
             notes: Vec::new(),
-            tags: self.life.tags.clone(),
+            tags: self.state.tags.clone(),
         }
     }
 }

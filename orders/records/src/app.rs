@@ -2,13 +2,13 @@
 
 use inventory_api::InventoryClient;
 
-use crate::{LifeStore, OrderStore, payment::settlement::Till};
+use crate::{OrderStore, StateStore, payment::settlement::Settlement};
 
 /// Cheap to clone.
 #[derive(Clone)]
 pub struct App {
     pub orders: OrderStore,
-    pub life: LifeStore,
+    pub states: StateStore,
     pub inventory: InventoryClient,
-    pub till: Till,
+    pub settlement: Settlement,
 }

@@ -6,7 +6,7 @@ use storefront_types::{SellerId, enum_names};
 use utoipa::ToSchema;
 
 use crate::{
-    aggregate::Dossier,
+    aggregate::OrderAggregate,
     shares::{Amounts, Share, shares},
 };
 
@@ -14,7 +14,7 @@ use crate::{
 #[serde(rename_all = "snake_case")]
 pub enum BookingKind {
     Paid,
-    /// The seller has shipped the whole part.
+    /// The seller has shipped the whole sub-order.
     Shipped,
     Refunded,
     /// The owner has charged the seller.
@@ -43,9 +43,9 @@ const BOOKED: &str = "
         sum(due)::bigint as due, sum(paid_out)::bigint as paid_out
     from booking where order_id = $1 and version is not null group by seller";
 
-/// Returns what the bookings of each part lack. That is nothing, except during a change.
-pub async fn unbooked(sql: &mut PgConnection, order: &Dossier) -> sqlx::Result<Vec<Share>> {
-    let mut missing = shares(&order.priced, &order.life);
+/// Returns what the bookings of each sub-order lack. That is nothing, except during a change.
+pub async fn unbooked(sql: &mut PgConnection, order: &OrderAggregate) -> sqlx::Result<Vec<Share>> {
+    let mut missing = shares(&order.priced, &order.state);
     for row in sqlx::query(BOOKED)
         .bind(order.id.uuid())
         .fetch_all(sql)
@@ -68,8 +68,8 @@ pub async fn unbooked(sql: &mut PgConnection, order: &Dossier) -> sqlx::Result<V
 }
 
 /// Needs the order's lock. Sends no statement for an order without goods of sellers.
-pub(crate) async fn follow(sql: &mut PgConnection, order: &Dossier) -> sqlx::Result<()> {
-    if order.life.parts.is_empty() {
+pub(crate) async fn follow(sql: &mut PgConnection, order: &OrderAggregate) -> sqlx::Result<()> {
+    if order.state.sub_orders.is_empty() {
         return Ok(());
     }
     for share in unbooked(sql, order).await? {
@@ -91,7 +91,7 @@ pub(crate) async fn follow(sql: &mut PgConnection, order: &Dossier) -> sqlx::Res
         .bind(share.seller.as_ref().map_or("", SellerId::as_str))
         .bind(order.priced.quote.currency.to_string())
         .bind(order.id.uuid())
-        .bind(order.life.version)
+        .bind(order.state.version)
         .bind(share.tax_ppm.cast_signed())
         .bind(share.shipped_at)
         .bind(amounts.payment)

@@ -13,7 +13,7 @@ use sqlx::{Postgres, QueryBuilder, Row, postgres::PgRow, types::Json};
 use storefront_types::{Money, OrderId};
 use uuid::Uuid;
 
-use crate::LifeStore;
+use crate::StateStore;
 
 /// After this time, an order is tried again. A command ends earlier, also while a service is slow.
 const LEASE_S: f64 = 30.0;
@@ -34,9 +34,9 @@ pub struct NewBatch {
     pub refund: Option<Money>,
 }
 
-/// The part of a batch that concerns one order.
+/// The item of a batch that concerns one order.
 #[derive(Clone, Debug)]
-pub struct BatchPart {
+pub struct BatchItem {
     pub batch: Uuid,
     pub position: i32,
     pub attempts: i32,
@@ -49,9 +49,9 @@ pub struct BatchPart {
     pub key: String,
 }
 
-/// Which unfinished parts to work on.
+/// Which unfinished items to work on.
 #[derive(Clone, Copy, Debug)]
-pub enum Parts {
+pub enum Claim {
     Due,
     /// Those of a batch that nobody works on, also during its delay.
     OfBatch(Uuid),
@@ -59,11 +59,11 @@ pub enum Parts {
     Shipments(OrderId),
 }
 
-fn part(row: &PgRow) -> Result<BatchPart, sqlx::Error> {
+fn claimed(row: &PgRow) -> Result<BatchItem, sqlx::Error> {
     let batch: Uuid = row.try_get("batch_id")?;
     let position: i32 = row.try_get("position")?;
     let key: Option<String> = row.try_get("command_key")?;
-    Ok(BatchPart {
+    Ok(BatchItem {
         batch,
         position,
         attempts: row.try_get("attempts")?,
@@ -109,7 +109,7 @@ fn batched(row: &PgRow) -> Result<BatchedOrder, sqlx::Error> {
     })
 }
 
-impl LifeStore {
+impl StateStore {
     /// Adds a batch, unless it is there already.
     pub async fn add_batch(&self, batch: &NewBatch) -> Result<(), DatabaseError> {
         let items = &batch.items;
@@ -221,25 +221,25 @@ impl LifeStore {
         Ok(rows.iter().map(batch).collect::<Result<_, _>>()?)
     }
 
-    /// Claims orders that staff want to change, the oldest wishes first.
-    pub async fn claim_parts(
+    /// Claims orders that staff want to change, the oldest requests first.
+    pub async fn claim_items(
         &self,
-        parts: Parts,
+        items: Claim,
         most: i64,
-    ) -> Result<Vec<BatchPart>, DatabaseError> {
+    ) -> Result<Vec<BatchItem>, DatabaseError> {
         let mut claim = QueryBuilder::<Postgres>::new(
             "with due as (select batch_id, position from order_batch_item where done_at is null and ",
         );
-        match parts {
-            Parts::Due => claim.push("due_at <= now()"),
-            Parts::OfBatch(id) => claim.push("attempts = 0 and batch_id = ").push_bind(id),
-            Parts::Shipments(order) => claim
+        match items {
+            Claim::Due => claim.push("due_at <= now()"),
+            Claim::OfBatch(id) => claim.push("attempts = 0 and batch_id = ").push_bind(id),
+            Claim::Shipments(order) => claim
                 .push("(select action ->> 'action' from order_batch where id = batch_id) = 'ship' and order_id = ")
                 .push_bind(order.uuid()),
         };
-        let lock = match parts {
-            Parts::Due | Parts::OfBatch(_) => " for update skip locked)",
-            Parts::Shipments(_) => " for update)",
+        let lock = match items {
+            Claim::Due | Claim::OfBatch(_) => " for update skip locked)",
+            Claim::Shipments(_) => " for update)",
         };
         claim
             .push(" order by due_at, batch_id, position limit ")
@@ -253,13 +253,13 @@ impl LifeStore {
                  returning item.batch_id, item.position, item.attempts, item.content, batch.actor, batch.action, batch.command_key",
             );
         let rows = within(async { claim.build().fetch_all(&self.sql).await }).await?;
-        Ok(rows.iter().map(part).collect::<Result<_, _>>()?)
+        Ok(rows.iter().map(claimed).collect::<Result<_, _>>()?)
     }
 
     /// `problem`: why the order did not change.
-    pub async fn finish_part(
+    pub async fn finish_item(
         &self,
-        part: &BatchPart,
+        claimed: &BatchItem,
         problem: Option<&str>,
     ) -> Result<(), DatabaseError> {
         // A later refusal is news, also if the colleague has seen the earlier ones.
@@ -267,7 +267,10 @@ impl LifeStore {
             "with news as (update order_batch set is_seen = false where id = $1 and is_seen and $3::text is not null)
              update order_batch_item set done_at = now(), problem = $3 where batch_id = $1 and position = $2 and done_at is null",
         );
-        let finish = finish.bind(part.batch).bind(part.position).bind(problem);
+        let finish = finish
+            .bind(claimed.batch)
+            .bind(claimed.position)
+            .bind(problem);
         within(async { finish.execute(&self.sql).await })
             .await
             .map(drop)

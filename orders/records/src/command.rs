@@ -82,7 +82,7 @@ pub enum Command {
         contact: Option<Contact>,
         address: Address,
     },
-    /// A command that may see and change only the part of one seller.
+    /// A command that may see and change only the sub-order of one seller.
     ForSeller {
         seller: SellerId,
         command: Box<Command>,
@@ -116,7 +116,7 @@ pub enum Refund {
 }
 
 impl Command {
-    /// Limits the command to the part of a seller, if there is one.
+    /// Limits the command to the sub-order of a seller, if there is one.
     pub fn for_seller(self, seller: Option<&SellerId>) -> Self {
         match seller {
             Some(seller) if matches!(&self, Self::ForSeller { seller: named, .. } if named == seller) => {
@@ -130,7 +130,7 @@ impl Command {
         }
     }
 
-    /// What the command does, for whichever part.
+    /// What the command does, for whichever sub-order.
     pub fn plain(&self) -> &Self {
         match self {
             Self::ForSeller { command, .. } => command.plain(),
@@ -228,7 +228,7 @@ pub enum Change {
     Refunded {
         lines: Vec<Units>,
         refund: i64,
-        /// Without lines: the seller whose part pays, if it is not the shop.
+        /// Without lines: the seller whose sub-order pays, if it is not the shop.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         seller: Option<SellerId>,
     },
@@ -309,9 +309,9 @@ pub enum Refused {
     },
     Empty,
     /// The order has no goods of this seller.
-    NoSuchPart,
-    /// The order has parts of sellers, and the command does not say which one it means.
-    WhichPart,
+    NoSuchSubOrder,
+    /// The order has sub-orders of sellers, and the command does not say which one it means.
+    AmbiguousSubOrder,
     /// The payment provider has cancelled the payment, so the shop would give the goods away.
     PaymentLost,
     TooOften,

@@ -10,14 +10,14 @@ use sha2::{Digest, Sha256};
 use storefront_types::{CommandId, LocationId, Money, OrderId, Sku};
 use uuid::{Builder, Uuid};
 
-use crate::{accepted::AcceptedOrder, command::Change, state::Life};
+use crate::{accepted::AcceptedOrder, command::Change, state::OrderState};
 
 /// The version of effects that undo a second sale under an order's id. The order's own changes
 /// begin with version 2.
 pub(crate) const SECOND_SALE: i32 = 0;
 
 /// Units at a location.
-pub type Part = (LocationId, u32);
+pub type Allocation = (LocationId, u32);
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
@@ -42,7 +42,7 @@ pub(crate) enum EffectBody {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Plan {
-    pub(crate) parts: Vec<Part>,
+    pub(crate) parts: Vec<Allocation>,
     /// Milliseconds since the Unix epoch. The ids of the inventory's commands contain it.
     pub(crate) made_at_ms: u64,
 }
@@ -64,9 +64,9 @@ impl EffectBody {
 }
 
 fn digest(parts: &[&[u8]]) -> [u8; 32] {
-    let hashed = parts
-        .iter()
-        .fold(Sha256::new(), |hash, part| hash.chain_update(part));
+    let hashed = parts.iter().fold(Sha256::new(), |hash, allocation| {
+        hash.chain_update(allocation)
+    });
     hashed.finalize().into()
 }
 
@@ -108,14 +108,14 @@ fn named(parts: &[&[u8]]) -> Uuid {
     Uuid::new_v8(short)
 }
 
-/// Returns the effects of a change in a fixed order. `life` is the order before the change.
+/// Returns the effects of a change in a fixed order. `state` is the order before the change.
 ///
 /// A gift card gets its part of a refund first, so that shoppers cannot turn a card into cash. Only
 /// a whole cancellation gives the uses of coupons back.
 pub(crate) fn effects(
     order: OrderId,
     priced: &Priced,
-    life: &Life,
+    state: &OrderState,
     change: &Change,
 ) -> Vec<Effect> {
     let restock = |sku: &Sku, quantity: u32, location: &Option<LocationId>| EffectBody::Restock {
@@ -129,7 +129,7 @@ pub(crate) fn effects(
             let coupons = priced.redeemed.iter().filter(|(sku, _)| is_coupon(sku));
             let coupons = coupons.map(|(sku, uses)| restock(sku, *uses, &virtual_location()));
             // Some units may have been cancelled before.
-            let left = life.lines.iter().filter(|line| line.left() > 0);
+            let left = state.lines.iter().filter(|line| line.left() > 0);
             left.map(|line| restock(&line.sku, line.left(), &None))
                 .chain(coupons)
                 .collect()
@@ -152,7 +152,7 @@ pub(crate) fn effects(
         }
         _ => Vec::new(),
     };
-    let cards = to_gift_cards(priced, life.refunded, change.refund());
+    let cards = to_gift_cards(priced, state.refunded, change.refund());
     let amount = change.refund()
         - cards
             .iter()
@@ -164,10 +164,10 @@ pub(crate) fn effects(
             .map(|(sku, units)| restock(sku, *units, &virtual_location())),
     );
     // Staff may have recorded less money than the price.
-    let (amount, is_paid) = match life.owes_after(change) {
+    let (amount, is_paid) = match state.owes_after(change) {
         Some(back) => (back, true),
         // The shop has waived this part, or its money went back before.
-        None => (amount, life.is_paid && life.bill.is_none()),
+        None => (amount, state.is_paid && state.bill.is_none()),
     };
     // The payment of a cancelled order is voided, also if nothing of it is left to refund.
     let is_whole = matches!(change, Change::Cancelled { .. });
@@ -179,7 +179,7 @@ pub(crate) fn effects(
             is_paid,
         });
     }
-    let version = life.version + 1;
+    let version = state.version + 1;
     bodies
         .into_iter()
         .enumerate()
@@ -198,11 +198,11 @@ fn to_gift_cards(priced: &Priced, before: i64, refund: i64) -> Vec<(Sku, u32)> {
     let mut parts = Vec::new();
     for card in &priced.quote.gift_cards {
         let end = start + card.amount;
-        let part = u32::try_from(after.min(end) - before.max(start)).unwrap_or(0);
+        let allocation = u32::try_from(after.min(end) - before.max(start)).unwrap_or(0);
         parts.extend(
             gift_card_sku(&card.id)
-                .filter(|_| part > 0)
-                .map(|sku| (sku, part)),
+                .filter(|_| allocation > 0)
+                .map(|sku| (sku, allocation)),
         );
         start = end;
     }
@@ -210,7 +210,7 @@ fn to_gift_cards(priced: &Priced, before: i64, refund: i64) -> Vec<(Sku, u32)> {
 }
 
 /// Names the part of a refund that the payment provider can still return.
-pub(crate) fn part_id(refund: Uuid) -> Uuid {
+pub(crate) fn allocation_id(refund: Uuid) -> Uuid {
     named(&[refund.as_bytes(), b"what is left"])
 }
 
@@ -226,20 +226,20 @@ pub(crate) fn receipt_id(effect: Uuid, nth: usize, plan: &Plan) -> CommandId {
 /// Returns units to the locations that gave them, but not more than each gave. The rest goes to the
 /// first of these locations, or of `others`. `None` if there is no location.
 pub(crate) fn spread(
-    gave: &[Part],
-    back: &[Part],
+    gave: &[Allocation],
+    back: &[Allocation],
     others: &[LocationId],
     quantity: u32,
-) -> Option<Vec<Part>> {
+) -> Option<Vec<Allocation>> {
     let mut left = quantity;
-    let mut parts: Vec<Part> = Vec::new();
+    let mut parts: Vec<Allocation> = Vec::new();
     let mut seen: Vec<&LocationId> = Vec::new();
     for (location, _) in gave {
         if seen.contains(&location) {
             continue;
         }
         seen.push(location);
-        let sum = |all: &[Part]| {
+        let sum = |all: &[Allocation]| {
             all.iter()
                 .filter(|(at, _)| at == location)
                 .map(|(_, units)| u64::from(*units))
@@ -329,15 +329,15 @@ mod tests {
     #[test]
     fn gift_cards_get_their_money_before_the_payment_does() {
         let priced = with_cards();
-        let mut life = Life::placed(&priced);
+        let mut state = OrderState::placed(&priced);
         let mut refund = |refund| {
             let change = Change::Refunded {
                 lines: Vec::new(),
                 refund,
                 seller: None,
             };
-            let effects = effects(OrderId::new(Uuid::nil()), &priced, &life, &change);
-            life.apply(&change, time::OffsetDateTime::UNIX_EPOCH);
+            let effects = effects(OrderId::new(Uuid::nil()), &priced, &state, &change);
+            state.apply(&change, time::OffsetDateTime::UNIX_EPOCH);
             money(effects)
         };
         let named = |parts: &[(&str, i64)]| {
@@ -358,11 +358,11 @@ mod tests {
     #[test]
     fn only_a_whole_cancellation_gives_a_coupon_back() {
         let priced = with_cards();
-        let life = Life::placed(&priced);
+        let state = OrderState::placed(&priced);
         let cancelled = money(effects(
             OrderId::new(Uuid::nil()),
             &priced,
-            &life,
+            &state,
             &Change::Cancelled { refund: 1_000 },
         ));
         let expected = [
@@ -389,27 +389,27 @@ mod tests {
             tax: 0,
             total: 0,
         });
-        let mut life = Life::placed(&priced);
+        let mut state = OrderState::placed(&priced);
         let at = time::OffsetDateTime::UNIX_EPOCH;
         let paid = Change::Paid {
             reference: None,
             amount: Some(900),
         };
-        life.apply(&paid, at);
+        state.apply(&paid, at);
         for (refund, is_owed) in [(900, true), (100, false)] {
             let change = Change::Refunded {
                 lines: Vec::new(),
                 refund,
                 seller: None,
             };
-            let effects = effects(OrderId::new(Uuid::nil()), &priced, &life, &change);
+            let effects = effects(OrderId::new(Uuid::nil()), &priced, &state, &change);
             let expected = EffectBody::Refund {
                 amount: Money::new(refund, priced.quote.currency),
                 is_whole: false,
                 is_paid: is_owed,
             };
             assert_eq!(effects[0].body, expected);
-            life.apply(&change, at);
+            state.apply(&change, at);
         }
     }
 

@@ -8,7 +8,7 @@ use crate::{
     index_new_words,
     recovery::{
         claims::Claims, effects::Effects, orders::OrderRecovery, refund::Refunds,
-        unpaid::run as run_time_limit,
+        unpaid::run as expire_unpaid,
     },
 };
 
@@ -29,17 +29,17 @@ pub fn start_early_jobs(jobs: &mut Jobs, app: &App, database_url: &str, older_th
 
 pub fn start_jobs(jobs: &mut Jobs, app: &App) {
     let effects = Effects {
-        life: app.life.clone(),
+        states: app.states.clone(),
         inventory: app.inventory.clone(),
         refunds: Refunds {
-            till: app.till.clone(),
+            settlement: app.settlement.clone(),
         },
     };
     jobs.start(
         "unpaid",
         "unpaid orders do not expire",
-        &app.life,
-        run_time_limit,
+        &app.states,
+        expire_unpaid,
     );
     jobs.start(
         "effects",
@@ -50,7 +50,7 @@ pub fn start_jobs(jobs: &mut Jobs, app: &App) {
     jobs.start(
         "order-words",
         "the search for orders becomes slow",
-        &app.life.sql,
+        &app.states.sql,
         low_priority(index_new_words),
     );
 }

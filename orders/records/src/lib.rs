@@ -30,13 +30,15 @@ mod transitions;
 mod unpaid;
 
 pub use accepted::{AcceptedOrder, PaymentChoice};
-pub use aggregate::{Credit, Dossier, read as read_dossier};
+pub use aggregate::{Credit, OrderAggregate, read as read_aggregate};
 pub use app::App;
 pub use booking::{BookingKind, unbooked};
-pub use bulk_actions::{BatchPart, NewBatch, Parts};
-pub use command::{Change as LifeChange, Command as LifeCommand, Refund as WantedRefund, Refused};
-pub use effect::Part;
-pub(crate) use effect::{EffectBody, Plan, SECOND_SALE, part_id, receipt_id, spread};
+pub use bulk_actions::{BatchItem, Claim, NewBatch};
+pub use command::{
+    Change as OrderChange, Command as OrderCommand, Refund as WantedRefund, Refused,
+};
+pub use effect::Allocation;
+pub(crate) use effect::{EffectBody, Plan, SECOND_SALE, allocation_id, receipt_id, spread};
 pub use gift_cards::{Card, EnteredCard};
 pub use jobs::{start_early_jobs, start_jobs};
 pub use link::{OrderLinks, Postcode};
@@ -46,7 +48,7 @@ pub(crate) use lists::search_index::index_new_words;
 pub use output::Output;
 pub use payment::{
     captures::Due,
-    settlement::{Taken, Till},
+    settlement::{Settlement, Taken},
     store::{PaymentStore, Recorded},
 };
 pub use recorder::columns::NewOrder;
@@ -56,6 +58,6 @@ pub use recovery::{
 };
 pub use routes::routes;
 pub use shares::Amounts;
-pub use state::Life;
+pub use state::OrderState;
 pub use store::OrderStore;
-pub use transitions::{LifeStore, Statement, TransitionError, Wish, units_of};
+pub use transitions::{StateStore, Statement, TransitionError, TransitionRequest, units_of};

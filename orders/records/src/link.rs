@@ -20,7 +20,7 @@ const TAG_BYTES: usize = 16;
 
 /// A client's guesses of an order's postcode in an hour. A German city has up to 200 postcodes, so a thief of
 /// a link needs a day for one.
-const MAX_GUESSES: i32 = 10;
+const MAX_ATTEMPTS: i32 = 10;
 
 /// Cheap to clone.
 #[derive(Clone)]
@@ -37,7 +37,7 @@ pub enum Postcode {
     Right,
     Wrong,
     /// Further guesses count after `wait`.
-    TooManyGuesses {
+    TooManyAttempts {
         wait: Duration,
     },
 }
@@ -175,9 +175,9 @@ impl OrderLinks {
             count.fetch_one(&self.sql).await
         });
         let known = known.await?;
-        if known.guesses > MAX_GUESSES {
+        if known.guesses > MAX_ATTEMPTS {
             let wait = Duration::from_secs_f64(known.wait_s.clamp(1.0, 3_600.0));
-            return Ok(Postcode::TooManyGuesses { wait });
+            return Ok(Postcode::TooManyAttempts { wait });
         }
         if !is_right {
             return Ok(Postcode::Wrong);

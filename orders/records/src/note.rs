@@ -5,7 +5,7 @@ use orders_db::{DatabaseError, within};
 use sqlx::{Row, postgres::PgRow};
 use storefront_types::OrderId;
 
-use crate::LifeStore;
+use crate::StateStore;
 
 /// An order shows its latest notes.
 const MAX_SHOWN: i64 = 100;
@@ -19,7 +19,7 @@ fn read(row: &PgRow) -> Result<OrderNote, sqlx::Error> {
     })
 }
 
-impl LifeStore {
+impl StateStore {
     /// Returns the notes, the oldest first.
     pub async fn notes(&self, order: OrderId) -> Result<Vec<OrderNote>, DatabaseError> {
         let notes = sqlx::query(

@@ -10,14 +10,14 @@ use orders_outbox::{
 };
 use storefront_types::{Money, OrderId};
 
-use crate::{command::Change, state::Life};
+use crate::{command::Change, state::OrderState};
 
-/// Returns the event for a change. `life` is the state of the order after the change. Tags,
-/// corrections and parts of the money have none. `withdrawal` is the number of the one that the change completes.
+/// Returns the event for a change. `state` is the state of the order after the change. Tags,
+/// corrections and partial payments have none. `withdrawal` is the number of the one that the change completes.
 pub(crate) fn event_of(
     id: OrderId,
     total: Money,
-    (life, change): (&Life, &Change),
+    (state, change): (&OrderState, &Change),
     reason: Option<&str>,
     withdrawal: Option<u32>,
 ) -> Option<OrderEvent> {
@@ -33,7 +33,7 @@ pub(crate) fn event_of(
             order_id: id,
             total,
             reference: reference.clone(),
-            waiting_sellers: life.sellers_waiting_for_money(),
+            waiting_sellers: state.sellers_waiting_for_money(),
         }),
         Change::Allocated { lines } => OrderEvent::Allocated(OrderAllocated {
             order_id: id,
@@ -50,7 +50,7 @@ pub(crate) fn event_of(
             carrier: carrier.clone(),
             tracking: tracking.clone(),
             lines: lines.clone(),
-            is_complete: life.lines.iter().all(|line| line.left() == 0),
+            is_complete: state.lines.iter().all(|line| line.left() == 0),
         }),
         Change::Tracked {
             parcel,
@@ -65,7 +65,7 @@ pub(crate) fn event_of(
         Change::Delivered { parcel }
         | Change::HandedOver { parcel, .. }
         | Change::Provided { parcel, .. } => {
-            let is_complete = life.status() == OrderStatus::Delivered;
+            let is_complete = state.status() == OrderStatus::Delivered;
             OrderEvent::Delivered(OrderDelivered {
                 order_id: id,
                 parcel: *parcel,
@@ -74,7 +74,7 @@ pub(crate) fn event_of(
         }
         Change::Cancelled { refund } => OrderEvent::Cancelled(OrderCancelled {
             order_id: id,
-            lines: life
+            lines: state
                 .lines
                 .iter()
                 .filter(|line| line.left() > 0)
@@ -100,7 +100,7 @@ pub(crate) fn event_of(
             order_id: id,
             lines: lines.clone(),
             refund: money(*refund),
-            is_complete: life.status() == OrderStatus::Returned,
+            is_complete: state.status() == OrderStatus::Returned,
             reason: reason(),
         }),
         Change::Refunded { lines, refund, .. } => OrderEvent::Refunded(OrderRefunded {

@@ -62,7 +62,7 @@ pub(crate) async fn committed(sql: impl PgExecutor<'_>, ids: &[Uuid]) -> sqlx::R
 /// Inserts what is missing. PostgreSQL may have another sale under an order's id, after a restore
 /// of the inventory from a backup or a jump of its clock by two days. The first sale counts, and
 /// this returns the units of the second one to stock. The payment of the second one is voided by
-/// `Till`.
+/// `Settlement`.
 ///
 /// The statement writes to PostgreSQL's log even if it inserts nothing. Only then does the commit
 /// wait for the synchronous standby, which may still lack an order that the primary already has.
@@ -146,7 +146,7 @@ async fn insert(sql: &mut PgConnection, batch: &[NewOrder]) -> Result<(), sqlx::
     )
     .fetch_all(&mut *sql)
     .await?;
-    // The inventory keeps the memo until this is done, so a crash loses no part.
+    // The inventory keeps the memo until this is done, so a crash loses no sub-order.
     for order in batch {
         let has_sellers = !order.content.priced.quote.parts.is_empty();
         if has_sellers && others.iter().all(|other| other.id != order.id.uuid()) {

@@ -9,7 +9,7 @@ use storefront_types::{Currency, Money, OrderId, Sku};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-use crate::state::Life;
+use crate::state::OrderState;
 
 /// A row of `shop_order`.
 pub(crate) struct OrderRow {
@@ -54,7 +54,7 @@ pub(crate) fn order<'a>(
         refunds: Vec::new(),
         returns: Vec::new(),
         // The order may have changed since, so a single order is read with its history.
-        payment: Life::first_payment(&row.price, id, row.placed_at),
+        payment: OrderState::first_payment(&row.price, id, row.placed_at),
         pick_up: row.price.pick_up(None),
         withdrawal: None,
         withdrawals: Vec::new(),

@@ -14,7 +14,7 @@ use storefront_types::SellerId;
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
-use crate::state::Life;
+use crate::state::OrderState;
 
 /// 100 % in parts per million.
 const WHOLE: i128 = 1_000_000;
@@ -24,15 +24,15 @@ const WHOLE: i128 = 1_000_000;
 pub struct Amounts {
     /// The shopper's money, so a payment is below zero and a refund above.
     pub payment: i64,
-    /// The same for gift cards. They count in the shop's part, which pays the sellers' parts for them.
+    /// The same for gift cards. They count in the shop's sub-order, which pays the sellers' sub-orders for them.
     pub gift_cards: i64,
     /// The shop's own sales, and what it charges sellers.
     pub shop: i64,
     pub commission: i64,
     pub commission_tax: i64,
-    /// The seller's money for a part that is not completely shipped.
+    /// The seller's money for a sub-order that is not completely shipped.
     pub open: i64,
-    /// The seller's money for a shipped part.
+    /// The seller's money for a shipped sub-order.
     pub due: i64,
     pub paid_out: i64,
 }
@@ -52,7 +52,7 @@ impl Amounts {
     }
 }
 
-/// The money of one part.
+/// The money of one sub-order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Share {
     /// `None`: the shop.
@@ -69,7 +69,7 @@ fn narrow(amount: i128) -> i64 {
 }
 
 /// Rounds half up.
-fn part_of(amount: i64, ppm: u32) -> i64 {
+fn sub_order_of(amount: i64, ppm: u32) -> i64 {
     narrow((i128::from(amount) * i128::from(ppm) + WHOLE / 2) / WHOLE)
 }
 
@@ -77,46 +77,50 @@ fn part_of(amount: i64, ppm: u32) -> i64 {
 /// that amount, so a cheap sale leaves its seller no debt, and a whole refund no fee.
 fn commission(kept: i64, terms: Commission) -> (i64, i64) {
     let most = narrow(i128::from(kept) * WHOLE / (WHOLE + i128::from(terms.tax_ppm)));
-    let net = (part_of(kept, terms.ppm) + terms.fee).min(most);
-    (net, part_of(net, terms.tax_ppm))
+    let net = (sub_order_of(kept, terms.ppm) + terms.fee).min(most);
+    (net, sub_order_of(net, terms.tax_ppm))
 }
 
 /// Returns what the shop keeps of the payment and of gift cards, which get their refunds first. Too
 /// much money that waits to go back is not the shop's.
-fn received(priced: &Priced, life: &Life) -> (i64, i64) {
+fn received(priced: &Priced, state: &OrderState) -> (i64, i64) {
     let quote = &priced.quote;
-    let cards = (quote.total - quote.to_pay - life.refunded).max(0);
-    let payment = match &life.bill {
-        Some(bill) => bill.received() - bill.excess(life.refunded),
-        None => quote.total - life.refunded - cards,
+    let cards = (quote.total - quote.to_pay - state.refunded).max(0);
+    let payment = match &state.bill {
+        Some(bill) => bill.received() - bill.excess(state.refunded),
+        None => quote.total - state.refunded - cards,
     };
     (payment, cards)
 }
 
 /// Returns the share of the shop, and then that of each seller. Returns none for an order without
 /// goods of sellers, and until the shop has the money.
-pub(crate) fn shares(priced: &Priced, life: &Life) -> Vec<Share> {
-    if life.parts.is_empty() || !life.has_money() {
+pub(crate) fn shares(priced: &Priced, state: &OrderState) -> Vec<Share> {
+    if state.sub_orders.is_empty() || !state.has_money() {
         return Vec::new();
     }
     let mut sellers = Vec::new();
-    for part in life.parts.iter().filter(|part| part.seller.is_some()) {
+    for sub_order in state
+        .sub_orders
+        .iter()
+        .filter(|sub_order| sub_order.seller.is_some())
+    {
         let stored = priced
             .quote
             .parts
             .iter()
-            .find(|stored| stored.seller == part.seller);
+            .find(|stored| stored.seller == sub_order.seller);
         let terms = stored
             .and_then(|stored| stored.commission)
             .unwrap_or_default();
-        let kept = part.total - part.refunded;
+        let kept = sub_order.total - sub_order.refunded;
         let (commission, commission_tax) = commission(kept, terms);
         let rest = kept - commission - commission_tax;
-        let own = life.of_part(part.seller.as_ref());
+        let own = state.of_part(sub_order.seller.as_ref());
         let shipped_at = own.and_then(|own| own.shipped_whole_at());
         let due = if shipped_at.is_some() { rest } else { 0 };
         sellers.push(Share {
-            seller: part.seller.clone(),
+            seller: sub_order.seller.clone(),
             amounts: Amounts {
                 payment: -kept,
                 commission,
@@ -130,7 +134,7 @@ pub(crate) fn shares(priced: &Priced, life: &Life) -> Vec<Share> {
         });
     }
     // If staff accept less than the price, the shop bears the difference.
-    let (payment, cards) = received(priced, life);
+    let (payment, cards) = received(priced, state);
     let own_payment = payment
         + sellers
             .iter()

@@ -37,7 +37,7 @@ use crate::{
 pub(crate) const MAX_TRANSITIONS: i32 = 500;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct LifeLine {
+pub struct LineState {
     pub sku: Sku,
     pub ordered: u32,
     /// The price of all ordered units with tax, after discounts, in minor units.
@@ -53,7 +53,7 @@ pub struct LifeLine {
     pub used: u32,
 }
 
-impl LifeLine {
+impl LineState {
     /// Units that the shopper gets in the end.
     const fn wanted(&self) -> u32 {
         self.ordered - self.cancelled
@@ -104,9 +104,9 @@ impl ReturnRequest {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Life {
+pub struct OrderState {
     pub version: i32,
-    pub lines: Vec<LifeLine>,
+    pub lines: Vec<LineState>,
     pub parcels: Vec<Parcel>,
     pub returns: Vec<ReturnRequest>,
     pub allocated: Option<Vec<UnitsAt>>,
@@ -126,15 +126,15 @@ pub struct Life {
     is_picked_up: bool,
     /// When the shop told the shopper that the order waits.
     pub(crate) ready_at: Option<OffsetDateTime>,
-    /// Empty if all goods are the shop's own. The shop's part comes first.
-    pub parts: Vec<sub_orders::LifePart>,
+    /// Empty if all goods are the shop's own. The shop's sub-order comes first.
+    pub sub_orders: Vec<sub_orders::SubOrderState>,
 }
 
-impl Life {
+impl OrderState {
     /// A new order at the price that its shopper accepted.
     pub fn placed(priced: &Priced) -> Self {
         let quote = &priced.quote;
-        let line = |line: &orders_pricing::QuoteLine| LifeLine {
+        let line = |line: &orders_pricing::QuoteLine| LineState {
             sku: line.sku.clone(),
             ordered: line.quantity,
             total: line.total,
@@ -161,7 +161,7 @@ impl Life {
             bill: Bill::of(priced),
             is_picked_up: quote.shipping.pick_up.is_some(),
             ready_at: None,
-            parts: sub_orders::of(quote),
+            sub_orders: sub_orders::of(quote),
         }
     }
 
@@ -348,11 +348,11 @@ impl Life {
             }
             Command::Refund(Refund::Amount(amount)) => {
                 self.check("refund")?;
-                let part = self.usual_part();
-                let possible = match part {
-                    Some(part) => part.total - part.refunded,
-                    None if self.parts.is_empty() => self.total.amount() - self.refunded,
-                    None => return Err(Refused::WhichPart),
+                let sub_order = self.usual_sub_order();
+                let possible = match sub_order {
+                    Some(sub_order) => sub_order.total - sub_order.refunded,
+                    None if self.sub_orders.is_empty() => self.total.amount() - self.refunded,
+                    None => return Err(Refused::AmbiguousSubOrder),
                 };
                 let currency = self.total.currency();
                 if amount.currency() != currency {
@@ -366,7 +366,7 @@ impl Life {
                 Change::Refunded {
                     lines: Vec::new(),
                     refund: amount.amount(),
-                    seller: part.and_then(|part| part.seller.clone()),
+                    seller: sub_order.and_then(|sub_order| sub_order.seller.clone()),
                 }
             }
             Command::RequestReturn {
@@ -439,7 +439,7 @@ impl Life {
     /// Cancels units that were not shipped. The order ends with the last one, unless the shopper
     /// got others.
     fn cancelled(&self, lines: Vec<Units>) -> Change {
-        let is_named = |line: &LifeLine| {
+        let is_named = |line: &LineState| {
             let named = lines.iter().filter(|units| units.sku == line.sku);
             line.left() == named.map(|units| units.quantity).sum::<u32>()
         };
@@ -456,7 +456,7 @@ impl Life {
 
     /// Units that the shopper has, and no open request names. A withdrawal also takes those of a
     /// request that the shop could decline.
-    fn returnable(&self, line: &LifeLine, is_withdrawal: bool) -> u32 {
+    fn returnable(&self, line: &LineState, is_withdrawal: bool) -> u32 {
         let open = self
             .returns
             .iter()
@@ -481,7 +481,7 @@ impl Life {
         }
         self.check_units(
             asked.iter().map(|line| (&line.sku, line.quantity)),
-            LifeLine::left,
+            LineState::left,
         )?;
         Ok(asked.to_vec())
     }
@@ -491,7 +491,7 @@ impl Life {
     fn check_units<'a>(
         &self,
         asked: impl Iterator<Item = (&'a Sku, u32)>,
-        left: impl Fn(&LifeLine) -> u32,
+        left: impl Fn(&LineState) -> u32,
     ) -> Result<(), Refused> {
         let mut seen: Vec<&Sku> = Vec::new();
         for (sku, quantity) in asked {
@@ -533,9 +533,9 @@ impl Life {
             .zip(&after.lines)
             .map(|(before, after)| before.refund(after.refunded - before.refunded));
         let has_services = after.is_refunded_whole() && !self.is_refunded_whole();
-        let due = match self.parts.is_empty() {
+        let due = match self.sub_orders.is_empty() {
             true => units.sum::<i64>() + if has_services { self.services } else { 0 },
-            false => self.due_by_part(&after).into_iter().sum(),
+            false => self.due_by_sub_order(&after).into_iter().sum(),
         };
         if let Change::Cancelled { refund }
         | Change::CancelledInPart { refund, .. }
@@ -549,7 +549,7 @@ impl Life {
 
     /// Applies a change. Changes come in the order in which they were decided.
     pub fn apply(&mut self, change: &Change, at: OffsetDateTime) {
-        let before = (change.refund() > 0 && !self.parts.is_empty()).then(|| self.clone());
+        let before = (change.refund() > 0 && !self.sub_orders.is_empty()).then(|| self.clone());
         self.version += 1;
         self.refunded += change.refund();
         match change {
@@ -643,7 +643,7 @@ impl Life {
         }
     }
 
-    fn each(&mut self, units: &[Units], change: impl Fn(&mut LifeLine, u32)) {
+    fn each(&mut self, units: &[Units], change: impl Fn(&mut LineState, u32)) {
         for Units { sku, quantity } in units {
             for line in self.lines.iter_mut().filter(|line| line.sku == *sku) {
                 change(line, *quantity);

@@ -7,8 +7,8 @@ use storefront_types::{OrderId, Page, SellerId};
 use texts::code;
 
 use crate::{
-    LifeStore,
-    aggregate::Dossier,
+    StateStore,
+    aggregate::OrderAggregate,
     lists::orders::{MAX_COUNT, OrderFilter, WAITS, page_of},
     recorder::columns::NewOrder,
 };
@@ -23,15 +23,15 @@ macro_rules! insert {
     };
 }
 
-/// Notes the parts of a new order. Safe to repeat, also after the order has changed.
+/// Notes the sub-orders of a new order. Safe to repeat, also after the order has changed.
 pub(crate) async fn begin(sql: &mut PgConnection, order: &NewOrder) -> sqlx::Result<()> {
-    let order = Dossier::placed(order.id, &order.content);
+    let order = OrderAggregate::placed(order.id, &order.content);
     write(sql, &order, insert!("nothing")).await
 }
 
-/// Notes the state of the parts after a change.
-pub(crate) async fn follow(sql: &mut PgConnection, order: &Dossier) -> sqlx::Result<()> {
-    if order.life.parts.is_empty() {
+/// Notes the state of the sub-orders after a change.
+pub(crate) async fn follow(sql: &mut PgConnection, order: &OrderAggregate) -> sqlx::Result<()> {
+    if order.state.sub_orders.is_empty() {
         return Ok(());
     }
     let upsert =
@@ -41,17 +41,18 @@ pub(crate) async fn follow(sql: &mut PgConnection, order: &Dossier) -> sqlx::Res
 
 async fn write(
     sql: &mut PgConnection,
-    dossier: &Dossier,
+    aggregate: &OrderAggregate,
     statement: &'static str,
 ) -> sqlx::Result<()> {
-    let order = dossier.order();
+    let order = aggregate.order();
     let mut parts = order.cost.parts.iter();
-    let shop_ships = parts.any(|part| part.goods.seller.is_none() && part.due_at.is_some());
-    for part in &order.cost.parts {
-        let Some(seller) = &part.goods.seller else {
+    let shop_ships =
+        parts.any(|sub_order| sub_order.goods.seller.is_none() && sub_order.due_at.is_some());
+    for sub_order in &order.cost.parts {
+        let Some(seller) = &sub_order.goods.seller else {
             continue;
         };
-        let skus = &part.goods.skus;
+        let skus = &sub_order.goods.skus;
         let lines = || order.lines.iter().filter(|line| skus.contains(&line.sku));
         let expects_return = order.returns.iter().any(|request| {
             let mut units = request.lines.iter();
@@ -62,14 +63,14 @@ async fn write(
         sqlx::query(statement)
             .bind(order.id.uuid())
             .bind(seller.as_str())
-            .bind(part.goods.name.as_deref().unwrap_or_default())
+            .bind(sub_order.goods.name.as_deref().unwrap_or_default())
             .bind(&order.number)
             .bind(order.placed_at)
-            .bind(part.status.unwrap_or(OrderStatus::Placed).as_str())
-            .bind(part.total.amount())
+            .bind(sub_order.status.unwrap_or(OrderStatus::Placed).as_str())
+            .bind(sub_order.total.amount())
             .bind(units)
             .bind(title)
-            .bind(part.due_at)
+            .bind(sub_order.due_at)
             .bind(expects_return)
             .bind(shop_ships)
             .execute(&mut *sql)
@@ -103,9 +104,9 @@ fn late_part(row: &PgRow) -> sqlx::Result<LatePart> {
     })
 }
 
-impl LifeStore {
-    /// Lists the parts of a seller as if they were whole orders. They have no shopper and no tags.
-    pub async fn list_parts(
+impl StateStore {
+    /// Lists the sub-orders of a seller as if they were whole orders. They have no shopper and no tags.
+    pub async fn list_sub_orders(
         &self,
         seller: &SellerId,
         filter: &OrderFilter,
@@ -178,8 +179,8 @@ impl LifeStore {
         })
     }
 
-    /// Returns the parts that are late for the longest time, of one seller or of all.
-    pub async fn late_parts(
+    /// Returns the sub-orders that are late for the longest time, of one seller or of all.
+    pub async fn late_sub_orders(
         &self,
         seller: Option<&str>,
         limit: u32,

@@ -18,7 +18,7 @@ use time::OffsetDateTime;
 use tokio::sync::Notify;
 
 use crate::{
-    aggregate::{self, Dossier},
+    aggregate::{self, OrderAggregate},
     booking,
     command::{Change, Command, Refused},
     effect::{Effect, effects},
@@ -30,7 +30,7 @@ use crate::{
 
 /// A command on an order, with its author.
 #[derive(Clone, Debug)]
-pub struct Wish {
+pub struct TransitionRequest {
     pub order: OrderId,
     pub command: Command,
     pub actor: String,
@@ -69,7 +69,7 @@ pub enum TransitionError {
 
 /// Cheap to clone.
 #[derive(Clone)]
-pub struct LifeStore {
+pub struct StateStore {
     pub sql: Connections,
     /// Wakes the recovery after a change, because there may be new effects.
     pub wanted: Arc<Notify>,
@@ -77,7 +77,7 @@ pub struct LifeStore {
 
 type Decided<T> = Result<T, TransitionError>;
 
-impl LifeStore {
+impl StateStore {
     pub fn new(sql: Connections) -> Self {
         Self {
             sql,
@@ -85,7 +85,7 @@ impl LifeStore {
         }
     }
 
-    pub async fn read(&self, id: OrderId) -> Result<Option<Dossier>, DatabaseError> {
+    pub async fn read(&self, id: OrderId) -> Result<Option<OrderAggregate>, DatabaseError> {
         within(async {
             let mut sql = self.sql.acquire().await?;
             aggregate::read(&mut sql, id).await
@@ -94,19 +94,19 @@ impl LifeStore {
     }
 
     /// Executes a command, unless it was executed before. Returns the order afterwards.
-    pub async fn transition(&self, wish: &Wish) -> Decided<Dossier> {
+    pub async fn transition(&self, request: &TransitionRequest) -> Decided<OrderAggregate> {
         let decided = within(async {
             let mut sql = self.sql.acquire().await?;
             let mut transaction = sql.begin().await?;
-            let decided = decide(&mut transaction, wish).await?;
+            let decided = decide(&mut transaction, request).await?;
             // A commit also releases the lock of an order that did not change.
             transaction.commit().await?;
             Ok(decided)
         });
-        let dossier = decided.await??;
+        let aggregate = decided.await??;
         orders_db::fault::after("transition");
         self.wanted.notify_one();
-        Ok(dossier)
+        Ok(aggregate)
     }
 
     /// Books what the ledger lacks of an order. Each change does this by itself.
@@ -115,8 +115,8 @@ impl LifeStore {
             let mut sql = self.sql.acquire().await?;
             let mut transaction = sql.begin().await?;
             lock(&mut transaction, id).await?;
-            if let Some(dossier) = aggregate::read(&mut transaction, id).await? {
-                booking::follow(&mut transaction, &dossier).await?;
+            if let Some(aggregate) = aggregate::read(&mut transaction, id).await? {
+                booking::follow(&mut transaction, &aggregate).await?;
             }
             transaction.commit().await
         })
@@ -124,20 +124,20 @@ impl LifeStore {
     }
 
     /// Checks a command without executing it. Returns the money that would go back.
-    pub async fn rehearse(&self, wish: &Wish) -> Decided<Option<Money>> {
+    pub async fn dry_run(&self, request: &TransitionRequest) -> Decided<Option<Money>> {
         let decided = within(async {
             let mut sql = self.sql.acquire().await?;
-            let Some(mut dossier) = aggregate::read(&mut sql, wish.order).await? else {
+            let Some(mut aggregate) = aggregate::read(&mut sql, request.order).await? else {
                 return Ok(Err(TransitionError::NotFound));
             };
             // Whoever ships an order allocates it first.
-            let is_shipment = matches!(wish.command.plain(), Command::Ship { .. });
-            if is_shipment && dossier.life.allowed().contains(&"allocate") {
-                dossier.life.allocated = Some(Vec::new());
+            let is_shipment = matches!(request.command.plain(), Command::Ship { .. });
+            if is_shipment && aggregate.state.allowed().contains(&"allocate") {
+                aggregate.state.allocated = Some(Vec::new());
             }
-            let currency = dossier.priced.quote.currency;
-            let has_money = dossier.life.has_money();
-            let judged = judge(&mut sql, wish, &dossier).await?;
+            let currency = aggregate.priced.quote.currency;
+            let has_money = aggregate.state.has_money();
+            let judged = judge(&mut sql, request, &aggregate).await?;
             Ok(judged.map(|change| {
                 let refund = change.map_or(0, |change| change.refund());
                 (has_money && refund > 0).then(|| Money::new(refund, currency))
@@ -153,7 +153,7 @@ impl LifeStore {
         order: OrderId,
         statement: &Statement,
         key: Option<&str>,
-    ) -> Decided<Dossier> {
+    ) -> Decided<OrderAggregate> {
         let decided = within(async {
             let mut sql = self.sql.acquire().await?;
             let mut transaction = sql.begin().await?;
@@ -164,15 +164,15 @@ impl LifeStore {
             }
             Ok(decided)
         });
-        let dossier = decided.await??;
+        let aggregate = decided.await??;
         self.wanted.notify_one();
-        Ok(dossier)
+        Ok(aggregate)
     }
 
     /// Returns the goods of an order whose purchase the shopper cannot withdraw from any more.
     pub async fn without_withdrawal(
         &self,
-        order: &Dossier,
+        order: &OrderAggregate,
     ) -> Result<BTreeSet<Sku>, DatabaseError> {
         within(async { without_withdrawal(&mut *self.sql.acquire().await?, order).await }).await
     }
@@ -190,7 +190,7 @@ impl LifeStore {
         };
         let actor = "payments".to_owned();
         match self
-            .transition(&Wish {
+            .transition(&TransitionRequest {
                 order,
                 command,
                 actor,
@@ -224,76 +224,82 @@ async fn has_lost_payment(sql: &mut PgConnection, id: OrderId) -> Result<bool, s
     .await
 }
 
-async fn decide(sql: &mut PgConnection, wish: &Wish) -> Result<Decided<Dossier>, sqlx::Error> {
-    lock(sql, wish.order).await?;
-    let Some(dossier) = aggregate::read(sql, wish.order).await? else {
+async fn decide(
+    sql: &mut PgConnection,
+    request: &TransitionRequest,
+) -> Result<Decided<OrderAggregate>, sqlx::Error> {
+    lock(sql, request.order).await?;
+    let Some(aggregate) = aggregate::read(sql, request.order).await? else {
         return Ok(Err(TransitionError::NotFound));
     };
-    match judge(sql, wish, &dossier).await? {
+    match judge(sql, request, &aggregate).await? {
         Err(refused) => Ok(Err(refused)),
-        Ok(None) => Ok(Ok(dossier)),
+        Ok(None) => Ok(Ok(aggregate)),
         Ok(Some(change)) => {
-            let fingerprint = fingerprint(wish);
-            let after = record_by_part(sql, wish, dossier, change, &fingerprint, None);
+            let fingerprint = fingerprint(request);
+            let after = record_by_sub_order(sql, request, aggregate, change, &fingerprint, None);
             Ok(after.await?.ok_or(TransitionError::NotFound))
         }
     }
 }
 
-/// Records a change, or one for each part that it concerns. The last one has the key and completes
+/// Records a change, or one for each sub-order that it concerns. The last one has the key and completes
 /// the withdrawal. Returns the order afterwards.
-async fn record_by_part(
+async fn record_by_sub_order(
     sql: &mut PgConnection,
-    wish: &Wish,
-    mut dossier: Dossier,
+    request: &TransitionRequest,
+    mut aggregate: OrderAggregate,
     change: Change,
     fingerprint: &[u8],
     withdrawal: Option<(u32, &Statement)>,
-) -> Result<Option<Dossier>, sqlx::Error> {
-    let changes = dossier.life.by_part(change);
+) -> Result<Option<OrderAggregate>, sqlx::Error> {
+    let changes = aggregate.state.by_sub_order(change);
     for (nth, change) in (1..).zip(&changes) {
         let is_last = nth == changes.len();
-        let wish = Wish {
-            key: wish.key.clone().filter(|_| is_last),
-            ..wish.clone()
+        let request = TransitionRequest {
+            key: request.key.clone().filter(|_| is_last),
+            ..request.clone()
         };
         let completed = withdrawal.filter(|_| is_last);
-        record(sql, &wish, &dossier, change, fingerprint, completed).await?;
-        let Some(after) = aggregate::read(sql, wish.order).await? else {
+        record(sql, &request, &aggregate, change, fingerprint, completed).await?;
+        let Some(after) = aggregate::read(sql, request.order).await? else {
             return Ok(None);
         };
-        dossier = after;
+        aggregate = after;
     }
-    sub_order_store::follow(sql, &dossier).await?;
-    booking::follow(sql, &dossier).await?;
-    Ok(Some(dossier))
+    sub_order_store::follow(sql, &aggregate).await?;
+    booking::follow(sql, &aggregate).await?;
+    Ok(Some(aggregate))
 }
 
 /// Returns what a command changes. `None` means that it was done before.
 async fn judge(
     sql: &mut PgConnection,
-    wish: &Wish,
-    dossier: &Dossier,
+    request: &TransitionRequest,
+    aggregate: &OrderAggregate,
 ) -> Result<Decided<Option<Change>>, sqlx::Error> {
-    let fingerprint = fingerprint(wish);
-    match known(sql, wish.order, wish.key.as_deref(), &fingerprint).await? {
+    let fingerprint = fingerprint(request);
+    match known(sql, request.order, request.key.as_deref(), &fingerprint).await? {
         Known::No => {}
         Known::Done => return Ok(Ok(None)),
         Known::Other => return Ok(Err(TransitionError::KeyReused)),
     }
-    if wish.seen.is_some_and(|seen| seen != dossier.life.version) {
-        return Ok(Err(TransitionError::Changed(dossier.life.version)));
+    if request
+        .seen
+        .is_some_and(|seen| seen != aggregate.state.version)
+    {
+        return Ok(Err(TransitionError::Changed(aggregate.state.version)));
     }
-    let leaves = match wish.command.plain() {
+    let leaves = match request.command.plain() {
         Command::Ship { .. } => true,
         // A repetition changes nothing.
-        Command::HandOver => dossier.life.lines.iter().any(|line| line.left() > 0),
+        Command::HandOver => aggregate.state.lines.iter().any(|line| line.left() > 0),
         _ => false,
     };
-    if leaves && !dossier.life.is_paid && has_lost_payment(sql, wish.order).await? {
+    if leaves && !aggregate.state.is_paid && has_lost_payment(sql, request.order).await? {
         return Ok(Err(TransitionError::Refused(Refused::PaymentLost)));
     }
-    let decided = dossier.life.decide(&wish.command);
+    let decided = aggregate.state.decide(&request.command);
     Ok(decided.map_err(TransitionError::Refused))
 }
 
@@ -331,40 +337,40 @@ async fn withdraw(
     order: OrderId,
     statement: &Statement,
     key: Option<&str>,
-) -> Result<Decided<Dossier>, sqlx::Error> {
+) -> Result<Decided<OrderAggregate>, sqlx::Error> {
     lock(sql, order).await?;
-    let Some(mut dossier) = aggregate::read(sql, order).await? else {
+    let Some(mut aggregate) = aggregate::read(sql, order).await? else {
         return Ok(Err(TransitionError::NotFound));
     };
     let fingerprint = Sha256::digest(serde_json::to_vec(statement).unwrap_or_default()).to_vec();
     match known(sql, order, key, &fingerprint).await? {
         Known::No => {}
-        Known::Done => return Ok(Ok(dossier)),
+        Known::Done => return Ok(Ok(aggregate)),
         Known::Other => return Ok(Err(TransitionError::KeyReused)),
     }
     let earlier = withdrawals(sql, order).await?;
     let number = u32::try_from(earlier.len() + 1).unwrap_or(u32::MAX);
     let told: Vec<Contact> = earlier.into_iter().filter_map(|one| one.contact).collect();
     if let Some(contact) = &statement.contact
-        && let Err(refused) = may_confirm_to(contact, dossier.contact.as_ref(), &told)
+        && let Err(refused) = may_confirm_to(contact, aggregate.contact.as_ref(), &told)
     {
         return Ok(Err(TransitionError::Refused(refused)));
     }
     let now = OffsetDateTime::now_utc();
-    let excluded = without_withdrawal(sql, &dossier).await?;
-    let commands = match dossier.life.withdraw(&statement.lines, &excluded, now) {
+    let excluded = without_withdrawal(sql, &aggregate).await?;
+    let commands = match aggregate.state.withdraw(&statement.lines, &excluded, now) {
         Ok(commands) => commands,
         Err(refused) => return Ok(Err(TransitionError::Refused(refused))),
     };
     let last = commands.len() - 1;
     for (nth, command) in commands.into_iter().enumerate() {
-        let change = match dossier.life.decide(&command) {
+        let change = match aggregate.state.decide(&command) {
             Ok(Some(change)) => change,
             Ok(None) => continue,
             Err(refused) => return Ok(Err(TransitionError::Refused(refused))),
         };
         let is_last = nth == last;
-        let wish = Wish {
+        let request = TransitionRequest {
             order,
             command,
             actor: "shopper".to_owned(),
@@ -373,27 +379,27 @@ async fn withdraw(
             seen: None,
         };
         let completed = is_last.then_some((number, statement));
-        let after = record_by_part(sql, &wish, dossier, change, &fingerprint, completed);
+        let after = record_by_sub_order(sql, &request, aggregate, change, &fingerprint, completed);
         let Some(after) = after.await? else {
             return Ok(Err(TransitionError::NotFound));
         };
-        dossier = after;
+        aggregate = after;
     }
-    Ok(Ok(dossier))
+    Ok(Ok(aggregate))
 }
 
 /// Goods without the right, downloads that the shopper has opened, and licence keys that the shopper
 /// can read.
 async fn without_withdrawal(
     sql: &mut PgConnection,
-    order: &Dossier,
+    order: &OrderAggregate,
 ) -> Result<BTreeSet<Sku>, sqlx::Error> {
     let mut excluded = order.priced.no_withdrawal.clone();
-    let lines = order.priced.quote.lines.iter().zip(&order.life.lines);
+    let lines = order.priced.quote.lines.iter().zip(&order.state.lines);
     let mut has_downloads = false;
-    for (line, life) in lines {
+    for (line, state) in lines {
         has_downloads |= line.supply == Supply::Download;
-        if line.supply == Supply::LicenceKey && life.shipped > 0 {
+        if line.supply == Supply::LicenceKey && state.shipped > 0 {
             excluded.insert(line.sku.clone());
         }
     }
@@ -437,23 +443,23 @@ async fn withdrawals(
 }
 
 /// SHA-256 of the command, without its author and reason, because a colleague may repeat it.
-fn fingerprint(wish: &Wish) -> Vec<u8> {
-    Sha256::digest(serde_json::to_vec(&wish.command).unwrap_or_default()).to_vec()
+fn fingerprint(request: &TransitionRequest) -> Vec<u8> {
+    Sha256::digest(serde_json::to_vec(&request.command).unwrap_or_default()).to_vec()
 }
 
 /// Writes the change, the new status, the effects and the event. `withdrawal` is what the change
 /// completes, with its number.
 async fn record(
     sql: &mut PgConnection,
-    wish: &Wish,
-    dossier: &Dossier,
+    request: &TransitionRequest,
+    aggregate: &OrderAggregate,
     change: &Change,
     fingerprint: &[u8],
     withdrawal: Option<(u32, &Statement)>,
 ) -> Result<(), sqlx::Error> {
-    let mut after = dossier.life.clone();
-    after.apply(change, dossier.placed_at);
-    let id = wish.order.uuid();
+    let mut after = aggregate.state.clone();
+    after.apply(change, aggregate.placed_at);
+    let id = request.order.uuid();
     let version = after.version;
     let status = after.status().as_str();
     sqlx::query!(
@@ -463,9 +469,9 @@ async fn record(
         version,
         Json(change) as _,
         status,
-        wish.actor,
-        wish.reason,
-        wish.key,
+        request.actor,
+        request.reason,
+        request.key,
         fingerprint,
     )
     .execute(&mut *sql)
@@ -497,7 +503,7 @@ async fn record(
         .execute(&mut *sql)
         .await?;
     }
-    if let Command::Correct { contact, address } = &wish.command {
+    if let Command::Correct { contact, address } = &request.command {
         // The order stays with its owner, whom the former contact names.
         let correct = sqlx::query(
             "update shop_order set shopper_id = owner_of(shopper_id, contact), contact = $2, delivery_address = $3 where id = $1",
@@ -516,33 +522,33 @@ async fn record(
             .execute(&mut *sql)
             .await?;
     }
-    unpaid::follow(sql, dossier, &after, change).await?;
-    if matches!(change, Change::Paid { .. }) && dossier.priced.has_digital_goods() {
-        provision::want(sql, &[wish.order]).await?;
+    unpaid::follow(sql, aggregate, &after, change).await?;
+    if matches!(change, Change::Paid { .. }) && aggregate.priced.has_digital_goods() {
+        provision::want(sql, &[request.order]).await?;
     }
-    let effects = effects(wish.order, &dossier.priced, &dossier.life, change);
-    write_effects(sql, wish.order, version, &effects).await?;
+    let effects = effects(request.order, &aggregate.priced, &aggregate.state, change);
+    write_effects(sql, request.order, version, &effects).await?;
     if let Some(event) = event_of(
-        wish.order,
-        dossier.priced.total(),
+        request.order,
+        aggregate.priced.total(),
         (&after, change),
-        wish.reason.as_deref(),
+        request.reason.as_deref(),
         withdrawal.map(|(number, _)| number),
     ) {
-        orders_outbox::insert(sql, &OutboxRow::new(wish.order, version, &event)?).await?;
+        orders_outbox::insert(sql, &OutboxRow::new(request.order, version, &event)?).await?;
     }
     if after.is_covered() {
-        Box::pin(record_covered(sql, wish.order)).await?;
+        Box::pin(record_covered(sql, request.order)).await?;
     }
     Ok(())
 }
 
 /// Marks an order as paid whose earlier money is enough for the goods that remain.
 async fn record_covered(sql: &mut PgConnection, order: OrderId) -> Result<(), sqlx::Error> {
-    let Some(dossier) = aggregate::read(sql, order).await? else {
+    let Some(aggregate) = aggregate::read(sql, order).await? else {
         return Ok(());
     };
-    let wish = Wish {
+    let request = TransitionRequest {
         order,
         command: Command::Pay { reference: None },
         actor: "shop".to_owned(),
@@ -550,8 +556,18 @@ async fn record_covered(sql: &mut PgConnection, order: OrderId) -> Result<(), sq
         key: None,
         seen: None,
     };
-    match dossier.life.decide(&wish.command) {
-        Ok(Some(paid)) => record(sql, &wish, &dossier, &paid, &fingerprint(&wish), None).await,
+    match aggregate.state.decide(&request.command) {
+        Ok(Some(paid)) => {
+            record(
+                sql,
+                &request,
+                &aggregate,
+                &paid,
+                &fingerprint(&request),
+                None,
+            )
+            .await
+        }
         _ => Ok(()),
     }
 }

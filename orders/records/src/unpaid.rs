@@ -7,7 +7,8 @@ use storefront_types::OrderId;
 use time::OffsetDateTime;
 
 use crate::{
-    aggregate::Dossier, bill::Bill, command::Change, recorder::columns::NewOrder, state::Life,
+    aggregate::OrderAggregate, bill::Bill, command::Change, recorder::columns::NewOrder,
+    state::OrderState,
 };
 
 /// What an order waits for.
@@ -36,7 +37,8 @@ pub(crate) async fn begin(sql: &Connections, order: &NewOrder) -> Result<(), Dat
     let Some(bill) = Bill::of(&order.content.priced) else {
         return Ok(());
     };
-    let since = Life::placed(&order.content.priced).time_to_pay_began(order.content.placed_at());
+    let since =
+        OrderState::placed(&order.content.priced).time_to_pay_began(order.content.placed_at());
     let wait = Wait {
         order: order.id,
         way: bill.way(),
@@ -53,8 +55,8 @@ pub(crate) async fn begin(sql: &Connections, order: &NewOrder) -> Result<(), Dat
 /// Notes what an order waits for after a change.
 pub(crate) async fn follow(
     sql: &mut PgConnection,
-    order: &Dossier,
-    after: &Life,
+    order: &OrderAggregate,
+    after: &OrderState,
     change: &Change,
 ) -> sqlx::Result<()> {
     let Some(bill) = &after.bill else {

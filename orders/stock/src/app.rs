@@ -3,7 +3,7 @@
 use catalog_api::CatalogClient;
 use inventory_api::InventoryClient;
 use orders_db::Connections;
-use orders_records::LifeStore;
+use orders_records::StateStore;
 use orders_settings::BusinessStore;
 
 use crate::{
@@ -19,7 +19,7 @@ pub struct App {
     pub inventory: InventoryClient,
     pub catalog: CatalogClient,
     pub business: BusinessStore,
-    pub life: LifeStore,
+    pub states: StateStore,
     pub digital: Digital,
     pub stock: StockHistory,
     pub incoming: Deliveries,

@@ -12,10 +12,10 @@ mod take_back;
 use catalog_api::Supply;
 use orders_api::DigitalGood;
 use orders_db::{Connections, DatabaseError};
-use orders_records::{Dossier, OrderLinks, gift_cards};
+use orders_records::{OrderAggregate, OrderLinks, gift_cards};
 use storefront_types::{Money, Sku};
 
-pub(crate) use file::{MAX_FILE_BYTES, NewPart, NotStored, PART_BYTES, StoredFile};
+pub(crate) use file::{CHUNK_BYTES, MAX_FILE_BYTES, NewChunk, NotStored, StoredFile};
 pub(crate) use key::KeyCount;
 pub(crate) use provide::Provider;
 
@@ -34,30 +34,30 @@ struct Owned<'a> {
     unit_price: Money,
 }
 
-fn owned(order: &Dossier) -> impl Iterator<Item = Owned<'_>> {
+fn owned(order: &OrderAggregate) -> impl Iterator<Item = Owned<'_>> {
     let quote = &order.priced.quote;
-    let lines = quote.lines.iter().zip(&order.life.lines);
+    let lines = quote.lines.iter().zip(&order.state.lines);
     lines
         .filter(|(line, _)| line.supply.is_digital())
-        .map(|(line, life)| Owned {
+        .map(|(line, state)| Owned {
             sku: &line.sku,
             supply: line.supply,
-            units: order.life.kept(life),
+            units: order.state.kept(state),
             unit_price: Money::new(line.unit_price, quote.currency),
         })
         .filter(|owned| owned.units > 0)
 }
 
 /// Returns whether the shopper may still use a digital good of an order.
-pub(crate) fn is_owned(order: &Dossier, sku: &Sku) -> bool {
+pub(crate) fn is_owned(order: &OrderAggregate, sku: &Sku) -> bool {
     owned(order).any(|owned| owned.sku == sku)
 }
 
 impl Digital {
     /// What the shopper of an order can use now. Needs PostgreSQL only for orders with digital goods.
-    pub async fn goods(&self, order: &Dossier) -> Result<Vec<DigitalGood>, DatabaseError> {
+    pub async fn goods(&self, order: &OrderAggregate) -> Result<Vec<DigitalGood>, DatabaseError> {
         let mut goods = Vec::new();
-        for owned in owned(order).filter(|_| order.life.has_money()) {
+        for owned in owned(order).filter(|_| order.state.has_money()) {
             let mut good = DigitalGood {
                 sku: owned.sku.clone(),
                 download: None,

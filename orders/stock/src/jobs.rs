@@ -15,7 +15,7 @@ pub fn start_jobs(jobs: &mut Jobs, app: &App) {
     let stores = (app.sql.clone(), app.inventory.clone());
     let provider = Provider {
         digital: app.digital.clone(),
-        life: app.life.clone(),
+        states: app.states.clone(),
         inventory: app.inventory.clone(),
     };
     jobs.start(

@@ -35,7 +35,7 @@ pub fn routes() -> Routes<Arc<App>> {
         .routes(routes!(digital::add_keys))
         .routes(routes!(digital::upload))
         .routes(routes!(held::held));
-    let internal = Router::new().route(paths::DOWNLOAD, get(digital::part));
+    let internal = Router::new().route(paths::DOWNLOAD, get(digital::chunk));
     Routes {
         staff,
         internal,

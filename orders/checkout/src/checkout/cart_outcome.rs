@@ -58,11 +58,11 @@ async fn recorded(
 
 impl Checkouts {
     /// `None` if the services that would know do not answer.
-    pub(crate) async fn fate(&self, sql: &Connections, cart: OrderId) -> Option<CartFate> {
+    pub(crate) async fn cart_outcome(&self, sql: &Connections, cart: OrderId) -> Option<CartFate> {
         let ids = ids(cart);
         let settings = self.quotes.settings.get().await?;
-        if let Ok(Some(fate)) = recorded(sql, &ids, &settings).await {
-            return Some(fate);
+        if let Ok(Some(cart_outcome)) = recorded(sql, &ids, &settings).await {
+            return Some(cart_outcome);
         }
         let reservations = join_all(ids.iter().map(|id| self.services.reservation(*id))).await;
         for (id, reservation) in ids.iter().zip(reservations) {

@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use inventory_api::ReservationState;
 use orders_api::{CheckoutQuote, Order, OrderStatus, PartGoods};
 use orders_db::Connections;
-use orders_records::{AcceptedOrder, OrderStore, Till};
+use orders_records::{AcceptedOrder, OrderStore, Settlement};
 use storefront_token::{Claims, Kind};
 use storefront_types::{CallContext, OrderId};
 
@@ -29,13 +29,13 @@ pub struct Checkouts {
     pub gift_cards: Connections,
     pub services: LiveServices,
     pub acknowledger: Acknowledger,
-    pub till: Till,
+    pub settlement: Settlement,
     /// The shop honours a price that the shopper saw for this time.
     pub price_valid: Duration,
     /// Staff sell as many units as they want.
     pub has_order_limits: bool,
     /// Staff can take an order without saying how it is paid.
-    pub needs_way_to_pay: bool,
+    pub needs_payment_method: bool,
     /// The language of the request.
     pub language: Option<Arc<str>>,
 }

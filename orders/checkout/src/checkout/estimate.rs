@@ -17,12 +17,12 @@ pub(super) fn is_for_order(settings: &Settings, id: &str) -> bool {
 
 fn savings(priced: &Priced, settings: &Settings) -> Vec<Saving> {
     let saving = |discount: orders_api::Deduction| {
-        let part = |line: &QuoteLine| {
-            let mut parts = line.discounts.iter();
-            let part = parts.find(|part| part.id.as_str() == discount.id)?;
-            Some((line.sku.clone(), part.amount))
+        let deduction = |line: &QuoteLine| {
+            let mut deductions = line.discounts.iter();
+            let deduction = deductions.find(|deduction| deduction.id.as_str() == discount.id)?;
+            Some((line.sku.clone(), deduction.amount))
         };
-        let lines = priced.quote.lines.iter().filter_map(part).collect();
+        let lines = priced.quote.lines.iter().filter_map(deduction).collect();
         let known = settings.discount(&discount.id);
         Saving {
             code: known.and_then(|known| known.code.clone()),

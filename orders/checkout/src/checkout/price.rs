@@ -78,7 +78,7 @@ impl Checkouts {
 
     /// How the order is paid. Staff need not say it.
     fn payment(&self, way: Option<WayToPay>) -> Option<Wanted> {
-        (self.needs_way_to_pay || way.is_some()).then(|| Wanted {
+        (self.needs_payment_method || way.is_some()).then(|| Wanted {
             has_provider: self.services.payments.are_taken(),
             way,
         })

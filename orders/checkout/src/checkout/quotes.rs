@@ -30,7 +30,7 @@ pub enum NoQuote {
     EmptyCart,
     /// No shipping method delivers this cart to this address.
     NotDelivered,
-    /// The sellers of these parts do not deliver to this address.
+    /// The sellers of these sub-orders do not deliver to this address.
     NotDeliveredBy(Vec<PartGoods>),
     /// The shopper cannot pay like this for this delivery.
     NotPayable,
@@ -214,7 +214,12 @@ fn no_quote(error: PricingError, input: &Cart, cart: &CartRecord) -> NoQuote {
     }
     let sellers = orders_pricing::sellers_without_delivery(input);
     let mut parts = cart.shown().parts;
-    parts.retain(|part| part.seller.as_ref().is_some_and(|id| sellers.contains(id)));
+    parts.retain(|sub_order| {
+        sub_order
+            .seller
+            .as_ref()
+            .is_some_and(|id| sellers.contains(id))
+    });
     if parts.is_empty() {
         NoQuote::NotDelivered
     } else {
@@ -291,7 +296,7 @@ pub(super) fn stored(cart: &CartRecord, delivery: DeliveryPlace, priced: Priced)
     }
 }
 
-/// The part of each discount that is not for shipping.
+/// The share of each discount that is not for shipping.
 pub(crate) fn discounts_on_goods(priced: &Priced) -> Vec<Deduction> {
     let mut sums: BTreeMap<&Id, i64> = BTreeMap::new();
     for deduction in priced.quote.lines.iter().flat_map(|line| &line.discounts) {
@@ -309,8 +314,8 @@ pub(crate) fn discounts_on_goods(priced: &Priced) -> Vec<Deduction> {
 /// What the shopper can choose. Orders do not keep it.
 pub(super) struct Offers {
     methods: Vec<Offer>,
-    /// The methods of each part.
-    by_part: Vec<Vec<Offer>>,
+    /// The methods of each sub-order.
+    by_sub_order: Vec<Vec<Offer>>,
     ways_to_pay: Vec<WayOffer>,
 }
 
@@ -319,8 +324,8 @@ impl Offers {
     pub(super) fn of(priced: &mut Priced) -> Self {
         let parts = priced.quote.parts.iter_mut();
         Self {
-            by_part: parts
-                .map(|part| std::mem::take(&mut part.shipping_methods))
+            by_sub_order: parts
+                .map(|sub_order| std::mem::take(&mut sub_order.shipping_methods))
                 .collect(),
             methods: std::mem::take(&mut priced.quote.shipping_methods),
             ways_to_pay: std::mem::take(&mut priced.quote.ways_to_pay),
@@ -361,8 +366,8 @@ pub(super) fn shown(
     let ends_at =
         OffsetDateTime::from_unix_timestamp(quote.at).unwrap_or(OffsetDateTime::UNIX_EPOCH) + valid;
     let mut cost = priced.cost();
-    for (part, methods) in cost.parts.iter_mut().zip(&offers.by_part) {
-        part.shipping_methods = methods.iter().map(offer).collect();
+    for (sub_order, methods) in cost.parts.iter_mut().zip(&offers.by_sub_order) {
+        sub_order.shipping_methods = methods.iter().map(offer).collect();
     }
     CheckoutQuote {
         quote_id: quote.id.clone(),

@@ -313,12 +313,12 @@ impl Checkouts {
             .as_ref()
             .is_some_and(|payment| !payment.waits_for_shipment)
         {
-            let till = self.till.clone();
+            let settlement = self.settlement.clone();
             let id = order.id;
             let reference = order.reference.clone();
             // The shopper need not wait for it. The recovery captures what this does not.
             tokio::spawn(async move {
-                if let Err(error) = till.capture(id, reference.as_deref()).await {
+                if let Err(error) = settlement.capture(id, reference.as_deref()).await {
                     tracing::info!(%error, order = %id, "a payment is not captured yet; the recovery will do it");
                 }
             });

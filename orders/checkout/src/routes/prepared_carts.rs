@@ -140,14 +140,17 @@ pub(super) async fn fill(
     Ok(private(StatusCode::OK, &Filled { cart, left_out }))
 }
 
-pub(crate) async fn fate(
+pub(crate) async fn cart_outcome(
     State(app): State<Arc<App>>,
     Context(context): Context,
     Path(cart): Path<OrderId>,
 ) -> Answer {
     let checkouts = app.checkouts.with_context(context);
-    let fate = checkouts.fate(&app.sql, cart).await.ok_or_else(|| {
-        unavailable("the shop cannot look for the order now; try again in a few seconds")
-    })?;
-    Ok(private(StatusCode::OK, &fate))
+    let cart_outcome = checkouts
+        .cart_outcome(&app.sql, cart)
+        .await
+        .ok_or_else(|| {
+            unavailable("the shop cannot look for the order now; try again in a few seconds")
+        })?;
+    Ok(private(StatusCode::OK, &cart_outcome))
 }

@@ -11,7 +11,7 @@ pub(crate) struct Month {
     end: Date,
 }
 
-/// The length of the parts of a period.
+/// The length of the buckets of a period.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Step {
     Hour,
@@ -57,7 +57,7 @@ impl Month {
     }
 }
 
-/// Returns the beginnings of all parts that touch a period, in order. `None` if there are more than
+/// Returns the beginnings of all buckets that touch a period, in order. `None` if there are more than
 /// `most`.
 pub(crate) fn starts(
     (from, to): (OffsetDateTime, OffsetDateTime),
@@ -146,21 +146,21 @@ mod tests {
             datetime!(2026-03-28 10:00 UTC),
             datetime!(2026-03-30 10:00 UTC),
         );
-        let parts = |step| starts(period, step, &berlin(), 100).unwrap();
-        let days = parts(Step::Day);
+        let buckets = |step| starts(period, step, &berlin(), 100).unwrap();
+        let days = buckets(Step::Day);
         assert_eq!(days[0], datetime!(2026-03-27 23:00 UTC));
         assert_eq!(days[1], datetime!(2026-03-28 23:00 UTC));
         assert_eq!(days[2], datetime!(2026-03-29 22:00 UTC));
         assert_eq!(days.len(), 3);
-        assert_eq!(parts(Step::Hour).len(), 48);
+        assert_eq!(buckets(Step::Hour).len(), 48);
         assert_eq!(
-            parts(Step::Week),
+            buckets(Step::Week),
             [
                 datetime!(2026-03-22 23:00 UTC),
                 datetime!(2026-03-29 22:00 UTC)
             ]
         );
-        assert_eq!(parts(Step::Month), [datetime!(2026-02-28 23:00 UTC)]);
+        assert_eq!(buckets(Step::Month), [datetime!(2026-02-28 23:00 UTC)]);
         assert_eq!(starts(period, Step::Hour, &berlin(), 47), None);
         // The clocks of Kolkata show full hours at half past.
         let kolkata = "Asia/Kolkata".parse().unwrap();

@@ -18,7 +18,7 @@ use time::{Duration, OffsetDateTime};
 
 use super::split::{Period, Split, outside};
 
-/// The sales of a part of a period in one currency.
+/// The sales of a bucket of a period in one currency.
 pub(crate) struct Totals {
     pub(crate) start: OffsetDateTime,
     /// Invoices.
@@ -72,7 +72,7 @@ pub(super) fn over(sql: &'static str, split: Split) -> Query<'static, Postgres, 
 }
 
 impl Sales {
-    /// Returns the sales of a period for each part that begins at one of `starts`. Parts begin with a
+    /// Returns the sales of a period for each bucket that begins at one of `starts`. Buckets begin with a
     /// quarter of an hour, as the hours of all time zones do.
     pub(crate) async fn totals(
         &self,
@@ -93,8 +93,8 @@ impl Sales {
         let rows = within(totals.bind(starts).fetch_all(&self.sql)).await?;
         let read = |row: &PgRow| {
             let currency = currency(row)?;
-            let part = usize::try_from(row.try_get::<i32, _>("part")?).unwrap_or_default();
-            let start = starts.get(part.saturating_sub(1)).copied();
+            let bucket = usize::try_from(row.try_get::<i32, _>("part")?).unwrap_or_default();
+            let start = starts.get(bucket.saturating_sub(1)).copied();
             let money = |name| Ok::<_, sqlx::Error>(Money::new(row.try_get(name)?, currency));
             Ok(Totals {
                 start: start.unwrap_or(period.0),

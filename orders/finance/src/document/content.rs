@@ -5,7 +5,7 @@
 use catalog_api::Supply;
 use orders_api::NO_SHIPPING;
 use orders_pricing::{Priced, refund};
-use orders_records::{Credit, Dossier, Life};
+use orders_records::{Credit, OrderAggregate, OrderState};
 use serde::{Deserialize, Serialize};
 use storefront_types::{Currency, SellerId, Sku};
 use time::OffsetDateTime;
@@ -111,7 +111,7 @@ pub(crate) struct Row {
     /// Without tax, after the discount.
     pub(crate) net: i64,
     pub(crate) tax: i64,
-    /// Parts per million. `None` if the row has parts with several rates.
+    /// Parts per million. `None` if the row has amounts with several rates.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) ppm: Option<u32>,
 }
@@ -157,7 +157,7 @@ pub(super) struct Issuer {
     pub(super) timing: Timing,
 }
 
-/// What happened to the whole order before its invoice. The invoices of all parts are due together.
+/// What happened to the whole order before its invoice. The invoices of all sub-orders are due together.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Timing {
     /// The money arrived before the first parcel left.
@@ -167,14 +167,14 @@ pub(super) struct Timing {
 }
 
 /// Digital goods leave with the payment, and say nothing about the other goods.
-fn first_parcel(order: &Dossier) -> Option<OffsetDateTime> {
-    let mut parcels = order.life.parcels.iter();
+fn first_parcel(order: &OrderAggregate) -> Option<OffsetDateTime> {
+    let mut parcels = order.state.parcels.iter();
     let first = parcels.find(|parcel| parcel.carrier != NO_SHIPPING);
     first.map(|parcel| parcel.shipped_at)
 }
 
 impl Timing {
-    pub(super) fn of(order: &Dossier, taxed_at: OffsetDateTime) -> Self {
+    pub(super) fn of(order: &OrderAggregate, taxed_at: OffsetDateTime) -> Self {
         let mut credits = order.credits.iter();
         let earlier = credits.rfind(|credit| credit.is_before_invoice());
         Self {
@@ -189,7 +189,7 @@ impl Content {
         self.taxes.iter().map(|taxed| taxed.tax).sum()
     }
 
-    fn new(order: &Dossier, issuer: &Issuer, rows: Vec<Row>, taxes: Vec<Taxed>) -> Self {
+    fn new(order: &OrderAggregate, issuer: &Issuer, rows: Vec<Row>, taxes: Vec<Taxed>) -> Self {
         let quote = &order.priced.quote;
         let is_card = |row: &&Row| {
             let What::Goods { sku, .. } = &row.what else {
@@ -223,19 +223,19 @@ impl Content {
     }
 
     /// The invoice of an order, without the units that were cancelled before it.
-    pub(super) fn invoice(order: &Dossier, issuer: &Issuer) -> Self {
+    pub(super) fn invoice(order: &OrderAggregate, issuer: &Issuer) -> Self {
         let priced = &order.priced;
         let quote = &priced.quote;
         let without_tax = |amount: i64, ppm: u32| match priced.tax_included {
             true => share(amount, WHOLE, WHOLE + i64::from(ppm)),
             false => amount,
         };
-        let placed = Life::placed(priced);
+        let placed = OrderState::placed(priced);
         let mut credits = order.credits.iter();
         let earlier = credits.rfind(|credit| credit.version <= issuer.timing.cancelled_until);
-        let life = earlier.map_or(&placed, |credit| &credit.after);
+        let state = earlier.map_or(&placed, |credit| &credit.after);
         let mut rows = Vec::new();
-        for ((line, title), units) in quote.lines.iter().zip(&issuer.titles).zip(&life.lines) {
+        for ((line, title), units) in quote.lines.iter().zip(&issuer.titles).zip(&state.lines) {
             let quantity = line.quantity - units.refunded;
             if quantity == 0 {
                 continue;
@@ -282,8 +282,8 @@ impl Content {
             ppm: only_rate,
         };
         let shipping = &quote.shipping;
-        // All goods of a part can be cancelled before the invoice.
-        if shipping.price > 0 && !life.is_refunded_whole() {
+        // All goods of a sub-order can be cancelled before the invoice.
+        if shipping.price > 0 && !state.is_refunded_whole() {
             rows.push(service(What::Shipping, shipping.total, shipping.tax));
         }
         if let Some(later) = quote.pay_later.as_ref().filter(|later| later.total > 0) {
@@ -293,21 +293,21 @@ impl Content {
             order,
             issuer,
             rows,
-            less(paid(priced), credited(priced, life)),
+            less(paid(priced), credited(priced, state)),
         );
         let unpaid = quote.pay_later.as_ref().filter(|_| new.paid_at.is_none());
         Self {
             // The rows of the taxes leave out what costs nothing.
-            total: quote.total - life.refunded,
+            total: quote.total - state.refunded,
             // Gift cards get their money back first.
-            by_gift_card: (quote.total - quote.to_pay - life.refunded).max(0),
+            by_gift_card: (quote.total - quote.to_pay - state.refunded).max(0),
             terms: unpaid.map(|later| later.text.clone()).unwrap_or_default(),
             ..new
         }
     }
 
     /// The credit note of one refund.
-    pub(super) fn credit_note(order: &Dossier, credit: &Credit, issuer: &Issuer) -> Self {
+    pub(super) fn credit_note(order: &OrderAggregate, credit: &Credit, issuer: &Issuer) -> Self {
         let quote = &order.priced.quote;
         let before = &credit.before;
         let after = &credit.after;
@@ -402,12 +402,12 @@ fn paid(priced: &Priced) -> Vec<Taxed> {
 
 /// Everything that went back so far, for each tax rate. The sum of all rows is the sum of all
 /// refunds.
-fn credited(priced: &Priced, life: &Life) -> Vec<Taxed> {
+fn credited(priced: &Priced, state: &OrderState) -> Vec<Taxed> {
     let quote = &priced.quote;
     let rates = paid(priced);
     let mut for_units = 0;
     let mut rows: Vec<Taxed> = Vec::new();
-    if life.is_refunded_whole() {
+    if state.is_refunded_whole() {
         rows.clone_from(&rates);
         for_units = quote.total;
     } else {
@@ -415,7 +415,7 @@ fn credited(priced: &Priced, life: &Life) -> Vec<Taxed> {
             ppm: rate.ppm,
             ..Taxed::default()
         }));
-        for (line, units) in quote.lines.iter().zip(&life.lines) {
+        for (line, units) in quote.lines.iter().zip(&state.lines) {
             let part = |amount: i64| refund(amount, line.quantity, 0, units.refunded).unwrap_or(0);
             let total = part(line.total);
             let tax = part(line.tax);
@@ -427,7 +427,7 @@ fn credited(priced: &Priced, life: &Life) -> Vec<Taxed> {
         }
     }
     // The merchant chose the rest of the money. It lowers the price of everything in proportion.
-    let rest = life.refunded - for_units;
+    let rest = state.refunded - for_units;
     let mut below = 0;
     let mut given = 0;
     for (row, rate) in rows.iter_mut().zip(&rates) {
@@ -456,7 +456,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use orders_records::{LifeChange, testing::accepted};
+    use orders_records::{OrderChange, testing::accepted};
 
     /// A new shop takes long to make.
     static ORDER: LazyLock<Priced> =
@@ -477,17 +477,17 @@ mod tests {
             priced.quote.taxes = [(0, 70_000, 65), (1, 190_000, 319)]
                 .map(|(line, ppm, tax)| orders_pricing::Tax { ppm, base: base(line), tax })
                 .to_vec();
-            let mut life = Life::placed(&priced);
+            let mut state = OrderState::placed(&priced);
             let gross = |rows: &[Taxed]| rows.iter().map(|row| row.net + row.tax).sum::<i64>();
             for refund in amounts.into_iter().filter(|amount| amount * 4 < priced.quote.total) {
-                life.apply(&LifeChange::Refunded { lines: Vec::new(), refund, seller: None }, OffsetDateTime::UNIX_EPOCH);
-                let rows = credited(&priced, &life);
-                prop_assert_eq!(gross(&rows), life.refunded);
+                state.apply(&OrderChange::Refunded { lines: Vec::new(), refund, seller: None }, OffsetDateTime::UNIX_EPOCH);
+                let rows = credited(&priced, &state);
+                prop_assert_eq!(gross(&rows), state.refunded);
                 prop_assert!(rows.iter().all(|row| row.net >= 0 && row.tax >= 0));
             }
-            let refund = priced.quote.total - life.refunded;
-            life.apply(&LifeChange::Cancelled { refund }, OffsetDateTime::UNIX_EPOCH);
-            prop_assert_eq!(credited(&priced, &life), paid(&priced));
+            let refund = priced.quote.total - state.refunded;
+            state.apply(&OrderChange::Cancelled { refund }, OffsetDateTime::UNIX_EPOCH);
+            prop_assert_eq!(credited(&priced, &state), paid(&priced));
         }
     }
 

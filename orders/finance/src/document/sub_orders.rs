@@ -1,9 +1,9 @@
-//! Issues the documents of orders with goods of sellers: one for each part.
+//! Issues the documents of orders with goods of sellers: one for each sub-order.
 
 use std::time::{Duration, Instant};
 
 use orders_db::{DatabaseError, give_way};
-use orders_records::Dossier;
+use orders_records::OrderAggregate;
 use storefront_service::{
     background_context,
     jobs::{Job, skip_failed},
@@ -25,22 +25,22 @@ const EVERY: Duration = Duration::from_secs(5);
 impl Documents {
     /// Stores what is due for each seller. It also books an order that gift cards have paid, which
     /// has its money without any change.
-    pub(super) async fn prepare_parts(
+    pub(super) async fn prepare_sub_orders(
         &self,
-        order: &Dossier,
+        order: &OrderAggregate,
         due: &Due,
     ) -> Result<(), DatabaseError> {
-        if order.life.parts.is_empty() {
+        if order.state.sub_orders.is_empty() {
             return Ok(());
         }
         if due.kind == Kind::Invoice && order.priced.quote.to_pay == 0 {
-            self.life.book(order.id).await?;
+            self.states.book(order.id).await?;
         }
         for seller in order
-            .life
-            .parts
+            .state
+            .sub_orders
             .iter()
-            .filter_map(|part| part.seller.as_ref())
+            .filter_map(|sub_order| sub_order.seller.as_ref())
         {
             if let Some(content) = self.content(order, Some(seller), due).await {
                 of_sellers::add(&self.sql, seller, due, &order.address, &content).await?;
@@ -49,11 +49,11 @@ impl Documents {
         Ok(())
     }
 
-    /// Returns the documents of all parts, or that of one seller. The last one names the sellers
+    /// Returns the documents of all sub-orders, or that of one seller. The last one names the sellers
     /// whose documents still wait.
-    pub(super) async fn shown_by_part(
+    pub(super) async fn shown_by_sub_order(
         &self,
-        order: &Dossier,
+        order: &OrderAggregate,
         seller: Option<&SellerId>,
         (kind, version): (Kind, i32),
     ) -> Result<Vec<Shown>, DocumentError> {
@@ -90,8 +90,8 @@ impl Documents {
             }
             Some(_) => {}
             None if !missing.is_empty() => return Err(DocumentError::NoTaxNumber(missing)),
-            None if order.life.has_money() => return Err(DocumentError::BeforeInvoice),
-            None if order.life.is_cancelled => return Err(DocumentError::NoSale),
+            None if order.state.has_money() => return Err(DocumentError::BeforeInvoice),
+            None if order.state.is_cancelled => return Err(DocumentError::NoSale),
             None => return Err(DocumentError::NotYet),
         }
         Ok(shown)

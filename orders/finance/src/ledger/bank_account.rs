@@ -151,7 +151,7 @@ impl Ledger {
     }
 
     /// Begins the wait for a new IBAN, because its message is on the way.
-    pub(crate) async fn bank_account_told(&self, notice: Uuid) -> Outcome<()> {
+    pub(crate) async fn bank_account_notified(&self, notice: Uuid) -> Outcome<()> {
         let begin = sqlx::query(
             "update bank_account set counts_at = now() + make_interval(days => $2) where change_id = $1 and counts_at is null",
         );

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, process::ExitCode};
 
 use anyhow::Context;
 use orders_payments::{Connect, PaymentArgs, Transfer};
-use orders_records::{Amounts, LifeStore, OrderLinks, Output, read_dossier, unbooked};
+use orders_records::{Amounts, OrderLinks, Output, StateStore, read_aggregate, unbooked};
 use serde::Serialize;
 use sqlx::{Connection, Executor, PgConnection};
 use storefront_service::database::DatabaseArgs;
@@ -87,7 +87,7 @@ async fn compare_orders(sql: &mut PgConnection, report: &mut Report) -> sqlx::Re
         let ids = sqlx::query_scalar::<_, Uuid>(ORDERS).bind(last).bind(BATCH);
         let ids = ids.fetch_all(&mut *snapshot).await?;
         for id in &ids {
-            let Some(order) = read_dossier(&mut snapshot, OrderId::new(*id)).await? else {
+            let Some(order) = read_aggregate(&mut snapshot, OrderId::new(*id)).await? else {
                 continue;
             };
             report.orders += 1;
@@ -214,10 +214,10 @@ pub async fn compare_ledger(args: LedgerArgs) -> anyhow::Result<ExitCode> {
     let mut report = Report::default();
     compare_orders(&mut sql, &mut report).await?;
     if args.repair {
-        let life = LifeStore::new(pool.clone());
+        let states = StateStore::new(pool.clone());
         for difference in &report.differences {
             if let Difference::WrongShares { order, .. } = difference {
-                life.book(*order).await?;
+                states.book(*order).await?;
             }
         }
         report = Report::default();

@@ -119,7 +119,7 @@ impl Ledger {
     }
 
     /// Stripe says that an account has changed. Accounts that the shop did not make do not count.
-    pub async fn hear_of_account(&self, id: &str) -> Outcome<()> {
+    pub async fn handle_account_event(&self, id: &str) -> Outcome<()> {
         let read = sqlx::query("select seller from stripe_account where id = $1").bind(id);
         if let Some(row) = in_time(async { Ok(read.fetch_optional(&self.sql).await?) }).await? {
             self.look_at_account(&seller_of(&row)?, id).await?;
@@ -128,7 +128,7 @@ impl Ledger {
     }
 
     /// Stripe says that the transfer of a payout has changed.
-    pub async fn hear_of_transfer(&self, payout: Uuid) -> Outcome<()> {
+    pub async fn handle_transfer_event(&self, payout: Uuid) -> Outcome<()> {
         let Some(transfer) = self.connected()?.transfers(payout).await?.pop() else {
             return Ok(());
         };

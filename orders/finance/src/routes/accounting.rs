@@ -91,8 +91,8 @@ fn place(document: &Issued) -> Place {
     (document.taxed_at, kind, document.number)
 }
 
-/// The next part of the table.
-enum Part {
+/// The next chunk of the table.
+enum Chunk {
     Head,
     After(Option<Place>),
     End,
@@ -120,13 +120,13 @@ pub(crate) fn documents_table(
     period: (OffsetDateTime, OffsetDateTime),
     table: Table,
 ) -> Response {
-    let next = move |(mut table, part): (Table, Part)| {
+    let next = move |(mut table, chunk): (Table, Chunk)| {
         let documents = documents.clone();
         let seller = seller.clone();
         async move {
-            let (text, next) = match part {
-                Part::Head => (table.head(), Part::After(None)),
-                Part::After(last) => {
+            let (text, next) = match chunk {
+                Chunk::Head => (table.head(), Chunk::After(None)),
+                Chunk::After(last) => {
                     let page = match &seller {
                         Some(seller) => {
                             documents
@@ -139,17 +139,17 @@ pub(crate) fn documents_table(
                     match page.last() {
                         Some(last) => {
                             let last = place(last);
-                            (table.rows(&page), Part::After(Some(last)))
+                            (table.rows(&page), Chunk::After(Some(last)))
                         }
-                        None => (table.sums(), Part::End),
+                        None => (table.sums(), Chunk::End),
                     }
                 }
-                Part::End => return Ok::<_, io::Error>(None),
+                Chunk::End => return Ok::<_, io::Error>(None),
             };
             Ok(Some((Bytes::from(text), (table, next))))
         }
     };
-    let body = Body::from_stream(stream::try_unfold((table, Part::Head), next));
+    let body = Body::from_stream(stream::try_unfold((table, Chunk::Head), next));
     file("text/csv; charset=utf-8", body)
 }
 

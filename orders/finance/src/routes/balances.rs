@@ -269,7 +269,7 @@ async fn order_id(app: &App, text: &str) -> Result<OrderId, ProblemResponse> {
     if let Ok(id) = text.trim().parse() {
         return Ok(id);
     }
-    let found = app.documents.life.by_number(&clean::line(text)).await;
+    let found = app.documents.states.by_number(&clean::line(text)).await;
     let found = found.map_err(database_unavailable)?;
     found
         .map(|order| order.id)
@@ -442,6 +442,6 @@ pub(crate) async fn notices(State(app): State<Arc<App>>) -> Answer {
 
 /// For `notifications`: it has taken this message.
 pub(crate) async fn told(State(app): State<Arc<App>>, Path(id): Path<Uuid>) -> Answer {
-    app.ledger.bank_account_told(id).await?;
+    app.ledger.bank_account_notified(id).await?;
     Ok(StatusCode::NO_CONTENT.into_response())
 }

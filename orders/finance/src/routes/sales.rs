@@ -29,7 +29,7 @@ const BY_HOUR: Duration = Duration::days(32);
 const BY_DAY: Duration = Duration::days(1_096);
 
 /// Parts of a period in one answer.
-const MAX_PARTS: usize = 1_200;
+const MAX_BUCKETS: usize = 1_200;
 
 /// Products or countries in one answer.
 const MAX_ROWS: u32 = 1_000;
@@ -190,19 +190,19 @@ pub(super) async fn sales(
         None if to - from <= BY_DAY => Step::Day,
         None => Step::Month,
     };
-    let starts = starts((from, to), by, &zone, MAX_PARTS);
+    let starts = starts((from, to), by, &zone, MAX_BUCKETS);
     let starts = starts.ok_or_else(|| invalid("by", "choose longer parts, or a shorter period"))?;
     let totals = app.sales.totals((from, to), &starts).await;
-    let part = |part: Totals| SalesOfHour {
-        hour: part.start,
-        orders: part.orders,
-        total: part.total,
-        refunds: Some(part.refunds),
+    let bucket = |bucket: Totals| SalesOfHour {
+        hour: bucket.start,
+        orders: bucket.orders,
+        total: bucket.total,
+        refunds: Some(bucket.refunds),
     };
     let totals: Vec<_> = totals
         .map_err(database_unavailable)?
         .into_iter()
-        .map(part)
+        .map(bucket)
         .collect();
     Ok(private(StatusCode::OK, &totals))
 }

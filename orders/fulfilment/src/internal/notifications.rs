@@ -23,7 +23,7 @@ const READING: Duration = Duration::from_secs(2);
 /// An order with its history for `notifications`, which has no staff token.
 pub(crate) async fn order(State(app): State<Arc<App>>, Path(id): Path<String>) -> Answer {
     give_way().await;
-    let order = after_sale(app.order_to_tell(&id)).await?;
+    let order = after_sale(app.order_to_notify(&id)).await?;
     Ok(private(StatusCode::OK, &order))
 }
 
@@ -63,7 +63,7 @@ async fn read_orders(app: &App, request: OrdersToTellRequest, until: Instant) ->
             break;
         }
         // The caller asks for a missing order on its own, and learns the reason then.
-        orders.extend(app.order_to_tell(&id.to_string()).await.ok());
+        orders.extend(app.order_to_notify(&id.to_string()).await.ok());
     }
     let answer = OrdersToTell {
         orders,
@@ -88,20 +88,20 @@ pub(crate) async fn missed_events(
 
 impl App {
     /// An order with all that a message says about it.
-    pub(crate) async fn order_to_tell(
+    pub(crate) async fn order_to_notify(
         &self,
         id: &str,
     ) -> Result<OrderWithBrowsers, ProblemResponse> {
-        let (dossier, mut detail) = self.dossier_and_detail(id).await?;
+        let (aggregate, mut detail) = self.aggregate_and_detail(id).await?;
         let is_digital = |parcel: &orders_api::Parcel| parcel.carrier == NO_SHIPPING;
         if detail.order.parcels.iter().any(is_digital) {
-            let goods = self.digital.goods(&dossier).await;
+            let goods = self.digital.goods(&aggregate).await;
             detail.order.digital = goods.map_err(database_unavailable)?;
         }
         self.add_return_addresses(&mut detail.order).await?;
         let browsers = self.checkouts.orders.browsers(detail.order.id).await;
-        let language = self.documents.language(&dossier).await;
-        let titles = self.documents.titles(&dossier, &language).await;
+        let language = self.documents.language(&aggregate).await;
+        let titles = self.documents.titles(&aggregate, &language).await;
         for (line, title) in detail.order.lines.iter_mut().zip(titles) {
             line.title = title;
         }

@@ -32,8 +32,8 @@ impl App {
         if order.status == OrderStatus::Accepted {
             return self.with_withdrawal(order).await;
         }
-        match self.life.read(order.id).await {
-            Ok(Some(dossier)) => self.shown(&dossier).await,
+        match self.states.read(order.id).await {
+            Ok(Some(aggregate)) => self.shown(&aggregate).await,
             _ => order,
         }
     }

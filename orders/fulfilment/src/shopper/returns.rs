@@ -10,7 +10,7 @@ use http::{HeaderMap, StatusCode};
 use orders_api::{CancelRequest, ConsumerRules, Order, ReturnRequestBody, WithdrawalRequest};
 use orders_checkout::checked_contact;
 use orders_http::idempotency_key;
-use orders_records::{Dossier, LifeCommand, Statement, Wish};
+use orders_records::{OrderAggregate, OrderCommand, Statement, TransitionRequest};
 use storefront_service::{Context, ProblemResponse, StrictJson, StrictQuery, invalid, private};
 use storefront_types::{Problem, ProblemType};
 
@@ -24,15 +24,15 @@ use crate::{
 /// Longest name in characters, like that of an address.
 const MAX_NAME: usize = 120;
 
-fn wish(
-    order: &Dossier,
-    command: LifeCommand,
+fn transition_request(
+    order: &OrderAggregate,
+    command: OrderCommand,
     why: Option<&str>,
     key: Option<String>,
-) -> Result<Wish, ProblemResponse> {
+) -> Result<TransitionRequest, ProblemResponse> {
     let actor = "shopper".to_owned();
     let reason = reason(why)?;
-    Ok(Wish {
+    Ok(TransitionRequest {
         order: order.id,
         command,
         actor,
@@ -54,9 +54,9 @@ pub(crate) async fn cancel(
     StrictJson(body): StrictJson<CancelRequest>,
 ) -> Result<Response, ProblemResponse> {
     let order = app.authorized(&context, &headers, &id, &link).await?;
-    let wish = wish(&order, LifeCommand::Cancel, body.reason.as_deref(), None)?;
+    let request = transition_request(&order, OrderCommand::Cancel, body.reason.as_deref(), None)?;
     app.ship_what_waits(order.id).await;
-    let done = carry_out(&app, &context, &wish).await?;
+    let done = carry_out(&app, &context, &request).await?;
     Ok(private(StatusCode::OK, &app.shown(&done).await))
 }
 
@@ -75,16 +75,16 @@ pub(crate) async fn request_return(
 ) -> Result<Response, ProblemResponse> {
     let order = app.authorized(&context, &headers, &id, &link).await?;
     let key = idempotency_key(&headers)?.map(|key| format!("shopper {}", key.as_str()));
-    let wish = wish(
+    let request = transition_request(
         &order,
-        LifeCommand::RequestReturn {
+        OrderCommand::RequestReturn {
             lines: units(&body.lines)?,
             is_withdrawal: false,
         },
         body.reason.as_deref(),
         key,
     )?;
-    let done = carry_out(&app, &context, &wish).await?;
+    let done = carry_out(&app, &context, &request).await?;
     Ok(private(StatusCode::OK, &app.shown(&done).await))
 }
 
@@ -124,8 +124,8 @@ pub(crate) async fn withdraw(
             .into());
     }
     app.ship_what_waits(order.id).await;
-    let life = &app.life;
-    let done = life.withdraw(order.id, &statement, key.as_deref()).await;
+    let states = &app.states;
+    let done = states.withdraw(order.id, &statement, key.as_deref()).await;
     count("withdraw", done.is_ok());
     let done = done.map_err(|error| refusal(order.id, error))?;
     free_hold(&app, &done).await;

@@ -55,7 +55,7 @@ pub(crate) async fn track(
     let id: OrderId = id
         .parse()
         .map_err(|_| invalid("id", "an order id is a UUID"))?;
-    let Some(dossier) = app.linked(&context, id, &query.token).await? else {
+    let Some(aggregate) = app.linked(&context, id, &query.token).await? else {
         // The inventory can forget an order only after PostgreSQL has it, so this order is on its
         // way there.
         let number = order_number(id);
@@ -70,10 +70,10 @@ pub(crate) async fn track(
             },
         ));
     };
-    let order = app.shown(&dossier).await;
+    let order = app.shown(&aggregate).await;
     let mut tracked = without_details(&order);
     if let Some(guess) = &query.postal_code {
-        app.check_postcode(&dossier, client(&headers).as_deref(), guess)
+        app.check_postcode(&aggregate, client(&headers).as_deref(), guess)
             .await?;
         tracked.order = Some(order);
     }
@@ -92,7 +92,7 @@ pub(crate) async fn find(
         let detail = "no order has this number, postcode and contact; correct them and try again";
         ProblemResponse::from(Problem::new(ProblemType::NotFound).detail(detail))
     };
-    let order = app.life.by_number(&known.number).await;
+    let order = app.states.by_number(&known.number).await;
     let order = order.map_err(|error| later(&error))?;
     let order = order.ok_or_else(missing)?;
     let country = order.address.country.parse().ok();
@@ -103,7 +103,7 @@ pub(crate) async fn find(
     let is_right = (contact.is_none() || order.contact == contact)
         && order.address.is_known_by(&known.postal_code);
     let client = client(&headers).unwrap_or_default();
-    if !app.count_guess(order.id, &client, is_right).await? {
+    if !app.count_attempt(order.id, &client, is_right).await? {
         return Err(missing());
     }
     let token = match contact {

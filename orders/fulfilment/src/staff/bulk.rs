@@ -11,7 +11,7 @@ use futures_util::{StreamExt, stream};
 use http::{HeaderMap, StatusCode};
 use orders_api::{OrderBatch, paths::admin};
 use orders_http::{Answer, database_unavailable};
-use orders_records::{Parts, Wish};
+use orders_records::{Claim, TransitionRequest};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use storefront_service::{
@@ -65,11 +65,13 @@ fn batch_id(id: &str) -> Result<Uuid, ProblemResponse> {
 }
 
 impl App {
-    async fn outcome(&self, wish: Wish) -> Value {
-        match self.change_one(&wish).await {
-            Ok(order) => json!({"id": wish.order, "status": 200, "version": order.life.version}),
+    async fn outcome(&self, request: TransitionRequest) -> Value {
+        match self.change_one(&request).await {
+            Ok(order) => {
+                json!({"id": request.order, "status": 200, "version": order.state.version})
+            }
             Err(ProblemResponse(problem)) => {
-                json!({"id": wish.order, "status": problem.status, "problem": problem})
+                json!({"id": request.order, "status": problem.status, "problem": problem})
             }
         }
     }
@@ -96,11 +98,11 @@ pub(crate) async fn change(
     if !(1..=MAX_PAGE_LIMIT as usize).contains(&items.len()) {
         return Err(invalid("items", "name 1 to 200 orders"));
     }
-    let wishes = items
+    let requests = items
         .iter()
-        .map(|item| action.wish(item, &headers))
+        .map(|item| action.transition_request(item, &headers))
         .collect::<Result<Vec<_>, _>>()?;
-    let outcomes = stream::iter(wishes).map(|wish| app.outcome(wish));
+    let outcomes = stream::iter(requests).map(|request| app.outcome(request));
     let outcomes: Vec<Value> = outcomes.buffered(AT_ONCE).collect().await;
     Ok(private(StatusCode::OK, &json!({"outcomes": outcomes})))
 }
@@ -142,8 +144,8 @@ pub(crate) async fn list(
     StrictQuery(query): StrictQuery<OpenQuery>,
 ) -> Answer {
     let found = match query.order {
-        Some(order) => app.life.batches_of(order).await,
-        None => app.life.open_batches(&staff.to_string()).await,
+        Some(order) => app.states.batches_of(order).await,
+        None => app.states.open_batches(&staff.to_string()).await,
     };
     let items = found.map_err(database_unavailable)?;
     Ok(for_staff(&json!({"items": items})))
@@ -152,7 +154,7 @@ pub(crate) async fn list(
 /// Shows which orders wait to be shipped, cancelled or refunded: `actions` has the action by their id.
 #[utoipa::path(get, path = admin::WAITING_ORDERS, extensions(("x-permission" = json!("orders"))), responses((status = 200, body = Object)))]
 pub(crate) async fn waiting_orders(State(app): State<Arc<App>>) -> Answer {
-    let found = app.life.waiting_orders(MAX_WAITING).await;
+    let found = app.states.waiting_orders(MAX_WAITING).await;
     let actions = found.map_err(database_unavailable)?;
     Ok(private(StatusCode::OK, &json!({"actions": actions})))
 }
@@ -183,7 +185,7 @@ pub(crate) async fn stop(
     Path(id): Path<String>,
 ) -> Answer {
     let id = app.permitted_batch(&staff, &id).await?;
-    let stopped = app.life.stop_batch(id).await;
+    let stopped = app.states.stop_batch(id).await;
     stopped.map_err(database_unavailable)?;
     let batch = app.shown_batch(id).await?;
     if batch.stopped == 0 {
@@ -206,8 +208,8 @@ pub(crate) async fn start(
 ) -> Answer {
     let id = app.permitted_batch(&staff, &id).await?;
     // So the answer about a few orders has their result.
-    skip_failed(id, app.work_on(Parts::OfBatch(id)).await);
-    let ended = app.life.end_delay(id).await;
+    skip_failed(id, app.work_on(Claim::OfBatch(id)).await);
+    let ended = app.states.end_delay(id).await;
     ended.map_err(database_unavailable)?;
     Ok(for_staff(&app.shown_batch(id).await?))
 }
@@ -221,7 +223,7 @@ pub(crate) async fn see(
     Path(id): Path<String>,
 ) -> Answer {
     let id = batch_id(&id)?;
-    let seen = app.life.see_batch(id, &staff.to_string()).await;
+    let seen = app.states.see_batch(id, &staff.to_string()).await;
     seen.map_err(database_unavailable)?;
     Ok(private(StatusCode::OK, &json!({"id": id.to_string()})))
 }

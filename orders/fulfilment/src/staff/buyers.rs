@@ -45,7 +45,7 @@ pub(crate) async fn list(
         return Err(invalid("q", "use at most 200 characters"));
     }
     let after = cursor(query.cursor.as_deref())?;
-    let page = app.life.buyers(text.as_deref(), after).await;
+    let page = app.states.buyers(text.as_deref(), after).await;
     Ok(private(
         StatusCode::OK,
         &page.map_err(database_unavailable)?,

@@ -8,7 +8,7 @@ use orders_api::{Address, Contact, OrderDetail, paths::admin};
 use orders_checkout::{checked_contact, lines};
 use orders_http::{Answer, database_unavailable};
 use orders_pricing::{DeliveryPlace, Settings};
-use orders_records::{Dossier, LifeCommand, Wish};
+use orders_records::{OrderAggregate, OrderCommand, TransitionRequest};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use sha2::Digest;
@@ -23,7 +23,7 @@ use utoipa::ToSchema;
 use super::phone_orders::{place, request};
 use crate::{
     app::App,
-    commands::{tags, wish},
+    commands::{tags, transition_request},
     transition::carry_out,
 };
 
@@ -33,7 +33,7 @@ impl App {
     pub(crate) async fn costs_the_same(
         &self,
         context: &CallContext,
-        order: &Dossier,
+        order: &OrderAggregate,
         from: DeliveryPlace,
         to: DeliveryPlace,
     ) -> Result<bool, ProblemResponse> {
@@ -108,7 +108,7 @@ pub(crate) async fn change(
         .parse()
         .map_err(|_| invalid("id", "an order id is a UUID"))?;
     let found = app
-        .life
+        .states
         .read(order)
         .await
         .map_err(database_unavailable)?
@@ -116,7 +116,7 @@ pub(crate) async fn change(
     let before = OrderPatch {
         contact: found.contact.clone(),
         delivery_address: found.address.clone(),
-        tags: found.life.tags.clone(),
+        tags: found.state.tags.clone(),
     };
     let mut document = json!(before);
     merge_patch(&mut document, patch);
@@ -144,26 +144,26 @@ pub(crate) async fn change(
             }
             (request.contact, request.delivery_address)
         };
-        commands.push(LifeCommand::Correct { contact, address });
+        commands.push(OrderCommand::Correct { contact, address });
     }
     if after.tags != before.tags {
-        commands.push(LifeCommand::Tag {
+        commands.push(OrderCommand::Tag {
             add: tags(&after.tags)?,
             remove: before.tags,
         });
     }
     for command in commands {
-        let wish = wish(&id, &HeaderMap::new(), None, command)?;
+        let request = transition_request(&id, &HeaderMap::new(), None, command)?;
         seen = carry_out(
             &app,
             &context,
-            &Wish {
+            &TransitionRequest {
                 seen: Some(seen),
-                ..wish
+                ..request
             },
         )
         .await?
-        .life
+        .state
         .version;
     }
     app.show(&id).await

@@ -119,7 +119,7 @@ pub(crate) async fn list(
     let caller = calling_seller();
     let mut after = cursor(query.cursor.as_deref())?;
     if let Some(order) = query.after {
-        let placed_at = app.life.placed_at(order, caller.as_ref()).await;
+        let placed_at = app.states.placed_at(order, caller.as_ref()).await;
         let placed_at = placed_at.map_err(database_unavailable)?;
         after = Some((placed_at.ok_or_else(no_such_order)?, order));
     }
@@ -140,12 +140,12 @@ pub(crate) async fn list(
         after,
     };
     if let Some(seller) = &caller {
-        let page = app.life.list_parts(seller, &filter, limit).await;
+        let page = app.states.list_sub_orders(seller, &filter, limit).await;
         return Ok(for_staff(&page.map_err(database_unavailable)?));
     }
     let is_search = filter.search.is_some();
     let page = app
-        .life
+        .states
         .list(&filter, limit)
         .await
         .map_err(|error| match error {

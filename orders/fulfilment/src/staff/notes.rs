@@ -35,7 +35,7 @@ pub(crate) async fn add_note(
     let key = idempotency_key(&headers)?
         .map_or_else(|| Uuid::new_v4().to_string(), |key| key.as_str().to_owned());
     if !app
-        .life
+        .states
         .add_note(order, &key, &staff.to_string(), &text)
         .await
         .map_err(database_unavailable)?
@@ -59,7 +59,7 @@ pub(crate) async fn delete_note(
         return Err(not_found());
     };
     if !app
-        .life
+        .states
         .delete_note(order, number, &staff.to_string())
         .await
         .map_err(database_unavailable)?

@@ -9,7 +9,7 @@ use orders_api::{
     RefundCommand, ReturnCommand, ReturnLine, ReturnState, ShipCommand, TrackCommand, paths::admin,
 };
 use orders_http::{Answer, calling_seller, database_unavailable, no_such_order, unavailable};
-use orders_records::{LifeCommand, Wish};
+use orders_records::{OrderCommand, TransitionRequest};
 use storefront_service::{
     ProblemResponse, Staff, StrictJson, background_context, invalid, missing_permission,
 };
@@ -19,14 +19,14 @@ use storefront_types::{IdempotencyKey, OrderId, Problem};
 use crate::{
     app::App,
     bulk_actions::{Action, Delay},
-    commands::{self, MAX_REFERENCE, optional, positive, wish},
+    commands::{self, MAX_REFERENCE, optional, positive, transition_request},
     redaction::for_staff,
     transition::{carry_out, recorded, refusal},
 };
 
 impl App {
-    async fn done(&self, wish: &Wish) -> Answer {
-        let order = carry_out(self, &background_context(), wish).await?;
+    async fn done(&self, request: &TransitionRequest) -> Answer {
+        let order = carry_out(self, &background_context(), request).await?;
         let detail = match calling_seller() {
             Some(seller) => order.for_seller(&seller).ok_or_else(no_such_order)?,
             None => order.detail(),
@@ -36,24 +36,32 @@ impl App {
 
     /// Takes the card payment that the customer has authorised, before staff record another one. A
     /// later capture would take the money twice. Without one, a mistake would give the goods away.
-    async fn take_authorised(&self, order: OrderId) -> Result<(), ProblemResponse> {
-        let mut found = self.life.read(order).await.map_err(database_unavailable)?;
+    async fn capture_authorised(&self, order: OrderId) -> Result<(), ProblemResponse> {
+        let mut found = self
+            .states
+            .read(order)
+            .await
+            .map_err(database_unavailable)?;
         if found.is_none() && recorded(self, &background_context(), order).await? {
-            found = self.life.read(order).await.map_err(database_unavailable)?;
+            found = self
+                .states
+                .read(order)
+                .await
+                .map_err(database_unavailable)?;
         }
         let is_open =
-            found.is_some_and(|found| !found.life.is_cancelled && !found.life.has_money());
+            found.is_some_and(|found| !found.state.is_cancelled && !found.state.has_money());
         if !is_open {
             return Ok(());
         }
-        let taken = self.checkouts.till.take_authorised(order).await;
+        let taken = self.checkouts.settlement.capture_authorised(order).await;
         let is_taken = taken.map_err(|error| {
             tracing::warn!(%error, %order, "an authorised payment cannot be taken now");
             unavailable("the customer has authorised a card payment, and the payment provider does not answer; try again in a moment")
         })?;
         if is_taken {
             let note = "The shop took the card payment that the customer had authorised. If the customer also paid in another way, refund one of the payments.";
-            let noted = self.life.add_note(order, "card-payment", "shop", note);
+            let noted = self.states.add_note(order, "card-payment", "shop", note);
             noted.await.map_err(database_unavailable)?;
         }
         Ok(())
@@ -84,19 +92,19 @@ pub(crate) async fn pay(
 ) -> Answer {
     let reference = optional("reference", body.reference.as_deref(), MAX_REFERENCE)?;
     let command = if body.amount.is_some() || body.is_enough {
-        LifeCommand::Receive {
+        OrderCommand::Receive {
             amount: body.amount.map(positive).transpose()?,
             reference,
             is_enough: body.is_enough,
         }
     } else {
-        LifeCommand::Pay { reference }
+        OrderCommand::Pay { reference }
     };
-    let wish = wish(&id, &headers, body.reason.as_deref(), command)?;
-    if matches!(wish.command, LifeCommand::Pay { .. }) {
-        app.take_authorised(wish.order).await?;
+    let request = transition_request(&id, &headers, body.reason.as_deref(), command)?;
+    if matches!(request.command, OrderCommand::Pay { .. }) {
+        app.capture_authorised(request.order).await?;
     }
-    app.done(&wish).await
+    app.done(&request).await
 }
 
 /// Chooses the warehouse for each item. Safe to repeat.
@@ -113,7 +121,7 @@ pub(crate) async fn allocate(
     } else {
         body.lines
     };
-    app.done(&wish(
+    app.done(&transition_request(
         &id,
         &headers,
         body.reason.as_deref(),
@@ -138,7 +146,7 @@ pub(crate) async fn ship(
         return app.later(&id, &headers, Action::Ship(body), delay_s).await;
     }
     // An invalid command changes nothing.
-    let wish = wish(
+    let request = transition_request(
         &id,
         &headers,
         body.reason.as_deref(),
@@ -146,11 +154,11 @@ pub(crate) async fn ship(
     )?;
     if calling_seller().is_some() {
         // The allocation changes the whole order, so a refused parcel must not lead to one.
-        let tried = app.life.rehearse(&wish).await;
-        tried.map_err(|error| refusal(wish.order, error))?;
+        let tried = app.states.dry_run(&request).await;
+        tried.map_err(|error| refusal(request.order, error))?;
     }
     app.allocate_first(&id).await?;
-    app.done(&wish).await
+    app.done(&request).await
 }
 
 /// Corrects the tracking number of a parcel that has left, and tells the customer. Safe to repeat.
@@ -167,8 +175,13 @@ pub(crate) async fn track(
         .parse()
         .map_err(|_| invalid("number", "parcels are counted from 1"))?;
     let command = commands::track(parcel, body.carrier.as_deref(), &body.tracking)?;
-    app.done(&wish(&id, &headers, body.reason.as_deref(), command)?)
-        .await
+    app.done(&transition_request(
+        &id,
+        &headers,
+        body.reason.as_deref(),
+        command,
+    )?)
+    .await
 }
 
 /// Records that a parcel arrived. Safe to repeat.
@@ -184,11 +197,11 @@ pub(crate) async fn deliver(
     let parcel = number
         .parse()
         .map_err(|_| invalid("number", "parcels are counted from 1"))?;
-    app.done(&wish(
+    app.done(&transition_request(
         &id,
         &headers,
         body.reason.as_deref(),
-        LifeCommand::Deliver { parcel },
+        OrderCommand::Deliver { parcel },
     )?)
     .await
 }
@@ -208,7 +221,7 @@ pub(crate) async fn cancel(
             .later(&id, &headers, Action::Cancel(body), delay_s)
             .await;
     }
-    app.done(&wish(
+    app.done(&transition_request(
         &id,
         &headers,
         body.reason.as_deref(),
@@ -251,7 +264,7 @@ pub(crate) async fn take_back(
     if !staff.has(Permission::Refunds) && !expects(&app.detail(&id).await?.order, &body.lines) {
         return Err(missing_permission(Permission::Refunds));
     }
-    app.done(&wish(
+    app.done(&transition_request(
         &id,
         &headers,
         body.reason.as_deref(),
@@ -276,7 +289,7 @@ pub(crate) async fn refund(
             .later(&id, &headers, Action::Refund(body), delay_s)
             .await;
     }
-    app.done(&wish(
+    app.done(&transition_request(
         &id,
         &headers,
         body.reason.as_deref(),
@@ -298,11 +311,11 @@ pub(crate) async fn decline_return(
     let number = number
         .parse()
         .map_err(|_| invalid("number", "returns are counted from 1"))?;
-    app.done(&wish(
+    app.done(&transition_request(
         &id,
         &headers,
         body.reason.as_deref(),
-        LifeCommand::DeclineReturn { number },
+        OrderCommand::DeclineReturn { number },
     )?)
     .await
 }

@@ -70,7 +70,7 @@ pub(crate) async fn status(State(app): State<Arc<App>>) -> Answer {
         regions: regions.collect(),
         term: leader.map(|leader| leader.term),
         orders_to_record: unrecorded.ok().map(|page| page.items.len() as u64),
-        backlog: app.life.backlog().await.ok(),
+        backlog: app.states.backlog().await.ok(),
     };
     Ok(private(StatusCode::OK, &status))
 }
@@ -79,8 +79,8 @@ pub(crate) async fn status(State(app): State<Arc<App>>) -> Answer {
 #[utoipa::path(get, path = admin::TASKS, extensions(("x-permission" = json!("orders")), ("x-seller" = json!(true))), responses((status = 200, body = Tasks)))]
 pub(crate) async fn tasks(State(app): State<Arc<App>>) -> Answer {
     let tasks = match calling_seller() {
-        Some(seller) => app.life.tasks_of(&seller).await,
-        None => app.life.tasks().await,
+        Some(seller) => app.states.tasks_of(&seller).await,
+        None => app.states.tasks().await,
     };
     Ok(private(
         StatusCode::OK,

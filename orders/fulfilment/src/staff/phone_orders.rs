@@ -143,7 +143,7 @@ pub(crate) async fn create(
     let mut checkouts = app.checkouts.with_context(context.clone());
     checkouts.services.payments = Payments::new(None);
     checkouts.has_order_limits = false;
-    checkouts.needs_way_to_pay = false;
+    checkouts.needs_payment_method = false;
     // Each request has a customer of its own, so that a repetition finds the cart.
     let hash = Sha256::digest(format!("order by phone {staff} {}", key.as_str()));
     let shopper = ShopperId::new(Uuid::new_v8(std::array::from_fn(|at| hash[at])));
@@ -183,7 +183,7 @@ pub(crate) async fn create(
     }
     let bought = checkouts.run(&owner, Some(key.clone()), request).await;
     if let Ok(Bought::Placed(order)) = &bought {
-        app.life
+        app.states
             .add_note(
                 order.id,
                 key.as_str(),

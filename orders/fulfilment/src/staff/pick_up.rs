@@ -6,11 +6,11 @@ use axum::extract::{Path, State};
 use http::HeaderMap;
 use orders_api::{OrderDetail, PlainCommand, paths::admin};
 use orders_http::Answer;
-use orders_records::LifeCommand;
+use orders_records::OrderCommand;
 use storefront_service::{StrictJson, background_context};
 use storefront_types::{OrderId, Problem};
 
-use crate::{app::App, commands::wish, redaction::for_staff, transition::carry_out};
+use crate::{app::App, commands::transition_request, redaction::for_staff, transition::carry_out};
 
 impl App {
     async fn change_pick_up(
@@ -18,11 +18,11 @@ impl App {
         id: &str,
         headers: &HeaderMap,
         body: &PlainCommand,
-        command: LifeCommand,
+        command: OrderCommand,
     ) -> Answer {
-        let wish = wish(id, headers, body.reason.as_deref(), command)?;
+        let request = transition_request(id, headers, body.reason.as_deref(), command)?;
         self.allocate_first(id).await?;
-        let done = carry_out(self, &background_context(), &wish).await?;
+        let done = carry_out(self, &background_context(), &request).await?;
         Ok(for_staff(&done.detail()))
     }
 }
@@ -36,7 +36,7 @@ pub(crate) async fn make_ready(
     headers: HeaderMap,
     StrictJson(body): StrictJson<PlainCommand>,
 ) -> Answer {
-    app.change_pick_up(&id, &headers, &body, LifeCommand::Ready)
+    app.change_pick_up(&id, &headers, &body, OrderCommand::Ready)
         .await
 }
 
@@ -49,6 +49,6 @@ pub(crate) async fn hand_over(
     headers: HeaderMap,
     StrictJson(body): StrictJson<PlainCommand>,
 ) -> Answer {
-    app.change_pick_up(&id, &headers, &body, LifeCommand::HandOver)
+    app.change_pick_up(&id, &headers, &body, OrderCommand::HandOver)
         .await
 }

@@ -7,7 +7,7 @@ use http::StatusCode;
 use inventory_api::Consistency;
 use orders_api::{UnitsToFetch, paths::admin};
 use orders_http::{Answer, calling_seller, database_unavailable, no_such_order};
-use orders_records::Part;
+use orders_records::Allocation;
 use storefront_service::{ProblemResponse, background_context, invalid, private};
 use storefront_types::{LocationId, OrderId, Problem, Sku};
 
@@ -15,7 +15,7 @@ use crate::app::App;
 
 /// Divides the units that are left among the places that gave the line. What is gone came from the
 /// first ones. Units without a known place come last.
-fn places(ordered: u32, left: u32, gave: &[Part]) -> Vec<(Option<LocationId>, u32)> {
+fn places(ordered: u32, left: u32, gave: &[Allocation]) -> Vec<(Option<LocationId>, u32)> {
     let mut gone = ordered.saturating_sub(left);
     let mut left = left;
     let mut places = Vec::new();
@@ -49,7 +49,11 @@ impl App {
         let order: OrderId = id
             .parse()
             .map_err(|_| invalid("id", "an order id is a UUID"))?;
-        let found = self.life.read(order).await.map_err(database_unavailable)?;
+        let found = self
+            .states
+            .read(order)
+            .await
+            .map_err(database_unavailable)?;
         let mut order = found.ok_or_else(no_such_order)?;
         let seller = calling_seller();
         if seller.is_some() {
@@ -57,13 +61,13 @@ impl App {
         }
         let mut units = Vec::new();
         // Nobody fetches goods that are cancelled, or wait for a bank transfer.
-        let allowed = order.life.allowed();
+        let allowed = order.state.allowed();
         let leaves = |command: &&str| ["allocate", "ship", "hand-over"].contains(command);
         if !allowed.iter().any(leaves) {
             return Ok(units);
         }
-        let allocated = order.life.allocated.clone().unwrap_or_default();
-        let mut gave: Vec<(Sku, Part)> = allocated
+        let allocated = order.state.allocated.clone().unwrap_or_default();
+        let mut gave: Vec<(Sku, Allocation)> = allocated
             .into_iter()
             .map(|line| (line.sku, (line.location, line.quantity)))
             .collect();
@@ -75,16 +79,16 @@ impl App {
                 .map(|line| (line.sku, (line.location, line.quantity.get())))
                 .collect();
         }
-        let lines = order.priced.quote.lines.iter().zip(&order.life.lines);
-        for ((line, life), title) in lines.zip(&order.titles) {
+        let lines = order.priced.quote.lines.iter().zip(&order.state.lines);
+        for ((line, state), title) in lines.zip(&order.titles) {
             // Staff fetch no goods that sellers have.
-            let is_elsewhere = !order.life.parts.is_empty() && line.sku.seller() != seller;
+            let is_elsewhere = !order.state.sub_orders.is_empty() && line.sku.seller() != seller;
             if line.supply.is_digital() || is_elsewhere {
                 continue;
             }
             let parts = gave.iter().filter(|(sku, _)| *sku == line.sku);
-            let parts: Vec<Part> = parts.map(|(_, part)| part.clone()).collect();
-            for (location, quantity) in places(life.ordered, life.left(), &parts) {
+            let parts: Vec<Allocation> = parts.map(|(_, allocation)| allocation.clone()).collect();
+            for (location, quantity) in places(state.ordered, state.left(), &parts) {
                 let location = match location {
                     Some(location) => Some(location),
                     None => self.likely_place(&line.sku).await,

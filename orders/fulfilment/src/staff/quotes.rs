@@ -60,10 +60,10 @@ impl App {
         currency: Currency,
     ) -> Result<Vec<Line>, ProblemResponse> {
         let unknown = || invalid("order", "no order has this number");
-        let order = self.life.by_number(number).await;
+        let order = self.states.by_number(number).await;
         let order = order.map_err(database_unavailable)?.ok_or_else(unknown)?;
         let units: Vec<_> = order
-            .life
+            .state
             .lines
             .iter()
             .map(|line| (line.sku.clone(), line.ordered))

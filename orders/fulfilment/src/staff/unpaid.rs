@@ -7,7 +7,7 @@ use axum::extract::{Path, State};
 use http::{HeaderMap, StatusCode};
 use orders_api::{AwaitedPayment, OrderDetail, PayBackCommand, paths::admin};
 use orders_http::{Answer, database_unavailable};
-use orders_records::LifeCommand;
+use orders_records::OrderCommand;
 use serde::Deserialize;
 use storefront_service::{StrictJson, StrictQuery, background_context, page_limit, private};
 use storefront_types::{IdempotencyKey, OrderId, Page, Problem};
@@ -16,7 +16,7 @@ use uuid::Uuid;
 
 use crate::{
     app::App,
-    commands::{MAX_REFERENCE, optional, positive, wish},
+    commands::{MAX_REFERENCE, optional, positive, transition_request},
     redaction::for_staff,
     transition::carry_out,
 };
@@ -24,7 +24,7 @@ use crate::{
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub(crate) struct AwaitedQuery {
+pub(crate) struct UnpaidQuery {
     #[param(minimum = 1, maximum = 200)]
     limit: Option<u32>,
     /// `next_cursor` of the previous page.
@@ -33,14 +33,14 @@ pub(crate) struct AwaitedQuery {
 }
 
 /// Lists the orders that wait for money, or for the shop to send some back. The oldest come first.
-#[utoipa::path(get, path = admin::AWAITED_PAYMENTS, extensions(("x-permission" = json!("refunds"))), params(AwaitedQuery),
+#[utoipa::path(get, path = admin::AWAITED_PAYMENTS, extensions(("x-permission" = json!("refunds"))), params(UnpaidQuery),
     responses((status = 200, body = Page<AwaitedPayment>)))]
 pub(crate) async fn list(
     State(app): State<Arc<App>>,
-    StrictQuery(query): StrictQuery<AwaitedQuery>,
+    StrictQuery(query): StrictQuery<UnpaidQuery>,
 ) -> Answer {
     let limit = page_limit(query.limit)?;
-    let page = app.life.awaited_payments(query.cursor, limit).await;
+    let page = app.states.unpaid_orders(query.cursor, limit).await;
     Ok(private(
         StatusCode::OK,
         &page.map_err(database_unavailable)?,
@@ -57,11 +57,11 @@ pub(crate) async fn pay_back(
     headers: HeaderMap,
     StrictJson(body): StrictJson<PayBackCommand>,
 ) -> Answer {
-    let command = LifeCommand::PayBack {
+    let command = OrderCommand::PayBack {
         amount: positive(body.amount)?,
         reference: optional("reference", body.reference.as_deref(), MAX_REFERENCE)?,
     };
-    let wish = wish(&id, &headers, None, command)?;
-    let done = carry_out(&app, &background_context(), &wish).await?;
+    let request = transition_request(&id, &headers, None, command)?;
+    let done = carry_out(&app, &background_context(), &request).await?;
     Ok(for_staff(&done.detail()))
 }

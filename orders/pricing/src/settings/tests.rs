@@ -4,6 +4,7 @@ use serde_json::json;
 
 use super::*;
 use crate::{Quote, quote};
+use orders_api::ConsumerRules;
 
 const CHRISTMAS: OffsetDateTime = time::macros::datetime!(2026-12-24 12:00 UTC);
 

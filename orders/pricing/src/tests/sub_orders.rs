@@ -1,5 +1,7 @@
 //! Carts with goods of sellers.
 
+use orders_api::WayToPay;
+
 use storefront_types::{SellerId, Sku};
 
 use super::*;
@@ -23,7 +25,7 @@ fn shared(mut cart: Cart, owners: &[Option<&str>]) -> Cart {
     cart
 }
 
-/// What the shop would ask for a part if the goods and the discounts were its own.
+/// What the shop would ask for a sub-order if the goods and the discounts were its own.
 fn alone(cart: &Cart, owner: Option<&SellerId>) -> Quote {
     let mut own = cart.clone();
     own.lines.retain(|line| line.sku.seller().as_ref() == owner);
@@ -37,7 +39,7 @@ fn alone(cart: &Cart, owner: Option<&SellerId>) -> Quote {
 
 proptest! {
     #[test]
-    fn each_part_costs_what_it_would_alone_and_the_parts_add_up(
+    fn each_sub_order_costs_what_it_would_alone_and_the_sub_orders_add_up(
         cart in any_cart(8, 6),
         owners in vec(select(OWNERS.to_vec()), 1..7),
         fee in select(vec![0, 250]),
@@ -48,17 +50,17 @@ proptest! {
         cart.payment = Some(Wanted { has_provider: false, way: None });
         let whole = quote(&cart).unwrap();
         cart.payment = None;
-        for part in &whole.parts {
-            let alone = alone(&cart, part.seller.as_ref());
-            prop_assert_eq!(part.total, alone.total);
-            prop_assert_eq!(&part.shipping, &alone.shipping);
-            prop_assert_eq!(&part.taxes, &alone.taxes);
+        for sub_order in &whole.parts {
+            let alone = alone(&cart, sub_order.seller.as_ref());
+            prop_assert_eq!(sub_order.total, alone.total);
+            prop_assert_eq!(&sub_order.shipping, &alone.shipping);
+            prop_assert_eq!(&sub_order.taxes, &alone.taxes);
         }
         let parts = OWNERS.map(|name| whole.of_part(seller(name).as_ref()));
         let sum = |amount: fn(&Quote) -> i64| parts.iter().flatten().map(amount).sum::<i64>();
-        prop_assert_eq!(sum(|part| part.total), whole.total);
-        prop_assert_eq!(sum(|part| part.tax), whole.tax);
-        prop_assert_eq!(sum(|part| part.discount), whole.discount);
+        prop_assert_eq!(sum(|sub_order| sub_order.total), whole.total);
+        prop_assert_eq!(sum(|sub_order| sub_order.tax), whole.tax);
+        prop_assert_eq!(sum(|sub_order| sub_order.discount), whole.discount);
         prop_assert_eq!(sum(Quote::services), whole.services());
         let goods: i64 = whole.lines.iter().map(|line| line.total).sum();
         prop_assert_eq!(goods + whole.services(), whole.total);
@@ -114,7 +116,7 @@ fn a_quote_has_the_terms_of_each_seller_or_else_those_of_the_shop() {
     } = of_sellers(2);
     let cart = settings.cart(now, market.currency, None, lines, Vec::new());
     let parts = quote(&cart.unwrap()).unwrap().into_stored().parts;
-    let commissions: Vec<_> = parts.iter().map(|part| part.commission).collect();
+    let commissions: Vec<_> = parts.iter().map(|sub_order| sub_order.commission).collect();
     assert_eq!(
         json!(commissions),
         json!([{"ppm": 100_000, "fee": 0, "tax_ppm": 190_000}, {"ppm": 50_000, "fee": 20, "tax_ppm": 0}])

@@ -1,4 +1,4 @@
-//! An order as one of its sellers sees it, and the state of its parts. Pure.
+//! An order as one of its sellers sees it, and the state of its sub-orders. Pure.
 
 #![cfg_attr(not(test), deny(clippy::disallowed_methods, clippy::disallowed_types))]
 
@@ -7,8 +7,8 @@ use storefront_types::{Money, SellerId, ShopperId, Sku};
 use time::{Duration, OffsetDateTime, Weekday};
 use uuid::Uuid;
 
-use super::{Credit, Dossier};
-use crate::{command::Change, state::Life};
+use super::{Credit, OrderAggregate};
+use crate::{command::Change, state::OrderState};
 
 /// Working days that a seller has whose shipping method promises no time.
 const USUAL_DAYS: u8 = 10;
@@ -25,13 +25,13 @@ fn after_working_days(mut at: OffsetDateTime, mut days: u8) -> OffsetDateTime {
     at
 }
 
-/// The part of a change that concerns a seller, and whether that is all of it. `before` and `after`
-/// are the seller's part.
+/// The share of a change that concerns a seller, and whether that is all of it. `before` and `after`
+/// are the seller's sub-order.
 fn own_change(
     mut change: Change,
     seller: &SellerId,
-    before: &Life,
-    after: &Life,
+    before: &OrderState,
+    after: &OrderState,
 ) -> Option<(Change, bool)> {
     fn keep<T>(lines: &mut Vec<T>, is_own: impl FnMut(&T) -> bool) -> Option<bool> {
         let all = lines.len();
@@ -81,22 +81,26 @@ fn own_change(
     Some((change, is_whole))
 }
 
-impl Dossier {
-    /// The order without everything that a seller must not see: other parts, the contact, the payment,
+impl OrderAggregate {
+    /// The order without everything that a seller must not see: other sub-orders, the contact, the payment,
     /// notes and tags. `None` if it has no goods of this seller.
     pub fn for_seller(&self, seller: &SellerId) -> Option<OrderDetail> {
-        let part = self.of_part(Some(seller))?;
-        let mut order = part.order();
+        let sub_order = self.of_part(Some(seller))?;
+        let mut order = sub_order.order();
         order.payment = None;
-        order.refunds = part.credits.iter().map(|one| self.refund(one)).collect();
-        let mut allowed = part.life.allowed();
+        order.refunds = sub_order
+            .credits
+            .iter()
+            .map(|one| self.refund(one))
+            .collect();
+        let mut allowed = sub_order.state.allowed();
         allowed.retain(|command| OF_SELLERS.contains(command));
         Some(OrderDetail {
             order,
             contact: None,
             shopper_id: ShopperId::new(Uuid::nil()),
-            version: self.life.version,
-            is_paid: self.life.has_money(),
+            version: self.state.version,
+            is_paid: self.state.has_money(),
             allowed: allowed.into_iter().map(str::to_owned).collect(),
             history: self.history_for(seller),
             effects: Vec::new(),
@@ -114,7 +118,7 @@ impl Dossier {
             amount: Money::new(amount, self.priced.quote.currency),
             state: match () {
                 () if !credit.after.has_money() => RefundState::NothingTaken,
-                () if waits || self.life.balance() < 0 => RefundState::Pending,
+                () if waits || self.state.balance() < 0 => RefundState::Pending,
                 () => RefundState::Done,
             },
             gift_card: None,
@@ -122,12 +126,12 @@ impl Dossier {
     }
 
     fn history_for(&self, seller: &SellerId) -> Vec<HistoryEntry> {
-        let mut life = Life::placed(&self.priced);
+        let mut state = OrderState::placed(&self.priced);
         let own = |entry: &HistoryEntry| {
             let change: Change = serde_json::from_value(entry.change.clone()).ok()?;
-            let before = life.of_part(Some(seller))?;
-            life.apply(&change, entry.at);
-            let after = life.of_part(Some(seller))?;
+            let before = state.of_part(Some(seller))?;
+            state.apply(&change, entry.at);
+            let after = state.of_part(Some(seller))?;
             let (change, is_whole) = own_change(change, seller, &before, &after)?;
             Some(HistoryEntry {
                 status: after.status(),
@@ -150,17 +154,17 @@ impl Dossier {
         paid.map_or(self.placed_at, |entry| entry.at)
     }
 
-    /// Adds their status and their promised time to the parts of this order.
+    /// Adds their status and their promised time to the sub-orders of this order.
     pub(super) fn describe(&self, parts: &mut [OrderPart]) {
-        for part in parts {
-            let Some(life) = self.life.of_part(part.goods.seller.as_ref()) else {
+        for sub_order in parts {
+            let Some(state) = self.state.of_part(sub_order.goods.seller.as_ref()) else {
                 continue;
             };
-            let allowed = life.allowed();
+            let allowed = state.allowed();
             let waits = allowed.contains(&"allocate") || allowed.contains(&"ship");
-            let days = part.days.map_or(USUAL_DAYS, |days| days.to.max(1));
-            part.status = Some(life.status());
-            part.due_at = waits.then(|| after_working_days(self.may_leave_since(), days));
+            let days = sub_order.days.map_or(USUAL_DAYS, |days| days.to.max(1));
+            sub_order.status = Some(state.status());
+            sub_order.due_at = waits.then(|| after_working_days(self.may_leave_since(), days));
         }
     }
 }

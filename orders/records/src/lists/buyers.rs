@@ -7,8 +7,8 @@ use storefront_types::{OrderId, Page, ShopperId};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-use super::search_index::{Sieve, Wanted};
-use crate::LifeStore;
+use super::search_index::{SearchIndex, Wanted};
+use crate::StateStore;
 
 /// Orders that one page covers.
 const MAX_ORDERS: u32 = 200;
@@ -30,7 +30,7 @@ fn buyer(row: &PgRow) -> Result<Buyer, sqlx::Error> {
     })
 }
 
-impl LifeStore {
+impl StateStore {
     /// Returns the people of the latest orders after a cursor. Somebody with several of them comes
     /// once. `text` has words of a name, an e-mail address or a phone number.
     pub async fn buyers(
@@ -51,15 +51,15 @@ impl LifeStore {
             }
         };
         conditions(&mut query);
-        let sieve = text.and_then(Sieve::of_people);
-        let wanted = sieve.as_ref().map_or(MAX_ORDERS, |_| MAX_FOUND);
-        if let Some(sieve) = sieve {
+        let search_index = text.and_then(SearchIndex::of_people);
+        let wanted = search_index.as_ref().map_or(MAX_ORDERS, |_| MAX_FOUND);
+        if let Some(search_index) = search_index {
             let page = Wanted {
                 conditions,
                 is_newest_first: true,
                 orders: wanted,
             };
-            let ids = sieve.sift(&self.sql, &page).await?;
+            let ids = search_index.sift(&self.sql, &page).await?;
             query.push(" and id = any(").push_bind(ids).push(")");
         }
         query.push(format_args!(

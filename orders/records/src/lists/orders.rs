@@ -7,8 +7,8 @@ use storefront_types::{Currency, Money, OrderId, Page, SellerId, ShopperId};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-use super::search_index::{Sieve, Wanted, push_tag};
-use crate::{Dossier, LifeStore, is_same_number};
+use super::search_index::{SearchIndex, Wanted, push_tag};
+use crate::{OrderAggregate, StateStore, is_same_number};
 
 /// The dashboard shows a larger number as "1,000+".
 pub(crate) const MAX_COUNT: i64 = 1_001;
@@ -48,8 +48,8 @@ fn query(filter: &OrderFilter, sifted: Option<&[Uuid]>, limit: u32) -> QueryBuil
         .push("o.id) as waits_for_sellers from (select * from (");
     // PostgreSQL chooses the right index for a single status whose name it knows, but not for a
     // list of them.
-    let is_one_part = filter.statuses.is_empty() || sifted.is_some();
-    let parts: Vec<&[OrderStatus]> = match is_one_part {
+    let is_one_sub_order = filter.statuses.is_empty() || sifted.is_some();
+    let parts: Vec<&[OrderStatus]> = match is_one_sub_order {
         true => vec![filter.statuses.as_slice()],
         false => filter.statuses.chunks(1).collect(),
     };
@@ -91,7 +91,7 @@ fn query(filter: &OrderFilter, sifted: Option<&[Uuid]>, limit: u32) -> QueryBuil
     query
 }
 
-/// Adds all conditions but that of the [`Sieve`], each after `and`.
+/// Adds all conditions but that of the [`SearchIndex`], each after `and`.
 fn add_conditions(
     query: &mut QueryBuilder<Postgres>,
     filter: &OrderFilter,
@@ -166,8 +166,8 @@ pub(crate) fn page_of(rows: &[PgRow], limit: u32) -> Result<Page<OrderSummary>, 
     Ok(Page::first(items, limit, cursor))
 }
 
-impl LifeStore {
-    pub async fn by_number(&self, number: &str) -> Result<Option<Dossier>, DatabaseError> {
+impl StateStore {
+    pub async fn by_number(&self, number: &str) -> Result<Option<OrderAggregate>, DatabaseError> {
         let filter = OrderFilter {
             search: Some(number.to_owned()),
             ..OrderFilter::default()
@@ -184,9 +184,9 @@ impl LifeStore {
         filter: &OrderFilter,
         limit: u32,
     ) -> Result<Page<OrderSummary>, DatabaseError> {
-        let sieve = match &filter.search {
-            Some(text) => Some(Sieve::of_search(&self.sql, text).await?),
-            None => filter.tag.clone().map(Sieve::Tag),
+        let search_index = match &filter.search {
+            Some(text) => Some(SearchIndex::of_search(&self.sql, text).await?),
+            None => filter.tag.clone().map(SearchIndex::Tag),
         };
         let wanted = Wanted {
             conditions: |query: &mut QueryBuilder<Postgres>| {
@@ -195,8 +195,8 @@ impl LifeStore {
             is_newest_first: filter.is_newest_first,
             orders: limit + 1,
         };
-        let sifted = match sieve {
-            Some(sieve) => Some(sieve.sift(&self.sql, &wanted).await?),
+        let sifted = match search_index {
+            Some(search_index) => Some(search_index.sift(&self.sql, &wanted).await?),
             None => None,
         };
         let mut query = query(filter, sifted.as_deref(), limit);

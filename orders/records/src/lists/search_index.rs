@@ -58,7 +58,7 @@ pub(crate) async fn index_new_words(sql: Connections, job: Job) {
 
 /// A condition on rows of `shop_order` that has an index without their times.
 #[derive(Clone, Debug)]
-pub(crate) enum Sieve {
+pub(crate) enum SearchIndex {
     /// Orders with the words of one of these queries, and further ones.
     Words(Vec<String>, Vec<Uuid>),
     Tag(String),
@@ -87,7 +87,7 @@ pub(crate) fn push_tag(query: &mut QueryBuilder<Postgres>, tag: &str) {
     query.push_bind(tag.to_owned()).push("]");
 }
 
-impl Sieve {
+impl SearchIndex {
     /// Orders of the people, or with the number, that a text names. `None` if it has no word.
     pub(crate) fn of_people(text: &str) -> Option<Self> {
         let words = search::queries(text);

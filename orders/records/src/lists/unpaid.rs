@@ -6,11 +6,11 @@ use sqlx::{Row, postgres::PgRow};
 use storefront_types::{Currency, Money, OrderId, Page};
 use uuid::Uuid;
 
-use crate::LifeStore;
+use crate::StateStore;
 
-impl LifeStore {
+impl StateStore {
     /// Lists the orders that wait for money, the oldest first.
-    pub async fn awaited_payments(
+    pub async fn unpaid_orders(
         &self,
         after: Option<Uuid>,
         limit: u32,

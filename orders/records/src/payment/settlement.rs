@@ -5,14 +5,14 @@ use orders_payments::{Captured, PaymentError, PaymentState, Payments, Refund, Re
 use storefront_types::{Money, OrderId};
 
 use super::store::{Known, PaymentStore, Recorded};
-use crate::LifeStore;
+use crate::StateStore;
 
 /// Cheap to clone.
 #[derive(Clone)]
-pub struct Till {
+pub struct Settlement {
     pub payments: Payments,
     pub store: PaymentStore,
-    pub life: LifeStore,
+    pub states: StateStore,
 }
 
 /// The result of a capture.
@@ -47,7 +47,7 @@ pub enum GivenBack {
 
 /// Try again later.
 #[derive(Debug, thiserror::Error)]
-pub enum TillError {
+pub enum SettlementError {
     #[error(transparent)]
     Database(#[from] DatabaseError),
     #[error(transparent)]
@@ -60,10 +60,10 @@ pub enum TillError {
     OtherProvider(String),
 }
 
-impl Till {
+impl Settlement {
     /// Voids the payment of a cancelled order, or refunds a part of it after the capture. Safe to
     /// repeat, because the refund has an id.
-    pub async fn give_back(&self, refund: &Refund) -> Result<GivenBack, TillError> {
+    pub async fn give_back(&self, refund: &Refund) -> Result<GivenBack, SettlementError> {
         let order = refund.order;
         let Some(known) = self.store.find(order).await? else {
             return Ok(GivenBack::Nothing);
@@ -72,7 +72,7 @@ impl Till {
             return Ok(GivenBack::Voided);
         }
         if known.provider != self.payments.name() {
-            return Err(TillError::OtherProvider(known.provider));
+            return Err(SettlementError::OtherProvider(known.provider));
         }
         let reference = known.reference.as_deref();
         // The provider refunds only captured payments.
@@ -97,7 +97,7 @@ impl Till {
 
     /// Looks at a payment that still waits for its capture, and notes if the provider has cancelled
     /// it. The goods of such an order must not leave.
-    pub async fn check(&self, order: OrderId) -> Result<(), TillError> {
+    pub async fn check(&self, order: OrderId) -> Result<(), SettlementError> {
         let Some(known) = self.store.find(order).await? else {
             return Ok(());
         };
@@ -118,12 +118,12 @@ impl Till {
         &self,
         order: OrderId,
         reference: Option<&str>,
-    ) -> Result<Taken, TillError> {
+    ) -> Result<Taken, SettlementError> {
         match self
             .store
             .order(order, reference)
             .await?
-            .ok_or(TillError::NotRecorded)?
+            .ok_or(SettlementError::NotRecorded)?
         {
             Recorded::OtherPayment => Ok(self.void_other(order, reference).await?),
             Recorded::Cancelled => self.void(order, reference).await,
@@ -136,7 +136,7 @@ impl Till {
 
     /// Takes the money that the shopper has authorised, if the shop has not done so. Returns `false`
     /// if there is none to take.
-    pub async fn take_authorised(&self, order: OrderId) -> Result<bool, TillError> {
+    pub async fn capture_authorised(&self, order: OrderId) -> Result<bool, SettlementError> {
         let known = self.store.find(order).await?;
         let is_open = |known: &Known| known.is_authorised && known.provider == self.payments.name();
         let Some(known) = known.filter(is_open) else {
@@ -144,7 +144,7 @@ impl Till {
         };
         match self.capture(order, known.reference.as_deref()).await {
             // Without this, a later attempt could still take the money.
-            Err(TillError::Payment(PaymentError::Refused(why))) => {
+            Err(SettlementError::Payment(PaymentError::Refused(why))) => {
                 self.store.failed(order, &why).await?;
                 Ok(false)
             }
@@ -166,7 +166,11 @@ impl Till {
         })
     }
 
-    async fn void(&self, order: OrderId, reference: Option<&str>) -> Result<Taken, TillError> {
+    async fn void(
+        &self,
+        order: OrderId,
+        reference: Option<&str>,
+    ) -> Result<Taken, SettlementError> {
         match self.payments.void(order, reference).await? {
             Voided::Done => {
                 self.store.voided(order).await?;
@@ -176,16 +180,24 @@ impl Till {
         }
     }
 
-    async fn taken(&self, order: OrderId, reference: Option<&str>) -> Result<Taken, TillError> {
+    async fn taken(
+        &self,
+        order: OrderId,
+        reference: Option<&str>,
+    ) -> Result<Taken, SettlementError> {
         // Change the order first, because the recovery ignores captured payments.
-        self.life.paid(order, reference).await?;
+        self.states.paid(order, reference).await?;
         self.store.captured(order, reference).await?;
         Ok(Taken::Captured)
     }
 
     /// The provider voided the payment, either by itself or because the order was cancelled at the
     /// same time.
-    async fn never(&self, order: OrderId, reference: Option<&str>) -> Result<Taken, TillError> {
+    async fn never(
+        &self,
+        order: OrderId,
+        reference: Option<&str>,
+    ) -> Result<Taken, SettlementError> {
         if self.store.order(order, reference).await? == Some(Recorded::Cancelled) {
             return self.void(order, reference).await;
         }

@@ -17,7 +17,9 @@ use time::OffsetDateTime;
 use uuid::Uuid;
 
 use super::refund::{self, RefundDue, Refunds};
-use crate::{EffectBody, LifeStore, Part, Plan, SECOND_SALE, part_id, receipt_id, spread};
+use crate::{
+    Allocation, EffectBody, Plan, SECOND_SALE, StateStore, allocation_id, receipt_id, spread,
+};
 
 /// Pause between two passes, unless a new effect wakes the task earlier.
 const EVERY: Duration = Duration::from_secs(1);
@@ -41,7 +43,7 @@ const ACCEPTED_S: i64 = 6 * 3_600;
 
 #[derive(Clone)]
 pub(crate) struct Effects {
-    pub(crate) life: LifeStore,
+    pub(crate) states: StateStore,
     pub(crate) inventory: InventoryClient,
     pub(crate) refunds: Refunds,
 }
@@ -87,24 +89,30 @@ fn later(error: impl std::fmt::Display) -> NotDone {
 impl Effects {
     pub(crate) async fn run(self, job: Job) {
         loop {
-            job.pause_until(EVERY, self.life.wanted.notified()).await;
+            job.pause_until(EVERY, self.states.wanted.notified()).await;
             while let Some(1..) = job.note(self.pass().await) {}
         }
     }
 
     /// Tries the effects that are due and returns their number.
     pub(crate) async fn pass(&self) -> Result<usize, DatabaseError> {
-        let claimed = claim(&self.life.sql).await?;
+        let claimed = claim(&self.states.sql).await?;
         for effect in &claimed {
             match self.bring_about(effect).await {
                 Ok(result) => {
                     metrics::counter!("orders_effects_total", "kind" => effect.body.kind(), "outcome" => "done").increment(1);
-                    skip_failed(effect.order, done(&self.life.sql, effect.id, result).await);
+                    skip_failed(
+                        effect.order,
+                        done(&self.states.sql, effect.id, result).await,
+                    );
                 }
                 Err(error) => {
                     tracing::warn!(%error, order = %effect.order, kind = effect.body.kind(), "an effect of an order is tried again later");
                     metrics::counter!("orders_effects_total", "kind" => effect.body.kind(), "outcome" => "later").increment(1);
-                    skip_failed(effect.order, put_off(&self.life.sql, effect, &error).await);
+                    skip_failed(
+                        effect.order,
+                        put_off(&self.states.sql, effect, &error).await,
+                    );
                     if !matches!(error, NotDone::Accepted) {
                         skip_failed::<()>(effect.order, Err(error));
                     }
@@ -134,7 +142,7 @@ impl Effects {
                 let plan = self
                     .plan(&context, effect, (sku, *quantity), location.as_ref())
                     .await?;
-                let plan = keep_plan(&self.life.sql, effect.id, &plan).await?;
+                let plan = keep_plan(&self.states.sql, effect.id, &plan).await?;
                 orders_db::fault::after("plan");
                 self.receive(&context, effect.id, sku, &plan)
                     .await
@@ -159,7 +167,7 @@ impl Effects {
                     Ok(refund::Outcome::Known(RefundState::Pending)) => Err(NotDone::Accepted),
                     Ok(refund::Outcome::Known(state)) => Ok(Some(state)),
                     Ok(refund::Outcome::TooMuch { left }) => {
-                        split(&self.life.sql, effect.id, &due, left).await?;
+                        split(&self.states.sql, effect.id, &due, left).await?;
                         Ok(Some(RefundState::ByHand))
                     }
                     Err(error) => Err(NotDone::Later(error)),
@@ -199,7 +207,7 @@ impl Effects {
             }
             false => Vec::new(),
         };
-        let back = came_back(&self.life.sql, effect, sku).await?;
+        let back = came_back(&self.states.sql, effect, sku).await?;
         let parts = spread(&gave, &back, &others, quantity);
         let nowhere = || {
             NotDone::Later(format!(
@@ -219,17 +227,17 @@ impl Effects {
         context: &CallContext,
         effect: &Claimed,
         sku: &Sku,
-    ) -> Result<Vec<Part>, NotDone> {
+    ) -> Result<Vec<Allocation>, NotDone> {
         let known = match effect.version {
             // The allocation belongs to the first sale.
             SECOND_SALE => None,
             _ => self
-                .life
+                .states
                 .read(effect.order)
                 .await?
-                .and_then(|found| found.life.allocated),
+                .and_then(|found| found.state.allocated),
         };
-        let known: Vec<Part> = known
+        let known: Vec<Allocation> = known
             .unwrap_or_default()
             .into_iter()
             .filter(|line| line.sku == *sku)
@@ -249,10 +257,10 @@ impl Effects {
             .filter(|line| line.sku == *sku)
             .flat_map(|line| line.allocations);
         Ok(own
-            .map(|part| {
+            .map(|allocation| {
                 (
-                    part.location,
-                    u32::try_from(part.quantity).unwrap_or(u32::MAX),
+                    allocation.location,
+                    u32::try_from(allocation.quantity).unwrap_or(u32::MAX),
                 )
             })
             .collect())
@@ -343,7 +351,7 @@ async fn came_back(
     sql: &Connections,
     effect: &Claimed,
     sku: &Sku,
-) -> Result<Vec<Part>, DatabaseError> {
+) -> Result<Vec<Allocation>, DatabaseError> {
     within(async {
         let planned = sqlx::query_scalar!(
             r#"select body as "body: Json<EffectBody>" from order_effect where order_id = $1 and kind = 'restock' and (version = $2) = $3"#,
@@ -382,7 +390,7 @@ async fn split(
     due: &RefundDue,
     left: Money,
 ) -> Result<(), DatabaseError> {
-    let part = |amount| EffectBody::Refund {
+    let allocation = |amount| EffectBody::Refund {
         amount,
         is_whole: false,
         is_paid: due.is_paid,
@@ -399,17 +407,17 @@ async fn split(
     );
     let split = split
         .bind(id)
-        .bind(Json(part(rest)))
+        .bind(Json(allocation(rest)))
         .bind(Json(RefundState::ByHand))
-        .bind(part_id(id))
-        .bind(Json(part(left)));
+        .bind(allocation_id(id))
+        .bind(Json(allocation(left)));
     within(split.execute(sql)).await.map(drop)
 }
 
 /// Looks at a refund again, because the provider has news about it. A refund can fail days after
 /// the provider called it done.
 pub async fn look_again(
-    life: &LifeStore,
+    states: &StateStore,
     order: OrderId,
     refund: Uuid,
     has_failed: bool,
@@ -420,8 +428,8 @@ pub async fn look_again(
              and (done_at is null or ($3 and result = '\"done\"'::jsonb))",
     );
     let update = update.bind(refund).bind(order.uuid()).bind(has_failed);
-    within(update.execute(&life.sql)).await?;
-    life.wanted.notify_one();
+    within(update.execute(&states.sql)).await?;
+    states.wanted.notify_one();
     Ok(())
 }
 

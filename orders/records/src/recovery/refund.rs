@@ -4,7 +4,7 @@ use orders_api::RefundState;
 use orders_payments::Refund;
 use storefront_types::Money;
 
-use crate::payment::settlement::{GivenBack, Till};
+use crate::payment::settlement::{GivenBack, Settlement};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct RefundDue {
@@ -27,7 +27,7 @@ pub(crate) enum Outcome {
 
 #[derive(Clone)]
 pub(crate) struct Refunds {
-    pub(crate) till: Till,
+    pub(crate) settlement: Settlement,
 }
 
 impl Refunds {
@@ -39,9 +39,9 @@ impl Refunds {
         if is_nothing {
             return Ok(Outcome::Known(RefundState::NothingTaken));
         }
-        let given = match self.till.payments.are_taken() {
+        let given = match self.settlement.payments.are_taken() {
             true => {
-                let given = self.till.give_back(&due.refund).await;
+                let given = self.settlement.give_back(&due.refund).await;
                 given.map_err(|error| error.to_string())?
             }
             false => GivenBack::Nothing,

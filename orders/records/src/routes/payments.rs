@@ -39,7 +39,7 @@ pub(super) async fn payments(
     let after = cursor(query.cursor.as_deref())?;
     Ok(private(
         StatusCode::OK,
-        &app.till
+        &app.settlement
             .store
             .list(phase, after, limit)
             .await
@@ -55,7 +55,7 @@ pub(crate) async fn retry_payment(State(app): State<Arc<App>>, Path(id): Path<St
         .parse()
         .map_err(|_| invalid("id", "an order id is a UUID"))?;
     match app
-        .till
+        .settlement
         .store
         .retry(id)
         .await

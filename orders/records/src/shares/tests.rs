@@ -1,4 +1,4 @@
-//! Random lives of orders with several parts never lose a cent.
+//! Random histories of orders with several sub-orders never lose a cent.
 
 use orders_outbox::{ReturnedUnits, Units};
 use orders_pricing::{Cart, PayLater, quote};
@@ -57,10 +57,10 @@ fn columns(amounts: Amounts) -> [i64; 8] {
     ]
 }
 
-/// What each account has from all parts.
-fn accounts(priced: &Priced, life: &Life) -> [i64; 8] {
+/// What each account has from all sub-orders.
+fn accounts(priced: &Priced, state: &OrderState) -> [i64; 8] {
     let mut sums = [0; 8];
-    for share in shares(priced, life) {
+    for share in shares(priced, state) {
         for (sum, amount) in sums.iter_mut().zip(columns(share.amounts)) {
             *sum += amount;
         }
@@ -96,39 +96,39 @@ fn take_back(sku: &str, quantity: u32) -> Command {
 }
 
 /// A refused command changes nothing.
-fn attempt(life: &mut Life, command: &Command) {
-    if let Ok(Some(change)) = life.decide(command) {
-        life.apply(&change, OffsetDateTime::UNIX_EPOCH);
+fn attempt(state: &mut OrderState, command: &Command) {
+    if let Ok(Some(change)) = state.decide(command) {
+        state.apply(&change, OffsetDateTime::UNIX_EPOCH);
     }
 }
 
 #[test]
-fn the_money_of_a_part_is_open_then_due_and_then_gone() {
+fn the_money_of_a_sub_order_is_open_then_due_and_then_gone() {
     let terms = json!({"oilmill": {"ppm": 100_000, "fee": 0, "tax_ppm": 190_000}});
     let priced = priced(&[("LAMP", 1, 6_000), (OIL, 1, 4_500)], &terms, 0);
-    let mut life = Life::placed(&priced);
-    assert_eq!(shares(&priced, &life), []);
-    attempt(&mut life, &Command::Pay { reference: None });
+    let mut state = OrderState::placed(&priced);
+    assert_eq!(shares(&priced, &state), []);
+    attempt(&mut state, &Command::Pay { reference: None });
     assert_eq!(
-        accounts(&priced, &life),
+        accounts(&priced, &state),
         [-11_000, 0, 6_000, 500, 95, 4_405, 0, 0]
     );
-    attempt(&mut life, &Command::Allocate { lines: Vec::new() });
-    attempt(&mut life, &ship(units(OIL, 1)));
+    attempt(&mut state, &Command::Allocate { lines: Vec::new() });
+    attempt(&mut state, &ship(units(OIL, 1)));
     assert_eq!(
-        accounts(&priced, &life),
+        accounts(&priced, &state),
         [-11_000, 0, 6_000, 500, 95, 0, 4_405, 0]
     );
-    attempt(&mut life, &take_back(OIL, 1));
-    assert_eq!(accounts(&priced, &life), [-6_000, 0, 6_000, 0, 0, 0, 0, 0]);
+    attempt(&mut state, &take_back(OIL, 1));
+    assert_eq!(accounts(&priced, &state), [-6_000, 0, 6_000, 0, 0, 0, 0, 0]);
 }
 
 #[test]
 fn an_order_without_sellers_has_no_shares() {
     let priced = priced(&[("LAMP", 1, 6_000)], &json!({}), 0);
-    let mut life = Life::placed(&priced);
-    attempt(&mut life, &Command::Pay { reference: None });
-    assert_eq!(shares(&priced, &life), []);
+    let mut state = OrderState::placed(&priced);
+    attempt(&mut state, &Command::Pay { reference: None });
+    assert_eq!(shares(&priced, &state), []);
 }
 
 #[test]
@@ -137,10 +137,10 @@ fn the_shop_bears_what_it_waives() {
     let later: PayLater =
         serde_json::from_value(json!({"way": "invoice", "fee": 0, "tax": 0, "total": 0})).unwrap();
     priced.quote.pay_later = Some(later);
-    let mut life = Life::placed(&priced);
+    let mut state = OrderState::placed(&priced);
     let amount = Some(Money::new(4_900, Currency::EUR));
     attempt(
-        &mut life,
+        &mut state,
         &Command::Receive {
             amount,
             reference: None,
@@ -148,7 +148,7 @@ fn the_shop_bears_what_it_waives() {
         },
     );
     assert_eq!(
-        accounts(&priced, &life),
+        accounts(&priced, &state),
         [-4_900, 0, -100, 0, 0, 5_000, 0, 0]
     );
 }
@@ -188,7 +188,7 @@ fn terms() -> impl Strategy<Value = Value> {
 
 proptest! {
     #[test]
-    fn each_cent_of_a_random_life_is_in_one_account(
+    fn each_cent_of_a_random_history_is_in_one_account(
         goods in prop::collection::vec((1_u32..4, 1_i64..5_000), SKUS.len()),
         has_own_goods: bool,
         oilmill in terms(),
@@ -199,31 +199,31 @@ proptest! {
         let lines = SKUS.iter().zip(goods).map(|(sku, (quantity, price))| (*sku, quantity, price));
         let lines: Vec<_> = lines.skip(usize::from(!has_own_goods)).collect();
         let priced = priced(&lines, &json!({"oilmill": oilmill, "pottery": pottery}), card);
-        let mut life = Life::placed(&priced);
+        let mut state = OrderState::placed(&priced);
         for command in &commands {
-            attempt(&mut life, command);
-            let [payment, gift_cards, shop, ..] = accounts(&priced, &life);
-            let kept = if life.has_money() { priced.quote.total - life.refunded } else { 0 };
+            attempt(&mut state, command);
+            let [payment, gift_cards, shop, ..] = accounts(&priced, &state);
+            let kept = if state.has_money() { priced.quote.total - state.refunded } else { 0 };
             prop_assert_eq!(-payment - gift_cards, kept);
             prop_assert!(payment <= 0 && gift_cards <= 0 && shop >= 0);
             prop_assert!(has_own_goods || shop == 0, "the shop sold nothing");
-            for share in shares(&priced, &life) {
+            for share in shares(&priced, &state) {
                 let amounts = share.amounts;
                 prop_assert_eq!(columns(amounts).iter().sum::<i64>(), 0);
                 prop_assert!(columns(amounts)[2..].iter().all(|amount| *amount >= 0), "{:?}", share);
-                let mut own = life.lines.iter().filter(|line| line.sku.seller() == share.seller);
+                let mut own = state.lines.iter().filter(|line| line.sku.seller() == share.seller);
                 let waits = own.any(|line| line.left() > 0);
                 prop_assert!(!waits || amounts.due == 0, "money is due before the last parcel");
                 prop_assert!(waits || amounts.open == 0, "a finished part has open money");
             }
         }
         // Whatever happened before, a whole refund leaves nothing in any account.
-        attempt(&mut life, &Command::Pay { reference: None });
-        for line in life.lines.clone() {
+        attempt(&mut state, &Command::Pay { reference: None });
+        for line in state.lines.clone() {
             let rest = units(line.sku.as_str(), line.ordered - line.refunded);
-            attempt(&mut life, &Command::Refund(Refund::Lines(rest)));
+            attempt(&mut state, &Command::Refund(Refund::Lines(rest)));
         }
-        prop_assert_eq!(accounts(&priced, &life), [0; 8]);
+        prop_assert_eq!(accounts(&priced, &state), [0; 8]);
     }
 
     /// The steps in which money went back do not matter.

@@ -4,19 +4,19 @@ use orders_api::NO_SHIPPING;
 use orders_outbox::Units;
 use time::OffsetDateTime;
 
-use super::{Life, LifeLine, Parcel};
+use super::{LineState, OrderState, Parcel};
 use crate::command::{Change, Refused};
 
-impl Life {
+impl OrderState {
     /// Units of a digital line that the shopper may use. They end with a withdrawal or a refund,
     /// because nothing has to travel back.
-    pub fn kept(&self, line: &LifeLine) -> u32 {
+    pub fn kept(&self, line: &LineState) -> u32 {
         self.returnable(line, true)
             .min(line.ordered - line.refunded)
     }
 
     /// Units that the shopper withdrew from, and that have not come back yet.
-    pub fn withdrawn(&self, line: &LifeLine) -> u32 {
+    pub fn withdrawn(&self, line: &LineState) -> u32 {
         line.shipped - line.returned - self.returnable(line, true)
     }
 

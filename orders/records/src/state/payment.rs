@@ -5,13 +5,13 @@ use orders_pricing::Priced;
 use storefront_types::{Money, OrderId};
 use time::OffsetDateTime;
 
-use super::Life;
+use super::OrderState;
 use crate::{
     bill::Bill,
     command::{Change, Command, Refused},
 };
 
-impl Life {
+impl OrderState {
     /// What the shopper still has to pay, or what the shop has to send back as a negative amount.
     /// Zero without a bill.
     pub fn balance(&self) -> i64 {

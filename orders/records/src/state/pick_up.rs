@@ -3,13 +3,13 @@
 use orders_outbox::Units;
 use time::OffsetDateTime;
 
-use super::{Life, Parcel};
+use super::{OrderState, Parcel};
 use crate::command::{Change, Refused};
 
 /// Stands for the carrier of goods that nobody carried.
 const PICKED_UP: &str = "Pick-up";
 
-impl Life {
+impl OrderState {
     /// The goods can wait for the shopper, or change hands.
     pub(super) fn may_be_picked_up(&self) -> bool {
         self.is_picked_up && !self.is_cancelled && self.has_units_to_pack() && self.may_leave()

@@ -1,4 +1,4 @@
-//! The money and the commands of each seller's part of an order. Pure.
+//! The money and the commands of each seller's sub-order. Pure.
 
 use orders_api::WayToPay;
 use orders_outbox::Units;
@@ -6,49 +6,55 @@ use orders_pricing::Quote;
 use storefront_types::{Money, SellerId, Sku};
 use time::OffsetDateTime;
 
-use super::{Life, LifeLine, Parcel, ReturnRequest};
+use super::{LineState, OrderState, Parcel, ReturnRequest};
 use crate::{
     bill::Bill,
     command::{Change, Command, Refused},
 };
 
 /// The money of what one seller, or the shop itself, delivers. The amounts are in minor units with
-/// tax, and those of all parts add up to those of the order.
+/// tax, and those of all sub-orders add up to those of the order.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct LifePart {
+pub struct SubOrderState {
     /// `None`: the shop.
     pub seller: Option<SellerId>,
-    /// What the shopper pays. The shop's part includes the fee of the way to pay.
+    /// What the shopper pays. The shop's sub-order includes the fee of the way to pay.
     pub total: i64,
     pub refunded: i64,
-    /// Goes back with the last unit of the part.
+    /// Goes back with the last unit of the sub-order.
     delivery: i64,
     /// Goes back with the last unit of the order.
     fee: i64,
 }
 
 /// Returns nothing for an order without goods of sellers.
-pub(super) fn of(quote: &Quote) -> Vec<LifePart> {
-    let new = |seller, total, delivery| LifePart {
+pub(super) fn of(quote: &Quote) -> Vec<SubOrderState> {
+    let new = |seller, total, delivery| SubOrderState {
         seller,
         total,
         refunded: 0,
         delivery,
         fee: 0,
     };
-    let parts = quote.parts.iter();
-    let mut parts: Vec<LifePart> = parts
-        .map(|part| new(part.seller.clone(), part.total, part.shipping.total))
+    let sub_orders = quote.parts.iter();
+    let mut sub_orders: Vec<SubOrderState> = sub_orders
+        .map(|sub_order| {
+            new(
+                sub_order.seller.clone(),
+                sub_order.total,
+                sub_order.shipping.total,
+            )
+        })
         .collect();
     let fee = quote.pay_later.as_ref().map_or(0, |later| later.total);
-    if fee > 0 && !parts.is_empty() {
-        if parts[0].seller.is_some() {
-            parts.insert(0, new(None, 0, 0));
+    if fee > 0 && !sub_orders.is_empty() {
+        if sub_orders[0].seller.is_some() {
+            sub_orders.insert(0, new(None, 0, 0));
         }
-        parts[0].fee = fee;
-        parts[0].total += fee;
+        sub_orders[0].fee = fee;
+        sub_orders[0].total += fee;
     }
-    parts
+    sub_orders
 }
 
 fn is_of(sku: &Sku, seller: Option<&SellerId>) -> bool {
@@ -60,17 +66,17 @@ fn units_of(units: &[Units], seller: Option<&SellerId>) -> Vec<Units> {
     own.cloned().collect()
 }
 
-impl Life {
-    /// The part of a seller, or that of the shop, as if it were a whole order. Parcels and returns keep
+impl OrderState {
+    /// The sub-order of a seller, or that of the shop, as if it were a whole order. Parcels and returns keep
     /// their numbers.
     pub fn of_part(&self, seller: Option<&SellerId>) -> Option<Self> {
-        if self.parts.is_empty() {
+        if self.sub_orders.is_empty() {
             return seller.is_none().then(|| self.clone());
         }
-        let mut parts = self.parts.iter();
-        let part = parts.find(|part| part.seller.as_ref() == seller)?;
+        let mut sub_orders = self.sub_orders.iter();
+        let sub_order = sub_orders.find(|sub_order| sub_order.seller.as_ref() == seller)?;
         let lines = self.lines.iter().filter(|line| is_of(&line.sku, seller));
-        let lines: Vec<LifeLine> = lines.cloned().collect();
+        let lines: Vec<LineState> = lines.cloned().collect();
         let parcels = self.parcels.iter().map(|parcel| Parcel {
             lines: units_of(&parcel.lines, seller),
             ..parcel.clone()
@@ -89,10 +95,10 @@ impl Life {
                 units
             }),
             is_cancelled: self.is_cancelled || is_gone,
-            total: Money::new(part.total, self.total.currency()),
-            services: part.delivery + part.fee,
-            refunded: part.refunded,
-            parts: vec![part.clone()],
+            total: Money::new(sub_order.total, self.total.currency()),
+            services: sub_order.delivery + sub_order.fee,
+            refunded: sub_order.refunded,
+            sub_orders: vec![sub_order.clone()],
             lines,
             ..self.clone()
         })
@@ -112,53 +118,58 @@ impl Life {
             let mut lines = self.lines.iter();
             lines.any(|line| line.left() > 0 && is_of(&line.sku, Some(*seller)))
         };
-        let sellers = self.parts.iter().filter_map(|part| part.seller.as_ref());
+        let sellers = self
+            .sub_orders
+            .iter()
+            .filter_map(|sub_order| sub_order.seller.as_ref());
         let waiting = sellers.filter(|_| way == Some(WayToPay::BankTransfer));
         waiting.filter(has_units).cloned().collect()
     }
 
-    /// What each part gives back between this state and a later one.
-    pub(super) fn due_by_part(&self, after: &Self) -> Vec<i64> {
+    /// What each sub-order gives back between this state and a later one.
+    pub(super) fn due_by_sub_order(&self, after: &Self) -> Vec<i64> {
         let is_end = after.is_refunded_whole() && !self.is_refunded_whole();
-        let due = |part: &LifePart| {
+        let due = |sub_order: &SubOrderState| {
             let lines = self.lines.iter().zip(&after.lines);
             let lines: Vec<_> = lines
-                .filter(|(line, _)| is_of(&line.sku, part.seller.as_ref()))
+                .filter(|(line, _)| is_of(&line.sku, sub_order.seller.as_ref()))
                 .collect();
-            let is_back = |line: &LifeLine| line.refunded == line.ordered;
+            let is_back = |line: &LineState| line.refunded == line.ordered;
             let is_last = lines.iter().all(|(_, after)| is_back(after))
                 && !lines.iter().all(|(before, _)| is_back(before));
             let units = lines
                 .iter()
                 .map(|(before, after)| before.refund(after.refunded - before.refunded));
-            let delivery = if is_last { part.delivery } else { 0 };
-            let fee = if is_end { part.fee } else { 0 };
-            (units.sum::<i64>() + delivery + fee).min(part.total - part.refunded)
+            let delivery = if is_last { sub_order.delivery } else { 0 };
+            let fee = if is_end { sub_order.fee } else { 0 };
+            (units.sum::<i64>() + delivery + fee).min(sub_order.total - sub_order.refunded)
         };
-        self.parts.iter().map(due).collect()
+        self.sub_orders.iter().map(due).collect()
     }
 
     /// Counts the refund of a change, which led from `before` to this state.
     pub(super) fn count_refund(&mut self, before: &Self, change: &Change) {
-        let due = before.due_by_part(self);
-        for (part, due) in self.parts.iter_mut().zip(due) {
-            part.refunded += match change {
+        let due = before.due_by_sub_order(self);
+        for (sub_order, due) in self.sub_orders.iter_mut().zip(due) {
+            sub_order.refunded += match change {
                 Change::Refunded {
                     lines,
                     refund,
                     seller,
-                } if lines.is_empty() => i64::from(part.seller == *seller) * refund,
+                } if lines.is_empty() => i64::from(sub_order.seller == *seller) * refund,
                 _ => due,
             };
         }
     }
 
-    /// The part that pays a refund which names neither lines nor a seller: the only one, or else
+    /// The sub-order that pays a refund which names neither lines nor a seller: the only one, or else
     /// the shop's own.
-    pub(super) fn usual_part(&self) -> Option<&LifePart> {
-        match &self.parts[..] {
+    pub(super) fn usual_sub_order(&self) -> Option<&SubOrderState> {
+        match &self.sub_orders[..] {
             [only] => Some(only),
-            parts => parts.iter().find(|part| part.seller.is_none()),
+            sub_orders => sub_orders
+                .iter()
+                .find(|sub_order| sub_order.seller.is_none()),
         }
     }
 
@@ -166,30 +177,30 @@ impl Life {
     /// goods of sellers as shipped, because that leads to a payout.
     pub(super) fn usual_parcel(&self) -> Result<Vec<Units>, Refused> {
         let all = self.to_pack(&[])?;
-        if self.parts.is_empty() {
+        if self.sub_orders.is_empty() {
             return Ok(all);
         }
         let own = units_of(&all, None);
         if own.is_empty() {
-            Err(Refused::WhichPart)
+            Err(Refused::AmbiguousSubOrder)
         } else {
             Ok(own)
         }
     }
 
-    /// Decides about a command that may see and change only the part of this seller.
+    /// Decides about a command that may see and change only the sub-order of this seller.
     pub(super) fn decide_for(
         &self,
         seller: &SellerId,
         command: &Command,
     ) -> Result<Option<Change>, Refused> {
-        let part = self.of_part(Some(seller)).ok_or(Refused::NoSuchPart)?;
+        let sub_order = self.of_part(Some(seller)).ok_or(Refused::NoSuchSubOrder)?;
         match command {
             // The shop may have packed the goods of several sellers together.
             Command::Track { parcel, .. } | Command::Deliver { parcel } => {
                 let is_own =
                     |known: &Parcel| known.number == *parcel && self.parcels.contains(known);
-                if !part.parcels.iter().any(is_own) {
+                if !sub_order.parcels.iter().any(is_own) {
                     return Err(Refused::UnknownParcel { parcel: *parcel });
                 }
             }
@@ -198,11 +209,11 @@ impl Life {
                 tracking,
                 lines,
             } => {
-                part.check("ship")?;
+                sub_order.check("ship")?;
                 return self.decide(&Command::Ship {
                     carrier: carrier.clone(),
                     tracking: tracking.clone(),
-                    lines: part.to_pack(lines)?,
+                    lines: sub_order.to_pack(lines)?,
                 });
             }
             Command::Cancel
@@ -210,13 +221,13 @@ impl Life {
             | Command::Return { .. }
             | Command::Refund(_)
             | Command::DeclineReturn { .. } => {}
-            _ => return Err(Refused::NoSuchPart),
+            _ => return Err(Refused::NoSuchSubOrder),
         }
-        // The part refuses what belongs to others. The whole order gives numbers and amounts.
-        match part.decide(command)? {
+        // The sub-order refuses what belongs to others. The whole order gives numbers and amounts.
+        match sub_order.decide(command)? {
             None => Ok(None),
             Some(Change::Cancelled { .. }) => self.decide(&Command::CancelUnits {
-                lines: part.to_ship(&[])?,
+                lines: sub_order.to_ship(&[])?,
             }),
             Some(Change::CancelledInPart { lines, .. }) => {
                 self.decide(&Command::CancelUnits { lines })
@@ -234,8 +245,8 @@ impl Life {
         }
     }
 
-    /// Makes one request for a return of each part, because each seller decides about the own goods.
-    pub fn by_part(&self, change: Change) -> Vec<Change> {
+    /// Makes one request for a return of each sub-order, because each seller decides about the own goods.
+    pub fn by_sub_order(&self, change: Change) -> Vec<Change> {
         let Change::ReturnRequested {
             number,
             lines,
@@ -244,11 +255,11 @@ impl Life {
         else {
             return vec![change];
         };
-        if self.parts.is_empty() {
+        if self.sub_orders.is_empty() {
             return vec![change];
         }
-        let parts = self.parts.iter();
-        let lines = parts.map(|part| units_of(lines, part.seller.as_ref()));
+        let sub_orders = self.sub_orders.iter();
+        let lines = sub_orders.map(|sub_order| units_of(lines, sub_order.seller.as_ref()));
         let requests = (*number..).zip(lines.filter(|lines| !lines.is_empty()));
         requests
             .map(|(number, lines)| Change::ReturnRequested {

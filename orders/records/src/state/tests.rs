@@ -26,8 +26,8 @@ fn price() -> Priced {
 
 const PAID: i64 = 2_595;
 
-fn placed() -> Life {
-    Life::placed(&price())
+fn placed() -> OrderState {
+    OrderState::placed(&price())
 }
 
 fn command() -> impl Strategy<Value = Command> {
@@ -81,21 +81,21 @@ fn back(name: &str, quantity: u32) -> ReturnedUnits {
 }
 
 /// Decides and applies a command. Returns the refund.
-fn carry_out(life: &mut Life, command: &Command) -> i64 {
-    let change = life.decide(command).unwrap().unwrap();
-    life.apply(&change, OffsetDateTime::UNIX_EPOCH);
+fn carry_out(state: &mut OrderState, command: &Command) -> i64 {
+    let change = state.decide(command).unwrap().unwrap();
+    state.apply(&change, OffsetDateTime::UNIX_EPOCH);
     change.refund()
 }
 
 proptest! {
     #[test]
     fn refunds_add_up_to_the_price_in_any_steps(commands in prop::collection::vec(command(), 0..40)) {
-        let mut life = placed();
+        let mut state = placed();
         let mut refunded = 0;
         let mut in_parcels = 0;
         for command in commands {
-            let allowed = life.allowed();
-            let Ok(Some(change)) = life.decide(&command) else {
+            let allowed = state.allowed();
+            let Ok(Some(change)) = state.decide(&command) else {
                 // A forbidden command changes nothing. An allowed one may still name wrong lines.
                 continue;
             };
@@ -106,23 +106,23 @@ proptest! {
             if let Change::Shipped { lines, .. } = &change {
                 in_parcels += lines.iter().map(|line| line.quantity).sum::<u32>();
             }
-            let before = life.version;
-            life.apply(&change, OffsetDateTime::UNIX_EPOCH);
-            prop_assert_eq!(life.version, before + 1);
-prop_assert_eq!(life.refunded, refunded);
-            prop_assert!(life.lines.iter().all(|line| line.returned <= line.shipped && line.shipped + line.cancelled <= line.ordered));
-            prop_assert!(!life.is_cancelled || in_parcels == 0);
+            let before = state.version;
+            state.apply(&change, OffsetDateTime::UNIX_EPOCH);
+            prop_assert_eq!(state.version, before + 1);
+prop_assert_eq!(state.refunded, refunded);
+            prop_assert!(state.lines.iter().all(|line| line.returned <= line.shipped && line.shipped + line.cancelled <= line.ordered));
+            prop_assert!(!state.is_cancelled || in_parcels == 0);
         }
-        prop_assert_eq!(life.lines.iter().map(|line| line.shipped).sum::<u32>(), in_parcels);
+        prop_assert_eq!(state.lines.iter().map(|line| line.shipped).sum::<u32>(), in_parcels);
         prop_assert!(refunded <= PAID);
-        let is_over = matches!(life.status(), OrderStatus::Cancelled | OrderStatus::Returned);
+        let is_over = matches!(state.status(), OrderStatus::Cancelled | OrderStatus::Returned);
         prop_assert!(!is_over || refunded == PAID, "{refunded} of {PAID}");
     }
 }
 
 #[test]
 fn shipping_goes_back_with_the_last_unit() {
-    let mut life = placed();
+    let mut state = placed();
     for command in [
         Command::Allocate { lines: Vec::new() },
         Command::Ship {
@@ -131,7 +131,7 @@ fn shipping_goes_back_with_the_last_unit() {
             lines: Vec::new(),
         },
     ] {
-        carry_out(&mut life, &command);
+        carry_out(&mut state, &command);
     }
     let steps = [
         ("a", 1, 667),
@@ -142,7 +142,7 @@ fn shipping_goes_back_with_the_last_unit() {
     for (name, quantity, refund) in steps {
         assert_eq!(
             carry_out(
-                &mut life,
+                &mut state,
                 &Command::Return {
                     lines: vec![back(name, quantity)]
                 }
@@ -154,7 +154,7 @@ fn shipping_goes_back_with_the_last_unit() {
 
 #[test]
 fn units_that_were_refunded_before_they_come_back_are_refunded_once() {
-    let mut life = placed();
+    let mut state = placed();
     let units = |quantity| {
         vec![Units {
             sku: sku("a"),
@@ -163,17 +163,17 @@ fn units_that_were_refunded_before_they_come_back_are_refunded_once() {
     };
     let too_much = Command::Refund(Refund::Amount(Money::new(PAID + 1, Currency::EUR)));
     assert!(
-        matches!(life.decide(&too_much), Err(Refused::NotNow { .. })),
+        matches!(state.decide(&too_much), Err(Refused::NotNow { .. })),
         "nothing was paid"
     );
-    carry_out(&mut life, &Command::Pay { reference: None });
+    carry_out(&mut state, &Command::Pay { reference: None });
     assert!(matches!(
-        life.decide(&too_much),
+        state.decide(&too_much),
         Err(Refused::TooMuch { .. })
     ));
-    carry_out(&mut life, &Command::Allocate { lines: Vec::new() });
+    carry_out(&mut state, &Command::Allocate { lines: Vec::new() });
     carry_out(
-        &mut life,
+        &mut state,
         &Command::Ship {
             carrier: "DHL".to_owned(),
             tracking: None,
@@ -181,12 +181,12 @@ fn units_that_were_refunded_before_they_come_back_are_refunded_once() {
         },
     );
     assert_eq!(
-        carry_out(&mut life, &Command::Refund(Refund::Lines(units(2)))),
+        carry_out(&mut state, &Command::Refund(Refund::Lines(units(2)))),
         1_333
     );
     assert_eq!(
         carry_out(
-            &mut life,
+            &mut state,
             &Command::Return {
                 lines: vec![back("a", 2)]
             }
@@ -195,7 +195,7 @@ fn units_that_were_refunded_before_they_come_back_are_refunded_once() {
     );
     assert_eq!(
         carry_out(
-            &mut life,
+            &mut state,
             &Command::Return {
                 lines: vec![back("a", 1)]
             }
@@ -206,7 +206,7 @@ fn units_that_were_refunded_before_they_come_back_are_refunded_once() {
 
 #[test]
 fn a_unit_is_in_one_open_return() {
-    let mut life = placed();
+    let mut state = placed();
     let request = |quantity| Command::RequestReturn {
         lines: vec![Units {
             sku: sku("a"),
@@ -214,66 +214,66 @@ fn a_unit_is_in_one_open_return() {
         }],
         is_withdrawal: false,
     };
-    carry_out(&mut life, &Command::Allocate { lines: Vec::new() });
+    carry_out(&mut state, &Command::Allocate { lines: Vec::new() });
     carry_out(
-        &mut life,
+        &mut state,
         &Command::Ship {
             carrier: "DHL".to_owned(),
             tracking: None,
             lines: Vec::new(),
         },
     );
-    carry_out(&mut life, &request(2));
+    carry_out(&mut state, &request(2));
     assert_eq!(
-        life.decide(&request(2)),
+        state.decide(&request(2)),
         Err(Refused::TooMany {
             sku: sku("a"),
             requested: 2,
             possible: 1
         })
     );
-    carry_out(&mut life, &Command::DeclineReturn { number: 1 });
-    carry_out(&mut life, &request(3));
+    carry_out(&mut state, &Command::DeclineReturn { number: 1 });
+    carry_out(&mut state, &request(3));
     carry_out(
-        &mut life,
+        &mut state,
         &Command::Return {
             lines: vec![back("a", 3)],
         },
     );
-    assert!(life.returns[1].has_arrived() && !life.returns[0].has_arrived());
+    assert!(state.returns[1].has_arrived() && !state.returns[0].has_arrived());
     assert!(matches!(
-        life.decide(&Command::DeclineReturn { number: 2 }),
+        state.decide(&Command::DeclineReturn { number: 2 }),
         Err(Refused::NotNow { .. })
     ));
 }
 
 #[test]
 fn doing_it_again_changes_nothing() {
-    let mut life = placed();
+    let mut state = placed();
     for command in [
         Command::Pay { reference: None },
         Command::Allocate { lines: Vec::new() },
         Command::Cancel,
     ] {
-        let change = life.decide(&command).unwrap().unwrap();
-        life.apply(&change, OffsetDateTime::UNIX_EPOCH);
-        assert_eq!(life.decide(&command), Ok(None));
+        let change = state.decide(&command).unwrap().unwrap();
+        state.apply(&change, OffsetDateTime::UNIX_EPOCH);
+        assert_eq!(state.decide(&command), Ok(None));
     }
-    assert_eq!(life.status(), OrderStatus::Cancelled);
-    assert!(life.allowed().is_empty());
-    assert!(life.is_paid);
+    assert_eq!(state.status(), OrderStatus::Cancelled);
+    assert!(state.allowed().is_empty());
+    assert!(state.is_paid);
 }
 
 #[test]
 fn nobody_changes_an_order_for_ever() {
-    let mut life = placed();
-    life.version = MAX_TRANSITIONS;
-    assert_eq!(life.decide(&Command::Cancel), Err(Refused::TooOften));
+    let mut state = placed();
+    state.version = MAX_TRANSITIONS;
+    assert_eq!(state.decide(&Command::Cancel), Err(Refused::TooOften));
 }
 
 #[test]
 fn what_was_not_shipped_may_be_called_off_once_and_is_missed_by_nobody() {
-    let mut life = placed();
+    let mut state = placed();
     let ship = |name: &str, quantity| Command::Ship {
         carrier: "DHL".to_owned(),
         tracking: None,
@@ -287,12 +287,12 @@ fn what_was_not_shipped_may_be_called_off_once_and_is_missed_by_nobody() {
         Command::Allocate { lines: Vec::new() },
         ship("a", 2),
     ] {
-        life.apply(
-            &life.decide(&command).unwrap().unwrap(),
+        state.apply(
+            &state.decide(&command).unwrap().unwrap(),
             OffsetDateTime::UNIX_EPOCH,
         );
     }
-    let change = life.decide(&Command::Cancel).unwrap().unwrap();
+    let change = state.decide(&Command::Cancel).unwrap().unwrap();
     let rest = vec![
         Units {
             sku: sku("a"),
@@ -310,29 +310,29 @@ fn what_was_not_shipped_may_be_called_off_once_and_is_missed_by_nobody() {
             refund: 767
         }
     );
-    life.apply(&change, OffsetDateTime::UNIX_EPOCH);
-    assert_eq!(life.status(), OrderStatus::Shipped);
-    assert_eq!(life.allowed(), vec!["deliver", "return", "refund"]);
-    assert_eq!(life.decide(&Command::Cancel), Ok(None));
+    state.apply(&change, OffsetDateTime::UNIX_EPOCH);
+    assert_eq!(state.status(), OrderStatus::Shipped);
+    assert_eq!(state.allowed(), vec!["deliver", "return", "refund"]);
+    assert_eq!(state.decide(&Command::Cancel), Ok(None));
     assert!(matches!(
-        life.decide(&ship("b", 1)),
+        state.decide(&ship("b", 1)),
         Err(Refused::NotNow { .. })
     ));
     assert_eq!(
         carry_out(
-            &mut life,
+            &mut state,
             &Command::Return {
                 lines: vec![back("a", 2)]
             }
         ),
         PAID - 767
     );
-    assert_eq!(life.status(), OrderStatus::Returned);
+    assert_eq!(state.status(), OrderStatus::Returned);
 }
 
 #[test]
 fn a_withdrawal_cancels_what_is_here_and_calls_back_the_rest() {
-    let mut life = placed();
+    let mut state = placed();
     let units = |name: &str, quantity| Units {
         sku: sku(name),
         quantity,
@@ -342,22 +342,22 @@ fn a_withdrawal_cancels_what_is_here_and_calls_back_the_rest() {
         tracking: None,
         lines: vec![units("a", 2)],
     };
-    carry_out(&mut life, &Command::Allocate { lines: Vec::new() });
-    carry_out(&mut life, &ship);
+    carry_out(&mut state, &Command::Allocate { lines: Vec::new() });
+    carry_out(&mut state, &ship);
     let request = Command::RequestReturn {
         lines: vec![units("a", 1)],
         is_withdrawal: false,
     };
-    carry_out(&mut life, &request);
+    carry_out(&mut state, &request);
     let now = OffsetDateTime::UNIX_EPOCH;
     let made_to_measure = BTreeSet::from([sku("b")]);
-    assert_eq!(life.withdrawable(&made_to_measure, now), [units("a", 3)]);
+    assert_eq!(state.withdrawable(&made_to_measure, now), [units("a", 3)]);
     assert!(matches!(
-        life.withdraw(&[units("b", 1)], &made_to_measure, now),
+        state.withdraw(&[units("b", 1)], &made_to_measure, now),
         Err(Refused::TooMany { possible: 0, .. })
     ));
 
-    let commands = life.withdraw(&[units("a", 3)], &made_to_measure, now);
+    let commands = state.withdraw(&[units("a", 3)], &made_to_measure, now);
     let expected = [
         Command::CancelUnits {
             lines: vec![units("a", 1)],
@@ -369,21 +369,21 @@ fn a_withdrawal_cancels_what_is_here_and_calls_back_the_rest() {
     ];
     assert_eq!(commands.as_deref(), Ok(&expected[..]));
     for command in &expected {
-        carry_out(&mut life, command);
+        carry_out(&mut state, command);
     }
     // The withdrawal has the unit that the shop could have declined.
-    let numbers: Vec<u32> = life.returns.iter().map(|request| request.number).collect();
+    let numbers: Vec<u32> = state.returns.iter().map(|request| request.number).collect();
     assert_eq!(numbers, [2]);
     assert_eq!(
-        life.decide(&Command::DeclineReturn { number: 2 }),
+        state.decide(&Command::DeclineReturn { number: 2 }),
         Err(Refused::IsWithdrawal { number: 2 })
     );
-    assert_eq!(life.withdrawable(&made_to_measure, now), []);
+    assert_eq!(state.withdrawable(&made_to_measure, now), []);
 }
 
 #[test]
 fn the_right_ends_after_the_last_delivery() {
-    let mut life = placed();
+    let mut state = placed();
     let nothing = BTreeSet::new();
     let delivered = OffsetDateTime::UNIX_EPOCH;
     let years_later = delivered + time::Duration::days(1_000);
@@ -401,70 +401,70 @@ fn the_right_ends_after_the_last_delivery() {
         Command::Deliver { parcel: 1 },
         ship("b", 2),
     ] {
-        carry_out(&mut life, &command);
-        assert_eq!(life.withdrawal_ends(), None);
-        assert_eq!(life.withdrawable(&nothing, years_later).len(), 2);
+        carry_out(&mut state, &command);
+        assert_eq!(state.withdrawal_ends(), None);
+        assert_eq!(state.withdrawable(&nothing, years_later).len(), 2);
     }
-    carry_out(&mut life, &Command::Deliver { parcel: 2 });
-    let end = life.withdrawal_ends().unwrap();
+    carry_out(&mut state, &Command::Deliver { parcel: 2 });
+    let end = state.withdrawal_ends().unwrap();
     assert_eq!(end - delivered, time::Duration::hours(15 * 24 + 4));
     let just_before = end - time::Duration::SECOND;
-    assert_eq!(life.withdrawable(&nothing, just_before).len(), 2);
-    assert!(life.withdrawable(&nothing, end).is_empty());
+    assert_eq!(state.withdrawable(&nothing, just_before).len(), 2);
+    assert!(state.withdrawable(&nothing, end).is_empty());
     assert!(matches!(
-        life.withdraw(&[], &nothing, end),
+        state.withdraw(&[], &nothing, end),
         Err(Refused::NotNow { .. })
     ));
 }
 
 #[test]
 fn units_that_were_cancelled_before_go_back_once() {
-    let mut life = placed();
+    let mut state = placed();
     let cancel = |name: &str, quantity| Command::CancelUnits {
         lines: vec![Units {
             sku: sku(name),
             quantity,
         }],
     };
-    let first = carry_out(&mut life, &cancel("a", 2));
-    assert_eq!(life.status(), OrderStatus::Placed);
-    let second = carry_out(&mut life, &cancel("b", 2));
-    let change = life.decide(&cancel("a", 1)).unwrap().unwrap();
+    let first = carry_out(&mut state, &cancel("a", 2));
+    assert_eq!(state.status(), OrderStatus::Placed);
+    let second = carry_out(&mut state, &cancel("b", 2));
+    let change = state.decide(&cancel("a", 1)).unwrap().unwrap();
     assert_eq!(first + second + change.refund(), PAID);
     assert!(matches!(change, Change::Cancelled { .. }));
     let id = storefront_types::OrderId::new(uuid::Uuid::nil());
-    let effects = crate::effect::effects(id, &price(), &life, &change);
+    let effects = crate::effect::effects(id, &price(), &state, &change);
     let restocked = effects.iter().filter_map(|effect| match &effect.body {
         crate::EffectBody::Restock { sku, quantity, .. } => Some((sku.as_str(), *quantity)),
         crate::EffectBody::Refund { .. } => None,
     });
     assert_eq!(restocked.collect::<Vec<_>>(), [("a", 1)]);
-    life.apply(&change, OffsetDateTime::UNIX_EPOCH);
-    assert_eq!(life.status(), OrderStatus::Cancelled);
+    state.apply(&change, OffsetDateTime::UNIX_EPOCH);
+    assert_eq!(state.status(), OrderStatus::Cancelled);
 }
 
 #[test]
 fn a_parcel_on_its_way_gets_another_tracking_number_once() {
-    let mut life = placed();
+    let mut state = placed();
     let track = |parcel, tracking: &str| Command::Track {
         parcel,
         carrier: None,
         tracking: tracking.to_owned(),
     };
     let unknown = Err(Refused::UnknownParcel { parcel: 1 });
-    assert_eq!(life.decide(&track(1, "JD01")), unknown);
+    assert_eq!(state.decide(&track(1, "JD01")), unknown);
     let ship = Command::Ship {
         carrier: "DHL".to_owned(),
         tracking: None,
         lines: Vec::new(),
     };
-    carry_out(&mut life, &Command::Allocate { lines: Vec::new() });
-    carry_out(&mut life, &ship);
-    carry_out(&mut life, &track(1, "JD01"));
-    assert_eq!(life.parcels[0].carrier, "DHL");
-    assert_eq!(life.parcels[0].tracking.as_deref(), Some("JD01"));
-    assert_eq!(life.decide(&track(1, "JD01")), Ok(None));
-    carry_out(&mut life, &Command::Deliver { parcel: 1 });
-    assert_eq!(life.decide(&track(1, "JD01")), Ok(None));
-    assert!(life.decide(&track(1, "JD02")).is_err());
+    carry_out(&mut state, &Command::Allocate { lines: Vec::new() });
+    carry_out(&mut state, &ship);
+    carry_out(&mut state, &track(1, "JD01"));
+    assert_eq!(state.parcels[0].carrier, "DHL");
+    assert_eq!(state.parcels[0].tracking.as_deref(), Some("JD01"));
+    assert_eq!(state.decide(&track(1, "JD01")), Ok(None));
+    carry_out(&mut state, &Command::Deliver { parcel: 1 });
+    assert_eq!(state.decide(&track(1, "JD01")), Ok(None));
+    assert!(state.decide(&track(1, "JD02")).is_err());
 }

@@ -1,9 +1,9 @@
 //! Tracking numbers of parcels that have left. Pure.
 
-use super::Life;
+use super::OrderState;
 use crate::command::{Change, Refused};
 
-impl Life {
+impl OrderState {
     /// `None`: the parcel has this number already.
     pub(super) fn track(
         &self,

@@ -7,7 +7,7 @@ use orders_outbox::Units;
 use storefront_types::{SellerId, Sku};
 use time::{Duration, OffsetDateTime, Weekday};
 
-use super::{Life, LifeLine};
+use super::{LineState, OrderState};
 use crate::command::{Command, Refused};
 
 /// Days after the one of the last delivery (Directive 2011/83/EU, article 9).
@@ -54,7 +54,7 @@ fn end_of_period(delivered: OffsetDateTime) -> OffsetDateTime {
     last.saturating_add(Duration::DAY).midnight().assume_utc() + ZONES
 }
 
-impl Life {
+impl OrderState {
     /// The end of the period, or `None` until everything was delivered.
     pub fn withdrawal_ends(&self) -> Option<OffsetDateTime> {
         if self.lines.iter().any(|line| line.left() > 0) {
@@ -68,7 +68,7 @@ impl Life {
         delivered?.into_iter().max().map(end_of_period)
     }
 
-    /// The periods of the parts that were delivered. Each part is a contract of its own, so a slow
+    /// The periods of the sub-orders that were delivered. Each sub-order is a contract of its own, so a slow
     /// seller does not lengthen the periods of the others.
     pub fn withdrawal_periods(&self) -> Vec<WithdrawalPeriod> {
         let period = |seller: &Option<SellerId>| {
@@ -77,8 +77,10 @@ impl Life {
                 seller: seller.clone(),
             })
         };
-        let parts = self.parts.iter();
-        parts.filter_map(|part| period(&part.seller)).collect()
+        let sub_orders = self.sub_orders.iter();
+        sub_orders
+            .filter_map(|sub_order| period(&sub_order.seller))
+            .collect()
     }
 
     /// Units that the shopper can withdraw from now. `excluded` are goods without this right.
@@ -86,12 +88,12 @@ impl Life {
         if self.is_cancelled || self.withdrawal_ends().is_some_and(|end| end <= now) {
             return Vec::new();
         }
-        let units = |line: &LifeLine| Units {
+        let units = |line: &LineState| Units {
             sku: line.sku.clone(),
             quantity: line.left() + self.returnable(line, true).saturating_sub(line.used),
         };
         let periods = self.withdrawal_periods();
-        let is_over = |line: &LifeLine| {
+        let is_over = |line: &LineState| {
             let mut periods = periods.iter();
             periods.any(|period| period.until <= now && period.seller == line.sku.seller())
         };
@@ -117,7 +119,7 @@ impl Life {
         if possible.is_empty() {
             return Err(self.not_now("withdraw"));
         }
-        let possible = |line: &LifeLine| {
+        let possible = |line: &LineState| {
             let known = possible.iter().find(|units| units.sku == line.sku);
             known.map_or(0, |units| units.quantity)
         };
@@ -129,7 +131,7 @@ impl Life {
         let mut sent = Vec::new();
         for Units { sku, quantity } in asked {
             let lines = self.lines.iter().filter(|line| line.sku == *sku);
-            let left = lines.map(LifeLine::left).sum::<u32>().min(*quantity);
+            let left = lines.map(LineState::left).sum::<u32>().min(*quantity);
             for (units, list) in [(left, &mut here), (quantity - left, &mut sent)] {
                 if units > 0 {
                     list.push(Units {

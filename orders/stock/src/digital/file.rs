@@ -11,9 +11,9 @@ use uuid::Uuid;
 
 use super::Digital;
 
-/// A part of a file, as PostgreSQL stores it and edges request it. One fits into the memory of each
+/// A chunk of a file, as PostgreSQL stores it and edges request it. One fits into the memory of each
 /// download, and into the time limit of a request.
-pub(crate) const PART_BYTES: usize = 1024 * 1024;
+pub(crate) const CHUNK_BYTES: usize = 1024 * 1024;
 
 /// Largest file: some hours of music, or a short film.
 pub(crate) const MAX_FILE_BYTES: u64 = 1024 * 1024 * 1024;
@@ -30,8 +30,8 @@ pub struct StoredFile {
     pub(crate) completed_at: OffsetDateTime,
 }
 
-/// A piece of a new file. All pieces but the last one have a multiple of [`PART_BYTES`].
-pub(crate) struct NewPart {
+/// A piece of a new file. All pieces but the last one have a multiple of [`CHUNK_BYTES`].
+pub(crate) struct NewChunk {
     pub(crate) file: Uuid,
     pub(crate) name: String,
     pub(crate) media_type: String,
@@ -101,11 +101,11 @@ impl Digital {
         }
     }
 
-    pub async fn part(&self, file: Uuid, nth: i32) -> Result<Option<Vec<u8>>, DatabaseError> {
-        let part = sqlx::query_scalar(
+    pub async fn chunk(&self, file: Uuid, nth: i32) -> Result<Option<Vec<u8>>, DatabaseError> {
+        let chunk = sqlx::query_scalar(
             "select content from digital_file_part where file_id = $1 and nth = $2",
         );
-        within(part.bind(file).bind(nth).fetch_optional(&self.sql)).await
+        within(chunk.bind(file).bind(nth).fetch_optional(&self.sql)).await
     }
 
     /// Notes that a shopper has begun a download.
@@ -118,26 +118,26 @@ impl Digital {
     }
 
     /// Stores a piece. The file is for shoppers after the last one. Safe to repeat.
-    pub(crate) async fn add_part(&self, sku: &Sku, part: &NewPart) -> Result<(), NotStored> {
+    pub(crate) async fn add_chunk(&self, sku: &Sku, chunk: &NewChunk) -> Result<(), NotStored> {
         let begin = sqlx::query(
             "insert into digital_file (id, sku, name, media_type) values ($1, $2, $3, $4) on conflict do nothing",
         );
-        let begin = begin.bind(part.file).bind(sku.as_str());
-        let begin = begin.bind(&part.name).bind(&part.media_type);
+        let begin = begin.bind(chunk.file).bind(sku.as_str());
+        let begin = begin.bind(&chunk.name).bind(&chunk.media_type);
         within(begin.execute(&self.sql)).await?;
-        let first = part.offset / PART_BYTES as u64;
-        for (nth, content) in (first..).zip(part.content.chunks(PART_BYTES)) {
+        let first = chunk.offset / CHUNK_BYTES as u64;
+        for (nth, content) in (first..).zip(chunk.content.chunks(CHUNK_BYTES)) {
             let insert = sqlx::query(
                 "insert into digital_file_part (file_id, nth, content) values ($1, $2, $3)
                  on conflict (file_id, nth) do update set content = excluded.content",
             );
             let nth = i32::try_from(nth).unwrap_or(i32::MAX);
-            let insert = insert.bind(part.file).bind(nth).bind(content);
+            let insert = insert.bind(chunk.file).bind(nth).bind(content);
             within(insert.execute(&self.sql)).await?;
         }
-        if part.is_last {
-            let bytes = part.offset + part.content.len() as u64;
-            self.complete(sku, part.file, bytes.cast_signed()).await?;
+        if chunk.is_last {
+            let bytes = chunk.offset + chunk.content.len() as u64;
+            self.complete(sku, chunk.file, bytes.cast_signed()).await?;
         }
         Ok(())
     }

@@ -7,7 +7,8 @@ use inventory_api::InventoryClient;
 use orders_db::DatabaseError;
 use orders_outbox::Units;
 use orders_records::{
-    Dossier, LifeCommand, LifeStore, TransitionError, Wish, gift_cards, provision,
+    OrderAggregate, OrderCommand, StateStore, TransitionError, TransitionRequest, gift_cards,
+    provision,
 };
 use storefront_service::jobs::{Job, skip_failed};
 use storefront_types::{Money, OrderId, Sku};
@@ -24,7 +25,7 @@ const EVERY: Duration = Duration::from_millis(300);
 #[derive(Clone)]
 pub(crate) struct Provider {
     pub(crate) digital: Digital,
-    pub(crate) life: LifeStore,
+    pub(crate) states: StateStore,
     pub(crate) inventory: InventoryClient,
 }
 
@@ -68,8 +69,12 @@ impl Provider {
     }
 
     async fn provide(&self, id: OrderId) -> Result<(), NotProvided> {
-        let order = self.life.read(id).await?.ok_or(NotProvided::NotRecorded)?;
-        if order.life.is_cancelled {
+        let order = self
+            .states
+            .read(id)
+            .await?
+            .ok_or(NotProvided::NotRecorded)?;
+        if order.state.is_cancelled {
             // Somebody else can buy the keys that were ready.
             let lines = order.priced.quote.lines.iter();
             for line in lines.filter(|line| line.supply == Supply::LicenceKey) {
@@ -79,53 +84,57 @@ impl Provider {
         }
         let mut ready = Vec::new();
         let mut missing = None;
-        let lines = order.priced.quote.lines.iter().zip(&order.life.lines);
-        for (line, life) in lines.filter(|(line, _)| line.supply.is_digital()) {
-            let wanted = life.shipped + life.left();
-            let kept = order.life.kept(life) + life.left();
+        let lines = order.priced.quote.lines.iter().zip(&order.state.lines);
+        for (line, state) in lines.filter(|(line, _)| line.supply.is_digital()) {
+            let wanted = state.shipped + state.left();
+            let kept = order.state.kept(state) + state.left();
             let price = Money::new(line.unit_price, order.priced.quote.currency);
             let is_ready = self
                 .prepare(&order, (&line.sku, line.supply), (wanted, kept), price)
                 .await?;
             if !is_ready {
                 missing = Some(line.sku.clone());
-            } else if life.left() > 0 {
+            } else if state.left() > 0 {
                 ready.push(Units {
                     sku: line.sku.clone(),
-                    quantity: life.left(),
+                    quantity: state.left(),
                 });
             }
         }
         if !ready.is_empty() {
             orders_db::fault::after("prepare");
-            self.change(&order, LifeCommand::Provide { lines: ready })
+            self.change(&order, OrderCommand::Provide { lines: ready })
                 .await?;
         }
         let lines = take_back::unused(&self.digital, &self.inventory, &order).await?;
         if !lines.is_empty() {
-            self.change(&order, LifeCommand::Return { lines }).await?;
+            self.change(&order, OrderCommand::Return { lines }).await?;
         }
         missing.map_or(Ok(()), |sku| Err(NotProvided::Missing(sku)))
     }
 
     /// Fails if somebody has changed the order since it was read.
-    async fn change(&self, order: &Dossier, command: LifeCommand) -> Result<(), TransitionError> {
-        let wish = Wish {
+    async fn change(
+        &self,
+        order: &OrderAggregate,
+        command: OrderCommand,
+    ) -> Result<(), TransitionError> {
+        let request = TransitionRequest {
             order: order.id,
             command,
             actor: "shop".to_owned(),
             reason: None,
             key: None,
-            seen: Some(order.life.version),
+            seen: Some(order.state.version),
         };
-        self.life.transition(&wish).await.map(drop)
+        self.states.transition(&request).await.map(drop)
     }
 
     /// Makes sure that the goods of a line exist. Returns `false` if the merchant has to add some.
     /// The shopper gave back the units after the first `kept` ones.
     async fn prepare(
         &self,
-        order: &Dossier,
+        order: &OrderAggregate,
         (sku, supply): (&Sku, Supply),
         (units, kept): (u32, u32),
         price: Money,

@@ -7,7 +7,7 @@ use catalog_api::Supply;
 use inventory_api::{Consistency, InventoryClient};
 use orders_outbox::ReturnedUnits;
 use orders_pricing::QuoteLine;
-use orders_records::{Dossier, gift_cards};
+use orders_records::{OrderAggregate, gift_cards};
 use storefront_service::background_context;
 use storefront_types::Sku;
 use time::{Duration, OffsetDateTime};
@@ -27,16 +27,16 @@ pub(super) struct NotYet;
 pub(super) async fn unused(
     digital: &Digital,
     inventory: &InventoryClient,
-    order: &Dossier,
+    order: &OrderAggregate,
 ) -> Result<Vec<ReturnedUnits>, NotYet> {
     let mut unused = Vec::new();
-    for (line, life) in order.priced.quote.lines.iter().zip(&order.life.lines) {
-        let quantity = order.life.withdrawn(life);
+    for (line, state) in order.priced.quote.lines.iter().zip(&order.state.lines) {
+        let quantity = order.state.withdrawn(state);
         let is_unused = match line.supply {
             _ if quantity == 0 => false,
             Supply::Download => !order.priced.no_withdrawal.contains(&line.sku),
             Supply::GiftCard => {
-                let cards = order.life.kept(life)..life.shipped - life.returned;
+                let cards = order.state.kept(state)..state.shipped - state.returned;
                 are_full(digital, inventory, (order, line), cards).await?
             }
             Supply::Counted | Supply::OnOrder | Supply::LicenceKey => false,
@@ -58,7 +58,7 @@ pub(super) async fn unused(
 async fn are_full(
     digital: &Digital,
     inventory: &InventoryClient,
-    (order, line): (&Dossier, &QuoteLine),
+    (order, line): (&OrderAggregate, &QuoteLine),
     cards: Range<u32>,
 ) -> Result<bool, NotYet> {
     if OffsetDateTime::now_utc() - order.changed_at() < UNTIL_BLOCKED {

@@ -1,4 +1,4 @@
-//! Staff upload files and licence keys: `/admin/v1/stock/{sku}/digital`. Edges request the parts of a
+//! Staff upload files and licence keys: `/admin/v1/stock/{sku}/digital`. Edges request the chunks of a
 //! download.
 
 use std::sync::Arc;
@@ -22,11 +22,11 @@ use uuid::Uuid;
 
 use crate::{
     app::App,
-    digital::{KeyCount, MAX_FILE_BYTES, NewPart, NotStored, PART_BYTES, StoredFile, is_owned},
+    digital::{CHUNK_BYTES, KeyCount, MAX_FILE_BYTES, NewChunk, NotStored, StoredFile, is_owned},
 };
 
 /// Size limit of one piece of a file.
-const MAX_PIECE_BYTES: usize = 8 * PART_BYTES;
+const MAX_PIECE_BYTES: usize = 8 * CHUNK_BYTES;
 
 /// Keys of one request.
 const MAX_KEYS: usize = 10_000;
@@ -76,13 +76,13 @@ pub(super) struct Piece {
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct PartQuery {
+pub(super) struct ChunkQuery {
     sku: Sku,
     until: i64,
     token: String,
     #[serde(default)]
     part: i32,
-    /// The file of the first part.
+    /// The file of the first chunk.
     file: Option<Uuid>,
 }
 
@@ -149,7 +149,7 @@ pub(crate) async fn upload(
     if !(1..=MAX_NAME).contains(&clean::length(&name)) {
         return Err(invalid("name", &format!("use 1 to {MAX_NAME} characters")));
     }
-    let is_aligned = |bytes: u64| bytes.is_multiple_of(PART_BYTES as u64);
+    let is_aligned = |bytes: u64| bytes.is_multiple_of(CHUNK_BYTES as u64);
     let bytes = content.len() as u64;
     if !is_aligned(piece.offset) || piece.has_more && !is_aligned(bytes) {
         let reason = "each piece but the last one needs a multiple of 1,048,576 bytes";
@@ -167,7 +167,7 @@ pub(crate) async fn upload(
     let media_type = headers
         .get(header::CONTENT_TYPE)
         .and_then(|kind| kind.to_str().ok());
-    let part = NewPart {
+    let chunk = NewChunk {
         file: piece.upload.unwrap_or_else(Uuid::now_v7),
         name,
         media_type: media_type.unwrap_or("application/octet-stream").to_owned(),
@@ -175,7 +175,7 @@ pub(crate) async fn upload(
         content,
         is_last: !piece.has_more,
     };
-    match app.digital.add_part(&sku, &part).await {
+    match app.digital.add_chunk(&sku, &chunk).await {
         Ok(()) => shown(&app, &sku).await,
         Err(NotStored::Database(error)) => Err(database_unavailable(error)),
         Err(error @ NotStored::Incomplete) => Err(Problem::new(ProblemType::CommandRefused)
@@ -184,11 +184,11 @@ pub(crate) async fn upload(
     }
 }
 
-/// A part of a file, for an edge that sends the file to a shopper.
-pub(super) async fn part(
+/// A chunk of a file, for an edge that sends the file to a shopper.
+pub(super) async fn chunk(
     State(app): State<Arc<App>>,
     Path(order): Path<OrderId>,
-    StrictQuery(query): StrictQuery<PartQuery>,
+    StrictQuery(query): StrictQuery<ChunkQuery>,
 ) -> Answer {
     let digital = &app.digital;
     if !digital.is_signed(order, &query.sku, query.until, &query.token) {
@@ -206,7 +206,7 @@ pub(super) async fn part(
     }
     if query.part == 0 {
         // The link in the shopper's mail outlives a withdrawal or a refund.
-        let found = app.life.read(order).await;
+        let found = app.states.read(order).await;
         let found = found.map_err(database_unavailable)?;
         if !found.is_some_and(|found| is_owned(&found, &query.sku)) {
             return Err(ProblemType::NotFound.into());
@@ -218,7 +218,7 @@ pub(super) async fn part(
         .map_err(database_unavailable)?
         .ok_or(ProblemType::NotFound)?;
     let content = digital
-        .part(file.id, query.part)
+        .chunk(file.id, query.part)
         .await
         .map_err(database_unavailable)?
         .ok_or(ProblemType::NotFound)?;

@@ -6,17 +6,17 @@ use super::*;
 
 const SKUS: [&str; 3] = ["a", "seller:oilmill:b", "seller:potter:c"];
 
-/// Each part has a delivery for 4.95.
-fn with_sellers() -> Life {
+/// Each sub-order has a delivery for 4.95.
+fn with_sellers() -> OrderState {
     let lines = [(SKUS[0], 3, 700), (SKUS[1], 2, 50), (SKUS[2], 3, 333)];
     let mut priced = accepted(1, &lines).priced;
-    for part in &mut priced.quote.parts {
-        part.shipping.total = 495;
-        part.total += 495;
+    for sub_order in &mut priced.quote.parts {
+        sub_order.shipping.total = 495;
+        sub_order.total += 495;
         priced.quote.shipping.total += 495;
         priced.quote.total += 495;
     }
-    Life::placed(&priced)
+    OrderState::placed(&priced)
 }
 
 /// Lets a random command name the SKUs of this order.
@@ -38,41 +38,44 @@ fn renamed(mut command: Command) -> Command {
     command
 }
 
-/// What no other seller may change about a part.
-fn state(life: &Life, seller: Option<&SellerId>) -> impl PartialEq + std::fmt::Debug + use<> {
-    let part = life.of_part(seller).unwrap();
+/// What no other seller may change about a sub-order.
+fn own_state(
+    state: &OrderState,
+    seller: Option<&SellerId>,
+) -> impl PartialEq + std::fmt::Debug + use<> {
+    let sub_order = state.of_part(seller).unwrap();
     (
-        part.status(),
-        part.refunded,
-        part.lines,
-        part.parcels,
-        part.returns,
+        sub_order.status(),
+        sub_order.refunded,
+        sub_order.lines,
+        sub_order.parcels,
+        sub_order.returns,
     )
 }
 
 proptest! {
     #[test]
-    fn the_parts_add_up_and_no_seller_changes_another_part(
+    fn the_sub_orders_add_up_and_no_seller_changes_another_sub_order(
         commands in prop::collection::vec((command(), 0_usize..3), 0..60),
     ) {
         let owners = SKUS.map(|name| sku(name).seller());
-        let mut life = with_sellers();
+        let mut state = with_sellers();
         for (command, nth) in commands {
             let sender = owners[nth].as_ref();
-            let Ok(Some(change)) = life.decide(&renamed(command).for_seller(sender)) else {
+            let Ok(Some(change)) = state.decide(&renamed(command).for_seller(sender)) else {
                 continue;
             };
-            let before = life.clone();
-            for change in before.by_part(change) {
-                life.apply(&change, OffsetDateTime::UNIX_EPOCH);
+            let before = state.clone();
+            for change in before.by_sub_order(change) {
+                state.apply(&change, OffsetDateTime::UNIX_EPOCH);
             }
-            prop_assert_eq!(life.parts.iter().map(|part| part.refunded).sum::<i64>(), life.refunded);
-            for (part, line) in life.parts.iter().zip(&life.lines) {
-                prop_assert!((0..=part.total).contains(&part.refunded));
-                prop_assert!(line.refunded < line.ordered || part.refunded == part.total);
-                let owner = part.seller.as_ref();
+            prop_assert_eq!(state.sub_orders.iter().map(|sub_order| sub_order.refunded).sum::<i64>(), state.refunded);
+            for (sub_order, line) in state.sub_orders.iter().zip(&state.lines) {
+                prop_assert!((0..=sub_order.total).contains(&sub_order.refunded));
+                prop_assert!(line.refunded < line.ordered || sub_order.refunded == sub_order.total);
+                let owner = sub_order.seller.as_ref();
                 if sender.is_some() && owner != sender {
-                    prop_assert_eq!(state(&life, owner), state(&before, owner));
+                    prop_assert_eq!(own_state(&state, owner), own_state(&before, owner));
                 }
             }
         }
@@ -80,43 +83,43 @@ proptest! {
 }
 
 #[test]
-fn the_delivery_goes_back_with_the_last_unit_of_its_part() {
-    let mut life = with_sellers();
+fn the_delivery_goes_back_with_the_last_unit_of_its_sub_order() {
+    let mut state = with_sellers();
     let one = Command::CancelUnits {
         lines: vec![Units {
             sku: sku(SKUS[1]),
             quantity: 1,
         }],
     };
-    assert_eq!(carry_out(&mut life, &one), 50);
-    assert_eq!(carry_out(&mut life, &one), 50 + 495);
+    assert_eq!(carry_out(&mut state, &one), 50);
+    assert_eq!(carry_out(&mut state, &one), 50 + 495);
     let potter = sku(SKUS[2]).seller();
     let rest = Command::Cancel.for_seller(potter.as_ref());
-    assert_eq!(carry_out(&mut life, &rest), 999 + 495);
-    assert_eq!(life.decide(&rest), Ok(None));
-    assert_eq!(life.status(), OrderStatus::Placed);
-    assert_eq!(carry_out(&mut life, &Command::Cancel), 2_100 + 495);
-    assert_eq!(life.status(), OrderStatus::Cancelled);
+    assert_eq!(carry_out(&mut state, &rest), 999 + 495);
+    assert_eq!(state.decide(&rest), Ok(None));
+    assert_eq!(state.status(), OrderStatus::Placed);
+    assert_eq!(carry_out(&mut state, &Command::Cancel), 2_100 + 495);
+    assert_eq!(state.status(), OrderStatus::Cancelled);
 }
 
 #[test]
-fn the_withdrawal_period_of_a_part_begins_with_its_own_delivery() {
-    let mut life = with_sellers();
+fn the_withdrawal_period_of_a_sub_order_begins_with_its_own_delivery() {
+    let mut state = with_sellers();
     let oilmill = sku(SKUS[1]).seller();
     let ship = Command::Ship {
         carrier: "DHL".to_owned(),
         tracking: None,
         lines: Vec::new(),
     };
-    carry_out(&mut life, &Command::Allocate { lines: Vec::new() });
-    carry_out(&mut life, &ship.for_seller(oilmill.as_ref()));
-    assert!(life.withdrawal_periods().is_empty());
-    carry_out(&mut life, &Command::Deliver { parcel: 1 });
-    let periods = life.withdrawal_periods();
+    carry_out(&mut state, &Command::Allocate { lines: Vec::new() });
+    carry_out(&mut state, &ship.for_seller(oilmill.as_ref()));
+    assert!(state.withdrawal_periods().is_empty());
+    carry_out(&mut state, &Command::Deliver { parcel: 1 });
+    let periods = state.withdrawal_periods();
     assert_eq!(periods.len(), 1);
     assert_eq!(periods[0].seller, oilmill);
     let possible = |at| -> Vec<Sku> {
-        let units = life.withdrawable(&std::collections::BTreeSet::new(), at);
+        let units = state.withdrawable(&std::collections::BTreeSet::new(), at);
         units.into_iter().map(|units| units.sku).collect()
     };
     let end = periods[0].until;
