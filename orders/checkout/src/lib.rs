@@ -22,6 +22,6 @@ pub use payment_recovery::PaymentRecovery;
 pub use prices::Catalog;
 pub use response::{not_bought, respond};
 pub use routes::routes;
-pub use routes::status::lookup_unavailable;
+pub use routes::status::LOOKUP_FAILED;
 pub use session::Sessions;
 pub use validation::{checked, checked_contact, known_region};

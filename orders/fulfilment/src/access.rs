@@ -1,7 +1,7 @@
 //! Who may see an order: its shopper, or a guest with the signed link and the postcode.
 
 use http::HeaderMap;
-use orders_http::{client, unavailable};
+use orders_http::{client, failed};
 use orders_records::{OrderAggregate, Postcode};
 use serde::Deserialize;
 use storefront_service::{ProblemResponse, invalid};
@@ -20,9 +20,11 @@ pub(crate) struct LinkQuery {
     pub(crate) postal_code: Option<String>,
 }
 
-pub(crate) fn later(error: &dyn std::fmt::Display) -> ProblemResponse {
-    tracing::warn!(%error, "an order cannot be read");
-    unavailable("the shop cannot read orders now; try again in a few seconds")
+pub(crate) fn unreadable(error: &(dyn std::error::Error + 'static)) -> ProblemResponse {
+    failed(
+        error,
+        "the shop cannot read orders now; try again in a few seconds",
+    )
 }
 
 impl App {
@@ -32,10 +34,17 @@ impl App {
         context: &CallContext,
         id: OrderId,
     ) -> Result<Option<OrderAggregate>, ProblemResponse> {
-        match self.states.read(id).await.map_err(|error| later(&error))? {
-            None if recorded(self, context, id).await? => {
-                self.states.read(id).await.map_err(|error| later(&error))
-            }
+        match self
+            .states
+            .read(id)
+            .await
+            .map_err(|error| unreadable(&error))?
+        {
+            None if recorded(self, context, id).await? => self
+                .states
+                .read(id)
+                .await
+                .map_err(|error| unreadable(&error)),
             found => Ok(found),
         }
     }
@@ -72,7 +81,7 @@ impl App {
             let owns = self
                 .orders
                 .owns(shopper, order.shopper, order.contact.as_ref());
-            let owns = owns.await.map_err(|error| later(&error))?;
+            let owns = owns.await.map_err(|error| unreadable(&error))?;
             return owns.then_some(order).ok_or_else(missing);
         };
         let guess = link.postal_code.as_deref();
@@ -110,7 +119,7 @@ impl App {
         is_right: bool,
     ) -> Result<bool, ProblemResponse> {
         let checked = self.links.check_postcode(order, client, is_right).await;
-        match checked.map_err(|error| later(&error))? {
+        match checked.map_err(|error| unreadable(&error))? {
             Postcode::Right => Ok(true),
             Postcode::Wrong => Ok(false),
             Postcode::TooManyAttempts { wait } => {

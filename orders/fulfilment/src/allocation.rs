@@ -1,6 +1,6 @@
 //! Chooses the locations whose units an order gets.
 
-use orders_http::{database_unavailable, no_such_order, unavailable};
+use orders_http::{database_failed, no_such_order, unavailable};
 use orders_pricing::is_redemption;
 use orders_records::TransitionRequest;
 use storefront_service::{ProblemResponse, background_context, invalid};
@@ -24,11 +24,7 @@ impl App {
         let order: OrderId = id
             .parse()
             .map_err(|_| invalid("id", "an order id is a UUID"))?;
-        let found = self
-            .states
-            .read(order)
-            .await
-            .map_err(database_unavailable)?;
+        let found = self.states.read(order).await.map_err(database_failed)?;
         if found
             .ok_or_else(no_such_order)?
             .state

@@ -7,7 +7,7 @@ use futures_util::future::join_all;
 use http::{HeaderMap, StatusCode, request::Parts as RequestParts};
 use orders_api::{CancelCommand, OrderBatch, RefundCommand, ShipCommand};
 use orders_db::DatabaseError;
-use orders_http::{Answer, database_unavailable, required_key};
+use orders_http::{Answer, database_failed, required_key};
 use orders_records::{
     BatchItem, Claim, NewBatch, OrderAggregate, OrderCommand, TransitionError, TransitionRequest,
 };
@@ -217,21 +217,21 @@ pub(crate) fn accepted(batch: &OrderBatch) -> Response {
 
 impl App {
     pub(crate) async fn shown_batch(&self, id: Uuid) -> Result<OrderBatch, ProblemResponse> {
-        let found = self.states.batch(id).await.map_err(database_unavailable)?;
+        let found = self.states.batch(id).await.map_err(database_failed)?;
         found.ok_or_else(|| ProblemType::NotFound.into())
     }
 
     /// Stores work for the instances.
     pub(crate) async fn begin_batch(&self, batch: &NewBatch) -> Answer {
         let is_full = self.states.has_waiting(MAX_WAITING).await;
-        if is_full.map_err(database_unavailable)? {
+        if is_full.map_err(database_failed)? {
             let detail = "the shop still works on 10,000 other orders; try again in a few minutes";
             return Err(Problem::new(ProblemType::TooManyRequests)
                 .detail(detail)
                 .into());
         }
         let added = self.states.add_batch(batch).await;
-        added.map_err(database_unavailable)?;
+        added.map_err(database_failed)?;
         Ok(accepted(&self.shown_batch(batch.id).await?))
     }
 
@@ -250,7 +250,7 @@ impl App {
         let request = action.transition_request(&item, headers)?;
         let mut batch = new_batch(headers, &action, &[item], delay_s)?;
         let known = self.states.batch(batch.id).await;
-        if let Some(known) = known.map_err(database_unavailable)? {
+        if let Some(known) = known.map_err(database_failed)? {
             return Ok(accepted(&known));
         }
         let mut tried = self.states.dry_run(&request).await;
@@ -287,7 +287,7 @@ impl App {
             return Ok(false);
         };
         let found = self.states.read(request.order).await;
-        let found = found.map_err(database_unavailable)?;
+        let found = found.map_err(database_failed)?;
         let Some(parcel) = found.and_then(|order| order.state.parcel_for(tracking)) else {
             return Ok(false);
         };

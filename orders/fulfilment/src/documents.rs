@@ -17,7 +17,7 @@ use storefront_types::{OrderId, Problem, ProblemType};
 use utoipa::IntoParams;
 
 use crate::{
-    access::{LinkQuery, later},
+    access::{LinkQuery, unreadable},
     app::App,
 };
 
@@ -89,7 +89,11 @@ pub(crate) async fn document(
         None => (name.as_str(), Format::Page),
     };
     let name = Name::parse(name).ok_or_else(|| ProblemResponse::from(ProblemType::NotFound))?;
-    let found = app.states.read(id).await.map_err(|error| later(&error))?;
+    let found = app
+        .states
+        .read(id)
+        .await
+        .map_err(|error| unreadable(&error))?;
     app.document(
         &found.ok_or_else(|| ProblemResponse::from(ProblemType::NotFound))?,
         name,
@@ -131,7 +135,7 @@ impl App {
                 unavailable("the document gets its number in a moment; try again in a few seconds")
             }
             DocumentError::Database(_) | DocumentError::Template(_) | DocumentError::Paper(_) => {
-                later(&error)
+                unreadable(&error)
             }
         })?;
         let headers = response.headers_mut();

@@ -7,7 +7,7 @@ use axum::extract::{Path, State};
 use http::StatusCode;
 use orders_api::{LatePart, PartForSeller, paths::admin};
 use orders_db::{after_sale, give_way};
-use orders_http::{Answer, database_unavailable, no_such_order};
+use orders_http::{Answer, database_failed, no_such_order};
 use storefront_service::{Staff, private};
 use storefront_types::{MAX_PAGE_LIMIT, OrderId, Page, SellerId};
 
@@ -23,7 +23,7 @@ pub(crate) async fn late(State(app): State<Arc<App>>, staff: Staff) -> Answer {
         .states
         .late_sub_orders(scope.as_argument(), MAX_PAGE_LIMIT);
     let page = Page {
-        items: items.await.map_err(database_unavailable)?,
+        items: items.await.map_err(database_failed)?,
         next_cursor: None,
     };
     Ok(private(StatusCode::OK, &page))
@@ -36,7 +36,7 @@ pub(crate) async fn for_message(
 ) -> Answer {
     give_way().await;
     let found = after_sale(app.states.read(id)).await;
-    let found = found.map_err(database_unavailable)?;
+    let found = found.map_err(database_failed)?;
     let detail = found.and_then(|order| order.for_seller(&seller));
     let detail = detail.ok_or_else(no_such_order)?;
     let details = app.seller_details(&seller).await?;

@@ -1,6 +1,6 @@
 //! Applies a transition to an order, and turns its refusal into a problem.
 
-use orders_http::{no_such_order, unavailable};
+use orders_http::{failed, no_such_order};
 use orders_records::{OrderAggregate, Refused, TransitionError, TransitionRequest, record_now};
 use serde_json::json;
 use sha2::Digest;
@@ -61,8 +61,8 @@ pub(crate) fn refusal(order: OrderId, error: TransitionError) -> ProblemResponse
                 .into()
         }
         TransitionError::Database(error) => {
-            tracing::warn!(%error, %order, "an order cannot be changed now");
-            unavailable("orders cannot be changed now; repeat the command")
+            let _order = tracing::warn_span!("transition", %order).entered();
+            failed(&error, "orders cannot be changed now; repeat the command")
         }
     }
 }
@@ -75,8 +75,10 @@ pub(crate) async fn recorded(
     record_now(&app.orders, &app.inventory, context, id)
         .await
         .map_err(|error| {
-            tracing::warn!(%error, order = %id, "an accepted order cannot be recorded now");
-            unavailable("the shop cannot change orders now; repeat the command")
+            failed(
+                &error,
+                "the shop cannot change orders now; repeat the command",
+            )
         })
 }
 

@@ -3,7 +3,7 @@
 use orders_api::{
     ConsumerRules, Order, OrderDetail, OrderLine, ReturnRequest, ReturnState, WithdrawalRight,
 };
-use orders_http::{Answer, calling_seller, database_unavailable, no_such_order, unavailable};
+use orders_http::{Answer, calling_seller, database_failed, no_such_order, unavailable};
 use orders_outbox::Units;
 use orders_records::{OrderAggregate, units_of};
 use storefront_service::{ProblemResponse, background_context, invalid};
@@ -164,17 +164,13 @@ impl App {
         let id: OrderId = id
             .parse()
             .map_err(|_| invalid("id", "an order id is a UUID"))?;
-        let found = self.states.read(id).await.map_err(database_unavailable)?;
+        let found = self.states.read(id).await.map_err(database_failed)?;
         let aggregate = found.ok_or_else(no_such_order)?;
         let mut detail = aggregate.detail();
         detail.order.withdrawal = self.withdrawal_right(&aggregate, &detail.order).await;
         detail.order.link = self.links.link(id);
-        detail.order.withdrawals = self
-            .states
-            .withdrawals(id)
-            .await
-            .map_err(database_unavailable)?;
-        detail.notes = self.states.notes(id).await.map_err(database_unavailable)?;
+        detail.order.withdrawals = self.states.withdrawals(id).await.map_err(database_failed)?;
+        detail.notes = self.states.notes(id).await.map_err(database_failed)?;
         Ok((aggregate, detail))
     }
 }

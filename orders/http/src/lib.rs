@@ -6,5 +6,7 @@ mod routes;
 pub mod unknown_names;
 
 pub use request::{calling_seller, client, cursor, idempotency_key, required_key};
-pub use response::{Answer, database_unavailable, inventory_refused, no_such_order, unavailable};
+pub use response::{
+    Answer, database_failed, failed, inventory_refused, no_such_order, unavailable,
+};
 pub use routes::{Documents, Routes};

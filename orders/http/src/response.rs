@@ -1,9 +1,11 @@
 //! The error responses that all features share.
 
+use std::{error::Error, iter::successors};
+
 use axum::response::Response;
 use inventory_api::ClientError;
 use orders_db::DatabaseError;
-use storefront_service::ProblemResponse;
+use storefront_service::{ProblemResponse, database::is_transient};
 use storefront_types::{Problem, ProblemType};
 
 /// A response, or the problem that refuses the request.
@@ -13,14 +15,26 @@ pub fn unavailable(detail: &str) -> ProblemResponse {
     Problem::new(ProblemType::Unavailable).detail(detail).into()
 }
 
-/// The response to staff while PostgreSQL does not answer.
+/// Logs why a request failed. A bug in a query is a `500`, because no retry helps. Anything else is
+/// a `503` with this detail.
+pub fn failed(error: &(dyn Error + 'static), detail: &str) -> ProblemResponse {
+    let mut causes = successors(Some(error), |error| (*error).source());
+    let sql = causes.find_map(|cause| cause.downcast_ref::<sqlx::Error>());
+    if sql.is_some_and(|sql| !is_transient(sql)) {
+        tracing::error!(%error, "a query failed");
+        let detail = "a database query failed; the log of `orders` has the reason";
+        return Problem::new(ProblemType::Internal).detail(detail).into();
+    }
+    tracing::warn!(%error, "{detail}");
+    unavailable(detail)
+}
+
 #[expect(
     clippy::needless_pass_by_value,
     reason = "map_err passes the error by value"
 )]
-pub fn database_unavailable(error: DatabaseError) -> ProblemResponse {
-    tracing::warn!(%error, "PostgreSQL does not answer a request of staff");
-    unavailable("PostgreSQL does not answer; try again")
+pub fn database_failed(error: DatabaseError) -> ProblemResponse {
+    failed(&error, "PostgreSQL does not answer; try again")
 }
 
 /// The response to staff if the inventory does not answer, or refuses.

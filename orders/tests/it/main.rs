@@ -36,6 +36,7 @@ mod payment_page;
 mod payments;
 mod provider_rules;
 mod queries;
+mod query_bugs;
 mod quotes;
 mod refunds;
 mod registering;

@@ -12,12 +12,8 @@ pub enum CartError {
     /// Try again later.
     #[error("carts are not available: {0}")]
     Unavailable(String),
-}
-
-impl From<DatabaseError> for CartError {
-    fn from(error: DatabaseError) -> Self {
-        Self::Unavailable(error.to_string())
-    }
+    #[error("carts are not available: {0}")]
+    Database(#[from] DatabaseError),
 }
 
 impl From<RedisUnavailable> for CartError {

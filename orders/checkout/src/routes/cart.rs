@@ -9,7 +9,7 @@ use axum::extract::State;
 use http::{HeaderMap, StatusCode};
 use inventory_api::Consistency;
 use orders_api::{Cart, CartRefusal, CartRemoveRequest, CartRequest, CartUpdateRequest};
-use orders_http::{Answer, unavailable};
+use orders_http::{Answer, failed, unavailable};
 use serde::Deserialize;
 use storefront_service::{Context, ProblemResponse, StrictJson, StrictQuery, invalid, private};
 use storefront_types::{CallContext, InvalidCurrency, Problem, ProblemType, Sku};
@@ -43,10 +43,10 @@ impl From<CartError> for ProblemResponse {
                     .member("reason", refusal)
                     .into()
             }
-            CartError::Unavailable(reason) => {
-                tracing::warn!(reason, "a cart cannot be read or written");
-                unavailable("the shop cannot read or write carts now; try again in a few seconds")
-            }
+            CartError::Unavailable(_) | CartError::Database(_) => failed(
+                &error,
+                "the shop cannot read or write carts now; try again in a few seconds",
+            ),
         }
     }
 }

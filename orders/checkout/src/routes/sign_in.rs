@@ -8,7 +8,7 @@ use axum::{
 };
 use http::{HeaderMap, StatusCode};
 use orders_api::JoinRequest;
-use orders_http::unavailable;
+use orders_http::failed;
 use storefront_service::{Context, ProblemResponse, StrictJson};
 use storefront_token::Kind;
 use storefront_types::{Problem, ProblemType};
@@ -40,8 +40,10 @@ pub(super) async fn join(
         .link(guest.sub, account.sub, &address)
         .await
         .map_err(|error| {
-            tracing::warn!(%error, "the orders of a guest cannot be linked to an account");
-            unavailable("the shop cannot link orders now; try again in a few seconds")
+            failed(
+                &error,
+                "the shop cannot link orders now; try again in a few seconds",
+            )
         })?;
     app.checkouts
         .with_context(context)

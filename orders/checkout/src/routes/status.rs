@@ -5,15 +5,13 @@ use std::sync::Arc;
 use axum::extract::{Path, State};
 use http::{HeaderMap, StatusCode};
 use orders_api::{CheckoutState, CheckoutStatus, Order};
-use orders_http::{Answer, unavailable};
+use orders_http::{Answer, failed, unavailable};
 use storefront_service::{Context, ProblemResponse, private};
 use storefront_types::{IdempotencyKey, InvalidIdempotencyKey, Problem, ProblemType};
 
 use crate::{app::App, cart::Owner, checkout::Found};
 
-pub fn lookup_unavailable() -> ProblemResponse {
-    unavailable("the shop cannot look up orders now; try again in a few seconds")
-}
+pub const LOOKUP_FAILED: &str = "the shop cannot look up orders now; try again in a few seconds";
 
 /// Returns the state of a checkout whose response was lost. The path names the cart, or the
 /// `Idempotency-Key` of the checkout.
@@ -39,7 +37,7 @@ pub(crate) async fn checkout_state(
         None => match checkouts.orders.find_by_key(&key, owner.shopper).await {
             Ok(Some(order)) => Found::Recorded(Box::new(order)),
             Ok(None) => Found::Nothing,
-            Err(_) => Found::Unknown,
+            Err(error) => return Err(failed(&error, LOOKUP_FAILED)),
         },
     };
     let status = |state, order_id, order: Option<Box<Order>>| {
@@ -59,7 +57,7 @@ pub(crate) async fn checkout_state(
         (Found::Nothing, Some(id)) if id != cart.id && cart.checkout_of(&key).is_some() => {
             status(CheckoutState::Rejected, id, None)
         }
-        (Found::Unknown, _) => Err(lookup_unavailable()),
+        (Found::Unknown, _) => Err(unavailable(LOOKUP_FAILED)),
         _ => {
             let detail =
                 "no order is known for this checkout yet; repeat the checkout to learn its outcome";

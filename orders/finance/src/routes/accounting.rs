@@ -12,7 +12,7 @@ use futures_util::stream;
 use http::{StatusCode, header};
 use orders_api::{AccountingMonth, AccountingSum, paths::admin};
 use orders_db::DatabaseError;
-use orders_http::{Answer, database_unavailable, unavailable};
+use orders_http::{Answer, database_failed, unavailable};
 use paper::Paper;
 use serde::Deserialize;
 use storefront_service::{ProblemResponse, StrictQuery, invalid, private};
@@ -65,7 +65,7 @@ impl App {
             tax: totals.tax,
             refunds: totals.refunds,
         };
-        let totals = totals.map_err(database_unavailable)?;
+        let totals = totals.map_err(database_failed)?;
         Ok(totals.into_iter().map(sum).collect())
     }
 }
@@ -106,7 +106,7 @@ pub(super) async fn table(
     State(app): State<Arc<App>>,
     StrictQuery(query): StrictQuery<MonthQuery>,
 ) -> Answer {
-    let known = app.business.read().await.map_err(database_unavailable)?;
+    let known = app.business.read().await.map_err(database_failed)?;
     let period = month(&query.month)?.period(&known.zone);
     let language = query.language.as_deref().unwrap_or("en");
     let table = Table::new(language, known.zone.clone(), &known.country);

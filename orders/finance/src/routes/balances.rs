@@ -7,7 +7,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use http::{HeaderMap, StatusCode};
-use orders_http::{Answer, database_unavailable, required_key, unavailable};
+use orders_http::{Answer, database_failed, failed, required_key, unavailable};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use storefront_service::{
@@ -45,10 +45,7 @@ impl From<LedgerError> for ProblemResponse {
             LedgerError::Catalog(_) => {
                 unavailable("the catalog does not answer now; repeat the same request")
             }
-            LedgerError::Database(_) => {
-                tracing::warn!(%error, "PostgreSQL does not answer a request of staff");
-                unavailable("PostgreSQL does not answer; try again")
-            }
+            LedgerError::Database(_) => failed(&error, "PostgreSQL does not answer; try again"),
         }
     }
 }
@@ -176,7 +173,7 @@ async fn money_of(app: &App, seller: SellerId) -> Answer {
         bank_account: ledger.bank_account(Some(&seller)).await?,
         stripe,
         has_tax_number,
-        waiting_documents: waiting_documents.map_err(database_unavailable)?,
+        waiting_documents: waiting_documents.map_err(database_failed)?,
         seller,
     };
     Ok(private(StatusCode::OK, &money))
@@ -270,7 +267,7 @@ async fn order_id(app: &App, text: &str) -> Result<OrderId, ProblemResponse> {
         return Ok(id);
     }
     let found = app.documents.states.by_number(&clean::line(text)).await;
-    let found = found.map_err(database_unavailable)?;
+    let found = found.map_err(database_failed)?;
     found
         .map(|order| order.id)
         .ok_or_else(|| invalid("order", "no order has this number"))

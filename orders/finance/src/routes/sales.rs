@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::State;
 use http::StatusCode;
 use orders_api::{SalesOfHour, SoldProduct, SoldToCountry, VisitCounts, paths::admin};
-use orders_http::{Answer, database_unavailable, unavailable};
+use orders_http::{Answer, database_failed, failed};
 use serde::{
     Deserialize, Deserializer,
     de::{Error as _, IntoDeserializer},
@@ -200,7 +200,7 @@ pub(super) async fn sales(
         refunds: Some(bucket.refunds),
     };
     let totals: Vec<_> = totals
-        .map_err(database_unavailable)?
+        .map_err(database_failed)?
         .into_iter()
         .map(bucket)
         .collect();
@@ -228,8 +228,8 @@ pub(crate) async fn sold_products(
     let sold: Vec<_> = sold
         .await
         .map_err(|error| {
-            tracing::warn!(%error, "the sales of products cannot be read");
-            unavailable(
+            failed(
+                &error,
                 "the shop cannot read so many sales now; choose a shorter period, or try again",
             )
         })?
@@ -257,7 +257,7 @@ pub(crate) async fn sold_to_countries(
         total: sold.total,
         before: wanted.before.map(|_| sold.before),
     };
-    let sold = sold.await.map_err(database_unavailable)?;
+    let sold = sold.await.map_err(database_failed)?;
     let sold: Vec<_> = sold.into_iter().map(country).collect();
     Ok(private(StatusCode::OK, &sold))
 }
@@ -272,10 +272,7 @@ pub(crate) async fn visits(
 ) -> Answer {
     let period = period(from, to, &app.business.zone());
     let counts = app.sales.visits(period).await;
-    Ok(private(
-        StatusCode::OK,
-        &counts.map_err(database_unavailable)?,
-    ))
+    Ok(private(StatusCode::OK, &counts.map_err(database_failed)?))
 }
 
 #[cfg(test)]

@@ -10,7 +10,7 @@ use axum::{
 use bytes::Bytes;
 use futures_util::{StreamExt, stream};
 use http::StatusCode;
-use orders_http::{Answer, database_unavailable};
+use orders_http::{Answer, database_failed};
 use serde::{Deserialize, Serialize};
 use storefront_service::{Staff, StrictQuery, invalid, private};
 use storefront_types::{Currency, MAX_PAGE_LIMIT, Problem, ProblemType, SellerId};
@@ -103,7 +103,7 @@ pub(super) async fn show(
             .commission(&seller, sums.opening.currency(), month.first_day())
             .await;
         sums.invoice = invoice
-            .map_err(database_unavailable)?
+            .map_err(database_failed)?
             .map(|invoice| invoice.name());
     }
     let statement = SellerStatement {
@@ -187,7 +187,7 @@ pub(super) async fn invoice(
         .commission(&seller, query.currency, first_day)
         .await;
     let issued = issued
-        .map_err(database_unavailable)?
+        .map_err(database_failed)?
         .ok_or(ProblemType::NotFound)?;
     let pdf = Documents::pdf_of(&issued).await.map_err(|error| {
         tracing::error!(%error, "an invoice for the commission cannot be printed");

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::{extract::State, response::IntoResponse};
 use http::StatusCode;
 use orders_api::{MAX_REPORTED_QUARTERS, VisitReport};
-use orders_http::{Answer, unavailable};
+use orders_http::{Answer, failed};
 use storefront_service::{StrictJson, invalid};
 
 use crate::app::App;
@@ -20,8 +20,10 @@ pub(super) async fn report(
     }
     let noted = app.sales.note_visits(&report).await;
     noted.map_err(|error| {
-        tracing::debug!(%error, "the visits of an edge are stored later");
-        unavailable("PostgreSQL does not answer; repeat the request later")
+        failed(
+            &error,
+            "PostgreSQL does not answer; repeat the request later",
+        )
     })?;
     Ok(StatusCode::NO_CONTENT.into_response())
 }

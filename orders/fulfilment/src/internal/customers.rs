@@ -9,7 +9,7 @@ use axum::{
 use http::StatusCode;
 use orders_api::{EraseRequest, PurchaseAnswer, PurchaseRequest};
 use orders_checkout::{CartRecord, Owner};
-use orders_http::{database_unavailable, unavailable};
+use orders_http::{database_failed, failed};
 use storefront_service::{ProblemResponse, StrictJson, private};
 use storefront_types::ShopperId;
 
@@ -26,8 +26,10 @@ pub(crate) async fn purchases(
         .has_bought(shopper_id, &skus)
         .await
         .map_err(|error| {
-            tracing::info!(%error, "a purchase cannot be verified now");
-            unavailable("PostgreSQL does not answer; repeat the request later")
+            failed(
+                &error,
+                "PostgreSQL does not answer; repeat the request later",
+            )
         })?;
     Ok(private(StatusCode::OK, &PurchaseAnswer { has_bought }))
 }
@@ -42,7 +44,7 @@ pub(crate) async fn customer_data(
         .orders
         .customer_data(shopper)
         .await
-        .map_err(database_unavailable)?;
+        .map_err(database_failed)?;
     Ok(private(StatusCode::OK, &data))
 }
 
@@ -73,8 +75,10 @@ pub(crate) async fn erase(
         .erase_contacts(shopper)
         .await
         .map_err(|error| {
-            tracing::warn!(%error, "the contacts of an erased account are deleted later");
-            unavailable("PostgreSQL does not answer; repeat the request later")
+            failed(
+                &error,
+                "PostgreSQL does not answer; repeat the request later",
+            )
         })?;
     let is_done = !is_undecided && !has_open_orders;
     Ok(if is_done {

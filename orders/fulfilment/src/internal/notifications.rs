@@ -9,7 +9,7 @@ use orders_api::{
     MAX_ORDERS_TO_TELL, NO_SHIPPING, OrderWithBrowsers, OrdersToTell, OrdersToTellRequest,
 };
 use orders_db::{after_sale, give_way, within};
-use orders_http::{Answer, database_unavailable};
+use orders_http::{Answer, database_failed};
 use storefront_service::{ProblemResponse, StrictJson, events::MissedRequest, invalid, private};
 use storefront_types::OrderId;
 use tokio::time::Instant;
@@ -51,7 +51,7 @@ async fn read_orders(app: &App, request: OrdersToTellRequest, until: Instant) ->
         "select distinct order_id from order_browser where order_id = any($1)",
     );
     let found = within(found.bind(asked).fetch_all(&app.sql)).await;
-    let found = found.map_err(database_unavailable)?;
+    let found = found.map_err(database_failed)?;
     let (with_browsers, without_browsers): (Vec<OrderId>, Vec<OrderId>) = request
         .if_with_browsers
         .into_iter()
@@ -82,7 +82,7 @@ pub(crate) async fn missed_events(
         let mut sql = app.sql.acquire().await?;
         orders_outbox::missed_events(&mut sql, &request).await
     });
-    let missed = after_sale(read).await.map_err(database_unavailable)?;
+    let missed = after_sale(read).await.map_err(database_failed)?;
     Ok(private(StatusCode::OK, &missed))
 }
 
@@ -96,7 +96,7 @@ impl App {
         let is_digital = |parcel: &orders_api::Parcel| parcel.carrier == NO_SHIPPING;
         if detail.order.parcels.iter().any(is_digital) {
             let goods = self.digital.goods(&aggregate).await;
-            detail.order.digital = goods.map_err(database_unavailable)?;
+            detail.order.digital = goods.map_err(database_failed)?;
         }
         self.add_return_addresses(&mut detail.order).await?;
         let browsers = self.checkouts.orders.browsers(detail.order.id).await;
@@ -111,7 +111,7 @@ impl App {
             time_zone: Some(self.business.zone().to_string()),
             return_address: self.business.return_address(),
             detail,
-            browsers: browsers.map_err(database_unavailable)?,
+            browsers: browsers.map_err(database_failed)?,
         })
     }
 }

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use axum::extract::{Path, State};
 use http::{HeaderMap, StatusCode};
 use orders_api::{Order, OrderHistory, OrderStatus};
-use orders_checkout::{Found, Owner, lookup_unavailable};
-use orders_http::{Answer, cursor};
+use orders_checkout::{Found, LOOKUP_FAILED, Owner};
+use orders_http::{Answer, cursor, failed, unavailable};
 use serde::Deserialize;
 use storefront_service::{Context, ProblemResponse, StrictQuery, invalid, page_limit, private};
 use storefront_types::{CallContext, OrderId, Page, Problem, ProblemType};
@@ -50,10 +50,7 @@ pub(crate) async fn history(
     let claims = app.sessions.needed(&headers)?;
     let limit = page_limit(query.limit)?;
     let after = cursor(query.cursor.as_deref())?;
-    let unreadable = |error| {
-        tracing::warn!(%error, "the order history cannot be read");
-        lookup_unavailable()
-    };
+    let unreadable = |error| failed(&error, LOOKUP_FAILED);
     let orders = &app.checkouts.orders;
     let Page { items, next_cursor } = orders
         .history(claims.sub, after, limit)
@@ -99,7 +96,7 @@ pub(crate) async fn own(
         .map_err(|_| invalid("id", "an order id is a UUID"))?;
     match app.checkouts.with_context(context).find(&owner, id).await {
         Found::Recorded(order) | Found::Accepted(order) if order.id == id => Ok(*order),
-        Found::Unknown => Err(lookup_unavailable()),
+        Found::Unknown => Err(unavailable(LOOKUP_FAILED)),
         _ => Err(ProblemType::NotFound.into()),
     }
 }

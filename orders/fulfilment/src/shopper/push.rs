@@ -8,7 +8,7 @@ use axum::{
 };
 use http::{HeaderMap, StatusCode};
 use orders_api::{Order, PushSubscription};
-use orders_http::unavailable;
+use orders_http::failed;
 use storefront_service::{Context, ProblemResponse, StrictJson, invalid};
 use storefront_types::Problem;
 
@@ -52,8 +52,10 @@ pub(crate) async fn add(
         .add_browser(id, &browser, MAX_BROWSERS)
         .await
         .map_err(|error| {
-            tracing::warn!(%error, "a browser cannot subscribe to an order");
-            unavailable("the shop cannot note this now; try again in a few seconds")
+            failed(
+                &error,
+                "the shop cannot note this now; try again in a few seconds",
+            )
         })?;
     Ok(StatusCode::NO_CONTENT.into_response())
 }

@@ -17,7 +17,7 @@ use storefront_service::{Context, ProblemResponse, StrictJson, StrictQuery, inva
 use storefront_types::{OrderId, Problem, ProblemType};
 use utoipa::IntoParams;
 
-use crate::{access::later, app::App};
+use crate::{access::unreadable, app::App};
 
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
@@ -93,7 +93,7 @@ pub(crate) async fn find(
         ProblemResponse::from(Problem::new(ProblemType::NotFound).detail(detail))
     };
     let order = app.states.by_number(&known.number).await;
-    let order = order.map_err(|error| later(&error))?;
+    let order = order.map_err(|error| unreadable(&error))?;
     let order = order.ok_or_else(missing)?;
     let country = order.address.country.parse().ok();
     let contact = known
@@ -112,7 +112,9 @@ pub(crate) async fn find(
             // The link ends with its token.
             let link = app.links.link(order.id);
             let token = link.as_deref().and_then(|link| link.split_once("token="));
-            let (_, token) = token.ok_or_else(|| later(&"there is no key for links yet"))?;
+            let (_, token) = token.ok_or_else(|| {
+                unreadable(&std::io::Error::other("there is no key for links yet"))
+            })?;
             Some(token.to_owned())
         }
     };

@@ -10,7 +10,7 @@ use axum::{
 use futures_util::{StreamExt, stream};
 use http::{HeaderMap, StatusCode};
 use orders_api::{OrderBatch, paths::admin};
-use orders_http::{Answer, database_unavailable};
+use orders_http::{Answer, database_failed};
 use orders_records::{Claim, TransitionRequest};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -147,7 +147,7 @@ pub(crate) async fn list(
         Some(order) => app.states.batches_of(order).await,
         None => app.states.open_batches(&staff.to_string()).await,
     };
-    let items = found.map_err(database_unavailable)?;
+    let items = found.map_err(database_failed)?;
     Ok(for_staff(&json!({"items": items})))
 }
 
@@ -155,7 +155,7 @@ pub(crate) async fn list(
 #[utoipa::path(get, path = admin::WAITING_ORDERS, extensions(("x-permission" = json!("orders"))), responses((status = 200, body = Object)))]
 pub(crate) async fn waiting_orders(State(app): State<Arc<App>>) -> Answer {
     let found = app.states.waiting_orders(MAX_WAITING).await;
-    let actions = found.map_err(database_unavailable)?;
+    let actions = found.map_err(database_failed)?;
     Ok(private(StatusCode::OK, &json!({"actions": actions})))
 }
 
@@ -186,7 +186,7 @@ pub(crate) async fn stop(
 ) -> Answer {
     let id = app.permitted_batch(&staff, &id).await?;
     let stopped = app.states.stop_batch(id).await;
-    stopped.map_err(database_unavailable)?;
+    stopped.map_err(database_failed)?;
     let batch = app.shown_batch(id).await?;
     if batch.stopped == 0 {
         let detail = "it is too late to stop this; open the order to see what has happened";
@@ -210,7 +210,7 @@ pub(crate) async fn start(
     // So the answer about a few orders has their result.
     skip_failed(id, app.work_on(Claim::OfBatch(id)).await);
     let ended = app.states.end_delay(id).await;
-    ended.map_err(database_unavailable)?;
+    ended.map_err(database_failed)?;
     Ok(for_staff(&app.shown_batch(id).await?))
 }
 
@@ -224,6 +224,6 @@ pub(crate) async fn see(
 ) -> Answer {
     let id = batch_id(&id)?;
     let seen = app.states.see_batch(id, &staff.to_string()).await;
-    seen.map_err(database_unavailable)?;
+    seen.map_err(database_failed)?;
     Ok(private(StatusCode::OK, &json!({"id": id.to_string()})))
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::State;
 use http::StatusCode;
 use orders_api::{Buyer, paths::admin};
-use orders_http::{Answer, cursor, database_unavailable};
+use orders_http::{Answer, cursor, database_failed};
 use serde::Deserialize;
 use storefront_service::{StrictQuery, invalid, private};
 use storefront_types::Page;
@@ -46,8 +46,5 @@ pub(crate) async fn list(
     }
     let after = cursor(query.cursor.as_deref())?;
     let page = app.states.buyers(text.as_deref(), after).await;
-    Ok(private(
-        StatusCode::OK,
-        &page.map_err(database_unavailable)?,
-    ))
+    Ok(private(StatusCode::OK, &page.map_err(database_failed)?))
 }

@@ -6,7 +6,7 @@ use axum::extract::{Path, State};
 use http::HeaderMap;
 use orders_api::{Address, Contact, OrderDetail, paths::admin};
 use orders_checkout::{checked_contact, lines};
-use orders_http::{Answer, database_unavailable};
+use orders_http::{Answer, database_failed};
 use orders_pricing::{DeliveryPlace, Settings};
 use orders_records::{OrderAggregate, OrderCommand, TransitionRequest};
 use serde::{Deserialize, Serialize};
@@ -44,7 +44,7 @@ impl App {
         if from.taxes.country != to.taxes.country {
             return Ok(false);
         }
-        let stored = self.settings.load().await.map_err(database_unavailable)?;
+        let stored = self.settings.load().await.map_err(database_failed)?;
         let settings: Settings = stored.into_iter().collect();
         if !settings.has_regions(to.taxes.country) {
             return Ok(true);
@@ -111,7 +111,7 @@ pub(crate) async fn change(
         .states
         .read(order)
         .await
-        .map_err(database_unavailable)?
+        .map_err(database_failed)?
         .ok_or_else(|| ProblemResponse::from(ProblemType::NotFound))?;
     let before = OrderPatch {
         contact: found.contact.clone(),

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::State;
 use orders_api::{OrderStatus, OrderSummary, paths::admin};
 use orders_db::DatabaseError;
-use orders_http::{Answer, calling_seller, cursor, database_unavailable, no_such_order};
+use orders_http::{Answer, calling_seller, cursor, database_failed, no_such_order};
 use orders_records::OrderFilter;
 use serde::Deserialize;
 use storefront_service::{ProblemResponse, StrictQuery, invalid};
@@ -120,7 +120,7 @@ pub(crate) async fn list(
     let mut after = cursor(query.cursor.as_deref())?;
     if let Some(order) = query.after {
         let placed_at = app.states.placed_at(order, caller.as_ref()).await;
-        let placed_at = placed_at.map_err(database_unavailable)?;
+        let placed_at = placed_at.map_err(database_failed)?;
         after = Some((placed_at.ok_or_else(no_such_order)?, order));
     }
     let filter = OrderFilter {
@@ -141,7 +141,7 @@ pub(crate) async fn list(
     };
     if let Some(seller) = &caller {
         let page = app.states.list_sub_orders(seller, &filter, limit).await;
-        return Ok(for_staff(&page.map_err(database_unavailable)?));
+        return Ok(for_staff(&page.map_err(database_failed)?));
     }
     let is_search = filter.search.is_some();
     let page = app
@@ -158,7 +158,7 @@ pub(crate) async fn list(
                     "too many orders fit; type more letters, or choose a period",
                 )
             }
-            error => database_unavailable(error),
+            error => database_failed(error),
         });
     Ok(for_staff(&page?))
 }

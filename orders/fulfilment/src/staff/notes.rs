@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Path, State};
 use http::HeaderMap;
 use orders_api::{NoteRequest, OrderDetail, paths::admin};
-use orders_http::{Answer, database_unavailable, idempotency_key};
+use orders_http::{Answer, database_failed, idempotency_key};
 use storefront_service::{ProblemResponse, Staff, StrictJson, invalid};
 use storefront_types::{OrderId, Problem, ProblemType};
 use texts::clean;
@@ -38,7 +38,7 @@ pub(crate) async fn add_note(
         .states
         .add_note(order, &key, &staff.to_string(), &text)
         .await
-        .map_err(database_unavailable)?
+        .map_err(database_failed)?
     {
         return Err(ProblemType::NotFound.into());
     }
@@ -62,7 +62,7 @@ pub(crate) async fn delete_note(
         .states
         .delete_note(order, number, &staff.to_string())
         .await
-        .map_err(database_unavailable)?
+        .map_err(database_failed)?
     {
         return Err(not_found());
     }

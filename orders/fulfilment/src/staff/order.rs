@@ -8,7 +8,7 @@ use orders_api::{
     AllocateCommand, CancelCommand, Order, OrderBatch, OrderDetail, PayCommand, PlainCommand,
     RefundCommand, ReturnCommand, ReturnLine, ReturnState, ShipCommand, TrackCommand, paths::admin,
 };
-use orders_http::{Answer, calling_seller, database_unavailable, no_such_order, unavailable};
+use orders_http::{Answer, calling_seller, database_failed, failed, no_such_order};
 use orders_records::{OrderCommand, TransitionRequest};
 use storefront_service::{
     ProblemResponse, Staff, StrictJson, background_context, invalid, missing_permission,
@@ -37,17 +37,9 @@ impl App {
     /// Takes the card payment that the customer has authorised, before staff record another one. A
     /// later capture would take the money twice. Without one, a mistake would give the goods away.
     async fn capture_authorised(&self, order: OrderId) -> Result<(), ProblemResponse> {
-        let mut found = self
-            .states
-            .read(order)
-            .await
-            .map_err(database_unavailable)?;
+        let mut found = self.states.read(order).await.map_err(database_failed)?;
         if found.is_none() && recorded(self, &background_context(), order).await? {
-            found = self
-                .states
-                .read(order)
-                .await
-                .map_err(database_unavailable)?;
+            found = self.states.read(order).await.map_err(database_failed)?;
         }
         let is_open =
             found.is_some_and(|found| !found.state.is_cancelled && !found.state.has_money());
@@ -56,13 +48,12 @@ impl App {
         }
         let taken = self.checkouts.settlement.capture_authorised(order).await;
         let is_taken = taken.map_err(|error| {
-            tracing::warn!(%error, %order, "an authorised payment cannot be taken now");
-            unavailable("the customer has authorised a card payment, and the payment provider does not answer; try again in a moment")
+            failed(&error, "the customer has authorised a card payment, and the payment provider does not answer; try again in a moment")
         })?;
         if is_taken {
             let note = "The shop took the card payment that the customer had authorised. If the customer also paid in another way, refund one of the payments.";
             let noted = self.states.add_note(order, "card-payment", "shop", note);
-            noted.await.map_err(database_unavailable)?;
+            noted.await.map_err(database_failed)?;
         }
         Ok(())
     }

@@ -7,7 +7,7 @@ use futures_util::future::join_all;
 use http::StatusCode;
 use inventory_api::NodeState;
 use orders_api::{RegionStatus, Status, Tasks, paths::admin};
-use orders_http::{Answer, calling_seller, database_unavailable};
+use orders_http::{Answer, calling_seller, database_failed};
 use storefront_service::{background_context, private};
 use storefront_types::MAX_PAGE_LIMIT;
 
@@ -82,8 +82,5 @@ pub(crate) async fn tasks(State(app): State<Arc<App>>) -> Answer {
         Some(seller) => app.states.tasks_of(&seller).await,
         None => app.states.tasks().await,
     };
-    Ok(private(
-        StatusCode::OK,
-        &tasks.map_err(database_unavailable)?,
-    ))
+    Ok(private(StatusCode::OK, &tasks.map_err(database_failed)?))
 }

@@ -9,7 +9,7 @@ use orders_api::{
     WayToPay, paths::admin,
 };
 use orders_checkout::{Bought, CartError, CartRecord, Owner, checked, not_bought, respond};
-use orders_http::{Answer, database_unavailable, required_key, unavailable};
+use orders_http::{Answer, database_failed, required_key, unavailable};
 use orders_payments::Payments;
 use orders_pricing::{Id, Place};
 use serde::Deserialize;
@@ -191,7 +191,7 @@ pub(crate) async fn create(
                 "Took this order by phone.",
             )
             .await
-            .map_err(database_unavailable)?;
+            .map_err(database_failed)?;
     }
     respond(bought)
 }

@@ -6,7 +6,7 @@ use axum::extract::{Path, State};
 use http::StatusCode;
 use inventory_api::Consistency;
 use orders_api::{UnitsToFetch, paths::admin};
-use orders_http::{Answer, calling_seller, database_unavailable, no_such_order};
+use orders_http::{Answer, calling_seller, database_failed, no_such_order};
 use orders_records::Allocation;
 use storefront_service::{ProblemResponse, background_context, invalid, private};
 use storefront_types::{LocationId, OrderId, Problem, Sku};
@@ -49,11 +49,7 @@ impl App {
         let order: OrderId = id
             .parse()
             .map_err(|_| invalid("id", "an order id is a UUID"))?;
-        let found = self
-            .states
-            .read(order)
-            .await
-            .map_err(database_unavailable)?;
+        let found = self.states.read(order).await.map_err(database_failed)?;
         let mut order = found.ok_or_else(no_such_order)?;
         let seller = calling_seller();
         if seller.is_some() {

@@ -6,7 +6,7 @@ use axum::{extract::State, response::Response};
 use http::StatusCode;
 use orders_api::WayToPay;
 use orders_checkout::{known_region, lines};
-use orders_http::database_unavailable;
+use orders_http::database_failed;
 use orders_pricing::{
     DeliveryPlace, Discount, Id, Line, Place, PricingError, Quote, Setting, Settings, Wanted,
 };
@@ -61,7 +61,7 @@ impl App {
     ) -> Result<Vec<Line>, ProblemResponse> {
         let unknown = || invalid("order", "no order has this number");
         let order = self.states.by_number(number).await;
-        let order = order.map_err(database_unavailable)?.ok_or_else(unknown)?;
+        let order = order.map_err(database_failed)?.ok_or_else(unknown)?;
         let units: Vec<_> = order
             .state
             .lines
@@ -93,7 +93,7 @@ pub(crate) async fn quote(
         .settings
         .load()
         .await
-        .map_err(database_unavailable)?
+        .map_err(database_failed)?
         .into_iter()
         .collect();
     let cart = settings.cart(

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use axum::extract::{Path, State};
 use http::{HeaderMap, StatusCode};
 use orders_api::{AwaitedPayment, OrderDetail, PayBackCommand, paths::admin};
-use orders_http::{Answer, database_unavailable};
+use orders_http::{Answer, database_failed};
 use orders_records::OrderCommand;
 use serde::Deserialize;
 use storefront_service::{StrictJson, StrictQuery, background_context, page_limit, private};
@@ -41,10 +41,7 @@ pub(crate) async fn list(
 ) -> Answer {
     let limit = page_limit(query.limit)?;
     let page = app.states.unpaid_orders(query.cursor, limit).await;
-    Ok(private(
-        StatusCode::OK,
-        &page.map_err(database_unavailable)?,
-    ))
+    Ok(private(StatusCode::OK, &page.map_err(database_failed)?))
 }
 
 /// Records that the shop sent money back without the payment provider.

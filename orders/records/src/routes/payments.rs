@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Path, State};
 use http::StatusCode;
 use orders_api::{PaymentPhase, PaymentSummary, paths::admin};
-use orders_http::{Answer, cursor, database_unavailable};
+use orders_http::{Answer, cursor, database_failed};
 use serde::Deserialize;
 use storefront_service::{StrictQuery, invalid, page_limit, private};
 use storefront_types::{OrderId, Page, Problem, ProblemType};
@@ -43,7 +43,7 @@ pub(super) async fn payments(
             .store
             .list(phase, after, limit)
             .await
-            .map_err(database_unavailable)?,
+            .map_err(database_failed)?,
     ))
 }
 
@@ -59,7 +59,7 @@ pub(crate) async fn retry_payment(State(app): State<Arc<App>>, Path(id): Path<St
         .store
         .retry(id)
         .await
-        .map_err(database_unavailable)?
+        .map_err(database_failed)?
     {
         Retried::Due(summary) => Ok(private(StatusCode::OK, &summary)),
         Retried::Settled(phase) => {

@@ -8,7 +8,7 @@ use axum::{
 };
 use http::{HeaderMap, StatusCode};
 use orders_api::{Assistants, PlatformKey, StoredAssistants, paths::admin};
-use orders_http::{Answer, database_unavailable, unavailable};
+use orders_http::{Answer, database_failed, unavailable};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 use storefront_service::{
@@ -59,7 +59,7 @@ pub(crate) async fn for_edge(State(app): State<Arc<App>>) -> Answer {
 /// Returns the settings for assistants.
 #[utoipa::path(get, path = admin::ASSISTANTS, extensions(("x-permission" = json!("settings"))), responses((status = 200, body = StoredAssistants)))]
 pub(super) async fn show(State(app): State<Arc<App>>) -> Answer {
-    let stored = app.assistants.read().await.map_err(database_unavailable)?;
+    let stored = app.assistants.read().await.map_err(database_failed)?;
     Ok(body(&stored))
 }
 
@@ -98,15 +98,15 @@ pub(super) async fn change(
 ) -> axum::response::Result<Response> {
     let seen = expected_version(&headers)?;
     let store = &app.assistants;
-    let before = store.read().await.map_err(database_unavailable)?;
+    let before = store.read().await.map_err(database_failed)?;
     if before.version == seen {
         let settings = patched(&before.settings, patch)?;
         let saved = store.save(&before, settings).await;
-        if let Some(stored) = saved.map_err(database_unavailable)? {
+        if let Some(stored) = saved.map_err(database_failed)? {
             return Ok(body(&stored));
         }
     }
-    let conflict = store.conflict(seen).await.map_err(database_unavailable)?;
+    let conflict = store.conflict(seen).await.map_err(database_failed)?;
     Err(conflict.into())
 }
 
@@ -114,7 +114,7 @@ pub(super) async fn change(
 #[utoipa::path(post, path = admin::PLATFORM_KEY, extensions(("x-permission" = json!("settings"))), params(("name" = String, Path)),
     responses((status = 201, body = PlatformKey), (status = 400, body = Problem), (status = 404, body = Problem)))]
 pub(crate) async fn new_key(State(app): State<Arc<App>>, Path(name): Path<String>) -> Answer {
-    let before = app.assistants.read().await.map_err(database_unavailable)?;
+    let before = app.assistants.read().await.map_err(database_failed)?;
     let mut settings = before.settings.clone();
     let platform = settings.platforms.get_mut(&name).ok_or_else(|| {
         Problem::new(ProblemType::NotFound).detail("no platform has this name; add it first")
@@ -123,7 +123,7 @@ pub(crate) async fn new_key(State(app): State<Arc<App>>, Path(name): Path<String
     platform.key_hash = hex::encode(Sha256::digest(secret.as_bytes()));
     refuse(check(&mut settings))?;
     let saved = app.assistants.save(&before, settings).await;
-    if saved.map_err(database_unavailable)?.is_none() {
+    if saved.map_err(database_failed)?.is_none() {
         return Err(unavailable(
             "somebody changed the settings at the same moment; try again",
         ));

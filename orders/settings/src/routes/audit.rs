@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::{extract::State, response::Response};
 use http::StatusCode;
 use orders_db::within;
-use orders_http::database_unavailable;
+use orders_http::database_failed;
 use storefront_service::{
     ProblemResponse, StrictQuery,
     audit::{AuditEntry, AuditQuery},
@@ -26,6 +26,6 @@ pub(super) async fn list(
     let page = within(async { query.page(&mut *app.sql.acquire().await?).await });
     Ok(private(
         StatusCode::OK,
-        &page.await.map_err(database_unavailable)?,
+        &page.await.map_err(database_failed)?,
     ))
 }

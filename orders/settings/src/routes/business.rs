@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
 use orders_api::{Business, StoredBusiness, paths::admin};
-use orders_http::{Answer, database_unavailable};
+use orders_http::{Answer, database_failed};
 use serde_json::Value;
 use storefront_service::{
     StrictJson, audit::VersionConflict, expected_version, invalid, merge_patch, parse_fields,
@@ -25,7 +25,7 @@ fn body(known: &Known) -> Response {
 /// Returns the name, the address and the time zone of the business.
 #[utoipa::path(get, path = admin::BUSINESS, extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))), responses((status = 200, body = StoredBusiness)))]
 pub(super) async fn show(State(app): State<Arc<App>>) -> Answer {
-    let known = app.business.read().await.map_err(database_unavailable)?;
+    let known = app.business.read().await.map_err(database_failed)?;
     Ok(body(&known))
 }
 
@@ -40,7 +40,7 @@ pub(super) async fn change(
     StrictJson(patch): StrictJson<Value>,
 ) -> axum::response::Result<Response> {
     let seen = expected_version(&headers)?;
-    let known = app.business.read().await.map_err(database_unavailable)?;
+    let known = app.business.read().await.map_err(database_failed)?;
     let saved = if known.version == seen {
         if !patch.is_object() {
             return Err(invalid("body", "send an object with the fields to change").into());
@@ -62,7 +62,7 @@ pub(super) async fn change(
     } else {
         app.business.conflict(seen, known.version).await
     };
-    match saved.map_err(database_unavailable)? {
+    match saved.map_err(database_failed)? {
         Saved::Now(known) => Ok(body(&known)),
         Saved::Conflict(conflict) => Err((*conflict).into()),
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::State;
 use http::StatusCode;
 use orders_api::{MAX_LINE_QUANTITY, OrderLimit, paths::admin};
-use orders_http::{Answer, database_unavailable};
+use orders_http::{Answer, database_failed};
 use orders_pricing::is_redemption;
 use serde::Deserialize;
 use storefront_service::{StrictJson, StrictQuery, invalid, page_limit, private};
@@ -40,7 +40,7 @@ pub(super) async fn list(
         ));
     }
     let found = app.settings.order_limits(after, limit + 1).await;
-    let page = Page::first(found.map_err(database_unavailable)?, limit, |last| {
+    let page = Page::first(found.map_err(database_failed)?, limit, |last| {
         last.sku.as_ref().map_or("", Sku::as_str).to_owned()
     });
     Ok(private(StatusCode::OK, &page))
@@ -68,6 +68,6 @@ pub(super) async fn set(
     app.settings
         .set_order_limit(&limit)
         .await
-        .map_err(database_unavailable)?;
+        .map_err(database_failed)?;
     Ok(private(StatusCode::OK, &limit))
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Path, State};
 use http::StatusCode;
 use orders_api::{DeliveryAnswer, PriceRules};
-use orders_http::{Answer, database_unavailable, unavailable};
+use orders_http::{Answer, database_failed, unavailable};
 use storefront_service::private;
 use storefront_types::Country;
 
@@ -17,7 +17,7 @@ pub(crate) async fn price_rules(State(app): State<Arc<App>>) -> Answer {
     let settings = settings.ok_or_else(|| unavailable("the shop does not know its markets yet"))?;
     // A process that has just started does not know the zone yet, and pages must not change twice.
     let business = app.business.read().await;
-    let zone = business.map_err(database_unavailable)?.zone;
+    let zone = business.map_err(database_failed)?.zone;
     let rules = PriceRules {
         time_zone: Some(zone.to_string()),
         ..settings.price_rules()

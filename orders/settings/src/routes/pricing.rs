@@ -11,7 +11,7 @@ use axum::{
 use catalog_api::CatalogClient;
 use http::{HeaderMap, HeaderValue, StatusCode, header};
 use orders_db::DatabaseError;
-use orders_http::{calling_seller, database_unavailable, unknown_names};
+use orders_http::{calling_seller, database_failed, unknown_names};
 use orders_pricing::{Id, Setting};
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
@@ -84,7 +84,7 @@ async fn list(
         .settings
         .list(kind, seller.as_ref(), &after, limit)
         .await
-        .map_err(database_unavailable)?;
+        .map_err(database_failed)?;
     let items = items
         .into_iter()
         .map(|stored| body(stored.value, stored.version))
@@ -212,7 +212,7 @@ async fn read(store: &SettingStore, kind: Kind, id: &str) -> Result<Stored, Prob
     let found = if id.contains('\0') {
         None
     } else {
-        store.read(kind, id).await.map_err(database_unavailable)?
+        store.read(kind, id).await.map_err(database_failed)?
     };
     let is_own =
         |found: &Stored| calling_seller().is_none_or(|id| found.value["seller"] == id.as_str());
@@ -285,7 +285,7 @@ fn done(changed: Result<Changed, DatabaseError>) -> axum::response::Result<i64> 
             )
         }
         Ok(Changed::Full(field, reason)) => invalid(field, reason),
-        Err(error) => database_unavailable(error),
+        Err(error) => database_failed(error),
     };
     Err(problem.into())
 }

@@ -14,9 +14,7 @@ use inventory_api::{
     ReceiveRequest,
 };
 use orders_db::{DatabaseError, within};
-use orders_http::{
-    Answer, calling_seller, inventory_refused, required_key, unavailable, unknown_names,
-};
+use orders_http::{Answer, calling_seller, failed, inventory_refused, required_key, unknown_names};
 use orders_pricing::is_redemption;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -123,8 +121,8 @@ pub(super) struct Transfer {
     reason = "map_err passes the error by value"
 )]
 fn unrecorded(error: DatabaseError) -> ProblemResponse {
-    tracing::warn!(%error, "a change of stock cannot be recorded");
-    unavailable(
+    failed(
+        &error,
         "the stock has changed, but the log lacks your name; repeat the same request, which changes the stock only once",
     )
 }

@@ -10,7 +10,7 @@ use axum::{
 };
 use http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use orders_api::{FILE_BYTES_HEADER, FILE_ID_HEADER, FILE_NAME_HEADER};
-use orders_http::{Answer, database_unavailable};
+use orders_http::{Answer, database_failed};
 use orders_pricing::is_redemption;
 use serde::{Deserialize, Serialize};
 use storefront_service::{ProblemResponse, StrictJson, StrictQuery, invalid, private};
@@ -92,8 +92,8 @@ fn goods(sku: &str) -> Result<Sku, ProblemResponse> {
 }
 
 async fn shown(app: &App, sku: &Sku) -> Answer {
-    let file = app.digital.file(sku).await.map_err(database_unavailable)?;
-    let keys = app.digital.keys(sku).await.map_err(database_unavailable)?;
+    let file = app.digital.file(sku).await.map_err(database_failed)?;
+    let keys = app.digital.keys(sku).await.map_err(database_failed)?;
     Ok(private(StatusCode::OK, &DigitalStock { file, keys }))
 }
 
@@ -125,7 +125,7 @@ pub(crate) async fn add_keys(
     app.digital
         .add_keys(&sku, &keys)
         .await
-        .map_err(database_unavailable)?;
+        .map_err(database_failed)?;
     shown(&app, &sku).await
 }
 
@@ -177,7 +177,7 @@ pub(crate) async fn upload(
     };
     match app.digital.add_chunk(&sku, &chunk).await {
         Ok(()) => shown(&app, &sku).await,
-        Err(NotStored::Database(error)) => Err(database_unavailable(error)),
+        Err(NotStored::Database(error)) => Err(database_failed(error)),
         Err(error @ NotStored::Incomplete) => Err(Problem::new(ProblemType::CommandRefused)
             .detail(error.to_string())
             .into()),
@@ -207,7 +207,7 @@ pub(super) async fn chunk(
     if query.part == 0 {
         // The link in the shopper's mail outlives a withdrawal or a refund.
         let found = app.states.read(order).await;
-        let found = found.map_err(database_unavailable)?;
+        let found = found.map_err(database_failed)?;
         if !found.is_some_and(|found| is_owned(&found, &query.sku)) {
             return Err(ProblemType::NotFound.into());
         }
@@ -215,16 +215,16 @@ pub(super) async fn chunk(
     let file = digital
         .file_of_download(&query.sku, query.file)
         .await
-        .map_err(database_unavailable)?
+        .map_err(database_failed)?
         .ok_or(ProblemType::NotFound)?;
     let content = digital
         .chunk(file.id, query.part)
         .await
-        .map_err(database_unavailable)?
+        .map_err(database_failed)?
         .ok_or(ProblemType::NotFound)?;
     if query.part == 0 {
         let noted = digital.note_opened(order, &query.sku).await;
-        noted.map_err(database_unavailable)?;
+        noted.map_err(database_failed)?;
     }
     Ok(answer(&file, content))
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Path, State};
 use http::{HeaderMap, StatusCode};
 use inventory_api::Consistency;
-use orders_http::{Answer, cursor, database_unavailable, required_key, unavailable};
+use orders_http::{Answer, cursor, database_failed, required_key, unavailable};
 use orders_pricing::{Id, MAX_BALANCE, gift_card_sku};
 use orders_records::{Card, gift_cards};
 use serde::{Deserialize, Serialize};
@@ -86,7 +86,7 @@ pub(crate) async fn issue(
     let balance = Money::new(balance.amount, balance.currency);
     let issued = gift_cards::issue(&app.sql, &format!("{staff} {key}"), balance)
         .await
-        .map_err(database_unavailable)?;
+        .map_err(database_failed)?;
     let (id, code) = issued.ok_or_else(|| {
         let detail = "this Idempotency-Key belongs to a card with another balance; use a new one";
         ProblemResponse::from(Problem::new(ProblemType::IdempotencyKeyReused).detail(detail))
@@ -107,7 +107,7 @@ pub(super) async fn list(
     let before = cursor(query.cursor.as_deref())?;
     let items = gift_cards::list(&app.sql, None, before)
         .await
-        .map_err(database_unavailable)?;
+        .map_err(database_failed)?;
     let last = items
         .last()
         .filter(|_| items.len() == DEFAULT_PAGE_LIMIT as usize);
@@ -123,7 +123,7 @@ pub(super) async fn show(State(app): State<Arc<App>>, Path(id): Path<String>) ->
     let id = Id::try_from(id).map_err(|_| ProblemType::NotFound)?;
     let card = gift_cards::list(&app.sql, Some(&id), None)
         .await
-        .map_err(database_unavailable)?
+        .map_err(database_failed)?
         .pop()
         .ok_or(ProblemType::NotFound)?;
     let sku = gift_card_sku(&id).ok_or(ProblemType::NotFound)?;
@@ -164,6 +164,6 @@ pub(super) async fn change(
     let card = Id::try_from(id.clone()).map_err(|_| ProblemType::NotFound)?;
     gift_cards::set_blocked(&app.sql, &card, patch.is_blocked)
         .await
-        .map_err(database_unavailable)?;
+        .map_err(database_failed)?;
     show(State(app), Path(id)).await
 }

@@ -7,7 +7,7 @@ use axum::{
     response::Response,
 };
 use http::{HeaderMap, StatusCode};
-use orders_http::{Answer, database_unavailable, required_key};
+use orders_http::{Answer, database_failed, required_key};
 use orders_pricing::is_redemption;
 use serde::{Deserialize, Deserializer};
 use storefront_service::{
@@ -116,7 +116,7 @@ fn delivery_id(text: &str) -> Result<Uuid, ProblemResponse> {
 
 fn refused(refused: Refused) -> ProblemResponse {
     let (kind, detail) = match refused {
-        Refused::Database(error) => return database_unavailable(error),
+        Refused::Database(error) => return database_failed(error),
         Refused::NotFound => (ProblemType::NotFound, "there is no such delivery"),
         Refused::Closed(IncomingState::Cancelled) => (
             ProblemType::VersionConflict,
@@ -158,7 +158,7 @@ pub(super) async fn list(
     let after = query.cursor.as_deref().map(cursor).transpose()?;
     let state = query.state.unwrap_or_default();
     let page = app.incoming.list(state, query.sku.as_ref(), after, limit);
-    let Page { items, next_cursor } = page.await.map_err(database_unavailable)?;
+    let Page { items, next_cursor } = page.await.map_err(database_failed)?;
     let today = today(&app);
     let items: Vec<_> = items.into_iter().map(|item| item.on(today)).collect();
     Ok(private(StatusCode::OK, &Page { items, next_cursor }))
@@ -278,7 +278,7 @@ pub(crate) async fn receive(
     }
     let command = app.incoming.receive(id, seen, key.as_str(), &arrival);
     let booking = app.receipts.book(command.await.map_err(refused)?).await;
-    let status = match booking.map_err(database_unavailable)? {
+    let status = match booking.map_err(database_failed)? {
         Booking::Done => StatusCode::OK,
         Booking::Waiting => StatusCode::ACCEPTED,
         Booking::Refused => {

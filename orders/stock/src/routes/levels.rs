@@ -7,7 +7,7 @@ use catalog_api::Supply;
 use futures_util::future::try_join_all;
 use http::StatusCode;
 use inventory_api::{Consistency, Stock};
-use orders_http::{Answer, calling_seller, database_unavailable, inventory_refused};
+use orders_http::{Answer, calling_seller, database_failed, inventory_refused};
 use orders_pricing::is_redemption;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -101,7 +101,7 @@ pub(super) async fn list(
             .stock
             .low(&prefix, query.cursor.as_deref().unwrap_or_default(), limit)
             .await
-            .map_err(database_unavailable)?;
+            .map_err(database_failed)?;
         next_cursor = low.last().filter(|_| low.len() == limit as usize).cloned();
         query.sku = low.iter().filter_map(|sku| Sku::parse(sku).ok()).collect();
     }
@@ -258,7 +258,7 @@ impl App {
         self.stock
             .page(&stock.sku, query.cursor.unwrap_or(i64::MAX), limit)
             .await
-            .map_err(database_unavailable)
+            .map_err(database_failed)
     }
 }
 
@@ -309,7 +309,7 @@ pub(crate) async fn set_reorder_point(
     app.stock
         .set_reorder_point(&stock, units)
         .await
-        .map_err(database_unavailable)?;
+        .map_err(database_failed)?;
     Ok(private(
         StatusCode::OK,
         &StockDetail {
