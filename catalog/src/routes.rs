@@ -1,77 +1,142 @@
-//! The routes for shoppers and services.
+//! Joins the routes of the features into the shopper API and the admin API.
 
 use std::sync::Arc;
 
-use axum::{
-    Json, Router,
-    routing::{get, post},
+use axum::{Json, Router, extract::DefaultBodyLimit, middleware, routing::get};
+use catalog_editor::Editor;
+use catalog_export::FeedState;
+use catalog_images::{MAX_UPLOAD_BYTES, Pictures};
+use catalog_products::extras::ReviewSort;
+use catalog_recommendations::Recommendations;
+use catalog_reviews::Reviews;
+use catalog_search::{Catalog, search::Sort};
+use catalog_sellers::SellersState;
+use sqlx::PgPool;
+use storefront_service::{
+    CompleteDocument, StaffGuard, audit::VersionConflict, require_permission,
 };
-use catalog_api::paths;
-use orders_api::paths::{CUSTOMER_DATA, PRICE_RULES};
-use storefront_service::CompleteDocument;
+use storefront_tls::Peers;
+use storefront_token::Verifier;
 use utoipa::{Modify, OpenApi};
-use utoipa_axum::{router::OpenApiRouter, routes};
+use utoipa_axum::router::OpenApiRouter;
 
-use crate::{
-    export, extras::ReviewSort, http, image, index, price_rules, recommendation,
-    review::shopper_routes as reviews, search::Sort, seller_routes, sitemap, state::ShopperApi,
-};
+/// What the states of the features are made of.
+#[derive(Clone)]
+pub(crate) struct Resources {
+    pub(crate) catalog: Catalog,
+    pub(crate) pool: PgPool,
+    pub(crate) verifier: Verifier,
+    pub(crate) pictures: Pictures,
+    pub(crate) orders: Peers,
+}
 
-/// The routes, with their document. `routes!` registers no route without documenting it.
-fn documented() -> OpenApiRouter<ShopperApi> {
+/// Builds a router and its OpenAPI document from one list of features.
+struct Api<'a> {
+    routes: OpenApiRouter,
+    /// `None` builds only the document.
+    resources: Option<&'a Resources>,
+}
+
+impl Api<'_> {
+    fn mount<S: Clone + Send + Sync + 'static>(
+        mut self,
+        routes: OpenApiRouter<S>,
+        state: fn(Resources) -> S,
+    ) -> Self {
+        self.routes = self.routes.merge(match self.resources {
+            Some(resources) => routes.with_state(state(resources.clone())),
+            None => OpenApiRouter::with_openapi(routes.into_openapi()),
+        });
+        self
+    }
+
+    fn finish(self) -> (Router, utoipa::openapi::OpenApi) {
+        let (routes, mut document) = self.routes.split_for_parts();
+        CompleteDocument.modify(&mut document);
+        (routes, document)
+    }
+}
+
+fn shopper_api(resources: Option<&Resources>) -> Api<'_> {
     #[derive(OpenApi)]
     #[openapi(
         info(title = "Catalog", description = "Products, prices and search."),
         components(schemas(Sort, ReviewSort))
     )]
     struct Document;
-    OpenApiRouter::with_openapi(Document::openapi())
-        .routes(routes!(http::products))
-        .routes(routes!(http::product))
-        .routes(routes!(http::categories))
-        .routes(routes!(http::shop))
-        .routes(routes!(seller_routes::show))
-        .routes(routes!(http::prices))
-        .routes(routes!(http::changes))
-        .routes(routes!(recommendation::related))
-        .routes(routes!(recommendation::buy_again))
-        .routes(routes!(reviews::list))
-        .routes(routes!(reviews::own, reviews::write, reviews::delete_own))
-        .routes(routes!(reviews::helpful, reviews::not_helpful))
-        .routes(routes!(reviews::report))
-        .routes(routes!(reviews::add_picture))
+    let routes = OpenApiRouter::with_openapi(Document::openapi());
+    Api { routes, resources }
+        .mount(catalog_search::routes(), |all| all.catalog)
+        .mount(catalog_images::routes(), |all| all.pictures)
+        .mount(catalog_sellers::routes(), |all| SellersState {
+            catalog: all.catalog,
+            pool: all.pool,
+        })
+        .mount(catalog_export::routes(), |all| FeedState {
+            catalog: all.catalog,
+            pool: all.pool,
+        })
+        .mount(catalog_recommendations::routes(), |all| Recommendations {
+            catalog: all.catalog,
+            pool: all.pool,
+            verifier: all.verifier,
+        })
+        .mount(catalog_reviews::routes(), |all| Reviews {
+            catalog: all.catalog,
+            pool: all.pool,
+            verifier: all.verifier,
+            pictures: all.pictures,
+            orders: all.orders,
+        })
 }
 
-/// Routes without a document: pictures, and what only other services ask for.
-fn undocumented() -> Router<ShopperApi> {
-    Router::new()
-        .route(paths::IMAGE, get(image::serve))
-        .route(paths::GOODS, post(http::goods))
-        .route(paths::UNKNOWN_NAMES, post(http::unknown_names))
-        .route(paths::SELLER_RECORD, get(seller_routes::record))
-        .route(paths::SELLER_NOTICES, get(seller_routes::notices))
-        .route(paths::SELLER_PAUSE, post(seller_routes::pause))
-        .route(paths::SITEMAP, get(sitemap::part))
-        .route(paths::GOOGLE_FEED, get(export::feed_part))
-        .route(paths::ERASURES, post(http::erase))
-        .route(CUSTOMER_DATA, get(http::customer_data))
-        .route(PRICE_RULES, get(price_rules::show))
-        .route(index::LIST, get(index::list))
-        .route(index::FILE, get(index::file))
+fn admin_api(resources: Option<&Resources>) -> Api<'_> {
+    #[derive(OpenApi)]
+    #[openapi(
+        info(
+            title = "Catalog for staff",
+            description = "Products, reviews and the settings of the search."
+        ),
+        components(schemas(VersionConflict))
+    )]
+    struct Document;
+    let routes = OpenApiRouter::with_openapi(Document::openapi());
+    Api { routes, resources }
+        .mount(catalog_editor::staff_routes(), |all| Editor {
+            pool: all.pool,
+            pictures: all.pictures,
+        })
+        .mount(catalog_import::staff_routes(), |all| all.pool)
+        .mount(catalog_export::staff_routes(), |all| all.pool)
+        .mount(catalog_images::staff_routes(), |all| all.pool)
+        .mount(catalog_reviews::staff_routes(), |all| all.pool)
+        .mount(catalog_search::staff_routes(), |all| all.pool)
+        .mount(catalog_sellers::staff_routes(), |all| all.pool)
 }
 
 /// The OpenAPI 3.1 document of the catalog.
 pub fn openapi() -> utoipa::openapi::OpenApi {
-    let mut document = documented().into_openapi();
-    CompleteDocument.modify(&mut document);
-    document
+    shopper_api(None).finish().1
 }
 
-pub(crate) fn router(api: ShopperApi) -> Router {
-    let (routes, _) = documented().split_for_parts();
-    let document = Arc::new(openapi());
-    routes
-        .merge(undocumented())
-        .route("/openapi.json", get(move || async move { Json(document) }))
-        .with_state(api)
+/// The OpenAPI 3.1 document of the admin API.
+pub fn admin_openapi() -> utoipa::openapi::OpenApi {
+    admin_api(None).finish().1
+}
+
+pub(crate) fn router(resources: &Resources) -> Router {
+    let (shoppers, document) = shopper_api(Some(resources)).finish();
+    let (staff, admin_document) = admin_api(Some(resources)).finish();
+    let guard = StaffGuard::new(resources.verifier.clone(), &admin_document);
+    let staff = staff
+        .route_layer(middleware::from_fn_with_state(guard, require_permission))
+        .layer(DefaultBodyLimit::max(MAX_UPLOAD_BYTES));
+    let serve = |document| {
+        let document = Arc::new(document);
+        get(move || async move { Json(document) })
+    };
+    shoppers
+        .merge(staff)
+        .route("/openapi.json", serve(document))
+        .route("/admin/v1/openapi.json", serve(admin_document))
 }

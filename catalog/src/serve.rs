@@ -2,6 +2,9 @@
 
 use std::{sync::Arc, time::Duration};
 
+use catalog_images::{Copier, Pictures};
+use catalog_products::{backorders, database, leadership::Leadership, price_rules};
+use catalog_search::{Catalog, IndexKeeper};
 use inventory_api::InventoryClient;
 use storefront_service::{
     DRAIN_LIMIT, Listeners, PortAccess, Readiness, events::EventStream, jobs::Jobs,
@@ -11,19 +14,7 @@ use storefront_token::Verifier;
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 
-use crate::{
-    admin,
-    config::ServeArgs,
-    database,
-    feed::Feed,
-    in_advance,
-    index::{Copies, CurrentIndex, IndexKeeper},
-    picture::{Copier, Pictures},
-    price_rules, purchases, recommendation, review, routes,
-    state::{Catalog, ShopperApi, StaffApi},
-    stock::Stock,
-    stock_feed,
-};
+use crate::{config::ServeArgs, routes, routes::Resources};
 
 /// Time limit for each instance of `orders`. An author of a review waits for it.
 const ORDERS_TIMEOUT: Duration = Duration::from_secs(1);
@@ -35,15 +26,9 @@ pub async fn serve(
     shutdown: CancellationToken,
 ) -> anyhow::Result<()> {
     args.service.install()?;
-    let index = Arc::new(CurrentIndex::new());
-    let stock = Arc::new(Stock::default());
-    let feed = Arc::new(Feed::new());
-    let catalog = Catalog::new(
-        Arc::clone(&index),
-        Arc::clone(&stock),
-        Arc::clone(&feed),
-        shutdown.clone(),
-    );
+    let folder = args.data_dir.join("index");
+    let catalog = Catalog::new(folder.clone(), shutdown.clone());
+    let leadership = Leadership::default();
     // Without nodes there is no stock to follow, and no certificate is needed.
     let inventory = match args.inventory {
         none if none.is_empty() => None,
@@ -52,7 +37,6 @@ pub async fn serve(
     let pool = database::pool(&args.database.url)?;
     let readiness = Readiness::new(&["products"]);
     let verifier = Verifier::open(&args.token_keys_file)?;
-    let folder = args.data_dir.join("index");
     let pictures = args.pictures.unwrap_or_else(|| {
         args.data_dir
             .join("pictures")
@@ -62,26 +46,17 @@ pub async fn serve(
     let pictures = Pictures::open(&pictures)?;
     let copier = Copier::new(pool.clone(), pictures.clone(), args.allow_private_pictures)?;
     let orders = Peers::new(&args.orders, ORDERS_TIMEOUT);
-    let copies = Arc::new(Copies::new(folder.clone()));
     let address = match args.advertise {
         Some(address) => address,
         None => listeners.http_addr()?.to_string(),
     };
-    let staff = admin::router(
-        StaffApi {
-            pool: pool.clone(),
-            pictures: pictures.clone(),
-        },
-        verifier.clone(),
-    );
-    let shoppers = ShopperApi {
+    let router = routes::router(&Resources {
         catalog: catalog.clone(),
-        sql: pool.clone(),
+        pool: pool.clone(),
         verifier,
         pictures,
         orders: orders.clone(),
-        copies: Arc::clone(&copies),
-    };
+    });
     let is_migrated = CancellationToken::new();
     let keeper = IndexKeeper {
         // If many requests waited for the same connections, this catalog could lose the lease for
@@ -90,11 +65,12 @@ pub async fn serve(
         folder,
         address,
         language: args.language,
-        current: Arc::clone(&index),
+        leadership: leadership.clone(),
+        current: Arc::clone(&catalog.index),
         is_migrated: is_migrated.clone(),
-        copies,
-        stock,
-        feed,
+        copies: Arc::clone(&catalog.copies),
+        stock: Arc::clone(&catalog.stock),
+        feed: Arc::clone(&catalog.feed),
         readiness: readiness.clone(),
         stopping: shutdown.clone(),
     };
@@ -115,27 +91,27 @@ pub async fn serve(
             "stock",
             "cannot follow the stock; pages show the last known units and their age",
             &(catalog, inventory.clone()),
-            stock_feed::follow_stock,
+            catalog_search::follow_stock,
         );
     }
     jobs.wait_for(is_migrated.cancelled_owned());
-    let writer = (pool.clone(), Arc::clone(&index));
+    let leader = (pool.clone(), leadership.clone());
     jobs.start(
         "recommendations",
         "the recommendations are computed later",
-        &writer,
-        recommendation::refresh_regularly,
+        &leader,
+        catalog_recommendations::refresh_regularly,
     );
     jobs.start(
         "imports",
         "an import of products is tried again",
-        &writer,
-        admin::run_imports,
+        &leader,
+        catalog_import::run_imports,
     );
     jobs.start(
         "pictures",
         "pictures of other shops are copied later",
-        &(copier, Arc::clone(&index)),
+        &(copier, leadership.clone()),
         Copier::run,
     );
     if !args.orders.is_empty() {
@@ -143,12 +119,12 @@ pub async fn serve(
             "reviews",
             "purchases of reviewers are verified later",
             &(pool.clone(), orders.clone()),
-            review::verify_purchases,
+            catalog_reviews::verify_purchases,
         );
         jobs.start(
             "price-rules",
             "pages use the last known rules for prices",
-            &(pool.clone(), orders, index),
+            &(pool.clone(), orders, leadership),
             price_rules::follow,
         );
     }
@@ -157,7 +133,7 @@ pub async fn serve(
             "in_advance",
             "the inventory learns of changed backorder limits later",
             &(pool, inventory),
-            in_advance::follow,
+            backorders::follow,
         );
     }
     if let Some(url) = &args.redis_url {
@@ -169,14 +145,16 @@ pub async fn serve(
         jobs.start(
             "purchases",
             "new purchases count later",
-            &(writer, events, args.region),
-            |(writer, events, region), job| purchases::follow(writer, events, region, job),
+            &(leader, events, args.region),
+            |(leader, events, region), job| {
+                catalog_recommendations::follow_purchases(leader, events, region, job)
+            },
         );
     }
     let served = storefront_service::serve(
         PortAccess::of_services(),
         listeners,
-        routes::router(shoppers).merge(staff),
+        router,
         readiness,
         shutdown.clone(),
     )

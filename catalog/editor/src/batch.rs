@@ -1,0 +1,103 @@
+//! Bulk actions on the products that staff select.
+
+use axum::extract::State;
+use catalog_api::paths::admin as paths;
+use catalog_products::response::{Answer, unavailable};
+use http::StatusCode;
+use serde::Deserialize;
+use serde_json::json;
+use sqlx::PgPool;
+use storefront_service::{ProblemResponse, Staff, StrictJson, invalid, private};
+use storefront_token::Scope;
+use storefront_types::{MAX_PAGE_LIMIT, Problem, ProductId};
+use utoipa::ToSchema;
+
+use crate::{change, change::patched};
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Batch {
+    action: BatchAction,
+    #[schema(min_items = 1, max_items = 200)]
+    items: Vec<BatchItem>,
+    #[serde(default)]
+    values: BatchValues,
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+enum BatchAction {
+    Publish,
+    Archive,
+    /// Adds the tags in `values`.
+    Tag,
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct BatchItem {
+    id: ProductId,
+}
+
+#[derive(Default, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct BatchValues {
+    tags: Vec<String>,
+}
+
+/// Changes each product on its own. If some are refused, the others are changed, and `outcomes` of
+/// the problem says what happened to each.
+#[utoipa::path(post, path = paths::BATCH, request_body = Batch, extensions(("x-permission" = json!("products")), ("x-seller" = json!(true))),
+    responses((status = 200, description = "All products are changed"), (status = 409, body = Problem, description = "Some products are not changed. The first refusal decides the status")))]
+pub(crate) async fn batch(
+    State(pool): State<PgPool>,
+    staff: Staff,
+    StrictJson(batch): StrictJson<Batch>,
+) -> Answer {
+    if batch.items.is_empty() || batch.items.len() > MAX_PAGE_LIMIT as usize {
+        return Err(invalid("items", "select 1 to 200 products"));
+    }
+    let mut outcomes = Vec::new();
+    let mut refused = Vec::new();
+    for BatchItem { id } in &batch.items {
+        let outcome = one(&pool, &staff.scope(), &batch, *id)
+            .await
+            .err()
+            .map(|ProblemResponse(problem)| problem);
+        outcomes.push(json!({"id": id, "status": outcome.as_ref().map_or(200, |problem| problem.status), "problem": outcome}));
+        refused.extend(outcome);
+    }
+    let count = refused.len();
+    let Some(first) = refused.into_iter().next() else {
+        return Ok(private(StatusCode::OK, &json!({"outcomes": outcomes})));
+    };
+    let reason = first.detail.as_ref().unwrap_or(&first.title);
+    let detail = format!(
+        "{count} of {} products were not changed. {reason}",
+        outcomes.len()
+    );
+    Err(first.detail(detail).member("outcomes", outcomes).into())
+}
+
+async fn one(
+    pool: &PgPool,
+    scope: &Scope,
+    batch: &Batch,
+    id: ProductId,
+) -> Result<(), ProblemResponse> {
+    let mut sql = pool.begin().await.map_err(unavailable)?;
+    let saved = change::find(&mut sql, scope, id).await?;
+    let patch = match batch.action {
+        BatchAction::Publish => json!({"state": "published"}),
+        BatchAction::Archive => json!({"state": "archived"}),
+        BatchAction::Tag => json!({"tags": ([&saved.draft.tags[..], &batch.values.tags].concat())}),
+    };
+    let title = saved.draft.title.clone();
+    patched(sql, id, saved.revision.version, saved.draft, patch)
+        .await
+        .map(drop)
+        .map_err(|ProblemResponse(mut problem)| {
+            problem.detail = problem.detail.map(|detail| format!("{title}: {detail}"));
+            problem.into()
+        })
+}

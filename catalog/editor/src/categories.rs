@@ -1,0 +1,272 @@
+//! Categories. Products and imported files name one by its path, such as `Home > Lighting`.
+
+use std::collections::BTreeMap;
+
+use axum::{
+    extract::{Path, State},
+    response::Response,
+};
+use catalog_api::{ShopProfile, Texts, paths::admin as paths};
+use catalog_products::{
+    hash::key,
+    record::{category_path, slug},
+    response::{Answer, OutdatedVersion, unavailable},
+    rules::is_line,
+    settings::{notify, read, write},
+    store,
+    store::SHOP,
+};
+use http::{HeaderMap, StatusCode};
+use serde::{Deserialize, Serialize};
+use sqlx::{PgConnection, PgPool};
+use storefront_service::{ProblemResponse, StrictJson, invalid, private, with_etag};
+use storefront_types::{Page, ProblemType};
+use texts::{clean, code};
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+use crate::shop::parse;
+
+#[derive(Serialize, ToSchema)]
+pub(crate) struct AdminCategory {
+    id: String,
+    /// Its name in addresses, discounts and boosts.
+    slug: String,
+    path: String,
+    /// The name that shoppers see, by language. By default, it is the last one of the path.
+    #[schema(value_type = BTreeMap<String, String>)]
+    names: Texts,
+    /// Lower positions come first.
+    position: i32,
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct NewCategory {
+    path: String,
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct CategoryChange {
+    /// Another path also moves the products, and the categories below.
+    path: Option<String>,
+    names: Option<BTreeMap<String, Option<String>>>,
+    position: Option<i32>,
+}
+
+fn category(shop: &ShopProfile, path: String) -> AdminCategory {
+    let slug = slug(&category_path(Some(&path)));
+    let names = shop.categories.get(&slug).cloned().unwrap_or_default();
+    let position = shop.category_order.get(&slug).copied().unwrap_or_default();
+    AdminCategory {
+        id: format!("{:016x}", key(&path)),
+        slug,
+        path,
+        names,
+        position,
+    }
+}
+
+async fn all(
+    sql: &mut PgConnection,
+    shop: &ShopProfile,
+) -> Result<Vec<AdminCategory>, ProblemResponse> {
+    let paths =
+        sqlx::query_scalar("select path from category order by string_to_array(path, ' > ')")
+            .fetch_all(sql)
+            .await;
+    Ok(paths
+        .map_err(unavailable)?
+        .into_iter()
+        .map(|path| category(shop, path))
+        .collect())
+}
+
+/// Returns the address of each category, and its path and names.
+pub(crate) async fn names(
+    sql: &mut PgConnection,
+) -> Result<Vec<(String, Vec<String>)>, ProblemResponse> {
+    let (_, shop) = read(sql, SHOP).await.map_err(unavailable)?;
+    let names = |category: AdminCategory| {
+        let last = category_path(Some(&category.path)).pop().map(str::to_owned);
+        let mut names = vec![category.path];
+        names.extend(last);
+        names.extend(category.names.into_values());
+        (category.slug, names)
+    };
+    Ok(all(sql, &shop).await?.into_iter().map(names).collect())
+}
+
+/// Writes a path like the category that it names: `kitchen` and `Kitchen` are the same one.
+pub(crate) async fn write_as_known(
+    sql: &mut PgConnection,
+    path: &mut Option<String>,
+) -> Result<(), sqlx::Error> {
+    let Some(path) = path else { return Ok(()) };
+    let names = category_path(Some(path)).into_iter().map(clean::line);
+    let cleaned = names.collect::<Vec<_>>().join(" > ");
+    let known: Vec<String> = sqlx::query_scalar("select path from category")
+        .fetch_all(sql)
+        .await?;
+    if known.contains(path) {
+        return Ok(());
+    }
+    let form = code::fold(&cleaned);
+    let same = known.into_iter().find(|known| code::fold(known) == form);
+    *path = same.unwrap_or(cleaned);
+    Ok(())
+}
+
+fn checked(path: &str) -> Result<String, ProblemResponse> {
+    let names = category_path(Some(path)).into_iter().map(clean::line);
+    let names = names.collect::<Vec<_>>().join(" > ");
+    if !is_line(&names) {
+        return Err(invalid(
+            "path",
+            "use 1 to 500 characters on one line, such as Home > Lighting",
+        ));
+    }
+    Ok(names)
+}
+
+/// Returns all categories. The `ETag` is the version of the shop's profile, which has their names
+/// and positions.
+#[utoipa::path(get, path = paths::CATEGORIES, extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))), responses((status = 200, body = Page<AdminCategory>)))]
+pub(crate) async fn list(State(pool): State<PgPool>) -> Answer {
+    let mut sql = pool.acquire().await.map_err(unavailable)?;
+    let (version, shop) = read(&mut sql, SHOP).await.map_err(unavailable)?;
+    let page = Page {
+        items: all(&mut sql, &shop).await?,
+        next_cursor: None,
+    };
+    Ok(with_etag(private(StatusCode::OK, &page), version))
+}
+
+/// Creates a category. Products and imports also create those that they name.
+#[utoipa::path(post, path = paths::CATEGORIES, request_body = NewCategory, extensions(("x-permission" = json!("products"))),
+    responses((status = 201, body = AdminCategory)))]
+pub(crate) async fn create(
+    State(pool): State<PgPool>,
+    StrictJson(new): StrictJson<NewCategory>,
+) -> Answer {
+    let mut path = Some(checked(&new.path)?);
+    let mut sql = pool.acquire().await.map_err(unavailable)?;
+    write_as_known(&mut sql, &mut path)
+        .await
+        .map_err(unavailable)?;
+    let path = path.unwrap_or_default();
+    store::add_categories(&mut sql, [path.as_str()].into_iter())
+        .await
+        .map_err(unavailable)?;
+    Ok(private(
+        StatusCode::CREATED,
+        &category(&ShopProfile::default(), path),
+    ))
+}
+
+/// Changes a category. If another one has the new path, both become one.
+#[utoipa::path(patch, path = paths::CATEGORY, params(("id" = String, Path), ("If-Match" = String, Header, description = "The ETag of the list", pattern = r#"^"[0-9]{1,18}"$"#)),
+    request_body = CategoryChange, extensions(("x-permission" = json!("products"))), responses((status = 200, body = AdminCategory), OutdatedVersion))]
+pub(crate) async fn change(
+    State(pool): State<PgPool>,
+    Path(id): Path<String>,
+    headers: HeaderMap,
+    StrictJson(change): StrictJson<CategoryChange>,
+) -> axum::response::Result<Response> {
+    let mut sql = pool.begin().await.map_err(unavailable)?;
+    let (_, mut shop) = read::<ShopProfile>(&mut sql, SHOP)
+        .await
+        .map_err(unavailable)?;
+    let before = all(&mut sql, &shop)
+        .await?
+        .into_iter()
+        .find(|category| category.id == id);
+    let before = before.ok_or_else(|| ProblemResponse::from(ProblemType::NotFound))?;
+    let path = match &change.path {
+        Some(path) if *path != before.path => checked(path)?,
+        _ => before.path.clone(),
+    };
+    let slug = slug(&category_path(Some(&path)));
+    if path != before.path {
+        move_products(&mut sql, &before.path, &path)
+            .await
+            .map_err(unavailable)?;
+        shop.categories = moved(shop.categories, &before.slug, &slug);
+        shop.category_order = moved(shop.category_order, &before.slug, &slug);
+        if slug != before.slug {
+            lead_to(&mut shop, &before.slug, &slug);
+        }
+    }
+    let names = change.names.map(|names| {
+        names
+            .into_iter()
+            .filter_map(|(language, name)| Some((language, clean::line(&name?))))
+            .filter(|(_, name)| !name.is_empty())
+            .collect()
+    });
+    shop.categories
+        .extend(names.map(|names| (slug.clone(), names)));
+    shop.category_order
+        .extend(change.position.map(|position| (slug, position)));
+    let shop =
+        parse(serde_json::to_value(shop).unwrap_or_default()).map_err(ProblemResponse::from)?;
+    // This also checks the version that the caller has seen.
+    let (_, version) = write(&mut sql, SHOP, &headers, &shop).await?;
+    notify(&mut sql).await.map_err(unavailable)?;
+    sql.commit().await.map_err(unavailable)?;
+    Ok(with_etag(
+        private(StatusCode::OK, &category(&shop, path)),
+        version,
+    ))
+}
+
+/// Former addresses of categories. Every edge has them in memory.
+const MAX_MOVED: usize = 1_000;
+
+/// Leads from the former address of a category to the current one.
+fn lead_to(shop: &mut ShopProfile, from: &str, to: &str) {
+    let known = std::mem::take(&mut shop.moved_categories);
+    let current = |(former, current): (String, String)| {
+        let current = moved(BTreeMap::from([(current, ())]), from, to);
+        Some((former, current.into_keys().next()?))
+    };
+    shop.moved_categories = known.into_iter().filter_map(current).collect();
+    shop.moved_categories.remove(to);
+    if shop.moved_categories.len() < MAX_MOVED {
+        shop.moved_categories.insert(from.to_owned(), to.to_owned());
+    }
+}
+
+/// Renames the entries of a category and of those below it.
+fn moved<T>(entries: BTreeMap<String, T>, from: &str, to: &str) -> BTreeMap<String, T> {
+    let rename = |slug: String| match slug.strip_prefix(from) {
+        Some(rest) if rest.is_empty() || rest.starts_with('/') => format!("{to}{rest}"),
+        _ => slug,
+    };
+    entries
+        .into_iter()
+        .map(|(slug, value)| (rename(slug), value))
+        .collect()
+}
+
+/// Moves a category with its products, and those below it.
+async fn move_products(sql: &mut PgConnection, from: &str, to: &str) -> Result<(), sqlx::Error> {
+    let old = "delete from category where path = $1 or starts_with(path, $1 || ' > ') returning $2 || substr(path, length($1) + 1)";
+    let new: Vec<String> = sqlx::query_scalar(old)
+        .bind(from)
+        .bind(to)
+        .fetch_all(&mut *sql)
+        .await?;
+    store::add_categories(sql, new.iter().map(String::as_str)).await?;
+    let update = "update product set version = version + 1, updated_at = now(),
+             content = content || jsonb_build_object('category', $2 || substr(category, length($1) + 1))
+         from (select id as moved, regexp_replace(trim(content ->> 'category'), '\\s*>\\s*', ' > ', 'g') as category from product) as old
+         where id = moved and (category = $1 or starts_with(category, $1 || ' > ')) returning id";
+    let products: Vec<Uuid> = sqlx::query_scalar(update)
+        .bind(from)
+        .bind(to)
+        .fetch_all(&mut *sql)
+        .await?;
+    store::publish(sql, &products).await
+}

@@ -1,0 +1,233 @@
+//! Changes one product, and records who did it.
+
+use axum::response::Response;
+use catalog_api::{AdminProduct, paths::admin as paths};
+use catalog_products::{
+    record::Draft,
+    response::{Answer, unavailable},
+    seller::{Categories, goods},
+    store,
+    store::{Conflict, PRODUCT as KIND, Saved},
+};
+use http::{HeaderMap, HeaderValue, StatusCode, header};
+use serde_json::Value;
+use sqlx::{PgConnection, PgTransaction};
+use storefront_service::{
+    ProblemResponse, Staff, audit, audit::Version, expected_version, invalid, merge_patch, private,
+    with_etag,
+};
+use storefront_token::{Permission, Scope};
+use storefront_types::{Problem, ProblemType, ProductId, SellerId};
+
+use crate::{
+    categories,
+    fields::{draft, fields},
+};
+
+pub(crate) fn product_id(text: &str) -> Result<ProductId, ProblemResponse> {
+    text.parse()
+        .map_err(|_| invalid("id", "a product id is a UUID"))
+}
+
+/// Locks a product. For a seller, the products of others do not exist.
+pub(crate) async fn find(
+    sql: &mut PgConnection,
+    scope: &Scope,
+    id: ProductId,
+) -> Result<Saved, ProblemResponse> {
+    let saved = store::read(sql, id).await.map_err(unavailable)?;
+    let saved = saved.filter(|saved| scope.covers(saved.draft.owner.as_ref()));
+    Ok(saved.ok_or(ProblemType::NotFound)?)
+}
+
+/// Writes the category as the shop does. Only the shop's own products can bring a new one.
+async fn categorize(sql: &mut PgConnection, product: &mut Draft) -> Result<(), ProblemResponse> {
+    let written = categories::write_as_known(sql, &mut product.category).await;
+    written.map_err(unavailable)?;
+    if product.owner.is_some()
+        && let Some(path) = product.category.as_ref().filter(|path| !path.is_empty())
+        && Categories::read(sql)
+            .await
+            .map_err(unavailable)?
+            .find(path)
+            .is_none()
+    {
+        let reason = "choose one of the shop's categories; only the shop adds new ones";
+        return Err(invalid("category", reason));
+    }
+    Ok(())
+}
+
+/// Stores a new product, and commits the SQL transaction.
+pub(crate) async fn created(mut sql: PgTransaction<'_>, mut product: Draft) -> Answer {
+    categorize(&mut sql, &mut product).await?;
+    let (id, conflict) = store::create(&mut sql, &product)
+        .await
+        .map_err(not_written)?;
+    refuse_conflict(&conflict)?;
+    let id = ProductId::new(id);
+    let mut response = published(StatusCode::CREATED, sql, id, None).await?;
+    if let Ok(location) = HeaderValue::from_str(&paths::PRODUCT.replace("{id}", &id.to_string())) {
+        response.headers_mut().insert(header::LOCATION, location);
+    }
+    Ok(response)
+}
+
+/// Lets a patch name the variants of a seller with or without the beginning of their SKUs.
+fn complete_skus(patch: &mut Value, owner: &SellerId) {
+    if let Some(variants) = patch.get_mut("variants").and_then(Value::as_object_mut) {
+        let typed = std::mem::take(variants).into_iter();
+        variants.extend(typed.map(|(sku, variant)| (goods::whole_sku(owner, &sku), variant)));
+    }
+}
+
+/// Applies a merge patch to a product that the SQL transaction has locked.
+pub(crate) async fn patched(
+    mut sql: PgTransaction<'_>,
+    id: ProductId,
+    version: i64,
+    current: Draft,
+    mut patch: Value,
+) -> Answer {
+    if let Some(owner) = &current.owner {
+        complete_skus(&mut patch, owner);
+    }
+    let before = content(current.clone())?;
+    let mut product = draft(merged(before.clone(), patch)?, Some(&current))?;
+    if product.category != current.category {
+        categorize(&mut sql, &mut product).await?;
+    }
+    refuse_conflict(
+        &store::replace(&mut sql, id, &current, &product)
+            .await
+            .map_err(not_written)?,
+    )?;
+    published(StatusCode::OK, sql, id, Some((version, &before))).await
+}
+
+/// Locks a product, and returns it if it still has the version that the caller has seen.
+pub(crate) async fn seen(
+    sql: &mut PgConnection,
+    scope: &Scope,
+    id: ProductId,
+    headers: &HeaderMap,
+) -> axum::response::Result<(i64, Draft)> {
+    let seen = expected_version(headers)?;
+    let saved = find(sql, scope, id).await?;
+    let version = saved.revision.version;
+    if version != seen {
+        let conflict = audit::version_conflict(sql, (KIND, &id.to_string()), seen, version).await;
+        return Err(conflict.map_err(unavailable)?.into());
+    }
+    Ok((version, saved.draft))
+}
+
+/// Commits the SQL transaction of a change, which notifies the catalogs. Returns the product with
+/// its new version.
+pub(crate) async fn published(
+    status: StatusCode,
+    mut sql: PgTransaction<'_>,
+    id: ProductId,
+    before: Option<Version<'_>>,
+) -> Answer {
+    store::publish(&mut sql, &[id.uuid()])
+        .await
+        .map_err(unavailable)?;
+    let saved = store::read(&mut sql, id)
+        .await
+        .map_err(unavailable)?
+        .ok_or(ProblemType::NotFound)?;
+    let version = saved.revision.version;
+    let after = content(saved.draft.clone())?;
+    audit::record_change(
+        &mut sql,
+        (KIND, &id.to_string()),
+        before,
+        Some((version, &after)),
+    )
+    .await
+    .map_err(unavailable)?;
+    sql.commit().await.map_err(unavailable)?;
+    Ok(answer(status, saved))
+}
+
+/// The fields of a product as JSON.
+pub(crate) fn content(draft: Draft) -> Result<Value, ProblemResponse> {
+    serde_json::to_value(fields(draft)).map_err(|_| ProblemType::Internal.into())
+}
+
+fn merged(mut document: Value, patch: Value) -> Result<Value, ProblemResponse> {
+    if !patch.is_object() {
+        return Err(invalid(
+            "body",
+            "send an object with the fields of the product",
+        ));
+    }
+    merge_patch(&mut document, patch);
+    Ok(document)
+}
+
+/// Prices need a permission of their own.
+pub(crate) fn check_prices(staff: &Staff, fields: &Value) -> Result<(), ProblemResponse> {
+    let mut variants = fields["variants"]
+        .as_object()
+        .into_iter()
+        .flat_map(|variants| variants.values());
+    let has_price = variants.any(|variant| {
+        ["price", "prices", "compare_at_price"]
+            .iter()
+            .any(|name| variant.get(name).is_some())
+    });
+    if has_price {
+        staff.require(Permission::Prices)
+    } else {
+        Ok(())
+    }
+}
+
+fn refuse_conflict(conflict: &Conflict) -> Result<(), ProblemResponse> {
+    if conflict.is_empty() {
+        return Ok(());
+    }
+    let mut problem = Problem::new(ProblemType::AlreadyTaken)
+        .detail("another product has the same SKU or handle");
+    for sku in &conflict.skus {
+        problem =
+            problem.invalid_param(format!("variants.{sku}"), "another product sells this SKU");
+    }
+    for handle in &conflict.handles {
+        problem = problem.invalid_param(
+            "translations",
+            format!("another product has the handle {handle}"),
+        );
+    }
+    Err(problem.into())
+}
+
+pub(crate) fn not_written(error: sqlx::Error) -> ProblemResponse {
+    let refusal = error.as_database_error();
+    if refusal.is_some_and(sqlx::error::DatabaseError::is_foreign_key_violation) {
+        return invalid("owner", "the shop has no such seller");
+    }
+    if !refusal.is_some_and(sqlx::error::DatabaseError::is_unique_violation) {
+        return unavailable(error);
+    }
+    let problem = Problem::new(ProblemType::AlreadyTaken).detail("another product has this handle");
+    problem
+        .invalid_param("handle", "choose a handle that no other product has")
+        .into()
+}
+
+pub(crate) fn answer(status: StatusCode, saved: Saved) -> Response {
+    let version = saved.revision.version;
+    with_etag(
+        private(
+            status,
+            &AdminProduct {
+                revision: saved.revision,
+                fields: fields(saved.draft),
+            },
+        ),
+        version,
+    )
+}

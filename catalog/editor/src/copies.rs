@@ -1,0 +1,48 @@
+//! Copies a product to a seller, because a product cannot change its owner.
+
+use axum::extract::{Path, State};
+use catalog_api::{AdminProduct, ProductState, paths::admin as paths};
+use catalog_products::response::{Answer, unavailable};
+use serde::Deserialize;
+use serde_json::json;
+use sqlx::PgPool;
+use storefront_service::{Staff, StrictJson};
+use storefront_token::Permission;
+use storefront_types::{Problem, ProductId, SellerId};
+use utoipa::ToSchema;
+
+use crate::{
+    change::{created, find, product_id},
+    fields::{draft, fields},
+};
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct NewCopy {
+    /// The seller who gets the copy.
+    owner: SellerId,
+}
+
+/// Copies a product to a seller, as a draft with the seller's SKUs and without stock. Also needs
+/// the permission `sellers`.
+#[utoipa::path(post, path = paths::PRODUCT_COPIES, params(("id" = ProductId, Path)), request_body = NewCopy, extensions(("x-permission" = json!("products"))),
+    responses((status = 201, body = AdminProduct), (status = 409, body = Problem, description = "The seller has a copy already")))]
+pub(crate) async fn copy(
+    State(pool): State<PgPool>,
+    staff: Staff,
+    Path(id): Path<String>,
+    StrictJson(NewCopy { owner }): StrictJson<NewCopy>,
+) -> Answer {
+    staff.require(Permission::Sellers)?;
+    let mut sql = pool.begin().await.map_err(unavailable)?;
+    let original = find(&mut sql, &staff.scope(), product_id(&id)?).await?;
+    let mut copy = fields(original.draft);
+    copy.state = ProductState::Draft;
+    let variants = copy.variants.into_iter().map(|(sku, variant)| {
+        let own = SellerId::split_sku(&sku).map_or(sku.as_str(), |(_, own)| own);
+        (own.to_owned(), variant)
+    });
+    copy.variants = variants.collect();
+    copy.owner = Some(owner);
+    created(sql, draft(json!(copy), None)?).await
+}

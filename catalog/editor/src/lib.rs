@@ -1,0 +1,14 @@
+//! The admin API that edits products, categories and the shop profile.
+
+mod batch;
+mod categories;
+mod change;
+mod copies;
+mod fields;
+mod names;
+mod routes;
+mod shop;
+mod variants;
+
+pub use routes::{Editor, staff_routes};
+pub use shop::{SetShopArgs, set as set_shop};

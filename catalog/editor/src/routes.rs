@@ -1,0 +1,249 @@
+//! `/admin/v1/products`.
+
+use axum::{
+    body::Bytes,
+    extract::{FromRef, Path, State},
+    response::{IntoResponse, Response},
+};
+use catalog_api::{
+    AdminListItem, AdminProduct, Image, ProductFields, ProductState, paths::admin as paths,
+};
+use catalog_images::Pictures;
+use catalog_products::{
+    response::{Answer, OutdatedVersion, unavailable},
+    rules::MAX_ITEMS,
+    staff_search::Wanted,
+    store,
+    store::PRODUCT as KIND,
+};
+use http::{HeaderMap, StatusCode};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use sqlx::PgPool;
+use storefront_service::{
+    Staff, StrictJson, StrictQuery, audit,
+    audit::{AuditEntry, AuditQuery},
+    invalid, page_limit, private,
+};
+use storefront_types::{Page, Problem, ProductId, SellerId};
+use utoipa::IntoParams;
+use utoipa_axum::{router::OpenApiRouter, routes};
+
+use crate::{
+    batch, categories,
+    change::{
+        answer, check_prices, content, created, find, not_written, patched, product_id, published,
+        seen,
+    },
+    copies,
+    fields::draft,
+    names, shop, variants,
+};
+
+/// A product with 2,048 variants has 400 KB.
+const MAX_BODY_BYTES: usize = 1024 * 1024;
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+struct ListQuery {
+    /// Words, or their beginnings, of the title, handle, vendor or a SKU. Products with exactly this
+    /// SKU come first.
+    q: Option<String>,
+    state: Option<ProductState>,
+    /// Only the products of this seller. A seller always gets its own ones.
+    seller: Option<SellerId>,
+    /// At most 200.
+    #[param(minimum = 1, maximum = 200)]
+    limit: Option<u32>,
+    /// `next_cursor` of the previous page.
+    cursor: Option<String>,
+}
+
+/// The state of the routes.
+#[derive(Clone, FromRef)]
+pub struct Editor {
+    pub pool: PgPool,
+    pub pictures: Pictures,
+}
+
+/// Products, categories and the shop profile in the admin API.
+pub fn staff_routes() -> OpenApiRouter<Editor> {
+    OpenApiRouter::default()
+        .routes(routes!(list, create))
+        .routes(routes!(show, change, delete))
+        .routes(routes!(add_picture))
+        .routes(routes!(names::find_names))
+        .routes(routes!(names::list_tags))
+        .routes(routes!(variants::list_variants))
+        .routes(routes!(batch::batch))
+        .routes(routes!(categories::list, categories::create))
+        .routes(routes!(categories::change))
+        .routes(routes!(shop::show, shop::change))
+        .routes(routes!(shop::add_shop_picture))
+        .routes(routes!(copies::copy))
+        .routes(routes!(audit_log))
+}
+
+/// Products, the newest first.
+#[utoipa::path(get, path = paths::PRODUCTS, params(ListQuery), extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))),
+    responses((status = 200, body = Page<AdminListItem>)))]
+async fn list(
+    State(pool): State<PgPool>,
+    staff: Staff,
+    StrictQuery(query): StrictQuery<ListQuery>,
+) -> Answer {
+    let limit = page_limit(query.limit)?;
+    let bad_cursor = || invalid("cursor", "use the `next_cursor` of the previous page");
+    let before = query
+        .cursor
+        .map(|cursor| cursor.parse().map_err(|_| bad_cursor()))
+        .transpose()?;
+    let search = variants::search(query.q)?;
+    let scope = staff.scope();
+    let wanted = Wanted {
+        search: search.as_deref(),
+        state: query.state,
+        owner: scope.seller().or(query.seller.as_ref()),
+        before,
+        needs_variants: false,
+        products: limit + 1,
+    };
+    let page = store::list(&pool, &wanted, limit)
+        .await
+        .map_err(unavailable)?;
+    Ok(private(StatusCode::OK, &page))
+}
+
+/// One product, also if it is not on sale.
+#[utoipa::path(get, path = paths::PRODUCT, params(("id" = ProductId, Path)), extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))),
+    responses((status = 200, body = AdminProduct)))]
+async fn show(State(pool): State<PgPool>, staff: Staff, Path(id): Path<String>) -> Answer {
+    let id = product_id(&id)?;
+    let mut sql = pool.begin().await.map_err(unavailable)?;
+    let saved = find(&mut sql, &staff.scope(), id).await?;
+    Ok(answer(StatusCode::OK, saved))
+}
+
+/// Creates a product; by default as a draft. Prices also need the permission `prices`.
+#[utoipa::path(post, path = paths::PRODUCTS, request_body = ProductFields, extensions(("x-permission" = json!("products")), ("x-seller" = json!(true))),
+    responses((status = 201, body = AdminProduct), (status = 409, body = Problem, description = "Another product has the handle or sells a SKU. `invalid_params` names the field")))]
+async fn create(
+    State(pool): State<PgPool>,
+    staff: Staff,
+    StrictJson(mut body): StrictJson<Value, MAX_BODY_BYTES>,
+) -> Answer {
+    check_prices(&staff, &body)?;
+    if let (Some(seller), Some(fields)) = (staff.scope().seller(), body.as_object_mut()) {
+        let owner = fields.insert("owner".to_owned(), json!(seller));
+        if owner.is_some_and(|owner| !owner.is_null() && owner != seller.as_str()) {
+            return Err(invalid("owner", "the shop has no such seller"));
+        }
+    }
+    let product = draft(body, None)?;
+    created(pool.begin().await.map_err(unavailable)?, product).await
+}
+
+/// Changes a product with a JSON merge patch. `{"state": "published"}` publishes it, and
+/// `{"variants": {"SKU": {"price": {"amount": 1200}}}}` changes one price. Prices also need the
+/// permission `prices`.
+#[utoipa::path(patch, path = paths::PRODUCT, params(("id" = ProductId, Path), ("If-Match" = String, Header, description = "The product's ETag", pattern = r#"^"[0-9]{1,18}"$"#)),
+    request_body(content = ProductFields, content_type = "application/merge-patch+json"),
+    extensions(("x-permission" = json!("products")), ("x-seller" = json!(true))),
+    responses((status = 200, body = AdminProduct), OutdatedVersion, (status = 409, body = Problem, description = "Another product has the handle or sells a SKU. `invalid_params` names the field")))]
+async fn change(
+    State(pool): State<PgPool>,
+    Path(id): Path<String>,
+    staff: Staff,
+    headers: HeaderMap,
+    StrictJson(patch): StrictJson<Value, MAX_BODY_BYTES>,
+) -> axum::response::Result<Response> {
+    check_prices(&staff, &patch)?;
+    let id = product_id(&id)?;
+    let mut sql = pool.begin().await.map_err(unavailable)?;
+    let (version, current) = seen(&mut sql, &staff.scope(), id, &headers).await?;
+    Ok(patched(sql, id, version, current, patch).await?)
+}
+
+/// Deletes a product. To keep its history, archive it instead.
+#[utoipa::path(delete, path = paths::PRODUCT, params(("id" = ProductId, Path), ("If-Match" = String, Header, description = "The product's ETag", pattern = r#"^"[0-9]{1,18}"$"#)),
+    extensions(("x-permission" = json!("products")), ("x-seller" = json!(true))),
+    responses((status = 204), OutdatedVersion))]
+async fn delete(
+    State(pool): State<PgPool>,
+    Path(id): Path<String>,
+    staff: Staff,
+    headers: HeaderMap,
+) -> axum::response::Result<Response> {
+    let id = product_id(&id)?;
+    let mut sql = pool.begin().await.map_err(unavailable)?;
+    let (version, before) = seen(&mut sql, &staff.scope(), id, &headers).await?;
+    let before = content(before)?;
+    store::delete(&mut sql, id).await.map_err(unavailable)?;
+    store::publish(&mut sql, &[id.uuid()])
+        .await
+        .map_err(unavailable)?;
+    audit::record_change(
+        &mut sql,
+        (KIND, &id.to_string()),
+        Some((version, &before)),
+        None,
+    )
+    .await
+    .map_err(unavailable)?;
+    sql.commit().await.map_err(unavailable)?;
+    Ok(StatusCode::NO_CONTENT.into_response())
+}
+
+/// Adds a picture to a product. The body is a JPEG, PNG or WebP image. A product that has the
+/// picture already stays as it is, so a client can repeat the request.
+#[utoipa::path(post, path = paths::PICTURES, params(("id" = ProductId, Path)), request_body(content = Vec<u8>, content_type = "image/*"),
+    extensions(("x-permission" = json!("products")), ("x-seller" = json!(true))), responses((status = 201, body = AdminProduct)))]
+async fn add_picture(
+    State(state): State<Editor>,
+    staff: Staff,
+    Path(id): Path<String>,
+    body: Bytes,
+) -> Answer {
+    let id = product_id(&id)?;
+    // Nobody may store a picture under the id of another's product.
+    let mut sql = state.pool.acquire().await.map_err(unavailable)?;
+    find(&mut sql, &staff.scope(), id).await?;
+    drop(sql);
+    let src = state.pictures.add(body, id.uuid()).await?;
+    let mut sql = state.pool.begin().await.map_err(unavailable)?;
+    let saved = find(&mut sql, &staff.scope(), id).await?;
+    if saved.draft.images.iter().any(|image| image.src == src) {
+        return Ok(answer(StatusCode::CREATED, saved));
+    }
+    let version = saved.revision.version;
+    let before = content(saved.draft.clone())?;
+    let mut product = saved.draft.clone();
+    if product.images.len() >= MAX_ITEMS {
+        return Err(invalid(
+            "images",
+            "the product has 250 pictures; delete one first",
+        ));
+    }
+    product.images.push(Image { src, alt: None });
+    store::replace(&mut sql, id, &saved.draft, &product)
+        .await
+        .map_err(not_written)?;
+    published(StatusCode::CREATED, sql, id, Some((version, &before))).await
+}
+
+/// Returns who changed the products, the newest change first. An import has one entry for all of
+/// its products.
+#[utoipa::path(get, path = paths::AUDIT, params(AuditQuery), extensions(("x-permission" = json!("audit"))),
+    responses((status = 200, body = Page<AuditEntry>)))]
+async fn audit_log(
+    State(pool): State<PgPool>,
+    StrictQuery(query): StrictQuery<AuditQuery>,
+) -> Answer {
+    let query = query.check()?;
+    let page = query
+        .page(&mut *pool.acquire().await.map_err(unavailable)?)
+        .await
+        .map_err(unavailable)?;
+    Ok(private(StatusCode::OK, &page))
+}

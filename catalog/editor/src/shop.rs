@@ -1,0 +1,458 @@
+//! The shop's name, look, languages and own pages.
+
+use std::{collections::BTreeSet, path::PathBuf};
+
+use anyhow::Context;
+use axum::{body::Bytes, extract::State, response::Response};
+use catalog_api::{
+    Block, BlockKind, OwnPage, ShopProfile, Texts, UploadedPicture, paths::admin as paths,
+};
+use catalog_images::Pictures;
+use catalog_products::{
+    database, html,
+    response::{Answer, OutdatedVersion, unavailable, versioned},
+    rules::is_line,
+    seller,
+    settings::{notify, read, write},
+    store::SHOP,
+};
+use http::{HeaderMap, HeaderValue, StatusCode};
+use serde_json::Value;
+use sqlx::PgPool;
+use storefront_service::{
+    ProblemResponse, StrictJson, database::DatabaseArgs, invalid, merge_patch, parse_fields,
+    private,
+};
+use storefront_types::{InvalidParam, Problem, ProblemType};
+use texts::{clean, code};
+use uuid::Uuid;
+
+/// All pages together. Every edge has them in memory.
+const MAX_BYTES: usize = 1024 * 1024;
+
+const MAX_LANGUAGES: usize = 20;
+const MAX_LINKS: usize = 20;
+/// Names of options and values. Each page of a product looks them up.
+const MAX_OPTION_WORDS: usize = 1_000;
+
+const MAX_PAGES: usize = 50;
+
+/// Every visitor loads the home page, and blocks come with pictures.
+const MAX_BLOCKS: usize = 20;
+const MAX_PARTS: usize = 6;
+/// Characters of a text in a block. Longer ones have a page of their own.
+const MAX_BLOCK_TEXT: usize = 2_000;
+
+#[derive(Clone, Debug, clap::Args)]
+pub struct SetShopArgs {
+    /// JSON with the fields of PATCH /admin/v1/shop. Missing fields get their defaults
+    pub file: PathBuf,
+    #[command(flatten)]
+    pub database: DatabaseArgs,
+}
+
+/// Returns the shop's name, look, languages and own pages. A shop with sellers also sends the header
+/// `Has-Sellers: true`.
+#[utoipa::path(get, path = paths::SHOP, extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))), responses((status = 200, body = ShopProfile)))]
+pub(crate) async fn show(State(pool): State<PgPool>) -> Answer {
+    let mut sql = pool.acquire().await.map_err(unavailable)?;
+    let (version, shop) = read::<ShopProfile>(&mut sql, SHOP)
+        .await
+        .map_err(unavailable)?;
+    let mut response = versioned(&shop, version);
+    if seller::store::count(&mut sql).await.map_err(unavailable)? > 0 {
+        let yes = HeaderValue::from_static("true");
+        response.headers_mut().insert("has-sellers", yes);
+    }
+    Ok(response)
+}
+
+/// Changes the shop with a JSON merge patch. `{"pages": {"imprint": null}}` deletes a page.
+#[utoipa::path(patch, path = paths::SHOP, params(("If-Match" = String, Header, description = "The ETag of the shop", pattern = r#"^"[0-9]{1,18}"$"#)),
+    request_body(content = ShopProfile, content_type = "application/merge-patch+json"), extensions(("x-permission" = json!("content"))),
+    responses((status = 200, body = ShopProfile), OutdatedVersion))]
+pub(crate) async fn change(
+    State(pool): State<PgPool>,
+    headers: HeaderMap,
+    StrictJson(patch): StrictJson<Value, MAX_BYTES>,
+) -> axum::response::Result<Response> {
+    if !patch.is_object() {
+        return Err(invalid("body", "send an object with the fields to change").into());
+    }
+    let mut sql = pool.begin().await.map_err(unavailable)?;
+    let (_, current) = read::<ShopProfile>(&mut sql, SHOP)
+        .await
+        .map_err(unavailable)?;
+    let mut document = serde_json::to_value(current).unwrap_or_default();
+    merge_patch(&mut document, patch);
+    let shop = parse(document).map_err(ProblemResponse::from)?;
+    // This also checks that `current` is the version that the caller has seen.
+    let (_, version) = write(&mut sql, SHOP, &headers, &shop).await?;
+    notify(&mut sql).await.map_err(unavailable)?;
+    sql.commit().await.map_err(unavailable)?;
+    Ok(versioned(&shop, version))
+}
+
+/// Stores a picture for the home page, and returns its address. The body is a JPEG, PNG or WebP
+/// image.
+#[utoipa::path(post, path = paths::SHOP_PICTURES, request_body(content = Vec<u8>, content_type = "image/*"),
+    extensions(("x-permission" = json!("content"))), responses((status = 201, body = UploadedPicture)))]
+pub(crate) async fn add_shop_picture(State(pictures): State<Pictures>, body: Bytes) -> Answer {
+    // It belongs to no product and no shopper.
+    let src = pictures.add(body, Uuid::nil()).await?;
+    Ok(private(StatusCode::CREATED, &UploadedPicture { src }))
+}
+
+/// `catalog set-shop`.
+pub async fn set(args: &SetShopArgs) -> anyhow::Result<()> {
+    let shown = args.file.display();
+    let text = std::fs::read(&args.file).with_context(|| format!("cannot read {shown}"))?;
+    let document = serde_json::from_slice(&text).with_context(|| format!("{shown} is no JSON"))?;
+    let shop = parse(document).map_err(|problem| {
+        let wrong = problem
+            .invalid_params
+            .iter()
+            .map(|param| format!("{}: {}", param.name, param.reason));
+        anyhow::anyhow!(
+            "{shown} has mistakes. {}",
+            wrong.collect::<Vec<_>>().join("; ")
+        )
+    })?;
+    let pool = database::pool(&args.database.url)?;
+    database::migrate(&pool).await?;
+    let mut sql = pool.begin().await?;
+    let (_, before) = read::<ShopProfile>(&mut sql, SHOP).await?;
+    let deleted: Vec<&str> = before
+        .pages
+        .keys()
+        .filter(|name| !shop.pages.contains_key(*name))
+        .map(String::as_str)
+        .collect();
+    let upsert = "insert into search_setting (name, content) values ($1, $2)
+         on conflict (name) do update set content = $2, version = search_setting.version + 1";
+    sqlx::query(upsert)
+        .bind(SHOP)
+        .bind(sqlx::types::Json(&shop))
+        .execute(&mut *sql)
+        .await?;
+    notify(&mut sql).await?;
+    sql.commit().await?;
+    if !deleted.is_empty() {
+        eprintln!(
+            "{shown} lacks these pages, so they are deleted: {}",
+            deleted.join(", ")
+        );
+    }
+    Ok(())
+}
+
+/// Removes active content. The problem names every wrong field.
+pub(crate) fn parse(document: Value) -> Result<ShopProfile, Problem> {
+    let (shop, mut wrong) = parse_fields::<ShopProfile>(document);
+    if let Some(mut shop) = shop {
+        clean_names(&mut shop);
+        check(&shop, &mut wrong);
+        clean_pages(&mut shop, &mut wrong);
+        if wrong.is_empty() {
+            if serde_json::to_vec(&shop).is_ok_and(|json| json.len() <= MAX_BYTES) {
+                return Ok(shop);
+            }
+            wrong.push(InvalidParam {
+                name: "pages".to_owned(),
+                reason: "all pages together have at most 1 MiB".to_owned(),
+            });
+        }
+    }
+    let mut problem =
+        Problem::new(ProblemType::InvalidRequest).detail("some fields have wrong values");
+    problem.invalid_params = wrong;
+    Err(problem)
+}
+
+fn clean_pages(shop: &mut ShopProfile, wrong: &mut Vec<InvalidParam>) {
+    for (name, page) in &mut shop.pages {
+        for (language, text) in &mut page.text {
+            match html::clean(text) {
+                Ok(clean) => *text = clean,
+                Err(error) => wrong.push(InvalidParam {
+                    name: format!("pages.{name}.text.{language}"),
+                    reason: error.to_string(),
+                }),
+            }
+        }
+    }
+}
+
+/// Removes what the writer of a text does not see. `DE` is the language `de`.
+fn clean_names(shop: &mut ShopProfile) {
+    let titles = shop.menu.iter_mut().map(|link| &mut link.title);
+    let titles = titles.chain(shop.pages.values_mut().map(|page| &mut page.title));
+    let texts = [&mut shop.headline, &mut shop.description];
+    let words = shop
+        .categories
+        .values_mut()
+        .chain(shop.options.values_mut());
+    let texts = titles.chain(texts).chain(words);
+    for name in texts.flat_map(|texts| texts.values_mut()) {
+        *name = clean::line(name);
+    }
+    shop.name = clean::line(&shop.name);
+    for code in shop.languages.iter_mut().chain(&mut shop.color) {
+        *code = code::fold(code).to_lowercase();
+    }
+    shop.blocks.iter_mut().for_each(clean_block);
+}
+
+fn clean_block(block: &mut Block) {
+    let parts = block.parts.iter_mut();
+    let mut titles = vec![&mut block.title];
+    let mut texts = vec![&mut block.text];
+    for part in parts {
+        titles.push(&mut part.title);
+        texts.push(&mut part.text);
+    }
+    for title in titles.into_iter().flat_map(|title| title.values_mut()) {
+        *title = clean::line(title);
+    }
+    for text in texts.into_iter().flat_map(|text| text.values_mut()) {
+        *text = clean::paragraphs(text);
+    }
+}
+
+fn is_language(text: &str) -> bool {
+    text.len() == 2 && text.bytes().all(|byte| byte.is_ascii_lowercase())
+}
+
+fn is_link(text: &str) -> bool {
+    is_line(text)
+        && (text.starts_with("https://") || text.starts_with('/') && !text.starts_with("//"))
+}
+
+fn check(shop: &ShopProfile, wrong: &mut Vec<InvalidParam>) {
+    let mut is = |valid: bool, name: &str, reason: &str| {
+        if !valid {
+            wrong.push(InvalidParam {
+                name: name.to_owned(),
+                reason: reason.to_owned(),
+            });
+        }
+    };
+    let distinct: BTreeSet<&String> = shop.languages.iter().collect();
+    let has_languages = (1..=MAX_LANGUAGES).contains(&shop.languages.len())
+        && distinct.len() == shop.languages.len();
+    is(
+        is_line(&shop.name),
+        "name",
+        "use 1 to 500 characters on one line",
+    );
+    is(
+        has_languages && shop.languages.iter().all(|code| is_language(code)),
+        "languages",
+        "use 1 to 20 codes of two letters, such as en",
+    );
+    is(
+        shop.logo.as_deref().is_none_or(is_link),
+        "logo",
+        "use https://..., or a path that begins with /",
+    );
+    let is_color = |text: &str| {
+        text.len() == 7
+            && text.starts_with('#')
+            && text[1..]
+                .bytes()
+                .all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f'))
+    };
+    is(
+        shop.color
+            .as_deref()
+            .is_none_or(|text| text.is_ascii() && is_color(text)),
+        "color",
+        "use a color such as #17523f",
+    );
+    is(shop.menu.len() <= MAX_LINKS, "menu", "use at most 20 links");
+    is(
+        shop.options.len() <= MAX_OPTION_WORDS,
+        "options",
+        "use at most 1,000 names",
+    );
+    is(
+        shop.pages.len() <= MAX_PAGES,
+        "pages",
+        "use at most 50 pages",
+    );
+    let mut lines: Vec<(String, &Texts)> = vec![
+        ("headline".to_owned(), &shop.headline),
+        ("description".to_owned(), &shop.description),
+    ];
+    for (nth, link) in shop.menu.iter().enumerate() {
+        lines.push((format!("menu[{nth}].title"), &link.title));
+        is(
+            !link.title.is_empty(),
+            &format!("menu[{nth}].title"),
+            "add a text",
+        );
+        is(
+            is_link(&link.link),
+            &format!("menu[{nth}].link"),
+            "use https://..., or a path that begins with /",
+        );
+    }
+    is(
+        shop.blocks.len() <= MAX_BLOCKS,
+        "blocks",
+        "use at most 20 blocks",
+    );
+    let mut paragraphs: Vec<(String, &Texts)> = Vec::new();
+    for (nth, block) in shop.blocks.iter().enumerate() {
+        let name = format!("blocks[{nth}]");
+        lines.push((format!("{name}.title"), &block.title));
+        paragraphs.push((format!("{name}.text"), &block.text));
+        is(
+            block.parts.len() <= MAX_PARTS,
+            &format!("{name}.parts"),
+            "use at most 6 parts",
+        );
+        for (nth, part) in block.parts.iter().enumerate() {
+            let name = format!("{name}.parts[{nth}]");
+            lines.push((format!("{name}.title"), &part.title));
+            paragraphs.push((format!("{name}.text"), &part.text));
+            is(
+                part.image.as_deref().is_none_or(is_link),
+                &format!("{name}.image"),
+                "use https://..., or a path that begins with /",
+            );
+            is(
+                part.link.as_deref().is_none_or(is_link),
+                &format!("{name}.link"),
+                "use https://..., or a path that begins with /",
+            );
+            is(
+                part.link.is_none() || !part.title.is_empty(),
+                &format!("{name}.title"),
+                "add a title, which is the text of the link",
+            );
+            is(
+                part.link.is_some() || block.kind != BlockKind::Video,
+                &format!("{name}.link"),
+                "add the address of the video",
+            );
+        }
+    }
+    for (name, texts) in paragraphs {
+        let is_valid = texts.iter().all(|(language, text)| {
+            is_language(language) && !text.is_empty() && clean::length(text) <= MAX_BLOCK_TEXT
+        });
+        is(
+            is_valid,
+            &name,
+            "use languages such as en, and texts of 1 to 2,000 characters",
+        );
+    }
+    for (name, OwnPage { title, text }) in &shop.pages {
+        let is_name = !name.is_empty()
+            && name.len() <= 64
+            && name
+                .bytes()
+                .all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'z' | b'-'));
+        is(
+            is_name,
+            &format!("pages.{name}"),
+            "use small letters, digits and hyphens for the name of a page",
+        );
+        is(
+            !title.is_empty() && !text.is_empty(),
+            &format!("pages.{name}"),
+            "a page needs a title and a text",
+        );
+        is(
+            text.keys().all(|language| is_language(language)),
+            &format!("pages.{name}.text"),
+            "use languages such as en",
+        );
+        lines.push((format!("pages.{name}.title"), title));
+    }
+    lines.extend(
+        shop.categories
+            .iter()
+            .map(|(slug, names)| (format!("categories.{slug}"), names)),
+    );
+    for (name, texts) in lines {
+        let is_valid = texts
+            .iter()
+            .all(|(language, text)| is_language(language) && is_line(text));
+        is(
+            is_valid,
+            &name,
+            "use languages such as en, and texts of 1 to 500 characters on one line",
+        );
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn every_wrong_field_is_named_and_scripts_are_removed() {
+        let page = json!({"title": {"en": "Terms"}, "text": {"en": "<p onclick=x()>Fair<script>x()</script></p>"}});
+        let shop = parse(json!({"name": "Shed", "pages": {"terms": page}})).unwrap();
+        assert_eq!(shop.pages["terms"].text["en"].as_str(), "<p>Fair</p>");
+        assert_eq!(shop.languages[0].as_str(), "en");
+        let wrong = parse(json!({
+            "name": " ", "languages": ["en", "en"], "logo": "javascript:x", "color": "red", "headline": {"english": "Hi"},
+            "menu": [{"title": {}, "link": "//evil.example"}], "pages": {"A b": {"title": {"en": "A"}, "text": {}}},
+        }));
+        let names: BTreeSet<String> = wrong
+            .unwrap_err()
+            .invalid_params
+            .into_iter()
+            .map(|param| param.name)
+            .collect();
+        let expected = [
+            "color",
+            "headline",
+            "languages",
+            "logo",
+            "menu[0].link",
+            "menu[0].title",
+            "name",
+            "pages.A b",
+        ];
+        assert_eq!(names.into_iter().collect::<Vec<_>>(), expected);
+    }
+
+    #[test]
+    fn blocks_have_plain_texts_and_links_with_names() {
+        let column = json!({"title": {"en": " Care  guide "}, "text": {"en": "Wool <3\r\n\r\n\r\nSilk"}, "link": "/pages/care"});
+        let shop = parse(json!({"blocks": [{"kind": "columns", "parts": [column]}]})).unwrap();
+        let part = &shop.blocks[0].parts[0];
+        assert_eq!(part.title["en"], "Care guide");
+        assert_eq!(part.text["en"], "Wool <3\n\nSilk");
+        let wrong = parse(json!({"blocks": [
+            {"kind": "newsletter", "text": {"en": " "}},
+            {"kind": "collage", "parts": [{"image": "javascript:x", "link": "/products"}]},
+            {"kind": "video", "title": {"english": "Look"}, "parts": [{"title": {"en": "Film"}}]},
+        ]}));
+        let names: BTreeSet<String> = wrong
+            .unwrap_err()
+            .invalid_params
+            .into_iter()
+            .map(|param| param.name)
+            .collect();
+        let expected = [
+            "blocks[0].text",
+            "blocks[1].parts[0].image",
+            "blocks[1].parts[0].title",
+            "blocks[2].parts[0].link",
+            "blocks[2].title",
+        ];
+        assert_eq!(names.into_iter().collect::<Vec<_>>(), expected);
+    }
+
+    #[test]
+    fn the_default_shop_is_valid() {
+        assert_eq!(parse(json!({})).unwrap(), ShopProfile::default());
+    }
+}

@@ -1,0 +1,253 @@
+//! The feed for Google Merchant Center: RSS 2.0 with Google's elements.
+
+mod chunks;
+mod gtin;
+
+use std::io::Write;
+
+use anyhow::Context;
+use catalog_api::{ProductState, feed_id};
+use catalog_products::{
+    price_history::Reduction,
+    record::{Draft, DraftVariant},
+};
+pub use chunks::{FeedState, routes};
+use orders_api::PriceRules;
+use storefront_types::Money;
+use texts::html::plain;
+use url::Url;
+
+use crate::{ProductWriter, Stock, decimal};
+
+/// A condition on `product`. Google must not offer what a stopped seller cannot sell.
+pub(crate) const IS_OFFERED: &str =
+    "(owner is null or owner in (select id from seller where is_listed))";
+
+/// Google's limits, in characters.
+const MAX_TITLE: usize = 150;
+const MAX_DESCRIPTION: usize = 5_000;
+
+/// Options that Google knows, with the names of its elements.
+const OPTIONS: [(&str, &str); 6] = [
+    ("color", "color"),
+    ("colour", "color"),
+    ("farbe", "color"),
+    ("size", "size"),
+    ("größe", "size"),
+    ("material", "material"),
+];
+
+pub(crate) struct Writer<W: Write> {
+    out: W,
+    /// Ends with a slash.
+    shop: Url,
+    price_rules: PriceRules,
+}
+
+fn escape(text: &str, most: usize) -> String {
+    texts::xml::text(&text.chars().take(most).collect::<String>())
+}
+
+/// Also encodes what browsers accept in a path, but the standard does not (RFC 3986).
+fn encoded(mut address: Url) -> String {
+    let mut path = String::with_capacity(address.path().len());
+    for (at, c) in address.path().char_indices() {
+        let is_escape = || {
+            let digits = address.path().as_bytes().get(at + 1..at + 3);
+            digits.is_some_and(|digits| digits.iter().all(u8::is_ascii_hexdigit))
+        };
+        match c {
+            '%' if !is_escape() => path.push_str("%25"),
+            '[' | ']' | '|' | '^' | '`' => path.push_str(&format!("%{:02X}", u32::from(c))),
+            _ => path.push(c),
+        }
+    }
+    address.set_path(&path);
+    address.into()
+}
+
+impl<W: Write> Writer<W> {
+    pub(crate) fn new(mut out: W, shop_url: &str, price_rules: PriceRules) -> anyhow::Result<Self> {
+        let shop = shop_url.trim_end_matches('/');
+        let base = Url::parse(&format!("{shop}/")).with_context(|| {
+            format!("{shop_url:?} is no address; use one such as https://shop.example")
+        })?;
+        writeln!(out, r#"<?xml version="1.0" encoding="UTF-8"?>"#)?;
+        writeln!(
+            out,
+            r#"<rss version="2.0" xmlns:g="http://base.google.com/ns/1.0"><channel><title>Products</title>"#
+        )?;
+        writeln!(
+            out,
+            "<link>{}</link><description>All products on sale</description>",
+            escape(shop, 2_000)
+        )?;
+        Ok(Self {
+            out,
+            shop: base,
+            price_rules,
+        })
+    }
+
+    /// The complete address of a path of the shop, or of a picture elsewhere.
+    fn address(&self, path: &str) -> Option<String> {
+        let address = match path.strip_prefix('/') {
+            // Without the dot, a colon in the path would end the name of a scheme.
+            Some(rest) if !rest.starts_with('/') => self.shop.join(&format!("./{rest}")),
+            _ => self.shop.join(path),
+        };
+        let address = address.ok()?;
+        matches!(address.scheme(), "http" | "https").then(|| encoded(address))
+    }
+
+    fn item(
+        &mut self,
+        product: &Draft,
+        variant: &DraftVariant,
+        is_one_of_many: bool,
+        stock: Option<&Stock>,
+    ) -> anyhow::Result<()> {
+        let Some(price) = variant.price else {
+            return Ok(());
+        };
+        let title = match is_one_of_many {
+            true => format!("{} – {}", product.title, variant.title),
+            false => product.title.clone(),
+        };
+        let encode = |text: &str| {
+            form_urlencoded::byte_serialize(text.as_bytes())
+                .collect::<String>()
+                .replace('+', "%20")
+        };
+        let link = self.address(&format!(
+            "/products/{}?variant={}",
+            encode(&product.handle),
+            encode(variant.sku.as_str())
+        ));
+        let image = variant
+            .image
+            .as_ref()
+            .or_else(|| product.images.first())
+            .and_then(|image| self.address(&image.src));
+        let is_available = stock.is_none_or(|stock| {
+            stock
+                .get(&variant.sku)
+                .is_some_and(|units| units.available > 0)
+        });
+        let money = |price: Money| format!("{} {}", decimal(price), price.currency());
+        // With a former price, Google calls the current one the sale price.
+        let reduction = Reduction::of(variant, price, &self.price_rules);
+        let full = reduction.map_or(price, |reduction| reduction.from);
+        let sale = reduction.map(|_| price);
+        // Google refuses an item without a description.
+        let description = Some(plain(&product.description)).filter(|text| !text.is_empty());
+        let mut elements = vec![
+            ("id", feed_id(variant.sku.as_str())),
+            ("title", title.chars().take(MAX_TITLE).collect()),
+            ("description", description.unwrap_or(title)),
+            ("link", link.unwrap_or_default()),
+            (
+                "availability",
+                if is_available {
+                    "in_stock"
+                } else {
+                    "out_of_stock"
+                }
+                .to_owned(),
+            ),
+            ("price", money(full)),
+            ("condition", "new".to_owned()),
+        ];
+        elements.extend(image.map(|image| ("image_link", image)));
+        elements.extend(sale.map(|sale| ("sale_price", money(sale))));
+        elements.extend(product.vendor.clone().map(|brand| ("brand", brand)));
+        elements.extend(
+            product
+                .category
+                .clone()
+                .map(|category| ("product_type", category)),
+        );
+        // `identifier_exists` would say that the product has no number anywhere. The shop only
+        // knows that nobody entered one.
+        let gtin = variant.barcode.as_deref().and_then(gtin::parse);
+        elements.extend(gtin.map(|gtin| ("gtin", gtin)));
+        if is_one_of_many {
+            elements.push(("item_group_id", feed_id(&product.handle)));
+        }
+        for option in &variant.options {
+            let known = OPTIONS
+                .iter()
+                .find(|(name, _)| *name == option.name.to_lowercase());
+            elements.extend(known.map(|(_, element)| (*element, option.value.clone())));
+        }
+        write!(self.out, "<item>")?;
+        for (name, text) in elements {
+            write!(
+                self.out,
+                "<g:{name}>{}</g:{name}>",
+                escape(&text, MAX_DESCRIPTION)
+            )?;
+        }
+        Ok(writeln!(self.out, "</item>")?)
+    }
+}
+
+impl<W: Write> ProductWriter for Writer<W> {
+    /// Writes an item for each variant on sale.
+    fn add(&mut self, product: &Draft, stock: Option<&Stock>) -> anyhow::Result<()> {
+        if product.state != ProductState::Published {
+            return Ok(());
+        }
+        let sold: Vec<&DraftVariant> = product
+            .variants
+            .iter()
+            .filter(|variant| variant.price.is_some())
+            .collect();
+        for variant in &sold {
+            self.item(product, variant, sold.len() > 1, stock)?;
+        }
+        Ok(())
+    }
+
+    fn finish(&mut self) -> anyhow::Result<()> {
+        writeln!(self.out, "</channel></rss>")?;
+        Ok(self.out.flush()?)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn writer(shop: &str) -> Writer<Vec<u8>> {
+        Writer::new(Vec::new(), shop, PriceRules::default()).unwrap()
+    }
+
+    #[test]
+    fn addresses_are_complete_and_encoded() {
+        let shop = writer("https://shop.example/");
+        for (path, address) in [
+            ("/images/a.jpg", "https://shop.example/images/a.jpg"),
+            (
+                "https://old-shop.example/red lamp.jpg",
+                "https://old-shop.example/red%20lamp.jpg",
+            ),
+            (
+                "//old-shop.example/red lamp.jpg",
+                "https://old-shop.example/red%20lamp.jpg",
+            ),
+            (
+                "/images/größe [1]|50%.jpg",
+                "https://shop.example/images/gr%C3%B6%C3%9Fe%20%5B1%5D%7C50%25.jpg",
+            ),
+            ("/a:b%20c.jpg", "https://shop.example/a:b%20c.jpg"),
+        ] {
+            assert_eq!(shop.address(path).as_deref(), Some(address), "{path}");
+        }
+        assert_eq!(shop.address("data:image/png;base64,AA=="), None);
+        let below = writer("https://example.org/shop");
+        let address = below.address("/images/a.jpg").unwrap();
+        assert_eq!(address, "https://example.org/shop/images/a.jpg");
+        assert!(Writer::new(Vec::new(), "shop", PriceRules::default()).is_err());
+    }
+}

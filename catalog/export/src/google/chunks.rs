@@ -1,0 +1,118 @@
+//! The feed in parts, which an edge joins to one file.
+
+use axum::{
+    extract::{FromRef, State},
+    response::{IntoResponse, Response},
+    routing::get,
+};
+use catalog_api::{FEED_AFTER_HEADER, paths};
+use catalog_products::{price_rules, record::Draft};
+use catalog_search::Catalog;
+use http::HeaderValue;
+use orders_api::PriceRules;
+use serde::Deserialize;
+use sqlx::{AssertSqlSafe, PgPool, types::Json};
+use storefront_service::{ProblemResponse, StrictQuery};
+use storefront_types::ProblemType;
+use utoipa_axum::router::OpenApiRouter;
+
+use super::{IS_OFFERED, Writer};
+use crate::{ProductWriter, Stock, Units};
+
+/// A part ends after this many products, or after this many bytes. PostgreSQL on another continent
+/// sends them within the time limit of an edge.
+const MAX_PRODUCTS: u16 = 200;
+const FULL_BYTES: usize = 1024 * 1024;
+
+#[derive(Debug, Deserialize)]
+struct PartQuery {
+    shop_url: String,
+    /// Missing for the first part.
+    after: Option<i64>,
+}
+
+type Products = Vec<(i64, Json<Draft>)>;
+
+/// The state of the routes.
+#[derive(Clone, FromRef)]
+pub struct FeedState {
+    pub catalog: Catalog,
+    pub pool: PgPool,
+}
+
+/// The route from which edges read the feed.
+pub fn routes() -> OpenApiRouter<FeedState> {
+    OpenApiRouter::default().route(paths::GOOGLE_FEED, get(feed_part))
+}
+
+async fn read(pool: &PgPool, after: Option<i64>) -> sqlx::Result<(Products, PriceRules)> {
+    let mut sql = pool.acquire().await?;
+    let rules = price_rules::read(&mut sql).await?;
+    let products = format!(
+        "select number, content from product where number > $1 and {IS_OFFERED} order by number limit $2"
+    );
+    let products = sqlx::query_as(AssertSqlSafe(products))
+        .bind(after.unwrap_or(-1))
+        .bind(i64::from(MAX_PRODUCTS))
+        .fetch_all(&mut *sql)
+        .await?;
+    Ok((products, rules))
+}
+
+/// `None` until the catalog has heard from the inventory.
+fn stock_of(catalog: &Catalog, product: &Draft) -> Option<Stock> {
+    let mut stock = Stock::new();
+    for variant in &product.variants {
+        let known = catalog.stock.of_variant(&variant.sku)?;
+        let units = Units {
+            in_stock: if known.made_later { 0 } else { known.available },
+            available: known.available,
+        };
+        stock.insert(variant.sku.clone(), units);
+    }
+    Some(stock)
+}
+
+/// Returns the text, and the last product in it unless the feed ends here.
+fn write(
+    catalog: &Catalog,
+    query: &PartQuery,
+    (products, rules): (Products, PriceRules),
+) -> anyhow::Result<(Vec<u8>, Option<i64>)> {
+    let mut writer = Writer::new(Vec::new(), &query.shop_url, rules)?;
+    if query.after.is_some() {
+        writer.out.clear();
+    }
+    for (nth, (number, Json(product))) in products.iter().enumerate() {
+        writer.add(product, stock_of(catalog, product).as_ref())?;
+        if nth + 1 == usize::from(MAX_PRODUCTS) || writer.out.len() >= FULL_BYTES {
+            return Ok((writer.out, Some(*number)));
+        }
+    }
+    writer.finish()?;
+    Ok((writer.out, None))
+}
+
+async fn feed_part(
+    State(catalog): State<Catalog>,
+    State(pool): State<PgPool>,
+    StrictQuery(query): StrictQuery<PartQuery>,
+) -> Result<Response, ProblemResponse> {
+    let read = read(&pool, query.after).await.map_err(|error| {
+        tracing::warn!(%error, "the feed cannot be read now");
+        ProblemType::Unavailable
+    })?;
+    let written = tokio::task::spawn_blocking(move || write(&catalog, &query, read)).await;
+    let (text, last) = written
+        .map_err(|_| ProblemType::Internal)?
+        .map_err(|error| {
+            tracing::error!(%error, "the feed cannot be written");
+            ProblemType::Internal
+        })?;
+    let mut response = text.into_response();
+    if let Some(last) = last {
+        let headers = response.headers_mut();
+        headers.insert(FEED_AFTER_HEADER, HeaderValue::from(last));
+    }
+    Ok(response)
+}

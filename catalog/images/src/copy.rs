@@ -1,0 +1,241 @@
+//! Copies pictures of other shops into this one, in the background. The catalog that writes the
+//! search index does it.
+
+use std::{collections::HashSet, time::Duration};
+
+use bytes::Bytes;
+use catalog_api::Image;
+use catalog_products::{leadership::Leadership, store, store::Saved};
+use futures_util::{StreamExt, stream};
+use http::{Request, header};
+use serde_json::json;
+use sqlx::{PgConnection, PgPool};
+use storefront_service::{
+    audit,
+    jobs::{Job, Progress},
+};
+use storefront_tls::{PublicClient, TlsError};
+use storefront_types::ProductId;
+use url::Url;
+use uuid::Uuid;
+
+use crate::store::Pictures;
+
+/// Pause between two looks for pictures to copy.
+const PAUSE: Duration = Duration::from_secs(1);
+
+/// Time limit of one picture.
+const LIMIT: Duration = Duration::from_secs(30);
+
+/// Pictures that are fetched at the same time. More would burden the other shop.
+const AT_ONCE: usize = 4;
+
+/// Pictures of one product that are copied together: those of the product and its variants.
+const BUNCH: i64 = 250;
+
+/// Attempts for a picture. There are 5 and 10 minutes between them.
+const MAX_ATTEMPTS: i16 = 3;
+
+/// Addresses that lead to each other.
+const MAX_REDIRECTS: usize = 5;
+
+/// Copies what is due. Cheap to clone.
+#[derive(Clone)]
+pub struct Copier {
+    pool: PgPool,
+    pictures: Pictures,
+    http: PublicClient,
+}
+
+/// A picture that waits for its copy.
+#[derive(sqlx::FromRow)]
+struct Waiting {
+    source: String,
+    /// The copy of an earlier attempt, or of another product.
+    src: Option<String>,
+    attempts: i16,
+}
+
+impl Copier {
+    /// `allows_private`: also fetch from private addresses, for tests.
+    pub fn new(pool: PgPool, pictures: Pictures, allows_private: bool) -> Result<Self, TlsError> {
+        let http = match allows_private {
+            true => PublicClient::new(LIMIT)?,
+            false => PublicClient::of_strangers(LIMIT)?,
+        };
+        Ok(Self {
+            pool,
+            pictures,
+            http,
+        })
+    }
+
+    /// Never returns.
+    pub async fn run((copier, leadership): (Self, Leadership), job: Job) {
+        let pass = || async {
+            leadership
+                .if_leader(copier.copy_next())
+                .await
+                .map(Progress::more_if)
+        };
+        job.every(PAUSE, pass).await;
+    }
+
+    /// Copies the pictures of one product. Returns false if nothing is due.
+    async fn copy_next(&self) -> Result<bool, sqlx::Error> {
+        let next =
+            "select product_id from picture_copy where due_at <= now() order by due_at limit 1";
+        let next: Option<Uuid> = sqlx::query_scalar(next).fetch_optional(&self.pool).await?;
+        let Some(product) = next else {
+            return Ok(false);
+        };
+        let waiting = "select source, attempts, (select max(src) from picture_copy as known where known.source = picture_copy.source) as src
+             from picture_copy where product_id = $1 and due_at <= now() limit $2";
+        let waiting: Vec<Waiting> = sqlx::query_as(waiting)
+            .bind(product)
+            .bind(BUNCH)
+            .fetch_all(&self.pool)
+            .await?;
+        let copy = async |picture: Waiting| {
+            let copied = match picture.src.clone() {
+                Some(src) => Ok(src),
+                None => self.copy(&picture.source, product).await,
+            };
+            (picture, copied)
+        };
+        let mut copies = stream::iter(waiting.into_iter().map(copy)).buffer_unordered(AT_ONCE);
+        while let Some((picture, copied)) = copies.next().await {
+            self.note(product, &picture, copied).await?;
+        }
+        if let Err(error) = self.replace(ProductId::new(product)).await {
+            // Other products must not wait for this one.
+            let later = "update picture_copy set due_at = now() + interval '1 minute' where product_id = $1 and src is not null";
+            sqlx::query(later).bind(product).execute(&self.pool).await?;
+            return Err(error);
+        }
+        Ok(true)
+    }
+
+    /// Stores a picture, and returns its path. The error is for the merchant.
+    async fn copy(&self, source: &str, product: Uuid) -> Result<String, String> {
+        let picture = self.fetch(source).await?;
+        let stored = self.pictures.add(picture, product).await;
+        stored.map_err(|problem| problem.0.detail.unwrap_or(problem.0.title))
+    }
+
+    async fn fetch(&self, source: &str) -> Result<Bytes, String> {
+        let mut address = Url::parse(source).map_err(|error| error.to_string())?;
+        for _ in 0..=MAX_REDIRECTS {
+            let request = Request::get(address.as_str())
+                .header(header::USER_AGENT, "storefront")
+                .header(header::ACCEPT, "image/jpeg, image/png, image/webp")
+                .body(Bytes::new())
+                .map_err(|error| error.to_string())?;
+            let response = self
+                .http
+                .send(request)
+                .await
+                .map_err(|error| error.to_string())?;
+            let status = response.status();
+            if status.is_success() {
+                return Ok(response.into_body());
+            }
+            let next = response.headers().get(header::LOCATION);
+            let next = next.and_then(|next| next.to_str().ok());
+            address = match next.filter(|_| status.is_redirection()) {
+                Some(next) => address.join(next).map_err(|error| error.to_string())?,
+                None => return Err(format!("the other shop answers with the status {status}")),
+            };
+        }
+        Err("the other shop redirects without end".to_owned())
+    }
+
+    async fn note(
+        &self,
+        product: Uuid,
+        picture: &Waiting,
+        copied: Result<String, String>,
+    ) -> Result<(), sqlx::Error> {
+        let attempts = picture.attempts + 1;
+        let (src, failure) = match copied {
+            Ok(src) => (Some(src), None),
+            Err(reason) => (None, Some(reason)),
+        };
+        let again = (src.is_none() && attempts < MAX_ATTEMPTS).then_some(i32::from(attempts) * 5);
+        // A copy stays due until its product shows it.
+        let update = "update picture_copy set src = $3, failure = $4, attempts = $5,
+                 due_at = case when $3::text is null then now() + make_interval(mins => $6) else due_at end
+             where product_id = $1 and source = $2";
+        sqlx::query(update)
+            .bind(product)
+            .bind(&picture.source)
+            .bind(src)
+            .bind(failure)
+            .bind(attempts)
+            .bind(again)
+            .execute(&self.pool)
+            .await
+            .map(drop)
+    }
+
+    /// Gives a product the copies of its pictures. If this fails, they are still due.
+    async fn replace(&self, id: ProductId) -> Result<(), sqlx::Error> {
+        let mut sql = self.pool.begin().await?;
+        if let Some(saved) = store::read(&mut sql, id).await? {
+            show_copies(&mut sql, id, saved).await?;
+        }
+        let done =
+            "update picture_copy set due_at = null where product_id = $1 and src is not null";
+        sqlx::query(done).bind(id.uuid()).execute(&mut *sql).await?;
+        sql.commit().await
+    }
+}
+
+async fn show_copies(
+    sql: &mut PgConnection,
+    id: ProductId,
+    saved: Saved,
+) -> Result<(), sqlx::Error> {
+    let mut draft = saved.draft.clone();
+    let of_variants = draft
+        .variants
+        .iter_mut()
+        .filter_map(|variant| variant.image.as_mut());
+    let images: Vec<&mut Image> = draft.images.iter_mut().chain(of_variants).collect();
+    let sources: Vec<&str> = images.iter().map(|image| image.src.as_str()).collect();
+    let copies = store::copied_pictures(&mut *sql, &sources).await?;
+    for image in images {
+        if let Some(copy) = copies.get(&image.src) {
+            image.src.clone_from(copy);
+        }
+    }
+    // Two addresses can lead to the same picture.
+    let mut shown = HashSet::new();
+    draft.images.retain(|image| shown.insert(image.src.clone()));
+    if draft == saved.draft {
+        return Ok(());
+    }
+    store::replace(&mut *sql, id, &saved.draft, &draft).await?;
+    store::publish(&mut *sql, &[id.uuid()]).await?;
+    let version = saved.revision.version;
+    let before = json!({"images": saved.draft.images});
+    let after = json!({"images": draft.images});
+    let object = (store::PRODUCT, &*id.to_string());
+    let before = Some((version, &before));
+    audit::record_change(&mut *sql, object, before, Some((version + 1, &after))).await
+}
+
+/// Makes the copies of all pictures due that products show from other shops. `owner`: only for
+/// the products of this seller.
+pub(crate) async fn copy_all(pool: &PgPool, owner: Option<&str>) -> Result<(), sqlx::Error> {
+    let enqueue = "insert into picture_copy (product_id, source)
+         select distinct id, source #>> '{}' from product,
+             lateral (select jsonb_path_query(content, '$.images[*].src') union select jsonb_path_query(content, '$.variants[*].image.src')) as pictures (source)
+         where source #>> '{}' like 'http%' and ($1::text is null or owner = $1)
+         on conflict (product_id, source) do update set due_at = now(), attempts = 0, failure = null";
+    sqlx::query(enqueue)
+        .bind(owner)
+        .execute(pool)
+        .await
+        .map(drop)
+}

@@ -1,0 +1,77 @@
+//! Pictures of the demo catalog: a drawing in the colours of a palette, on a floor and before a
+//! wall.
+
+use axum::{
+    extract::{Path, State},
+    response::{IntoResponse, Response},
+    routing::get,
+};
+use catalog_api::paths;
+use catalog_products::response::{cacheable, not_found};
+use http::{HeaderMap, HeaderValue, header};
+use utoipa_axum::router::OpenApiRouter;
+
+use crate::store::Pictures;
+
+const DRAWINGS: &str = include_str!("../../assets/goods.svg");
+const PALETTES: &str = include_str!("../../assets/palettes.css");
+
+/// Pictures change only with a new version of this program.
+const CACHEABLE: HeaderValue = HeaderValue::from_static("public, max-age=86400");
+
+/// The route that serves images.
+pub fn routes() -> OpenApiRouter<Pictures> {
+    OpenApiRouter::default().route(paths::IMAGE, get(serve))
+}
+
+/// `/images/<drawing>-<palette>.svg`, or the name of an uploaded picture.
+async fn serve(
+    State(pictures): State<Pictures>,
+    headers: HeaderMap,
+    Path(name): Path<String>,
+) -> Response {
+    let uploaded = match pictures.get(&name).await {
+        Ok(uploaded) => uploaded,
+        Err(problem) => return problem.into_response(),
+    };
+    if let Some(picture) = uploaded {
+        let mut response = cacheable(&headers, "image/jpeg", picture.into(), "images");
+        response
+            .headers_mut()
+            .insert(header::CACHE_CONTROL, CACHEABLE);
+        return response;
+    }
+    let name = name
+        .strip_suffix(".svg")
+        .and_then(|name| name.split_once('-'));
+    let Some(picture) = name.and_then(|(drawing, palette)| draw(drawing, palette)) else {
+        return not_found();
+    };
+    let mut response = cacheable(&headers, "image/svg+xml", picture.into_bytes(), "images");
+    response
+        .headers_mut()
+        .insert(header::CACHE_CONTROL, CACHEABLE);
+    response
+}
+
+fn draw(drawing: &str, palette: &str) -> Option<String> {
+    let (_, drawing) = DRAWINGS.split_once(&format!(
+        "<symbol id=\"{drawing}\" viewBox=\"0 0 400 400\">"
+    ))?;
+    let (drawing, _) = drawing.split_once("</symbol>")?;
+    // The style sheet has one line for the light palette and a later one for what differs in the
+    // dark.
+    let selector = format!(".{palette}{{--w");
+    let mut rules = PALETTES
+        .lines()
+        .filter(|line| line.starts_with(&selector))
+        .filter_map(|line| line.split(['{', '}']).nth(1));
+    let light = rules.next()?;
+    let dark = rules.next().unwrap_or_default();
+    let shades = PALETTES.lines().find(|line| line.starts_with(".d{"))?;
+    Some(format!(
+        "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 400 400\" width=\"400\" height=\"400\">\
+         <style>:root{{{light}}}@media(prefers-color-scheme:dark){{:root{{{dark}}}}}{shades}</style>\
+         <path fill=\"var(--w)\" d=\"M0 0h400v304H0z\"/><path fill=\"var(--f)\" d=\"M0 304h400v96H0z\"/>{drawing}</svg>"
+    ))
+}

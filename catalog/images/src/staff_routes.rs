@@ -1,0 +1,85 @@
+//! Copies of pictures from other shops: staff start the work, and see what failed.
+
+use axum::extract::State;
+use catalog_api::paths::admin as paths;
+use catalog_products::response::{Answer, unavailable};
+use http::StatusCode;
+use serde::Serialize;
+use sqlx::{FromRow, PgPool};
+use storefront_service::{Staff, private};
+use storefront_token::Scope;
+use storefront_types::ProductId;
+use utoipa::ToSchema;
+use utoipa_axum::{router::OpenApiRouter, routes};
+use uuid::Uuid;
+
+/// Failures in the list. The counts include all of them.
+const MAX_LISTED: i64 = 200;
+
+#[derive(Debug, FromRow, Serialize, ToSchema)]
+struct FailedPicture {
+    #[schema(value_type = ProductId)]
+    product_id: Uuid,
+    title: String,
+    /// The address in the other shop.
+    source: String,
+    reason: String,
+}
+
+/// How far the work is.
+#[derive(Debug, Serialize, ToSchema)]
+struct PictureCopies {
+    copied: i64,
+    /// Pictures that the shop still wants to copy.
+    waiting: i64,
+    failed: i64,
+    /// Some of those that failed.
+    failures: Vec<FailedPicture>,
+}
+
+/// Image copying in the admin API.
+pub fn staff_routes() -> OpenApiRouter<PgPool> {
+    OpenApiRouter::default().routes(routes!(show, start))
+}
+
+async fn progress(pool: &PgPool, scope: &Scope, status: StatusCode) -> Answer {
+    let counts = "select count(src), count(*) filter (where src is null and due_at is not null), count(*) filter (where src is null and due_at is null)
+         from picture_copy where $1::text is null or product_id in (select id from product where owner = $1)";
+    let (copied, waiting, failed) = sqlx::query_as(counts)
+        .bind(scope.as_argument())
+        .fetch_one(pool)
+        .await
+        .map_err(unavailable)?;
+    let failures = "select product_id, left(content ->> 'title', 500) as title, source, coalesce(failure, '') as reason
+         from picture_copy join product on id = product_id where src is null and failure is not null and ($2::text is null or owner = $2)
+         order by number, source limit $1";
+    let failures = sqlx::query_as(failures)
+        .bind(MAX_LISTED)
+        .bind(scope.as_argument())
+        .fetch_all(pool)
+        .await
+        .map_err(unavailable)?;
+    let progress = PictureCopies {
+        copied,
+        waiting,
+        failed,
+        failures,
+    };
+    Ok(private(status, &progress))
+}
+
+/// Returns how many pictures of other shops are copied, and which failed.
+#[utoipa::path(get, path = paths::PICTURE_COPIES, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 200, body = PictureCopies)))]
+async fn show(State(pool): State<PgPool>, staff: Staff) -> Answer {
+    progress(&pool, &staff.scope(), StatusCode::OK).await
+}
+
+/// Copies all pictures that products show from other shops, in the background. Also tries those
+/// again that failed.
+#[utoipa::path(post, path = paths::PICTURE_COPIES, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 202, body = PictureCopies)))]
+async fn start(State(pool): State<PgPool>, staff: Staff) -> Answer {
+    crate::copy::copy_all(&pool, staff.scope().as_argument())
+        .await
+        .map_err(unavailable)?;
+    progress(&pool, &staff.scope(), StatusCode::ACCEPTED).await
+}

@@ -1,0 +1,359 @@
+//! Pictures that staff and shoppers upload: checked, scaled, and stored in a folder or an
+//! S3-compatible store.
+
+use std::{io::Cursor, path::Path, sync::Arc, time::Duration};
+
+use anyhow::Context;
+use bytes::Bytes;
+use http_body_util::{BodyExt, Full};
+use image::{
+    DynamicImage, ImageDecoder, ImageError, ImageReader, Limits,
+    codecs::jpeg::JpegEncoder,
+    error::{LimitError, LimitErrorKind},
+    imageops::FilterType,
+};
+use object_store::{
+    ClientOptions, ObjectStore, ObjectStoreExt, RetryConfig,
+    aws::AmazonS3Builder,
+    client::{
+        HttpClient, HttpConnector, HttpError, HttpErrorKind, HttpRequest, HttpResponse,
+        HttpResponseBody, HttpService,
+    },
+    local::LocalFileSystem,
+    path::Path as ObjectPath,
+    prefix::PrefixStore,
+};
+use storefront_service::ProblemResponse;
+use storefront_tls::PublicClient;
+use storefront_types::{Problem, ProblemType};
+use tokio::sync::Semaphore;
+use uuid::Uuid;
+
+/// Photos of a phone have up to 12 MB.
+pub const MAX_UPLOAD_BYTES: usize = 15 * 1024 * 1024;
+
+/// Longest side of the stored sizes, in pixels: for lists, pages, and the enlarged view.
+const SIZES: [u32; 3] = [320, 800, 1600];
+
+/// A small file can contain a huge picture, which would need gigabytes of memory.
+const MAX_SIDE: u32 = 12_000;
+const MAX_DECODED_BYTES: u64 = 256 * 1024 * 1024;
+
+/// The limit of the memory for a picture in colour, as people know it.
+const MAX_MEGAPIXELS: u64 = MAX_DECODED_BYTES / 3 / 1_000_000;
+
+/// A picture has a name of 41 bytes. A file system fails at much longer ones.
+const MAX_NAME_BYTES: usize = 100;
+
+const QUALITY: u8 = 82;
+
+/// Time limit of a request to an S3-compatible store.
+const STORE_LIMIT: Duration = Duration::from_secs(15);
+
+/// Somebody waits for each picture. By default, the client tries ten times, for up to three minutes.
+const STORE_RETRIES: usize = 2;
+
+/// Sends the requests of `object_store`.
+#[derive(Clone, Debug)]
+struct StoreClient(PublicClient);
+
+#[async_trait::async_trait]
+impl HttpService for StoreClient {
+    async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
+        let (parts, body) = request.into_parts();
+        let body = body
+            .collect()
+            .await
+            .map_err(|error| HttpError::new(HttpErrorKind::Unknown, error))?
+            .to_bytes();
+        let response = self.0.send(http::Request::from_parts(parts, body)).await;
+        let response = response.map_err(|error| HttpError::new(HttpErrorKind::Connect, error))?;
+        Ok(response
+            .map(|body| HttpResponseBody::new(Full::new(body).map_err(|never| match never {}))))
+    }
+}
+
+impl HttpConnector for StoreClient {
+    fn connect(&self, _: &ClientOptions) -> object_store::Result<HttpClient> {
+        Ok(HttpClient::new(self.clone()))
+    }
+}
+
+/// Where the pictures are. Cheap to clone.
+#[derive(Clone)]
+pub struct Pictures {
+    store: Arc<dyn ObjectStore>,
+    /// The whole bucket, if `store` is a folder of it. The first release ignored the folder, so its
+    /// pictures are there.
+    bucket: Option<Arc<dyn ObjectStore>>,
+    /// One picture at a time, because each needs a processor and up to 500 MB.
+    work: Arc<Semaphore>,
+}
+
+impl Pictures {
+    /// Opens a folder or a URL such as `s3://bucket/folder`. The keys and the endpoint of S3 come
+    /// from `AWS_...` variables.
+    pub fn open(place: &str) -> anyhow::Result<Self> {
+        match place.split_once("://") {
+            Some(("s3", address)) => {
+                let client = StoreClient(PublicClient::new(STORE_LIMIT)?);
+                let builder = AmazonS3Builder::from_env()
+                    .with_url(place)
+                    .with_retry(RetryConfig {
+                        max_retries: STORE_RETRIES,
+                        retry_timeout: STORE_LIMIT,
+                        ..RetryConfig::default()
+                    })
+                    .with_http_connector(client);
+                let bucket = builder
+                    .build()
+                    .with_context(|| format!("cannot use {place}"))?;
+                let folder = address.split_once('/').map_or("", |(_, folder)| folder);
+                Ok(Self::in_folder(Arc::new(bucket), folder))
+            }
+            _ => {
+                let folder = place.strip_prefix("file://").unwrap_or(place);
+                std::fs::create_dir_all(folder)
+                    .with_context(|| format!("cannot create {folder}"))?;
+                let files = LocalFileSystem::new_with_prefix(Path::new(folder))?;
+                Ok(Self::in_folder(Arc::new(files), ""))
+            }
+        }
+    }
+
+    /// An empty `folder` means the whole store.
+    fn in_folder(whole: Arc<dyn ObjectStore>, folder: &str) -> Self {
+        let work = Arc::new(Semaphore::new(1));
+        let folder = folder.trim_matches('/');
+        if folder.is_empty() {
+            return Self {
+                store: whole,
+                bucket: None,
+                work,
+            };
+        }
+        Self {
+            store: Arc::new(PrefixStore::new(whole.clone(), folder)),
+            bucket: Some(whole),
+            work,
+        }
+    }
+
+    /// Stores a picture in all sizes, and returns the path of the largest one. Each owner has files
+    /// of their own, so they can be deleted.
+    pub async fn add(&self, upload: Bytes, owner: Uuid) -> Result<String, ProblemResponse> {
+        let permit = Arc::clone(&self.work)
+            .acquire_owned()
+            .await
+            .map_err(|_| ProblemType::Unavailable)?;
+        let name = blake3::Hasher::new()
+            .update(owner.as_bytes())
+            .update(&upload)
+            .finalize()
+            .to_hex()[..32]
+            .to_owned();
+        let scaled = tokio::task::spawn_blocking(move || {
+            // The work goes on if the client hangs up, so it keeps its place.
+            let _permit = permit;
+            scale(&upload)
+        });
+        let scaled = scaled.await.map_err(|_| ProblemType::Internal)?;
+        let scaled = scaled
+            .map_err(|error| Problem::new(ProblemType::InvalidRequest).detail(reason(&error)))?;
+        for (size, bytes) in SIZES.iter().zip(scaled) {
+            let stored = self
+                .store
+                .put(
+                    &ObjectPath::from(format!("{name}-{size}.jpg")),
+                    bytes.into(),
+                )
+                .await;
+            stored.map_err(unavailable)?;
+        }
+        Ok(format!("/images/{name}-{}.jpg", SIZES[SIZES.len() - 1]))
+    }
+
+    /// Deletes a picture that [`Self::add`] returned.
+    pub async fn delete(&self, src: &str) -> object_store::Result<()> {
+        let largest = SIZES[SIZES.len() - 1];
+        let Some(name) = src
+            .strip_prefix("/images/")
+            .and_then(|name| name.strip_suffix(&format!("-{largest}.jpg")))
+        else {
+            return Ok(());
+        };
+        for size in SIZES {
+            let path = ObjectPath::from(format!("{name}-{size}.jpg"));
+            match self.store.delete(&path).await {
+                Ok(()) | Err(object_store::Error::NotFound { .. }) => {}
+                Err(error) => return Err(error),
+            }
+            let Some(bucket) = &self.bucket else {
+                continue;
+            };
+            match bucket.delete(&path).await {
+                // With access only to the folder, the first release stored no pictures at all.
+                Ok(())
+                | Err(
+                    object_store::Error::NotFound { .. }
+                    | object_store::Error::PermissionDenied { .. },
+                ) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(())
+    }
+
+    /// `None` if there is no picture with this name.
+    pub async fn get(&self, name: &str) -> Result<Option<Bytes>, ProblemResponse> {
+        let is_name = name
+            .bytes()
+            .all(|byte| byte.is_ascii_alphanumeric() || b"-.".contains(&byte))
+            && name.ends_with(".jpg")
+            && name.len() <= MAX_NAME_BYTES;
+        if !is_name {
+            return Ok(None);
+        }
+        let path = ObjectPath::from(name);
+        for store in [&self.store].into_iter().chain(&self.bucket) {
+            match store.get(&path).await {
+                Ok(found) => return found.bytes().await.map(Some).map_err(unavailable),
+                // Without the right to list the bucket, S3 refuses the names that it does not have.
+                Err(
+                    object_store::Error::NotFound { .. }
+                    | object_store::Error::PermissionDenied { .. },
+                ) => {}
+                Err(error) => return Err(unavailable(error)),
+            }
+        }
+        Ok(None)
+    }
+}
+
+fn unavailable(error: object_store::Error) -> ProblemResponse {
+    tracing::error!(%error, "the store for pictures fails");
+    Problem::new(ProblemType::Unavailable)
+        .detail("the store for pictures does not answer; try again later")
+        .into()
+}
+
+/// Says what to do about a picture that cannot be stored.
+fn reason(error: &ImageError) -> String {
+    match error {
+        ImageError::Limits(_) => format!(
+            "the picture has too many pixels; make it smaller, to at most {MAX_MEGAPIXELS} megapixels and {MAX_SIDE} pixels a side"
+        ),
+        ImageError::Unsupported(_) => {
+            "the shop cannot read this kind of picture; save it as JPEG, PNG or WebP".to_owned()
+        }
+        _ => format!("the picture is damaged; save it again as JPEG, PNG or WebP ({error})"),
+    }
+}
+
+/// Encodes the picture again, so it has no location or other data of the camera.
+fn scale(upload: &[u8]) -> image::ImageResult<Vec<Vec<u8>>> {
+    let mut limits = Limits::default();
+    (
+        limits.max_image_width,
+        limits.max_image_height,
+        limits.max_alloc,
+    ) = (Some(MAX_SIDE), Some(MAX_SIDE), Some(MAX_DECODED_BYTES));
+    let mut reader = ImageReader::new(Cursor::new(upload)).with_guessed_format()?;
+    reader.limits(limits);
+    let mut decoder = reader.into_decoder()?;
+    // The decoder itself does not compare the size of the whole picture with the limit.
+    if decoder.total_bytes() > MAX_DECODED_BYTES {
+        return Err(ImageError::Limits(LimitError::from_kind(
+            LimitErrorKind::InsufficientMemory,
+        )));
+    }
+    let orientation = decoder.orientation()?;
+    let mut picture = DynamicImage::from_decoder(decoder)?;
+    picture.apply_orientation(orientation);
+    let encode = |size: u32| {
+        let is_small = picture.width() <= size && picture.height() <= size;
+        let scaled = if is_small {
+            picture.clone()
+        } else {
+            picture.resize(size, size, FilterType::Triangle)
+        };
+        let mut bytes = Vec::new();
+        JpegEncoder::new_with_quality(&mut bytes, QUALITY).encode_image(&on_white(&scaled))?;
+        Ok(bytes)
+    };
+    SIZES.iter().map(|size| encode(*size)).collect()
+}
+
+/// JPEG has no transparency.
+fn on_white(picture: &DynamicImage) -> DynamicImage {
+    if !picture.color().has_alpha() {
+        return picture.to_rgb8().into();
+    }
+    let mut flat =
+        image::RgbImage::from_pixel(picture.width(), picture.height(), image::Rgb([255; 3]));
+    for (x, y, pixel) in picture.to_rgba8().enumerate_pixels() {
+        let alpha = u32::from(pixel[3]);
+        let mix = |channel: u8| {
+            u8::try_from((u32::from(channel) * alpha + 255 * (255 - alpha)) / 255)
+                .unwrap_or(u8::MAX)
+        };
+        flat.put_pixel(
+            x,
+            y,
+            image::Rgb([mix(pixel[0]), mix(pixel[1]), mix(pixel[2])]),
+        );
+    }
+    flat.into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn pictures_are_in_the_folder_of_the_url_and_older_ones_are_still_found() {
+        let bucket: Arc<dyn ObjectStore> = Arc::new(object_store::memory::InMemory::new());
+        let old = ObjectPath::from("old-1600.jpg");
+        bucket.put(&old, "old".into()).await.unwrap();
+        let pictures = Pictures::in_folder(bucket.clone(), "shop/pictures/");
+        let mut png = Vec::new();
+        DynamicImage::new_rgb8(2, 2)
+            .write_to(&mut Cursor::new(&mut png), image::ImageFormat::Png)
+            .unwrap();
+        let Ok(src) = pictures.add(png.into(), Uuid::nil()).await else {
+            panic!("the picture is refused");
+        };
+        let name = src.strip_prefix("/images/").unwrap();
+        let stored = ObjectPath::from(format!("shop/pictures/{name}"));
+        assert!(bucket.get(&stored).await.is_ok());
+        let get = async |name: &str| pictures.get(name).await.unwrap();
+        assert!(get(name).await.is_some());
+        assert_eq!(get("old-1600.jpg").await.unwrap(), "old");
+
+        pictures.delete("/images/old-1600.jpg").await.unwrap();
+        assert!(get("old-1600.jpg").await.is_none());
+    }
+
+    #[test]
+    fn pictures_are_scaled_and_lose_their_transparency() {
+        let mut png = Vec::new();
+        let clear = image::RgbaImage::from_pixel(1_000, 500, image::Rgba([0, 0, 0, 0]));
+        DynamicImage::from(clear)
+            .write_to(&mut Cursor::new(&mut png), image::ImageFormat::Png)
+            .unwrap();
+        let scaled = scale(&png).unwrap();
+        let sizes: Vec<_> = scaled
+            .iter()
+            .map(|jpeg| image::load_from_memory(jpeg).unwrap())
+            .collect();
+        assert_eq!(
+            sizes
+                .iter()
+                .map(|picture| (picture.width(), picture.height()))
+                .collect::<Vec<_>>(),
+            [(320, 160), (800, 400), (1_000, 500)]
+        );
+        assert!(sizes[0].to_rgb8().pixels().all(|pixel| pixel[0] > 250));
+        assert!(scale(b"<svg/>").is_err() && scale(&png[..100]).is_err());
+    }
+}

@@ -1,0 +1,504 @@
+//! Reads the products of a file one after the other. Only one of them is in memory, although their
+//! rows can stand apart.
+
+use std::{
+    collections::{HashMap, HashSet},
+    io,
+    io::{BufReader, BufWriter, Read, Seek, SeekFrom, Write},
+};
+
+use catalog_products::rules::shorten;
+use serde::{Deserialize, Serialize};
+use storefront_types::Currency;
+use tables::{StringRecord, Table, TableError};
+use tempfile::SpooledTempFile;
+use texts::{clean, number::Separators};
+use time::OffsetDateTime;
+
+use crate::{
+    damage, frame,
+    header::{Cells, Header},
+    listing::{Listing, Numbers},
+    row::{Damage, Row},
+    source,
+    source::{ABOVE, Source},
+};
+
+/// Limit of rows for one product. It allows several pictures for every variant.
+const MAX_ROWS: usize = 10_000;
+
+/// Size limit of the rows of one product. Some files repeat the description for every variant.
+const MAX_PRODUCT_BYTES: usize = 64 * 1024 * 1024;
+
+/// Files up to this size stay in memory. Larger ones are in a temporary file.
+const MAX_IN_MEMORY: usize = 32 * 1024 * 1024;
+
+/// Numbers that tell how a file writes thousands and decimals.
+const MAX_NUMBERS: usize = 10_000;
+
+/// Rows that the merchant sees when choosing the meaning of columns.
+const EXAMPLES: usize = 3;
+
+/// Longest example, in characters.
+const MAX_EXAMPLE: usize = 60;
+
+/// Columns that a merchant can assign.
+const MAX_ASSIGNED: usize = 200;
+
+/// Columns that an error names.
+const MAX_NAMED: usize = 12;
+
+/// Hash of a handle, SKU or other key. An import remembers millions of them.
+pub(crate) type Key = [u8; 16];
+
+pub(crate) fn key(text: &str) -> Key {
+    let mut key = Key::default();
+    key.copy_from_slice(&blake3::hash(text.as_bytes()).as_bytes()[..16]);
+    key
+}
+
+/// A column of a file whose source is unknown.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct Column {
+    pub(crate) name: String,
+    pub(crate) examples: Vec<String>,
+    /// The field that the merchant chose, or that the name suggests.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) meaning: Option<String>,
+}
+
+/// The columns of a table, without examples.
+fn columns(header: &StringRecord, assigned: &HashMap<String, String>) -> Vec<Column> {
+    let column = |name: &str| {
+        let name = clean::line(name);
+        let meaning = match assigned.is_empty() {
+            true => source::meaning(&name),
+            false => assigned
+                .get(&name)
+                .filter(|field| !field.is_empty())
+                .cloned(),
+        };
+        Column {
+            name,
+            examples: Vec::new(),
+            meaning,
+        }
+    };
+    header.iter().map(column).collect()
+}
+
+fn add_examples(columns: &mut [Column], cells: &StringRecord) {
+    for (column, cell) in columns.iter_mut().zip(cells) {
+        let mut example = clean::line(cell);
+        shorten(&mut example, MAX_EXAMPLE, "");
+        column.examples.push(example);
+    }
+}
+
+/// Removes the columns that nobody can assign.
+fn assignable(mut columns: Vec<Column>) -> Vec<Column> {
+    columns.retain(|column| !column.name.is_empty());
+    columns.truncate(MAX_ASSIGNED);
+    columns
+}
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum FileError {
+    #[error("{}", unknown(.columns, *.looks_like))]
+    Unknown {
+        columns: Vec<Column>,
+        looks_like: Option<&'static str>,
+    },
+    #[error(transparent)]
+    Table(#[from] TableError),
+    #[error("the temporary file of the import fails: {0}")]
+    Spool(#[from] io::Error),
+}
+
+fn unknown(columns: &[Column], looks_like: Option<&str>) -> String {
+    if let Some(kind) = looks_like {
+        return format!(
+            "this is no product export but {kind}; export the products of the other shop"
+        );
+    }
+    let names = columns.iter().map(|column| column.name.as_str());
+    let names = names.take(MAX_NAMED).collect::<Vec<_>>().join(", ");
+    format!(
+        "this is no product export that the shop knows. Its columns are: {names}. Say which of them has the title, the price and the SKU"
+    )
+}
+
+/// The products of one file.
+#[derive(Debug)]
+pub(crate) struct Products {
+    source: &'static Source,
+    header: Header,
+    numbers: Numbers,
+    rows: Spool,
+    /// The product and the place of each row, in the order of the products.
+    places: std::iter::Peekable<std::vec::IntoIter<Place>>,
+    /// How many products so far have each handle.
+    handles: HashMap<Key, u32>,
+    /// Some rows name no product, or swallowed others.
+    lacks_names: bool,
+    /// What the merchant said about the columns.
+    pub(crate) assigned: Vec<Column>,
+    /// The number of the last row, if it has totals instead of a product.
+    pub(crate) total_row: Option<u64>,
+    pub(crate) count: usize,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Place {
+    product: u32,
+    offset: u64,
+}
+
+/// Finds out which rows belong together.
+#[derive(Default)]
+struct Groups {
+    by_key: HashMap<Key, u32>,
+    /// The group that has absorbed each group, or the group itself.
+    parents: Vec<u32>,
+}
+
+impl Groups {
+    fn root(&self, mut group: u32) -> u32 {
+        while self.parents[group as usize] != group {
+            group = self.parents[group as usize];
+        }
+        group
+    }
+
+    /// Returns the group of a row, after it has joined all groups that share one of its keys.
+    fn of(&mut self, keys: &[String], above: Option<u32>) -> Result<u32, TableError> {
+        let known = keys.iter().filter_map(|name| match name.as_str() {
+            ABOVE => above,
+            name => self.by_key.get(&key(name)).copied(),
+        });
+        let roots: Vec<u32> = known.map(|group| self.root(group)).collect();
+        let group = match roots.iter().min() {
+            Some(first) => *first,
+            None => {
+                let group = u32::try_from(self.parents.len())
+                    .map_err(|_| io::Error::from(io::ErrorKind::FileTooLarge))?;
+                self.parents.push(group);
+                group
+            }
+        };
+        for root in roots {
+            self.parents[root as usize] = group;
+        }
+        for name in keys.iter().filter(|name| *name != ABOVE) {
+            self.by_key.insert(key(name), group);
+        }
+        Ok(group)
+    }
+}
+
+impl Products {
+    /// Reads the whole file once. `assigned` has the meanings of columns that a merchant chose.
+    pub(crate) fn open<R: Read + Seek>(
+        input: R,
+        currency: Currency,
+        assigned: &HashMap<String, String>,
+    ) -> Result<Self, FileError> {
+        let names = |header: &StringRecord| {
+            let is_assigned = |name: &str| assigned.contains_key(&clean::line(name));
+            let chosen = header.iter().filter(|name| is_assigned(name)).count();
+            source::known_names(header) + chosen
+        };
+        let mut table = Table::open(input, names)?;
+        let source = match assigned.is_empty() {
+            true => source::of_header(table.header()),
+            false => Some(source::of_assigned()),
+        };
+        let Some(source) = source else {
+            return Err(unknown_file(&mut table)?);
+        };
+        let in_places = source::by_places(table.header()).filter(|_| assigned.is_empty());
+        let names = in_places.as_ref().unwrap_or(assigned);
+        let today = OffsetDateTime::now_utc().date();
+        let mut header = Header::new(table.header(), &source.dictionary, names, today);
+        let mut assigned = match assigned.is_empty() {
+            true => Vec::new(),
+            false => columns(table.header(), assigned),
+        };
+        let mut spool = BufWriter::new(SpooledTempFile::new(MAX_IN_MEMORY));
+        let mut offset = 0;
+        let mut groups = Groups::default();
+        let mut places: Vec<Place> = Vec::new();
+        let mut numbers: Vec<String> = Vec::new();
+        let mut lacks_names = false;
+        let mut total_row = None;
+        let separator = table.separator();
+        let mut next = table.next_row()?;
+        while let Some(row) = next {
+            next = table.next_row()?;
+            if next.is_none() && frame::has_totals(&row.cells) {
+                total_row = Some(row.number);
+                break;
+            }
+            header.note_use(&row.cells);
+            let cells = Cells {
+                header: &header,
+                row: &row,
+            };
+            let keys = (source.keys)(&cells);
+            if places.is_empty() && keys.is_empty() && frame::has_units(&row.cells) {
+                continue;
+            }
+            // Without its handle, the row may belong to another product than its title says.
+            let lacks_handle = cells.get("handle").is_some_and(|handle| handle.is_empty());
+            lacks_names |= keys.is_empty() || lacks_handle;
+            let above = places.last().map(|place| place.product);
+            let product = groups.of(&keys, above)?;
+            places.push(Place { product, offset });
+            if places.len() <= EXAMPLES {
+                add_examples(&mut assigned, &row.cells);
+            }
+            let room = MAX_NUMBERS.saturating_sub(numbers.len());
+            numbers.extend(cells.numbers().take(room));
+            let damage = damage::find(&cells, separator);
+            lacks_names |= damage.is_some();
+            offset += Spooled::write(&row, damage, &mut spool)?;
+        }
+        for place in &mut places {
+            place.product = groups.root(place.product);
+        }
+        // The rows of a product keep their order.
+        places.sort_by_key(|place| place.product);
+        let products: HashSet<u32> = places.iter().map(|place| place.product).collect();
+        let spool = spool.into_inner().map_err(io::IntoInnerError::into_error)?;
+        let separators = separators(&numbers, separator);
+        Ok(Self {
+            source,
+            header,
+            numbers: Numbers {
+                currency,
+                separators,
+            },
+            rows: Spool::new(spool)?,
+            places: places.into_iter().peekable(),
+            handles: HashMap::new(),
+            lacks_names,
+            assigned: assignable(assigned),
+            total_row,
+            count: products.len(),
+        })
+    }
+
+    /// Fails if the import does not know the file. It leaves workbooks to [`Self::open`], because
+    /// they need much memory.
+    pub(crate) fn check<R: Read + Seek>(mut input: R) -> Result<(), FileError> {
+        if tables::is_workbook(&mut input)? {
+            return Ok(());
+        }
+        let mut table = Table::open(input, source::known_names)?;
+        match source::of_header(table.header()) {
+            Some(_) => Ok(()),
+            None => Err(unknown_file(&mut table)?),
+        }
+    }
+
+    /// For people, such as `a product export of Etsy`.
+    pub(crate) fn source(&self) -> &'static str {
+        self.source.name
+    }
+
+    /// What the merchant should know about the whole file.
+    pub(crate) fn remark(&self) -> Option<&'static str> {
+        self.source.remark
+    }
+
+    /// Why the file cannot tell which products a shop has.
+    pub(crate) fn why_incomplete(&self) -> Option<&'static str> {
+        if self.lacks_names {
+            return Some("has unreadable rows or rows without a handle; correct them first");
+        }
+        (self.count == 0).then_some("has no products")
+    }
+
+    pub(crate) fn unknown_columns(&self) -> &[String] {
+        &self.header.unknown
+    }
+
+    /// The next product, or `None` at the end.
+    pub(crate) fn next(&mut self) -> Result<Option<Listing>, FileError> {
+        let Some(first) = self.places.next() else {
+            return Ok(None);
+        };
+        let (mut rows, mut bytes) = self.read(first.offset)?;
+        let mut count = 1;
+        while let Some(place) = self.places.next_if(|next| next.product == first.product) {
+            count += 1;
+            if count <= MAX_ROWS && bytes <= MAX_PRODUCT_BYTES {
+                let (more, size) = self.read(place.offset)?;
+                rows.extend(more);
+                bytes += size;
+            }
+        }
+        let number = rows.first().map_or(0, |row| row.number);
+        let mut listing = Listing::new((self.source.join)(rows), self.numbers);
+        listing.bytes = bytes;
+        let row = Row {
+            number,
+            ..Row::default()
+        };
+        if bytes > MAX_PRODUCT_BYTES {
+            let limit = MAX_PRODUCT_BYTES / 1024 / 1024;
+            let reason =
+                format!("the rows of this product have more than {limit} MB; shorten their texts");
+            listing.refused.push(row.refuse("Handle", reason));
+        } else if count > MAX_ROWS {
+            let reason = format!("a product has at most {MAX_ROWS} rows, and this one has {count}");
+            listing.refused.push(row.refuse("Handle", reason));
+        }
+        self.keep_apart(&mut listing);
+        Ok(Some(listing))
+    }
+
+    /// In PrestaShop and others, two products can have the same handle. Here, the second one would
+    /// replace the first.
+    fn keep_apart(&mut self, listing: &mut Listing) {
+        let Some(handle) = listing.handle.as_mut().filter(|_| listing.title.is_some()) else {
+            return;
+        };
+        let count = self.handles.entry(key(handle)).or_default();
+        *count += 1;
+        if *count > 1 {
+            let text = format!(
+                "another product has the address {handle}, so this one gets {handle}-{count}"
+            );
+            let remark = listing.rows.first().map(|row| row.remark(text));
+            listing.remarks.extend(remark);
+            *handle = format!("{handle}-{count}");
+        }
+    }
+
+    /// Also returns the estimated memory of the rows.
+    fn read(&mut self, offset: u64) -> io::Result<(Vec<Row>, usize)> {
+        let (row, damage) = self.rows.read(offset)?.into_row();
+        let cells = Cells {
+            header: &self.header,
+            row: &row,
+        };
+        let mut rows = (self.source.rows)(&cells);
+        for made in &mut rows {
+            made.number = row.number;
+            made.damage.clone_from(&damage);
+        }
+        let bytes = row.cells.as_slice().len() + size_of_val(rows.as_slice());
+        Ok((rows, bytes))
+    }
+}
+
+/// A row in the temporary file.
+#[derive(Serialize, Deserialize)]
+struct Spooled<'a> {
+    number: u64,
+    #[serde(borrow)]
+    cells: Vec<&'a str>,
+    damage: Option<Damage>,
+}
+
+impl<'a> Spooled<'a> {
+    /// Returns the number of bytes.
+    fn write(
+        row: &'a tables::Row,
+        damage: Option<Damage>,
+        out: &mut impl Write,
+    ) -> io::Result<u64> {
+        let spooled = Self {
+            number: row.number,
+            cells: row.cells.iter().collect(),
+            damage,
+        };
+        let bytes = Vec::with_capacity(2 * row.cells.as_slice().len());
+        let bytes = postcard::to_extend(&spooled, bytes).map_err(io::Error::other)?;
+        let length = bytes.len() as u64;
+        out.write_all(&length.to_le_bytes())?;
+        out.write_all(&bytes)?;
+        Ok(length + size_of::<u64>() as u64)
+    }
+
+    fn into_row(self) -> (tables::Row, Option<Damage>) {
+        let bytes = self.cells.iter().map(|cell| cell.len()).sum();
+        let mut cells = StringRecord::with_capacity(bytes, self.cells.len());
+        cells.extend(self.cells);
+        let row = tables::Row {
+            number: self.number,
+            cells,
+            is_damaged: false,
+        };
+        (row, self.damage)
+    }
+}
+
+/// The temporary file with the rows of an import.
+#[derive(Debug)]
+struct Spool {
+    file: BufReader<SpooledTempFile>,
+    position: i64,
+    /// The row that was read last.
+    row: Vec<u8>,
+}
+
+impl Spool {
+    fn new(mut file: SpooledTempFile) -> io::Result<Self> {
+        file.seek(SeekFrom::Start(0))?;
+        Ok(Self {
+            file: BufReader::new(file),
+            position: 0,
+            row: Vec::new(),
+        })
+    }
+
+    /// Rows that follow each other are read from the buffer.
+    fn read(&mut self, offset: u64) -> io::Result<Spooled<'_>> {
+        let offset = i64::try_from(offset).map_err(io::Error::other)?;
+        self.file.seek_relative(offset - self.position)?;
+        let mut length = [0; size_of::<u64>()];
+        self.file.read_exact(&mut length)?;
+        let length = usize::try_from(u64::from_le_bytes(length)).map_err(io::Error::other)?;
+        self.row.resize(length, 0);
+        self.file.read_exact(&mut self.row)?;
+        let read = i64::try_from(size_of::<u64>() + length).map_err(io::Error::other)?;
+        self.position = offset + read;
+        postcard::from_bytes(&self.row).map_err(io::Error::other)
+    }
+}
+
+/// A file that no source has written.
+fn unknown_file<R: Read + Seek>(table: &mut Table<R>) -> Result<FileError, FileError> {
+    let looks_like = source::looks_like(table.header());
+    let mut columns = columns(table.header(), &HashMap::new());
+    for _ in 0..EXAMPLES {
+        let Some(row) = table.next_row()? else { break };
+        add_examples(&mut columns, &row.cells);
+    }
+    Ok(FileError::Unknown {
+        columns: assignable(columns),
+        looks_like,
+    })
+}
+
+/// How the file writes numbers. Without a clear one, semicolons speak for a decimal comma, because
+/// spreadsheets use them where the comma is taken.
+fn separators(numbers: &[String], separator: Option<char>) -> Separators {
+    let seen = Separators::seen_in(numbers.iter().map(String::as_str));
+    match separator {
+        // The cells of a workbook are numbers, without the separators of a language. `1.250` is a text
+        // that somebody typed, because a number has no zero there.
+        None if numbers.iter().any(|text| ends_like_thousands(text)) => Separators::of("en"),
+        None => Separators::OF_PROGRAMS,
+        Some(';') if seen == Separators::UNKNOWN => Separators::of("de"),
+        Some(_) => seen,
+    }
+}
+
+/// Returns whether a number such as `1.250` ends with three digits and a zero.
+fn ends_like_thousands(number: &str) -> bool {
+    let fraction = number.rsplit_once('.').map(|(_, fraction)| fraction);
+    fraction.is_some_and(|fraction| fraction.len() == 3 && fraction.ends_with('0'))
+}

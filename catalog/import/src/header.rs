@@ -1,0 +1,358 @@
+//! The columns of a file, under the names that its source gives them in English.
+
+use std::{borrow::Cow, collections::HashMap, sync::Arc};
+
+use catalog_products::rules::shorten;
+use tables::StringRecord;
+use texts::{clean, currency};
+use time::Date;
+use unicode_normalization::UnicodeNormalization;
+
+/// Longest name of a column in the report, in characters.
+const MAX_NAME: usize = 100;
+
+/// Columns whose texts have several lines.
+const PARAGRAPHS: [&str; 3] = ["description", "short description", "summary"];
+
+/// Words in the names of columns with numbers.
+const NUMBERS: [&str; 3] = ["price", "weight", "quantity"];
+
+/// What databases and programs write into a cell without a value.
+const NOTHING: [&str; 3] = ["NULL", "\\N", "NaN"];
+
+/// The text of a cell, or none.
+fn written(cell: Option<&str>) -> &str {
+    let text = cell.unwrap_or_default().trim();
+    if NOTHING.contains(&text) { "" } else { text }
+}
+
+/// The plain form of a column's name: lower-case words and numbers, with one space between them.
+/// `Option1 Value` and `option 1 (value)` are the same.
+pub(crate) fn plain(name: &str) -> String {
+    let name: Cow<'_, str> = match name.is_ascii() {
+        true => name.into(),
+        false => name.nfkc().collect(),
+    };
+    let mut plain = String::with_capacity(name.len());
+    let mut last = ' ';
+    for c in name.chars().flat_map(char::to_lowercase) {
+        let is_word = c.is_alphanumeric();
+        let changes = last.is_ascii_digit() != c.is_ascii_digit();
+        if is_word && !plain.is_empty() && (!last.is_alphanumeric() || changes) {
+            plain.push(' ');
+        }
+        if is_word {
+            plain.push(c);
+        }
+        // A combining mark belongs to its letter.
+        if is_word || c.is_ascii() || c.is_whitespace() {
+            last = c;
+        }
+    }
+    plain
+}
+
+/// Replaces each number by `#`. Also returns the numbers.
+fn template(plain: &str) -> (String, Vec<&str>) {
+    let is_number = |word: &&str| word.bytes().all(|byte| byte.is_ascii_digit());
+    let words: Vec<&str> = plain.split(' ').collect();
+    let template: Vec<&str> = words
+        .iter()
+        .map(|word| if is_number(word) { "#" } else { word })
+        .collect();
+    let numbers = words.iter().copied().filter(|word| is_number(word));
+    (template.join(" "), numbers.collect())
+}
+
+/// The columns that a source writes.
+#[derive(Debug)]
+pub(crate) struct Dictionary {
+    /// English names by all their spellings. `#` stands for a number.
+    names: HashMap<String, &'static str>,
+    /// Beginnings of names that end with the name of a place.
+    starts: Vec<&'static str>,
+    /// Columns that the shop does not use. `*` at the end stands for more words.
+    ignored: &'static [&'static str],
+    /// The other columns have the names of places, with the units there.
+    has_places: bool,
+}
+
+impl Dictionary {
+    /// Each entry has an English name, and its other spellings between `|`. `*` at the end stands
+    /// for more words.
+    pub(crate) fn new(
+        columns: &'static [(&'static str, &'static str)],
+        ignored: &'static [&'static str],
+    ) -> Self {
+        let mut names = HashMap::new();
+        for (english, others) in columns {
+            for name in others.split('|').chain([*english]) {
+                let name = name.trim();
+                if !name.is_empty() {
+                    names.insert(name.to_owned(), *english);
+                }
+            }
+        }
+        let starts = columns
+            .iter()
+            .filter_map(|(name, _)| name.strip_suffix('*'));
+        Self {
+            names,
+            starts: starts.collect(),
+            ignored,
+            has_places: false,
+        }
+    }
+
+    pub(crate) fn with_places(self) -> Self {
+        Self {
+            has_places: true,
+            ..self
+        }
+    }
+
+    /// Returns whether a column that the dictionary lacks counts as the units at a place.
+    pub(crate) fn has_places(&self) -> bool {
+        self.has_places
+    }
+
+    /// The English name of a price with its currency, such as `Price (EUR)` or `Preis in €`.
+    fn of_price(&self, plain: &str) -> Option<&'static str> {
+        let name = match plain.rsplit_once(' ') {
+            Some((name, unit)) if currency::named(unit).is_some() => name,
+            _ => plain,
+        };
+        let name = name
+            .strip_suffix(" in")
+            .or(name.strip_suffix(" en"))
+            .unwrap_or(name);
+        self.names
+            .get(name)
+            .copied()
+            .filter(|english| english.ends_with("price"))
+    }
+
+    /// Returns the English name of a column.
+    pub(crate) fn english(&self, plain: &str) -> Option<String> {
+        if let Some(english) = self.names.get(plain) {
+            return Some((*english).to_owned());
+        }
+        if self.starts.iter().any(|start| plain.starts_with(start)) {
+            return Some(plain.to_owned());
+        }
+        if let Some(english) = self.of_price(plain) {
+            return Some(english.to_owned());
+        }
+        let (template, numbers) = template(plain);
+        let english = self.names.get(&template)?;
+        let mut numbers = numbers.into_iter();
+        let words = english.split(' ').map(|word| match word {
+            "#" => numbers.next().unwrap_or_default(),
+            word => word,
+        });
+        Some(words.collect::<Vec<_>>().join(" "))
+    }
+
+    pub(crate) fn ignores(&self, plain: &str) -> bool {
+        self.ignored
+            .iter()
+            .any(|name| match name.strip_suffix('*') {
+                Some(start) => plain.starts_with(start),
+                None => *name == plain,
+            })
+    }
+}
+
+/// A text in the file, and the name of its column there.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Cell {
+    pub(crate) text: String,
+    pub(crate) column: Arc<str>,
+}
+
+impl Cell {
+    /// Another text in the same column.
+    pub(crate) fn with(&self, text: impl Into<String>) -> Self {
+        Self {
+            text: text.into(),
+            column: Arc::clone(&self.column),
+        }
+    }
+
+    /// Adds the unit that the column names, unless the cell has one.
+    pub(crate) fn in_unit(&self, unit: &str) -> Self {
+        match self.text.ends_with(char::is_numeric) {
+            true => self.with(format!("{} {unit}", self.text)),
+            false => self.clone(),
+        }
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.text.is_empty()
+    }
+}
+
+/// Returns the cell if it has a text.
+pub(crate) fn filled(cell: Option<Cell>) -> Option<Cell> {
+    cell.filter(|cell| !cell.is_empty())
+}
+
+/// The columns of one file.
+#[derive(Debug)]
+pub(crate) struct Header {
+    columns: Vec<Arc<str>>,
+    by_name: HashMap<String, usize>,
+    /// Columns with a text in any row. Nobody uses the others, so they change nothing.
+    is_used: Vec<bool>,
+    pub(crate) unknown: Vec<String>,
+    /// Columns with the names of places.
+    places: Vec<usize>,
+    /// The day of the import.
+    pub(crate) today: Date,
+}
+
+impl Header {
+    /// `assigned`: English names that the merchant gave to columns. An empty one leaves a column out.
+    pub(crate) fn new(
+        cells: &StringRecord,
+        dictionary: &Dictionary,
+        assigned: &HashMap<String, String>,
+        today: Date,
+    ) -> Self {
+        let mut header = Self {
+            columns: Vec::new(),
+            by_name: HashMap::new(),
+            is_used: vec![false; cells.len()],
+            unknown: Vec::new(),
+            places: Vec::new(),
+            today,
+        };
+        for (at, cell) in cells.iter().enumerate() {
+            let mut name = clean::line(cell);
+            let plain = plain(&name);
+            shorten(&mut name, MAX_NAME, "(without a name)");
+            let english = match assigned.get(&name) {
+                Some(english) => Some(english.clone()).filter(|english| !english.is_empty()),
+                // A column that the merchant chose wins over one whose name suggests the same.
+                None => dictionary
+                    .english(&plain)
+                    .filter(|english| assigned.values().all(|chosen| chosen != english)),
+            };
+            match english {
+                // The merchant has to know which of two prices the shop takes.
+                Some(english) if english == "price" && header.by_name.contains_key(&english) => {
+                    header.unknown.push(name.clone());
+                }
+                // The first of several columns with one name counts.
+                Some(english) => {
+                    header.by_name.entry(english).or_insert(at);
+                }
+                None if plain.is_empty() || dictionary.ignores(&plain) => {}
+                None if dictionary.has_places => header.places.push(at),
+                None => header.unknown.push(name.clone()),
+            }
+            header.columns.push(name.into());
+        }
+        header
+    }
+
+    pub(crate) fn note_use(&mut self, cells: &StringRecord) {
+        for (is_used, cell) in self.is_used.iter_mut().zip(cells) {
+            *is_used |= !written(Some(cell)).is_empty();
+        }
+    }
+
+    /// The names in the file.
+    pub(crate) fn columns(&self) -> &[Arc<str>] {
+        &self.columns
+    }
+
+    /// Returns whether the import reads a column.
+    pub(crate) fn reads(&self, column: usize) -> bool {
+        self.by_name.values().any(|at| *at == column)
+    }
+
+    /// Returns whether a text in this column can have several lines.
+    pub(crate) fn has_paragraphs(&self, column: usize) -> bool {
+        let is_it = |name: &&str| self.by_name.get(*name) == Some(&column);
+        PARAGRAPHS.iter().any(is_it)
+    }
+
+    /// Names that begin with the given words, such as `current quantity`.
+    pub(crate) fn starting<'a>(&'a self, start: &'a str) -> impl Iterator<Item = &'a str> {
+        let names = self.by_name.keys().map(String::as_str);
+        names.filter(move |name| name.starts_with(start))
+    }
+}
+
+/// The cells of a row.
+pub(crate) struct Cells<'a> {
+    pub(crate) header: &'a Header,
+    pub(crate) row: &'a tables::Row,
+}
+
+impl Cells<'_> {
+    /// `None` if the file has no such column, or nobody filled it.
+    pub(crate) fn get(&self, name: &str) -> Option<Cell> {
+        let at = *self.header.by_name.get(name)?;
+        self.header.is_used[at].then(|| Cell {
+            text: clean::cell(written(self.row.cells.get(at))),
+            column: Arc::clone(&self.header.columns[at]),
+        })
+    }
+
+    /// Returns whether the file has this column, also if nobody filled it.
+    pub(crate) fn has_column(&self, name: &str) -> bool {
+        self.header.by_name.contains_key(name)
+    }
+
+    /// The cell, if it has a text.
+    pub(crate) fn filled(&self, name: &str) -> Option<Cell> {
+        filled(self.get(name))
+    }
+
+    /// A text that can have several lines.
+    pub(crate) fn paragraphs(&self, name: &str) -> Option<Cell> {
+        let at = *self.header.by_name.get(name)?;
+        let text = written(self.row.cells.get(at));
+        // The apostrophe keeps a spreadsheet from taking the text for a formula.
+        let marked = text.strip_prefix('\'');
+        let marked = marked.filter(|text| text.starts_with(['=', '+', '-', '@']));
+        self.header.is_used[at].then(|| Cell {
+            text: clean::paragraphs(marked.unwrap_or(text)),
+            column: Arc::clone(&self.header.columns[at]),
+        })
+    }
+
+    /// The filled cells of all columns whose names begin with the given words, in the order of the file.
+    pub(crate) fn starting(&self, start: &str) -> Vec<Cell> {
+        let mut at: Vec<usize> = self
+            .header
+            .starting(start)
+            .map(|name| self.header.by_name[name])
+            .collect();
+        at.sort_unstable();
+        self.filled_at(&at)
+    }
+
+    /// Texts that tell how the file writes numbers.
+    pub(crate) fn numbers(&self) -> impl Iterator<Item = String> {
+        let is_number = |name: &&String| NUMBERS.iter().any(|word| name.contains(word));
+        let names = self.header.by_name.keys().filter(is_number);
+        names.filter_map(|name| Some(self.filled(name)?.text))
+    }
+
+    /// The filled cells of the columns that have the names of places.
+    pub(crate) fn places(&self) -> Vec<Cell> {
+        self.filled_at(&self.header.places)
+    }
+
+    fn filled_at(&self, columns: &[usize]) -> Vec<Cell> {
+        let cell = |at: &usize| Cell {
+            text: clean::cell(written(self.row.cells.get(*at))),
+            column: Arc::clone(&self.header.columns[*at]),
+        };
+        let cells = columns.iter().map(cell);
+        cells.filter(|cell| !cell.is_empty()).collect()
+    }
+}

@@ -1,0 +1,169 @@
+//! The job that previews and applies uploaded files.
+
+use std::{
+    collections::{BTreeMap, HashMap},
+    io::{Cursor, Read, Seek},
+    path::PathBuf,
+    time::Duration,
+};
+
+use anyhow::Context;
+use catalog_products::leadership::Leadership;
+use serde_json::json;
+use sqlx::{FromRow, PgPool, types::Json};
+use storefront_service::jobs::Job;
+use storefront_types::{Currency, SellerId, Sku};
+use tokio::time::timeout;
+
+use crate::{
+    file::{FileError, Products},
+    read_ahead::ReadAhead,
+    report::Report,
+    stock::Stock,
+    write::Writer,
+};
+
+/// Pause between two looks at the state of the import.
+pub(crate) const PAUSE: Duration = Duration::from_millis(200);
+
+/// Attempts to import a file. After them, the file is the likely reason of the failure, and staff
+/// have to see it.
+const MAX_ATTEMPTS: i32 = 3;
+
+/// Longest work on one file. 100,000 products need half a minute.
+const MAX_WORK: Duration = Duration::from_secs(10 * 60);
+
+/// Works on imports while this catalog writes the search index. After a crash, another catalog
+/// continues. Never returns.
+pub async fn run_imports((pool, leadership): (PgPool, Leadership), job: Job) {
+    job.every(PAUSE, || leadership.if_leader(work(&pool))).await;
+}
+
+/// A file that waits for its preview, or for its import.
+#[derive(FromRow)]
+struct Waiting {
+    /// Empty for the shop.
+    seller: String,
+    version: i64,
+    is_preview: bool,
+    currency: String,
+    file: Vec<u8>,
+    attempts: i32,
+    columns: Json<HashMap<String, String>>,
+    may_uncount: bool,
+}
+
+async fn work(pool: &PgPool) -> anyhow::Result<()> {
+    let begin =
+        "update product_import set attempts = attempts + 1 where state in ('checking', 'applying')
+             and seller = (select seller from product_import where state in ('checking', 'applying') order by upload limit 1)
+         returning seller, version, state = 'checking' as is_preview, currency, file, attempts, columns,
+             state = 'applying' and may_uncount as may_uncount";
+    let Some(waiting) = sqlx::query_as::<_, Waiting>(begin)
+        .fetch_optional(pool)
+        .await?
+    else {
+        return Ok(());
+    };
+    let seller = waiting.seller.clone();
+    let version = waiting.version;
+    let is_preview = waiting.is_preview;
+    let attempts = waiting.attempts;
+    let outcome = if attempts > MAX_ATTEMPTS {
+        Err(anyhow::anyhow!(
+            "the catalog stopped while it read the file"
+        ))
+    } else {
+        read(pool.clone(), waiting).await
+    };
+    let (report, stock) = match outcome {
+        Ok(done) => done,
+        Err(error) if is_preview && error.downcast_ref::<FileError>().is_some() => {
+            (Report::of_file_error(&error), BTreeMap::new())
+        }
+        Err(error) if attempts < MAX_ATTEMPTS => return Err(error),
+        Err(error) => {
+            tracing::error!(error = format!("{error:#}"), "an import of products failed");
+            let reason = match is_preview {
+                true => format!(
+                    "the shop could not read the file to its end. Correct it, and upload it again ({error:#})"
+                ),
+                false => format!(
+                    "the import ended early, and some products can be missing. Correct the file, and import it again ({error:#})"
+                ),
+            };
+            (Report::of_failure(reason, is_preview), BTreeMap::new())
+        }
+    };
+    // There is nothing to apply after a failed preview, but staff can assign the columns.
+    let is_preview = is_preview && (report.failed.is_none() || !report.columns.is_empty());
+    let mut report = serde_json::to_value(report)?;
+    report["stock_counts"] = json!(stock.len());
+    let finish =
+        "update product_import set report = $2, version = version + 1, state = case when $3 then 'preview' else 'done' end,
+             file = case when $3 then file else '' end, stock = $4, attempts = 0 where version = $1 and seller = $5";
+    let stock = (!is_preview).then_some(sqlx::types::Json(stock));
+    sqlx::query(finish)
+        .bind(version)
+        .bind(report)
+        .bind(is_preview)
+        .bind(stock)
+        .bind(seller)
+        .execute(pool)
+        .await?;
+    Ok(())
+}
+
+/// Imports the file, or finds out what it would change.
+async fn read(pool: PgPool, waiting: Waiting) -> anyhow::Result<(Report, BTreeMap<Sku, u32>)> {
+    let currency = waiting.currency.parse()?;
+    // The products need the processor for seconds, and requests must not wait for it.
+    let import = move || {
+        let file = Cursor::new(waiting.file);
+        let import = upload(
+            pool,
+            waiting.seller.parse().ok(),
+            file,
+            currency,
+            &waiting.columns,
+            waiting.is_preview,
+            waiting.may_uncount,
+        );
+        tokio::runtime::Handle::current().block_on(async { timeout(MAX_WORK, import).await })
+    };
+    tokio::task::spawn_blocking(import)
+        .await?
+        .context("the import took too long")?
+}
+
+/// Imports a file that staff uploaded, or finds out what it would change. Also returns the units of
+/// each SKU. `may_uncount`: the merchant agreed to sell variants without a limit that the shop
+/// counts. `owner`: the seller who uploaded the file.
+async fn upload(
+    pool: PgPool,
+    owner: Option<SellerId>,
+    file: impl Read + Seek,
+    currency: Currency,
+    columns: &HashMap<String, String>,
+    dry_run: bool,
+    may_uncount: bool,
+) -> anyhow::Result<(Report, BTreeMap<Sku, u32>)> {
+    let mut stock = Stock::Map(BTreeMap::new());
+    let mut report = Report {
+        dry_run,
+        ..Report::default()
+    };
+    let mut writer = Writer::new(pool, owner, dry_run, false, may_uncount);
+    let products = Products::open(file, currency, columns)?;
+    report.begin(&products, None);
+    let mut products = ReadAhead::of(products);
+    while let Some(some) = products.next().await? {
+        for listing in some {
+            writer
+                .take(PathBuf::from("file"), listing, &mut report, &mut stock)
+                .await?;
+        }
+    }
+    writer.finish(false, &mut report, &mut stock).await?;
+    Ok((report, stock.finish()?))
+}

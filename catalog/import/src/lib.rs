@@ -1,0 +1,36 @@
+//! Imports the product files of other shop systems, from the command line or an upload, and
+//! generates demo catalogs.
+
+mod command;
+mod damage;
+mod file;
+mod frame;
+mod generate;
+mod header;
+mod job;
+mod listing;
+mod merge;
+mod owners;
+mod read_ahead;
+mod report;
+mod row;
+mod sale;
+mod seller;
+mod sku;
+mod source;
+mod spreadsheet;
+mod staff_routes;
+mod stock;
+#[cfg(test)]
+mod testing;
+#[cfg(test)]
+mod tests;
+mod values;
+mod write;
+mod write_behind;
+
+pub use command::{ImportArgs, run};
+pub use generate::{GenerateArgs, run as generate};
+pub use job::run_imports;
+pub use staff_routes::staff_routes;
+pub use values::written as written_list;

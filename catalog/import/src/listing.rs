@@ -1,0 +1,562 @@
+//! What a file says about one product: combines its rows, and reads their cells. Pure.
+
+use std::collections::{BTreeMap, HashSet};
+
+use catalog_api::{Contents, ContentsUnit, Image, ProductState, STANDARD_TAX, Supply, TAX_EXEMPT};
+use catalog_products::rules::{MAX_TAX_CATEGORY_BYTES, is_tax_category};
+use serde::Serialize;
+use storefront_types::{Currency, Money};
+use texts::number::Separators;
+
+use crate::{
+    header::Cell,
+    row::{Goods, Part, Row},
+    values,
+    values::Stage,
+};
+
+/// How the numbers of a file are written.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Numbers {
+    /// Most files do not name the currency of their prices.
+    pub(crate) currency: Currency,
+    pub(crate) separators: Separators,
+}
+
+/// A cell that was refused.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct Refused {
+    /// The number of the row in a spreadsheet. 0 for the whole file.
+    pub(crate) line: u64,
+    /// The SKU in the row.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) sku: Option<String>,
+    pub(crate) column: String,
+    pub(crate) reason: String,
+}
+
+/// Something that the merchant should know, although the import can go on.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct Remark {
+    pub(crate) line: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) sku: Option<String>,
+    pub(crate) text: String,
+}
+
+/// What a file wants to do with an optional field.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Change<T> {
+    /// The file has no such column.
+    #[default]
+    Keep,
+    /// The cell is empty.
+    Remove,
+    Set(T),
+}
+
+impl<T> Change<T> {
+    pub(crate) fn apply(self, field: &mut Option<T>) {
+        match self {
+            Self::Keep => {}
+            Self::Remove => *field = None,
+            Self::Set(value) => *field = Some(value),
+        }
+    }
+}
+
+/// `None` keeps the field of a product that exists.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Listing {
+    pub(crate) handle: Option<String>,
+    pub(crate) rows: Vec<Row>,
+    /// Estimated memory of the rows, which limits the size of batches.
+    pub(crate) bytes: usize,
+    pub(crate) title: Option<String>,
+    /// HTML without active content.
+    pub(crate) description: Option<String>,
+    pub(crate) vendor: Change<String>,
+    pub(crate) manufacturer: Option<String>,
+    pub(crate) warnings: Option<String>,
+    pub(crate) category: Change<String>,
+    pub(crate) tags: Option<Vec<String>>,
+    pub(crate) tax_category: Option<String>,
+    pub(crate) state: Option<ProductState>,
+    /// Each picture once, with the position of its row.
+    pub(crate) pictures: Vec<(usize, Image)>,
+    /// Names of the options. The file can lack them.
+    pub(crate) options: Vec<Option<String>>,
+    pub(crate) variants: Vec<ListedVariant>,
+    pub(crate) refused: Vec<Refused>,
+    pub(crate) remarks: Vec<Remark>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct ListedVariant {
+    /// Position of its row.
+    pub(crate) row: usize,
+    /// As the file writes it.
+    pub(crate) sku: Option<String>,
+    /// One for each option of the listing.
+    pub(crate) values: Vec<String>,
+    pub(crate) price: Option<Money>,
+    pub(crate) prices: Option<BTreeMap<Currency, i64>>,
+    pub(crate) compare_at: Change<Money>,
+    pub(crate) weight_g: Option<u32>,
+    pub(crate) barcode: Change<String>,
+    pub(crate) contents: Change<Contents>,
+    pub(crate) picture: Option<Image>,
+    pub(crate) quantity: Option<u32>,
+    pub(crate) goods: Goods,
+    /// The kind of goods, and how many of them the shop may sell in advance.
+    pub(crate) supply: Option<(Supply, Option<u32>)>,
+}
+
+fn text(cell: Option<&Cell>) -> Option<&str> {
+    cell.map(|cell| cell.text.as_str())
+        .filter(|text| !text.is_empty())
+}
+
+/// The first text in a column. An empty cell of the product's first row removes the field.
+fn change(rows: &[&Row], pick: fn(&Row) -> &Option<Cell>) -> Change<String> {
+    let cells = || rows.iter().filter_map(|row| pick(row).as_ref());
+    match cells().find(|cell| !cell.is_empty()) {
+        Some(cell) => Change::Set(cell.text.clone()),
+        None if cells().next().is_some() => Change::Remove,
+        None => Change::Keep,
+    }
+}
+
+impl Row {
+    /// Names a cell of this row as wrong.
+    pub(crate) fn refuse(&self, column: &str, reason: impl Into<String>) -> Refused {
+        Refused {
+            line: self.number,
+            sku: text(self.sku.as_ref()).map(str::to_owned),
+            column: column.to_owned(),
+            reason: reason.into(),
+        }
+    }
+
+    pub(crate) fn remark(&self, about: impl Into<String>) -> Remark {
+        Remark {
+            line: self.number,
+            sku: text(self.sku.as_ref()).map(str::to_owned),
+            text: about.into(),
+        }
+    }
+}
+
+impl Listing {
+    /// Reads the rows of one product.
+    pub(crate) fn new(mut rows: Vec<Row>, numbers: Numbers) -> Self {
+        drop_unused_options(&mut rows);
+        let mut listing = Self::default();
+        for row in &rows {
+            let remarks = row.remarks.iter().map(|text| row.remark(text));
+            listing.remarks.extend(remarks);
+        }
+        let about: Vec<&Row> = rows
+            .iter()
+            .filter(|row| row.part != Part::Variant)
+            .collect();
+        let damages = rows.iter().filter_map(|row| {
+            let damage = row.damage.as_ref()?;
+            Some(row.refuse(&damage.column, damage.reason.clone()))
+        });
+        listing.refused.extend(damages);
+        let first = |pick: fn(&Row) -> &Option<Cell>| match change(&about, pick) {
+            Change::Set(text) => Some(text),
+            Change::Keep | Change::Remove => None,
+        };
+        let name = |pick: fn(&Row) -> &Option<Cell>| match change(&about, pick) {
+            Change::Set(text) => Change::Set(values::plain(&text)),
+            other => other,
+        };
+        listing.handle = first(|row| &row.handle);
+        listing.title = first(|row| &row.title).map(|title| values::plain(&title));
+        listing.read_description(&about);
+        listing.vendor = name(|row| &row.vendor);
+        listing.manufacturer = first(|row| &row.manufacturer);
+        listing.warnings = first(|row| &row.warnings);
+        listing.category = name(|row| &row.category);
+        listing.tags = match name(|row| &row.tags) {
+            Change::Keep => None,
+            Change::Remove => Some(Vec::new()),
+            Change::Set(text) => Some(tags(&text)),
+        };
+        listing.read_state(&about);
+        listing.read_tax(&rows);
+        listing.options = options(&rows);
+        listing.read_pictures(&rows);
+        for (at, row) in rows.iter().enumerate() {
+            // The others only add a picture, or texts of the product.
+            if row.part != Part::Product && row.has_variant() {
+                let variant = listing.read_variant(at, row, numbers);
+                listing.variants.push(variant);
+            }
+        }
+        listing.rows = rows;
+        listing
+    }
+
+    /// The SKUs as the file writes them.
+    pub(crate) fn skus(&self) -> impl Iterator<Item = &str> {
+        let skus = self.variants.iter().map(|variant| variant.sku.as_deref());
+        skus.flatten()
+    }
+
+    /// Returns whether the file only counts the units of the product.
+    pub(crate) fn is_count(&self) -> bool {
+        self.rows.iter().any(|row| row.is_count)
+    }
+
+    /// Addresses of all pictures in the file.
+    pub(crate) fn picture_sources(&self) -> impl Iterator<Item = &str> {
+        let of_product = self.pictures.iter().map(|(_, image)| image);
+        let of_variants = self
+            .variants
+            .iter()
+            .filter_map(|variant| variant.picture.as_ref());
+        of_product
+            .chain(of_variants)
+            .map(|image| image.src.as_str())
+    }
+
+    /// A missing column keeps the description, and empty cells remove it.
+    fn read_description(&mut self, rows: &[&Row]) {
+        let cells = || {
+            rows.iter()
+                .filter_map(|row| Some((row, row.description.as_ref()?)))
+        };
+        let filled = cells().find(|(_, cell)| !cell.is_empty());
+        if let Some((row, cell)) = filled.or_else(|| cells().next()) {
+            match catalog_products::html::clean(&cell.text) {
+                Ok(clean) => self.description = Some(clean),
+                Err(error) => self
+                    .refused
+                    .push(row.refuse(&cell.column, error.to_string())),
+            }
+        }
+    }
+
+    /// A missing column or an empty cell keeps the stage. New products are on sale.
+    fn read_state(&mut self, rows: &[&Row]) {
+        let find = |pick: fn(&Row) -> &Option<Cell>| {
+            let found = |row: &Row| pick(row).clone().filter(|cell| !cell.is_empty());
+            rows.iter().find_map(|row| Some((row, found(row)?)))
+        };
+        if let Some((row, cell)) = find(|row| &row.status) {
+            match values::stage(&cell.text) {
+                Some(Stage::Known(state)) => self.state = Some(state),
+                Some(Stage::Unlisted) => {
+                    self.state = Some(ProductState::Draft);
+                    let remark = "the shop has no unlisted products, so this one becomes a draft";
+                    self.remarks.push(row.remark(remark));
+                }
+                None => {
+                    let reason =
+                        format!("{:?} is unknown; use active, draft or archived", cell.text);
+                    self.refused.push(row.refuse(&cell.column, reason));
+                }
+            }
+        }
+        if let Some((row, cell)) = find(|row| &row.published) {
+            match values::flag(&cell.text) {
+                Some(true) => self.state = self.state.or(Some(ProductState::Published)),
+                Some(false) if self.state != Some(ProductState::Archived) => {
+                    self.state = Some(ProductState::Draft);
+                }
+                Some(false) => {}
+                None => {
+                    let reason = format!("{:?} is neither true nor false", cell.text);
+                    self.refused.push(row.refuse(&cell.column, reason));
+                }
+            }
+        }
+    }
+
+    /// All variants of a product share its tax. Refuses a row that differs, because the shop would
+    /// sell the variant with the wrong tax.
+    fn read_tax(&mut self, rows: &[Row]) {
+        let differs = |text: &str| {
+            format!(
+                "{text:?} differs from the product's first value; use one value for all variants, or make two products"
+            )
+        };
+        let mut taxable = None;
+        let mut code: Option<&str> = None;
+        for row in rows {
+            if let Some(cell) = row.taxable.as_ref().filter(|cell| !cell.is_empty()) {
+                match values::flag(&cell.text) {
+                    None => {
+                        let reason = format!("{:?} is neither true nor false", cell.text);
+                        self.refused.push(row.refuse(&cell.column, reason));
+                    }
+                    Some(value) if taxable.is_some_and(|first| first != value) => {
+                        self.refused
+                            .push(row.refuse(&cell.column, differs(&cell.text)));
+                    }
+                    Some(value) => taxable = Some(value),
+                }
+            }
+            if let Some(cell) = row.tax_code.as_ref().filter(|cell| !cell.is_empty()) {
+                if !is_tax_category(&cell.text) {
+                    let reason = format!("use 1 to {MAX_TAX_CATEGORY_BYTES} bytes on one line");
+                    self.refused.push(row.refuse(&cell.column, reason));
+                } else if code.is_some_and(|first| first != cell.text) {
+                    self.refused
+                        .push(row.refuse(&cell.column, differs(&cell.text)));
+                } else {
+                    code = Some(&cell.text);
+                }
+            }
+        }
+        self.tax_category = match (taxable, code) {
+            (Some(false), _) => Some(TAX_EXEMPT.to_owned()),
+            (_, Some(code)) => Some(code.to_owned()),
+            (Some(true), None) => Some(STANDARD_TAX.to_owned()),
+            (None, None) => None,
+        };
+    }
+
+    fn read_pictures(&mut self, rows: &[Row]) {
+        let mut seen = HashSet::new();
+        for (at, row) in rows.iter().enumerate() {
+            for picture in &row.pictures {
+                let src = &picture.src.text;
+                if seen.insert(src) {
+                    let image = Image {
+                        src: src.clone(),
+                        alt: text(picture.alt.as_ref()).map(str::to_owned),
+                    };
+                    self.pictures.push((at, image));
+                }
+            }
+        }
+    }
+
+    fn read_variant(&mut self, at: usize, row: &Row, numbers: Numbers) -> ListedVariant {
+        let mut refused = Vec::new();
+        let mut read = Reader {
+            row,
+            refused: &mut refused,
+        };
+        let separators = numbers.separators;
+        let of_column =
+            || values::currency_of_column(&row.price.as_ref()?.column, numbers.currency);
+        let currency = read
+            .parse(&row.currency, |unit| {
+                values::currency(unit, numbers.currency)
+            })
+            .or_else(of_column)
+            .unwrap_or(numbers.currency);
+        let amount = |text: &str| values::amount(text, currency, separators);
+        let price = read.parse(&row.price, amount);
+        let own = price.map_or(currency, Money::currency);
+        let former = |text: &str| values::amount(text, own, separators).map(Some);
+        let compare_at = read.change(&row.compare_at, former);
+        let weight_g = read.parse(&row.weight, |text| values::grams(text, separators));
+        let quantity = read.units(separators);
+        let prices = row.other_prices.as_ref().map(|cell| {
+            let prices = read.parse(&Some(cell.clone()), |text| other_prices(text, separators));
+            prices.unwrap_or_default()
+        });
+        let supply = read.parse(&row.supply, values::supply);
+        let sku = read.parse(&row.sku, values::sku);
+        // The product is more important than its barcode.
+        let barcode = match &row.barcode {
+            None => Change::Keep,
+            Some(cell) if is_blank(cell) => Change::Remove,
+            Some(cell) => match values::barcode(&cell.text) {
+                Ok(code) => Change::Set(code),
+                Err(reason) => {
+                    self.remarks.push(row.remark(reason));
+                    Change::Keep
+                }
+            },
+        };
+        let unit = text(row.contents_unit.as_ref()).unwrap_or_default();
+        let contents = read.change(&row.contents, |size| contents(size, unit, separators));
+        let picture = text(row.variant_picture.as_ref()).map(|src| Image {
+            src: src.to_owned(),
+            alt: None,
+        });
+        let values = (0..self.options.len()).map(|nth| {
+            let option = row.options.get(nth);
+            let value = option.and_then(|option| text(option.value.as_ref()));
+            values::plain(value.unwrap_or_default())
+        });
+        let variant = ListedVariant {
+            row: at,
+            sku,
+            values: values.collect(),
+            price,
+            prices,
+            compare_at,
+            weight_g,
+            barcode,
+            contents,
+            picture,
+            quantity,
+            goods: row.goods,
+            supply,
+        };
+        self.refused.append(&mut refused);
+        variant
+    }
+}
+
+/// Returns whether a cell has no value. People also write a dash or `n/a` for none.
+fn is_blank(cell: &Cell) -> bool {
+    let text = cell.text.as_str();
+    matches!(
+        text,
+        "" | "-" | "\u{2013}" | "\u{2014}" | "n/a" | "N/A" | "null" | "nan"
+    )
+}
+
+/// Reads the cells of one row.
+struct Reader<'a> {
+    row: &'a Row,
+    refused: &'a mut Vec<Refused>,
+}
+
+impl Reader<'_> {
+    /// `None` if the cell is empty or wrong.
+    fn parse<T>(
+        &mut self,
+        cell: &Option<Cell>,
+        parse: impl FnOnce(&str) -> Result<T, String>,
+    ) -> Option<T> {
+        let cell = cell.as_ref().filter(|cell| !is_blank(cell))?;
+        let refuse = |reason| self.refused.push(self.row.refuse(&cell.column, reason));
+        parse(&cell.text).map_err(refuse).ok()
+    }
+
+    /// The units at all locations. `None` if the goods are stocked nowhere.
+    fn units(&mut self, separators: Separators) -> Option<u32> {
+        let row = self.row;
+        let own = row.quantity.iter().map(|cell| (row.number, cell));
+        let others = row.elsewhere.iter().map(|(line, cell)| (*line, cell));
+        let mut sum: Option<u32> = None;
+        for (line, cell) in own.chain(others).filter(|(_, cell)| !is_blank(cell)) {
+            match values::units(&cell.text, separators) {
+                Ok(Some(units)) => sum = Some(units.saturating_add(sum.unwrap_or_default())),
+                Ok(None) => {}
+                Err(reason) => self.refused.push(Refused {
+                    line,
+                    ..row.refuse(&cell.column, reason)
+                }),
+            }
+        }
+        sum
+    }
+
+    /// A parser can find that the cell says nothing.
+    fn change<T>(
+        &mut self,
+        cell: &Option<Cell>,
+        parse: impl FnOnce(&str) -> Result<Option<T>, String>,
+    ) -> Change<T> {
+        match cell {
+            None => Change::Keep,
+            Some(cell) if is_blank(cell) => Change::Remove,
+            cell => match self.parse(cell, parse).flatten() {
+                Some(value) => Change::Set(value),
+                None => Change::Keep,
+            },
+        }
+    }
+}
+
+/// The value by which Shopify marks a product without options.
+const NO_OPTIONS: (&str, &str) = ("Title", "Default Title");
+
+/// A table has a column for the colour also in the rows of products that only have sizes.
+fn drop_unused_options(rows: &mut [Row]) {
+    let count = rows.iter().map(|row| row.options.len()).max();
+    for nth in (0..count.unwrap_or_default()).rev() {
+        let mut options = rows.iter().filter_map(|row| row.options.get(nth));
+        if options.all(|option| text(option.value.as_ref()).is_none()) {
+            for row in rows.iter_mut().filter(|row| row.options.len() > nth) {
+                row.options.remove(nth);
+            }
+        }
+    }
+}
+
+/// Names of the options. Some files have them only in the first row, and others in none.
+fn options(rows: &[Row]) -> Vec<Option<String>> {
+    let value = |row: &Row, nth: usize| {
+        let option = row.options.get(nth)?;
+        text(option.value.as_ref()).map(str::to_owned)
+    };
+    let name = |nth: usize| {
+        let name = |row: &Row| Some(values::plain(text(row.options.get(nth)?.name.as_ref())?));
+        rows.iter().find_map(name)
+    };
+    let count = rows.iter().map(|row| row.options.len()).max();
+    let names: Vec<Option<String>> = (0..count.unwrap_or_default()).map(name).collect();
+    let is_default = |row: &Row| value(row, 0).is_none_or(|value| value == NO_OPTIONS.1);
+    let has_default_name = match &names[..] {
+        [name] => name.as_deref().is_none_or(|name| name == NO_OPTIONS.0),
+        _ => false,
+    };
+    match has_default_name && rows.iter().all(is_default) {
+        true => Vec::new(),
+        false => names,
+    }
+}
+
+fn tags(text: &str) -> Vec<String> {
+    let mut tags = values::list(text);
+    tags.sort_unstable();
+    tags.dedup();
+    tags
+}
+
+/// Reads prices such as `EUR 95.95; GBP 80.00`.
+fn other_prices(text: &str, separators: Separators) -> Result<BTreeMap<Currency, i64>, String> {
+    let each = text.split(';').map(str::trim);
+    let price = |price: &str| {
+        let (code, amount) = price
+            .split_once(' ')
+            .ok_or_else(|| format!("{price:?} is no price such as EUR 95.95"))?;
+        let currency: Currency = code.parse().map_err(|error| format!("{error}"))?;
+        let price = values::amount(amount.trim(), currency, separators)?;
+        Ok((currency, price.amount()))
+    };
+    each.filter(|price| !price.is_empty()).map(price).collect()
+}
+
+/// Converts `0.5` and `l` to 500 ml. A measure of 0 stands for none.
+fn contents(size: &str, unit: &str, separators: Separators) -> Result<Option<Contents>, String> {
+    let (factor, unit) = match unit.to_lowercase().as_str() {
+        "g" => (1.0, ContentsUnit::Gram),
+        "kg" => (1_000.0, ContentsUnit::Gram),
+        "ml" => (1.0, ContentsUnit::Millilitre),
+        "cl" => (10.0, ContentsUnit::Millilitre),
+        "l" => (1_000.0, ContentsUnit::Millilitre),
+        "mm" => (1.0, ContentsUnit::Millimetre),
+        "cm" => (10.0, ContentsUnit::Millimetre),
+        "m" => (1_000.0, ContentsUnit::Millimetre),
+        // Shopify has more units, such as square metres, for which this shop shows no price.
+        _ => return Ok(None),
+    };
+    let amount = texts::number::decimal(size, "", separators).map_err(|error| error.to_string())?;
+    let amount = amount
+        .parse::<f64>()
+        .ok()
+        .map(|amount| (amount * factor).round());
+    let amount = amount
+        .filter(|amount| (0.0..=1e9).contains(amount))
+        .ok_or_else(|| format!("{size:?} is no size of a package"))?;
+    #[expect(
+        clippy::cast_possible_truncation,
+        clippy::cast_sign_loss,
+        reason = "it is between 0 and 1e9"
+    )]
+    let amount = amount as u32;
+    Ok((amount > 0).then_some(Contents { amount, unit }))
+}

@@ -1,0 +1,96 @@
+//! Which product sells each SKU, after the products of an import so far. Pure.
+
+use std::collections::{HashMap, HashSet};
+
+use catalog_products::record::Draft;
+use storefront_types::Sku;
+
+use crate::file::{Key, key};
+
+/// Who prevents a product from selling a SKU.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Conflict {
+    /// Another product of the same import. It keeps the SKU.
+    InFiles(Sku),
+    /// A product in the shop. A later row can take the SKU from it.
+    InShop(Sku, String),
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Owners {
+    /// The products of the import by the SKUs that they sell.
+    claimed: HashMap<Key, Key>,
+    /// SKUs that products of the shop gave up.
+    released: HashSet<Key>,
+    /// SKUs of products whose rows in the files lack them. If another row has one of them, the files
+    /// move it.
+    left_out: HashSet<Key>,
+}
+
+fn sold(draft: &Draft) -> impl Iterator<Item = &Sku> {
+    let variants = draft.variants.iter().filter(|variant| draft.sells(variant));
+    variants.map(|variant| &variant.sku)
+}
+
+impl Owners {
+    /// `in_shop`: handles of the products that sell the SKUs now.
+    pub(crate) fn conflict(
+        &self,
+        draft: &Draft,
+        in_shop: &HashMap<String, String>,
+    ) -> Option<Conflict> {
+        let own = key(&draft.handle);
+        sold(draft).find_map(|sku| {
+            let hash = key(sku.as_str());
+            if let Some(owner) = self.claimed.get(&hash) {
+                return (*owner != own).then(|| Conflict::InFiles(sku.clone()));
+            }
+            let owner = in_shop.get(sku.as_str())?;
+            let is_free = *owner == draft.handle
+                || self.released.contains(&hash)
+                || self.left_out.contains(&hash);
+            (!is_free).then(|| Conflict::InShop(sku.clone(), owner.clone()))
+        })
+    }
+
+    /// Takes SKUs from products whose rows lack them. Returns their handles, too.
+    pub(crate) fn moved(
+        &mut self,
+        draft: &Draft,
+        in_shop: &HashMap<String, String>,
+    ) -> Vec<(String, Sku)> {
+        let mut moved = Vec::new();
+        for sku in sold(draft) {
+            let owner = in_shop.get(sku.as_str());
+            let owner = owner.filter(|owner| **owner != draft.handle);
+            let hash = key(sku.as_str());
+            if let Some(owner) = owner
+                && self.left_out.remove(&hash)
+            {
+                self.released.insert(hash);
+                moved.push((owner.clone(), sku.clone()));
+            }
+        }
+        moved
+    }
+
+    /// Remembers the SKUs of a product that the import writes. `left_out`: those that its rows lack.
+    pub(crate) fn accept(&mut self, before: Option<&Draft>, after: &Draft, left_out: &[Sku]) {
+        let own = key(&after.handle);
+        self.left_out
+            .extend(left_out.iter().map(|sku| key(sku.as_str())));
+        let now: HashSet<&Sku> = sold(after).collect();
+        for sku in before.into_iter().flat_map(sold) {
+            if !now.contains(sku) {
+                let hash = key(sku.as_str());
+                self.released.insert(hash);
+                if self.claimed.get(&hash) == Some(&own) {
+                    self.claimed.remove(&hash);
+                }
+            }
+        }
+        for sku in now.into_iter().filter(|sku| !left_out.contains(sku)) {
+            self.claimed.insert(key(sku.as_str()), own);
+        }
+    }
+}

@@ -1,0 +1,95 @@
+//! Reads the next products of a file on another thread, while PostgreSQL stores the last ones.
+
+use tokio::{sync::mpsc, task::JoinHandle};
+
+use crate::{
+    file::{FileError, Products},
+    listing::Listing,
+};
+
+/// Products that the thread hands over at once.
+const SOME: usize = 100;
+
+/// Large products end a batch earlier.
+const BATCH_BYTES: usize = 1024 * 1024;
+
+/// Together, these are the products of one transaction.
+const WAITING: usize = 10;
+
+pub(crate) struct ReadAhead {
+    read: mpsc::Receiver<Vec<Listing>>,
+    reader: JoinHandle<Result<(), FileError>>,
+}
+
+impl ReadAhead {
+    /// The thread ends when this value is dropped.
+    pub(crate) fn of(mut products: Products) -> Self {
+        Self::start(std::iter::from_fn(move || products.next().transpose()))
+    }
+
+    fn start(
+        mut products: impl Iterator<Item = Result<Listing, FileError>> + Send + 'static,
+    ) -> Self {
+        let (sender, read) = mpsc::channel(WAITING);
+        let reader = tokio::task::spawn_blocking(move || {
+            loop {
+                let mut some = Vec::new();
+                let mut bytes = 0;
+                while some.len() < SOME
+                    && bytes < BATCH_BYTES
+                    && let Some(listing) = products.next().transpose()?
+                {
+                    bytes += listing.bytes;
+                    some.push(listing);
+                }
+                if some.is_empty() || sender.blocking_send(some).is_err() {
+                    return Ok(());
+                }
+            }
+        });
+        Self { read, reader }
+    }
+
+    /// The next products, or `None` after the last one of the file. Do not call it again then.
+    pub(crate) async fn next(&mut self) -> anyhow::Result<Option<Vec<Listing>>> {
+        let some = self.read.recv().await;
+        if some.is_none() {
+            // A failure must not look like the end, or the import would archive the other products.
+            (&mut self.reader).await??;
+        }
+        Ok(some)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_failure_is_not_the_end_of_the_file() {
+        let failures: [fn() -> Result<Listing, FileError>; 2] = [
+            || Err(io::Error::other("a broken disk").into()),
+            || panic!("a mistake of the reader"),
+        ];
+        for failure in failures {
+            let good = std::iter::repeat_with(|| Ok(Listing::default())).take(SOME);
+            let mut products = ReadAhead::start(good.chain(std::iter::once_with(failure)));
+            assert_eq!(products.next().await.unwrap().unwrap().len(), SOME);
+            assert!(products.next().await.is_err());
+        }
+    }
+
+    #[tokio::test]
+    async fn large_products_make_short_batches() {
+        let large = || {
+            Ok(Listing {
+                bytes: BATCH_BYTES / 2,
+                ..Listing::default()
+            })
+        };
+        let mut products = ReadAhead::start(std::iter::repeat_with(large).take(SOME));
+        assert_eq!(products.next().await.unwrap().unwrap().len(), 2);
+    }
+}

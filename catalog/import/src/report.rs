@@ -1,0 +1,366 @@
+//! The report of an import.
+
+use std::path::{Path, PathBuf};
+
+use catalog_api::Supply;
+use catalog_products::{
+    record::{Draft, DraftVariant},
+    rules::{MAX_TEXT, shorten},
+};
+use comfy_table::Table;
+use serde::Serialize;
+use storefront_types::{Currency, Money};
+
+use crate::{
+    file::{Column, FileError, Products},
+    listing::{Refused, Remark},
+    merge::{Loss, Lost},
+};
+
+/// Limit of each list: refused cells, remarks and losses. The counts include all of them.
+const MAX_LISTED: usize = 200;
+
+/// New products, and changed ones, that a preview describes.
+const MAX_EXAMPLES: usize = 20;
+
+/// Changes of one product that a preview describes.
+const MAX_CHANGES: usize = 10;
+
+/// Unknown columns in the list.
+const MAX_COLUMNS: usize = 20;
+
+#[derive(Debug, Serialize)]
+pub(crate) struct Example {
+    title: String,
+    /// `null` if the product is new.
+    changes: Option<Vec<String>>,
+}
+
+#[derive(Debug, Serialize)]
+pub(crate) struct RefusedRow {
+    file: PathBuf,
+    #[serde(flatten)]
+    refused: Refused,
+}
+
+#[derive(Debug, Default, Serialize)]
+pub(crate) struct Report {
+    pub(crate) dry_run: bool,
+    /// The currency that the import took for prices without one, because nobody chose it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) currency: Option<Currency>,
+    /// What wrote the file, such as `a product export of Etsy`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) source: Option<&'static str>,
+    /// The columns of a file that the shop does not know. The merchant can assign them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) columns: Vec<Column>,
+    /// The columns that the merchant has assigned. A preview lets them correct this.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) assigned: Vec<Column>,
+    pub(crate) new: u64,
+    pub(crate) changed: u64,
+    pub(crate) unchanged: u64,
+    /// Products of the files that shoppers cannot buy: drafts, unpublished ones, and those without
+    /// any price.
+    pub(crate) off_sale: u64,
+    /// Why the import of an uploaded file ended early.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) failed: Option<String>,
+    /// Products that were on sale and are missing from the files (`--archive-missing`).
+    pub(crate) archived: u64,
+    /// Why `--archive-missing` archived nothing.
+    pub(crate) not_archived: Option<String>,
+    pub(crate) variants: u64,
+    /// Variants and pictures that the import deletes.
+    pub(crate) deleted: u64,
+    /// Products that go off sale.
+    pub(crate) hidden: u64,
+    /// Variants on sale for which the file has no units.
+    pub(crate) sold_out: u64,
+    /// Variants on sale that shoppers can buy without counted stock.
+    pub(crate) uncounted: u64,
+    /// Variants that stay counted, although the file does not count them. The merchant can agree to
+    /// sell them without a limit.
+    pub(crate) kept_counted: u64,
+    pub(crate) losses: Vec<Lost>,
+    pub(crate) remarks: Vec<Remark>,
+    pub(crate) remarks_total: u64,
+    pub(crate) refused: Vec<RefusedRow>,
+    /// Rows with mistakes. One row can have several.
+    pub(crate) refused_total: u64,
+    pub(crate) unknown_columns: Vec<String>,
+    /// Some products that a dry run would create or change.
+    pub(crate) examples: Vec<Example>,
+    /// A remark already says that pictures come from another shop.
+    #[serde(skip)]
+    pub(crate) names_foreign_pictures: bool,
+}
+
+/// Names the fields that differ, and the prices.
+fn differences(before: &Draft, after: &Draft) -> Vec<String> {
+    let was = |after: &DraftVariant| {
+        before
+            .variants
+            .iter()
+            .find(|before| before.sku == after.sku)?
+            .price
+    };
+    let text =
+        |price: Option<Money>| price.map_or_else(|| "none".to_owned(), |price| price.to_string());
+    let prices = after
+        .variants
+        .iter()
+        .filter(|variant| was(variant) != variant.price);
+    let prices = prices.map(|variant| {
+        format!(
+            "price of {}: {}, was {}",
+            variant.sku,
+            text(variant.price),
+            text(was(variant))
+        )
+    });
+    let [old, new] = [before, after].map(|draft| serde_json::to_value(draft).unwrap_or_default());
+    let fields = new
+        .as_object()
+        .into_iter()
+        .flatten()
+        .filter(|(name, value)| old.get(name) != Some(value));
+    prices
+        .chain(fields.map(|(name, _)| name.replace('_', " ")))
+        .take(MAX_CHANGES)
+        .collect()
+}
+
+impl Report {
+    /// Lists the mistakes of one product.
+    pub(crate) fn refuse(&mut self, refused: impl IntoIterator<Item = (PathBuf, Refused)>) {
+        let mut last = None;
+        for (file, mut refused) in refused {
+            self.refused_total += u64::from(last != Some(refused.line));
+            last = Some(refused.line);
+            if self.refused.len() < MAX_LISTED {
+                // It can quote a cell of any length, and PostgreSQL stores no NUL.
+                shorten(&mut refused.reason, MAX_TEXT, "");
+                if let Some(sku) = &mut refused.sku {
+                    shorten(sku, MAX_TEXT, "");
+                }
+                self.refused.push(RefusedRow { file, refused });
+            }
+        }
+    }
+
+    pub(crate) fn remark(&mut self, remarks: Vec<Remark>) {
+        self.remarks_total += remarks.len() as u64;
+        let room = MAX_LISTED.saturating_sub(self.remarks.len());
+        for mut remark in remarks.into_iter().take(room) {
+            shorten(&mut remark.text, MAX_TEXT, "");
+            self.remarks.push(remark);
+        }
+    }
+
+    pub(crate) fn lose(&mut self, lost: Vec<Lost>) {
+        for lost in lost {
+            match lost.loss {
+                Loss::Variant | Loss::Picture => self.deleted += 1,
+                Loss::Hidden => self.hidden += 1,
+                Loss::SoldOut => self.sold_out += 1,
+            }
+            if self.losses.len() < MAX_LISTED {
+                self.losses.push(lost);
+            }
+        }
+    }
+
+    /// The report of an import or a preview that ended early. It also lists the reason as a refused
+    /// row, because programs read these.
+    pub(crate) fn of_failure(reason: String, dry_run: bool) -> Self {
+        let mut report = Self {
+            dry_run,
+            failed: Some(reason.clone()),
+            ..Self::default()
+        };
+        let refused = Refused {
+            line: 0,
+            sku: None,
+            column: "file".to_owned(),
+            reason,
+        };
+        report.refuse([("file".into(), refused)]);
+        report
+    }
+
+    /// The preview of a file that cannot be read, or whose columns are unknown.
+    pub(crate) fn of_file_error(error: &anyhow::Error) -> Self {
+        let mut report = Self::of_failure(error.to_string(), true);
+        // Nobody wants the orders of another shop as products.
+        if let Some(FileError::Unknown {
+            columns,
+            looks_like: None,
+        }) = error.downcast_ref()
+        {
+            report.columns.clone_from(columns);
+        }
+        report
+    }
+
+    /// Counts a product that the import accepts. A preview also describes some of them.
+    pub(crate) fn count(&mut self, before: Option<&Draft>, after: &Draft, is_changed: bool) {
+        self.variants += after.variants.len() as u64;
+        let is_on_sale = after.variants.iter().any(|variant| after.sells(variant));
+        self.off_sale += u64::from(!is_on_sale);
+        let sold = after.variants.iter().filter(|variant| after.sells(variant));
+        let uncounted = sold.filter(|variant| variant.supply != Supply::Counted);
+        self.uncounted += uncounted.count() as u64;
+        if is_changed {
+            self.note_pictures(after);
+        }
+        match before {
+            Some(_) if !is_changed => self.unchanged += 1,
+            Some(_) => self.changed += 1,
+            None => self.new += 1,
+        }
+        if !is_changed || !self.dry_run {
+            return;
+        }
+        let is_alike = |known: &&Example| known.changes.is_some() == before.is_some();
+        if self.examples.iter().filter(is_alike).count() < MAX_EXAMPLES {
+            let changes = before.map(|before| differences(before, after));
+            self.examples.push(Example {
+                title: after.title.clone(),
+                changes,
+            });
+        }
+    }
+
+    /// Merchants close the old shop after they have moved, and its pictures vanish.
+    fn note_pictures(&mut self, product: &Draft) {
+        let mut sources = product.images.iter().map(|image| &image.src);
+        if self.names_foreign_pictures || !sources.any(|src| src.starts_with("http")) {
+            return;
+        }
+        self.names_foreign_pictures = true;
+        self.remarks_total += 1;
+        let text = "The pictures still come from the old shop. After the import, copy them on the page Import of the dashboard";
+        let remark = Remark {
+            line: 0,
+            sku: None,
+            text: text.to_owned(),
+        };
+        // It must be seen, also among many others.
+        self.remarks.insert(0, remark);
+        self.remarks.truncate(MAX_LISTED);
+    }
+
+    /// Notes what is known about a whole file. `path` names it if there can be several.
+    pub(crate) fn begin(&mut self, products: &Products, path: Option<&Path>) {
+        self.source = Some(products.source());
+        if path.is_none() {
+            self.assigned.clone_from(&products.assigned);
+        }
+        let remark = products.remark().map(|text| Remark {
+            line: 0,
+            sku: None,
+            text: text.to_owned(),
+        });
+        let total = products.total_row.map(|line| Remark {
+            line,
+            sku: None,
+            text: "the row has totals and no product, so it is left out".to_owned(),
+        });
+        let nothing = (products.count == 0).then(|| Remark {
+            line: 0,
+            sku: None,
+            text: "the file has no rows below the names of its columns".to_owned(),
+        });
+        let remarks = remark.into_iter().chain(total).chain(nothing);
+        self.remark(remarks.collect());
+        let file = path.map(|path| path.display().to_string());
+        self.note_columns(file.as_deref(), products.unknown_columns());
+    }
+
+    fn note_columns(&mut self, file: Option<&str>, unknown: &[String]) {
+        let room = MAX_COLUMNS.saturating_sub(self.unknown_columns.len());
+        let name = |name: &String| match file {
+            Some(file) => format!("{file}: {name}"),
+            None => name.clone(),
+        };
+        self.unknown_columns
+            .extend(unknown.iter().take(room).map(name));
+        if unknown.len() > room {
+            let more = format!("and {} more", unknown.len() - room);
+            self.unknown_columns.push(more);
+        }
+    }
+
+    /// Formats the report for people.
+    pub(crate) fn table(&self) -> String {
+        let mut table = Table::new();
+        table.set_header([
+            "new",
+            "changed",
+            "unchanged",
+            "off sale",
+            "archived",
+            "variants",
+            "refused",
+        ]);
+        let counts = [
+            self.new,
+            self.changed,
+            self.unchanged,
+            self.off_sale,
+            self.archived,
+            self.variants,
+            self.refused_total,
+        ];
+        table.add_row(counts);
+        let mut lines = vec![table.to_string()];
+        if self.dry_run {
+            lines.push("nothing was written (--dry-run)".to_owned());
+        }
+        if let Some(currency) = self.currency {
+            lines.push(format!(
+                "prices without a currency are in {currency}; choose another one with --currency"
+            ));
+        }
+        if let Some(reason) = &self.not_archived {
+            lines.push(format!("nothing was archived: {reason}"));
+        }
+        let losses = [
+            (self.deleted, "variants and pictures are deleted"),
+            (self.hidden, "products go off sale"),
+            (self.sold_out, "variants on sale have no stock in the file"),
+            (self.uncounted, "variants are sold without counted stock"),
+            (
+                self.kept_counted,
+                "variants stay counted, although the file does not count them; --uncount sells them without a limit",
+            ),
+        ];
+        let losses = losses.iter().filter(|(count, _)| *count > 0);
+        lines.extend(losses.map(|(count, what)| format!("{count} {what}")));
+        for row in &self.refused {
+            let refused = &row.refused;
+            let file = row.file.display();
+            let column = &refused.column;
+            let reason = &refused.reason;
+            lines.push(match refused.line {
+                0 => format!("{file}: {column}: {reason}"),
+                line => format!("{file}:{line}: {column}: {reason}"),
+            });
+        }
+        for remark in &self.remarks {
+            lines.push(match remark.line {
+                0 => remark.text.clone(),
+                line => format!("row {line}: {}", remark.text),
+            });
+        }
+        let more = self.remarks_total.saturating_sub(self.remarks.len() as u64);
+        if more > 0 {
+            lines.push(format!("and {more} more remarks"));
+        }
+        let columns = self.unknown_columns.iter();
+        lines.extend(columns.map(|column| format!("not used: column {column}")));
+        lines.join("\n")
+    }
+}

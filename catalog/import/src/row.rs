@@ -1,0 +1,134 @@
+//! A row of a file, in the same form for every source.
+
+use catalog_api::Supply;
+use serde::{Deserialize, Serialize};
+
+use crate::header::Cell;
+
+/// What a row describes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Part {
+    /// The product, and one of its variants.
+    #[default]
+    Both,
+    Product,
+    Variant,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct OptionCells {
+    pub(crate) name: Option<Cell>,
+    pub(crate) value: Option<Cell>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Damage {
+    pub(crate) column: String,
+    pub(crate) reason: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Picture {
+    pub(crate) src: Cell,
+    pub(crate) alt: Option<Cell>,
+}
+
+/// How the old shop sells a variant. `None` means that the file does not say it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Goods {
+    pub(crate) is_gift_card: Option<bool>,
+    pub(crate) needs_shipping: Option<bool>,
+    /// Shoppers can only buy units that are in stock.
+    pub(crate) is_counted: Option<bool>,
+}
+
+impl Goods {
+    /// The kind of goods after an import over `before`.
+    pub(crate) fn supply(self, before: Supply) -> Supply {
+        let is_still_digital = match before {
+            Supply::GiftCard => self.is_gift_card.is_none(),
+            known => known.is_digital(),
+        };
+        match (self.needs_shipping, self.is_counted) {
+            _ if self.is_gift_card == Some(true) => Supply::GiftCard,
+            (Some(false), _) if is_still_digital => before,
+            (Some(false), _) => Supply::Download,
+            (None, _) if is_still_digital => before,
+            (_, Some(false)) => Supply::OnOrder,
+            (_, Some(true)) => Supply::Counted,
+            (_, None) if before.is_digital() => Supply::Counted,
+            (_, None) => before,
+        }
+    }
+}
+
+/// A missing cell means that the file says nothing about it. An empty one can mean "none".
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Row {
+    /// Its number in a spreadsheet.
+    pub(crate) number: u64,
+    /// Why nothing in the row can be trusted, with the name of a column.
+    pub(crate) damage: Option<Damage>,
+    /// What the merchant should know about the way in which the shop reads the row.
+    pub(crate) remarks: Vec<String>,
+    /// The row only counts the units of a variant that the shop has.
+    pub(crate) is_count: bool,
+    pub(crate) part: Part,
+    pub(crate) handle: Option<Cell>,
+    pub(crate) title: Option<Cell>,
+    /// HTML
+    pub(crate) description: Option<Cell>,
+    pub(crate) vendor: Option<Cell>,
+    /// Name and addresses.
+    pub(crate) manufacturer: Option<Cell>,
+    pub(crate) warnings: Option<Cell>,
+    /// `Home > Lighting`
+    pub(crate) category: Option<Cell>,
+    /// Separated by commas.
+    pub(crate) tags: Option<Cell>,
+    pub(crate) published: Option<Cell>,
+    pub(crate) status: Option<Cell>,
+    pub(crate) options: Vec<OptionCells>,
+    pub(crate) sku: Option<Cell>,
+    pub(crate) quantity: Option<Cell>,
+    /// Where the units are.
+    pub(crate) location: Option<Cell>,
+    /// The units at more locations, each with the number of its row.
+    pub(crate) elsewhere: Vec<(u64, Cell)>,
+    pub(crate) goods: Goods,
+    /// The kind of goods here, such as `on_order 100`.
+    pub(crate) supply: Option<Cell>,
+    pub(crate) price: Option<Cell>,
+    /// The code of the price's currency.
+    pub(crate) currency: Option<Cell>,
+    /// Such as `EUR 95.95; GBP 80.00`.
+    pub(crate) other_prices: Option<Cell>,
+    pub(crate) compare_at: Option<Cell>,
+    /// In grams, or with its unit.
+    pub(crate) weight: Option<Cell>,
+    pub(crate) taxable: Option<Cell>,
+    pub(crate) tax_code: Option<Cell>,
+    pub(crate) barcode: Option<Cell>,
+    pub(crate) contents: Option<Cell>,
+    pub(crate) contents_unit: Option<Cell>,
+    pub(crate) pictures: Vec<Picture>,
+    pub(crate) variant_picture: Option<Cell>,
+}
+
+impl Row {
+    /// Returns whether the row says something that only a variant has.
+    pub(crate) fn has_variant(&self) -> bool {
+        let cells = [
+            &self.price,
+            &self.sku,
+            &self.quantity,
+            &self.compare_at,
+            &self.barcode,
+            &self.weight,
+        ];
+        let has_text = |cell: &Option<Cell>| cell.as_ref().is_some_and(|cell| !cell.is_empty());
+        cells.iter().any(|cell| has_text(cell))
+            || !self.elsewhere.is_empty()
+            || self.options.iter().any(|option| has_text(&option.value))
+    }
+}

@@ -1,0 +1,120 @@
+//! PrestaShop's list of products, as its import describes it and as its export writes it.
+
+use super::Source;
+use crate::{
+    header::{Cell, Cells, Dictionary},
+    row::{Picture, Row},
+    values,
+};
+
+const COLUMNS: [(&str, &str); 18] = [
+    (
+        "product id",
+        "id product|id|id du produit|id producto|produkt id|id prodotto",
+    ),
+    (
+        "active 0 1",
+        "active|status|enabled|actif 0 1|activo 0 1|aktiv 0 1|attivo 0 1|état|stato|estado",
+    ),
+    ("name", "nom|nombre|nome|product name"),
+    (
+        "categories x y z",
+        "categories|category|catégories x y z|categorías x y z|kategorien x y z|categorie x y z|catégorie|categoría|kategorie",
+    ),
+    (
+        "price tax included",
+        "price tax incl|prix ttc|precio impuestos incluidos|preis inkl steuern|bruttopreis",
+    ),
+    (
+        "price tax excluded",
+        "price tax excl|prix ht|prix de base|precio impuestos excluidos|preis exkl steuern|nettopreis",
+    ),
+    ("reference", "référence|referencia|artikelnr|riferimento"),
+    ("supplier reference", ""),
+    (
+        "manufacturer",
+        "brand|marque|marca|marke|fabricant|fabricante",
+    ),
+    ("ean #", ""),
+    ("upc", ""),
+    ("weight", "poids|peso|gewicht"),
+    ("quantity", "quantité|cantidad|menge|quantità"),
+    (
+        "summary",
+        "short description|résumé|resumen|zusammenfassung|riepilogo",
+    ),
+    ("description", "descripción|beschreibung|descrizione"),
+    (
+        "tags x y z",
+        "tags|étiquettes x y z|etiquetas x y z|tags x y z|tag x y z",
+    ),
+    (
+        "url rewritten",
+        "url réécrite|url reescrita|friendly url|link rewrite",
+    ),
+    ("image urls x y z", "image urls|image url|image|images"),
+];
+
+/// The other columns are settings of PrestaShop.
+const IGNORED: [&str; 1] = ["*"];
+
+pub(super) fn source() -> Source {
+    Source {
+        name: "a list of products of PrestaShop",
+        dictionary: Dictionary::new(&COLUMNS, &IGNORED),
+        marks: &[
+            &["product id"],
+            &["name"],
+            &["price tax excluded", "price tax included"],
+        ],
+        keys: |cells| {
+            let id = cells.filled("product id").or_else(|| cells.filled("name"));
+            id.into_iter().map(|id| id.text).collect()
+        },
+        rows,
+        join: |rows| rows,
+        remark: Some(
+            "PrestaShop's file can have prices without tax and future discounts. Check the prices. Combinations such as sizes are in another file",
+        ),
+    }
+}
+
+/// The most particular category, which stands last.
+fn category(cells: &Cells<'_>) -> Option<Cell> {
+    let categories = cells.get("categories x y z")?;
+    let last = values::list(&categories.text).pop().unwrap_or_default();
+    Some(categories.with(last))
+}
+
+fn rows(cells: &Cells<'_>) -> Vec<Row> {
+    let pictures = cells.filled("image urls x y z").map(|urls| {
+        let each = values::list(&urls.text).into_iter();
+        each.map(|src| Picture {
+            src: urls.with(src),
+            alt: None,
+        })
+        .collect()
+    });
+    let barcode = cells.starting("ean").into_iter().next();
+    vec![Row {
+        handle: cells.filled("url rewritten"),
+        title: cells.get("name"),
+        description: cells
+            .paragraphs("description")
+            .filter(|text| !text.is_empty())
+            .or_else(|| cells.paragraphs("summary")),
+        vendor: cells.get("manufacturer"),
+        category: category(cells),
+        tags: cells.get("tags x y z"),
+        published: cells.get("active 0 1"),
+        sku: cells.get("reference"),
+        quantity: cells.get("quantity"),
+        price: cells
+            .filled("price tax included")
+            .or_else(|| cells.get("price tax excluded")),
+        weight: cells.get("weight").map(|weight| weight.in_unit("kg")),
+        barcode: barcode.or_else(|| cells.get("upc")),
+        pictures: pictures.unwrap_or_default(),
+        ..Row::default()
+    }]
+}

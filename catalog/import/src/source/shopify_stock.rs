@@ -1,0 +1,118 @@
+//! Shopify's inventory export. The first generation has a column for each location, the later ones a
+//! row for each. The import adds up the locations.
+
+use std::collections::{HashMap, HashSet};
+
+use super::Source;
+use crate::{
+    header::{Cell, Cells, Dictionary},
+    row::{OptionCells, Row},
+};
+
+const COLUMNS: [(&str, &str); 13] = [
+    ("handle", ""),
+    ("title", ""),
+    ("option # name", ""),
+    ("option # value", ""),
+    ("sku", "variant sku|artikelnummer"),
+    ("hs code", ""),
+    ("coo", ""),
+    ("location", "warehouse|lagerort|standort"),
+    (
+        "on hand",
+        "on hand current|quantity|qty|stock|bestand|menge",
+    ),
+    ("on hand new", ""),
+    ("available", "available not editable"),
+    ("unavailable", "unavailable not editable"),
+    ("committed", "committed not editable"),
+];
+
+/// People add the last ones, which are no locations.
+const IGNORED: [&str; 8] = [
+    "bin name",
+    "incoming*",
+    "barcode",
+    "total*",
+    "sum",
+    "note",
+    "notes",
+    "comment*",
+];
+
+pub(super) fn source() -> Source {
+    Source {
+        name: "an inventory export of Shopify",
+        dictionary: Dictionary::new(&COLUMNS, &IGNORED).with_places(),
+        marks: &[
+            &["handle", "sku"],
+            &["hs code", "coo", "location", "on hand new"],
+            &["hs code", "coo", "on hand", "on hand new", "available"],
+        ],
+        keys: |cells| {
+            let name = cells.filled("handle").or_else(|| cells.filled("sku"));
+            name.into_iter().map(|name| name.text).collect()
+        },
+        rows,
+        join,
+        remark: Some(
+            "This file changes no products. After the import, you can set the stock of all its locations together at one location",
+        ),
+    }
+}
+
+/// Columns with the units at the location of the row. The first one with a number counts.
+const UNITS: [&str; 3] = ["on hand new", "on hand", "available"];
+
+/// The cells with the units in one row.
+fn units(cells: &Cells<'_>) -> Vec<Cell> {
+    if UNITS.iter().any(|name| cells.has_column(name)) {
+        let counted = UNITS.iter().find_map(|name| cells.filled(name));
+        return counted.into_iter().collect();
+    }
+    cells.places()
+}
+
+fn rows(cells: &Cells<'_>) -> Vec<Row> {
+    let option = |nth: usize| OptionCells {
+        name: cells.get(&format!("option {nth} name")),
+        value: cells.get(&format!("option {nth} value")),
+    };
+    let options = (1..=3).map(option);
+    let has_value = |option: &OptionCells| option.value.is_some();
+    let units = units(cells).into_iter();
+    vec![Row {
+        is_count: true,
+        handle: cells.get("handle"),
+        options: options.filter(has_value).collect(),
+        sku: cells.get("sku"),
+        location: cells.get("location"),
+        elsewhere: units.map(|cell| (cells.row.number, cell)).collect(),
+        ..Row::default()
+    }]
+}
+
+/// One row for each variant, with the units of all locations. A second row for the same location
+/// stays, so that the import asks which one is right.
+fn join(rows: Vec<Row>) -> Vec<Row> {
+    let text = |cell: &Option<Cell>| cell.clone().unwrap_or_default().text;
+    let mut joined: Vec<Row> = Vec::new();
+    // The position of each variant, and its locations so far.
+    let mut variants: HashMap<Vec<String>, (usize, HashSet<String>)> = HashMap::new();
+    for mut row in rows {
+        let values = row.options.iter().map(|option| text(&option.value));
+        let variant = values.chain([text(&row.sku)]).collect();
+        let (at, locations) = variants
+            .entry(variant)
+            .or_insert_with(|| (joined.len(), HashSet::new()));
+        let is_new = locations.insert(text(&row.location));
+        match joined
+            .get_mut(*at)
+            .filter(|_| is_new && row.damage.is_none())
+        {
+            Some(first) => first.elsewhere.append(&mut row.elsewhere),
+            None => joined.push(row),
+        }
+    }
+    joined
+}

@@ -1,0 +1,168 @@
+//! Square's item library, with one row for each variation and columns for each location.
+
+use super::{Source, woocommerce};
+use crate::{
+    header::{Cell, Cells, Dictionary},
+    row::{Goods, OptionCells, Row},
+    sale, values,
+};
+
+const COLUMNS: [(&str, &str); 22] = [
+    ("reference handle", ""),
+    ("token", ""),
+    ("item name", "name"),
+    ("variation name", ""),
+    ("sku", ""),
+    ("description", ""),
+    ("categories", "category"),
+    ("reporting category", ""),
+    ("gtin", ""),
+    ("permalink", ""),
+    ("square online item visibility", ""),
+    ("item type", ""),
+    ("weight kg", ""),
+    ("weight g", ""),
+    ("weight lb", ""),
+    ("weight oz", ""),
+    ("price", ""),
+    ("online sale price", ""),
+    ("archived", ""),
+    ("option name #", ""),
+    ("option value #", ""),
+    ("current quantity *", ""),
+];
+
+const IGNORED: [&str; 21] = [
+    "enabled*",
+    "new quantity*",
+    "stock alert*",
+    "price*",
+    "modifier set*",
+    "tax*",
+    "seo title",
+    "seo description",
+    "social media*",
+    "shipping enabled",
+    "self serve ordering enabled",
+    "delivery enabled",
+    "pickup enabled",
+    "sellable",
+    "contains alcohol",
+    "stockable",
+    "skip detail screen in pos",
+    "auto add item to check",
+    "default*",
+    "unit and precision",
+    "additional categories",
+];
+
+/// What Square calls the only variation of an item.
+const ONLY: &str = "Regular";
+
+pub(super) fn source() -> Source {
+    Source {
+        name: "an item library of Square",
+        dictionary: Dictionary::new(&COLUMNS, &IGNORED),
+        marks: &[&["item name"], &["variation name"], &["price"]],
+        keys,
+        rows,
+        join,
+        remark: None,
+    }
+}
+
+/// The token and the reference handle are those of the variation.
+fn keys(cells: &Cells<'_>) -> Vec<String> {
+    let name = cells.filled("item name");
+    name.into_iter().map(|name| name.text).collect()
+}
+
+/// Characters of the id at the end of an option's name.
+const ID: usize = 36;
+
+/// `Primary colour` for `#primary-colour77266f35-7dfd-47e8-aead-8691c013bdce`.
+fn option_name(cell: Cell) -> Cell {
+    let end = cell.text.len().saturating_sub(ID);
+    let is_id = |id: &str| id.parse::<uuid::Uuid>().is_ok();
+    let parts = cell.text.split_at_checked(end).filter(|(_, id)| is_id(id));
+    match parts.and_then(|(name, _)| name.strip_prefix('#')) {
+        Some(name) if !name.is_empty() => cell.with(values::title_case(&name.replace('-', " "))),
+        _ => cell,
+    }
+}
+
+/// Square writes no number for goods that nobody counts.
+fn goods(cells: &Cells<'_>) -> Goods {
+    let has_locations = cells.header.starting("current quantity").next().is_some();
+    let kind = cells.filled("item type").unwrap_or_default();
+    let is_virtual = ["Digital", "Service", "Event", "Donation"].contains(&kind.text.as_str());
+    Goods {
+        is_gift_card: None,
+        needs_shipping: is_virtual.then_some(false),
+        is_counted: has_locations.then(|| !cells.starting("current quantity").is_empty()),
+    }
+}
+
+fn rows(cells: &Cells<'_>) -> Vec<Row> {
+    let options = (1..=3).filter_map(|nth| {
+        Some(OptionCells {
+            name: Some(option_name(cells.filled(&format!("option name {nth}"))?)),
+            value: cells.get(&format!("option value {nth}")),
+        })
+    });
+    let mut options: Vec<OptionCells> = options.collect();
+    if options.is_empty()
+        && let Some(value) = cells.filled("variation name")
+    {
+        options.push(OptionCells {
+            name: Some(value.with("Variation")),
+            value: Some(value),
+        });
+    }
+    let prices = sale::prices(cells.get("price"), cells.get("online sale price"));
+    let units = cells.starting("current quantity").into_iter();
+    // Staff type a price such as `variable` at the till.
+    let price = prices.price.map(
+        |price| match price.text.contains(|c: char| c.is_ascii_digit()) {
+            true => price,
+            false => price.with(""),
+        },
+    );
+    let is_archived = |cell: &Cell| values::flag(&cell.text) == Some(true);
+    let archived = cells.filled("archived").filter(is_archived);
+    let hidden = cells
+        .filled("square online item visibility")
+        .filter(|cell| !cell.text.eq_ignore_ascii_case("visible"));
+    vec![Row {
+        title: cells.get("item name"),
+        description: cells
+            .paragraphs("description")
+            .map(|text| text.with(values::html(&text.text))),
+        category: cells
+            .filled("categories")
+            .or_else(|| cells.filled("reporting category"))
+            .map(|categories| woocommerce::deepest(categories, '>')),
+        published: hidden.map(|cell| cell.with("false")),
+        status: archived.map(|cell| cell.with("archived")),
+        options,
+        sku: cells.get("sku"),
+        elsewhere: units.map(|cell| (cells.row.number, cell)).collect(),
+        goods: goods(cells),
+        price,
+        compare_at: prices.compare_at,
+        weight: woocommerce::weight(cells, "weight", &["kg", "g", "lb", "oz"]),
+        barcode: cells.get("gtin"),
+        ..Row::default()
+    }]
+}
+
+/// An item with a single variation has no options.
+fn join(mut rows: Vec<Row>) -> Vec<Row> {
+    if let [row] = &mut rows[..] {
+        let value = row.options.first().and_then(|option| option.value.as_ref());
+        if value.is_some_and(|value| value.text == ONLY) {
+            row.options.clear();
+        }
+    }
+    rows
+}

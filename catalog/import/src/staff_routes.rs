@@ -1,0 +1,295 @@
+//! Changes many products at once: those that staff select, or those of a file. Staff see what a
+//! file would change before they apply it.
+
+use std::{collections::BTreeMap, io::Cursor, time::Duration};
+
+use axum::{body::Bytes, extract::State};
+use catalog_api::paths::admin as paths;
+use catalog_products::{
+    response::{Answer, OutdatedVersion, unavailable},
+    rules::shorten,
+    store,
+};
+use http::{HeaderMap, StatusCode};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use sqlx::{FromRow, PgPool, types::Json};
+use storefront_service::{
+    ProblemResponse, Staff, StrictJson, StrictQuery, audit, expected_version, invalid, private,
+    with_etag,
+};
+use storefront_token::Permission;
+use storefront_types::{Currency, Problem, ProblemType};
+use tokio::time::{Instant, sleep};
+use utoipa::{IntoParams, ToSchema};
+use utoipa_axum::{router::OpenApiRouter, routes};
+use uuid::Uuid;
+
+use crate::{command::IMPORT, file::Products, job::PAUSE, source::assigned};
+
+/// A request waits this long for the result. Most files need less.
+const PATIENCE: Duration = Duration::from_secs(8);
+
+/// The import that staff prepare. The shop and each seller have one at a time.
+#[derive(Default, FromRow, Serialize, ToSchema)]
+struct ProductImport {
+    version: i64,
+    /// `checking`, `preview`, `applying` or `done`. Empty before the first import.
+    state: String,
+    /// The currency of the prices. In a preview, it is the usual one of the shop.
+    currency: String,
+    /// Counts, examples, and the rows with mistakes.
+    report: Option<Value>,
+    /// The name of the file, if the upload had one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    file_name: Option<String>,
+    /// The id of the colleague who uploaded the file.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    uploaded_by: Option<Uuid>,
+    /// A colleague uploaded the file, not the caller.
+    #[sqlx(skip)]
+    of_colleague: bool,
+    #[serde(skip)]
+    upload: Option<Uuid>,
+}
+
+/// Longest name of a file, in characters.
+const MAX_FILE_NAME: usize = 200;
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+struct UploadQuery {
+    /// The name of the file, which colleagues see.
+    file_name: Option<String>,
+    /// Keep a file whose columns the shop does not know. `/admin/v1/products/import/columns` then
+    /// says what they mean. Otherwise, such a file is refused.
+    #[serde(default)]
+    assign: bool,
+}
+
+/// Says what the columns of the file mean.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct Assignment {
+    /// Fields such as `title`, `price` or `sku` by the names of the columns.
+    columns: BTreeMap<String, String>,
+}
+
+/// Confirms a preview.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct Confirmation {
+    /// Files do not name the currency of their prices.
+    #[schema(value_type = String)]
+    currency: Currency,
+    /// Apply the file although a colleague uploaded it.
+    #[serde(default)]
+    of_colleague: bool,
+    /// Also sell variants without a limit that the shop counts and the file does not. `kept_counted`
+    /// of the report is their number. By default, they stay counted.
+    #[serde(default)]
+    uncount: bool,
+}
+
+/// Product imports in the admin API.
+pub fn staff_routes() -> OpenApiRouter<PgPool> {
+    OpenApiRouter::default()
+        .routes(routes!(show_import, upload))
+        .routes(routes!(imported_stock))
+        .routes(routes!(assign))
+        .routes(routes!(apply))
+}
+
+/// The key of the caller's import: the short name of a seller, or an empty text for the shop.
+fn importer(staff: &Staff) -> String {
+    staff.scope().as_argument().unwrap_or_default().to_owned()
+}
+
+/// Waits until the catalog that works on the import has a result. Fails if a colleague uploads
+/// another file than `upload` meanwhile.
+async fn result(pool: &PgPool, staff: &Staff, status: StatusCode, upload: Option<Uuid>) -> Answer {
+    let until = Instant::now() + PATIENCE;
+    loop {
+        let find = "select version, state, currency, report, file_name, uploaded_by, upload from product_import where seller = $1";
+        let found = sqlx::query_as(find)
+            .bind(importer(staff))
+            .fetch_optional(pool)
+            .await;
+        let mut import: ProductImport = found.map_err(unavailable)?.unwrap_or_default();
+        import.of_colleague = import.uploaded_by.is_some_and(|by| by != staff.id());
+        if upload.is_some() && import.upload != upload {
+            let detail =
+                "a colleague has uploaded another file; upload yours again when that one is done";
+            return Err(Problem::new(ProblemType::AlreadyTaken)
+                .detail(detail)
+                .into());
+        }
+        if !["checking", "applying"].contains(&import.state.as_str()) || Instant::now() > until {
+            return Ok(with_etag(private(status, &import), import.version));
+        }
+        sleep(PAUSE).await;
+    }
+}
+
+/// Returns the current import.
+#[utoipa::path(get, path = paths::IMPORT, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 200, body = ProductImport)))]
+async fn show_import(State(pool): State<PgPool>, staff: Staff) -> Answer {
+    result(&pool, &staff, StatusCode::OK, None).await
+}
+
+/// Uploads a product file of at most 15 MiB, and returns what it would change. It can be a CSV, an
+/// xlsx or an ods, of Shopify, WooCommerce, Etsy, Square, PrestaShop, Magento or Google.
+#[utoipa::path(post, path = paths::IMPORT, params(UploadQuery), request_body(content = String, content_type = "text/csv"), extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))),
+    responses((status = 202, body = ProductImport), (status = 409, body = Problem, description = "The shop applies another file now")))]
+async fn upload(
+    State(pool): State<PgPool>,
+    staff: Staff,
+    StrictQuery(query): StrictQuery<UploadQuery>,
+    file: Bytes,
+) -> Answer {
+    if !query.assign {
+        let bytes = file.clone();
+        // The products need the processor, and requests must not wait for it.
+        let check = move || Products::check(Cursor::new(bytes));
+        let checked = tokio::task::spawn_blocking(check).await;
+        checked
+            .map_err(|_| ProblemResponse::from(ProblemType::Internal))?
+            .map_err(|error| invalid("body", &error.to_string()))?;
+    }
+    let currency = store::usual_currency(&pool).await.map_err(unavailable)?;
+    let upload = Uuid::now_v7();
+    let mut file_name = query.file_name.map(|name| texts::clean::line(&name));
+    if let Some(name) = &mut file_name {
+        shorten(name, MAX_FILE_NAME, "file");
+    }
+    let replace = "insert into product_import (state, file, currency, upload, uploaded_by, file_name, seller, only_row)
+         values ('checking', $1, $5, $2, $3, $4, $6, nullif($6::text = '', false))
+         on conflict (seller) do update set state = 'checking', file = $1, currency = excluded.currency, report = null, attempts = 0,
+             upload = $2, uploaded_by = $3, file_name = $4, columns = '{}', version = product_import.version + 1
+         where product_import.state <> 'applying'";
+    if sqlx::query(replace)
+        .bind(&file[..])
+        .bind(upload)
+        .bind(staff.id())
+        .bind(file_name)
+        .bind(currency)
+        .bind(importer(&staff))
+        .execute(&pool)
+        .await
+        .map_err(unavailable)?
+        .rows_affected()
+        == 0
+    {
+        return Err(Problem::new(ProblemType::AlreadyTaken)
+            .detail("the shop applies another file now; try again later")
+            .into());
+    }
+    result(&pool, &staff, StatusCode::ACCEPTED, Some(upload)).await
+}
+
+/// Says what the columns of the uploaded file mean, and returns what it would change then.
+#[utoipa::path(post, path = paths::IMPORT_COLUMNS, params(("If-Match" = String, Header, description = "The ETag of the import", pattern = r#"^"[0-9]{1,18}"$"#)),
+    request_body = Assignment, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 202, body = ProductImport), OutdatedVersion))]
+async fn assign(
+    State(pool): State<PgPool>,
+    staff: Staff,
+    headers: HeaderMap,
+    StrictJson(Assignment { columns }): StrictJson<Assignment>,
+) -> Answer {
+    let version = expected_version(&headers)?;
+    let chosen: Vec<String> = columns
+        .iter()
+        .map(|(column, field)| format!("{column}={field}"))
+        .collect();
+    let columns = assigned(chosen.iter().map(String::as_str))
+        .map_err(|reason| invalid("columns", &reason))?;
+    if columns.values().all(String::is_empty) {
+        return Err(invalid(
+            "columns",
+            "say which column has the title, the SKU or the price",
+        ));
+    }
+    let assign = "update product_import set state = 'checking', columns = $2, report = null, version = version + 1
+         where version = $1 and state = 'preview' and seller = $3 returning upload";
+    let upload: Option<Option<Uuid>> = sqlx::query_scalar(assign)
+        .bind(version)
+        .bind(Json(columns))
+        .bind(importer(&staff))
+        .fetch_optional(&pool)
+        .await
+        .map_err(unavailable)?;
+    let upload = upload.ok_or_else(outdated)?;
+    result(&pool, &staff, StatusCode::ACCEPTED, upload).await
+}
+
+/// Someone changed the import since the caller saw it.
+fn outdated() -> ProblemResponse {
+    Problem::new(ProblemType::VersionConflict)
+        .detail("someone changed the import; look at it again")
+        .into()
+}
+
+/// Returns the units on hand by SKU in the file of the last import. `/admin/v1/stock/counts`
+/// accepts 1,000 of them at once.
+#[utoipa::path(get, path = paths::IMPORTED_STOCK, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 200, body = Object)))]
+async fn imported_stock(State(pool): State<PgPool>, staff: Staff) -> Answer {
+    let stock = sqlx::query_scalar(
+        "select coalesce(stock, '{}') from product_import where state = 'done' and seller = $1",
+    )
+    .bind(importer(&staff));
+    let stock: Option<Value> = stock.fetch_optional(&pool).await.map_err(unavailable)?;
+    Ok(private(StatusCode::OK, &stock.unwrap_or_else(|| json!({}))))
+}
+
+/// Applies the file whose preview `GET` returned. Also needs the permissions `products` and
+/// `prices`.
+#[utoipa::path(post, path = paths::APPLY_IMPORT, params(("If-Match" = String, Header, description = "The ETag of the import", pattern = r#"^"[0-9]{1,18}"$"#)),
+    request_body = Confirmation, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 202, body = ProductImport), OutdatedVersion))]
+async fn apply(
+    State(pool): State<PgPool>,
+    staff: Staff,
+    headers: HeaderMap,
+    StrictJson(with): StrictJson<Confirmation>,
+) -> Answer {
+    staff.require(Permission::Products)?;
+    staff.require(Permission::Prices)?;
+    let version = expected_version(&headers)?;
+    let mut sql = pool.begin().await.map_err(unavailable)?;
+    let find = "select uploaded_by, report from product_import where version = $1 and state = 'preview' and seller = $2 for update";
+    let seen: Option<(Option<Uuid>, Option<Value>)> = sqlx::query_as(find)
+        .bind(version)
+        .bind(importer(&staff))
+        .fetch_optional(&mut *sql)
+        .await
+        .map_err(unavailable)?;
+    let (uploaded_by, report) = seen.ok_or_else(outdated)?;
+    if uploaded_by.is_some_and(|uploader| uploader != staff.id()) && !with.of_colleague {
+        let detail = "a colleague uploaded this file; look at it again, and confirm that you want to apply it";
+        return Err(Problem::new(ProblemType::AlreadyTaken)
+            .detail(detail)
+            .invalid_param("of_colleague", "send true to apply the file of a colleague")
+            .into());
+    }
+    if report.is_some_and(|report| report["columns"].is_array()) {
+        return Err(invalid(
+            "columns",
+            "say first what the columns of the file mean",
+        ));
+    }
+    let apply = "update product_import set state = 'applying', currency = $2, may_uncount = $3, version = version + 1
+         where version = $1 and state = 'preview' and seller = $4 returning report";
+    let apply = sqlx::query_scalar::<_, Value>(apply)
+        .bind(version)
+        .bind(with.currency.to_string())
+        .bind(with.uncount)
+        .bind(importer(&staff));
+    let report = apply.fetch_optional(&mut *sql).await.map_err(unavailable)?;
+    let report = report.ok_or_else(outdated)?;
+    let counts = json!({"new": report["new"], "changed": report["changed"]});
+    audit::record_change(&mut sql, IMPORT, None, Some((version + 1, &counts)))
+        .await
+        .map_err(unavailable)?;
+    sql.commit().await.map_err(unavailable)?;
+    result(&pool, &staff, StatusCode::ACCEPTED, None).await
+}

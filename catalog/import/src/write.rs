@@ -1,0 +1,580 @@
+//! Merges the products of an import into the stored ones, many in one SQL transaction. A preview
+//! does the same, and writes nothing.
+
+use std::{
+    collections::{HashMap, HashSet, hash_map::Entry},
+    path::PathBuf,
+};
+
+use anyhow::Context;
+use catalog_api::ProductState;
+use catalog_products::{
+    record::{Draft, slug},
+    rules::MAX_HANDLE_BYTES,
+    seller::{Categories, goods},
+    store,
+    store::{Bunch, Stored},
+};
+use futures_util::TryStreamExt;
+use sqlx::{PgConnection, PgPool, PgTransaction, Row as _};
+use storefront_types::{SellerId, Sku};
+use texts::code;
+use uuid::Uuid;
+
+use crate::{
+    file::{Key, key},
+    listing::{Listing, Refused, Remark},
+    merge::{Lost, Shop, merge},
+    owners::{Conflict, Owners},
+    report::Report,
+    row::Row,
+    seller,
+    stock::Stock,
+    write_behind::WriteBehind,
+};
+
+/// Products of one SQL transaction. With fewer, syncs would take most of the time. With more, the
+/// import would show no progress.
+const BUNCH: usize = 1_000;
+
+/// Large products end a transaction earlier, because it needs several copies of them.
+const MAX_WAITING_BYTES: usize = 16 * 1024 * 1024;
+
+/// Products that are tried a second time because of a SKU conflict. They wait in memory.
+const MAX_CONFLICTING: usize = 10_000;
+
+/// Bytes that keep handles apart which come from the same title.
+const NUMBER_BYTES: usize = 12;
+
+pub(crate) struct Writer {
+    pool: PgPool,
+    /// The seller who imports. It changes only its own products.
+    owner: Option<SellerId>,
+    dry_run: bool,
+    /// The files have the whole shop (`--archive-missing`).
+    has_all: bool,
+    /// The merchant agreed to sell variants without a limit that the shop counts (`--uncount`).
+    may_uncount: bool,
+    waiting: Vec<(PathBuf, Listing)>,
+    /// Products with a SKU that another product sells. That product may give it up later in the same
+    /// import.
+    conflicting: Vec<(PathBuf, Listing)>,
+    behind: WriteBehind,
+    owners: Owners,
+    /// Handles of all products in the files.
+    handles: HashSet<Key>,
+    /// How many products without a handle in their file wanted each one. Two of them can have the
+    /// same title.
+    titles: HashMap<Key, u32>,
+}
+
+/// A product of a bunch, with all that the files say about it.
+struct Product {
+    handle: String,
+    stored: Option<Stored>,
+    listings: Vec<(PathBuf, Listing)>,
+}
+
+/// A product after its listings were merged.
+struct Outcome {
+    draft: Draft,
+    refused: Vec<(PathBuf, Refused)>,
+    remarks: Vec<Remark>,
+    lost: Vec<Lost>,
+    stock: Vec<(Sku, u32)>,
+    /// Variants that all rows lack.
+    left_out: Vec<Sku>,
+    /// Variants that stay counted against the files.
+    kept_counted: u64,
+}
+
+impl Product {
+    fn merge(&self, shop: Shop<'_>, categories: &Categories) -> Option<Outcome> {
+        let mut outcome: Option<Outcome> = None;
+        for (file, listing) in &self.listings {
+            let stored = self.stored.as_ref().map(|stored| &stored.draft);
+            let before = outcome.as_ref().map(|outcome| &outcome.draft).or(stored);
+            let mut merged = match stored.map_or(shop.owner, |stored| stored.owner.as_ref()) {
+                Some(owner) => seller::merge_for(owner, listing, &self.handle, before, shop),
+                None => merge(listing, &self.handle, before, shop),
+            };
+            seller::categorize(&mut merged, listing, before, categories);
+            if let Some(row) = listing.rows.first() {
+                let mistakes = goods::mistakes(&merged.draft, before).into_iter();
+                let refused = mistakes.map(|mistake| row.refuse("SKU", mistake.reason));
+                merged.refused.extend(refused);
+            }
+            let outcome = outcome.get_or_insert_with(|| Outcome {
+                draft: Draft::default(),
+                refused: Vec::new(),
+                remarks: Vec::new(),
+                lost: Vec::new(),
+                stock: Vec::new(),
+                left_out: merged.left_out.clone(),
+                kept_counted: 0,
+            });
+            outcome.left_out.retain(|sku| merged.left_out.contains(sku));
+            outcome.draft = merged.draft;
+            let refused = merged.refused.into_iter();
+            outcome
+                .refused
+                .extend(refused.map(|refused| (file.clone(), refused)));
+            outcome.remarks.extend(merged.remarks);
+            outcome.lost.extend(merged.lost);
+            outcome.stock.extend(merged.stock);
+            outcome.kept_counted += merged.kept_counted;
+        }
+        outcome
+    }
+
+    /// Refuses a seller's listings whose handle belongs to a product of somebody else.
+    fn refuse_foreign(&self, importer: Option<&SellerId>) -> Option<(PathBuf, Refused)> {
+        if self.stored.as_ref()?.draft.owner.as_ref() == Some(importer?) {
+            return None;
+        }
+        let (file, listing) = self.listings.first()?;
+        let reason = "choose a handle that no other product has";
+        Some((file.clone(), listing.rows.first()?.refuse("Handle", reason)))
+    }
+
+    /// Names the row with a SKU, or the first one.
+    fn refuse(&self, sku: &Sku, reason: String) -> Option<(PathBuf, Refused)> {
+        let has_sku = |row: &&Row| {
+            row.sku
+                .as_ref()
+                .is_some_and(|cell| cell.text == sku.as_str())
+        };
+        let (file, listing) = self.listings.first()?;
+        let row = listing.rows.iter().find(has_sku).or(listing.rows.first())?;
+        let column = row.sku.as_ref().map_or("SKU", |cell| &cell.column);
+        Some((file.clone(), row.refuse(column, reason)))
+    }
+}
+
+impl Writer {
+    pub(crate) fn new(
+        pool: PgPool,
+        owner: Option<SellerId>,
+        dry_run: bool,
+        has_all: bool,
+        may_uncount: bool,
+    ) -> Self {
+        Self {
+            pool,
+            owner,
+            dry_run,
+            has_all,
+            may_uncount,
+            waiting: Vec::with_capacity(BUNCH),
+            conflicting: Vec::new(),
+            behind: WriteBehind::default(),
+            owners: Owners::default(),
+            handles: HashSet::new(),
+            titles: HashMap::new(),
+        }
+    }
+
+    pub(crate) async fn take(
+        &mut self,
+        file: PathBuf,
+        mut listing: Listing,
+        report: &mut Report,
+        stock: &mut Stock,
+    ) -> anyhow::Result<()> {
+        if let Some(owner) = &self.owner {
+            seller::complete_skus(&mut listing, owner);
+        }
+        self.waiting.push((file, listing));
+        let bytes: usize = self.waiting.iter().map(|(_, listing)| listing.bytes).sum();
+        if self.waiting.len() == BUNCH || bytes > MAX_WAITING_BYTES {
+            self.flush(false, report, stock).await?;
+        }
+        Ok(())
+    }
+
+    /// Writes the rest. If `archives`, takes every product of the shop off sale that no file has.
+    pub(crate) async fn finish(
+        mut self,
+        archives: bool,
+        report: &mut Report,
+        stock: &mut Stock,
+    ) -> anyhow::Result<()> {
+        self.flush(false, report, stock).await?;
+        self.behind.finish().await?;
+        if archives {
+            self.archive_missing(report).await?;
+        }
+        let mut conflicting = std::mem::take(&mut self.conflicting).into_iter();
+        loop {
+            self.waiting.extend(conflicting.by_ref().take(BUNCH));
+            if self.waiting.is_empty() {
+                break;
+            }
+            self.flush(true, report, stock).await?;
+            self.behind.finish().await?;
+        }
+        if !self.dry_run {
+            // PostgreSQL writes its log in order, so this commit also saves all earlier ones.
+            sqlx::query("update change_counter set last = last")
+                .execute(&self.pool)
+                .await
+                .context("PostgreSQL does not answer")?;
+        }
+        Ok(())
+    }
+
+    /// `is_last`: no later product can give up a SKU.
+    async fn flush(
+        &mut self,
+        is_last: bool,
+        report: &mut Report,
+        stock: &mut Stock,
+    ) -> anyhow::Result<()> {
+        let mut listings = std::mem::take(&mut self.waiting);
+        if listings.is_empty() {
+            return Ok(());
+        }
+        let may_be_unstored = |(_, listing): &(PathBuf, Listing)| {
+            let handle = listing.handle.as_deref();
+            handle.is_none_or(|handle| self.behind.has(handle))
+        };
+        // The handles of a seller's products depend on those that exist.
+        if self.owner.is_some() || listings.iter().any(may_be_unstored) {
+            self.behind.finish().await?;
+        }
+        let mut sql = self
+            .pool
+            .begin()
+            .await
+            .context("PostgreSQL does not answer")?;
+        // The import waits for the disk once, at its end.
+        sqlx::query("set local synchronous_commit = off")
+            .execute(&mut *sql)
+            .await?;
+        // To compile a search for 1,000 SKUs takes longer than the search.
+        sqlx::query("set local jit = off")
+            .execute(&mut *sql)
+            .await?;
+        self.name(&mut sql, &mut listings).await?;
+        let mut products = self.read(&mut sql, listings).await?;
+        products.retain(
+            |product| match product.refuse_foreign(self.owner.as_ref()) {
+                Some(refused) => {
+                    report.refuse([refused]);
+                    false
+                }
+                None => true,
+            },
+        );
+        let sources = products.iter().flat_map(|product| &product.listings);
+        let sources = sources.flat_map(|(_, listing)| listing.picture_sources());
+        let copies = store::copied_pictures(&mut sql, &sources.collect::<Vec<_>>()).await?;
+        let profile = store::profile(&mut sql).await?;
+        let shop = Shop {
+            has_all_variants: self.has_all,
+            may_uncount: self.may_uncount,
+            owner: self.owner.as_ref(),
+            copies: &copies,
+            profile: &profile,
+        };
+        let mut stored = products
+            .iter()
+            .filter_map(|product| product.stored.as_ref());
+        let categories = match self.owner.is_some() || stored.any(|one| one.draft.owner.is_some()) {
+            true => Categories::read(&mut sql).await?,
+            false => Categories::default(),
+        };
+        let merge = |product: Product| Some((product.merge(shop, &categories)?, product));
+        let merged: Vec<(Outcome, Product)> = products.into_iter().filter_map(merge).collect();
+        let drafts = merged.iter().map(|(outcome, _)| &outcome.draft);
+        let sellers = store::sellers(&mut sql, drafts).await?;
+
+        let mut changes: Vec<(Option<Stored>, Draft)> = Vec::new();
+        let mut moved: Vec<(String, Sku)> = Vec::new();
+        for (outcome, product) in merged {
+            self.handles.insert(key(&outcome.draft.handle));
+            if !outcome.refused.is_empty() {
+                report.refuse(outcome.refused);
+                continue;
+            }
+            match self.owners.conflict(&outcome.draft, &sellers) {
+                Some(Conflict::InShop(..))
+                    if !is_last && self.conflicting.len() < MAX_CONFLICTING =>
+                {
+                    self.conflicting.extend(product.listings);
+                    continue;
+                }
+                Some(Conflict::InShop(sku, owner)) => {
+                    let reason = format!(
+                        "the product {owner:?} already sells {sku}; give each product SKUs of its own"
+                    );
+                    report.refuse(product.refuse(&sku, reason));
+                    continue;
+                }
+                Some(Conflict::InFiles(sku)) => {
+                    let reason = format!(
+                        "another product in the file already has the SKU {sku}; give each product SKUs of its own"
+                    );
+                    report.refuse(product.refuse(&sku, reason));
+                    continue;
+                }
+                None => {}
+            }
+            let before = product.stored.as_ref().map(|stored| &stored.draft);
+            moved.extend(self.owners.moved(&outcome.draft, &sellers));
+            self.owners
+                .accept(before, &outcome.draft, &outcome.left_out);
+            let is_on_sale = outcome.draft.state == ProductState::Published;
+            for (sku, units) in &outcome.stock {
+                stock.take(sku, *units, is_on_sale)?;
+            }
+            let comes_back = product
+                .stored
+                .as_ref()
+                .is_some_and(|stored| stored.comes_back);
+            let is_changed = comes_back || before != Some(&outcome.draft);
+            report.count(before, &outcome.draft, is_changed);
+            report.remark(outcome.remarks);
+            report.lose(outcome.lost);
+            report.kept_counted += outcome.kept_counted;
+            if is_changed {
+                changes.push((product.stored, outcome.draft));
+            }
+        }
+        if self.dry_run || changes.is_empty() {
+            return Ok(());
+        }
+        self.write(sql, changes, &moved).await
+    }
+
+    /// `moved`: SKUs that the files give to other products, with the handles that have them now.
+    async fn write(
+        &mut self,
+        mut sql: PgTransaction<'static>,
+        mut changes: Vec<(Option<Stored>, Draft)>,
+        moved: &[(String, Sku)],
+    ) -> anyhow::Result<()> {
+        if moved.is_empty() && changes.iter().all(|(stored, _)| stored.is_none()) {
+            let drafts = changes.into_iter().map(|(_, draft)| draft);
+            let bunch = Bunch::of_new(drafts.collect())?;
+            return self.behind.begin(sql, bunch).await;
+        }
+        self.behind.finish().await?;
+        let owners: Vec<&str> = moved
+            .iter()
+            .map(|(owner, _)| owner.as_str())
+            .filter(|owner| changes.iter().all(|(_, draft)| draft.handle != *owner))
+            .collect();
+        for stored in store::by_handles(&mut sql, &owners, true)
+            .await?
+            .into_values()
+        {
+            let draft = stored.draft.clone();
+            changes.push((Some(stored), draft));
+        }
+        for (owner, sku) in moved {
+            let owner = changes.iter_mut().find(|(_, draft)| draft.handle == *owner);
+            if let Some((_, draft)) = owner {
+                give_up(draft, sku);
+            }
+        }
+        let bunch = Bunch::of_changes(&mut sql, changes).await?;
+        let written = bunch.write(&mut sql).await;
+        written.context("cannot write products")?;
+        sql.commit().await.context("PostgreSQL does not answer")
+    }
+
+    /// Reads the stored products, and puts listings of the same one together.
+    async fn read(
+        &mut self,
+        sql: &mut PgConnection,
+        listings: Vec<(PathBuf, Listing)>,
+    ) -> anyhow::Result<Vec<Product>> {
+        let handles: Vec<&str> = listings
+            .iter()
+            .filter_map(|(_, listing)| listing.handle.as_deref())
+            .collect();
+        let are_new =
+            self.behind.is_busy() && store::by_handles(sql, &handles, false).await?.is_empty();
+        if are_new {
+            return Ok(group(listings, HashMap::new()));
+        }
+        self.behind.finish().await?;
+        let known = store::by_handles(sql, &handles, !self.dry_run)
+            .await
+            .context("PostgreSQL does not answer")?;
+        Ok(group(listings, known))
+    }
+
+    /// Finds the handles of products that the file names by their SKU or title only.
+    async fn name(
+        &mut self,
+        sql: &mut PgConnection,
+        listings: &mut [(PathBuf, Listing)],
+    ) -> anyhow::Result<()> {
+        let nameless = listings
+            .iter()
+            .filter(|(_, listing)| listing.handle.is_none());
+        let skus: Vec<&str> = nameless.flat_map(|(_, listing)| listing.skus()).collect();
+        let mut known = match skus.is_empty() {
+            true => HashMap::new(),
+            false => store::handles_by_sku(sql, &skus).await?,
+        };
+        // A price list that a spreadsheet saved can lack the zeros of its SKUs.
+        let untitled = listings
+            .iter()
+            .filter(|(_, listing)| listing.handle.is_none() && listing.title.is_none());
+        let is_short =
+            |sku: &&str| !known.contains_key(*sku) && sku.bytes().all(|byte| byte.is_ascii_digit());
+        let short: Vec<&str> = untitled
+            .flat_map(|(_, listing)| listing.skus())
+            .filter(is_short)
+            .collect();
+        if !short.is_empty() {
+            known.extend(store::handles_by_short_sku(sql, &short).await?);
+        }
+        find_retyped(sql, listings, &mut known).await?;
+        // A new product must not get the handle of one that the file names by its SKU.
+        for handle in known.values() {
+            self.titles.entry(key(handle)).or_insert(1);
+        }
+        for (_, listing) in &mut *listings {
+            if listing.handle.is_none() {
+                let found = listing.skus().find_map(|sku| known.get(sku)).cloned();
+                let handle = found.unwrap_or_else(|| self.new_handle(listing));
+                listing.handle = Some(handle);
+            }
+        }
+        if let Some(owner) = &self.owner {
+            seller::own_handles(sql, listings, owner).await?;
+        }
+        let handles = listings
+            .iter()
+            .filter_map(|(_, listing)| listing.handle.as_deref());
+        let moved = store::moved_products(sql, &handles.collect::<Vec<_>>()).await?;
+        for (_, listing) in listings {
+            let now = listing.handle.as_ref().and_then(|handle| moved.get(handle));
+            if let Some(now) = now {
+                listing.handle = Some(now.clone());
+            }
+        }
+        Ok(())
+    }
+
+    /// Makes a handle of the title. Products with the same title get numbers.
+    fn new_handle(&mut self, listing: &Listing) -> String {
+        let title = listing.title.as_deref().unwrap_or_default();
+        let mut handle = slug(&[title]);
+        if handle.is_empty() {
+            handle = slug(&[listing.skus().next().unwrap_or("product")]);
+        }
+        handle.truncate(handle.floor_char_boundary(MAX_HANDLE_BYTES - NUMBER_BYTES));
+        loop {
+            let count = self.titles.entry(key(&handle)).or_default();
+            *count += 1;
+            if *count == 1 {
+                return handle;
+            }
+            let numbered = format!("{handle}-{count}");
+            if let Entry::Vacant(free) = self.titles.entry(key(&numbered)) {
+                free.insert(1);
+                return numbered;
+            }
+        }
+    }
+
+    async fn archive_missing(&self, report: &mut Report) -> anyhow::Result<()> {
+        let mut missing: Vec<Uuid> = Vec::new();
+        let mut on_sale = sqlx::query(
+            "select id, handle from product where owner is null and id in (select product_id from sku_for_sale)",
+        )
+        .fetch(&self.pool);
+        while let Some(row) = on_sale.try_next().await? {
+            if !self.handles.contains(&key(row.try_get("handle")?)) {
+                missing.push(row.try_get("id")?);
+            }
+        }
+        report.archived = missing.len() as u64;
+        if self.dry_run {
+            return Ok(());
+        }
+        for ids in missing.chunks(BUNCH) {
+            let mut transaction = self.pool.begin().await?;
+            store::release_skus(&mut transaction, ids).await?;
+            sqlx::query(
+                "update product set content = content || '{\"state\": \"archived\"}', content_hash = '', version = version + 1,
+                     updated_at = now()
+                 where id = any($1)",
+            )
+            .bind(ids)
+            .execute(&mut *transaction)
+            .await?;
+            store::publish(&mut transaction, ids).await?;
+            transaction.commit().await?;
+        }
+        Ok(())
+    }
+}
+
+/// Adds the handles for SKUs of a price list that somebody typed with other capitals or dashes.
+async fn find_retyped(
+    sql: &mut PgConnection,
+    listings: &[(PathBuf, Listing)],
+    known: &mut HashMap<String, String>,
+) -> Result<(), sqlx::Error> {
+    let untitled = listings
+        .iter()
+        .filter(|(_, listing)| listing.handle.is_none() && listing.title.is_none());
+    let mut forms: Vec<(&str, String)> = Vec::new();
+    for sku in untitled.flat_map(|(_, listing)| listing.skus()) {
+        if !known.contains_key(sku) {
+            let number = sku
+                .strip_suffix(".0")
+                .filter(|number| number.parse::<u64>().is_ok());
+            let folded = code::fold(number.unwrap_or(sku));
+            forms.extend([(sku, folded.to_lowercase()), (sku, folded)]);
+        }
+    }
+    if forms.is_empty() {
+        return Ok(());
+    }
+    let wanted: Vec<&str> = forms.iter().map(|(_, form)| form.as_str()).collect();
+    let found = store::handles_by_sku(sql, &wanted).await?;
+    for pair in forms.chunks(2) {
+        let mut handles = pair.iter().filter_map(|(_, form)| found.get(form));
+        if let Some(handle) = handles.next()
+            && handles.all(|other| other == handle)
+        {
+            known.insert(pair[0].0.to_owned(), handle.clone());
+        }
+    }
+    Ok(())
+}
+
+/// Removes a variant that the files give to another product.
+fn give_up(draft: &mut Draft, sku: &Sku) {
+    draft.variants.retain(|variant| variant.sku != *sku);
+    let has_price = draft.variants.iter().any(|variant| variant.price.is_some());
+    if draft.state == ProductState::Published && !has_price {
+        draft.state = ProductState::Draft;
+    }
+}
+
+/// `known`: the stored products by their handles.
+fn group(listings: Vec<(PathBuf, Listing)>, mut known: HashMap<String, Stored>) -> Vec<Product> {
+    let mut products: Vec<Product> = Vec::new();
+    let mut places: HashMap<String, usize> = HashMap::new();
+    for (file, listing) in listings {
+        let handle = listing.handle.clone().unwrap_or_default();
+        let at = *places.entry(handle.clone()).or_insert_with(|| {
+            products.push(Product {
+                stored: known.remove(&handle),
+                handle,
+                listings: Vec::new(),
+            });
+            products.len() - 1
+        });
+        products[at].listings.push((file, listing));
+    }
+    products
+}

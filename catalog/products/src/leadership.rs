@@ -1,0 +1,32 @@
+//! Leader-only jobs. The catalog that holds the lease for the search index is the leader.
+
+use std::sync::{
+    Arc,
+    atomic::{AtomicBool, Ordering::Relaxed},
+};
+
+/// Whether this catalog is the leader. Clones share the flag.
+#[derive(Clone, Default)]
+pub struct Leadership(Arc<AtomicBool>);
+
+impl Leadership {
+    pub fn set(&self, is_leader: bool) {
+        self.0.store(is_leader, Relaxed);
+    }
+
+    pub fn is_leader(&self) -> bool {
+        self.0.load(Relaxed)
+    }
+
+    /// Runs `work` on the leader, and skips it on the others.
+    pub async fn if_leader<T: Default, E>(
+        &self,
+        work: impl Future<Output = Result<T, E>>,
+    ) -> Result<T, E> {
+        if self.is_leader() {
+            work.await
+        } else {
+            Ok(T::default())
+        }
+    }
+}

@@ -1,0 +1,22 @@
+//! Product and seller records, their validation and their PostgreSQL storage. All other catalog
+//! crates build on this one.
+
+pub mod backorders;
+mod category_slugs;
+pub mod database;
+pub mod extras;
+pub mod hash;
+pub mod html;
+pub mod leadership;
+pub mod option_translations;
+pub mod output;
+pub mod price_history;
+pub mod price_rules;
+pub mod record;
+pub mod response;
+pub mod rules;
+pub mod seller;
+pub mod settings;
+pub mod shopper;
+pub mod staff_search;
+pub mod store;

@@ -1,0 +1,270 @@
+//! A product as a merchant describes it, in an export or with the admin API.
+
+use std::collections::BTreeMap;
+
+use catalog_api::{Contents, Image, ProductState, Supply, TranslationFields, VariantOption};
+use serde::{Deserialize, Serialize};
+use storefront_types::{Currency, Money, SELLER_PREFIX, SellerId, Sku};
+use time::OffsetDateTime;
+use unicode_normalization::char::is_combining_mark;
+
+/// PostgreSQL and the search index store this as JSON. An import merges it into the stored JSON, so
+/// fields that exports lack are omitted while they have their default.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Draft {
+    pub handle: String,
+    /// Their addresses lead to the current one. Only `store` sets them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub former_handles: Vec<String>,
+    pub title: String,
+    pub description: String,
+    pub vendor: Option<String>,
+    pub category: Option<String>,
+    pub tags: Vec<String>,
+    pub tax_category: String,
+    /// `None` in an export. Then the product keeps its value, or gets discounts if it is new.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub discountable: Option<bool>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub no_withdrawal: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seller: Option<String>,
+    /// The seller with whom shoppers make their contract. `seller` is only a label.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub owner: Option<SellerId>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub manufacturer: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub warnings: Option<String>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub translations: BTreeMap<String, TranslationFields>,
+    pub images: Vec<Image>,
+    pub state: ProductState,
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        with = "time::serde::rfc3339::option"
+    )]
+    pub publish_at: Option<OffsetDateTime>,
+    /// Names of the options.
+    pub options: Vec<String>,
+    pub variants: Vec<DraftVariant>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct DraftVariant {
+    pub sku: Sku,
+    /// What another shop called it, if this one cannot store that or several variants share it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub original_sku: Option<String>,
+    pub title: String,
+    pub options: Vec<VariantOption>,
+    /// A variant without a price is not for sale; one that costs 0.00 is a gift.
+    pub price: Option<Money>,
+    /// In minor units.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub prices: BTreeMap<Currency, i64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub compare_at_price: Option<Money>,
+    /// The lowest price of the 30 days before the current reduction. Only `price_history` sets it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lowest_price: Option<Money>,
+    pub weight_g: u32,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub barcode: Option<String>,
+    #[serde(default, skip_serializing_if = "Supply::is_counted")]
+    pub supply: Supply,
+    /// Most units that the shop sells before it has them. `None`: no limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub in_advance: Option<u32>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub contents: Option<Contents>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub image: Option<Image>,
+}
+
+impl Draft {
+    /// A scheduled product reserves its SKUs too, so nothing can prevent its publication.
+    pub fn sells(&self, variant: &DraftVariant) -> bool {
+        matches!(
+            self.state,
+            ProductState::Published | ProductState::Scheduled
+        ) && variant.price.is_some()
+    }
+
+    /// The variants that shoppers can buy now.
+    pub(crate) fn offered(&self) -> impl Iterator<Item = &DraftVariant> {
+        let is_published = self.state == ProductState::Published;
+        self.variants
+            .iter()
+            .filter(move |variant| is_published && variant.price.is_some())
+    }
+
+    /// Returns whether shoppers can pay for all variants in a currency.
+    pub fn has_prices_in(&self, currency: Currency) -> bool {
+        self.variants
+            .iter()
+            .all(|variant| variant.price.is_none() || variant.price_in(currency).is_some())
+    }
+}
+
+impl DraftVariant {
+    /// The price in a currency, if the variant is for sale and has one.
+    pub fn price_in(&self, currency: Currency) -> Option<Money> {
+        let own = self.price?;
+        if own.currency() == currency {
+            return Some(own);
+        }
+        let other = self.prices.get(&currency)?;
+        Some(Money::new(*other, currency))
+    }
+}
+
+/// Title of a variant, made of its option values.
+pub fn variant_title(values: &[&str]) -> String {
+    if values.is_empty() {
+        "Default".to_owned()
+    } else {
+        values.join(" / ")
+    }
+}
+
+/// The whole SKU for one that a seller typed. One that names a seller stays as it is.
+pub fn whole_sku(owner: &SellerId, typed: &str) -> String {
+    if typed.is_empty() || typed.starts_with(SELLER_PREFIX) {
+        typed.to_owned()
+    } else {
+        format!("{}{typed}", owner.sku_prefix())
+    }
+}
+
+/// Names from the root; exports write `A > B`.
+pub fn category_path(category: Option<&str>) -> Vec<&str> {
+    category
+        .into_iter()
+        .flat_map(|path| path.split('>'))
+        .map(str::trim)
+        .filter(|name| !name.is_empty())
+        .collect()
+}
+
+/// Signs that tell names apart, such as `C`, `C++` and `C#`, if they belong to a word.
+const SIGNS: [(char, &str); 9] = [
+    ('+', "plus"),
+    ('#', "sharp"),
+    ('%', "percent"),
+    ('*', "star"),
+    ('@', "at"),
+    ('$', "dollar"),
+    ('€', "euro"),
+    ('£', "pound"),
+    ('°', "degrees"),
+];
+
+/// Returns whether the `&` at this byte belongs to initials, such as `R&D`. In `Home&Garden`, it only
+/// separates words.
+fn joins_initials(name: &str, at: usize) -> bool {
+    let is_sign = |c: char| !c.is_alphanumeric();
+    let before = name[..at].rsplit(is_sign).next().unwrap_or_default();
+    let after = name[at + 1..].split(is_sign).next().unwrap_or_default();
+    let lengths = [before, after].map(|word| word.chars().count());
+    lengths.contains(&1) && !lengths.contains(&0)
+}
+
+/// The word for a sign that belongs to a size or a grade, such as `-1.00`, `A-`, `10"` or `1/2`.
+fn of_measure(name: &str, at: usize, sign: char) -> Option<&'static str> {
+    let before = name[..at].chars().next_back().unwrap_or(' ');
+    let after = name[at..].chars().nth(1).unwrap_or(' ');
+    match sign {
+        '-' | '\u{2212}' if before == ' ' && after.is_ascii_digit() => Some("minus"),
+        '-' | '\u{2212}' if before.is_alphanumeric() && name.len() == at + sign.len_utf8() => {
+            Some("minus")
+        }
+        '"' | '\u{2033}' if before.is_ascii_digit() => Some("inch"),
+        '/' if before.is_ascii_digit() && after.is_ascii_digit() => Some("slash"),
+        _ => None,
+    }
+}
+
+/// Marks of Asian scripts, such as the tones of Thai, make other words.
+fn is_of_word(c: char) -> bool {
+    c.is_alphanumeric() || matches!(c, '\u{900}'..='\u{1aff}') && is_combining_mark(c)
+}
+
+/// The words of a name, with hyphens between them.
+fn hyphenated(name: &str, is_of_word: fn(char) -> bool) -> String {
+    let words = name.split(|c: char| !is_of_word(c));
+    let words = words.filter(|word| !word.is_empty());
+    words.map(str::to_lowercase).collect::<Vec<_>>().join("-")
+}
+
+/// `home-garden/lamps` for `["Home & Garden", "Lamps"]`.
+pub fn slug(path: &[&str]) -> String {
+    let of_name = |name: &&str| {
+        let mut spelled = String::new();
+        let mut last = ' ';
+        for (at, c) in name.char_indices() {
+            let sign = SIGNS.iter().find(|(sign, _)| *sign == c);
+            let word = sign
+                .filter(|_| !last.is_whitespace())
+                .map(|(_, word)| *word);
+            match word.or_else(|| of_measure(name, at, c)) {
+                Some(word) => spelled.extend([" ", word, " "]),
+                None if c == '&' && joins_initials(name, at) => spelled.push_str(" and "),
+                None => spelled.push(c),
+            }
+            last = c;
+        }
+        match hyphenated(&spelled, is_of_word) {
+            // A name such as an emoji has only the numbers of its signs.
+            words if words.is_empty() => {
+                let signs = name.chars().filter(|c| !c.is_whitespace());
+                let numbers = signs.map(|c| format!("{:x}", u32::from(c)));
+                numbers.collect::<Vec<_>>().join("-")
+            }
+            words => words,
+        }
+    };
+    path.iter().map(of_name).collect::<Vec<_>>().join("/")
+}
+
+/// The slug in the first released version, which left out all signs. It leads to the category as
+/// long as no other one has it.
+pub fn former_slug(path: &[&str]) -> String {
+    let plain = |name: &&str| hyphenated(name, char::is_alphanumeric);
+    path.iter().map(plain).collect::<Vec<_>>().join("/")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn signs_at_words_tell_categories_apart() {
+        for (name, expected) in [
+            ("Home & Garden", "home-garden"),
+            ("C", "c"),
+            ("C++", "c-plus-plus"),
+            ("C#", "c-sharp"),
+            ("A+", "a-plus"),
+            ("Home + Garden", "home-garden"),
+            ("Home&Garden", "home-garden"),
+            ("R&D", "r-and-d"),
+            ("R D", "r-d"),
+            ("100% Cotton", "100-percent-cotton"),
+            ("Men's", "men-s"),
+            ("A-", "a-minus"),
+            ("-1.00", "minus-1-00"),
+            ("+1.00", "1-00"),
+            ("1-2", "1-2"),
+            ("1/2", "1-slash-2"),
+            ("Tea - and Coffee- Pots", "tea-and-coffee-pots"),
+            ("12\"", "12-inch"),
+            ("ข้าว", "ข้าว"),
+            ("🎁", "1f381"),
+        ] {
+            assert_eq!(slug(&[name]), expected);
+        }
+        assert_eq!(former_slug(&["Books", "C++"]), "books/c");
+    }
+}

@@ -1,0 +1,13 @@
+//! Other companies that sell in the shop: who they are, and whether they may sell now.
+
+mod categories;
+pub mod details;
+mod directory;
+pub mod goods;
+pub mod standing;
+pub mod store;
+mod watch;
+
+pub use categories::Categories;
+pub use directory::Sellers;
+pub use watch::Watch;

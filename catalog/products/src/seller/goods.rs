@@ -1,0 +1,72 @@
+//! The rules for products of sellers. The form, the API and the import share them. Pure.
+
+use storefront_types::{SELLER_PREFIX, SellerId};
+
+pub use crate::record::whole_sku;
+use crate::{
+    record::Draft,
+    rules::{MAX_HANDLE_BYTES, Mistake, Place},
+};
+
+/// Adds the short name to a handle. Two sellers often have products with the same title, and none
+/// may take over a former address of another.
+pub fn own_handle(owner: &SellerId, handle: &str) -> String {
+    let end = format!("-{owner}");
+    if handle.is_empty() || handle.ends_with(&end) {
+        return handle.to_owned();
+    }
+    let cut = handle.floor_char_boundary(MAX_HANDLE_BYTES - end.len());
+    format!("{}{end}", &handle[..cut])
+}
+
+/// Finds variants that the owner of the product must not have. `before`: the stored product, whose
+/// SKUs stay valid.
+pub fn mistakes(product: &Draft, before: Option<&Draft>) -> Vec<Mistake> {
+    let mut found = Vec::new();
+    for (nth, variant) in product.variants.iter().enumerate() {
+        let sku = &variant.sku;
+        let is_stored = || {
+            let mut stored = before.iter().flat_map(|before| &before.variants);
+            stored.any(|stored| stored.sku == *sku)
+        };
+        let (field, reason) = match &product.owner {
+            None if sku.as_str().starts_with(SELLER_PREFIX) && !is_stored() => (
+                "",
+                "only the goods of sellers have SKUs that begin with seller:; choose another one",
+            ),
+            Some(owner)
+                if sku.seller().as_ref() != Some(owner) || sku.without_seller().is_empty() =>
+            {
+                (
+                    "",
+                    "this is no SKU of the product's seller; choose another one",
+                )
+            }
+            Some(_) if variant.supply.is_digital() => {
+                ("supply", "sellers sell only goods that they ship")
+            }
+            _ => continue,
+        };
+        found.push(Mistake {
+            place: Place::Variant(nth, sku.to_string(), field.to_owned()),
+            reason: reason.to_owned(),
+        });
+    }
+    found
+}
+
+/// The fields that a seller's product lacks before shoppers may see it, each with what to write
+/// there (Regulation (EU) 2023/988, Article 19).
+pub fn missing_for_sale(product: &Draft) -> Vec<(&'static str, &'static str)> {
+    let mut missing = Vec::new();
+    if product.owner.is_some() && product.manufacturer.is_none() {
+        let reason = "a seller's product on sale needs the name and addresses of its manufacturer";
+        missing.push(("manufacturer", reason));
+    }
+    if product.owner.is_some() && product.warnings.is_none() {
+        let reason =
+            "a seller's product on sale needs its warnings, or a statement that it has none";
+        missing.push(("warnings", reason));
+    }
+    missing
+}

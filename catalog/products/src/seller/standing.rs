@@ -1,0 +1,176 @@
+//! Who may pause, block and close a seller, and what follows from it. Pure.
+
+use catalog_api::{SellerDecision, SellerState};
+use serde::{Deserialize, Serialize};
+use texts::clean;
+use time::{Date, Duration, macros::format_description};
+
+/// Regulation (EU) 2019/1150, Article 4, gives a seller this time before the shop ends the contract.
+const NOTICE: Duration = Duration::days(30);
+
+const MAX_REASON: usize = 2_000;
+
+/// Decisions that wait for their e-mail. The audit log has all of them.
+const MAX_DECISIONS: usize = 20;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Standing {
+    /// The state until the contract ends.
+    state: SellerState,
+    pub(crate) is_own_pause: bool,
+    /// The last day of the contract, such as `2027-01-31`. Such texts have the order of their days.
+    pub ends_on: Option<String>,
+    /// The oldest first.
+    pub decisions: Vec<SellerDecision>,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub enum Refusal {
+    /// Only the shop can decide this.
+    OfShop,
+    /// A field and what is wrong with it.
+    Invalid(&'static str, &'static str),
+}
+
+impl Standing {
+    pub(crate) fn state_on(&self, today: Date) -> SellerState {
+        match &self.ends_on {
+            Some(last) if *last < today.to_string() => SellerState::Closed,
+            _ => self.state,
+        }
+    }
+
+    /// Returns whether the seller may choose between selling and a pause.
+    pub fn is_free_on(&self, today: Date) -> bool {
+        match self.state_on(today) {
+            SellerState::Active => true,
+            SellerState::Paused => self.is_own_pause,
+            SellerState::Blocked | SellerState::Closed => false,
+        }
+    }
+
+    pub fn decide(&mut self, mut decision: SellerDecision) -> Result<(), Refusal> {
+        let today = decision.at.date();
+        decision.reason = clean::paragraphs(&decision.reason);
+        if clean::length(&decision.reason) > MAX_REASON {
+            return Err(Refusal::Invalid("reason", "use at most 2,000 characters"));
+        }
+        if decision.reason.is_empty() && !decision.is_own && decision.state != SellerState::Active {
+            let reason = "give the reason; the seller has a right to it, and receives it by e-mail";
+            return Err(Refusal::Invalid("reason", reason));
+        }
+        if decision.state == SellerState::Closed {
+            let mut last = last_day(&decision, today)?.to_string();
+            // Only the shop can give a contract more time.
+            if let Some(earlier) = self.ends_on.clone().filter(|_| decision.is_own) {
+                last = last.min(earlier);
+            }
+            decision.ends_on = Some(last.clone());
+            self.ends_on = Some(last);
+        } else {
+            if decision.ends_on.is_some() {
+                return Err(Refusal::Invalid(
+                    "ends_on",
+                    "only the end of a contract has a date",
+                ));
+            }
+            let is_blocking = decision.state == SellerState::Blocked;
+            if decision.is_own && (is_blocking || !self.is_free_on(today)) {
+                return Err(Refusal::OfShop);
+            }
+            if !decision.is_own && decision.state == SellerState::Active {
+                self.ends_on = None;
+            }
+            self.state = decision.state;
+            self.is_own_pause = decision.is_own && decision.state == SellerState::Paused;
+        }
+        if self.decisions.len() == MAX_DECISIONS {
+            self.decisions.remove(0);
+        }
+        self.decisions.push(decision);
+        Ok(())
+    }
+}
+
+/// By default, a contract ends as early as it can: a seller leaves at once, and the shop gives
+/// notice.
+fn last_day(decision: &SellerDecision, today: Date) -> Result<Date, Refusal> {
+    let (earliest, too_early) = if decision.is_own {
+        (today - Duration::DAY, "choose a day that has not passed")
+    } else {
+        let reason = "a seller has a right to 30 days' notice; to stop its sales at once, block it";
+        (today + NOTICE, reason)
+    };
+    let Some(day) = &decision.ends_on else {
+        return Ok(earliest);
+    };
+    match Date::parse(day, format_description!("[year]-[month]-[day]")) {
+        Ok(day) if day >= earliest => Ok(day),
+        Ok(_) => Err(Refusal::Invalid("ends_on", too_early)),
+        Err(_) => Err(Refusal::Invalid("ends_on", "use a day such as 2027-01-31")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use time::macros::{date, datetime};
+    use uuid::Uuid;
+
+    use super::*;
+
+    fn of_shop(state: SellerState) -> SellerDecision {
+        SellerDecision {
+            id: Uuid::nil(),
+            state,
+            reason: "Late parcels".to_owned(),
+            ends_on: None,
+            is_own: false,
+            at: datetime!(2027-01-01 12:00 UTC),
+        }
+    }
+
+    fn own(state: SellerState) -> SellerDecision {
+        SellerDecision {
+            is_own: true,
+            ..of_shop(state)
+        }
+    }
+
+    #[test]
+    fn a_closed_seller_sells_until_the_last_day_and_cannot_move_it() {
+        let mut standing = Standing::default();
+        standing.decide(of_shop(SellerState::Closed)).unwrap();
+        standing.decide(own(SellerState::Paused)).unwrap();
+        standing.decide(own(SellerState::Active)).unwrap();
+        let later = SellerDecision {
+            ends_on: Some("2028-01-01".to_owned()),
+            ..own(SellerState::Closed)
+        };
+        standing.decide(later).unwrap();
+        assert_eq!(
+            standing.state_on(date!(2027 - 01 - 31)),
+            SellerState::Active
+        );
+        assert_eq!(
+            standing.state_on(date!(2027 - 02 - 01)),
+            SellerState::Closed
+        );
+        standing.decide(of_shop(SellerState::Active)).unwrap();
+        assert_eq!(
+            standing.state_on(date!(2027 - 02 - 01)),
+            SellerState::Active
+        );
+    }
+
+    #[test]
+    fn a_seller_cannot_undo_what_the_shop_decided() {
+        for stopped in [SellerState::Paused, SellerState::Blocked] {
+            let mut standing = Standing::default();
+            standing.decide(of_shop(stopped)).unwrap();
+            for wanted in [SellerState::Active, SellerState::Paused] {
+                assert_eq!(standing.decide(own(wanted)), Err(Refusal::OfShop));
+            }
+        }
+    }
+}

@@ -1,0 +1,146 @@
+//! Finds the products of a page for staff, who also see those that are not in the search index.
+//!
+//! The newest products have enough of a common word, and the index of words finds a rare one.
+//! PostgreSQL cannot estimate the beginnings of words, and reads all products when it guesses
+//! wrongly, so this module tries one way after the other.
+//!
+//! A list is sorted by rank, the highest first. The rank of a product is its number, plus
+//! [`HEAD_START`] if the search is one of its SKUs.
+
+use catalog_api::ProductState;
+use sqlx::{PgPool, Postgres, QueryBuilder};
+use storefront_types::SellerId;
+
+use crate::record::whole_sku;
+
+/// Higher than the number of any product.
+pub const HEAD_START: i64 = 1 << 52;
+
+/// Products with one SKU that come first. Only one of them can be on sale.
+const MAX_WITH_SKU: i64 = 100;
+
+/// Products that are read in the order of the list. If they lack a page, about 5,000 of a million
+/// products have the words, and sorting those takes as long.
+const MAX_READ: i64 = 10_000;
+
+/// Returns the query for the column `words`: each word of the text begins a word of the product.
+pub fn words(search: &str) -> String {
+    query(search, |_| ":*")
+}
+
+/// Returns the same query for the index of `with_initials(words)`, where a letter is a whole word.
+pub fn indexed_words(search: &str) -> String {
+    query(search, |word| match word.chars().count() {
+        1 => "",
+        _ => ":*",
+    })
+}
+
+fn query(search: &str, suffix: impl Fn(&str) -> &'static str) -> String {
+    let words = search
+        .split(|c: char| c.is_whitespace() || c.is_ascii_punctuation())
+        .filter(|word| !word.is_empty());
+    words
+        .map(|word| format!("'{word}'{}", suffix(word)))
+        .collect::<Vec<_>>()
+        .join(" & ")
+}
+
+/// Returns the SKUs that a text can be. A seller may leave out its prefix.
+pub fn spellings(typed: &str, owner: Option<&SellerId>) -> Vec<String> {
+    let typed = typed.trim();
+    let mut skus = vec![typed.to_owned(), typed.to_lowercase(), typed.to_uppercase()];
+    if let Some(owner) = owner {
+        let whole = skus.iter().map(|sku| whole_sku(owner, sku));
+        skus = whole.collect();
+    }
+    skus.sort_unstable();
+    skus.dedup();
+    skus
+}
+
+/// The page that a list wants.
+pub struct Wanted<'a> {
+    pub search: Option<&'a str>,
+    pub state: Option<ProductState>,
+    pub owner: Option<&'a SellerId>,
+    /// Only products with a lower rank.
+    pub before: Option<i64>,
+    pub needs_variants: bool,
+    pub products: u32,
+}
+
+/// Where a query looks for the search.
+#[derive(Clone, Copy)]
+enum Way {
+    Sku,
+    Newest,
+    Index,
+}
+
+impl Wanted<'_> {
+    /// Returns the ranks of the products, the highest first.
+    pub async fn ranks(&self, pool: &PgPool) -> Result<Vec<i64>, sqlx::Error> {
+        if self.search.is_none() {
+            return self.find(pool, Way::Newest, &[]).await;
+        }
+        let with_sku = self.find(pool, Way::Sku, &[]).await?;
+        let mut others = self.find(pool, Way::Newest, &with_sku).await?;
+        if others.len() < self.products as usize {
+            others = self.find(pool, Way::Index, &with_sku).await?;
+        }
+        let first = with_sku.iter().map(|number| number + HEAD_START);
+        let first = first.filter(|rank| self.before.is_none_or(|before| *rank < before));
+        Ok(first.chain(others).take(self.products as usize).collect())
+    }
+
+    /// Returns the numbers of products, the newest first.
+    async fn find(&self, pool: &PgPool, way: Way, except: &[i64]) -> Result<Vec<i64>, sqlx::Error> {
+        // Each page needs all products with the SKU, so that none of them appears a second time.
+        let (before, limit) = match way {
+            Way::Sku => (None, MAX_WITH_SKU),
+            Way::Newest | Way::Index => (self.before, i64::from(self.products)),
+        };
+        let mut query = QueryBuilder::<Postgres>::new(
+            "select number from (select number, words, content from product where true",
+        );
+        if let Some(before) = before {
+            query.push(" and number < ").push_bind(before);
+        }
+        if !except.is_empty() {
+            query.push(" and number <> all(");
+            query.push_bind(except.to_vec()).push(")");
+        }
+        if let Some(state) = self.state {
+            query.push(" and state = ").push_bind(state.as_str());
+        }
+        if let Some(owner) = self.owner {
+            query.push(" and owner = ").push_bind(owner.as_str());
+        }
+        match (self.search, way) {
+            (None, _) => query.push(") product where true"),
+            (Some(search), Way::Sku) => query
+                .push(" and product_skus(content) && ")
+                .push_bind(spellings(search, self.owner))
+                .push(" offset 0) product where true"),
+            (Some(search), Way::Newest) => query
+                .push(format_args!(
+                    " order by number desc limit {MAX_READ}) product"
+                ))
+                .push(" where words @@ to_tsquery('simple', ")
+                .push_bind(words(search))
+                .push(")"),
+            (Some(search), Way::Index) => query
+                .push(" and with_initials(words) @@ to_tsquery('simple', ")
+                .push_bind(indexed_words(search))
+                .push(") offset 0) product where true"),
+        };
+        if self.needs_variants {
+            query.push(" and content -> 'variants' <> '[]'");
+        }
+        query.push(format_args!(" order by number desc limit {limit}"));
+        // A kept plan would not know how many products have the state.
+        let find = query.build_query_scalar::<i64>().persistent(false);
+        find.fetch_all(pool).await
+    }
+}

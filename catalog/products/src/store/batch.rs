@@ -1,0 +1,114 @@
+//! Writes the many products of an import with a few statements.
+
+use std::collections::HashMap;
+
+use sqlx::{Connection, PgConnection};
+use storefront_types::SellerId;
+use uuid::Uuid;
+
+use super::{NOT_MISSING, Stored, claim_skus, publish, release_skus};
+use crate::{price_history, record::Draft};
+
+const INSERT: &str = "insert into product (id, content_hash, content, owner)
+     select id, $2, content::jsonb, owner
+     from unnest($1::uuid[], $3::text[], $4::text[]) as listed (id, content, owner)";
+
+const OR_REPLACE: &str = "on conflict (handle) do update
+     set content_hash = excluded.content_hash, content = product.content || excluded.content, version = product.version + 1, updated_at = now()
+     where product.owner is not distinct from excluded.owner";
+
+/// Products in the form that PostgreSQL gets. Each may occur once.
+pub struct Bunch {
+    drafts: Vec<Draft>,
+    contents: Vec<String>,
+    are_new: bool,
+}
+
+impl Bunch {
+    /// Products that the shop does not have.
+    pub fn of_new(drafts: Vec<Draft>) -> anyhow::Result<Self> {
+        let contents = drafts.iter().map(serde_json::to_string);
+        Ok(Self {
+            contents: contents.collect::<Result<_, _>>()?,
+            drafts,
+            are_new: true,
+        })
+    }
+
+    /// Ends the prices of the stored products, and gives up their SKUs.
+    pub async fn of_changes(
+        sql: &mut PgConnection,
+        changes: Vec<(Option<Stored>, Draft)>,
+    ) -> anyhow::Result<Self> {
+        let (stored, mut drafts): (Vec<Option<Stored>>, Vec<Draft>) = changes.into_iter().unzip();
+        let before: Vec<Option<&Draft>> = stored
+            .iter()
+            .map(|stored| stored.as_ref().map(|stored| &stored.draft))
+            .collect();
+        price_history::record(sql, &before, &mut drafts).await?;
+        let known: Vec<Uuid> = stored.iter().flatten().map(|stored| stored.id).collect();
+        release_skus(sql, &known).await?;
+        Ok(Self {
+            are_new: false,
+            ..Self::of_new(drafts)?
+        })
+    }
+
+    pub fn handles(&self) -> impl Iterator<Item = &str> {
+        self.drafts.iter().map(|draft| draft.handle.as_str())
+    }
+
+    /// Creates or replaces the products, and publishes the change. Fails if others sell their SKUs.
+    pub async fn write(&self, sql: &mut PgConnection) -> anyhow::Result<()> {
+        let inserted = match self.are_new {
+            true => self.insert(sql).await?,
+            false => None,
+        };
+        let ids = match inserted {
+            Some(ids) => ids,
+            None => self.send(sql, OR_REPLACE).await?,
+        };
+        let products: Vec<_> = ids.iter().copied().zip(&self.drafts).collect();
+        let taken = claim_skus(sql, &products).await?;
+        // The import has looked before, so a colleague was faster.
+        if let Some(sku) = taken.iter().flatten().next() {
+            anyhow::bail!("a colleague put {sku} on sale at the same time; import the file again");
+        }
+        Ok(publish(sql, &ids).await?)
+    }
+
+    /// Takes a tenth less time than a statement that can also replace. Returns `None` if a colleague
+    /// has just created one of the products.
+    async fn insert(&self, sql: &mut PgConnection) -> Result<Option<Vec<Uuid>>, sqlx::Error> {
+        let mut attempt = sql.begin().await?;
+        match self.send(&mut attempt, "").await {
+            Ok(ids) => attempt.commit().await.map(|()| Some(ids)),
+            Err(sqlx::Error::Database(error)) if error.is_unique_violation() => {
+                attempt.rollback().await.map(|()| None)
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Returns the ids in the order of the products.
+    async fn send(
+        &self,
+        sql: &mut PgConnection,
+        on_conflict: &'static str,
+    ) -> Result<Vec<Uuid>, sqlx::Error> {
+        let fresh: Vec<Uuid> = self.drafts.iter().map(|_| Uuid::now_v7()).collect();
+        let owners = self.drafts.iter().map(|draft| draft.owner.as_ref());
+        let owners: Vec<Option<&str>> = owners.map(|owner| owner.map(SellerId::as_str)).collect();
+        let statement = format!("{INSERT} {on_conflict} returning handle, id");
+        let written: Vec<(String, Uuid)> = sqlx::query_as(sqlx::AssertSqlSafe(statement))
+            .bind(fresh)
+            .bind(NOT_MISSING)
+            .bind(&self.contents)
+            .bind(owners)
+            .fetch_all(sql)
+            .await?;
+        let mut ids: HashMap<String, Uuid> = written.into_iter().collect();
+        let id = |handle| ids.remove(handle).ok_or(sqlx::Error::RowNotFound);
+        self.handles().map(id).collect()
+    }
+}

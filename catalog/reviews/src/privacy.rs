@@ -1,0 +1,42 @@
+//! Data export and erasure for an account.
+
+use axum::{
+    Json,
+    extract::{Path, State},
+};
+use catalog_images::Pictures;
+use http::StatusCode;
+use orders_api::EraseRequest;
+use sqlx::PgPool;
+use storefront_service::{ProblemResponse, StrictJson};
+use storefront_types::{ProblemType, ShopperId};
+
+use crate::store;
+
+/// Returns the reviews of a shopper, and what else belongs to them. Internal.
+pub(crate) async fn customer_data(
+    State(pool): State<PgPool>,
+    Path(shopper): Path<ShopperId>,
+) -> Result<Json<serde_json::Value>, ProblemResponse> {
+    Ok(Json(store::customer_data(&pool, shopper).await.map_err(
+        |error| {
+            tracing::warn!(%error, "the reviews of a customer cannot be read now");
+            ProblemType::Unavailable
+        },
+    )?))
+}
+
+/// Deletes what an erased account wrote. Internal.
+pub(crate) async fn erase(
+    State(pool): State<PgPool>,
+    State(pictures): State<Pictures>,
+    StrictJson(EraseRequest { shopper_id, .. }): StrictJson<EraseRequest>,
+) -> Result<StatusCode, ProblemResponse> {
+    store::erase(&pool, &pictures, shopper_id)
+        .await
+        .map_err(|error| {
+            tracing::warn!(%error, "the reviews of an erased account are deleted later");
+            ProblemType::Unavailable
+        })?;
+    Ok(StatusCode::NO_CONTENT)
+}

@@ -1,0 +1,141 @@
+//! Which reviews appear at once, and what is wrong with one. Pure.
+
+use catalog_api::{ReviewFields, ReviewState};
+use storefront_types::{InvalidParam, Problem, ProblemType};
+use texts::clean;
+
+const MAX_TITLE: usize = 200;
+const MAX_TEXT: usize = 5_000;
+const MAX_AUTHOR: usize = 80;
+const MAX_PICTURES: usize = 5;
+
+/// Reviews that a shopper may write or change in a day.
+pub(crate) const MAX_DAILY: i32 = 20;
+
+/// Pictures that a shopper may upload in a day.
+pub(crate) const MAX_DAILY_PICTURES: i32 = 50;
+
+/// Votes and reports of a shopper in a day.
+pub(crate) const MAX_DAILY_VOTES: i32 = 200;
+
+/// Reports of different shoppers that hide a review until staff have read it.
+pub(crate) const HIDING_REPORTS: i64 = 3;
+
+/// Reviews of buyers appear at once. Anyone can create accounts, so the others wait for staff. A
+/// flood of them never reaches the page.
+pub(crate) fn first_state(is_verified: Option<bool>) -> ReviewState {
+    if is_verified == Some(true) {
+        ReviewState::Published
+    } else {
+        ReviewState::Pending
+    }
+}
+
+/// Cleans the texts of a review. The problem names every wrong field.
+pub(crate) fn checked(review: ReviewFields) -> Result<ReviewFields, Problem> {
+    let review = ReviewFields {
+        author: clean::line(&review.author),
+        title: clean::line(&review.title),
+        text: clean::paragraphs(&review.text),
+        ..review
+    };
+    let mut wrong = Vec::new();
+    let mut refuse = |is_good: bool, name: &str, reason: String| {
+        if !is_good {
+            wrong.push(InvalidParam {
+                name: name.to_owned(),
+                reason,
+            });
+        }
+    };
+    refuse(
+        (1..=5).contains(&review.stars),
+        "stars",
+        "use 1 to 5".to_owned(),
+    );
+    refuse(
+        (1..=MAX_AUTHOR).contains(&clean::length(&review.author)),
+        "author",
+        format!("use 1 to {MAX_AUTHOR} characters"),
+    );
+    refuse(
+        clean::length(&review.title) <= MAX_TITLE,
+        "title",
+        format!("use at most {MAX_TITLE} characters"),
+    );
+    refuse(
+        clean::length(&review.text) <= MAX_TEXT,
+        "text",
+        format!("use at most {MAX_TEXT} characters"),
+    );
+    refuse(
+        review.pictures.len() <= MAX_PICTURES,
+        "pictures",
+        format!("use at most {MAX_PICTURES}"),
+    );
+    match wrong.first() {
+        None => Ok(review),
+        Some(first) => {
+            let detail = format!("{}: {}", first.name, first.reason);
+            Err(Problem {
+                invalid_params: wrong,
+                ..Problem::new(ProblemType::InvalidRequest).detail(detail)
+            })
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_problem_names_every_wrong_field() {
+        let review = ReviewFields {
+            stars: 5,
+            author: "Ada".to_owned(),
+            text: "Good\nlamp".to_owned(),
+            ..ReviewFields::default()
+        };
+        assert!(checked(review.clone()).is_ok());
+        let wrong = ReviewFields {
+            stars: 6,
+            author: " \u{200b}".to_owned(),
+            title: "\u{e01}".repeat(MAX_TITLE + 1),
+            text: "\u{e01}".repeat(MAX_TEXT + 1),
+            ..review
+        };
+        let names: Vec<_> = checked(wrong)
+            .unwrap_err()
+            .invalid_params
+            .into_iter()
+            .map(|param| param.name)
+            .collect();
+        assert_eq!(names, ["stars", "author", "title", "text"]);
+    }
+
+    #[test]
+    fn a_review_keeps_its_paragraphs() {
+        for (typed, kept) in [
+            ("Good.\r\nVery good.", "Good.\nVery good."),
+            ("Good.\r\n\r\nVery good.\r\n", "Good.\n\nVery good."),
+            ("Good.\tVery good.\0", "Good. Very good."),
+            (
+                "\u{202b}\u{5d8}\u{5d5}\u{5d1}\u{202c}",
+                "\u{5d8}\u{5d5}\u{5d1}",
+            ),
+        ] {
+            let review = ReviewFields {
+                stars: 5,
+                author: "Ada\u{a0}L.".to_owned(),
+                title: "A\tlamp".to_owned(),
+                text: typed.to_owned(),
+                ..ReviewFields::default()
+            };
+            let checked = checked(review).unwrap();
+            assert_eq!(checked.text, kept, "{typed:?}");
+            assert_eq!(checked.author, "Ada L.");
+            assert_eq!(checked.title, "A lamp");
+        }
+    }
+}

@@ -1,0 +1,348 @@
+//! Products as shoppers and services see them. Pure.
+
+use std::collections::BTreeMap;
+
+use catalog_api::{
+    ContentsUnit, Good, ListItem, MAX_LOOKS, PriceQuote, PriceUnit, PricingAttributes, Product,
+    ProductOption, ShopProfile, Supply, TAX_EXEMPT, TranslationFields, UnitPrice, Variant,
+    VariantStock, pictured_option,
+};
+use catalog_products::{
+    option_translations,
+    price_history::Reduction,
+    record::{Draft, DraftVariant, category_path},
+    seller::Sellers,
+};
+use orders_api::PriceRules;
+use storefront_types::{Currency, Money, Sku};
+
+use crate::{
+    documents::{CommitState, FacetValues, IndexedProduct},
+    stock::Stock,
+};
+
+/// The reader's language and currency.
+#[derive(Clone, Copy)]
+pub struct Reader<'a> {
+    pub language: Option<&'a str>,
+    /// The merchant's choice for this language.
+    pub(crate) currency: Option<Currency>,
+    price_rules: &'a PriceRules,
+    shop: &'a ShopProfile,
+    sellers: &'a Sellers,
+}
+
+impl<'a> Reader<'a> {
+    /// By default, the shop's first language.
+    pub fn new(state: &'a CommitState, language: Option<&'a str>) -> Self {
+        let language = language.or(state.shop.languages.first().map(String::as_str));
+        let currency = language
+            .and_then(|language| state.shop.currencies.get(language))
+            .copied();
+        Self {
+            language,
+            currency,
+            price_rules: &state.price_rules,
+            shop: &state.shop,
+            sellers: &state.sellers,
+        }
+    }
+
+    /// A product has one currency. It keeps its own if a variant lacks a price in the reader's.
+    fn of(self, product: &Draft) -> Self {
+        let is_complete = |currency: &Currency| product.has_prices_in(*currency);
+        Self {
+            currency: self.currency.filter(is_complete),
+            ..self
+        }
+    }
+
+    fn price(&self, variant: &DraftVariant) -> Option<Money> {
+        let shown = self
+            .currency
+            .and_then(|currency| variant.price_in(currency));
+        shown.or(variant.price)
+    }
+}
+
+fn translation<'a>(content: &'a Draft, language: Option<&str>) -> Option<&'a TranslationFields> {
+    content.translations.get(language?)
+}
+
+/// The colors of a product, if each has its own picture.
+fn looks(variants: &[DraftVariant], reader: Reader<'_>) -> Vec<String> {
+    let pictures = variants.iter().map(|variant| {
+        let picture = variant.image.as_ref().map(|image| image.src.as_str());
+        (&variant.options[..], picture)
+    });
+    let Some(option) = pictured_option(&pictures.collect::<Vec<_>>()) else {
+        return Vec::new();
+    };
+    let word = |text: &str| option_translations::word(text, reader.language, reader.shop);
+    let mut looks: Vec<String> = Vec::new();
+    for look in variants
+        .iter()
+        .filter_map(|variant| variant.options.get(option))
+    {
+        let look = word(&look.value);
+        if looks.len() < MAX_LOOKS && !looks.contains(&look) {
+            looks.push(look);
+        }
+    }
+    looks
+}
+
+pub fn list_item(product: &IndexedProduct, stock: &Stock, reader: Reader<'_>) -> Option<ListItem> {
+    let IndexedProduct {
+        id,
+        rating,
+        content,
+        ..
+    } = product;
+    let cheapest = product
+        .cheapest()
+        .filter(|_| reader.sellers.may_sell(content))?;
+    let reader = reader.of(content);
+    let translation = translation(content, reader.language);
+    let price = reader.price(cheapest)?;
+    Some(ListItem {
+        id: *id,
+        handle: translation
+            .and_then(|texts| texts.handle.as_ref())
+            .unwrap_or(&content.handle)
+            .clone(),
+        title: translation
+            .and_then(|texts| texts.title.as_ref())
+            .unwrap_or(&content.title)
+            .clone(),
+        category: content.category.clone(),
+        vendor: content.vendor.clone(),
+        price,
+        compare_at_price: Reduction::of(cheapest, price, reader.price_rules)
+            .map(|reduction| reduction.from),
+        image: content.images.first().cloned(),
+        second_image: content.images.get(1).cloned(),
+        looks: looks(&content.variants, reader),
+        rating: *rating,
+        available: stock.of_product(content.variants.iter().map(|variant| &variant.sku)),
+    })
+}
+
+pub(crate) fn product(
+    product: IndexedProduct,
+    stock: &Stock,
+    reader: Reader<'_>,
+    own_language: &str,
+) -> Product {
+    let IndexedProduct {
+        id,
+        rating,
+        content,
+        ..
+    } = product;
+    let options = options(&content.variants);
+    let mut handles: BTreeMap<String, String> =
+        BTreeMap::from([(own_language.to_owned(), content.handle.clone())]);
+    for (language, texts) in &content.translations {
+        handles.insert(
+            language.clone(),
+            texts.handle.as_ref().unwrap_or(&content.handle).clone(),
+        );
+    }
+    let reader = reader.of(&content);
+    let texts = translation(&content, reader.language)
+        .cloned()
+        .unwrap_or_default();
+    let seller = reader.sellers.name_for(&content);
+    Product {
+        id,
+        handle: texts.handle.unwrap_or(content.handle),
+        handles,
+        title: texts.title.unwrap_or(content.title),
+        description: texts.description.unwrap_or(content.description),
+        vendor: content.vendor,
+        category: content.category,
+        tags: content.tags,
+        options,
+        images: content.images,
+        variants: content
+            .variants
+            .into_iter()
+            .filter_map(|of| variant(of, stock, reader))
+            .collect(),
+        rating,
+        seller,
+        owner: content.owner,
+        manufacturer: content.manufacturer,
+        warnings: texts.warnings.or(content.warnings),
+        no_withdrawal: content.no_withdrawal,
+    }
+}
+
+fn variant(variant: DraftVariant, stock: &Stock, reader: Reader<'_>) -> Option<Variant> {
+    let price = reader.price(&variant)?;
+    let reduction = Reduction::of(&variant, price, reader.price_rules);
+    // Edges know whether the shop has some of the units already.
+    let stock = stock.of_variant(&variant.sku).map(|stock| VariantStock {
+        made_later: variant.supply.is_sold_in_advance() && stock.available > 0,
+        ..stock
+    });
+    Some(Variant {
+        stock,
+        unit_price: unit_price(&variant, price),
+        sku: variant.sku,
+        title: variant.title,
+        options: variant.options,
+        price,
+        lowest_price: reduction.and_then(|reduction| reduction.lowest),
+        compare_at_price: reduction.map(|reduction| reduction.from),
+        image: variant.image,
+        supply: variant.supply,
+    })
+}
+
+/// Price of 1,000 base units, rounded to the nearest minor unit.
+fn unit_price(variant: &DraftVariant, price: Money) -> Option<UnitPrice> {
+    let contents = variant.contents?;
+    let units = i128::from(contents.amount);
+    let amount = i128::from(price.amount());
+    let rounded = (amount * 1_000 + units / 2).checked_div(units)?;
+    let per = match contents.unit {
+        ContentsUnit::Gram => PriceUnit::Kilogram,
+        ContentsUnit::Millilitre => PriceUnit::Litre,
+        ContentsUnit::Millimetre => PriceUnit::Metre,
+    };
+    Some(UnitPrice {
+        price: Money::new(i64::try_from(rounded).ok()?, price.currency()),
+        per,
+    })
+}
+
+/// Each option with the values that its variants on sale have, in order.
+fn options(variants: &[DraftVariant]) -> Vec<ProductOption> {
+    let mut options: Vec<ProductOption> = Vec::new();
+    for option in variants.iter().flat_map(|variant| &variant.options) {
+        match options.iter_mut().find(|known| known.name == option.name) {
+            Some(known) if known.values.contains(&option.value) => {}
+            Some(known) => known.values.push(option.value.clone()),
+            None => options.push(ProductOption {
+                name: option.name.clone(),
+                values: vec![option.value.clone()],
+            }),
+        }
+    }
+    options
+}
+
+pub(crate) fn quote(
+    product: &IndexedProduct,
+    sku: &Sku,
+    values: &FacetValues,
+    sellers: &Sellers,
+) -> Option<PriceQuote> {
+    let content = &product.content;
+    if !sellers.may_sell(content) {
+        return None;
+    }
+    let variant = content
+        .variants
+        .iter()
+        .find(|variant| variant.sku == *sku)?;
+    let title = match content.variants.len() {
+        1 => content.title.clone(),
+        _ => format!("{} – {}", content.title, variant.title),
+    };
+    let path = category_path(content.category.as_deref());
+    // The tax is due when somebody buys goods with the card. A discount would print money.
+    let is_money = variant.supply == Supply::GiftCard;
+    let tax_category = match is_money {
+        true => TAX_EXEMPT,
+        false => content.tax_category.as_str(),
+    };
+    let attributes = PricingAttributes {
+        tax_category: tax_category.to_owned(),
+        weight_g: variant.weight_g,
+        collections: (1..=path.len())
+            .flat_map(|depth| values.slugs(&path[..depth]))
+            .collect(),
+        tags: content.tags.clone(),
+        discountable: content.discountable.unwrap_or(true) && !is_money,
+        seller: sellers.name_for(content),
+        owner: content.owner.clone(),
+        supply: variant.supply,
+        no_withdrawal: content.no_withdrawal,
+    };
+    let other_prices = variant
+        .prices
+        .iter()
+        .map(|(currency, amount)| Money::new(*amount, *currency))
+        .collect();
+    Some(PriceQuote {
+        sku: sku.clone(),
+        title,
+        handle: content.handle.clone(),
+        unit_price: variant.price?,
+        other_prices,
+        attributes,
+    })
+}
+
+pub(crate) fn good(product: &IndexedProduct, sku: &Sku, reader: Reader<'_>) -> Option<Good> {
+    let content = &product.content;
+    let variant = content
+        .variants
+        .iter()
+        .find(|variant| variant.sku == *sku)?;
+    let texts = translation(content, reader.language);
+    let title = texts.and_then(|texts| texts.title.as_ref());
+    let handle = texts.and_then(|texts| texts.handle.as_ref());
+    let options = variant
+        .options
+        .iter()
+        .filter(|_| content.variants.len() > 1);
+    Some(Good {
+        sku: sku.clone(),
+        product: product.id,
+        title: title.unwrap_or(&content.title).clone(),
+        options: options.map(|option| option.value.clone()).collect(),
+        handle: handle.unwrap_or(&content.handle).clone(),
+        image: variant.image.as_ref().or(content.images.first()).cloned(),
+        // Whoever opens digital goods loses the right.
+        no_withdrawal: content.no_withdrawal
+            || matches!(variant.supply, Supply::Download | Supply::LicenceKey),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use catalog_api::Contents;
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn packages_of_different_sizes_have_comparable_prices() {
+        let price = |amount: i64, contents: u32, unit: ContentsUnit| {
+            let variant = json!({"sku": "A", "title": "", "options": [], "price": {"amount": amount, "currency": "EUR"}, "weight_g": 0});
+            let mut variant: DraftVariant = serde_json::from_value(variant).unwrap();
+            variant.contents = Some(Contents {
+                amount: contents,
+                unit,
+            });
+            let found = unit_price(&variant, variant.price.unwrap()).unwrap();
+            (found.price.amount(), found.per)
+        };
+        assert_eq!(
+            price(199, 500, ContentsUnit::Millilitre),
+            (398, PriceUnit::Litre)
+        );
+        assert_eq!(
+            price(100, 300, ContentsUnit::Gram),
+            (333, PriceUnit::Kilogram)
+        );
+        assert_eq!(
+            price(1_000, 2_500, ContentsUnit::Millimetre),
+            (400, PriceUnit::Metre)
+        );
+    }
+}

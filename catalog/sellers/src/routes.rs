@@ -1,0 +1,130 @@
+//! Sellers, for shoppers and services.
+
+use axum::{
+    Json,
+    extract::{FromRef, Path, State},
+    routing::{get, post},
+};
+use catalog_api::{
+    Seller, SellerDecision, SellerNotice, SellerPause, SellerRecord, SellerState, paths,
+};
+use catalog_products::{
+    response::{Answer, cacheable_json, not_found, unavailable},
+    seller::store,
+};
+use catalog_search::Catalog;
+use http::{HeaderMap, StatusCode};
+use sqlx::PgPool;
+use storefront_service::{ProblemResponse, StrictJson, invalid};
+use storefront_types::{Problem, ProblemType, SellerId};
+use time::{Duration, OffsetDateTime};
+use utoipa_axum::{router::OpenApiRouter, routes};
+use uuid::Uuid;
+
+/// `notifications` can be away for this time, and still sends the e-mail about a decision.
+const NOTICES_KEPT: Duration = Duration::days(3);
+
+/// The state of the routes.
+#[derive(Clone, FromRef)]
+pub struct SellersState {
+    pub catalog: Catalog,
+    pub pool: PgPool,
+}
+
+/// The routes for shoppers and services.
+pub fn routes() -> OpenApiRouter<SellersState> {
+    OpenApiRouter::default()
+        .routes(routes!(show))
+        .route(paths::SELLER_RECORD, get(record))
+        .route(paths::SELLER_NOTICES, get(notices))
+        .route(paths::SELLER_PAUSE, post(pause))
+}
+
+/// Returns a seller's imprint and rating. `/v1/products?seller=` lists its goods.
+#[utoipa::path(get, path = paths::SELLER, params(("id" = String, Path, description = "The short name")),
+    responses((status = 200, body = Seller), (status = 404, body = Problem)))]
+async fn show(
+    State(catalog): State<Catalog>,
+    headers: HeaderMap,
+    Path(id): Path<String>,
+) -> Answer {
+    let found = catalog.search(move |snapshot, _| {
+        let record = snapshot.state.sellers.public(&id.parse().ok()?)?;
+        Some(Seller {
+            id: record.id.clone(),
+            details: record.details.clone(),
+            is_selling: record.is_selling,
+            rating: snapshot.rating_of(&record.id),
+        })
+    });
+    Ok(match found.await? {
+        Some(seller) => cacheable_json(&headers, &seller, "listing"),
+        None => not_found(),
+    })
+}
+
+/// Returns a seller in any state. Internal.
+async fn record(
+    State(catalog): State<Catalog>,
+    Path(id): Path<SellerId>,
+) -> Result<Json<SellerRecord>, ProblemResponse> {
+    let found = catalog.read(move |snapshot, _| snapshot.state.sellers.get(&id).cloned());
+    Ok(Json(found.await?.ok_or(ProblemType::NotFound)?))
+}
+
+/// Returns the recent decisions of the shop, the oldest of each seller first. Internal.
+async fn notices(
+    State(catalog): State<Catalog>,
+    State(pool): State<PgPool>,
+) -> Result<Json<Vec<SellerNotice>>, ProblemResponse> {
+    let mut notices = Vec::new();
+    let index = catalog.index.get();
+    if index.is_none_or(|snapshot| snapshot.state.sellers.is_empty()) {
+        return Ok(Json(notices));
+    }
+    let since = OffsetDateTime::now_utc() - NOTICES_KEPT;
+    let mut sql = pool.acquire().await.map_err(unavailable)?;
+    for seller in store::list(&mut sql, None, None)
+        .await
+        .map_err(unavailable)?
+    {
+        let decisions = seller.standing.decisions.into_iter();
+        let due = decisions.filter(|decision| !decision.is_own && decision.at > since);
+        notices.extend(due.map(|decision| SellerNotice {
+            seller: seller.id.clone(),
+            name: seller.details.name.clone(),
+            email: seller.details.email.clone(),
+            language: seller.details.language.clone(),
+            decision,
+        }));
+    }
+    Ok(Json(notices))
+}
+
+/// Pauses a seller in the name of the shop, unless the shop has stopped it already. Internal.
+async fn pause(
+    State(pool): State<PgPool>,
+    Path(id): Path<SellerId>,
+    StrictJson(SellerPause { reason }): StrictJson<SellerPause>,
+) -> Result<StatusCode, ProblemResponse> {
+    let mut sql = pool.begin().await.map_err(unavailable)?;
+    let before = store::lock(&mut sql, &id).await.map_err(unavailable)?;
+    let before = before.ok_or(ProblemType::NotFound)?;
+    let at = OffsetDateTime::now_utc();
+    if before.standing.is_free_on(at.date()) {
+        let mut after = before.clone();
+        let decided = after.standing.decide(SellerDecision {
+            id: Uuid::now_v7(),
+            state: SellerState::Paused,
+            reason,
+            ends_on: None,
+            is_own: false,
+            at,
+        });
+        decided.map_err(|_| invalid("reason", "use 1 to 2,000 characters"))?;
+        let replaced = store::replace(&mut sql, &before, &mut after).await;
+        replaced.map_err(unavailable)?;
+        sql.commit().await.map_err(unavailable)?;
+    }
+    Ok(StatusCode::NO_CONTENT)
+}
