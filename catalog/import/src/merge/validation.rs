@@ -1,0 +1,147 @@
+//! Validates the merged product, and traces each error to its cell. Pure.
+
+use catalog_products::{
+    record::Draft,
+    rules,
+    rules::{Mistake, Place},
+};
+
+use super::{CellOf, Merging};
+use crate::{header::Cell, listing::Refused, row::Row, spreadsheet};
+
+/// The cell to which a rule refers, and the name of its column if the file has none.
+fn column(place: &Place) -> (&'static str, CellOf) {
+    match place {
+        Place::Field("title") => ("Title", |row| row.title.as_ref()),
+        Place::Field("description") => ("Description", |row| row.description.as_ref()),
+        Place::Field("vendor") => ("Vendor", |row| row.vendor.as_ref()),
+        Place::Field("manufacturer") => ("Manufacturer Address", |row| row.manufacturer.as_ref()),
+        Place::Field("warnings") => ("Warnings", |row| row.warnings.as_ref()),
+        Place::Field("category") => ("Category", |row| row.category.as_ref()),
+        Place::Field("tags") | Place::Tag(_) => ("Tags", |row| row.tags.as_ref()),
+        Place::Field("options") | Place::Option(_) => {
+            ("Options", |row| row.options.first()?.name.as_ref())
+        }
+        Place::Variant(_, _, field) => match field.as_str() {
+            "price.amount" => ("Price", |row| row.price.as_ref()),
+            "compare_at_price" | "compare_at_price.amount" => {
+                ("Compare at price", |row| row.compare_at.as_ref())
+            }
+            "prices" => ("Prices in other currencies", |row| {
+                row.other_prices.as_ref()
+            }),
+            "weight_g" => ("Weight", |row| row.weight.as_ref()),
+            "barcode" => ("Barcode", |row| row.barcode.as_ref()),
+            "contents.amount" => ("Contents", |row| row.contents.as_ref()),
+            "options[0]" => ("Option 1", |row| row.options.first()?.value.as_ref()),
+            "options[1]" => ("Option 2", |row| row.options.get(1)?.value.as_ref()),
+            "options[2]" => ("Option 3", |row| row.options.get(2)?.value.as_ref()),
+            _ => ("Picture", |row| row.variant_picture.as_ref()),
+        },
+        Place::Image(..) => ("Picture", |row| {
+            row.pictures.first().map(|picture| &picture.src)
+        }),
+        Place::Field("variants") => ("Variants", |row| row.price.as_ref()),
+        Place::Field(_) | Place::Translation(..) => ("Handle", |row| row.handle.as_ref()),
+    }
+}
+
+impl Merging<'_> {
+    pub(super) fn refuse(
+        &mut self,
+        row: usize,
+        cell: impl Fn(&Row) -> Option<&Cell>,
+        column: &str,
+        reason: &str,
+    ) {
+        let Some(row) = self.listing.rows.get(row) else {
+            return;
+        };
+        let column = cell(row).map_or(column, |cell| &cell.column);
+        let refused = row.refuse(column, reason);
+        let is_known =
+            |known: &Refused| known.line == refused.line && known.column == refused.column;
+        if !self.merged.refused.iter().any(is_known) {
+            self.merged.refused.push(refused);
+        }
+    }
+
+    pub(super) fn refuse_double(&mut self, row: usize, first: usize) {
+        let line = self.listing.rows[first].number;
+        let reason =
+            format!("row {line} describes the same variant; give each one its own options or SKU");
+        self.refuse(row, |row| row.sku.as_ref(), "SKU", &reason);
+    }
+
+    /// Names the value of an option as wrong. `name`: the option, if the file has no column for it.
+    pub(super) fn refuse_option(&mut self, row: usize, option: usize, name: &str, reason: &str) {
+        let value = |row: &Row| row.options.get(option)?.value.clone();
+        let column = self.listing.rows.get(row).and_then(value);
+        let column = column.map_or_else(|| name.to_owned(), |cell| cell.column.to_string());
+        self.refuse(row, |_| None, &column, reason);
+    }
+
+    /// Asks about sizes that a spreadsheet took for dates, unless the shop has them.
+    pub(super) fn ask_about_dates(&mut self, before: Option<&Draft>) {
+        let known = before.map_or(&[][..], |before| &before.variants);
+        for listed in &self.listing.variants {
+            for (at, value) in listed.values.iter().enumerate() {
+                let mut stored = known.iter().filter_map(|variant| variant.options.get(at));
+                if stored.any(|option| option.value == *value) {
+                    continue;
+                }
+                if spreadsheet::is_date(value) {
+                    let reason = format!(
+                        "{value:?} looks like a size such as 1-2 that a spreadsheet took for a date; format the column as text, and write it again. A real date needs its year"
+                    );
+                    self.refuse_option(listed.row, at, "Option", &reason);
+                } else if spreadsheet::is_whole_date(value) {
+                    let text = format!(
+                        "the option {value} is a date. If it was a size such as 1-2, format the column as text, and write it again"
+                    );
+                    let row = &self.listing.rows[listed.row];
+                    self.merged.remarks.push(row.remark(text));
+                }
+            }
+        }
+    }
+
+    /// The form for products has the same rules.
+    pub(super) fn check(&mut self) {
+        for Mistake { place, reason } in rules::mistakes(&self.merged.draft) {
+            let row = match &place {
+                Place::Variant(nth, ..) => self.rows.get(*nth).copied().flatten(),
+                _ => None,
+            };
+            let (column, cell) = column(&place);
+            let first = || {
+                let has_text = |row: &Row| cell(row).is_some_and(|cell| !cell.is_empty());
+                self.listing.rows.iter().position(has_text)
+            };
+            let row = row.or_else(first).unwrap_or_default();
+            self.refuse(row, cell, column, &reason);
+        }
+    }
+
+    /// Shoppers pay for all variants of a product in one currency.
+    pub(super) fn refuse_currencies(&mut self, before: Option<&Draft>) {
+        let is_known = before.is_some_and(rules::mixes_currencies);
+        if is_known || !rules::mixes_currencies(&self.merged.draft) {
+            return;
+        }
+        let variants = self.merged.draft.variants.iter().enumerate();
+        let mut prices =
+            variants.filter_map(|(nth, variant)| Some((nth, variant.price?.currency())));
+        let Some((_, first)) = prices.next() else {
+            return;
+        };
+        let Some((nth, other)) = prices.find(|(_, currency)| *currency != first) else {
+            return;
+        };
+        let reason = format!(
+            "the product has prices in {first} and {other}; use one currency, and write the others into the column \"Variant Prices In Other Currencies\", such as {other} 9.50"
+        );
+        let row = self.rows.get(nth).copied().flatten().unwrap_or_default();
+        self.refuse(row, |row| row.price.as_ref(), "Price", &reason);
+    }
+}

@@ -1,0 +1,184 @@
+//! Applies one row to one variant: options, SKU, prices and inventory policy. Pure.
+
+use std::collections::HashSet;
+
+use catalog_api::{Supply, VariantOption};
+use catalog_products::record::{DraftVariant, variant_title};
+use storefront_types::Sku;
+
+use super::Merging;
+use crate::{listing::ListedVariant, sku::stable_sku};
+
+fn set_prices(variant: &mut DraftVariant, listed: &ListedVariant) {
+    // A price list in the second currency of a variant leaves its own price alone.
+    if let Some(price) = listed.price.filter(|_| listed.prices.is_none())
+        && variant
+            .price
+            .is_some_and(|own| own.currency() != price.currency())
+        && let Some(amount) = variant.prices.get_mut(&price.currency())
+    {
+        *amount = price.amount();
+        return;
+    }
+    variant.price = listed.price.or(variant.price);
+    if let Some(prices) = &listed.prices {
+        variant.prices.clone_from(prices);
+    }
+    listed
+        .compare_at
+        .clone()
+        .apply(&mut variant.compare_at_price);
+    let price = variant.price;
+    variant.compare_at_price.take_if(|before| {
+        let is_higher = price.is_some_and(|price| {
+            price.currency() == before.currency() && price.amount() < before.amount()
+        });
+        !is_higher
+    });
+}
+
+impl Merging<'_> {
+    /// Returns false if the row lacks a value.
+    pub(super) fn set_options(
+        &mut self,
+        variant: &mut DraftVariant,
+        listed: &ListedVariant,
+        names: &[String],
+    ) -> bool {
+        if let Some(at) = listed.values.iter().position(String::is_empty) {
+            let reason = format!("a variant needs a value for {:?}", names[at]);
+            self.refuse_option(listed.row, at, &names[at], &reason);
+            return false;
+        }
+        let options = names.iter().zip(&listed.values);
+        variant.options = options
+            .map(|(name, value)| VariantOption {
+                name: name.clone(),
+                value: value.clone(),
+            })
+            .collect();
+        let values: Vec<&str> = listed.values.iter().map(String::as_str).collect();
+        variant.title = variant_title(&values);
+        true
+    }
+
+    /// Gives a stored variant the SKU of the file.
+    pub(super) fn rename(&mut self, variant: &mut DraftVariant, listed: &ListedVariant) {
+        let Some(text) = &listed.sku else { return };
+        if variant.sku.as_str() == text {
+            return;
+        }
+        let is_renamed = variant.original_sku.as_ref() != Some(text)
+            && variant.sku.as_str().strip_prefix('\'') != Some(text);
+        match Sku::parse(text) {
+            Ok(sku) if is_renamed && self.is_own_sku(text) => {
+                let remark = format!(
+                    "the SKU {} becomes {sku}; units on hand stay with the old one",
+                    variant.sku
+                );
+                let row = &self.listing.rows[listed.row];
+                self.merged.remarks.push(row.remark(remark));
+                variant.sku = sku;
+                variant.original_sku = None;
+            }
+            _ => variant.original_sku = Some(text.clone()),
+        }
+    }
+
+    pub(super) fn new_variant(
+        &mut self,
+        listed: &ListedVariant,
+        names: &[String],
+        taken: &mut HashSet<Sku>,
+    ) -> Option<DraftVariant> {
+        let row = &self.listing.rows[listed.row];
+        let own = listed.sku.as_deref().filter(|sku| self.is_own_sku(sku));
+        let own = own.and_then(|sku| Sku::parse(sku).ok());
+        let own = own.filter(|sku| !sku.is_redemption());
+        let is_made = own.is_none();
+        let values: Vec<&str> = listed.values.iter().map(String::as_str).collect();
+        let handle = &self.merged.draft.handle;
+        let made = || stable_sku(handle, &values, |sku| taken.contains(sku));
+        let Some(sku) = own.or_else(made) else {
+            let reason = "the shop cannot make a SKU for this variant; give it one";
+            self.refuse(listed.row, |row| row.sku.as_ref(), "SKU", reason);
+            return None;
+        };
+        let original = listed.sku.clone().filter(|_| is_made);
+        if let Some(original) = &original {
+            let reason = match self.is_own_sku(original) {
+                true => "the shop cannot store the SKU",
+                false => "several variants have the SKU",
+            };
+            let text =
+                format!("{reason} {original}, so this one gets {sku}. The search finds both");
+            self.merged.remarks.push(row.remark(text));
+        }
+        taken.insert(sku.clone());
+        let mut variant = DraftVariant {
+            sku,
+            original_sku: original,
+            title: variant_title(&[]),
+            options: Vec::new(),
+            price: None,
+            prices: Default::default(),
+            compare_at_price: None,
+            lowest_price: None,
+            weight_g: 0,
+            barcode: None,
+            supply: Supply::Counted,
+            in_advance: None,
+            contents: None,
+            image: None,
+        };
+        if !self.set_options(&mut variant, listed, names) {
+            return None;
+        }
+        self.update(&mut variant, listed);
+        Some(variant)
+    }
+
+    /// Changes a variant that the shop has. Returns whether it stays counted against the file,
+    /// because the shop could otherwise sell units that it does not have.
+    pub(super) fn update_stored(
+        &mut self,
+        variant: &mut DraftVariant,
+        listed: &ListedVariant,
+    ) -> bool {
+        let supply = variant.supply;
+        let limit = variant.in_advance;
+        let before = variant.price;
+        self.update(variant, listed);
+        if let (Some(before), Some(now)) = (before, variant.price)
+            && before.currency() != now.currency()
+        {
+            let text = format!("the price changes its currency: {now}, was {before}");
+            let row = &self.listing.rows[listed.row];
+            self.merged.remarks.push(row.remark(text));
+        }
+        let keeps_limit = supply == Supply::Counted
+            && variant.supply != Supply::Counted
+            && listed.supply.is_none()
+            && !self.may_uncount;
+        if keeps_limit {
+            variant.supply = supply;
+            variant.in_advance = limit;
+            self.merged.kept_counted += 1;
+        }
+        keeps_limit
+    }
+
+    /// Changes what the file says about a variant. An empty price keeps the old one.
+    fn update(&self, variant: &mut DraftVariant, listed: &ListedVariant) {
+        set_prices(variant, listed);
+        variant.weight_g = listed.weight_g.unwrap_or(variant.weight_g);
+        let supply = listed.goods.supply(variant.supply);
+        let limit = variant.in_advance.filter(|_| supply == variant.supply);
+        (variant.supply, variant.in_advance) = listed.supply.unwrap_or((supply, limit));
+        listed.barcode.clone().apply(&mut variant.barcode);
+        listed.contents.clone().apply(&mut variant.contents);
+        if let Some(picture) = &listed.picture {
+            variant.image = Some(self.copied(picture));
+        }
+    }
+}

@@ -1,0 +1,245 @@
+//! Matches the rows of a file to stored variants, and adds, orders and removes variants. Pure.
+
+use std::collections::HashSet;
+
+use catalog_products::record::DraftVariant;
+use storefront_types::Sku;
+use texts::clean;
+
+use super::{CellOf, Loss, Merging, Shop};
+use crate::{listing::ListedVariant, row::Part};
+
+/// The position of a variant that a row describes.
+enum Target {
+    Known(usize),
+    /// The row has one price for all variants.
+    All,
+    New,
+}
+
+impl Merging<'_> {
+    /// Returns whether only one row of the file has this SKU.
+    pub(super) fn is_own_sku(&self, sku: &str) -> bool {
+        let same = |variant: &&ListedVariant| variant.sku.as_deref() == Some(sku);
+        self.listing.variants.iter().filter(same).count() == 1
+    }
+
+    fn target(&self, listed: &ListedVariant, known: &[DraftVariant]) -> Result<Target, String> {
+        // Only their options tell variants apart that share a SKU.
+        let is_clear = |sku: &&str| listed.values.is_empty() || self.is_own_sku(sku);
+        if let Some(sku) = listed.sku.as_deref().filter(is_clear) {
+            // An earlier version stored the apostrophe that spreadsheets put before numbers.
+            let is_it = |variant: &DraftVariant| {
+                variant.original_sku.as_deref() == Some(sku)
+                    || variant.sku.as_str() == sku
+                    || variant.sku.as_str().strip_prefix('\'') == Some(sku)
+            };
+            if let Some(at) = known.iter().position(is_it) {
+                return Ok(Target::Known(at));
+            }
+        }
+        if !listed.values.is_empty() {
+            let values = |variant: &DraftVariant| -> Vec<String> {
+                let options = variant.options.iter();
+                options.map(|option| clean::line(&option.value)).collect()
+            };
+            let exact = known
+                .iter()
+                .position(|variant| values(variant) == listed.values);
+            let found = exact.or_else(|| {
+                // `small` became `Small`, unless the file has both.
+                let folded = |values: &[String]| values.join("\u{1f}").to_lowercase();
+                let is_similar = |variant: &&DraftVariant| {
+                    let values = values(variant);
+                    let mut all = self.listing.variants.iter();
+                    folded(&values) == folded(&listed.values)
+                        && !all.any(|other| other.values == values)
+                };
+                known.iter().position(|variant| is_similar(&variant))
+            });
+            return Ok(found.map_or(Target::New, Target::Known));
+        }
+        match known {
+            [] => Ok(Target::New),
+            [_] if self.listing.variants.len() == 1 => Ok(Target::Known(0)),
+            [first, ..] if listed.sku.is_none() && self.listing.variants.len() == 1 => {
+                match known.iter().all(|variant| variant.price == first.price) {
+                    true => Ok(Target::All),
+                    false => Err(format!(
+                        "the product has {} variants with different prices; add a column with their SKUs or options",
+                        known.len()
+                    )),
+                }
+            }
+            [first, ..] if !first.options.is_empty() => Err(
+                "the product has no variant with this SKU; add columns with the options of a new one"
+                    .to_owned(),
+            ),
+            _ => Ok(Target::New),
+        }
+    }
+
+    /// Takes the units of a file that only counts them. The product stays as it is.
+    pub(super) fn counts(&mut self) {
+        let known = self.merged.draft.variants.clone();
+        self.rows = vec![None; known.len()];
+        for listed in &self.listing.variants {
+            let Ok(Target::Known(at)) = self.target(listed, &known) else {
+                let reason = "the product has no such variant; import the products first";
+                self.refuse(listed.row, |row| row.sku.as_ref(), "SKU", reason);
+                continue;
+            };
+            match self.rows[at].replace(listed.row) {
+                Some(first) => self.refuse_double(listed.row, first),
+                None => self.count(&known[at], listed),
+            }
+        }
+    }
+
+    /// A new product without a price or SKU can get them later, in the form.
+    fn add_only_variant(&mut self) {
+        let listed = ListedVariant::default();
+        if let Some(variant) = self.new_variant(&listed, &[], &mut HashSet::new()) {
+            self.rows.push(Some(listed.row));
+            self.merged.draft.variants.push(variant);
+        }
+    }
+
+    pub(super) fn variants(&mut self, shop: Shop<'_>, is_new: bool) {
+        if self.listing.variants.is_empty() {
+            self.rows = vec![None; self.merged.draft.variants.len()];
+            let is_plain = self.listing.options.is_empty()
+                && self.listing.rows.iter().any(|row| row.part == Part::Both);
+            if is_new && is_plain {
+                self.add_only_variant();
+            }
+            return;
+        }
+        let known = std::mem::take(&mut self.merged.draft.variants);
+        let old_names = self.merged.draft.options.clone();
+        let keeps_options = self.listing.options.is_empty()
+            && (known.iter().any(|variant| !variant.options.is_empty()));
+        if !keeps_options {
+            let count = self.listing.options.len();
+            let name = |(nth, name): (usize, &Option<String>)| {
+                let old = old_names.get(nth).filter(|_| old_names.len() == count);
+                let name = name.clone().or_else(|| old.cloned());
+                name.unwrap_or_else(|| format!("Option {}", nth + 1))
+            };
+            let names = self.listing.options.iter().enumerate().map(name);
+            self.merged.draft.options = names.collect();
+        }
+        let names = self.merged.draft.options.clone();
+        let fits = |variant: &DraftVariant| variant.options.len() == names.len();
+
+        let mut taken: HashSet<Sku> = known.iter().map(|variant| variant.sku.clone()).collect();
+        let listed_skus = self.listing.variants.iter().filter_map(|listed| {
+            let sku = listed.sku.as_deref().filter(|sku| self.is_own_sku(sku))?;
+            Sku::parse(sku).ok()
+        });
+        taken.extend(listed_skus);
+        // The row and the new form of each stored variant, and the new variants.
+        let mut changed: Vec<Option<(usize, DraftVariant)>> = vec![None; known.len()];
+        let mut order: Vec<usize> = Vec::new();
+        let mut added: Vec<(usize, DraftVariant)> = Vec::new();
+        for listed in &self.listing.variants {
+            match self.target(listed, &known) {
+                Err(reason) => {
+                    let cell: CellOf = match &listed.sku {
+                        Some(_) => |row| row.sku.as_ref(),
+                        None => |row| row.price.as_ref(),
+                    };
+                    self.refuse(listed.row, cell, "SKU", &reason);
+                }
+                Ok(Target::All) => {
+                    if listed.quantity.is_some() {
+                        let text = "the units are left out, because the product has several variants; add a column with their SKUs";
+                        let row = &self.listing.rows[listed.row];
+                        self.merged.remarks.push(row.remark(text));
+                    }
+                    for (at, variant) in known.iter().enumerate() {
+                        let mut variant = variant.clone();
+                        self.update_stored(&mut variant, listed);
+                        changed[at] = Some((listed.row, variant));
+                        order.push(at);
+                    }
+                }
+                Ok(Target::Known(at)) => {
+                    if let Some((row, _)) = &changed[at] {
+                        self.refuse_double(listed.row, *row);
+                        continue;
+                    }
+                    let mut variant = known[at].clone();
+                    if !keeps_options && !self.set_options(&mut variant, listed, &names) {
+                        continue;
+                    }
+                    self.rename(&mut variant, listed);
+                    let keeps_limit = self.update_stored(&mut variant, listed);
+                    // Shops write 0 units for goods that they do not count.
+                    if !keeps_limit || listed.quantity != Some(0) {
+                        self.count(&variant, listed);
+                    }
+                    changed[at] = Some((listed.row, variant));
+                    order.push(at);
+                }
+                Ok(Target::New) => {
+                    let same = added.iter().find(|(_, variant)| {
+                        let values = variant.options.iter().map(|option| &option.value);
+                        let is_same = values.eq(&listed.values);
+                        let has_no_own_sku =
+                            listed.sku.is_none() || listed.sku == variant.original_sku;
+                        is_same && (!listed.values.is_empty() || has_no_own_sku)
+                    });
+                    if let Some((row, _)) = same {
+                        self.refuse_double(listed.row, *row);
+                        continue;
+                    }
+                    if let Some(variant) = self.new_variant(listed, &names, &mut taken) {
+                        self.count(&variant, listed);
+                        added.push((listed.row, variant));
+                    }
+                }
+            }
+        }
+        // A list of prices does not change the order, and a whole product does.
+        let has_all = changed.iter().all(Option::is_some);
+        if !has_all || self.listing.title.is_none() {
+            order = (0..known.len()).collect();
+        }
+        // In a list of SKUs, each row is a listing of its own, which says nothing about the others.
+        let is_list = keeps_options && self.listing.rows.iter().all(|row| row.handle.is_none());
+        for at in order {
+            let (row, variant) = match changed[at].take() {
+                Some((row, variant)) => (Some(row), variant),
+                None if (!shop.has_all_variants || is_list) && fits(&known[at]) => {
+                    let mut variant = known[at].clone();
+                    for (option, name) in variant.options.iter_mut().zip(&names) {
+                        option.name.clone_from(name);
+                    }
+                    // A list of prices says nothing about other variants.
+                    if self.listing.title.is_some() && !is_list {
+                        self.merged.left_out.push(variant.sku.clone());
+                    }
+                    (None, variant)
+                }
+                None => {
+                    self.lose(0, Some(&known[at].sku), Loss::Variant);
+                    continue;
+                }
+            };
+            self.rows.push(row);
+            self.merged.draft.variants.push(variant);
+        }
+        for (row, variant) in added {
+            self.rows.push(Some(row));
+            self.merged.draft.variants.push(variant);
+        }
+    }
+
+    fn count(&mut self, variant: &DraftVariant, listed: &ListedVariant) {
+        // The shop itself knows how many licence keys it has.
+        if let Some(units) = listed.quantity.filter(|_| !variant.supply.is_digital()) {
+            self.merged.stock.push((variant.sku.clone(), units));
+        }
+    }
+}
