@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::{Json, Router, extract::DefaultBodyLimit, middleware, routing::get};
 use catalog_editor::Editor;
 use catalog_export::FeedState;
-use catalog_images::{MAX_UPLOAD_BYTES, Pictures};
+use catalog_images::{ImageStore, MAX_UPLOAD_BYTES};
 use catalog_products::extras::ReviewSort;
 use catalog_recommendations::Recommendations;
 use catalog_reviews::Reviews;
@@ -26,7 +26,7 @@ pub(crate) struct Resources {
     pub(crate) catalog: Catalog,
     pub(crate) pool: PgPool,
     pub(crate) verifier: Verifier,
-    pub(crate) pictures: Pictures,
+    pub(crate) images: ImageStore,
     pub(crate) orders: Peers,
 }
 
@@ -67,7 +67,7 @@ fn shopper_api(resources: Option<&Resources>) -> Api<'_> {
     let routes = OpenApiRouter::with_openapi(Document::openapi());
     Api { routes, resources }
         .mount(catalog_search::routes(), |all| all.catalog)
-        .mount(catalog_images::routes(), |all| all.pictures)
+        .mount(catalog_images::routes(), |all| all.images)
         .mount(catalog_sellers::routes(), |all| SellersState {
             catalog: all.catalog,
             pool: all.pool,
@@ -85,7 +85,7 @@ fn shopper_api(resources: Option<&Resources>) -> Api<'_> {
             catalog: all.catalog,
             pool: all.pool,
             verifier: all.verifier,
-            pictures: all.pictures,
+            images: all.images,
             orders: all.orders,
         })
 }
@@ -104,7 +104,7 @@ fn admin_api(resources: Option<&Resources>) -> Api<'_> {
     Api { routes, resources }
         .mount(catalog_editor::staff_routes(), |all| Editor {
             pool: all.pool,
-            pictures: all.pictures,
+            images: all.images,
         })
         .mount(catalog_import::staff_routes(), |all| all.pool)
         .mount(catalog_export::staff_routes(), |all| all.pool)

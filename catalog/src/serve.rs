@@ -2,9 +2,9 @@
 
 use std::{sync::Arc, time::Duration};
 
-use catalog_images::{Copier, Pictures};
+use catalog_images::{ImageCopier, ImageStore};
 use catalog_products::{backorders, database, leadership::Leadership, price_rules};
-use catalog_search::{Catalog, IndexKeeper};
+use catalog_search::{Catalog, Indexer};
 use inventory_api::InventoryClient;
 use storefront_service::{
     DRAIN_LIMIT, Listeners, PortAccess, Readiness, events::EventStream, jobs::Jobs,
@@ -37,14 +37,14 @@ pub async fn serve(
     let pool = database::pool(&args.database.url)?;
     let readiness = Readiness::new(&["products"]);
     let verifier = Verifier::open(&args.token_keys_file)?;
-    let pictures = args.pictures.unwrap_or_else(|| {
+    let images = args.pictures.unwrap_or_else(|| {
         args.data_dir
             .join("pictures")
             .to_string_lossy()
             .into_owned()
     });
-    let pictures = Pictures::open(&pictures)?;
-    let copier = Copier::new(pool.clone(), pictures.clone(), args.allow_private_pictures)?;
+    let images = ImageStore::open(&images)?;
+    let copier = ImageCopier::new(pool.clone(), images.clone(), args.allow_private_pictures)?;
     let orders = Peers::new(&args.orders, ORDERS_TIMEOUT);
     let address = match args.advertise {
         Some(address) => address,
@@ -54,11 +54,11 @@ pub async fn serve(
         catalog: catalog.clone(),
         pool: pool.clone(),
         verifier,
-        pictures,
+        images,
         orders: orders.clone(),
     });
     let is_migrated = CancellationToken::new();
-    let keeper = IndexKeeper {
+    let indexer = Indexer {
         // If many requests waited for the same connections, this catalog could lose the lease for
         // the index.
         pool: database::pool(&args.database.url)?,
@@ -79,9 +79,9 @@ pub async fn serve(
     jobs.start(
         "index",
         "the search index is not current; searches use the last one",
-        &(Arc::new(keeper), has_stopped.clone()),
-        |(keeper, has_stopped), job| async move {
-            keeper.run(&job).await;
+        &(Arc::new(indexer), has_stopped.clone()),
+        |(indexer, has_stopped), job| async move {
+            indexer.run(&job).await;
             has_stopped.cancel();
             std::future::pending().await
         },
@@ -112,7 +112,7 @@ pub async fn serve(
         "pictures",
         "pictures of other shops are copied later",
         &(copier, leadership.clone()),
-        Copier::run,
+        ImageCopier::run,
     );
     if !args.orders.is_empty() {
         jobs.start(
@@ -160,7 +160,7 @@ pub async fn serve(
     )
     .await;
     shutdown.cancel();
-    // The keeper gives up the lease for the index, so that another catalog takes over at once.
+    // The indexer gives up the lease for the index, so that another catalog takes over at once.
     let _ = tokio::time::timeout(DRAIN_LIMIT, has_stopped.cancelled()).await;
     served
 }

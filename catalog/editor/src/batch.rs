@@ -90,10 +90,12 @@ async fn one(
     let patch = match batch.action {
         BatchAction::Publish => json!({"state": "published"}),
         BatchAction::Archive => json!({"state": "archived"}),
-        BatchAction::Tag => json!({"tags": ([&saved.draft.tags[..], &batch.values.tags].concat())}),
+        BatchAction::Tag => {
+            json!({"tags": ([&saved.record.tags[..], &batch.values.tags].concat())})
+        }
     };
-    let title = saved.draft.title.clone();
-    patched(sql, id, saved.revision.version, saved.draft, patch)
+    let title = saved.record.title.clone();
+    patched(sql, id, saved.revision.version, saved.record, patch)
         .await
         .map(drop)
         .map_err(|ProblemResponse(mut problem)| {

@@ -3,7 +3,7 @@
 use axum::response::Response;
 use catalog_api::{AdminProduct, paths::admin as paths};
 use catalog_products::{
-    record::Draft,
+    record::ProductRecord,
     response::{Answer, unavailable},
     seller::{Categories, goods},
     store,
@@ -21,7 +21,7 @@ use storefront_types::{Problem, ProblemType, ProductId, SellerId};
 
 use crate::{
     categories,
-    fields::{draft, fields},
+    fields::{fields, parse_product},
 };
 
 pub(crate) fn product_id(text: &str) -> Result<ProductId, ProblemResponse> {
@@ -36,12 +36,15 @@ pub(crate) async fn find(
     id: ProductId,
 ) -> Result<Saved, ProblemResponse> {
     let saved = store::read(sql, id).await.map_err(unavailable)?;
-    let saved = saved.filter(|saved| scope.covers(saved.draft.owner.as_ref()));
+    let saved = saved.filter(|saved| scope.covers(saved.record.owner.as_ref()));
     Ok(saved.ok_or(ProblemType::NotFound)?)
 }
 
 /// Writes the category as the shop does. Only the shop's own products can bring a new one.
-async fn categorize(sql: &mut PgConnection, product: &mut Draft) -> Result<(), ProblemResponse> {
+async fn categorize(
+    sql: &mut PgConnection,
+    product: &mut ProductRecord,
+) -> Result<(), ProblemResponse> {
     let written = categories::write_as_known(sql, &mut product.category).await;
     written.map_err(unavailable)?;
     if product.owner.is_some()
@@ -59,7 +62,7 @@ async fn categorize(sql: &mut PgConnection, product: &mut Draft) -> Result<(), P
 }
 
 /// Stores a new product, and commits the SQL transaction.
-pub(crate) async fn created(mut sql: PgTransaction<'_>, mut product: Draft) -> Answer {
+pub(crate) async fn created(mut sql: PgTransaction<'_>, mut product: ProductRecord) -> Answer {
     categorize(&mut sql, &mut product).await?;
     let (id, conflict) = store::create(&mut sql, &product)
         .await
@@ -86,14 +89,14 @@ pub(crate) async fn patched(
     mut sql: PgTransaction<'_>,
     id: ProductId,
     version: i64,
-    current: Draft,
+    current: ProductRecord,
     mut patch: Value,
 ) -> Answer {
     if let Some(owner) = &current.owner {
         complete_skus(&mut patch, owner);
     }
     let before = content(current.clone())?;
-    let mut product = draft(merged(before.clone(), patch)?, Some(&current))?;
+    let mut product = parse_product(merged(before.clone(), patch)?, Some(&current))?;
     if product.category != current.category {
         categorize(&mut sql, &mut product).await?;
     }
@@ -111,7 +114,7 @@ pub(crate) async fn seen(
     scope: &Scope,
     id: ProductId,
     headers: &HeaderMap,
-) -> axum::response::Result<(i64, Draft)> {
+) -> axum::response::Result<(i64, ProductRecord)> {
     let seen = expected_version(headers)?;
     let saved = find(sql, scope, id).await?;
     let version = saved.revision.version;
@@ -119,7 +122,7 @@ pub(crate) async fn seen(
         let conflict = audit::version_conflict(sql, (KIND, &id.to_string()), seen, version).await;
         return Err(conflict.map_err(unavailable)?.into());
     }
-    Ok((version, saved.draft))
+    Ok((version, saved.record))
 }
 
 /// Commits the SQL transaction of a change, which notifies the catalogs. Returns the product with
@@ -138,7 +141,7 @@ pub(crate) async fn published(
         .map_err(unavailable)?
         .ok_or(ProblemType::NotFound)?;
     let version = saved.revision.version;
-    let after = content(saved.draft.clone())?;
+    let after = content(saved.record.clone())?;
     audit::record_change(
         &mut sql,
         (KIND, &id.to_string()),
@@ -152,8 +155,8 @@ pub(crate) async fn published(
 }
 
 /// The fields of a product as JSON.
-pub(crate) fn content(draft: Draft) -> Result<Value, ProblemResponse> {
-    serde_json::to_value(fields(draft)).map_err(|_| ProblemType::Internal.into())
+pub(crate) fn content(record: ProductRecord) -> Result<Value, ProblemResponse> {
+    serde_json::to_value(fields(record)).map_err(|_| ProblemType::Internal.into())
 }
 
 fn merged(mut document: Value, patch: Value) -> Result<Value, ProblemResponse> {
@@ -225,7 +228,7 @@ pub(crate) fn answer(status: StatusCode, saved: Saved) -> Response {
             status,
             &AdminProduct {
                 revision: saved.revision,
-                fields: fields(saved.draft),
+                fields: fields(saved.record),
             },
         ),
         version,

@@ -13,7 +13,7 @@ use utoipa::ToSchema;
 
 use crate::{
     change::{created, find, product_id},
-    fields::{draft, fields},
+    fields::{fields, parse_product},
 };
 
 #[derive(Deserialize, ToSchema)]
@@ -36,7 +36,7 @@ pub(crate) async fn copy(
     staff.require(Permission::Sellers)?;
     let mut sql = pool.begin().await.map_err(unavailable)?;
     let original = find(&mut sql, &staff.scope(), product_id(&id)?).await?;
-    let mut copy = fields(original.draft);
+    let mut copy = fields(original.record);
     copy.state = ProductState::Draft;
     let variants = copy.variants.into_iter().map(|(sku, variant)| {
         let own = SellerId::split_sku(&sku).map_or(sku.as_str(), |(_, own)| own);
@@ -44,5 +44,5 @@ pub(crate) async fn copy(
     });
     copy.variants = variants.collect();
     copy.owner = Some(owner);
-    created(sql, draft(json!(copy), None)?).await
+    created(sql, parse_product(json!(copy), None)?).await
 }

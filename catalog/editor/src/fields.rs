@@ -1,11 +1,11 @@
-//! Checks what staff send, and converts it to a product and back. Pure.
+//! Validates the product fields of the admin API, and converts them to a record and back. Pure.
 
 use std::collections::HashSet;
 
 use catalog_api::{ProductFields, ProductState, TranslationFields, VariantFields, VariantOption};
 use catalog_products::{
     html,
-    record::{Draft, DraftVariant, slug, variant_title},
+    record::{ProductRecord, VariantRecord, slug, variant_title},
     rules,
     seller::goods,
 };
@@ -15,9 +15,9 @@ use storefront_types::{InvalidParam, Problem, ProblemType, Sku};
 use texts::clean;
 
 /// Every wrong field, with its first reason.
-struct Wrong(Vec<InvalidParam>);
+struct FieldErrors(Vec<InvalidParam>);
 
-impl Wrong {
+impl FieldErrors {
     fn refuse(&mut self, name: String, reason: impl Into<String>) {
         if !self.0.iter().any(|known| known.name == name) {
             let reason = reason.into();
@@ -28,9 +28,12 @@ impl Wrong {
 
 /// Parses a whole product. The problem names every wrong field. `before`: the product that it
 /// replaces.
-pub(crate) fn draft(document: Value, before: Option<&Draft>) -> Result<Draft, Problem> {
+pub(crate) fn parse_product(
+    document: Value,
+    before: Option<&ProductRecord>,
+) -> Result<ProductRecord, Problem> {
     let (fields, wrong) = parse_fields::<ProductFields>(document);
-    let mut wrong = Wrong(wrong);
+    let mut wrong = FieldErrors(wrong);
     let product = fields.map(|mut fields| {
         clean_codes(&mut fields, before, &mut wrong);
         clean_descriptions(&mut fields, before, &mut wrong);
@@ -41,9 +44,9 @@ pub(crate) fn draft(document: Value, before: Option<&Draft>) -> Result<Draft, Pr
             let reason = "a product cannot change its seller; copy it to the other one";
             wrong.refuse("owner".to_owned(), reason);
         }
-        let of_sellers = goods::mistakes(product, before);
-        for mistake in rules::mistakes(product).into_iter().chain(of_sellers) {
-            wrong.refuse(mistake.place.to_string(), mistake.reason);
+        let of_sellers = goods::violations(product, before);
+        for violation in rules::violations(product).into_iter().chain(of_sellers) {
+            wrong.refuse(violation.place.to_string(), violation.reason);
         }
         if wrong.0.is_empty() {
             check_state(product, before, &mut wrong);
@@ -56,7 +59,7 @@ pub(crate) fn draft(document: Value, before: Option<&Draft>) -> Result<Draft, Pr
 }
 
 /// Checks what a product needs before shoppers can buy it.
-fn check_state(product: &Draft, before: Option<&Draft>, wrong: &mut Wrong) {
+fn check_state(product: &ProductRecord, before: Option<&ProductRecord>, wrong: &mut FieldErrors) {
     let is_new = !before.is_some_and(rules::mixes_currencies);
     if is_new && rules::mixes_currencies(product) {
         let reason = "all variants of a product need prices in the same currency";
@@ -113,7 +116,11 @@ fn clean_names(fields: &mut ProductFields) {
 
 /// Removes what nobody sees from a new handle and from new SKUs. Stored ones stay as they are,
 /// because links and the stock have them.
-fn clean_codes(fields: &mut ProductFields, before: Option<&Draft>, wrong: &mut Wrong) {
+fn clean_codes(
+    fields: &mut ProductFields,
+    before: Option<&ProductRecord>,
+    wrong: &mut FieldErrors,
+) {
     if before.is_none_or(|before| before.handle != fields.handle) {
         fields.handle = clean::line(&fields.handle);
     }
@@ -138,7 +145,11 @@ fn clean_codes(fields: &mut ProductFields, before: Option<&Draft>, wrong: &mut W
 }
 
 /// A stored description is clean already. If it exceeds the limits, the other fields stay editable.
-fn clean_descriptions(fields: &mut ProductFields, before: Option<&Draft>, wrong: &mut Wrong) {
+fn clean_descriptions(
+    fields: &mut ProductFields,
+    before: Option<&ProductRecord>,
+    wrong: &mut FieldErrors,
+) {
     let mut clean =
         |name: String, text: &mut String, stored: Option<&String>| match html::clean(text) {
             Ok(clean) => *text = clean,
@@ -156,7 +167,7 @@ fn clean_descriptions(fields: &mut ProductFields, before: Option<&Draft>, wrong:
     }
 }
 
-fn product(mut fields: ProductFields, wrong: &mut Wrong) -> Draft {
+fn product(mut fields: ProductFields, wrong: &mut FieldErrors) -> ProductRecord {
     clean_names(&mut fields);
     if fields.handle.is_empty() {
         fields.handle = slug(&[&fields.title]);
@@ -175,7 +186,7 @@ fn product(mut fields: ProductFields, wrong: &mut Wrong) -> Draft {
     variants.sort_by_key(|(position, _)| *position);
     fields.tags.sort_unstable();
     fields.tags.dedup();
-    Draft {
+    ProductRecord {
         handle: fields.handle,
         former_handles: Vec::new(),
         title: fields.title,
@@ -231,11 +242,11 @@ fn refusal(wrong: Vec<InvalidParam>) -> Problem {
 
 /// Returns a variant with its position, or `None` if its SKU is wrong.
 fn variant(
-    wrong: &mut Wrong,
+    wrong: &mut FieldErrors,
     names: &[String],
     sku: &str,
     fields: VariantFields,
-) -> Option<(u32, DraftVariant)> {
+) -> Option<(u32, VariantRecord)> {
     let sku = Sku::parse(sku)
         .map_err(|error| wrong.refuse(format!("variants.{sku}"), error.to_string()))
         .ok()?;
@@ -249,7 +260,7 @@ fn variant(
     }
     let title = variant_title(&values.iter().map(String::as_str).collect::<Vec<_>>());
     let options = names.iter().cloned().zip(values);
-    let variant = DraftVariant {
+    let variant = VariantRecord {
         sku,
         original_sku: fields.original_sku,
         title,
@@ -264,7 +275,7 @@ fn variant(
         barcode: fields.barcode,
         supply: fields.supply,
         // A merge patch that only changes the supply keeps the number.
-        in_advance: fields
+        backorder_limit: fields
             .in_advance
             .filter(|_| fields.supply.is_sold_in_advance()),
         contents: fields.contents,
@@ -274,8 +285,8 @@ fn variant(
 }
 
 /// The fields of a product, as staff edit them.
-pub(crate) fn fields(draft: Draft) -> ProductFields {
-    let variant = |(position, variant): (u32, DraftVariant)| {
+pub(crate) fn fields(record: ProductRecord) -> ProductFields {
+    let variant = |(position, variant): (u32, VariantRecord)| {
         let fields = VariantFields {
             position,
             original_sku: variant.original_sku,
@@ -290,34 +301,34 @@ pub(crate) fn fields(draft: Draft) -> ProductFields {
             weight_g: variant.weight_g,
             barcode: variant.barcode,
             supply: variant.supply,
-            in_advance: variant.in_advance,
+            in_advance: variant.backorder_limit,
             contents: variant.contents,
             image: variant.image.map(Into::into),
         };
         (variant.sku.to_string(), fields)
     };
     ProductFields {
-        state: draft.state,
-        publish_at: draft
+        state: record.state,
+        publish_at: record
             .publish_at
-            .filter(|_| draft.state == ProductState::Scheduled),
-        handle: draft.handle,
-        title: draft.title,
-        description: draft.description,
-        vendor: draft.vendor,
-        category: draft.category,
-        tags: draft.tags,
-        tax_category: draft.tax_category,
-        discountable: draft.discountable.unwrap_or(true),
-        no_withdrawal: draft.no_withdrawal,
-        seller: draft.seller,
-        owner: draft.owner,
-        manufacturer: draft.manufacturer,
-        warnings: draft.warnings,
-        translations: draft.translations,
-        images: draft.images.into_iter().map(Into::into).collect(),
-        options: draft.options,
-        variants: (0..).zip(draft.variants).map(variant).collect(),
+            .filter(|_| record.state == ProductState::Scheduled),
+        handle: record.handle,
+        title: record.title,
+        description: record.description,
+        vendor: record.vendor,
+        category: record.category,
+        tags: record.tags,
+        tax_category: record.tax_category,
+        discountable: record.discountable.unwrap_or(true),
+        no_withdrawal: record.no_withdrawal,
+        seller: record.seller,
+        owner: record.owner,
+        manufacturer: record.manufacturer,
+        warnings: record.warnings,
+        translations: record.translations,
+        images: record.images.into_iter().map(Into::into).collect(),
+        options: record.options,
+        variants: (0..).zip(record.variants).map(variant).collect(),
     }
 }
 
@@ -340,7 +351,7 @@ mod tests {
 
     #[test]
     fn a_product_keeps_its_content_on_the_way_there_and_back() {
-        let product = draft(lamp(), None).unwrap();
+        let product = parse_product(lamp(), None).unwrap();
         assert_eq!(product.handle.as_str(), "desk-lamp");
         assert_eq!(product.tags[..], ["a".to_owned(), "b".to_owned()][..]);
         assert_eq!(
@@ -351,7 +362,8 @@ mod tests {
                 .collect::<Vec<_>>(),
             ["T", "S"]
         );
-        let again = draft(serde_json::to_value(fields(product.clone())).unwrap(), None).unwrap();
+        let again =
+            parse_product(serde_json::to_value(fields(product.clone())).unwrap(), None).unwrap();
         assert_eq!(again, product);
     }
 
@@ -361,7 +373,7 @@ mod tests {
         lamp["title"] = json!("  Desk\u{a0}Lamp\u{0}\u{200b} ");
         lamp["tags"] = json!(["oak, oiled", "Jose\u{301}"]);
         lamp["variants"]["LAMP-S"]["options"] = json!(["1,2\tm"]);
-        let product = draft(lamp, None).unwrap();
+        let product = parse_product(lamp, None).unwrap();
         assert_eq!(product.title, "Desk Lamp");
         assert_eq!(product.tags, ["Jos\u{e9}", "oak, oiled"]);
         assert_eq!(product.variants[1].options[0].value, "1,2 m");
@@ -372,7 +384,7 @@ mod tests {
         let with_sku = |sku: &str| {
             let mut lamp = lamp();
             lamp["variants"][sku] = json!({"options": ["U"], "position": 2});
-            draft(lamp, None)
+            parse_product(lamp, None)
         };
         let product = with_sku(" LAMP-U\u{200b}").unwrap();
         assert_eq!(product.variants[2].sku.as_str(), "LAMP-U");
@@ -392,7 +404,7 @@ mod tests {
                 "D": {"options": ["L"], "weight_g": 10_000_001, "compare_at_price": {"amount": 9, "currency": "USD"}},
             },
         });
-        let mut names: Vec<_> = draft(wrong, None)
+        let mut names: Vec<_> = parse_product(wrong, None)
             .unwrap_err()
             .invalid_params
             .into_iter()
@@ -417,7 +429,7 @@ mod tests {
         let named = |change: fn(&mut Value)| {
             let mut product = lamp();
             change(&mut product);
-            draft(product, None).unwrap_err().invalid_params[0]
+            parse_product(product, None).unwrap_err().invalid_params[0]
                 .name
                 .clone()
         };
@@ -437,12 +449,12 @@ mod tests {
     fn a_stored_product_with_two_currencies_can_be_edited() {
         let mut mixed = lamp();
         mixed["variants"]["LAMP-S"]["price"]["currency"] = json!("EUR");
-        assert!(draft(mixed.clone(), None).is_err());
-        let mut before = draft(lamp(), None).unwrap();
+        assert!(parse_product(mixed.clone(), None).is_err());
+        let mut before = parse_product(lamp(), None).unwrap();
         before.variants[0].price = Some(storefront_types::Money::new(
             9,
             storefront_types::Currency::EUR,
         ));
-        assert!(draft(mixed, Some(&before)).is_ok());
+        assert!(parse_product(mixed, Some(&before)).is_ok());
     }
 }

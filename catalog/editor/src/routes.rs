@@ -1,4 +1,4 @@
-//! `/admin/v1/products`.
+//! The routes of the editor, with the handlers of `/admin/v1/products`.
 
 use axum::{
     body::Bytes,
@@ -8,11 +8,11 @@ use axum::{
 use catalog_api::{
     AdminListItem, AdminProduct, Image, ProductFields, ProductState, paths::admin as paths,
 };
-use catalog_images::Pictures;
+use catalog_images::ImageStore;
 use catalog_products::{
     response::{Answer, OutdatedVersion, unavailable},
     rules::MAX_ITEMS,
-    staff_search::Wanted,
+    staff_search::ProductFilter,
     store,
     store::PRODUCT as KIND,
 };
@@ -36,7 +36,7 @@ use crate::{
         seen,
     },
     copies,
-    fields::draft,
+    fields::parse_product,
     names, shop, variants,
 };
 
@@ -64,7 +64,7 @@ struct ListQuery {
 #[derive(Clone, FromRef)]
 pub struct Editor {
     pub pool: PgPool,
-    pub pictures: Pictures,
+    pub images: ImageStore,
 }
 
 /// Products, categories and the shop profile in the admin API.
@@ -101,7 +101,7 @@ async fn list(
         .transpose()?;
     let search = variants::search(query.q)?;
     let scope = staff.scope();
-    let wanted = Wanted {
+    let filter = ProductFilter {
         search: search.as_deref(),
         state: query.state,
         owner: scope.seller().or(query.seller.as_ref()),
@@ -109,7 +109,7 @@ async fn list(
         needs_variants: false,
         products: limit + 1,
     };
-    let page = store::list(&pool, &wanted, limit)
+    let page = store::list(&pool, &filter, limit)
         .await
         .map_err(unavailable)?;
     Ok(private(StatusCode::OK, &page))
@@ -140,7 +140,7 @@ async fn create(
             return Err(invalid("owner", "the shop has no such seller"));
         }
     }
-    let product = draft(body, None)?;
+    let product = parse_product(body, None)?;
     created(pool.begin().await.map_err(unavailable)?, product).await
 }
 
@@ -210,15 +210,15 @@ async fn add_picture(
     let mut sql = state.pool.acquire().await.map_err(unavailable)?;
     find(&mut sql, &staff.scope(), id).await?;
     drop(sql);
-    let src = state.pictures.add(body, id.uuid()).await?;
+    let src = state.images.add(body, id.uuid()).await?;
     let mut sql = state.pool.begin().await.map_err(unavailable)?;
     let saved = find(&mut sql, &staff.scope(), id).await?;
-    if saved.draft.images.iter().any(|image| image.src == src) {
+    if saved.record.images.iter().any(|image| image.src == src) {
         return Ok(answer(StatusCode::CREATED, saved));
     }
     let version = saved.revision.version;
-    let before = content(saved.draft.clone())?;
-    let mut product = saved.draft.clone();
+    let before = content(saved.record.clone())?;
+    let mut product = saved.record.clone();
     if product.images.len() >= MAX_ITEMS {
         return Err(invalid(
             "images",
@@ -226,7 +226,7 @@ async fn add_picture(
         ));
     }
     product.images.push(Image { src, alt: None });
-    store::replace(&mut sql, id, &saved.draft, &product)
+    store::replace(&mut sql, id, &saved.record, &product)
         .await
         .map_err(not_written)?;
     published(StatusCode::CREATED, sql, id, Some((version, &before))).await

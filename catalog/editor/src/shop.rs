@@ -1,4 +1,4 @@
-//! The shop's name, look, languages and own pages.
+//! The shop profile: name, theme settings, languages and content pages.
 
 use std::{collections::BTreeSet, path::PathBuf};
 
@@ -7,7 +7,7 @@ use axum::{body::Bytes, extract::State, response::Response};
 use catalog_api::{
     Block, BlockKind, OwnPage, ShopProfile, Texts, UploadedPicture, paths::admin as paths,
 };
-use catalog_images::Pictures;
+use catalog_images::ImageStore;
 use catalog_products::{
     database, html,
     response::{Answer, OutdatedVersion, unavailable, versioned},
@@ -97,9 +97,9 @@ pub(crate) async fn change(
 /// image.
 #[utoipa::path(post, path = paths::SHOP_PICTURES, request_body(content = Vec<u8>, content_type = "image/*"),
     extensions(("x-permission" = json!("content"))), responses((status = 201, body = UploadedPicture)))]
-pub(crate) async fn add_shop_picture(State(pictures): State<Pictures>, body: Bytes) -> Answer {
+pub(crate) async fn add_shop_picture(State(images): State<ImageStore>, body: Bytes) -> Answer {
     // It belongs to no product and no shopper.
-    let src = pictures.add(body, Uuid::nil()).await?;
+    let src = images.add(body, Uuid::nil()).await?;
     Ok(private(StatusCode::CREATED, &UploadedPicture { src }))
 }
 

@@ -3,11 +3,11 @@
 use axum::extract::State;
 use catalog_api::{Image, ProductState, Supply, paths::admin as paths};
 use catalog_products::{
-    record::DraftVariant,
+    record::VariantRecord,
     response::{Answer, unavailable},
     rules,
     seller::goods,
-    staff_search::{HEAD_START, Wanted, spellings, words},
+    staff_search::{HEAD_START, ProductFilter, spellings, words},
 };
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
@@ -79,7 +79,7 @@ fn parse_cursor(cursor: &str) -> Option<(i64, i64)> {
 }
 
 fn listed(row: &PgRow) -> Result<ListedVariant, sqlx::Error> {
-    let Json(variant): Json<DraftVariant> = row.try_get("variant")?;
+    let Json(variant): Json<VariantRecord> = row.try_get("variant")?;
     let cover: Option<Json<Image>> = row.try_get("image")?;
     let image = variant.image.or(cover.map(|Json(image)| image));
     let state: String = row.try_get("state")?;
@@ -154,7 +154,7 @@ pub(crate) async fn list_variants(
     let search = search(query.q)?;
     // Each product has a variant, so these are enough for the page. The first one may have no
     // variants after the cursor.
-    let wanted = Wanted {
+    let filter = ProductFilter {
         search: search.as_deref(),
         state: query.state,
         owner: scope.seller().or(query.seller.as_ref()),
@@ -177,9 +177,9 @@ pub(crate) async fn list_variants(
          select * from variants
          where (fits or rank not in (select rank from variants where fits)) and ($2::bigint is null or rank < $2 or nth > $3)
          order by rank desc, nth limit $4 + 1";
-    let skus = wanted.search.map(|typed| spellings(typed, wanted.owner));
+    let skus = filter.search.map(|typed| spellings(typed, filter.owner));
     let find = sqlx::query(find)
-        .bind(wanted.ranks(&pool).await.map_err(unavailable)?)
+        .bind(filter.ranks(&pool).await.map_err(unavailable)?)
         .bind(after.map(|(rank, _)| rank))
         .bind(after.map(|(_, position)| position))
         .bind(i64::from(limit))

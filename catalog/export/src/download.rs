@@ -7,7 +7,7 @@ use axum::{
 };
 use catalog_api::paths::admin as paths;
 use catalog_products::{
-    record::Draft,
+    record::ProductRecord,
     response::{Answer, unavailable},
     seller, store,
 };
@@ -47,7 +47,7 @@ struct Download {
 impl Download {
     /// Returns the next rows, or `None` at the end of the file.
     async fn next_rows(mut self) -> anyhow::Result<Option<(Vec<u8>, Self)>> {
-        let page = sqlx::query_as::<_, (i64, Json<Draft>)>(
+        let page = sqlx::query_as::<_, (i64, Json<ProductRecord>)>(
             "select number, content from product where owner = $1 and number > $2 order by number limit $3",
         );
         let after = self.after.unwrap_or(-1);

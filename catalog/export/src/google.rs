@@ -9,7 +9,7 @@ use anyhow::Context;
 use catalog_api::{ProductState, feed_id};
 use catalog_products::{
     price_history::Reduction,
-    record::{Draft, DraftVariant},
+    record::{ProductRecord, VariantRecord},
 };
 pub use chunks::{FeedState, routes};
 use orders_api::PriceRules;
@@ -102,8 +102,8 @@ impl<W: Write> Writer<W> {
 
     fn item(
         &mut self,
-        product: &Draft,
-        variant: &DraftVariant,
+        product: &ProductRecord,
+        variant: &VariantRecord,
         is_one_of_many: bool,
         stock: Option<&Stock>,
     ) -> anyhow::Result<()> {
@@ -194,11 +194,11 @@ impl<W: Write> Writer<W> {
 
 impl<W: Write> ProductWriter for Writer<W> {
     /// Writes an item for each variant on sale.
-    fn add(&mut self, product: &Draft, stock: Option<&Stock>) -> anyhow::Result<()> {
+    fn add(&mut self, product: &ProductRecord, stock: Option<&Stock>) -> anyhow::Result<()> {
         if product.state != ProductState::Published {
             return Ok(());
         }
-        let sold: Vec<&DraftVariant> = product
+        let sold: Vec<&VariantRecord> = product
             .variants
             .iter()
             .filter(|variant| variant.price.is_some())

@@ -12,7 +12,7 @@ use std::{
 };
 
 use anyhow::Context;
-use catalog_products::{database, price_rules, record::Draft, store};
+use catalog_products::{database, price_rules, record::ProductRecord, store};
 pub use download::staff_routes;
 use futures_util::TryStreamExt;
 pub use google::{FeedState, routes};
@@ -30,7 +30,7 @@ const PAGE: u32 = 200;
 #[derive(Clone, Copy, Default)]
 struct Units {
     in_stock: u64,
-    /// Also those that the shop sells in advance.
+    /// Also those that the shop sells on backorder.
     available: u64,
 }
 
@@ -137,7 +137,7 @@ pub async fn run(args: ExportArgs) -> anyhow::Result<u8> {
         .await
         .context("PostgreSQL does not answer")?
     {
-        let Json(product): Json<Draft> = row.try_get("content")?;
+        let Json(product): Json<ProductRecord> = row.try_get("content")?;
         writer.add(&product, stock.as_ref())?;
     }
     writer.finish()?;
@@ -147,7 +147,7 @@ pub async fn run(args: ExportArgs) -> anyhow::Result<u8> {
 /// Writes products of a seller for a spreadsheet, without their stock. `is_first`: they begin the
 /// file.
 fn sheet_of_seller<'a>(
-    products: impl Iterator<Item = &'a Draft>,
+    products: impl Iterator<Item = &'a ProductRecord>,
     usual: Currency,
     dialect: Dialect,
     is_first: bool,
@@ -170,7 +170,7 @@ fn sheet_of_seller<'a>(
 
 /// Writes one format.
 trait ProductWriter {
-    fn add(&mut self, product: &Draft, stock: Option<&Stock>) -> anyhow::Result<()>;
+    fn add(&mut self, product: &ProductRecord, stock: Option<&Stock>) -> anyhow::Result<()>;
     fn finish(&mut self) -> anyhow::Result<()>;
 }
 

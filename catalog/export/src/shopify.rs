@@ -4,7 +4,7 @@ use std::io::Write;
 
 use catalog_api::{ContentsUnit, Image, ProductState, Supply, TAX_EXEMPT};
 use catalog_import::written_list;
-use catalog_products::record::{Draft, DraftVariant};
+use catalog_products::record::{ProductRecord, VariantRecord};
 use storefront_types::{Currency, Money, SellerId};
 use texts::{spreadsheet, spreadsheet::Dialect};
 
@@ -85,7 +85,7 @@ impl<W: Write> Writer<W> {
 
 impl<W: Write> ProductWriter for Writer<W> {
     /// Writes a row for each variant and for each further picture.
-    fn add(&mut self, product: &Draft, stock: Option<&Stock>) -> anyhow::Result<()> {
+    fn add(&mut self, product: &ProductRecord, stock: Option<&Stock>) -> anyhow::Result<()> {
         for nth in 0..product.variants.len().max(product.images.len()).max(1) {
             let mut row = vec![product.handle.clone()];
             row.extend(if nth == 0 {
@@ -133,7 +133,7 @@ impl<W: Write> ProductWriter for Writer<W> {
     }
 }
 
-fn about(product: &Draft) -> Vec<String> {
+fn about(product: &ProductRecord) -> Vec<String> {
     let (published, status) = match product.state {
         ProductState::Published => ("true", "active"),
         ProductState::Draft | ProductState::Scheduled => ("false", "draft"),
@@ -157,8 +157,8 @@ fn about(product: &Draft) -> Vec<String> {
 }
 
 fn variant(
-    product: &Draft,
-    variant: Option<&DraftVariant>,
+    product: &ProductRecord,
+    variant: Option<&VariantRecord>,
     stock: Option<&Stock>,
     is_first: bool,
     amount: impl Fn(Money) -> String,
@@ -223,7 +223,7 @@ fn image(image: Option<&Image>, nth: usize) -> [String; 3] {
 }
 
 /// Shopify's columns, and the exact kind for another shop of ours.
-fn supply(variant: &DraftVariant) -> [String; 4] {
+fn supply(variant: &VariantRecord) -> [String; 4] {
     let supply = variant.supply;
     let kind = serde_json::to_value(supply).unwrap_or_default();
     let kind = kind.as_str().unwrap_or_default();
@@ -237,12 +237,12 @@ fn supply(variant: &DraftVariant) -> [String; 4] {
         (!supply.is_digital()).to_string(),
         (supply == Supply::GiftCard).to_string(),
         variant
-            .in_advance
+            .backorder_limit
             .map_or_else(|| kind.to_owned(), |limit| format!("{kind} {limit}")),
     ]
 }
 
-fn rest(variant: Option<&DraftVariant>) -> [String; 9] {
+fn rest(variant: Option<&VariantRecord>) -> [String; 9] {
     let Some(variant) = variant else {
         return Default::default();
     };

@@ -1,5 +1,4 @@
-//! Copies pictures of other shops into this one, in the background. The catalog that writes the
-//! search index does it.
+//! The leader's job that downloads the external images of imported products.
 
 use std::{collections::HashSet, time::Duration};
 
@@ -19,21 +18,21 @@ use storefront_types::ProductId;
 use url::Url;
 use uuid::Uuid;
 
-use crate::store::Pictures;
+use crate::store::ImageStore;
 
-/// Pause between two looks for pictures to copy.
+/// Pause between two looks for images to copy.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// Time limit of one picture.
+/// Time limit of one image.
 const LIMIT: Duration = Duration::from_secs(30);
 
-/// Pictures that are fetched at the same time. More would burden the other shop.
+/// Images that are fetched at the same time. More would burden the other shop.
 const AT_ONCE: usize = 4;
 
-/// Pictures of one product that are copied together: those of the product and its variants.
-const BUNCH: i64 = 250;
+/// Images of one product that are copied together: those of the product and its variants.
+const BATCH_SIZE: i64 = 250;
 
-/// Attempts for a picture. There are 5 and 10 minutes between them.
+/// Attempts for an image. There are 5 and 10 minutes between them.
 const MAX_ATTEMPTS: i16 = 3;
 
 /// Addresses that lead to each other.
@@ -41,33 +40,29 @@ const MAX_REDIRECTS: usize = 5;
 
 /// Copies what is due. Cheap to clone.
 #[derive(Clone)]
-pub struct Copier {
+pub struct ImageCopier {
     pool: PgPool,
-    pictures: Pictures,
+    images: ImageStore,
     http: PublicClient,
 }
 
-/// A picture that waits for its copy.
+/// An image that waits for its copy.
 #[derive(sqlx::FromRow)]
-struct Waiting {
+struct PendingCopy {
     source: String,
     /// The copy of an earlier attempt, or of another product.
     src: Option<String>,
     attempts: i16,
 }
 
-impl Copier {
+impl ImageCopier {
     /// `allows_private`: also fetch from private addresses, for tests.
-    pub fn new(pool: PgPool, pictures: Pictures, allows_private: bool) -> Result<Self, TlsError> {
+    pub fn new(pool: PgPool, images: ImageStore, allows_private: bool) -> Result<Self, TlsError> {
         let http = match allows_private {
             true => PublicClient::new(LIMIT)?,
             false => PublicClient::of_strangers(LIMIT)?,
         };
-        Ok(Self {
-            pool,
-            pictures,
-            http,
-        })
+        Ok(Self { pool, images, http })
     }
 
     /// Never returns.
@@ -81,7 +76,7 @@ impl Copier {
         job.every(PAUSE, pass).await;
     }
 
-    /// Copies the pictures of one product. Returns false if nothing is due.
+    /// Copies the images of one product. Returns false if nothing is due.
     async fn copy_next(&self) -> Result<bool, sqlx::Error> {
         let next =
             "select product_id from picture_copy where due_at <= now() order by due_at limit 1";
@@ -91,12 +86,12 @@ impl Copier {
         };
         let waiting = "select source, attempts, (select max(src) from picture_copy as known where known.source = picture_copy.source) as src
              from picture_copy where product_id = $1 and due_at <= now() limit $2";
-        let waiting: Vec<Waiting> = sqlx::query_as(waiting)
+        let waiting: Vec<PendingCopy> = sqlx::query_as(waiting)
             .bind(product)
-            .bind(BUNCH)
+            .bind(BATCH_SIZE)
             .fetch_all(&self.pool)
             .await?;
-        let copy = async |picture: Waiting| {
+        let copy = async |picture: PendingCopy| {
             let copied = match picture.src.clone() {
                 Some(src) => Ok(src),
                 None => self.copy(&picture.source, product).await,
@@ -116,10 +111,10 @@ impl Copier {
         Ok(true)
     }
 
-    /// Stores a picture, and returns its path. The error is for the merchant.
+    /// Stores an image, and returns its path. The error is for the merchant.
     async fn copy(&self, source: &str, product: Uuid) -> Result<String, String> {
         let picture = self.fetch(source).await?;
-        let stored = self.pictures.add(picture, product).await;
+        let stored = self.images.add(picture, product).await;
         stored.map_err(|problem| problem.0.detail.unwrap_or(problem.0.title))
     }
 
@@ -153,7 +148,7 @@ impl Copier {
     async fn note(
         &self,
         product: Uuid,
-        picture: &Waiting,
+        picture: &PendingCopy,
         copied: Result<String, String>,
     ) -> Result<(), sqlx::Error> {
         let attempts = picture.attempts + 1;
@@ -178,7 +173,7 @@ impl Copier {
             .map(drop)
     }
 
-    /// Gives a product the copies of its pictures. If this fails, they are still due.
+    /// Gives a product the copies of its images. If this fails, they are still due.
     async fn replace(&self, id: ProductId) -> Result<(), sqlx::Error> {
         let mut sql = self.pool.begin().await?;
         if let Some(saved) = store::read(&mut sql, id).await? {
@@ -196,12 +191,12 @@ async fn show_copies(
     id: ProductId,
     saved: Saved,
 ) -> Result<(), sqlx::Error> {
-    let mut draft = saved.draft.clone();
-    let of_variants = draft
+    let mut record = saved.record.clone();
+    let of_variants = record
         .variants
         .iter_mut()
         .filter_map(|variant| variant.image.as_mut());
-    let images: Vec<&mut Image> = draft.images.iter_mut().chain(of_variants).collect();
+    let images: Vec<&mut Image> = record.images.iter_mut().chain(of_variants).collect();
     let sources: Vec<&str> = images.iter().map(|image| image.src.as_str()).collect();
     let copies = store::copied_pictures(&mut *sql, &sources).await?;
     for image in images {
@@ -209,23 +204,25 @@ async fn show_copies(
             image.src.clone_from(copy);
         }
     }
-    // Two addresses can lead to the same picture.
+    // Two addresses can lead to the same image.
     let mut shown = HashSet::new();
-    draft.images.retain(|image| shown.insert(image.src.clone()));
-    if draft == saved.draft {
+    record
+        .images
+        .retain(|image| shown.insert(image.src.clone()));
+    if record == saved.record {
         return Ok(());
     }
-    store::replace(&mut *sql, id, &saved.draft, &draft).await?;
+    store::replace(&mut *sql, id, &saved.record, &record).await?;
     store::publish(&mut *sql, &[id.uuid()]).await?;
     let version = saved.revision.version;
-    let before = json!({"images": saved.draft.images});
-    let after = json!({"images": draft.images});
+    let before = json!({"images": saved.record.images});
+    let after = json!({"images": record.images});
     let object = (store::PRODUCT, &*id.to_string());
     let before = Some((version, &before));
     audit::record_change(&mut *sql, object, before, Some((version + 1, &after))).await
 }
 
-/// Makes the copies of all pictures due that products show from other shops. `owner`: only for
+/// Makes the copies of all images due that products show from other shops. `owner`: only for
 /// the products of this seller.
 pub(crate) async fn copy_all(pool: &PgPool, owner: Option<&str>) -> Result<(), sqlx::Error> {
     let enqueue = "insert into picture_copy (product_id, source)

@@ -5,7 +5,7 @@ mod routes;
 mod staff_routes;
 mod store;
 
-pub use copy::Copier;
+pub use copy::ImageCopier;
 pub use routes::routes;
 pub use staff_routes::staff_routes;
-pub use store::{MAX_UPLOAD_BYTES, Pictures};
+pub use store::{ImageStore, MAX_UPLOAD_BYTES};

@@ -1,5 +1,4 @@
-//! Pictures of the demo catalog: a drawing in the colours of a palette, on a floor and before a
-//! wall.
+//! Serves uploaded images, and renders the SVG images of the demo catalog.
 
 use axum::{
     extract::{Path, State},
@@ -11,7 +10,7 @@ use catalog_products::response::{cacheable, not_found};
 use http::{HeaderMap, HeaderValue, header};
 use utoipa_axum::router::OpenApiRouter;
 
-use crate::store::Pictures;
+use crate::store::ImageStore;
 
 const DRAWINGS: &str = include_str!("../../assets/goods.svg");
 const PALETTES: &str = include_str!("../../assets/palettes.css");
@@ -20,17 +19,17 @@ const PALETTES: &str = include_str!("../../assets/palettes.css");
 const CACHEABLE: HeaderValue = HeaderValue::from_static("public, max-age=86400");
 
 /// The route that serves images.
-pub fn routes() -> OpenApiRouter<Pictures> {
+pub fn routes() -> OpenApiRouter<ImageStore> {
     OpenApiRouter::default().route(paths::IMAGE, get(serve))
 }
 
 /// `/images/<drawing>-<palette>.svg`, or the name of an uploaded picture.
 async fn serve(
-    State(pictures): State<Pictures>,
+    State(images): State<ImageStore>,
     headers: HeaderMap,
     Path(name): Path<String>,
 ) -> Response {
-    let uploaded = match pictures.get(&name).await {
+    let uploaded = match images.get(&name).await {
         Ok(uploaded) => uploaded,
         Err(problem) => return problem.into_response(),
     };

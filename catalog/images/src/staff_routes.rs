@@ -1,4 +1,4 @@
-//! Copies of pictures from other shops: staff start the work, and see what failed.
+//! Starts the download of external images, and lists its failures.
 
 use axum::extract::State;
 use catalog_api::paths::admin as paths;

@@ -1,4 +1,4 @@
-//! Pictures that staff and shoppers upload: checked, scaled, and stored in a folder or an
+//! Images that staff and shoppers upload: checked, scaled, and stored in a folder or an
 //! S3-compatible store.
 
 use std::{io::Cursor, path::Path, sync::Arc, time::Duration};
@@ -35,14 +35,14 @@ pub const MAX_UPLOAD_BYTES: usize = 15 * 1024 * 1024;
 /// Longest side of the stored sizes, in pixels: for lists, pages, and the enlarged view.
 const SIZES: [u32; 3] = [320, 800, 1600];
 
-/// A small file can contain a huge picture, which would need gigabytes of memory.
+/// A small file can contain a huge image, which would need gigabytes of memory.
 const MAX_SIDE: u32 = 12_000;
 const MAX_DECODED_BYTES: u64 = 256 * 1024 * 1024;
 
-/// The limit of the memory for a picture in colour, as people know it.
+/// The limit of the memory for an image in colour, as people know it.
 const MAX_MEGAPIXELS: u64 = MAX_DECODED_BYTES / 3 / 1_000_000;
 
-/// A picture has a name of 41 bytes. A file system fails at much longer ones.
+/// An image has a name of 41 bytes. A file system fails at much longer ones.
 const MAX_NAME_BYTES: usize = 100;
 
 const QUALITY: u8 = 82;
@@ -50,7 +50,7 @@ const QUALITY: u8 = 82;
 /// Time limit of a request to an S3-compatible store.
 const STORE_LIMIT: Duration = Duration::from_secs(15);
 
-/// Somebody waits for each picture. By default, the client tries ten times, for up to three minutes.
+/// Somebody waits for each image. By default, the client tries ten times, for up to three minutes.
 const STORE_RETRIES: usize = 2;
 
 /// Sends the requests of `object_store`.
@@ -79,18 +79,18 @@ impl HttpConnector for StoreClient {
     }
 }
 
-/// Where the pictures are. Cheap to clone.
+/// Where the images are. Cheap to clone.
 #[derive(Clone)]
-pub struct Pictures {
+pub struct ImageStore {
     store: Arc<dyn ObjectStore>,
     /// The whole bucket, if `store` is a folder of it. The first release ignored the folder, so its
-    /// pictures are there.
+    /// images are there.
     bucket: Option<Arc<dyn ObjectStore>>,
-    /// One picture at a time, because each needs a processor and up to 500 MB.
+    /// One image at a time, because each needs a processor and up to 500 MB.
     work: Arc<Semaphore>,
 }
 
-impl Pictures {
+impl ImageStore {
     /// Opens a folder or a URL such as `s3://bucket/folder`. The keys and the endpoint of S3 come
     /// from `AWS_...` variables.
     pub fn open(place: &str) -> anyhow::Result<Self> {
@@ -139,7 +139,7 @@ impl Pictures {
         }
     }
 
-    /// Stores a picture in all sizes, and returns the path of the largest one. Each owner has files
+    /// Stores an image in all sizes, and returns the path of the largest one. Each owner has files
     /// of their own, so they can be deleted.
     pub async fn add(&self, upload: Bytes, owner: Uuid) -> Result<String, ProblemResponse> {
         let permit = Arc::clone(&self.work)
@@ -173,7 +173,7 @@ impl Pictures {
         Ok(format!("/images/{name}-{}.jpg", SIZES[SIZES.len() - 1]))
     }
 
-    /// Deletes a picture that [`Self::add`] returned.
+    /// Deletes an image that [`Self::add`] returned.
     pub async fn delete(&self, src: &str) -> object_store::Result<()> {
         let largest = SIZES[SIZES.len() - 1];
         let Some(name) = src
@@ -192,7 +192,7 @@ impl Pictures {
                 continue;
             };
             match bucket.delete(&path).await {
-                // With access only to the folder, the first release stored no pictures at all.
+                // With access only to the folder, the first release stored no images at all.
                 Ok(())
                 | Err(
                     object_store::Error::NotFound { .. }
@@ -204,7 +204,7 @@ impl Pictures {
         Ok(())
     }
 
-    /// `None` if there is no picture with this name.
+    /// `None` if there is no image with this name.
     pub async fn get(&self, name: &str) -> Result<Option<Bytes>, ProblemResponse> {
         let is_name = name
             .bytes()
@@ -237,7 +237,7 @@ fn unavailable(error: object_store::Error) -> ProblemResponse {
         .into()
 }
 
-/// Says what to do about a picture that cannot be stored.
+/// Says what to do about an image that cannot be stored.
 fn reason(error: &ImageError) -> String {
     match error {
         ImageError::Limits(_) => format!(
@@ -250,7 +250,7 @@ fn reason(error: &ImageError) -> String {
     }
 }
 
-/// Encodes the picture again, so it has no location or other data of the camera.
+/// Encodes the image again, so it has no location or other data of the camera.
 fn scale(upload: &[u8]) -> image::ImageResult<Vec<Vec<u8>>> {
     let mut limits = Limits::default();
     (
@@ -261,7 +261,7 @@ fn scale(upload: &[u8]) -> image::ImageResult<Vec<Vec<u8>>> {
     let mut reader = ImageReader::new(Cursor::new(upload)).with_guessed_format()?;
     reader.limits(limits);
     let mut decoder = reader.into_decoder()?;
-    // The decoder itself does not compare the size of the whole picture with the limit.
+    // The decoder itself does not compare the size of the whole image with the limit.
     if decoder.total_bytes() > MAX_DECODED_BYTES {
         return Err(ImageError::Limits(LimitError::from_kind(
             LimitErrorKind::InsufficientMemory,
@@ -315,22 +315,22 @@ mod tests {
         let bucket: Arc<dyn ObjectStore> = Arc::new(object_store::memory::InMemory::new());
         let old = ObjectPath::from("old-1600.jpg");
         bucket.put(&old, "old".into()).await.unwrap();
-        let pictures = Pictures::in_folder(bucket.clone(), "shop/pictures/");
+        let images = ImageStore::in_folder(bucket.clone(), "shop/pictures/");
         let mut png = Vec::new();
         DynamicImage::new_rgb8(2, 2)
             .write_to(&mut Cursor::new(&mut png), image::ImageFormat::Png)
             .unwrap();
-        let Ok(src) = pictures.add(png.into(), Uuid::nil()).await else {
+        let Ok(src) = images.add(png.into(), Uuid::nil()).await else {
             panic!("the picture is refused");
         };
         let name = src.strip_prefix("/images/").unwrap();
         let stored = ObjectPath::from(format!("shop/pictures/{name}"));
         assert!(bucket.get(&stored).await.is_ok());
-        let get = async |name: &str| pictures.get(name).await.unwrap();
+        let get = async |name: &str| images.get(name).await.unwrap();
         assert!(get(name).await.is_some());
         assert_eq!(get("old-1600.jpg").await.unwrap(), "old");
 
-        pictures.delete("/images/old-1600.jpg").await.unwrap();
+        images.delete("/images/old-1600.jpg").await.unwrap();
         assert!(get("old-1600.jpg").await.is_none());
     }
 

@@ -1,7 +1,7 @@
 //! `catalog import`: merges merchants' product files into the database. A product with a wrong row
 //! stays as it is.
 
-use std::{fs::File, io::Read, path::PathBuf};
+use std::{fs::File, path::PathBuf};
 
 use anyhow::Context;
 use catalog_products::{database, output::Output, store};

@@ -1,4 +1,4 @@
-//! Finds rows of which no cell can be trusted. Pure.
+//! Detects malformed rows, none of whose cells can be trusted. Pure.
 
 use crate::{header::Cells, row::Damage};
 

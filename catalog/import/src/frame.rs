@@ -1,5 +1,4 @@
-//! Rows that people put around the products of a table: units below the header, and totals at the
-//! end. Pure.
+//! Detects rows that are no products: units below the header, and totals at the end. Pure.
 
 use tables::StringRecord;
 

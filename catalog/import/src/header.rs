@@ -1,4 +1,4 @@
-//! The columns of a file, under the names that its source gives them in English.
+//! Maps the columns of a file to the English names of its format.
 
 use std::{borrow::Cow, collections::HashMap, sync::Arc};
 

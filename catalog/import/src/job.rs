@@ -41,7 +41,7 @@ pub async fn run_imports((pool, leadership): (PgPool, Leadership), job: Job) {
 
 /// A file that waits for its preview, or for its import.
 #[derive(FromRow)]
-struct Waiting {
+struct PendingImport {
     /// Empty for the shop.
     seller: String,
     version: i64,
@@ -59,7 +59,7 @@ async fn work(pool: &PgPool) -> anyhow::Result<()> {
              and seller = (select seller from product_import where state in ('checking', 'applying') order by upload limit 1)
          returning seller, version, state = 'checking' as is_preview, currency, file, attempts, columns,
              state = 'applying' and may_uncount as may_uncount";
-    let Some(waiting) = sqlx::query_as::<_, Waiting>(begin)
+    let Some(waiting) = sqlx::query_as::<_, PendingImport>(begin)
         .fetch_optional(pool)
         .await?
     else {
@@ -115,7 +115,10 @@ async fn work(pool: &PgPool) -> anyhow::Result<()> {
 }
 
 /// Imports the file, or finds out what it would change.
-async fn read(pool: PgPool, waiting: Waiting) -> anyhow::Result<(Report, BTreeMap<Sku, u32>)> {
+async fn read(
+    pool: PgPool,
+    waiting: PendingImport,
+) -> anyhow::Result<(Report, BTreeMap<Sku, u32>)> {
     let currency = waiting.currency.parse()?;
     // The products need the processor for seconds, and requests must not wait for it.
     let import = move || {

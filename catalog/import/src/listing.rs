@@ -1,4 +1,4 @@
-//! What a file says about one product: combines its rows, and reads their cells. Pure.
+//! Combines and parses the rows of one product. Pure.
 
 use std::collections::{BTreeMap, HashSet};
 
@@ -10,9 +10,9 @@ use texts::number::Separators;
 
 use crate::{
     header::Cell,
-    row::{Goods, Part, Row},
+    row::{Goods, Row, RowKind},
     values,
-    values::Stage,
+    values::Status,
 };
 
 /// How the numbers of a file are written.
@@ -108,7 +108,7 @@ pub(crate) struct ListedVariant {
     pub(crate) picture: Option<Image>,
     pub(crate) quantity: Option<u32>,
     pub(crate) goods: Goods,
-    /// The kind of goods, and how many of them the shop may sell in advance.
+    /// The kind of goods, and how many of them the shop may sell on backorder.
     pub(crate) supply: Option<(Supply, Option<u32>)>,
 }
 
@@ -158,7 +158,7 @@ impl Listing {
         }
         let about: Vec<&Row> = rows
             .iter()
-            .filter(|row| row.part != Part::Variant)
+            .filter(|row| row.kind != RowKind::Variant)
             .collect();
         let damages = rows.iter().filter_map(|row| {
             let damage = row.damage.as_ref()?;
@@ -191,7 +191,7 @@ impl Listing {
         listing.read_pictures(&rows);
         for (at, row) in rows.iter().enumerate() {
             // The others only add a picture, or texts of the product.
-            if row.part != Part::Product && row.has_variant() {
+            if row.kind != RowKind::Product && row.has_variant() {
                 let variant = listing.read_variant(at, row, numbers);
                 listing.variants.push(variant);
             }
@@ -240,16 +240,16 @@ impl Listing {
         }
     }
 
-    /// A missing column or an empty cell keeps the stage. New products are on sale.
+    /// A missing column or an empty cell keeps the status. New products are on sale.
     fn read_state(&mut self, rows: &[&Row]) {
         let find = |pick: fn(&Row) -> &Option<Cell>| {
             let found = |row: &Row| pick(row).clone().filter(|cell| !cell.is_empty());
             rows.iter().find_map(|row| Some((row, found(row)?)))
         };
         if let Some((row, cell)) = find(|row| &row.status) {
-            match values::stage(&cell.text) {
-                Some(Stage::Known(state)) => self.state = Some(state),
-                Some(Stage::Unlisted) => {
+            match values::status(&cell.text) {
+                Some(Status::Known(state)) => self.state = Some(state),
+                Some(Status::Unlisted) => {
                     self.state = Some(ProductState::Draft);
                     let remark = "the shop has no unlisted products, so this one becomes a draft";
                     self.remarks.push(row.remark(remark));

@@ -11,7 +11,7 @@ mod variants;
 use std::collections::HashMap;
 
 use catalog_api::{ProductState, STANDARD_TAX, ShopProfile};
-use catalog_products::{record::Draft, rules};
+use catalog_products::{record::ProductRecord, rules};
 pub(crate) use losses::{Loss, Lost};
 use storefront_types::{SellerId, Sku};
 
@@ -32,14 +32,14 @@ pub(crate) struct Shop<'a> {
     pub(crate) may_uncount: bool,
     /// The seller who gets new products.
     pub(crate) owner: Option<&'a SellerId>,
-    /// Pictures that the shop has copied: their paths by their old addresses.
+    /// Images that the shop has copied: their paths by their old addresses.
     pub(crate) copies: &'a HashMap<String, String>,
     pub(crate) profile: &'a ShopProfile,
 }
 
 #[derive(Debug)]
 pub(crate) struct Merged {
-    pub(crate) draft: Draft,
+    pub(crate) record: ProductRecord,
     /// The units that the file has.
     pub(crate) stock: Vec<(Sku, u32)>,
     /// If there are any, the product stays as it is.
@@ -52,34 +52,34 @@ pub(crate) struct Merged {
     pub(crate) kept_counted: u64,
 }
 
-fn new_product(handle: &str, owner: Option<&SellerId>) -> Draft {
-    Draft {
+fn new_product(handle: &str, owner: Option<&SellerId>) -> ProductRecord {
+    ProductRecord {
         handle: handle.to_owned(),
         tax_category: STANDARD_TAX.to_owned(),
         owner: owner.cloned(),
         state: ProductState::Published,
-        ..Draft::default()
+        ..ProductRecord::default()
     }
 }
 
 pub(crate) fn merge(
     listing: &Listing,
     handle: &str,
-    before: Option<&Draft>,
+    before: Option<&ProductRecord>,
     shop: Shop<'_>,
 ) -> Merged {
-    let mut draft = before
+    let mut record = before
         .cloned()
         .unwrap_or_else(|| new_product(handle, shop.owner));
-    rules::repair(&mut draft);
+    rules::repair(&mut record);
     let restored = spreadsheet::restored(listing, before);
     let listing = &*restored;
-    let mut merging = Merging {
+    let mut merger = Merger {
         listing,
         copies: shop.copies,
         may_uncount: shop.may_uncount,
         merged: Merged {
-            draft,
+            record,
             stock: Vec::new(),
             refused: listing.refused.clone(),
             remarks: listing.remarks.clone(),
@@ -99,31 +99,31 @@ pub(crate) fn merge(
             "the shop has no product {name}, and the file has no title for a new one; import the products first"
         );
         let cell: CellOf = |row| row.handle.as_ref().or(row.sku.as_ref());
-        merging.refuse(0, cell, "Handle", &reason);
-        return merging.merged;
+        merger.refuse(0, cell, "Handle", &reason);
+        return merger.merged;
     }
     if listing.is_count() {
-        merging.counts();
-        merging.losses(before);
-        return merging.merged;
+        merger.counts();
+        merger.losses(before);
+        return merger.merged;
     }
-    merging.texts(shop.profile);
-    merging.pictures();
-    merging.ask_about_dates(before);
-    merging.variants(shop, before.is_none());
-    merging.state(before);
-    merging.check();
-    merging.refuse_currencies(before);
-    merging.losses(before);
-    merging.merged
+    merger.texts(shop.profile);
+    merger.pictures();
+    merger.ask_about_dates(before);
+    merger.variants(shop, before.is_none());
+    merger.state(before);
+    merger.check();
+    merger.refuse_currencies(before);
+    merger.losses(before);
+    merger.merged
 }
 
-struct Merging<'a> {
+struct Merger<'a> {
     listing: &'a Listing,
     copies: &'a HashMap<String, String>,
     may_uncount: bool,
     merged: Merged,
-    /// For each variant of the draft, the position of its row.
+    /// For each variant of the record, the position of its row.
     rows: Vec<Option<usize>>,
 }
 

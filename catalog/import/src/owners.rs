@@ -1,8 +1,8 @@
-//! Which product sells each SKU, after the products of an import so far. Pure.
+//! Detects SKU conflicts between the products of an import and the stored ones. Pure.
 
 use std::collections::{HashMap, HashSet};
 
-use catalog_products::record::Draft;
+use catalog_products::record::ProductRecord;
 use storefront_types::Sku;
 
 use crate::file::{Key, key};
@@ -27,8 +27,11 @@ pub(crate) struct Owners {
     left_out: HashSet<Key>,
 }
 
-fn sold(draft: &Draft) -> impl Iterator<Item = &Sku> {
-    let variants = draft.variants.iter().filter(|variant| draft.sells(variant));
+fn sold(record: &ProductRecord) -> impl Iterator<Item = &Sku> {
+    let variants = record
+        .variants
+        .iter()
+        .filter(|variant| record.sells(variant));
     variants.map(|variant| &variant.sku)
 }
 
@@ -36,17 +39,17 @@ impl Owners {
     /// `in_shop`: handles of the products that sell the SKUs now.
     pub(crate) fn conflict(
         &self,
-        draft: &Draft,
+        record: &ProductRecord,
         in_shop: &HashMap<String, String>,
     ) -> Option<Conflict> {
-        let own = key(&draft.handle);
-        sold(draft).find_map(|sku| {
+        let own = key(&record.handle);
+        sold(record).find_map(|sku| {
             let hash = key(sku.as_str());
             if let Some(owner) = self.claimed.get(&hash) {
                 return (*owner != own).then(|| Conflict::InFiles(sku.clone()));
             }
             let owner = in_shop.get(sku.as_str())?;
-            let is_free = *owner == draft.handle
+            let is_free = *owner == record.handle
                 || self.released.contains(&hash)
                 || self.left_out.contains(&hash);
             (!is_free).then(|| Conflict::InShop(sku.clone(), owner.clone()))
@@ -56,13 +59,13 @@ impl Owners {
     /// Takes SKUs from products whose rows lack them. Returns their handles, too.
     pub(crate) fn moved(
         &mut self,
-        draft: &Draft,
+        record: &ProductRecord,
         in_shop: &HashMap<String, String>,
     ) -> Vec<(String, Sku)> {
         let mut moved = Vec::new();
-        for sku in sold(draft) {
+        for sku in sold(record) {
             let owner = in_shop.get(sku.as_str());
-            let owner = owner.filter(|owner| **owner != draft.handle);
+            let owner = owner.filter(|owner| **owner != record.handle);
             let hash = key(sku.as_str());
             if let Some(owner) = owner
                 && self.left_out.remove(&hash)
@@ -75,7 +78,12 @@ impl Owners {
     }
 
     /// Remembers the SKUs of a product that the import writes. `left_out`: those that its rows lack.
-    pub(crate) fn accept(&mut self, before: Option<&Draft>, after: &Draft, left_out: &[Sku]) {
+    pub(crate) fn accept(
+        &mut self,
+        before: Option<&ProductRecord>,
+        after: &ProductRecord,
+        left_out: &[Sku],
+    ) {
         let own = key(&after.handle);
         self.left_out
             .extend(left_out.iter().map(|sku| key(sku.as_str())));

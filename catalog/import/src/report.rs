@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use catalog_api::Supply;
 use catalog_products::{
-    record::{Draft, DraftVariant},
+    record::{ProductRecord, VariantRecord},
     rules::{MAX_TEXT, shorten},
 };
 use comfy_table::Table;
@@ -98,8 +98,8 @@ pub(crate) struct Report {
 }
 
 /// Names the fields that differ, and the prices.
-fn differences(before: &Draft, after: &Draft) -> Vec<String> {
-    let was = |after: &DraftVariant| {
+fn differences(before: &ProductRecord, after: &ProductRecord) -> Vec<String> {
+    let was = |after: &VariantRecord| {
         before
             .variants
             .iter()
@@ -120,7 +120,7 @@ fn differences(before: &Draft, after: &Draft) -> Vec<String> {
             text(was(variant))
         )
     });
-    let [old, new] = [before, after].map(|draft| serde_json::to_value(draft).unwrap_or_default());
+    let [old, new] = [before, after].map(|record| serde_json::to_value(record).unwrap_or_default());
     let fields = new
         .as_object()
         .into_iter()
@@ -205,7 +205,12 @@ impl Report {
     }
 
     /// Counts a product that the import accepts. A preview also describes some of them.
-    pub(crate) fn count(&mut self, before: Option<&Draft>, after: &Draft, is_changed: bool) {
+    pub(crate) fn count(
+        &mut self,
+        before: Option<&ProductRecord>,
+        after: &ProductRecord,
+        is_changed: bool,
+    ) {
         self.variants += after.variants.len() as u64;
         let is_on_sale = after.variants.iter().any(|variant| after.sells(variant));
         self.off_sale += u64::from(!is_on_sale);
@@ -234,7 +239,7 @@ impl Report {
     }
 
     /// Merchants close the old shop after they have moved, and its pictures vanish.
-    fn note_pictures(&mut self, product: &Draft) {
+    fn note_pictures(&mut self, product: &ProductRecord) {
         let mut sources = product.images.iter().map(|image| &image.src);
         if self.names_foreign_pictures || !sources.any(|src| src.starts_with("http")) {
             return;

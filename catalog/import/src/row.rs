@@ -7,7 +7,7 @@ use crate::header::Cell;
 
 /// What a row describes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Part {
+pub(crate) enum RowKind {
     /// The product, and one of its variants.
     #[default]
     Both,
@@ -73,7 +73,7 @@ pub(crate) struct Row {
     pub(crate) remarks: Vec<String>,
     /// The row only counts the units of a variant that the shop has.
     pub(crate) is_count: bool,
-    pub(crate) part: Part,
+    pub(crate) kind: RowKind,
     pub(crate) handle: Option<Cell>,
     pub(crate) title: Option<Cell>,
     /// HTML

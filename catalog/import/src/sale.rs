@@ -1,5 +1,5 @@
-//! Reductions of other shops, which write a regular price and a sale price, perhaps with its days.
-//! Pure.
+//! Converts a regular price and a sale price, with optional dates, to a price and a compare-at
+//! price. Pure.
 
 use time::{Date, Month};
 

@@ -1,9 +1,9 @@
-//! Files with the goods of sellers. They can have each SKU with or without its beginning.
+//! Imports for marketplace sellers, whose SKUs may come with or without the seller's prefix.
 
 use std::path::PathBuf;
 
 use catalog_products::{
-    record::Draft,
+    record::ProductRecord,
     seller::{Categories, goods},
     store,
 };
@@ -50,17 +50,17 @@ pub(crate) async fn own_handles(
 pub(crate) fn categorize(
     merged: &mut Merged,
     listing: &Listing,
-    before: Option<&Draft>,
+    before: Option<&ProductRecord>,
     known: &Categories,
 ) {
     let former = before.and_then(|before| before.category.as_ref());
-    let draft = &mut merged.draft;
-    let is_new = |path: &String| draft.owner.is_some() && former != Some(path);
-    let Some(path) = draft.category.clone().filter(is_new) else {
+    let record = &mut merged.record;
+    let is_new = |path: &String| record.owner.is_some() && former != Some(path);
+    let Some(path) = record.category.clone().filter(is_new) else {
         return;
     };
     let found = known.find(&path);
-    draft.category = found.or_else(|| known.above(&path)).or(former).cloned();
+    record.category = found.or_else(|| known.above(&path)).or(former).cloned();
     if found.is_none() {
         let remark =
             "the shop has no such category, so the product gets the one above it or keeps its own";
@@ -74,7 +74,7 @@ pub(crate) fn merge_for(
     owner: &SellerId,
     listing: &Listing,
     handle: &str,
-    before: Option<&Draft>,
+    before: Option<&ProductRecord>,
     shop: Shop<'_>,
 ) -> Merged {
     let prefix = owner.sku_prefix();
@@ -96,7 +96,7 @@ pub(crate) fn merge_for(
         ..shop
     };
     let mut merged = merge(&listing, handle, before.as_ref(), shop);
-    let variants = merged.draft.variants.iter_mut();
+    let variants = merged.record.variants.iter_mut();
     let skus = variants
         .map(|variant| &mut variant.sku)
         .chain(merged.stock.iter_mut().map(|(sku, _)| sku))

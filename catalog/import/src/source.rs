@@ -396,7 +396,7 @@ mod tests {
         for (file, expected) in generations {
             let products = merged(file, &shop);
             assert_eq!(products[0].refused, []);
-            assert_eq!(products[0].draft, shop[0]);
+            assert_eq!(products[0].record, shop[0]);
             assert_eq!(stock(&products).into_iter().collect::<Vec<_>>(), expected);
             let unknown = merged(file, &[]);
             assert!(

@@ -3,7 +3,7 @@
 
 use std::borrow::Cow;
 
-use catalog_products::record::{Draft, DraftVariant};
+use catalog_products::record::{ProductRecord, VariantRecord};
 use texts::code;
 
 use crate::listing::{Change, ListedVariant, Listing};
@@ -124,7 +124,7 @@ fn whole_upc(code: &str) -> Option<String> {
 fn restored_variant(
     listing: &Listing,
     listed: &ListedVariant,
-    known: &[DraftVariant],
+    known: &[VariantRecord],
 ) -> Option<ListedVariant> {
     let mut restored = listed.clone();
     let skus = known
@@ -159,7 +159,10 @@ fn restored_variant(
 }
 
 /// The listing with the original codes and sizes.
-pub(crate) fn restored<'a>(listing: &'a Listing, before: Option<&Draft>) -> Cow<'a, Listing> {
+pub(crate) fn restored<'a>(
+    listing: &'a Listing,
+    before: Option<&ProductRecord>,
+) -> Cow<'a, Listing> {
     let known = before.map_or(&[][..], |before| &before.variants);
     let mut restored = Cow::Borrowed(listing);
     for (nth, listed) in listing.variants.iter().enumerate() {

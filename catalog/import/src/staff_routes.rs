@@ -1,5 +1,4 @@
-//! Changes many products at once: those that staff select, or those of a file. Staff see what a
-//! file would change before they apply it.
+//! `/admin/v1/products/import`: upload a file, map its columns, preview it and apply it.
 
 use std::{collections::BTreeMap, io::Cursor, time::Duration};
 

@@ -1,4 +1,4 @@
-//! The units of an import, by SKU. The inventory sets them later.
+//! Collects the imported quantities by SKU, which the inventory receives later.
 
 use std::{
     collections::{BTreeMap, HashSet},

@@ -6,7 +6,7 @@ use std::{
 };
 
 use catalog_api::ShopProfile;
-use catalog_products::record::Draft;
+use catalog_products::record::ProductRecord;
 use storefront_types::Currency;
 
 use crate::{
@@ -15,12 +15,16 @@ use crate::{
 };
 
 /// The products of a file after an import into a shop that has the given ones.
-pub(crate) fn merged(file: impl AsRef<[u8]>, shop: &[Draft]) -> Vec<Merged> {
+pub(crate) fn merged(file: impl AsRef<[u8]>, shop: &[ProductRecord]) -> Vec<Merged> {
     merged_as(file, shop, false)
 }
 
 /// `may_uncount`: the merchant agreed to sell variants without a limit that the shop counts.
-pub(crate) fn merged_as(file: impl AsRef<[u8]>, shop: &[Draft], may_uncount: bool) -> Vec<Merged> {
+pub(crate) fn merged_as(
+    file: impl AsRef<[u8]>,
+    shop: &[ProductRecord],
+    may_uncount: bool,
+) -> Vec<Merged> {
     let copies = HashMap::new();
     let profile = ShopProfile::default();
     let treatment = Shop {
@@ -36,24 +40,24 @@ pub(crate) fn merged_as(file: impl AsRef<[u8]>, shop: &[Draft], may_uncount: boo
         let title = listing.title.clone().unwrap_or_default();
         let handle = listing.handle.clone();
         let handle = handle.unwrap_or_else(|| catalog_products::record::slug(&[&title]));
-        let before = shop.iter().find(|draft| draft.handle == handle);
+        let before = shop.iter().find(|record| record.handle == handle);
         all.push(merge(&listing, &handle, before, treatment));
     }
     all
 }
 
 /// The products of a file without mistakes, after an import into an empty shop.
-pub(crate) fn imported(file: impl AsRef<[u8]>) -> Vec<Draft> {
+pub(crate) fn imported(file: impl AsRef<[u8]>) -> Vec<ProductRecord> {
     let accepted = |merged: Merged| {
         assert_eq!(merged.refused, []);
-        merged.draft
+        merged.record
     };
     merged(file, &[]).into_iter().map(accepted).collect()
 }
 
 /// One line for each variant, such as `MUG-BLUE Blue 12.50 EUR 350 g`.
-pub(crate) fn variants(draft: &Draft) -> Vec<String> {
-    let line = |variant: &catalog_products::record::DraftVariant| {
+pub(crate) fn variants(record: &ProductRecord) -> Vec<String> {
+    let line = |variant: &catalog_products::record::VariantRecord| {
         let price = variant.price.map(|price| price.to_string());
         let values = variant.options.iter().map(|option| option.value.clone());
         let mut parts = vec![variant.sku.to_string()];
@@ -64,7 +68,7 @@ pub(crate) fn variants(draft: &Draft) -> Vec<String> {
         }
         parts.join(" ")
     };
-    draft.variants.iter().map(line).collect()
+    record.variants.iter().map(line).collect()
 }
 
 /// The units in a file by SKU.

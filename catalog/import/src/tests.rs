@@ -12,7 +12,7 @@ use crate::{
 };
 
 /// The row and the reason of the first mistake in a file.
-fn mistake(file: &str, shop: &str) -> (u64, String) {
+fn violation(file: &str, shop: &str) -> (u64, String) {
     let products = merged(file, &imported(shop));
     let mut refused = products.into_iter().flat_map(|merged| merged.refused);
     let first = refused.next().unwrap();
@@ -93,7 +93,7 @@ fn what_has_two_meanings_or_none_is_a_question() {
             "row 2 describes the same",
         ),
     ] {
-        let (found, reason) = mistake(file, SHIRT);
+        let (found, reason) = violation(file, SHIRT);
         assert_eq!(found, line, "{file}");
         assert!(reason.contains(words), "{file}: {reason}");
     }
@@ -104,7 +104,7 @@ fn a_retyped_sku_keeps_its_stock() {
     let shop = imported(SHIRT);
     for sku in ["sh-s", "SH\u{2013}S", "\u{ff33}\u{ff28}-S"] {
         let file = format!("Handle,Size,SKU,Price\nshirt,S,{sku},7\n");
-        let shirt = merged(file, &shop).remove(0).draft;
+        let shirt = merged(file, &shop).remove(0).record;
         assert_eq!(variants(&shirt), ["SH-S S 7.00 EUR", "SH-M M 9.00 EUR"]);
     }
 }
@@ -115,7 +115,7 @@ fn a_price_list_in_the_second_currency_keeps_the_first() {
     let shop = imported(file);
     let cup = merged("Handle,Price\ncup,4.50 GBP\n", &shop)
         .remove(0)
-        .draft;
+        .record;
     assert_eq!(variants(&cup), ["cup 5.00 EUR"]);
     assert_eq!(cup.variants[0].prices[&"GBP".parse().unwrap()], 450);
     let other = merged("Handle,Price\ncup,6 USD\n", &shop).remove(0);
@@ -140,7 +140,7 @@ fn a_stock_count_changes_no_product() {
         format!("{header}shirt,Fit,S,NEW,Harbour,1,\"1,200\"\nshirt,Fit,S,NEW,Market,2 pcs,\n");
     let counted = merged(file, &shop);
     assert_eq!(counted[0].refused, []);
-    assert_eq!(counted[0].draft, shop[0]);
+    assert_eq!(counted[0].record, shop[0]);
     assert_eq!(stock(&counted)["SH-S"], 1_202);
     for (rows, words) in [
         (
@@ -156,7 +156,7 @@ fn a_stock_count_changes_no_product() {
             "the same variant",
         ),
     ] {
-        let (line, reason) = mistake(&format!("{header}{rows}"), SHIRT);
+        let (line, reason) = violation(&format!("{header}{rows}"), SHIRT);
         assert_eq!(line, 3, "{rows}");
         assert!(reason.contains(words), "{rows}: {reason}");
     }
@@ -174,9 +174,9 @@ fn variations_of_woocommerce_inherit_from_their_product() {
     let products = merged(format!("{WOO}{rows}"), &[]);
     let tee = &products[0];
     assert_eq!(tee.refused, []);
-    assert_eq!(tee.draft.description, "<p>Soft.</p><p>Warm.</p>");
+    assert_eq!(tee.record.description, "<p>Soft.</p><p>Warm.</p>");
     assert_eq!(
-        variants(&tee.draft),
+        variants(&tee.record),
         [
             "TEE-R Red 9.00 EUR 200 g",
             "TEE-B Blue 9.00 EUR 300 g",
@@ -185,7 +185,7 @@ fn variations_of_woocommerce_inherit_from_their_product() {
     );
     // Ten shirts must not become twenty, nor any number.
     assert!(
-        tee.draft
+        tee.record
             .variants
             .iter()
             .all(|variant| variant.supply == Supply::Counted)
@@ -252,9 +252,9 @@ fn square_names_options_by_their_ids() {
         A,Cup,Red,C-R,5,#glaze-colour0a1b2c3d-0000-4000-8000-0123456789ab,Red,\"1,200\"\n\
         B,Cup,Blue,C-B,5,#glaze-colour0a1b2c3d-0000-4000-8000-0123456789ab,Blue,\n";
     let products = merged(file, &[]);
-    assert_eq!(products[0].draft.options, ["Glaze colour"]);
+    assert_eq!(products[0].record.options, ["Glaze colour"]);
     assert_eq!(stock(&products)["C-R"], 1_200);
-    assert_eq!(products[0].draft.variants[1].supply, Supply::OnOrder);
+    assert_eq!(products[0].record.variants[1].supply, Supply::OnOrder);
 }
 
 #[test]
@@ -272,8 +272,8 @@ fn the_variations_of_etsy_have_a_limit() {
 fn two_products_of_prestashop_can_have_one_address() {
     let file = "Product ID;Name;Reference;Price tax included;URL rewritten\n1;Mug;A;5;mug\n2;Mug;B;6;mug\n";
     let products = merged(file, &[]);
-    assert_eq!(products[0].draft.handle, "mug");
-    assert_eq!(products[1].draft.handle, "mug-2");
+    assert_eq!(products[0].record.handle, "mug");
+    assert_eq!(products[1].record.handle, "mug-2");
     assert_eq!(products[1].remarks[0].line, 3);
 }
 

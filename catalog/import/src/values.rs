@@ -1,4 +1,4 @@
-//! Reads what a cell says: truth, stages, amounts, units, weights and lists. Pure.
+//! Parses cells: booleans, statuses, amounts, quantities, weights and lists. Pure.
 
 use catalog_api::{ProductState, Supply};
 use catalog_products::rules::MAX_WEIGHT_G;
@@ -90,7 +90,7 @@ pub(crate) fn flag(text: &str) -> Option<bool> {
     FALSE.contains(&text.as_str()).then_some(false)
 }
 
-/// Reads `on_order 100`: the kind of goods, and how many of them the shop may sell in advance.
+/// Reads `on_order 100`: the kind of goods, and how many of them the shop may sell on backorder.
 pub(crate) fn supply(text: &str) -> Result<(Supply, Option<u32>), String> {
     let (kind, limit) = text.split_once(' ').unwrap_or((text, ""));
     let kind = serde_json::from_value(kind.into());
@@ -103,11 +103,11 @@ pub(crate) fn supply(text: &str) -> Result<(Supply, Option<u32>), String> {
     }
 }
 
-/// What a word for the stage of a product means here.
+/// What a word for the status of a product means here.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Stage {
+pub(crate) enum Status {
     Known(ProductState),
-    /// Only who knows the link can buy the product. The shop has no such stage.
+    /// Only who knows the link can buy the product. The shop has no such status.
     Unlisted,
 }
 
@@ -164,7 +164,7 @@ const ARCHIVED: [&str; 10] = [
     "архивный",
 ];
 
-pub(crate) fn stage(text: &str) -> Option<Stage> {
+pub(crate) fn status(text: &str) -> Option<Status> {
     let text = text.trim_end_matches('.').to_lowercase();
     let text = text.as_str();
     let known = [
@@ -173,13 +173,13 @@ pub(crate) fn stage(text: &str) -> Option<Stage> {
         (&ARCHIVED[..], ProductState::Archived),
     ];
     if let Some((_, state)) = known.iter().find(|(words, _)| words.contains(&text)) {
-        return Some(Stage::Known(*state));
+        return Some(Status::Known(*state));
     }
     if text == "unlisted" {
-        return Some(Stage::Unlisted);
+        return Some(Status::Unlisted);
     }
     let is_active = flag(text)?;
-    Some(Stage::Known(match is_active {
+    Some(Status::Known(match is_active {
         true => ProductState::Published,
         false => ProductState::Draft,
     }))

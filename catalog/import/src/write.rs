@@ -9,11 +9,11 @@ use std::{
 use anyhow::Context;
 use catalog_api::ProductState;
 use catalog_products::{
-    record::{Draft, slug},
+    record::{ProductRecord, slug},
     rules::MAX_HANDLE_BYTES,
     seller::{Categories, goods},
     store,
-    store::{Bunch, Stored},
+    store::{ProductBatch, Stored},
 };
 use futures_util::TryStreamExt;
 use sqlx::{PgConnection, PgPool, PgTransaction, Row as _};
@@ -35,7 +35,7 @@ use crate::{
 
 /// Products of one SQL transaction. With fewer, syncs would take most of the time. With more, the
 /// import would show no progress.
-const BUNCH: usize = 1_000;
+const BATCH_SIZE: usize = 1_000;
 
 /// Large products end a transaction earlier, because it needs several copies of them.
 const MAX_WAITING_BYTES: usize = 16 * 1024 * 1024;
@@ -68,7 +68,7 @@ pub(crate) struct Writer {
     titles: HashMap<Key, u32>,
 }
 
-/// A product of a bunch, with all that the files say about it.
+/// A product of a batch, with all that the files say about it.
 struct Product {
     handle: String,
     stored: Option<Stored>,
@@ -77,7 +77,7 @@ struct Product {
 
 /// A product after its listings were merged.
 struct Outcome {
-    draft: Draft,
+    record: ProductRecord,
     refused: Vec<(PathBuf, Refused)>,
     remarks: Vec<Remark>,
     lost: Vec<Lost>,
@@ -92,20 +92,20 @@ impl Product {
     fn merge(&self, shop: Shop<'_>, categories: &Categories) -> Option<Outcome> {
         let mut outcome: Option<Outcome> = None;
         for (file, listing) in &self.listings {
-            let stored = self.stored.as_ref().map(|stored| &stored.draft);
-            let before = outcome.as_ref().map(|outcome| &outcome.draft).or(stored);
+            let stored = self.stored.as_ref().map(|stored| &stored.record);
+            let before = outcome.as_ref().map(|outcome| &outcome.record).or(stored);
             let mut merged = match stored.map_or(shop.owner, |stored| stored.owner.as_ref()) {
                 Some(owner) => seller::merge_for(owner, listing, &self.handle, before, shop),
                 None => merge(listing, &self.handle, before, shop),
             };
             seller::categorize(&mut merged, listing, before, categories);
             if let Some(row) = listing.rows.first() {
-                let mistakes = goods::mistakes(&merged.draft, before).into_iter();
-                let refused = mistakes.map(|mistake| row.refuse("SKU", mistake.reason));
+                let violations = goods::violations(&merged.record, before).into_iter();
+                let refused = violations.map(|violation| row.refuse("SKU", violation.reason));
                 merged.refused.extend(refused);
             }
             let outcome = outcome.get_or_insert_with(|| Outcome {
-                draft: Draft::default(),
+                record: ProductRecord::default(),
                 refused: Vec::new(),
                 remarks: Vec::new(),
                 lost: Vec::new(),
@@ -114,7 +114,7 @@ impl Product {
                 kept_counted: 0,
             });
             outcome.left_out.retain(|sku| merged.left_out.contains(sku));
-            outcome.draft = merged.draft;
+            outcome.record = merged.record;
             let refused = merged.refused.into_iter();
             outcome
                 .refused
@@ -129,7 +129,7 @@ impl Product {
 
     /// Refuses a seller's listings whose handle belongs to a product of somebody else.
     fn refuse_foreign(&self, importer: Option<&SellerId>) -> Option<(PathBuf, Refused)> {
-        if self.stored.as_ref()?.draft.owner.as_ref() == Some(importer?) {
+        if self.stored.as_ref()?.record.owner.as_ref() == Some(importer?) {
             return None;
         }
         let (file, listing) = self.listings.first()?;
@@ -165,7 +165,7 @@ impl Writer {
             dry_run,
             has_all,
             may_uncount,
-            waiting: Vec::with_capacity(BUNCH),
+            waiting: Vec::with_capacity(BATCH_SIZE),
             conflicting: Vec::new(),
             behind: WriteBehind::default(),
             owners: Owners::default(),
@@ -186,7 +186,7 @@ impl Writer {
         }
         self.waiting.push((file, listing));
         let bytes: usize = self.waiting.iter().map(|(_, listing)| listing.bytes).sum();
-        if self.waiting.len() == BUNCH || bytes > MAX_WAITING_BYTES {
+        if self.waiting.len() == BATCH_SIZE || bytes > MAX_WAITING_BYTES {
             self.flush(false, report, stock).await?;
         }
         Ok(())
@@ -206,7 +206,7 @@ impl Writer {
         }
         let mut conflicting = std::mem::take(&mut self.conflicting).into_iter();
         loop {
-            self.waiting.extend(conflicting.by_ref().take(BUNCH));
+            self.waiting.extend(conflicting.by_ref().take(BATCH_SIZE));
             if self.waiting.is_empty() {
                 break;
             }
@@ -280,24 +280,25 @@ impl Writer {
         let mut stored = products
             .iter()
             .filter_map(|product| product.stored.as_ref());
-        let categories = match self.owner.is_some() || stored.any(|one| one.draft.owner.is_some()) {
+        let categories = match self.owner.is_some() || stored.any(|one| one.record.owner.is_some())
+        {
             true => Categories::read(&mut sql).await?,
             false => Categories::default(),
         };
         let merge = |product: Product| Some((product.merge(shop, &categories)?, product));
         let merged: Vec<(Outcome, Product)> = products.into_iter().filter_map(merge).collect();
-        let drafts = merged.iter().map(|(outcome, _)| &outcome.draft);
-        let sellers = store::sellers(&mut sql, drafts).await?;
+        let records = merged.iter().map(|(outcome, _)| &outcome.record);
+        let sellers = store::sellers(&mut sql, records).await?;
 
-        let mut changes: Vec<(Option<Stored>, Draft)> = Vec::new();
+        let mut changes: Vec<(Option<Stored>, ProductRecord)> = Vec::new();
         let mut moved: Vec<(String, Sku)> = Vec::new();
         for (outcome, product) in merged {
-            self.handles.insert(key(&outcome.draft.handle));
+            self.handles.insert(key(&outcome.record.handle));
             if !outcome.refused.is_empty() {
                 report.refuse(outcome.refused);
                 continue;
             }
-            match self.owners.conflict(&outcome.draft, &sellers) {
+            match self.owners.conflict(&outcome.record, &sellers) {
                 Some(Conflict::InShop(..))
                     if !is_last && self.conflicting.len() < MAX_CONFLICTING =>
                 {
@@ -320,11 +321,11 @@ impl Writer {
                 }
                 None => {}
             }
-            let before = product.stored.as_ref().map(|stored| &stored.draft);
-            moved.extend(self.owners.moved(&outcome.draft, &sellers));
+            let before = product.stored.as_ref().map(|stored| &stored.record);
+            moved.extend(self.owners.moved(&outcome.record, &sellers));
             self.owners
-                .accept(before, &outcome.draft, &outcome.left_out);
-            let is_on_sale = outcome.draft.state == ProductState::Published;
+                .accept(before, &outcome.record, &outcome.left_out);
+            let is_on_sale = outcome.record.state == ProductState::Published;
             for (sku, units) in &outcome.stock {
                 stock.take(sku, *units, is_on_sale)?;
             }
@@ -332,13 +333,13 @@ impl Writer {
                 .stored
                 .as_ref()
                 .is_some_and(|stored| stored.comes_back);
-            let is_changed = comes_back || before != Some(&outcome.draft);
-            report.count(before, &outcome.draft, is_changed);
+            let is_changed = comes_back || before != Some(&outcome.record);
+            report.count(before, &outcome.record, is_changed);
             report.remark(outcome.remarks);
             report.lose(outcome.lost);
             report.kept_counted += outcome.kept_counted;
             if is_changed {
-                changes.push((product.stored, outcome.draft));
+                changes.push((product.stored, outcome.record));
             }
         }
         if self.dry_run || changes.is_empty() {
@@ -351,35 +352,37 @@ impl Writer {
     async fn write(
         &mut self,
         mut sql: PgTransaction<'static>,
-        mut changes: Vec<(Option<Stored>, Draft)>,
+        mut changes: Vec<(Option<Stored>, ProductRecord)>,
         moved: &[(String, Sku)],
     ) -> anyhow::Result<()> {
         if moved.is_empty() && changes.iter().all(|(stored, _)| stored.is_none()) {
-            let drafts = changes.into_iter().map(|(_, draft)| draft);
-            let bunch = Bunch::of_new(drafts.collect())?;
-            return self.behind.begin(sql, bunch).await;
+            let records = changes.into_iter().map(|(_, record)| record);
+            let batch = ProductBatch::of_new(records.collect())?;
+            return self.behind.begin(sql, batch).await;
         }
         self.behind.finish().await?;
         let owners: Vec<&str> = moved
             .iter()
             .map(|(owner, _)| owner.as_str())
-            .filter(|owner| changes.iter().all(|(_, draft)| draft.handle != *owner))
+            .filter(|owner| changes.iter().all(|(_, record)| record.handle != *owner))
             .collect();
         for stored in store::by_handles(&mut sql, &owners, true)
             .await?
             .into_values()
         {
-            let draft = stored.draft.clone();
-            changes.push((Some(stored), draft));
+            let record = stored.record.clone();
+            changes.push((Some(stored), record));
         }
         for (owner, sku) in moved {
-            let owner = changes.iter_mut().find(|(_, draft)| draft.handle == *owner);
-            if let Some((_, draft)) = owner {
-                give_up(draft, sku);
+            let owner = changes
+                .iter_mut()
+                .find(|(_, record)| record.handle == *owner);
+            if let Some((_, record)) = owner {
+                give_up(record, sku);
             }
         }
-        let bunch = Bunch::of_changes(&mut sql, changes).await?;
-        let written = bunch.write(&mut sql).await;
+        let batch = ProductBatch::of_changes(&mut sql, changes).await?;
+        let written = batch.write(&mut sql).await;
         written.context("cannot write products")?;
         sql.commit().await.context("PostgreSQL does not answer")
     }
@@ -498,7 +501,7 @@ impl Writer {
         if self.dry_run {
             return Ok(());
         }
-        for ids in missing.chunks(BUNCH) {
+        for ids in missing.chunks(BATCH_SIZE) {
             let mut transaction = self.pool.begin().await?;
             store::release_skus(&mut transaction, ids).await?;
             sqlx::query(
@@ -552,11 +555,14 @@ async fn find_retyped(
 }
 
 /// Removes a variant that the files give to another product.
-fn give_up(draft: &mut Draft, sku: &Sku) {
-    draft.variants.retain(|variant| variant.sku != *sku);
-    let has_price = draft.variants.iter().any(|variant| variant.price.is_some());
-    if draft.state == ProductState::Published && !has_price {
-        draft.state = ProductState::Draft;
+fn give_up(record: &mut ProductRecord, sku: &Sku) {
+    record.variants.retain(|variant| variant.sku != *sku);
+    let has_price = record
+        .variants
+        .iter()
+        .any(|variant| variant.price.is_some());
+    if record.state == ProductState::Published && !has_price {
+        record.state = ProductState::Draft;
     }
 }
 

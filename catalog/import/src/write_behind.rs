@@ -6,7 +6,7 @@
 use std::collections::HashSet;
 
 use anyhow::Context;
-use catalog_products::store::Bunch;
+use catalog_products::store::ProductBatch;
 use sqlx::PgTransaction;
 use tokio_util::task::AbortOnDropHandle;
 
@@ -30,13 +30,13 @@ impl WriteBehind {
     pub(crate) async fn begin(
         &mut self,
         mut sql: PgTransaction<'static>,
-        bunch: Bunch,
+        batch: ProductBatch,
     ) -> anyhow::Result<()> {
-        let handles = bunch.handles().map(str::to_owned).collect();
+        let handles = batch.handles().map(str::to_owned).collect();
         self.finish().await?;
         self.handles = handles;
         self.task = Some(AbortOnDropHandle::new(tokio::spawn(async move {
-            let written = bunch.write(&mut sql).await;
+            let written = batch.write(&mut sql).await;
             written.context("cannot write products")?;
             sql.commit().await.context("PostgreSQL does not answer")
         })));

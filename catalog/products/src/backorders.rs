@@ -1,4 +1,4 @@
-//! Tells the inventory how many units of each SKU the shop may sell before it has them.
+//! Syncs the backorder and pre-order limit of each SKU to the inventory.
 //!
 //! The transaction that changes a product also stores the number. PostgreSQL has each command before
 //! the inventory gets it, so after a crash, any catalog repeats the same one.
@@ -18,7 +18,7 @@ use storefront_service::{
 use storefront_types::{CommandId, Sku};
 use uuid::Uuid;
 
-use crate::record::{Draft, DraftVariant};
+use crate::record::{ProductRecord, VariantRecord};
 
 /// Shoppers can buy goods that the shop does not have yet after this time.
 const EVERY: Duration = Duration::from_millis(500);
@@ -33,10 +33,10 @@ const MADE_LATER: &str = "made-to-order";
 const VIRTUAL: &str = "virtual";
 
 /// The units that the shop may sell before it has them.
-fn units(variant: &DraftVariant) -> i64 {
+fn units(variant: &VariantRecord) -> i64 {
     match variant.supply.is_sold_in_advance() {
         true => variant
-            .in_advance
+            .backorder_limit
             .map_or(MAX_IN_ADVANCE.cast_signed(), i64::from),
         false => 0,
     }
@@ -51,13 +51,13 @@ fn location(supply: Supply) -> &'static str {
 }
 
 /// Stores the numbers of the products' SKUs. Call this in the transaction that changes the products.
-pub(crate) async fn want(
+pub(crate) async fn store_limits(
     sql: &mut PgConnection,
-    products: impl Iterator<Item = &Draft>,
+    products: impl Iterator<Item = &ProductRecord>,
 ) -> Result<(), sqlx::Error> {
-    let sold = products.flat_map(|draft| {
-        let variants = draft.variants.iter();
-        variants.filter(|variant| draft.sells(variant))
+    let sold = products.flat_map(|record| {
+        let variants = record.variants.iter();
+        variants.filter(|variant| record.sells(variant))
     });
     let mut skus = Vec::new();
     let mut numbers = Vec::new();

@@ -1,5 +1,5 @@
-//! Keeps what the merchant stored for a category whose address has changed: its names, its position
-//! and its boost.
+//! Migrates the names, position and boost of categories whose slug has changed. The first release
+//! dropped all symbols from slugs, so `R&D` was `r-d`.
 //!
 //! The first released version left out all signs, so `R&D` had the address `r-d`.
 

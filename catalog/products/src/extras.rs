@@ -1,4 +1,4 @@
-//! What the page of a product shows beside the product: its reviews, and what shoppers buy with it.
+//! The reviews and "bought together" list of a product, denormalized for the search index.
 //!
 //! The search index has a document with them, so each region reads its own copy and needs no
 //! PostgreSQL.
@@ -8,7 +8,7 @@ mod reviews;
 
 pub use load::{load, review};
 pub(crate) use reviews::KnownReviews;
-pub use reviews::{KnownPage, ReviewSort, Wanted, cursor};
+pub use reviews::{KnownPage, ReviewFilter, ReviewSort, cursor};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 

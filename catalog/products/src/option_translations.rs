@@ -3,7 +3,7 @@
 
 use catalog_api::{OptionFacet, ShopProfile};
 
-use crate::record::Draft;
+use crate::record::ProductRecord;
 
 /// Words of most shops, in the languages of the built-in pages. Merchants add others to the profile
 /// of the shop.
@@ -72,7 +72,7 @@ pub fn label(options: &mut [OptionFacet], language: Option<&str>, shop: &ShopPro
 }
 
 /// Translates the options of a product.
-pub fn translate(product: &mut Draft, language: Option<&str>, shop: &ShopProfile) {
+pub fn translate(product: &mut ProductRecord, language: Option<&str>, shop: &ShopProfile) {
     let change = |text: &mut String| {
         if let Some(word) = translation(text, language, shop) {
             *text = word;
@@ -128,7 +128,7 @@ mod tests {
                 "handle": "shirt", "title": "Shirt", "description": "", "vendor": null, "category": null, "tags": [],
                 "tax_category": "standard", "images": [], "state": "published", "options": ["Color", "Size"], "variants": [variant],
             });
-            let mut product: Draft = serde_json::from_value(product).unwrap();
+            let mut product: ProductRecord = serde_json::from_value(product).unwrap();
             translate(&mut product, Some(language), &shop);
             let variant = &product.variants[0];
             let names = variant.options.iter().map(|option| option.name.clone());

@@ -10,7 +10,7 @@ use orders_api::{ConsumerRules, PriceRules};
 use sqlx::{PgConnection, Row};
 use storefront_types::Money;
 
-use crate::record::{Draft, DraftVariant};
+use crate::record::{ProductRecord, VariantRecord};
 
 /// A price that is lower than a former one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,7 +23,7 @@ pub struct Reduction {
 
 impl Reduction {
     /// Returns `None` if the shop must not call this price of a variant reduced.
-    pub fn of(variant: &DraftVariant, price: Money, rules: &PriceRules) -> Option<Self> {
+    pub fn of(variant: &VariantRecord, price: Money, rules: &PriceRules) -> Option<Self> {
         let in_currency = |other: &Money| other.currency() == price.currency();
         let wished = variant.compare_at_price.filter(in_currency)?;
         let rule = rules.of(price.currency());
@@ -43,8 +43,8 @@ impl Reduction {
 /// `before` has the current products, `after` the new ones.
 pub(crate) async fn record(
     sql: &mut PgConnection,
-    before: &[Option<&Draft>],
-    after: &mut [Draft],
+    before: &[Option<&ProductRecord>],
+    after: &mut [ProductRecord],
 ) -> Result<(), sqlx::Error> {
     keep_ended(sql, before, after).await?;
     let mut begun = Vec::new();
@@ -83,8 +83,8 @@ pub(crate) async fn record(
 
 async fn keep_ended(
     sql: &mut PgConnection,
-    before: &[Option<&Draft>],
-    after: &[Draft],
+    before: &[Option<&ProductRecord>],
+    after: &[ProductRecord],
 ) -> Result<(), sqlx::Error> {
     let mut skus = Vec::new();
     let mut amounts = Vec::new();
@@ -165,7 +165,7 @@ mod tests {
                 "sku": "A", "title": "", "options": [], "weight_g": 0, "price": euro(80),
                 "compare_at_price": euro(100), "lowest_price": lowest.map(euro),
             });
-            let variant: DraftVariant = serde_json::from_value(variant).unwrap();
+            let variant: VariantRecord = serde_json::from_value(variant).unwrap();
             Reduction::of(&variant, variant.price.unwrap(), rules).map(|found| found.from.amount())
         };
         let eu = rule(ConsumerRules::Eu);
@@ -188,7 +188,7 @@ mod tests {
             "sku": "A", "title": "", "options": [], "weight_g": 0, "price": {"amount": 80, "currency": "EUR"},
             "compare_at_price": {"amount": 100, "currency": "EUR"}, "lowest_price": {"amount": 100, "currency": "EUR"},
         });
-        let variant: DraftVariant = serde_json::from_value(variant).unwrap();
+        let variant: VariantRecord = serde_json::from_value(variant).unwrap();
         let dollars = Money::new(50, Currency::USD);
         assert_eq!(
             Reduction::of(&variant, dollars, &PriceRules::default()),

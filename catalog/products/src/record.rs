@@ -1,4 +1,4 @@
-//! A product as a merchant describes it, in an export or with the admin API.
+//! The stored form of a product and its variants, in any status.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use unicode_normalization::char::is_combining_mark;
 /// PostgreSQL and the search index store this as JSON. An import merges it into the stored JSON, so
 /// fields that exports lack are omitted while they have their default.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Draft {
+pub struct ProductRecord {
     pub handle: String,
     /// Their addresses lead to the current one. Only `store` sets them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -48,11 +48,11 @@ pub struct Draft {
     pub publish_at: Option<OffsetDateTime>,
     /// Names of the options.
     pub options: Vec<String>,
-    pub variants: Vec<DraftVariant>,
+    pub variants: Vec<VariantRecord>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct DraftVariant {
+pub struct VariantRecord {
     pub sku: Sku,
     /// What another shop called it, if this one cannot store that or several variants share it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -75,17 +75,21 @@ pub struct DraftVariant {
     #[serde(default, skip_serializing_if = "Supply::is_counted")]
     pub supply: Supply,
     /// Most units that the shop sells before it has them. `None`: no limit.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub in_advance: Option<u32>,
+    #[serde(
+        rename = "in_advance",
+        default,
+        skip_serializing_if = "Option::is_none"
+    )]
+    pub backorder_limit: Option<u32>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub contents: Option<Contents>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub image: Option<Image>,
 }
 
-impl Draft {
+impl ProductRecord {
     /// A scheduled product reserves its SKUs too, so nothing can prevent its publication.
-    pub fn sells(&self, variant: &DraftVariant) -> bool {
+    pub fn sells(&self, variant: &VariantRecord) -> bool {
         matches!(
             self.state,
             ProductState::Published | ProductState::Scheduled
@@ -93,7 +97,7 @@ impl Draft {
     }
 
     /// The variants that shoppers can buy now.
-    pub(crate) fn offered(&self) -> impl Iterator<Item = &DraftVariant> {
+    pub(crate) fn offered(&self) -> impl Iterator<Item = &VariantRecord> {
         let is_published = self.state == ProductState::Published;
         self.variants
             .iter()
@@ -108,7 +112,7 @@ impl Draft {
     }
 }
 
-impl DraftVariant {
+impl VariantRecord {
     /// The price in a currency, if the variant is for sale and has one.
     pub fn price_in(&self, currency: Currency) -> Option<Money> {
         let own = self.price?;

@@ -1,4 +1,4 @@
-//! Answers that several routes give.
+//! Shared HTTP responses: caching, ETags and errors.
 
 use axum::{
     Json,

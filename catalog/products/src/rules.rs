@@ -1,4 +1,4 @@
-//! The limits of a product. The form, the API and the import check them with [`mistakes`]. Pure.
+//! Product validation. The form, the API and the import all call [`violations`]. Pure.
 //!
 //! Earlier versions imported products beyond these limits. [`repair`] brings them back, so that
 //! they can be shown and edited.
@@ -10,7 +10,7 @@ use storefront_types::Money;
 
 use crate::{
     html,
-    record::{Draft, DraftVariant, variant_title},
+    record::{ProductRecord, VariantRecord, variant_title},
 };
 
 /// Longest title, vendor, category, tag, option, option value and image address, in characters.
@@ -54,7 +54,7 @@ const MAX_CONTENTS: u32 = 1_000_000_000;
 
 /// A field of a product, written as the API names it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Place {
+pub enum FieldPath {
     Field(&'static str),
     Tag(usize),
     Option(usize),
@@ -66,7 +66,7 @@ pub enum Place {
     Translation(String, &'static str),
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for FieldPath {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Field(name) => write!(f, "{name}"),
@@ -83,45 +83,45 @@ impl fmt::Display for Place {
 
 /// A field beyond its limit. The reason says what to do.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Mistake {
-    pub place: Place,
+pub struct Violation {
+    pub place: FieldPath,
     pub reason: String,
 }
 
 #[derive(Default)]
-struct Found(Vec<Mistake>);
+struct Found(Vec<Violation>);
 
 impl Found {
-    fn check(&mut self, is_good: bool, place: Place, reason: impl fmt::Display) {
+    fn check(&mut self, is_good: bool, place: FieldPath, reason: impl fmt::Display) {
         if !is_good && !self.0.iter().any(|known| known.place == place) {
             let reason = reason.to_string();
-            self.0.push(Mistake { place, reason });
+            self.0.push(Violation { place, reason });
         }
     }
 
-    fn line(&mut self, place: Place, text: &str) {
+    fn line(&mut self, place: FieldPath, text: &str) {
         let reason = format_args!("use 1 to {MAX_TEXT} characters on one line");
         self.check(is_line(text), place, reason);
     }
 
-    fn description(&mut self, place: Place, html: &str) {
+    fn description(&mut self, place: FieldPath, html: &str) {
         let is_good = html.chars().count() <= MAX_DESCRIPTION && !html.contains('\0');
         let reason = format_args!("use at most {MAX_DESCRIPTION} characters, without NUL");
         self.check(is_good, place, reason);
     }
 
-    fn paragraphs(&mut self, place: Place, text: Option<&str>, most: usize) {
+    fn paragraphs(&mut self, place: FieldPath, text: Option<&str>, most: usize) {
         if text.is_some_and(|text| text.chars().count() > most) {
             self.check(false, place, format!("use at most {most} characters"));
         }
     }
 
-    fn handle(&mut self, place: Place, handle: &str) {
+    fn handle(&mut self, place: FieldPath, handle: &str) {
         let reason = format_args!("use 1 to {MAX_HANDLE_BYTES} bytes without '/'");
         self.check(is_handle(handle), place, reason);
     }
 
-    fn image(&mut self, src: Place, alt: Place, image: &Image) {
+    fn image(&mut self, src: FieldPath, alt: FieldPath, image: &Image) {
         self.line(src.clone(), &image.src);
         let reason = "use https://..., http://..., or a path that begins with /";
         self.check(is_address(&image.src), src, reason);
@@ -132,7 +132,7 @@ impl Found {
 
     fn count(&mut self, name: &'static str, count: usize, most: usize) {
         let reason = format_args!("use at most {most}");
-        self.check(count <= most, Place::Field(name), reason);
+        self.check(count <= most, FieldPath::Field(name), reason);
     }
 }
 
@@ -168,7 +168,7 @@ fn is_price(amount: i64) -> bool {
 
 /// Returns whether the variants have their own prices in several currencies. Nobody can create such
 /// a product, but earlier versions imported them.
-pub fn mixes_currencies(product: &Draft) -> bool {
+pub fn mixes_currencies(product: &ProductRecord) -> bool {
     let prices = product.variants.iter().filter_map(|variant| variant.price);
     let currencies: BTreeSet<_> = prices.map(|price| price.currency()).collect();
     currencies.len() > 1
@@ -179,33 +179,37 @@ fn is_barcode(text: &str) -> bool {
 }
 
 /// Returns every field beyond its limits.
-pub fn mistakes(product: &Draft) -> Vec<Mistake> {
+pub fn violations(product: &ProductRecord) -> Vec<Violation> {
     let mut found = Found::default();
-    found.line(Place::Field("title"), &product.title);
+    found.line(FieldPath::Field("title"), &product.title);
     // Without a title, the catalog cannot derive a handle. Then only the title is wrong.
     let is_underivable = product.handle.is_empty() && product.title.trim().is_empty();
     if !is_underivable {
-        found.handle(Place::Field("handle"), &product.handle);
+        found.handle(FieldPath::Field("handle"), &product.handle);
     }
-    found.description(Place::Field("description"), &product.description);
+    found.description(FieldPath::Field("description"), &product.description);
     for (name, text) in [
         ("vendor", &product.vendor),
         ("category", &product.category),
         ("seller", &product.seller),
     ] {
         if let Some(text) = text {
-            found.line(Place::Field(name), text);
+            found.line(FieldPath::Field(name), text);
         }
     }
     let manufacturer = product.manufacturer.as_deref();
-    found.paragraphs(Place::Field("manufacturer"), manufacturer, MAX_MANUFACTURER);
     found.paragraphs(
-        Place::Field("warnings"),
+        FieldPath::Field("manufacturer"),
+        manufacturer,
+        MAX_MANUFACTURER,
+    );
+    found.paragraphs(
+        FieldPath::Field("warnings"),
         product.warnings.as_deref(),
         MAX_WARNINGS,
     );
     for (language, texts) in &product.translations {
-        let place = |field| Place::Translation(language.clone(), field);
+        let place = |field| FieldPath::Translation(language.clone(), field);
         let is_code = language.len() == 2 && language.bytes().all(|byte| byte.is_ascii_lowercase());
         let reason = "use a language code with two letters, such as de";
         found.check(is_code, place(""), reason);
@@ -223,44 +227,48 @@ pub fn mistakes(product: &Draft) -> Vec<Mistake> {
     let reason =
         format_args!("use 1 to {MAX_TAX_CATEGORY_BYTES} bytes on one line, such as standard");
     let is_good = is_tax_category(&product.tax_category);
-    found.check(is_good, Place::Field("tax_category"), reason);
+    found.check(is_good, FieldPath::Field("tax_category"), reason);
     found.count("tags", product.tags.len(), MAX_ITEMS);
     found.count("images", product.images.len(), MAX_ITEMS);
     found.count("options", product.options.len(), MAX_OPTIONS);
     let is_good = product.variants.len() <= MAX_VARIANTS;
     let reason = format_args!("a product has at most {MAX_VARIANTS} variants");
-    found.check(is_good, Place::Field("variants"), reason);
+    found.check(is_good, FieldPath::Field("variants"), reason);
     for (nth, tag) in product.tags.iter().enumerate() {
-        found.line(Place::Tag(nth), tag);
+        found.line(FieldPath::Tag(nth), tag);
     }
     for (nth, image) in product.images.iter().enumerate() {
-        found.image(Place::Image(nth, "src"), Place::Image(nth, "alt"), image);
+        found.image(
+            FieldPath::Image(nth, "src"),
+            FieldPath::Image(nth, "alt"),
+            image,
+        );
     }
     for (nth, option) in product.options.iter().enumerate() {
-        found.line(Place::Option(nth), option);
+        found.line(FieldPath::Option(nth), option);
     }
     let names: BTreeSet<&String> = product.options.iter().collect();
     let is_good = names.len() == product.options.len();
     let reason = "each option needs its own name";
-    found.check(is_good, Place::Field("options"), reason);
+    found.check(is_good, FieldPath::Field("options"), reason);
     for (nth, variant) in product.variants.iter().enumerate() {
-        for Mistake { place, reason } in variant_mistakes(variant) {
-            let place = Place::Variant(nth, variant.sku.to_string(), place.to_string());
-            found.0.push(Mistake { place, reason });
+        for Violation { place, reason } in variant_violations(variant) {
+            let place = FieldPath::Variant(nth, variant.sku.to_string(), place.to_string());
+            found.0.push(Violation { place, reason });
         }
     }
     found.0
 }
 
 /// Their places are fields of the variant.
-fn variant_mistakes(variant: &DraftVariant) -> Vec<Mistake> {
+fn variant_violations(variant: &VariantRecord) -> Vec<Violation> {
     let mut found = Found::default();
-    let place = Place::Field;
+    let place = FieldPath::Field;
     if let Some(image) = &variant.image {
         found.image(place("image.src"), place("image.alt"), image);
     }
     for (nth, option) in variant.options.iter().enumerate() {
-        found.line(Place::Option(nth), &option.value);
+        found.line(FieldPath::Option(nth), &option.value);
     }
     let limit = format_args!("use 0 to {MAX_PRICE} minor units");
     for (name, money) in [
@@ -323,8 +331,8 @@ pub fn repair_image(mut image: Image) -> Option<Image> {
 
 /// Brings a stored product back within the limits: cuts texts and lists, and takes variants off
 /// sale whose price no cart can have.
-pub fn repair(product: &mut Draft) {
-    if mistakes(product).is_empty() {
+pub fn repair(product: &mut ProductRecord) {
+    if violations(product).is_empty() {
         return;
     }
     shorten(&mut product.title, MAX_TEXT, &product.handle);
@@ -363,7 +371,7 @@ pub fn repair(product: &mut Draft) {
     product.variants.iter_mut().for_each(repair_variant);
 }
 
-fn repair_variant(variant: &mut DraftVariant) {
+fn repair_variant(variant: &mut VariantRecord) {
     let is_changed = variant.options.iter().any(|option| !is_line(&option.value));
     if is_changed {
         for option in &mut variant.options {
@@ -404,15 +412,15 @@ mod tests {
             })
         };
         let price = json!({"amount": 100, "currency": "USD"});
-        let mut product: Draft = serde_json::from_value(json!({
+        let mut product: ProductRecord = serde_json::from_value(json!({
             "handle": "rack", "title": long, "description": format!("<b>{long}"), "vendor": long, "category": long,
             "tags": vec![&long; MAX_ITEMS + 1], "images": [image, {"src": "javascript:x", "alt": null}], "tax_category": "standard",
             "state": "published", "options": ["Size", "Size"], "variants": [variant("A", &price), variant("B", &dear)],
         }))
         .unwrap();
-        assert!(mistakes(&product).len() > 10);
+        assert!(violations(&product).len() > 10);
         repair(&mut product);
-        assert_eq!(mistakes(&product), []);
+        assert_eq!(violations(&product), []);
         assert!(product.title.starts_with("a line a line"));
         assert!(product.title.ends_with('…'));
         assert!(product.description.ends_with("</b>"));

@@ -1,4 +1,4 @@
-//! Other companies that sell in the shop: who they are, and whether they may sell now.
+//! Marketplace sellers: their details, status and storage.
 
 mod categories;
 pub mod details;

@@ -1,4 +1,4 @@
-//! The shopper who sends a request.
+//! Authenticates shoppers.
 
 use http::HeaderMap;
 use storefront_service::ProblemResponse;

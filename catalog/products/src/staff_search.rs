@@ -1,4 +1,5 @@
-//! Finds the products of a page for staff, who also see those that are not in the search index.
+//! Product search for the admin API. It uses PostgreSQL, because the search index has only
+//! published products.
 //!
 //! The newest products have enough of a common word, and the index of words finds a rare one.
 //! PostgreSQL cannot estimate the beginnings of words, and reads all products when it guesses
@@ -60,7 +61,7 @@ pub fn spellings(typed: &str, owner: Option<&SellerId>) -> Vec<String> {
 }
 
 /// The page that a list wants.
-pub struct Wanted<'a> {
+pub struct ProductFilter<'a> {
     pub search: Option<&'a str>,
     pub state: Option<ProductState>,
     pub owner: Option<&'a SellerId>,
@@ -72,22 +73,22 @@ pub struct Wanted<'a> {
 
 /// Where a query looks for the search.
 #[derive(Clone, Copy)]
-enum Way {
+enum Strategy {
     Sku,
     Newest,
     Index,
 }
 
-impl Wanted<'_> {
+impl ProductFilter<'_> {
     /// Returns the ranks of the products, the highest first.
     pub async fn ranks(&self, pool: &PgPool) -> Result<Vec<i64>, sqlx::Error> {
         if self.search.is_none() {
-            return self.find(pool, Way::Newest, &[]).await;
+            return self.find(pool, Strategy::Newest, &[]).await;
         }
-        let with_sku = self.find(pool, Way::Sku, &[]).await?;
-        let mut others = self.find(pool, Way::Newest, &with_sku).await?;
+        let with_sku = self.find(pool, Strategy::Sku, &[]).await?;
+        let mut others = self.find(pool, Strategy::Newest, &with_sku).await?;
         if others.len() < self.products as usize {
-            others = self.find(pool, Way::Index, &with_sku).await?;
+            others = self.find(pool, Strategy::Index, &with_sku).await?;
         }
         let first = with_sku.iter().map(|number| number + HEAD_START);
         let first = first.filter(|rank| self.before.is_none_or(|before| *rank < before));
@@ -95,11 +96,16 @@ impl Wanted<'_> {
     }
 
     /// Returns the numbers of products, the newest first.
-    async fn find(&self, pool: &PgPool, way: Way, except: &[i64]) -> Result<Vec<i64>, sqlx::Error> {
+    async fn find(
+        &self,
+        pool: &PgPool,
+        strategy: Strategy,
+        except: &[i64],
+    ) -> Result<Vec<i64>, sqlx::Error> {
         // Each page needs all products with the SKU, so that none of them appears a second time.
-        let (before, limit) = match way {
-            Way::Sku => (None, MAX_WITH_SKU),
-            Way::Newest | Way::Index => (self.before, i64::from(self.products)),
+        let (before, limit) = match strategy {
+            Strategy::Sku => (None, MAX_WITH_SKU),
+            Strategy::Newest | Strategy::Index => (self.before, i64::from(self.products)),
         };
         let mut query = QueryBuilder::<Postgres>::new(
             "select number from (select number, words, content from product where true",
@@ -117,20 +123,20 @@ impl Wanted<'_> {
         if let Some(owner) = self.owner {
             query.push(" and owner = ").push_bind(owner.as_str());
         }
-        match (self.search, way) {
+        match (self.search, strategy) {
             (None, _) => query.push(") product where true"),
-            (Some(search), Way::Sku) => query
+            (Some(search), Strategy::Sku) => query
                 .push(" and product_skus(content) && ")
                 .push_bind(spellings(search, self.owner))
                 .push(" offset 0) product where true"),
-            (Some(search), Way::Newest) => query
+            (Some(search), Strategy::Newest) => query
                 .push(format_args!(
                     " order by number desc limit {MAX_READ}) product"
                 ))
                 .push(" where words @@ to_tsquery('simple', ")
                 .push_bind(words(search))
                 .push(")"),
-            (Some(search), Way::Index) => query
+            (Some(search), Strategy::Index) => query
                 .push(" and with_initials(words) @@ to_tsquery('simple', ")
                 .push_bind(indexed_words(search))
                 .push(") offset 0) product where true"),

@@ -4,7 +4,7 @@ mod batch;
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
-pub use batch::Bunch;
+pub use batch::ProductBatch;
 use catalog_api::{AdminListItem, Image, ProductState, Revision, ShopProfile};
 use serde_json::json;
 use sqlx::{PgConnection, PgPool, Row, postgres::PgRow, types::Json};
@@ -14,9 +14,9 @@ use uuid::Uuid;
 
 use crate::{
     backorders, price_history,
-    record::{Draft, category_path},
+    record::{ProductRecord, category_path},
     rules,
-    staff_search::{HEAD_START, Wanted},
+    staff_search::{HEAD_START, ProductFilter},
 };
 
 /// The kind of products in the audit log.
@@ -49,7 +49,7 @@ pub async fn profile(sql: &mut PgConnection) -> Result<ShopProfile, sqlx::Error>
 /// A product as PostgreSQL has it.
 pub struct Saved {
     pub revision: Revision,
-    pub draft: Draft,
+    pub record: ProductRecord,
 }
 
 /// A product with the things that it lacks, because another product has them.
@@ -87,7 +87,7 @@ pub async fn count(pool: &PgPool) -> Result<i64, sqlx::Error> {
 /// Creates a product. Fails with a unique violation if its handle exists.
 pub async fn create(
     sql: &mut PgConnection,
-    draft: &Draft,
+    record: &ProductRecord,
 ) -> Result<(Uuid, Conflict), sqlx::Error> {
     let id = Uuid::now_v7();
     let insert = sqlx::query(
@@ -96,10 +96,10 @@ pub async fn create(
     insert
         .bind(id)
         .bind(NOT_MISSING)
-        .bind(Json(draft))
+        .bind(Json(record))
         .execute(&mut *sql)
         .await?;
-    Ok((id, claim(sql, id, draft).await?))
+    Ok((id, claim(sql, id, record).await?))
 }
 
 /// Former handles of a product that still lead to it.
@@ -109,18 +109,18 @@ const MAX_FORMER_HANDLES: usize = 20;
 async fn keep_former_handle(
     sql: &mut PgConnection,
     id: ProductId,
-    before: &Draft,
-    draft: &mut Draft,
+    before: &ProductRecord,
+    record: &mut ProductRecord,
 ) -> Result<(), sqlx::Error> {
-    draft.former_handles.clone_from(&before.former_handles);
-    if draft.handle == before.handle {
+    record.former_handles.clone_from(&before.former_handles);
+    if record.handle == before.handle {
         return Ok(());
     }
-    draft
+    record
         .former_handles
-        .retain(|former| *former != draft.handle);
-    draft.former_handles.insert(0, before.handle.clone());
-    draft.former_handles.truncate(MAX_FORMER_HANDLES);
+        .retain(|former| *former != record.handle);
+    record.former_handles.insert(0, before.handle.clone());
+    record.former_handles.truncate(MAX_FORMER_HANDLES);
     let keep = "insert into former_handle (handle, product_id) values ($1, $2) on conflict (handle) do update set product_id = $2";
     sqlx::query(keep)
         .bind(&before.handle)
@@ -134,27 +134,31 @@ async fn keep_former_handle(
 pub async fn replace(
     sql: &mut PgConnection,
     id: ProductId,
-    before: &Draft,
-    draft: &Draft,
+    before: &ProductRecord,
+    record: &ProductRecord,
 ) -> Result<Conflict, sqlx::Error> {
-    let mut draft = [draft.clone()];
-    keep_former_handle(sql, id, before, &mut draft[0]).await?;
-    price_history::record(sql, &[Some(before)], &mut draft).await?;
+    let mut record = [record.clone()];
+    keep_former_handle(sql, id, before, &mut record[0]).await?;
+    price_history::record(sql, &[Some(before)], &mut record).await?;
     release_skus(sql, &[id.uuid()]).await?;
     let update = "update product set content_hash = $2, content = $3, version = version + 1, updated_at = now() where id = $1";
-    let [draft] = draft;
+    let [record] = record;
     sqlx::query(update)
         .bind(id.uuid())
         .bind(NOT_MISSING)
-        .bind(Json(&draft))
+        .bind(Json(&record))
         .execute(&mut *sql)
         .await?;
-    claim(sql, id.uuid(), &draft).await
+    claim(sql, id.uuid(), &record).await
 }
 
-async fn claim(sql: &mut PgConnection, id: Uuid, draft: &Draft) -> Result<Conflict, sqlx::Error> {
-    let mut taken = claim_skus(sql, &[(id, draft)]).await?;
-    let handles: Vec<&String> = draft
+async fn claim(
+    sql: &mut PgConnection,
+    id: Uuid,
+    record: &ProductRecord,
+) -> Result<Conflict, sqlx::Error> {
+    let mut taken = claim_skus(sql, &[(id, record)]).await?;
+    let handles: Vec<&String> = record
         .translations
         .values()
         .filter_map(|texts| texts.handle.as_ref())
@@ -197,7 +201,7 @@ async fn claim(sql: &mut PgConnection, id: Uuid, draft: &Draft) -> Result<Confli
 #[derive(Debug)]
 pub struct Stored {
     pub id: Uuid,
-    pub draft: Draft,
+    pub record: ProductRecord,
     /// An import archived the product, because no file had it. So a file that has it puts it back on
     /// sale.
     pub comes_back: bool,
@@ -245,18 +249,18 @@ pub async fn by_handles(
     };
     let rows = sqlx::query(find).bind(handles).fetch_all(sql).await?;
     let stored = |row: &PgRow| {
-        let Json(mut draft): Json<Draft> = row.try_get("content")?;
-        let comes_back = draft.state == ProductState::Archived && row.try_get("is_open")?;
+        let Json(mut record): Json<ProductRecord> = row.try_get("content")?;
+        let comes_back = record.state == ProductState::Archived && row.try_get("is_open")?;
         if comes_back {
-            draft.state = ProductState::Published;
+            record.state = ProductState::Published;
         }
         let id = row.try_get("id")?;
         let stored = Stored {
             id,
             comes_back,
-            draft,
+            record,
         };
-        Ok((stored.draft.handle.clone(), stored))
+        Ok((stored.record.handle.clone(), stored))
     };
     rows.iter().map(stored).collect()
 }
@@ -314,10 +318,13 @@ pub async fn copied_pictures(
 /// Returns the handles of the products that sell the SKUs of the given ones.
 pub async fn sellers<'a>(
     sql: &mut PgConnection,
-    drafts: impl Iterator<Item = &'a Draft>,
+    records: impl Iterator<Item = &'a ProductRecord>,
 ) -> Result<HashMap<String, String>, sqlx::Error> {
-    let skus = drafts.flat_map(|draft| {
-        let sold = draft.variants.iter().filter(|variant| draft.sells(variant));
+    let skus = records.flat_map(|record| {
+        let sold = record
+            .variants
+            .iter()
+            .filter(|variant| record.sells(variant));
         sold.map(|variant| variant.sku.as_str())
     });
     let find =
@@ -362,24 +369,28 @@ pub async fn add_categories(
 /// Reserves the SKUs of products on sale. Returns those that other products sell.
 async fn claim_skus(
     sql: &mut PgConnection,
-    products: &[(Uuid, &Draft)],
+    products: &[(Uuid, &ProductRecord)],
 ) -> Result<Vec<Vec<Sku>>, sqlx::Error> {
     add_categories(
         sql,
         products
             .iter()
-            .filter_map(|(_, draft)| draft.category.as_deref()),
+            .filter_map(|(_, record)| record.category.as_deref()),
     )
     .await?;
     let mut skus = Vec::new();
     let mut owners = Vec::new();
-    for (id, draft) in products {
-        for variant in draft.variants.iter().filter(|variant| draft.sells(variant)) {
+    for (id, record) in products {
+        for variant in record
+            .variants
+            .iter()
+            .filter(|variant| record.sells(variant))
+        {
             skus.push(variant.sku.as_str());
             owners.push(*id);
         }
     }
-    backorders::want(sql, products.iter().map(|(_, draft)| *draft)).await?;
+    backorders::store_limits(sql, products.iter().map(|(_, record)| *record)).await?;
     let insert = "insert into sku_for_sale (sku, product_id) select * from unnest($1::text[], $2::uuid[]) on conflict do nothing";
     let inserted = sqlx::query(insert)
         .bind(&skus)
@@ -393,8 +404,11 @@ async fn claim_skus(
     let sellers =
         sqlx::query_as("select sku, product_id from sku_for_sale where sku = any($1)").bind(&skus);
     let sellers: HashMap<String, Uuid> = sellers.fetch_all(&mut *sql).await?.into_iter().collect();
-    for (nth, (id, draft)) in products.iter().enumerate() {
-        let sold = draft.variants.iter().filter(|variant| draft.sells(variant));
+    for (nth, (id, record)) in products.iter().enumerate() {
+        let sold = record
+            .variants
+            .iter()
+            .filter(|variant| record.sells(variant));
         taken[nth].extend(
             sold.filter(|variant| sellers.get(variant.sku.as_str()) != Some(id))
                 .map(|variant| variant.sku.clone()),
@@ -413,25 +427,25 @@ pub async fn read(sql: &mut PgConnection, id: ProductId) -> Result<Option<Saved>
     else {
         return Ok(None);
     };
-    let Json(mut draft): Json<Draft> = row.try_get("content")?;
+    let Json(mut record): Json<ProductRecord> = row.try_get("content")?;
     // Otherwise, nobody could edit or archive it.
-    rules::repair(&mut draft);
+    rules::repair(&mut record);
     Ok(Some(Saved {
         revision: revision(&row)?,
-        draft,
+        record,
     }))
 }
 
 /// A page of products, by their rank. `wanted` asks for one more than `limit`.
 pub async fn list(
     pool: &PgPool,
-    wanted: &Wanted<'_>,
+    filter: &ProductFilter<'_>,
     limit: u32,
 ) -> Result<Page<AdminListItem>, sqlx::Error> {
     let find = "select id, version, updated_at, rank, state, owner, handle, left(content ->> 'title', 500) as title, left(content ->> 'category', 500) as category,
              content -> 'images' -> 0 as image, jsonb_array_length(content -> 'variants')::bigint as variants
          from unnest($1::bigint[]) ranks (rank) join product on number = rank % $2 order by rank desc";
-    let find = sqlx::query(find).bind(wanted.ranks(pool).await?);
+    let find = sqlx::query(find).bind(filter.ranks(pool).await?);
     let mut rows = find.bind(HEAD_START).fetch_all(pool).await?;
     let has_more = rows.len() > limit as usize;
     rows.truncate(limit as usize);

@@ -1,4 +1,4 @@
-//! Follows the orders, which tell the catalog what is popular and what shoppers buy together.
+//! Consumes order events, and stores the purchases.
 
 use std::{sync::Arc, time::Duration};
 

@@ -1,5 +1,4 @@
-//! Recommendations: bought together, similar, buy again. A background task computes them from the
-//! purchases.
+//! The hourly job that computes popularity and "bought together" from purchases.
 
 use std::{collections::HashMap, time::Duration};
 
@@ -97,11 +96,11 @@ pub async fn refresh(pool: &PgPool) -> anyhow::Result<usize> {
 }
 
 /// Products in one SQL transaction. Other changes of products wait for it.
-const BUNCH: usize = 1_000;
+const BATCH_SIZE: usize = 1_000;
 
 /// Stores which products shoppers buy together, and publishes the changes.
 async fn replace(pool: &PgPool, lists: &[(Uuid, Vec<Uuid>)]) -> Result<(), sqlx::Error> {
-    for some in lists.chunks(BUNCH) {
+    for some in lists.chunks(BATCH_SIZE) {
         // PostgreSQL has no arrays of arrays with different lengths, so each list is a text.
         let ids: Vec<Uuid> = some.iter().map(|(id, _)| *id).collect();
         let text = |together: &Vec<Uuid>| {

@@ -13,9 +13,8 @@ use catalog_products::{
 use catalog_search::{
     Catalog, documents::Snapshot, search::similar, stock::Stock, view, view::Reader,
 };
-use futures_util::TryStreamExt;
 use http::{HeaderMap, header};
-use sqlx::{PgPool, Row};
+use sqlx::PgPool;
 use storefront_service::{ProblemResponse, StrictQuery};
 use storefront_token::Verifier;
 use storefront_types::{Problem, ProblemType};

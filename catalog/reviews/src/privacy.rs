@@ -4,7 +4,7 @@ use axum::{
     Json,
     extract::{Path, State},
 };
-use catalog_images::Pictures;
+use catalog_images::ImageStore;
 use http::StatusCode;
 use orders_api::EraseRequest;
 use sqlx::PgPool;
@@ -29,10 +29,10 @@ pub(crate) async fn customer_data(
 /// Deletes what an erased account wrote. Internal.
 pub(crate) async fn erase(
     State(pool): State<PgPool>,
-    State(pictures): State<Pictures>,
+    State(images): State<ImageStore>,
     StrictJson(EraseRequest { shopper_id, .. }): StrictJson<EraseRequest>,
 ) -> Result<StatusCode, ProblemResponse> {
-    store::erase(&pool, &pictures, shopper_id)
+    store::erase(&pool, &images, shopper_id)
         .await
         .map_err(|error| {
             tracing::warn!(%error, "the reviews of an erased account are deleted later");

@@ -8,9 +8,9 @@ use axum::{
     routing::{get, post},
 };
 use catalog_api::{OwnReview, ReviewFields, ReviewPage, ReviewReport, UploadedPicture, paths};
-use catalog_images::{MAX_UPLOAD_BYTES, Pictures};
+use catalog_images::{ImageStore, MAX_UPLOAD_BYTES};
 use catalog_products::{
-    extras::{KnownPage, ReviewSort, Wanted},
+    extras::{KnownPage, ReviewFilter, ReviewSort},
     response::{Answer, cacheable_json},
     shopper::signed_in,
 };
@@ -58,7 +58,7 @@ pub struct Reviews {
     pub catalog: Catalog,
     pub pool: PgPool,
     pub verifier: Verifier,
-    pub pictures: Pictures,
+    pub images: ImageStore,
     /// They know who bought what.
     pub orders: Peers,
 }
@@ -149,7 +149,7 @@ async fn list(
         .as_ref()
         .map(|cursor| read(cursor).ok_or_else(bad_cursor))
         .transpose()?;
-    let wanted = Wanted {
+    let filter = ReviewFilter {
         sort: query.sort,
         stars: query.stars,
         verified: query.verified,
@@ -162,13 +162,13 @@ async fn list(
         Some((product, extras.map(|extras| extras.reviews)))
     });
     let (product, known) = found.await?.ok_or(ProblemType::NotFound)?;
-    let known = known.map(|known| known.page(&wanted));
+    let known = known.map(|known| known.page(&filter));
     let page = match known {
         Some(KnownPage {
             page,
             is_whole: true,
         }) => page,
-        incomplete => older(&reviews.pool, product, &wanted, incomplete).await?,
+        incomplete => older(&reviews.pool, product, &filter, incomplete).await?,
     };
     Ok(cacheable_json(
         &headers,
@@ -182,10 +182,10 @@ async fn list(
 async fn older(
     sql: &PgPool,
     product: ProductId,
-    wanted: &Wanted,
+    filter: &ReviewFilter,
     known: Option<KnownPage>,
 ) -> Result<ReviewPage, ProblemResponse> {
-    let found = timeout(PATIENCE, store::page(sql, product, wanted)).await;
+    let found = timeout(PATIENCE, store::page(sql, product, filter)).await;
     if let Ok(Ok(page)) = found {
         return Ok(page);
     }
@@ -333,7 +333,7 @@ async fn add_picture(State(reviews): State<Reviews>, request: Request) -> Answer
     let body = body.map_err(|_| {
         Problem::new(ProblemType::BodyTooLarge).detail("a picture may have at most 15 MiB")
     })?;
-    let src = reviews.pictures.add(body, shopper.uuid()).await?;
+    let src = reviews.images.add(body, shopper.uuid()).await?;
     store::add_picture(&reviews.pool, shopper, &src)
         .await
         .map_err(|error| unavailable(&error))?;

@@ -1,4 +1,4 @@
-//! Which reviews appear at once, and what is wrong with one. Pure.
+//! Validates reviews, and decides which need moderation. Pure.
 
 use catalog_api::{ReviewFields, ReviewState};
 use storefront_types::{InvalidParam, Problem, ProblemType};

@@ -6,9 +6,9 @@ use anyhow::Context;
 use catalog_api::{
     AdminReview, OwnReview, Rating, RatingFacet, ReviewFields, ReviewPage, ReviewState,
 };
-use catalog_images::Pictures;
+use catalog_images::ImageStore;
 use catalog_products::{
-    extras::{ReviewSort, Wanted, cursor, review},
+    extras::{ReviewFilter, ReviewSort, cursor, review},
     store::publish,
 };
 use orders_api::{PurchaseAnswer, PurchaseRequest, paths};
@@ -37,9 +37,9 @@ fn state(row: &PgRow) -> Result<ReviewState, sqlx::Error> {
 pub(crate) async fn page(
     sql: &PgPool,
     product: ProductId,
-    wanted: &Wanted,
+    filter: &ReviewFilter,
 ) -> Result<ReviewPage, sqlx::Error> {
-    let key = match wanted.sort {
+    let key = match filter.sort {
         ReviewSort::Helpful => "helpful::bigint",
         ReviewSort::Newest => "0::bigint",
         ReviewSort::Highest => "stars::bigint",
@@ -54,15 +54,15 @@ pub(crate) async fn page(
     );
     let rows = sqlx::query(sqlx::AssertSqlSafe(list))
         .bind(product.uuid())
-        .bind(wanted.stars.map(i16::from))
-        .bind(wanted.verified);
+        .bind(filter.stars.map(i16::from))
+        .bind(filter.verified);
     let rows = rows
-        .bind(wanted.after.map(|after| after.0))
-        .bind(wanted.after.map(|after| after.1))
-        .bind(i64::from(wanted.limit));
+        .bind(filter.after.map(|after| after.0))
+        .bind(filter.after.map(|after| after.1))
+        .bind(i64::from(filter.limit));
     let mut rows = rows.fetch_all(sql).await?;
-    let has_more = rows.len() > wanted.limit as usize;
-    rows.truncate(wanted.limit as usize);
+    let has_more = rows.len() > filter.limit as usize;
+    rows.truncate(filter.limit as usize);
     let last = rows.last().filter(|_| has_more);
     let next =
         last.map(|row| Ok::<_, sqlx::Error>(cursor(row.try_get("key")?, row.try_get("id")?)));
@@ -398,7 +398,7 @@ pub(crate) async fn customer_data(
 /// others benefit from the recommendations.
 pub(crate) async fn erase(
     sql: &PgPool,
-    pictures: &Pictures,
+    images: &ImageStore,
     shopper: ShopperId,
 ) -> anyhow::Result<()> {
     let mut sql = sql.begin().await?;
@@ -420,7 +420,7 @@ pub(crate) async fn erase(
             .bind(shopper.uuid());
     for src in uploaded.fetch_all(&mut *sql).await? {
         let src: String = src;
-        pictures.delete(&src).await?;
+        images.delete(&src).await?;
     }
     for table in ["review_vote", "review_activity"] {
         let delete = format!("delete from {table} where shopper_id = $1");

@@ -31,7 +31,7 @@ use writer::Writer;
 
 use crate::{
     documents::{CONTENT, Snapshot},
-    purge_feed::Feed,
+    purge_feed::PurgeFeed,
     stock::Stock,
 };
 
@@ -88,7 +88,7 @@ impl CurrentIndex {
     }
 }
 
-pub struct IndexKeeper {
+pub struct Indexer {
     /// Cancelled when the schema is current.
     pub is_migrated: CancellationToken,
     pub pool: PgPool,
@@ -100,12 +100,12 @@ pub struct IndexKeeper {
     pub current: Arc<CurrentIndex>,
     pub copies: Arc<Copies>,
     pub stock: Arc<Stock>,
-    pub feed: Arc<Feed>,
+    pub feed: Arc<PurgeFeed>,
     pub readiness: Readiness,
     pub stopping: CancellationToken,
 }
 
-impl IndexKeeper {
+impl Indexer {
     /// Runs until the program stops.
     pub async fn run(&self, job: &Job) {
         // The last run may have ended with a panic.

@@ -1,4 +1,4 @@
-//! The last purges by tag. Edges follow them, and delete the cached responses with these tags.
+//! A ring buffer of cache purges by surrogate key. Edges follow it to invalidate responses.
 //!
 //! An epoch is one run of this process. It numbers its purges without gaps. After a new epoch, an
 //! edge may have missed purges.
@@ -21,13 +21,13 @@ struct Ring {
     purges: VecDeque<(u64, Vec<String>)>,
 }
 
-pub struct Feed {
+pub struct PurgeFeed {
     epoch: String,
     ring: Mutex<Ring>,
     head: watch::Sender<u64>,
 }
 
-impl Feed {
+impl PurgeFeed {
     pub(crate) fn new() -> Self {
         let ring = Ring {
             head: 0,
@@ -99,7 +99,7 @@ mod tests {
 
     #[test]
     fn a_reader_gets_all_purges_or_a_reset() {
-        let feed = Feed::new();
+        let feed = PurgeFeed::new();
         let [CatalogChange::Reset { epoch, sequence: 0 }] = &feed.since(None, 0)[..] else {
             panic!("no reset")
         };

@@ -71,7 +71,7 @@ pub fn routes() -> OpenApiRouter<Catalog> {
         .routes(routes!(changes))
         .route(paths::GOODS, post(goods))
         .route(paths::UNKNOWN_NAMES, post(unknown_names))
-        .route(paths::SITEMAP, get(sitemap::part))
+        .route(paths::SITEMAP, get(sitemap::chunk))
         .route(PRICE_RULES, get(price_rules))
         .route(index::LIST, get(index::list))
         .route(index::FILE, get(index::file))

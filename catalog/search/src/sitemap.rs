@@ -11,24 +11,28 @@ use storefront_service::ProblemResponse;
 
 use crate::state::Catalog;
 
-/// Product numbers in one part. Search engines read files of up to 50,000 addresses.
-const PART: u64 = 20_000;
+/// Product numbers in one chunk. Search engines read files of up to 50,000 addresses.
+const CHUNK_SIZE: u64 = 20_000;
 
-/// Returns a part of the products. Numbers are never reused, so a product stays in its part.
-pub(crate) async fn part(
+/// Returns a chunk of the products. Numbers are never reused, so a product stays in its chunk.
+pub(crate) async fn chunk(
     State(catalog): State<Catalog>,
     Path(number): Path<u32>,
     headers: HeaderMap,
 ) -> Result<Response, ProblemResponse> {
-    let part = catalog.search(move |snapshot, _| {
-        let first = u64::from(number) * PART;
+    let chunk = catalog.search(move |snapshot, _| {
+        let first = u64::from(number) * CHUNK_SIZE;
         let newest = snapshot.state.newest;
-        let parts = if newest == 0 { 0 } else { newest / PART + 1 };
+        let parts = if newest == 0 {
+            0
+        } else {
+            newest / CHUNK_SIZE + 1
+        };
         SitemapPart {
             parts: u32::try_from(parts).unwrap_or(u32::MAX),
             // Documents with the number 0 are no products.
-            products: snapshot.sitemap(first.max(1)..first + PART),
+            products: snapshot.sitemap(first.max(1)..first + CHUNK_SIZE),
         }
     });
-    Ok(cacheable_json(&headers, &part.await?, "listing"))
+    Ok(cacheable_json(&headers, &chunk.await?, "listing"))
 }

@@ -14,7 +14,7 @@ use catalog_products::{
     store,
 };
 use http::HeaderMap;
-use sqlx::{PgConnection, PgPool, Row};
+use sqlx::{PgConnection, PgPool};
 use storefront_service::{StrictJson, invalid};
 use utoipa_axum::{router::OpenApiRouter, routes};
 use uuid::Uuid;

@@ -1,4 +1,4 @@
-//! What the routes share.
+//! The region's read model, which the routes of all features query.
 
 use std::{path::PathBuf, sync::Arc};
 
@@ -11,7 +11,7 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     documents::Snapshot,
     index::{Copies, CurrentIndex},
-    purge_feed::Feed,
+    purge_feed::PurgeFeed,
     stock::Stock,
 };
 
@@ -24,7 +24,7 @@ const MAX_SEARCHES: usize = 4;
 pub struct Catalog {
     pub index: Arc<CurrentIndex>,
     pub stock: Arc<Stock>,
-    pub feed: Arc<Feed>,
+    pub feed: Arc<PurgeFeed>,
     pub copies: Arc<Copies>,
     pub(crate) searches: Arc<Semaphore>,
     pub(crate) stopping: CancellationToken,
@@ -41,7 +41,7 @@ impl Catalog {
         Self {
             index: Arc::new(CurrentIndex::new()),
             stock: Arc::default(),
-            feed: Arc::new(Feed::new()),
+            feed: Arc::new(PurgeFeed::new()),
             copies: Arc::new(Copies::new(folder)),
             searches: Arc::new(Semaphore::new(MAX_SEARCHES)),
             stopping,

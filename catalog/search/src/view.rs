@@ -1,4 +1,4 @@
-//! Products as shoppers and services see them. Pure.
+//! Converts indexed products to API responses. Pure.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use catalog_api::{
 use catalog_products::{
     option_translations,
     price_history::Reduction,
-    record::{Draft, DraftVariant, category_path},
+    record::{ProductRecord, VariantRecord, category_path},
     seller::Sellers,
 };
 use orders_api::PriceRules;
@@ -49,7 +49,7 @@ impl<'a> Reader<'a> {
     }
 
     /// A product has one currency. It keeps its own if a variant lacks a price in the reader's.
-    fn of(self, product: &Draft) -> Self {
+    fn of(self, product: &ProductRecord) -> Self {
         let is_complete = |currency: &Currency| product.has_prices_in(*currency);
         Self {
             currency: self.currency.filter(is_complete),
@@ -57,7 +57,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    fn price(&self, variant: &DraftVariant) -> Option<Money> {
+    fn price(&self, variant: &VariantRecord) -> Option<Money> {
         let shown = self
             .currency
             .and_then(|currency| variant.price_in(currency));
@@ -65,12 +65,15 @@ impl<'a> Reader<'a> {
     }
 }
 
-fn translation<'a>(content: &'a Draft, language: Option<&str>) -> Option<&'a TranslationFields> {
+fn translation<'a>(
+    content: &'a ProductRecord,
+    language: Option<&str>,
+) -> Option<&'a TranslationFields> {
     content.translations.get(language?)
 }
 
 /// The colors of a product, if each has its own picture.
-fn looks(variants: &[DraftVariant], reader: Reader<'_>) -> Vec<String> {
+fn looks(variants: &[VariantRecord], reader: Reader<'_>) -> Vec<String> {
     let pictures = variants.iter().map(|variant| {
         let picture = variant.image.as_ref().map(|image| image.src.as_str());
         (&variant.options[..], picture)
@@ -179,7 +182,7 @@ pub(crate) fn product(
     }
 }
 
-fn variant(variant: DraftVariant, stock: &Stock, reader: Reader<'_>) -> Option<Variant> {
+fn variant(variant: VariantRecord, stock: &Stock, reader: Reader<'_>) -> Option<Variant> {
     let price = reader.price(&variant)?;
     let reduction = Reduction::of(&variant, price, reader.price_rules);
     // Edges know whether the shop has some of the units already.
@@ -202,7 +205,7 @@ fn variant(variant: DraftVariant, stock: &Stock, reader: Reader<'_>) -> Option<V
 }
 
 /// Price of 1,000 base units, rounded to the nearest minor unit.
-fn unit_price(variant: &DraftVariant, price: Money) -> Option<UnitPrice> {
+fn unit_price(variant: &VariantRecord, price: Money) -> Option<UnitPrice> {
     let contents = variant.contents?;
     let units = i128::from(contents.amount);
     let amount = i128::from(price.amount());
@@ -219,7 +222,7 @@ fn unit_price(variant: &DraftVariant, price: Money) -> Option<UnitPrice> {
 }
 
 /// Each option with the values that its variants on sale have, in order.
-fn options(variants: &[DraftVariant]) -> Vec<ProductOption> {
+fn options(variants: &[VariantRecord]) -> Vec<ProductOption> {
     let mut options: Vec<ProductOption> = Vec::new();
     for option in variants.iter().flat_map(|variant| &variant.options) {
         match options.iter_mut().find(|known| known.name == option.name) {
@@ -324,7 +327,7 @@ mod tests {
     fn packages_of_different_sizes_have_comparable_prices() {
         let price = |amount: i64, contents: u32, unit: ContentsUnit| {
             let variant = json!({"sku": "A", "title": "", "options": [], "price": {"amount": amount, "currency": "EUR"}, "weight_g": 0});
-            let mut variant: DraftVariant = serde_json::from_value(variant).unwrap();
+            let mut variant: VariantRecord = serde_json::from_value(variant).unwrap();
             variant.contents = Some(Contents {
                 amount: contents,
                 unit,

@@ -1,4 +1,4 @@
-//! Sellers, for shoppers and services.
+//! Public seller profiles, and the internal routes for other services.
 
 use axum::{
     Json,

@@ -1,4 +1,4 @@
-//! The feed in parts, which an edge joins to one file.
+//! Serves the Google feed in chunks, which an edge joins into one file.
 
 use axum::{
     extract::{FromRef, State},
@@ -6,7 +6,7 @@ use axum::{
     routing::get,
 };
 use catalog_api::{FEED_AFTER_HEADER, paths};
-use catalog_products::{price_rules, record::Draft};
+use catalog_products::{price_rules, record::ProductRecord};
 use catalog_search::Catalog;
 use http::HeaderValue;
 use orders_api::PriceRules;
@@ -19,19 +19,19 @@ use utoipa_axum::router::OpenApiRouter;
 use super::{IS_OFFERED, Writer};
 use crate::{ProductWriter, Stock, Units};
 
-/// A part ends after this many products, or after this many bytes. PostgreSQL on another continent
+/// A chunk ends after this many products, or after this many bytes. PostgreSQL on another continent
 /// sends them within the time limit of an edge.
 const MAX_PRODUCTS: u16 = 200;
 const FULL_BYTES: usize = 1024 * 1024;
 
 #[derive(Debug, Deserialize)]
-struct PartQuery {
+struct ChunkQuery {
     shop_url: String,
-    /// Missing for the first part.
+    /// Missing for the first chunk.
     after: Option<i64>,
 }
 
-type Products = Vec<(i64, Json<Draft>)>;
+type Products = Vec<(i64, Json<ProductRecord>)>;
 
 /// The state of the routes.
 #[derive(Clone, FromRef)]
@@ -42,7 +42,7 @@ pub struct FeedState {
 
 /// The route from which edges read the feed.
 pub fn routes() -> OpenApiRouter<FeedState> {
-    OpenApiRouter::default().route(paths::GOOGLE_FEED, get(feed_part))
+    OpenApiRouter::default().route(paths::GOOGLE_FEED, get(feed_chunk))
 }
 
 async fn read(pool: &PgPool, after: Option<i64>) -> sqlx::Result<(Products, PriceRules)> {
@@ -60,7 +60,7 @@ async fn read(pool: &PgPool, after: Option<i64>) -> sqlx::Result<(Products, Pric
 }
 
 /// `None` until the catalog has heard from the inventory.
-fn stock_of(catalog: &Catalog, product: &Draft) -> Option<Stock> {
+fn stock_of(catalog: &Catalog, product: &ProductRecord) -> Option<Stock> {
     let mut stock = Stock::new();
     for variant in &product.variants {
         let known = catalog.stock.of_variant(&variant.sku)?;
@@ -76,7 +76,7 @@ fn stock_of(catalog: &Catalog, product: &Draft) -> Option<Stock> {
 /// Returns the text, and the last product in it unless the feed ends here.
 fn write(
     catalog: &Catalog,
-    query: &PartQuery,
+    query: &ChunkQuery,
     (products, rules): (Products, PriceRules),
 ) -> anyhow::Result<(Vec<u8>, Option<i64>)> {
     let mut writer = Writer::new(Vec::new(), &query.shop_url, rules)?;
@@ -93,10 +93,10 @@ fn write(
     Ok((writer.out, None))
 }
 
-async fn feed_part(
+async fn feed_chunk(
     State(catalog): State<Catalog>,
     State(pool): State<PgPool>,
-    StrictQuery(query): StrictQuery<PartQuery>,
+    StrictQuery(query): StrictQuery<ChunkQuery>,
 ) -> Result<Response, ProblemResponse> {
     let read = read(&pool, query.after).await.map_err(|error| {
         tracing::warn!(%error, "the feed cannot be read now");

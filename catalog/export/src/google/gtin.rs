@@ -1,4 +1,4 @@
-//! Global numbers of trade items: EAN, UPC and ISBN. Pure.
+//! Validates GTINs: EAN, UPC and ISBN. Pure.
 
 use texts::code;
 

@@ -2,12 +2,12 @@
 
 use catalog_api::{ProductState, ShopProfile};
 use catalog_products::{
-    record::{Draft, category_path, slug},
+    record::{ProductRecord, category_path, slug},
     seller::goods,
 };
 use texts::clean;
 
-use super::Merging;
+use super::Merger;
 use crate::listing::Change;
 
 /// Returns whether a stored text is the same as a cleaned one. Then it stays as it is.
@@ -34,7 +34,7 @@ fn set_optional(field: &mut Option<String>, change: &Change<String>) {
     }
 }
 
-impl Merging<'_> {
+impl Merger<'_> {
     /// Returns whether staff have moved the category that the file names, with this product.
     fn has_moved(&self, profile: &ShopProfile) -> bool {
         let address = |path: &String| slug(&category_path(Some(path)));
@@ -42,57 +42,62 @@ impl Merging<'_> {
             return false;
         };
         let current = profile.moved_category(&address(listed));
-        current.is_some() && current == self.merged.draft.category.as_ref().map(address)
+        current.is_some() && current == self.merged.record.category.as_ref().map(address)
     }
 
     pub(super) fn texts(&mut self, profile: &ShopProfile) {
         let has_moved = self.has_moved(profile);
-        let draft = &mut self.merged.draft;
+        let record = &mut self.merged.record;
         let listing = self.listing;
-        set_text(&mut draft.title, listing.title.as_ref());
-        set_text(&mut draft.description, listing.description.as_ref());
-        set_optional(&mut draft.vendor, &listing.vendor);
-        set_text_if_listed(&mut draft.manufacturer, listing.manufacturer.as_ref());
-        set_text_if_listed(&mut draft.warnings, listing.warnings.as_ref());
+        set_text(&mut record.title, listing.title.as_ref());
+        set_text(&mut record.description, listing.description.as_ref());
+        set_optional(&mut record.vendor, &listing.vendor);
+        set_text_if_listed(&mut record.manufacturer, listing.manufacturer.as_ref());
+        set_text_if_listed(&mut record.warnings, listing.warnings.as_ref());
         if !has_moved {
-            set_optional(&mut draft.category, &listing.category);
+            set_optional(&mut record.category, &listing.category);
         }
         if let Some(tags) = &listing.tags {
-            let mut stored: Vec<String> = draft.tags.iter().map(|tag| clean::line(tag)).collect();
+            let mut stored: Vec<String> = record.tags.iter().map(|tag| clean::line(tag)).collect();
             stored.sort_unstable();
             if stored != *tags {
-                draft.tags.clone_from(tags);
+                record.tags.clone_from(tags);
             }
         }
         if let Some(tax) = &listing.tax_category {
-            draft.tax_category.clone_from(tax);
+            record.tax_category.clone_from(tax);
         }
     }
 
-    /// A missing stage keeps the one of the product.
-    pub(super) fn state(&mut self, before: Option<&Draft>) {
-        let draft = &mut self.merged.draft;
-        let is_scheduled = draft.state == ProductState::Scheduled;
+    /// A missing status keeps the one of the product.
+    pub(super) fn state(&mut self, before: Option<&ProductRecord>) {
+        let record = &mut self.merged.record;
+        let is_scheduled = record.state == ProductState::Scheduled;
         if let Some(state) = self.listing.state {
             // In a file, a scheduled product is a draft.
             if !(is_scheduled && state == ProductState::Draft) {
-                draft.state = state;
+                record.state = state;
             }
         }
         let is_public = matches!(
-            draft.state,
+            record.state,
             ProductState::Published | ProductState::Scheduled
         );
-        if is_public && draft.variants.iter().all(|variant| variant.price.is_none()) {
-            draft.state = ProductState::Draft;
+        if is_public
+            && record
+                .variants
+                .iter()
+                .all(|variant| variant.price.is_none())
+        {
+            record.state = ProductState::Draft;
             if before.is_none_or(|before| before.state != ProductState::Draft)
                 && let Some(row) = self.listing.rows.first()
             {
                 let remark = "the product has no price, so it becomes a draft";
                 self.merged.remarks.push(row.remark(remark));
             }
-        } else if is_public && !goods::missing_for_sale(draft).is_empty() {
-            draft.state = ProductState::Draft;
+        } else if is_public && !goods::missing_for_sale(record).is_empty() {
+            record.state = ProductState::Draft;
             let remark = "the product becomes a draft; to sell it, fill in the columns \"Manufacturer Address\" and \"Warnings\"";
             let first = self.listing.rows.first();
             self.merged

@@ -3,10 +3,10 @@
 use catalog_api::Image;
 use catalog_products::{rules, rules::MAX_ITEMS};
 
-use super::{Loss, Merging};
+use super::{Loss, Merger};
 
-impl Merging<'_> {
-    /// The pictures of the file replace those of the product.
+impl Merger<'_> {
+    /// The images of the file replace those of the product.
     pub(super) fn pictures(&mut self) {
         let mut images: Vec<Image> = Vec::new();
         let mut has_all = true;
@@ -38,7 +38,7 @@ impl Merging<'_> {
         if images.is_empty() {
             return;
         }
-        let before = std::mem::take(&mut self.merged.draft.images);
+        let before = std::mem::take(&mut self.merged.record.images);
         for image in &mut images {
             let known = before.iter().find(|known| known.src == image.src);
             image.alt = image.alt.take().or_else(|| known?.alt.clone());
@@ -54,10 +54,10 @@ impl Merging<'_> {
             }
         }
         images.truncate(MAX_ITEMS);
-        self.merged.draft.images = images;
+        self.merged.record.images = images;
     }
 
-    /// The shop's copy of a picture, if there is one.
+    /// The shop's copy of an image, if there is one.
     pub(super) fn copied(&self, image: &Image) -> Image {
         Image {
             src: self.copies.get(&image.src).unwrap_or(&image.src).clone(),

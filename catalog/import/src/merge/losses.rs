@@ -1,11 +1,11 @@
 //! Finds what shoppers could no longer see or buy after an import. Pure.
 
 use catalog_api::Supply;
-use catalog_products::record::{Draft, DraftVariant};
+use catalog_products::record::{ProductRecord, VariantRecord};
 use serde::Serialize;
 use storefront_types::Sku;
 
-use super::Merging;
+use super::Merger;
 
 /// What shoppers could no longer see or buy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -13,7 +13,7 @@ use super::Merging;
 pub(crate) enum Loss {
     /// A variant that the file replaces.
     Variant,
-    /// A picture that the file does not have.
+    /// An image that the file does not have.
     Picture,
     /// A product that goes off sale.
     Hidden,
@@ -30,25 +30,26 @@ pub(crate) struct Lost {
     pub(crate) loss: Loss,
 }
 
-impl Merging<'_> {
+impl Merger<'_> {
     pub(super) fn lose(&mut self, row: usize, sku: Option<&Sku>, loss: Loss) {
         let line = self.listing.rows.get(row).map_or(0, |row| row.number);
         self.merged.lost.push(Lost {
             line,
             sku: sku.map(Sku::to_string),
-            title: self.merged.draft.title.clone(),
+            title: self.merged.record.title.clone(),
             loss,
         });
     }
 
-    pub(super) fn losses(&mut self, before: Option<&Draft>) {
-        let is_on_sale = |draft: &Draft| draft.variants.iter().any(|variant| draft.sells(variant));
-        let draft = &self.merged.draft;
-        if before.is_some_and(is_on_sale) && !is_on_sale(draft) {
+    pub(super) fn losses(&mut self, before: Option<&ProductRecord>) {
+        let is_on_sale =
+            |record: &ProductRecord| record.variants.iter().any(|variant| record.sells(variant));
+        let record = &self.merged.record;
+        if before.is_some_and(is_on_sale) && !is_on_sale(record) {
             self.lose(0, None, Loss::Hidden);
             return;
         }
-        let has_units = |variant: &DraftVariant| {
+        let has_units = |variant: &VariantRecord| {
             if variant.supply != Supply::Counted {
                 return true;
             }
@@ -63,8 +64,8 @@ impl Merging<'_> {
             };
             counted.map_or_else(is_known, |(_, units)| *units > 0)
         };
-        let variants = draft.variants.iter().enumerate();
-        let empty = variants.filter(|(_, variant)| draft.sells(variant) && !has_units(variant));
+        let variants = record.variants.iter().enumerate();
+        let empty = variants.filter(|(_, variant)| record.sells(variant) && !has_units(variant));
         let empty: Vec<(usize, Sku)> = empty
             .map(|(nth, variant)| (nth, variant.sku.clone()))
             .collect();

@@ -1,5 +1,5 @@
 use catalog_api::{ProductState, Supply};
-use catalog_products::record::Draft;
+use catalog_products::record::ProductRecord;
 
 use super::{Loss, Merged};
 use crate::{
@@ -27,7 +27,7 @@ fn a_product_has_one_currency() {
     assert_eq!(mixed.refused[0].line, 3);
     assert!(mixed.refused[0].reason.contains("prices in USD and EUR"));
     // The first released version stored such products.
-    let mut shop = vec![mixed.draft];
+    let mut shop = vec![mixed.record];
     shop[0].title = "Stockings".to_owned();
     assert_eq!(merged(file, &shop)[0].refused, []);
 }
@@ -41,11 +41,11 @@ fn spreadsheets_change_neither_sizes_nor_skus() {
     assert_eq!(after.refused, []);
     assert_eq!(after.remarks, []);
     assert_eq!(
-        variants(&after.draft),
+        variants(&after.record),
         ["0042 1-2 6.00 EUR", "0043 3-4 6.00 EUR"]
     );
     assert_eq!(
-        after.draft.variants[0].barcode.as_deref(),
+        after.record.variants[0].barcode.as_deref(),
         Some("012345678905")
     );
     let unknown = merged(saved, &[]).remove(0);
@@ -60,8 +60,8 @@ fn spreadsheets_change_neither_sizes_nor_skus() {
 fn columns_that_a_file_lacks_change_nothing() {
     let before = imported(VASE).remove(0);
     let with_price = |prices: [i64; 2]| {
-        let mut draft = before.clone();
-        for (variant, price) in draft.variants.iter_mut().zip(prices) {
+        let mut record = before.clone();
+        for (variant, price) in record.variants.iter_mut().zip(prices) {
             variant.price = variant
                 .price
                 .map(|old| storefront_types::Money::new(price, old.currency()));
@@ -69,7 +69,7 @@ fn columns_that_a_file_lacks_change_nothing() {
                 .compare_at_price
                 .take_if(|old| old.amount() <= price);
         }
-        draft
+        record
     };
     for (file, expected) in [
         (
@@ -94,7 +94,7 @@ fn columns_that_a_file_lacks_change_nothing() {
     ] {
         let merged = after(file);
         assert_eq!(merged.refused, [], "{file}");
-        assert_eq!(merged.draft, expected, "{file}");
+        assert_eq!(merged.record, expected, "{file}");
     }
 }
 
@@ -104,7 +104,7 @@ fn an_empty_cell_removes_what_others_have() {
         bowl,Bowl,Text,Maro,clay,B,7,8,https://x.example/3.jpg\nvase,,,,,V-S,,,\n";
     let shop = imported(VASE);
     let merged = merged(file, &shop);
-    let vase = &merged[1].draft;
+    let vase = &merged[1].record;
     assert_eq!(vase.title, "Vase");
     assert_eq!(vase.description, "");
     assert_eq!(vase.vendor, None);
@@ -126,7 +126,7 @@ fn one_price_for_different_variants_is_a_question() {
     let alike = VASE.replace("11.00", "9.00");
     let merged = merged_over(&alike, "Handle,Title,Variant Price\nvase,Vase,10\n");
     assert_eq!(
-        variants(&merged.draft),
+        variants(&merged.record),
         ["V-S S 10.00 EUR 300 g", "V-M M 10.00 EUR 500 g"]
     );
 }
@@ -176,7 +176,7 @@ fn skus_that_the_shop_cannot_store_get_others() {
     let products = merged(file, &[]);
     let skus: Vec<Vec<String>> = products
         .iter()
-        .map(|merged| variants(&merged.draft))
+        .map(|merged| variants(&merged.record))
         .collect();
     assert_eq!(
         skus[0],
@@ -188,7 +188,7 @@ fn skus_that_the_shop_cannot_store_get_others() {
     );
     assert_eq!(skus[2], ["2564756 5.00 EUR"]);
     let originals = |merged: &Merged| -> Vec<Option<String>> {
-        let variants = merged.draft.variants.iter();
+        let variants = merged.record.variants.iter();
         variants
             .map(|variant| variant.original_sku.clone())
             .collect()
@@ -201,10 +201,10 @@ fn skus_that_the_shop_cannot_store_get_others() {
     assert_eq!(originals(&products[1]), [some("10"), some("10")]);
     assert_eq!(products[0].remarks.len(), 2);
     // The same file changes nothing.
-    let shop: Vec<Draft> = products.into_iter().map(|merged| merged.draft).collect();
+    let shop: Vec<ProductRecord> = products.into_iter().map(|merged| merged.record).collect();
     for (again, before) in merged(file, &shop).iter().zip(&shop) {
         assert_eq!(again.refused, []);
-        assert_eq!(again.draft, *before);
+        assert_eq!(again.record, *before);
         assert_eq!(again.remarks, []);
     }
 }
@@ -229,7 +229,7 @@ fn signs_tell_options_apart_in_any_order() {
         };
         assert_ne!(first.sku, second.sku);
         let [first, second] = values;
-        let turned = merged(lens([second, first]), &shop).remove(0).draft;
+        let turned = merged(lens([second, first]), &shop).remove(0).record;
         for variant in &shop[0].variants {
             assert!(turned.variants.contains(variant), "{values:?}");
         }
@@ -241,7 +241,7 @@ fn an_earlier_import_keeps_its_skus() {
     let file = "Handle,Title,Variant SKU,Variant Price\ntorch,Torch,'2564756,5\n";
     let mut shop = imported(file);
     shop[0].variants[0].sku = "'2564756".parse().unwrap();
-    let again = merged(file, &shop).remove(0).draft;
+    let again = merged(file, &shop).remove(0).record;
     assert_eq!(again.variants[0].sku.as_str(), "'2564756");
     assert_eq!(again.variants[0].original_sku.as_deref(), Some("2564756"));
 }
@@ -274,13 +274,14 @@ fn losses_are_counted() {
 #[test]
 fn goods_without_counted_stock_stay_on_sale() {
     let header = "Handle,Title,Variant SKU,Variant Inventory Tracker,Variant Inventory Policy,Variant Inventory Qty,Variant Price,Variant Requires Shipping,Gift Card\n";
-    let kinds = |rows: &str, shop: &[Draft]| -> Vec<Supply> {
+    let kinds = |rows: &str, shop: &[ProductRecord]| -> Vec<Supply> {
         let products = merged(format!("{header}{rows}"), shop);
         let each = products.iter().inspect(|merged| {
             assert_eq!(merged.refused, []);
-            assert_eq!(merged.lost, [], "{}", merged.draft.title);
+            assert_eq!(merged.lost, [], "{}", merged.record.title);
         });
-        each.map(|merged| merged.draft.variants[0].supply).collect()
+        each.map(|merged| merged.record.variants[0].supply)
+            .collect()
     };
     let untracked = "shirt,Shirt,S-1,,deny,0,9,true,false\nsong,Song,S-2,,continue,,9,false,false\ncard,Card,S-3,,deny,,9,false,true\n";
     assert_eq!(
@@ -297,7 +298,7 @@ fn goods_without_counted_stock_stay_on_sale() {
     shop[1].variants[0].supply = Supply::LicenceKey;
     let prices = "Handle,Variant SKU,Variant Price\nshirt,S-1,8\nsong,S-2,8\ncard,S-3,8\n";
     for (after, before) in merged(prices, &shop).iter().zip(&shop) {
-        assert_eq!(after.draft.variants[0].supply, before.variants[0].supply);
+        assert_eq!(after.record.variants[0].supply, before.variants[0].supply);
     }
     assert_eq!(
         kinds(untracked, &shop),
@@ -314,7 +315,7 @@ fn a_variant_that_the_shop_counts_stays_counted() {
     let file = format!("{header}{uncounted}");
     let products = merged(&file, &shop);
     let supplies = |products: &[Merged]| -> Vec<Supply> {
-        let variants = products.iter().map(|merged| &merged.draft.variants[0]);
+        let variants = products.iter().map(|merged| &merged.record.variants[0]);
         variants.map(|variant| variant.supply).collect()
     };
     assert_eq!(
@@ -337,10 +338,10 @@ fn a_variant_that_the_shop_counts_stays_counted() {
 fn gift_and_unlisted_products_are_not_hidden_without_a_word() {
     let file = "Handle,Title,Status,Variant Price\nmug,Mug,unlisted,9\nbowl,Bowl,Aktiv,9\npot,Pot,active,\n";
     let products = merged(file, &[]);
-    assert_eq!(products[0].draft.state, ProductState::Draft);
+    assert_eq!(products[0].record.state, ProductState::Draft);
     assert_eq!(products[0].remarks[0].line, 2);
-    assert_eq!(products[1].draft.state, ProductState::Published);
-    assert_eq!(products[2].draft.state, ProductState::Draft);
+    assert_eq!(products[1].record.state, ProductState::Published);
+    assert_eq!(products[2].record.state, ProductState::Draft);
     assert!(products[2].remarks[0].text.contains("no price"));
 }
 
@@ -362,7 +363,7 @@ fn a_missing_quotation_mark_is_named() {
             .iter()
             .partition(|merged| merged.refused.is_empty());
         assert_eq!(good.len(), 1, "{row}");
-        assert_eq!(good[0].draft.handle, "lamp");
+        assert_eq!(good[0].record.handle, "lamp");
         let reason = &bad[0].refused[0].reason;
         assert!(
             reason.ends_with("is a quotation mark missing in row 2?"),
@@ -377,7 +378,7 @@ fn an_old_excel_file_in_german_is_understood() {
     let products = merged(file, &[]);
     let refused: Vec<_> = products.iter().flat_map(|merged| &merged.refused).collect();
     assert_eq!(refused, Vec::<&Refused>::new());
-    let vase = &products[0].draft;
+    let vase = &products[0].record;
     assert_eq!(vase.title, "Grüne Vase");
     assert_eq!(vase.tags, ["Geschenk", "Küche"]);
     assert_eq!(

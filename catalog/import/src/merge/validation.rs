@@ -1,28 +1,30 @@
 //! Validates the merged product, and traces each error to its cell. Pure.
 
 use catalog_products::{
-    record::Draft,
+    record::ProductRecord,
     rules,
-    rules::{Mistake, Place},
+    rules::{FieldPath, Violation},
 };
 
-use super::{CellOf, Merging};
+use super::{CellOf, Merger};
 use crate::{header::Cell, listing::Refused, row::Row, spreadsheet};
 
 /// The cell to which a rule refers, and the name of its column if the file has none.
-fn column(place: &Place) -> (&'static str, CellOf) {
+fn column(place: &FieldPath) -> (&'static str, CellOf) {
     match place {
-        Place::Field("title") => ("Title", |row| row.title.as_ref()),
-        Place::Field("description") => ("Description", |row| row.description.as_ref()),
-        Place::Field("vendor") => ("Vendor", |row| row.vendor.as_ref()),
-        Place::Field("manufacturer") => ("Manufacturer Address", |row| row.manufacturer.as_ref()),
-        Place::Field("warnings") => ("Warnings", |row| row.warnings.as_ref()),
-        Place::Field("category") => ("Category", |row| row.category.as_ref()),
-        Place::Field("tags") | Place::Tag(_) => ("Tags", |row| row.tags.as_ref()),
-        Place::Field("options") | Place::Option(_) => {
+        FieldPath::Field("title") => ("Title", |row| row.title.as_ref()),
+        FieldPath::Field("description") => ("Description", |row| row.description.as_ref()),
+        FieldPath::Field("vendor") => ("Vendor", |row| row.vendor.as_ref()),
+        FieldPath::Field("manufacturer") => {
+            ("Manufacturer Address", |row| row.manufacturer.as_ref())
+        }
+        FieldPath::Field("warnings") => ("Warnings", |row| row.warnings.as_ref()),
+        FieldPath::Field("category") => ("Category", |row| row.category.as_ref()),
+        FieldPath::Field("tags") | FieldPath::Tag(_) => ("Tags", |row| row.tags.as_ref()),
+        FieldPath::Field("options") | FieldPath::Option(_) => {
             ("Options", |row| row.options.first()?.name.as_ref())
         }
-        Place::Variant(_, _, field) => match field.as_str() {
+        FieldPath::Variant(_, _, field) => match field.as_str() {
             "price.amount" => ("Price", |row| row.price.as_ref()),
             "compare_at_price" | "compare_at_price.amount" => {
                 ("Compare at price", |row| row.compare_at.as_ref())
@@ -38,15 +40,15 @@ fn column(place: &Place) -> (&'static str, CellOf) {
             "options[2]" => ("Option 3", |row| row.options.get(2)?.value.as_ref()),
             _ => ("Picture", |row| row.variant_picture.as_ref()),
         },
-        Place::Image(..) => ("Picture", |row| {
+        FieldPath::Image(..) => ("Picture", |row| {
             row.pictures.first().map(|picture| &picture.src)
         }),
-        Place::Field("variants") => ("Variants", |row| row.price.as_ref()),
-        Place::Field(_) | Place::Translation(..) => ("Handle", |row| row.handle.as_ref()),
+        FieldPath::Field("variants") => ("Variants", |row| row.price.as_ref()),
+        FieldPath::Field(_) | FieldPath::Translation(..) => ("Handle", |row| row.handle.as_ref()),
     }
 }
 
-impl Merging<'_> {
+impl Merger<'_> {
     pub(super) fn refuse(
         &mut self,
         row: usize,
@@ -82,7 +84,7 @@ impl Merging<'_> {
     }
 
     /// Asks about sizes that a spreadsheet took for dates, unless the shop has them.
-    pub(super) fn ask_about_dates(&mut self, before: Option<&Draft>) {
+    pub(super) fn ask_about_dates(&mut self, before: Option<&ProductRecord>) {
         let known = before.map_or(&[][..], |before| &before.variants);
         for listed in &self.listing.variants {
             for (at, value) in listed.values.iter().enumerate() {
@@ -108,9 +110,9 @@ impl Merging<'_> {
 
     /// The form for products has the same rules.
     pub(super) fn check(&mut self) {
-        for Mistake { place, reason } in rules::mistakes(&self.merged.draft) {
+        for Violation { place, reason } in rules::violations(&self.merged.record) {
             let row = match &place {
-                Place::Variant(nth, ..) => self.rows.get(*nth).copied().flatten(),
+                FieldPath::Variant(nth, ..) => self.rows.get(*nth).copied().flatten(),
                 _ => None,
             };
             let (column, cell) = column(&place);
@@ -124,12 +126,12 @@ impl Merging<'_> {
     }
 
     /// Shoppers pay for all variants of a product in one currency.
-    pub(super) fn refuse_currencies(&mut self, before: Option<&Draft>) {
+    pub(super) fn refuse_currencies(&mut self, before: Option<&ProductRecord>) {
         let is_known = before.is_some_and(rules::mixes_currencies);
-        if is_known || !rules::mixes_currencies(&self.merged.draft) {
+        if is_known || !rules::mixes_currencies(&self.merged.record) {
             return;
         }
-        let variants = self.merged.draft.variants.iter().enumerate();
+        let variants = self.merged.record.variants.iter().enumerate();
         let mut prices =
             variants.filter_map(|(nth, variant)| Some((nth, variant.price?.currency())));
         let Some((_, first)) = prices.next() else {

@@ -3,13 +3,13 @@
 use std::collections::HashSet;
 
 use catalog_api::{Supply, VariantOption};
-use catalog_products::record::{DraftVariant, variant_title};
+use catalog_products::record::{VariantRecord, variant_title};
 use storefront_types::Sku;
 
-use super::Merging;
+use super::Merger;
 use crate::{listing::ListedVariant, sku::stable_sku};
 
-fn set_prices(variant: &mut DraftVariant, listed: &ListedVariant) {
+fn set_prices(variant: &mut VariantRecord, listed: &ListedVariant) {
     // A price list in the second currency of a variant leaves its own price alone.
     if let Some(price) = listed.price.filter(|_| listed.prices.is_none())
         && variant
@@ -37,11 +37,11 @@ fn set_prices(variant: &mut DraftVariant, listed: &ListedVariant) {
     });
 }
 
-impl Merging<'_> {
+impl Merger<'_> {
     /// Returns false if the row lacks a value.
     pub(super) fn set_options(
         &mut self,
-        variant: &mut DraftVariant,
+        variant: &mut VariantRecord,
         listed: &ListedVariant,
         names: &[String],
     ) -> bool {
@@ -63,7 +63,7 @@ impl Merging<'_> {
     }
 
     /// Gives a stored variant the SKU of the file.
-    pub(super) fn rename(&mut self, variant: &mut DraftVariant, listed: &ListedVariant) {
+    pub(super) fn rename(&mut self, variant: &mut VariantRecord, listed: &ListedVariant) {
         let Some(text) = &listed.sku else { return };
         if variant.sku.as_str() == text {
             return;
@@ -90,14 +90,14 @@ impl Merging<'_> {
         listed: &ListedVariant,
         names: &[String],
         taken: &mut HashSet<Sku>,
-    ) -> Option<DraftVariant> {
+    ) -> Option<VariantRecord> {
         let row = &self.listing.rows[listed.row];
         let own = listed.sku.as_deref().filter(|sku| self.is_own_sku(sku));
         let own = own.and_then(|sku| Sku::parse(sku).ok());
         let own = own.filter(|sku| !sku.is_redemption());
         let is_made = own.is_none();
         let values: Vec<&str> = listed.values.iter().map(String::as_str).collect();
-        let handle = &self.merged.draft.handle;
+        let handle = &self.merged.record.handle;
         let made = || stable_sku(handle, &values, |sku| taken.contains(sku));
         let Some(sku) = own.or_else(made) else {
             let reason = "the shop cannot make a SKU for this variant; give it one";
@@ -115,7 +115,7 @@ impl Merging<'_> {
             self.merged.remarks.push(row.remark(text));
         }
         taken.insert(sku.clone());
-        let mut variant = DraftVariant {
+        let mut variant = VariantRecord {
             sku,
             original_sku: original,
             title: variant_title(&[]),
@@ -127,7 +127,7 @@ impl Merging<'_> {
             weight_g: 0,
             barcode: None,
             supply: Supply::Counted,
-            in_advance: None,
+            backorder_limit: None,
             contents: None,
             image: None,
         };
@@ -142,11 +142,11 @@ impl Merging<'_> {
     /// because the shop could otherwise sell units that it does not have.
     pub(super) fn update_stored(
         &mut self,
-        variant: &mut DraftVariant,
+        variant: &mut VariantRecord,
         listed: &ListedVariant,
     ) -> bool {
         let supply = variant.supply;
-        let limit = variant.in_advance;
+        let limit = variant.backorder_limit;
         let before = variant.price;
         self.update(variant, listed);
         if let (Some(before), Some(now)) = (before, variant.price)
@@ -162,19 +162,19 @@ impl Merging<'_> {
             && !self.may_uncount;
         if keeps_limit {
             variant.supply = supply;
-            variant.in_advance = limit;
+            variant.backorder_limit = limit;
             self.merged.kept_counted += 1;
         }
         keeps_limit
     }
 
     /// Changes what the file says about a variant. An empty price keeps the old one.
-    fn update(&self, variant: &mut DraftVariant, listed: &ListedVariant) {
+    fn update(&self, variant: &mut VariantRecord, listed: &ListedVariant) {
         set_prices(variant, listed);
         variant.weight_g = listed.weight_g.unwrap_or(variant.weight_g);
         let supply = listed.goods.supply(variant.supply);
-        let limit = variant.in_advance.filter(|_| supply == variant.supply);
-        (variant.supply, variant.in_advance) = listed.supply.unwrap_or((supply, limit));
+        let limit = variant.backorder_limit.filter(|_| supply == variant.supply);
+        (variant.supply, variant.backorder_limit) = listed.supply.unwrap_or((supply, limit));
         listed.barcode.clone().apply(&mut variant.barcode);
         listed.contents.clone().apply(&mut variant.contents);
         if let Some(picture) = &listed.picture {

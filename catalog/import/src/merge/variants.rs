@@ -2,12 +2,12 @@
 
 use std::collections::HashSet;
 
-use catalog_products::record::DraftVariant;
+use catalog_products::record::VariantRecord;
 use storefront_types::Sku;
 use texts::clean;
 
-use super::{CellOf, Loss, Merging, Shop};
-use crate::{listing::ListedVariant, row::Part};
+use super::{CellOf, Loss, Merger, Shop};
+use crate::{listing::ListedVariant, row::RowKind};
 
 /// The position of a variant that a row describes.
 enum Target {
@@ -17,19 +17,19 @@ enum Target {
     New,
 }
 
-impl Merging<'_> {
+impl Merger<'_> {
     /// Returns whether only one row of the file has this SKU.
     pub(super) fn is_own_sku(&self, sku: &str) -> bool {
         let same = |variant: &&ListedVariant| variant.sku.as_deref() == Some(sku);
         self.listing.variants.iter().filter(same).count() == 1
     }
 
-    fn target(&self, listed: &ListedVariant, known: &[DraftVariant]) -> Result<Target, String> {
+    fn target(&self, listed: &ListedVariant, known: &[VariantRecord]) -> Result<Target, String> {
         // Only their options tell variants apart that share a SKU.
         let is_clear = |sku: &&str| listed.values.is_empty() || self.is_own_sku(sku);
         if let Some(sku) = listed.sku.as_deref().filter(is_clear) {
             // An earlier version stored the apostrophe that spreadsheets put before numbers.
-            let is_it = |variant: &DraftVariant| {
+            let is_it = |variant: &VariantRecord| {
                 variant.original_sku.as_deref() == Some(sku)
                     || variant.sku.as_str() == sku
                     || variant.sku.as_str().strip_prefix('\'') == Some(sku)
@@ -39,7 +39,7 @@ impl Merging<'_> {
             }
         }
         if !listed.values.is_empty() {
-            let values = |variant: &DraftVariant| -> Vec<String> {
+            let values = |variant: &VariantRecord| -> Vec<String> {
                 let options = variant.options.iter();
                 options.map(|option| clean::line(&option.value)).collect()
             };
@@ -49,7 +49,7 @@ impl Merging<'_> {
             let found = exact.or_else(|| {
                 // `small` became `Small`, unless the file has both.
                 let folded = |values: &[String]| values.join("\u{1f}").to_lowercase();
-                let is_similar = |variant: &&DraftVariant| {
+                let is_similar = |variant: &&VariantRecord| {
                     let values = values(variant);
                     let mut all = self.listing.variants.iter();
                     folded(&values) == folded(&listed.values)
@@ -81,7 +81,7 @@ impl Merging<'_> {
 
     /// Takes the units of a file that only counts them. The product stays as it is.
     pub(super) fn counts(&mut self) {
-        let known = self.merged.draft.variants.clone();
+        let known = self.merged.record.variants.clone();
         self.rows = vec![None; known.len()];
         for listed in &self.listing.variants {
             let Ok(Target::Known(at)) = self.target(listed, &known) else {
@@ -101,22 +101,26 @@ impl Merging<'_> {
         let listed = ListedVariant::default();
         if let Some(variant) = self.new_variant(&listed, &[], &mut HashSet::new()) {
             self.rows.push(Some(listed.row));
-            self.merged.draft.variants.push(variant);
+            self.merged.record.variants.push(variant);
         }
     }
 
     pub(super) fn variants(&mut self, shop: Shop<'_>, is_new: bool) {
         if self.listing.variants.is_empty() {
-            self.rows = vec![None; self.merged.draft.variants.len()];
+            self.rows = vec![None; self.merged.record.variants.len()];
             let is_plain = self.listing.options.is_empty()
-                && self.listing.rows.iter().any(|row| row.part == Part::Both);
+                && self
+                    .listing
+                    .rows
+                    .iter()
+                    .any(|row| row.kind == RowKind::Both);
             if is_new && is_plain {
                 self.add_only_variant();
             }
             return;
         }
-        let known = std::mem::take(&mut self.merged.draft.variants);
-        let old_names = self.merged.draft.options.clone();
+        let known = std::mem::take(&mut self.merged.record.variants);
+        let old_names = self.merged.record.options.clone();
         let keeps_options = self.listing.options.is_empty()
             && (known.iter().any(|variant| !variant.options.is_empty()));
         if !keeps_options {
@@ -127,10 +131,10 @@ impl Merging<'_> {
                 name.unwrap_or_else(|| format!("Option {}", nth + 1))
             };
             let names = self.listing.options.iter().enumerate().map(name);
-            self.merged.draft.options = names.collect();
+            self.merged.record.options = names.collect();
         }
-        let names = self.merged.draft.options.clone();
-        let fits = |variant: &DraftVariant| variant.options.len() == names.len();
+        let names = self.merged.record.options.clone();
+        let fits = |variant: &VariantRecord| variant.options.len() == names.len();
 
         let mut taken: HashSet<Sku> = known.iter().map(|variant| variant.sku.clone()).collect();
         let listed_skus = self.listing.variants.iter().filter_map(|listed| {
@@ -139,9 +143,9 @@ impl Merging<'_> {
         });
         taken.extend(listed_skus);
         // The row and the new form of each stored variant, and the new variants.
-        let mut changed: Vec<Option<(usize, DraftVariant)>> = vec![None; known.len()];
+        let mut changed: Vec<Option<(usize, VariantRecord)>> = vec![None; known.len()];
         let mut order: Vec<usize> = Vec::new();
-        let mut added: Vec<(usize, DraftVariant)> = Vec::new();
+        let mut added: Vec<(usize, VariantRecord)> = Vec::new();
         for listed in &self.listing.variants {
             match self.target(listed, &known) {
                 Err(reason) => {
@@ -228,15 +232,15 @@ impl Merging<'_> {
                 }
             };
             self.rows.push(row);
-            self.merged.draft.variants.push(variant);
+            self.merged.record.variants.push(variant);
         }
         for (row, variant) in added {
             self.rows.push(Some(row));
-            self.merged.draft.variants.push(variant);
+            self.merged.record.variants.push(variant);
         }
     }
 
-    fn count(&mut self, variant: &DraftVariant, listed: &ListedVariant) {
+    fn count(&mut self, variant: &VariantRecord, listed: &ListedVariant) {
         // The shop itself knows how many licence keys it has.
         if let Some(units) = listed.quantity.filter(|_| !variant.supply.is_digital()) {
             self.merged.stock.push((variant.sku.clone(), units));

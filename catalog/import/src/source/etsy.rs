@@ -5,7 +5,7 @@ use catalog_products::rules::{MAX_TEXT, MAX_VARIANTS};
 use super::Source;
 use crate::{
     header::{Cell, Cells, Dictionary},
-    row::{OptionCells, Part, Picture, Row},
+    row::{OptionCells, Picture, Row, RowKind},
     values,
 };
 
@@ -134,7 +134,7 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
     let price = cells.get("price").map(capped);
     let currency = cells.get("currency code").map(capped);
     let row = |(nth, options)| Row {
-        part: Part::Variant,
+        kind: RowKind::Variant,
         options: Vec::clone(options),
         sku: sku(nth),
         price: price.clone(),
@@ -143,7 +143,7 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
     };
     let mut rows: Vec<Row> = variations.iter().enumerate().map(row).collect();
     if let Some(first) = rows.first_mut() {
-        first.part = Part::Both;
+        first.kind = RowKind::Both;
         first.title = cells.get("title");
         first.description = cells
             .paragraphs("description")

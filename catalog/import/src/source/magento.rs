@@ -6,9 +6,9 @@ use catalog_api::ProductState;
 use super::{ABOVE, Source, woocommerce};
 use crate::{
     header::{Cell, Cells, Dictionary, filled},
-    row::{Goods, OptionCells, Part, Picture, Row},
+    row::{Goods, OptionCells, Picture, Row, RowKind},
     sale, values,
-    values::Stage,
+    values::Status,
 };
 
 const COLUMNS: [(&str, &str); 24] = [
@@ -266,7 +266,7 @@ fn prices(cells: &Cells<'_>) -> sale::Prices {
 
 /// 1 or `Enabled` is on sale, and 2 or `Disabled` is not.
 fn is_online(cell: Cell) -> Cell {
-    let is_online = values::stage(&cell.text) == Some(Stage::Known(ProductState::Published));
+    let is_online = values::status(&cell.text) == Some(Status::Known(ProductState::Published));
     cell.with(is_online.to_string())
 }
 
@@ -303,10 +303,10 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
         .is_some_and(|kind| kind.text == "configurable");
     let prices = prices(cells);
     let mut rows = vec![Row {
-        part: if is_configurable {
-            Part::Product
+        kind: if is_configurable {
+            RowKind::Product
         } else {
-            Part::Both
+            RowKind::Both
         },
         handle: cells.filled("url key"),
         title: cells.get("name"),
@@ -335,7 +335,7 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
                 value: Some(list.with(value)),
             };
             Row {
-                part: Part::Variant,
+                kind: RowKind::Variant,
                 sku: Some(list.with(variation.sku)),
                 options: variation.options.iter().map(option).collect(),
                 ..Row::default()
@@ -354,10 +354,10 @@ fn first_rows(cells: &Cells<'_>) -> Vec<Row> {
     if cells.filled("sku").is_some() {
         let prices = prices(cells);
         rows.push(Row {
-            part: if is_configurable {
-                Part::Product
+            kind: if is_configurable {
+                RowKind::Product
             } else {
-                Part::Both
+                RowKind::Both
             },
             handle: cells.filled("url key"),
             title: cells.get("name"),
@@ -384,7 +384,7 @@ fn first_rows(cells: &Cells<'_>) -> Vec<Row> {
             .filled("super attribute code")
             .map(|code| code.with(values::title_case(&code.text)));
         rows.push(Row {
-            part: Part::Variant,
+            kind: RowKind::Variant,
             sku: Some(sku),
             options: vec![OptionCells {
                 name,
@@ -399,7 +399,7 @@ fn first_rows(cells: &Cells<'_>) -> Vec<Row> {
 /// Gives each variant the options that its configurable product lists. Then the variant is no
 /// product of its own.
 fn join(rows: Vec<Row>) -> Vec<Row> {
-    let is_list = |row: &Row| row.part == Part::Variant;
+    let is_list = |row: &Row| row.kind == RowKind::Variant;
     let (lists, mut rows): (Vec<Row>, Vec<Row>) = rows.into_iter().partition(is_list);
     for row in &mut rows {
         let is_own = |list: &&Row| match (&list.sku, &row.sku) {
@@ -409,11 +409,11 @@ fn join(rows: Vec<Row>) -> Vec<Row> {
         let own = lists.iter().filter(is_own);
         let options: Vec<OptionCells> = own.flat_map(|list| list.options.clone()).collect();
         if !options.is_empty() {
-            row.part = Part::Variant;
+            row.kind = RowKind::Variant;
             row.options = options;
         }
     }
     // The texts of the product come first.
-    rows.sort_by_key(|row| row.part == Part::Variant);
+    rows.sort_by_key(|row| row.kind == RowKind::Variant);
     rows
 }

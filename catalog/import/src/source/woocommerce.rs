@@ -8,7 +8,7 @@ use texts::{clean, number, number::Separators};
 use super::Source;
 use crate::{
     header::{Cell, Cells, Dictionary, filled},
-    row::{Goods, OptionCells, Part, Picture, Row},
+    row::{Goods, OptionCells, Picture, Row, RowKind},
     sale, values,
 };
 
@@ -248,10 +248,10 @@ fn is_yes(text: &str) -> bool {
 
 fn rows(cells: &Cells<'_>) -> Vec<Row> {
     let is_variation = has_type(cells, "variation");
-    let part = match is_variation {
-        true => Part::Variant,
-        false if has_type(cells, "variable") => Part::Product,
-        false => Part::Both,
+    let kind = match is_variation {
+        true => RowKind::Variant,
+        false if has_type(cells, "variable") => RowKind::Product,
+        false => RowKind::Both,
     };
     let days = ["date sale price starts", "date sale price ends"].map(|name| cells.filled(name));
     let regular = cells.get("regular price");
@@ -287,7 +287,7 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
     let is_category = |category: &Cell| category.text != "Uncategorized";
     vec![Row {
         remarks,
-        part,
+        kind,
         title: cells.get("name"),
         description: description(cells),
         vendor: cells.get("brands").map(|brands| deepest(brands, '>')),
@@ -324,12 +324,12 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
 /// Gives the variations what they inherit from their product.
 fn join(mut rows: Vec<Row>) -> Vec<Row> {
     align_options(&mut rows);
-    let Some(at) = rows.iter().position(|row| row.part == Part::Product) else {
+    let Some(at) = rows.iter().position(|row| row.kind == RowKind::Product) else {
         return rows;
     };
     let product = rows[at].clone();
     let shared = filled(product.quantity);
-    let is_variation = |row: &&mut Row| row.part == Part::Variant;
+    let is_variation = |row: &&mut Row| row.kind == RowKind::Variant;
     let mut variations: Vec<&mut Row> = rows.iter_mut().filter(is_variation).collect();
     for variation in &mut variations {
         if filled(variation.weight.clone()).is_none() {
@@ -364,7 +364,7 @@ fn align_options(rows: &mut [Row]) {
         }
     }
     let mut has_value = vec![false; names.len()];
-    for row in rows.iter_mut().filter(|row| row.part == Part::Variant) {
+    for row in rows.iter_mut().filter(|row| row.kind == RowKind::Variant) {
         let value = |name: &Cell| {
             let is_it = |option: &&OptionCells| {
                 option

@@ -17,7 +17,7 @@ pub enum ReviewSort {
 /// A page begins after this sort key and id.
 pub(crate) type After = (i64, Uuid);
 
-pub struct Wanted {
+pub struct ReviewFilter {
     pub sort: ReviewSort,
     pub stars: Option<u8>,
     pub verified: Option<bool>,
@@ -99,20 +99,20 @@ impl KnownReviews {
         }
     }
 
-    pub fn page(&self, wanted: &Wanted) -> KnownPage {
+    pub fn page(&self, filter: &ReviewFilter) -> KnownPage {
         let mut found: Vec<(After, &Review)> = Vec::new();
         // The region may lack reviews after this one.
         let mut end: Option<After> = None;
         let kinds = self.kinds.iter().filter(|kind| {
-            wanted.stars.is_none_or(|stars| stars == kind.stars)
-                && wanted.verified.is_none_or(|only| only == kind.is_verified)
+            filter.stars.is_none_or(|stars| stars == kind.stars)
+                && filter.verified.is_none_or(|only| only == kind.is_verified)
         });
         for kind in kinds {
             let own = self.reviews.iter().filter(|review| {
                 review.stars == kind.stars && review.is_verified == kind.is_verified
             });
             let mut own: Vec<_> = own
-                .map(|review| (position(review, wanted.sort), review))
+                .map(|review| (position(review, filter.sort), review))
                 .collect();
             own.sort_unstable_by_key(|(position, _)| std::cmp::Reverse(*position));
             if (own.len() as u64) < kind.count {
@@ -123,10 +123,10 @@ impl KnownReviews {
         }
         found.retain(|(position, _)| {
             end.is_none_or(|end| *position >= end)
-                && wanted.after.is_none_or(|after| *position < after)
+                && filter.after.is_none_or(|after| *position < after)
         });
         found.sort_unstable_by_key(|(position, _)| std::cmp::Reverse(*position));
-        let limit = wanted.limit as usize;
+        let limit = filter.limit as usize;
         let has_more = found.len() > limit;
         found.truncate(limit);
         let last = found.last().filter(|_| has_more || end.is_some());
@@ -230,7 +230,7 @@ mod tests {
                 ReviewSort::Lowest,
             ] {
                 for (stars, verified) in [(None, None), (Some(5), None), (None, Some(true))] {
-                    let mut wanted = Wanted {
+                    let mut filter = ReviewFilter {
                         sort,
                         stars,
                         verified,
@@ -238,8 +238,8 @@ mod tests {
                         limit: 3,
                     };
                     loop {
-                        let found = known.page(&wanted);
-                        let expected = everything.page(&wanted);
+                        let found = known.page(&filter);
+                        let expected = everything.page(&filter);
                         assert!(expected.is_whole);
                         assert_eq!(found.page.rating, expected.page.rating);
                         assert_eq!(found.page.stars, expected.page.stars);
@@ -254,7 +254,7 @@ mod tests {
                         else {
                             break;
                         };
-                        wanted.after = Some(position(last, sort));
+                        filter.after = Some(position(last, sort));
                     }
                 }
             }

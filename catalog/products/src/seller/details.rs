@@ -1,4 +1,4 @@
-//! Checks what a seller says about itself, and finds what is missing. Pure.
+//! Validates a seller's business details, and lists the missing ones. Pure.
 
 use catalog_api::SellerDetails;
 use serde_json::Value;

@@ -7,7 +7,7 @@ use catalog_api::SellerRecord;
 use serde::{Deserialize, Serialize};
 use storefront_types::SellerId;
 
-use crate::record::Draft;
+use crate::record::ProductRecord;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Entry {
@@ -44,13 +44,13 @@ impl Sellers {
     }
 
     /// Returns whether the owner of a product may sell now. The shop always may.
-    pub fn may_sell(&self, product: &Draft) -> bool {
+    pub fn may_sell(&self, product: &ProductRecord) -> bool {
         let is_selling = |owner| self.get(owner).is_some_and(|seller| seller.is_selling);
         product.owner.as_ref().is_none_or(is_selling)
     }
 
     /// The name of the product's owner, or else the label that the merchant gave it.
-    pub fn name_for(&self, product: &Draft) -> Option<String> {
+    pub fn name_for(&self, product: &ProductRecord) -> Option<String> {
         let owner = product.owner.as_ref().and_then(|owner| self.get(owner));
         let name = owner.map(|seller| &seller.details.name);
         name.or(product.seller.as_ref()).cloned()

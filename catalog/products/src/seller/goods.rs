@@ -4,8 +4,8 @@ use storefront_types::{SELLER_PREFIX, SellerId};
 
 pub use crate::record::whole_sku;
 use crate::{
-    record::Draft,
-    rules::{MAX_HANDLE_BYTES, Mistake, Place},
+    record::ProductRecord,
+    rules::{FieldPath, MAX_HANDLE_BYTES, Violation},
 };
 
 /// Adds the short name to a handle. Two sellers often have products with the same title, and none
@@ -21,7 +21,7 @@ pub fn own_handle(owner: &SellerId, handle: &str) -> String {
 
 /// Finds variants that the owner of the product must not have. `before`: the stored product, whose
 /// SKUs stay valid.
-pub fn mistakes(product: &Draft, before: Option<&Draft>) -> Vec<Mistake> {
+pub fn violations(product: &ProductRecord, before: Option<&ProductRecord>) -> Vec<Violation> {
     let mut found = Vec::new();
     for (nth, variant) in product.variants.iter().enumerate() {
         let sku = &variant.sku;
@@ -47,8 +47,8 @@ pub fn mistakes(product: &Draft, before: Option<&Draft>) -> Vec<Mistake> {
             }
             _ => continue,
         };
-        found.push(Mistake {
-            place: Place::Variant(nth, sku.to_string(), field.to_owned()),
+        found.push(Violation {
+            place: FieldPath::Variant(nth, sku.to_string(), field.to_owned()),
             reason: reason.to_owned(),
         });
     }
@@ -57,7 +57,7 @@ pub fn mistakes(product: &Draft, before: Option<&Draft>) -> Vec<Mistake> {
 
 /// The fields that a seller's product lacks before shoppers may see it, each with what to write
 /// there (Regulation (EU) 2023/988, Article 19).
-pub fn missing_for_sale(product: &Draft) -> Vec<(&'static str, &'static str)> {
+pub fn missing_for_sale(product: &ProductRecord) -> Vec<(&'static str, &'static str)> {
     let mut missing = Vec::new();
     if product.owner.is_some() && product.manufacturer.is_none() {
         let reason = "a seller's product on sale needs the name and addresses of its manufacturer";

@@ -1,4 +1,4 @@
-//! Who may pause, block and close a seller, and what follows from it. Pure.
+//! The state machine of a seller: who may pause, block and close it. Pure.
 
 use catalog_api::{SellerDecision, SellerState};
 use serde::{Deserialize, Serialize};

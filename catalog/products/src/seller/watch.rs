@@ -1,4 +1,4 @@
-//! Follows the sellers for the catalog that writes the search index.
+//! Tracks which sellers may sell, and lists or delists their products. Runs on the leader.
 
 use std::sync::Arc;
 

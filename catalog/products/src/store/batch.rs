@@ -1,4 +1,4 @@
-//! Writes the many products of an import with a few statements.
+//! Batch upsert of imported products.
 
 use std::collections::HashMap;
 
@@ -7,7 +7,7 @@ use storefront_types::SellerId;
 use uuid::Uuid;
 
 use super::{NOT_MISSING, Stored, claim_skus, publish, release_skus};
-use crate::{price_history, record::Draft};
+use crate::{price_history, record::ProductRecord};
 
 const INSERT: &str = "insert into product (id, content_hash, content, owner)
      select id, $2, content::jsonb, owner
@@ -18,19 +18,19 @@ const OR_REPLACE: &str = "on conflict (handle) do update
      where product.owner is not distinct from excluded.owner";
 
 /// Products in the form that PostgreSQL gets. Each may occur once.
-pub struct Bunch {
-    drafts: Vec<Draft>,
+pub struct ProductBatch {
+    records: Vec<ProductRecord>,
     contents: Vec<String>,
     are_new: bool,
 }
 
-impl Bunch {
+impl ProductBatch {
     /// Products that the shop does not have.
-    pub fn of_new(drafts: Vec<Draft>) -> anyhow::Result<Self> {
-        let contents = drafts.iter().map(serde_json::to_string);
+    pub fn of_new(records: Vec<ProductRecord>) -> anyhow::Result<Self> {
+        let contents = records.iter().map(serde_json::to_string);
         Ok(Self {
             contents: contents.collect::<Result<_, _>>()?,
-            drafts,
+            records,
             are_new: true,
         })
     }
@@ -38,24 +38,25 @@ impl Bunch {
     /// Ends the prices of the stored products, and gives up their SKUs.
     pub async fn of_changes(
         sql: &mut PgConnection,
-        changes: Vec<(Option<Stored>, Draft)>,
+        changes: Vec<(Option<Stored>, ProductRecord)>,
     ) -> anyhow::Result<Self> {
-        let (stored, mut drafts): (Vec<Option<Stored>>, Vec<Draft>) = changes.into_iter().unzip();
-        let before: Vec<Option<&Draft>> = stored
+        let (stored, mut records): (Vec<Option<Stored>>, Vec<ProductRecord>) =
+            changes.into_iter().unzip();
+        let before: Vec<Option<&ProductRecord>> = stored
             .iter()
-            .map(|stored| stored.as_ref().map(|stored| &stored.draft))
+            .map(|stored| stored.as_ref().map(|stored| &stored.record))
             .collect();
-        price_history::record(sql, &before, &mut drafts).await?;
+        price_history::record(sql, &before, &mut records).await?;
         let known: Vec<Uuid> = stored.iter().flatten().map(|stored| stored.id).collect();
         release_skus(sql, &known).await?;
         Ok(Self {
             are_new: false,
-            ..Self::of_new(drafts)?
+            ..Self::of_new(records)?
         })
     }
 
     pub fn handles(&self) -> impl Iterator<Item = &str> {
-        self.drafts.iter().map(|draft| draft.handle.as_str())
+        self.records.iter().map(|record| record.handle.as_str())
     }
 
     /// Creates or replaces the products, and publishes the change. Fails if others sell their SKUs.
@@ -68,7 +69,7 @@ impl Bunch {
             Some(ids) => ids,
             None => self.send(sql, OR_REPLACE).await?,
         };
-        let products: Vec<_> = ids.iter().copied().zip(&self.drafts).collect();
+        let products: Vec<_> = ids.iter().copied().zip(&self.records).collect();
         let taken = claim_skus(sql, &products).await?;
         // The import has looked before, so a colleague was faster.
         if let Some(sku) = taken.iter().flatten().next() {
@@ -96,8 +97,8 @@ impl Bunch {
         sql: &mut PgConnection,
         on_conflict: &'static str,
     ) -> Result<Vec<Uuid>, sqlx::Error> {
-        let fresh: Vec<Uuid> = self.drafts.iter().map(|_| Uuid::now_v7()).collect();
-        let owners = self.drafts.iter().map(|draft| draft.owner.as_ref());
+        let fresh: Vec<Uuid> = self.records.iter().map(|_| Uuid::now_v7()).collect();
+        let owners = self.records.iter().map(|record| record.owner.as_ref());
         let owners: Vec<Option<&str>> = owners.map(|owner| owner.map(SellerId::as_str)).collect();
         let statement = format!("{INSERT} {on_conflict} returning handle, id");
         let written: Vec<(String, Uuid)> = sqlx::query_as(sqlx::AssertSqlSafe(statement))

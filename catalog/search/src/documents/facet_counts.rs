@@ -1,4 +1,4 @@
-//! The numbers beside the filters of a search. Pure.
+//! Match counts by facet value. Pure.
 
 use tantivy::DocId;
 

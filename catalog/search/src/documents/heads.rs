@@ -1,4 +1,4 @@
-//! Finds the last words of compounds, which say what a thing is: `lampe` in `tischlampe`. Pure.
+//! Decompounding: finds the head of a compound word, such as `lampe` in `tischlampe`. Pure.
 //!
 //! A word is cut after a known first part, or otherwise where it can be hyphenated.
 

@@ -1,4 +1,4 @@
-//! Remembers the terms of words, because the products of a shop repeat most of them. Pure.
+//! Caches the analyzed terms of words, because products repeat most of them. Pure.
 
 use std::collections::HashMap;
 

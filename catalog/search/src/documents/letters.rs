@@ -1,4 +1,4 @@
-//! Makes letters comparable: case, width, accents, and the keys of other keyboards. Pure.
+//! Character folding: case, width, accents and keyboard layouts. Pure.
 
 use std::borrow::Cow;
 

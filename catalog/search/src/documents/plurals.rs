@@ -1,4 +1,4 @@
-//! Plurals that no rule for endings forms. Pure.
+//! Irregular plurals, which stemmers miss. Pure.
 
 /// Plurals with their singular. The analyzer writes `men's` as `mens`.
 const ENGLISH: &[(&str, &str)] = &[

@@ -1,6 +1,6 @@
 //! The prices by which lists are sorted and filtered, in all currencies of the shop. Pure.
 
-use catalog_products::record::{Draft, DraftVariant};
+use catalog_products::record::{ProductRecord, VariantRecord};
 use serde::{Deserialize, Serialize};
 use storefront_types::{Currency, Money};
 
@@ -21,7 +21,7 @@ impl Currencies {
 
     /// The price that lists show in each currency, by place. Registers new currencies. Places after
     /// the last one have the own price, too.
-    pub(super) fn prices(&mut self, product: &Draft, cheapest: &DraftVariant) -> Vec<u64> {
+    pub(super) fn prices(&mut self, product: &ProductRecord, cheapest: &VariantRecord) -> Vec<u64> {
         for currency in cheapest.prices.keys() {
             let is_new = !self.0.contains(currency) && product.has_prices_in(*currency);
             if is_new && self.0.len() < MAX_CURRENCIES {
@@ -57,7 +57,7 @@ mod tests {
             })
         };
         let variants: Vec<Value> = variants.iter().enumerate().map(variant).collect();
-        let product: Draft = serde_json::from_value(json!({
+        let product: ProductRecord = serde_json::from_value(json!({
             "handle": "lamp", "title": "Lamp", "description": "", "vendor": null, "category": null, "tags": [],
             "images": [], "tax_category": "standard", "state": "published", "options": [], "variants": variants,
         }))

@@ -5,7 +5,7 @@ use std::collections::{BTreeSet, HashMap};
 use catalog_api::{Rating, SitemapProduct, feed_id};
 use catalog_products::{
     hash::{hash, key},
-    record::{Draft, DraftVariant, category_path},
+    record::{ProductRecord, VariantRecord, category_path},
 };
 use serde::{Deserialize, Serialize};
 use storefront_types::{Money, ProductId};
@@ -42,12 +42,12 @@ pub struct IndexedProduct {
     /// For search engines. Only a product that was loaded from PostgreSQL has it.
     #[serde(skip)]
     pub(crate) updated_at: Option<OffsetDateTime>,
-    pub content: Draft,
+    pub content: ProductRecord,
 }
 
 impl IndexedProduct {
     /// The cheapest variant.
-    pub(crate) fn cheapest(&self) -> Option<&DraftVariant> {
+    pub(crate) fn cheapest(&self) -> Option<&VariantRecord> {
         let priced = self
             .content
             .variants

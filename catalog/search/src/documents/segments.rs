@@ -1,4 +1,4 @@
-//! Finds the words of scripts without spaces. Pure.
+//! Word segmentation for scripts without spaces. Pure.
 
 use std::sync::LazyLock;
 

@@ -6,7 +6,7 @@ use catalog_api::{Boosts, ProductState, Rating, ShopProfile, Synonyms};
 use catalog_products::{
     extras,
     extras::Extras,
-    record::{Draft, category_path, slug},
+    record::{ProductRecord, category_path, slug},
     rules,
     store::{BOOSTS, PRICE_RULES, SHOP},
 };
@@ -96,7 +96,7 @@ const NEUTRAL: i32 = 1_000;
 const BOOST_STEP: i32 = 6;
 
 /// The popularity with the merchant's boosts.
-fn boosted(settings: &Settings, id: Uuid, content: &Draft, popularity: i16) -> u16 {
+fn boosted(settings: &Settings, id: Uuid, content: &ProductRecord, popularity: i16) -> u16 {
     let boosts = &settings.boosts;
     let steps =
         |list: &BTreeMap<String, i8>, name: &str| list.get(name).copied().map_or(0, i32::from);
@@ -203,7 +203,7 @@ pub(super) async fn changed_ids(
 
 /// `None` if shoppers cannot buy any variant.
 fn loaded(row: &PgRow, settings: &Settings) -> Result<Option<Loaded>, sqlx::Error> {
-    let Json(mut content): Json<Draft> = row.try_get("content")?;
+    let Json(mut content): Json<ProductRecord> = row.try_get("content")?;
     // One huge text would be a part of each list with the product.
     rules::repair(&mut content);
     content.variants.retain(|variant| variant.price.is_some());

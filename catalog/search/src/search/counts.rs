@@ -24,9 +24,9 @@ const MAX_EXACT: u64 = 100_000;
 /// Searches reuse the counts of a snapshot for this time. Only the stock can change within it.
 const VALID: Duration = Duration::from_secs(5);
 
-/// Parts of a segment that a sample consists of. They are long, so that rare matches are not
+/// Chunks of a segment that a sample consists of. They are long, so that rare matches are not
 /// missed.
-const PARTS: u32 = 32;
+const SAMPLE_CHUNKS: u32 = 32;
 
 /// Documents that tantivy passes at once.
 const BLOCK: usize = COLLECT_BLOCK_BUFFER_LEN;
@@ -196,7 +196,7 @@ fn sample(
             alive: reader.alive_bitset(),
         };
         let mut scorer = weight.scorer(reader, 1.0)?;
-        let step = reader.max_doc().div_ceil(PARTS).max(1);
+        let step = reader.max_doc().div_ceil(SAMPLE_CHUNKS).max(1);
         let part = u32::try_from(u64::from(step) * MAX_EXACT / expected)
             .unwrap_or(step)
             .max(1);

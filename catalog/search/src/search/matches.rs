@@ -1,4 +1,4 @@
-//! What a text finds: words, a SKU or barcode, and which of them come first.
+//! Matches a query by words, SKU or barcode, and decides which matches rank first.
 
 use catalog_api::Matched;
 use tantivy::{

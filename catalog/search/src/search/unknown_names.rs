@@ -1,4 +1,4 @@
-//! Names that no product on sale has, such as the misspelt tag of a discount.
+//! Finds SKUs, tags and categories that no product on sale has, such as a discount's misspelt tag.
 
 use std::collections::BTreeSet;
 
