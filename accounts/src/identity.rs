@@ -20,7 +20,7 @@ use http::{HeaderMap, StatusCode};
 use storefront_service::{Context, ProblemResponse, StrictJson, private};
 use storefront_types::{Problem, ProblemType};
 
-use crate::state::{Accounts, Answer, unavailable};
+use crate::state::{Accounts, Answer, database_error};
 use code::Code;
 use contact::Contact;
 use request::language;
@@ -83,7 +83,7 @@ pub(crate) async fn verify(
             &language,
         )
         .await
-        .map_err(|error| unavailable(&error))
+        .map_err(|error| database_error(&error))
     };
     let owner = if request.as_new_customer {
         Owner::New

@@ -26,7 +26,7 @@ use webauthn_rs::{
 use crate::{
     profile,
     session::device,
-    state::{Accounts, Answer, unavailable},
+    state::{Accounts, Answer, database_error},
 };
 
 /// Passkeys of one account.
@@ -71,7 +71,7 @@ impl Accounts {
         let save = save.bind(id).bind(owner).bind(Json(state));
         save.execute(&self.sql)
             .await
-            .map_err(|error| unavailable(&error))?;
+            .map_err(|error| database_error(&error))?;
         let options = serde_json::to_value(options).unwrap_or_default();
         Ok(private(StatusCode::OK, &PasskeyChallenge { id, options }))
     }
@@ -87,7 +87,7 @@ impl Accounts {
         );
         let state = take.bind(id).bind(owner).fetch_optional(&self.sql).await;
         let state = state
-            .map_err(|error| unavailable(&error))?
+            .map_err(|error| database_error(&error))?
             .ok_or_else(refused)?;
         serde_json::from_value(state).map_err(|_| refused())
     }
@@ -102,7 +102,7 @@ impl Accounts {
             .fetch_all(&self.sql)
             .await;
         Ok(keys
-            .map_err(|error| unavailable(&error))?
+            .map_err(|error| database_error(&error))?
             .into_iter()
             .map(|Json(key)| key)
             .collect())
@@ -155,12 +155,12 @@ pub(crate) async fn finish_sign_in(
         update
             .execute(&accounts.sql)
             .await
-            .map_err(|error| unavailable(&error))?;
+            .map_err(|error| database_error(&error))?;
     }
     let read = async { profile::read(&mut *accounts.sql.acquire().await?, account).await };
     let profile = read
         .await
-        .map_err(|error| unavailable(&error))?
+        .map_err(|error| database_error(&error))?
         .ok_or_else(refused)?;
     accounts.begin_session(&context, &headers, profile).await
 }
@@ -234,7 +234,7 @@ pub(crate) async fn finish_adding(
         .bind(MAX_PASSKEYS)
         .execute(&accounts.sql)
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     if saved.rows_affected() == 0 {
         return Err(Problem::new(ProblemType::Forbidden)
             .detail("an account has at most 20 passkeys; remove one first")
@@ -256,7 +256,7 @@ impl Accounts {
             .bind(MAX_PASSKEYS)
             .fetch_all(&self.sql)
             .await
-            .map_err(|error| unavailable(&error))?;
+            .map_err(|error| database_error(&error))?;
         Ok(Passkeys {
             items: all
                 .into_iter()
@@ -298,7 +298,7 @@ pub(crate) async fn remove(
     match remove
         .execute(&accounts.sql)
         .await
-        .map_err(|error| unavailable(&error))?
+        .map_err(|error| database_error(&error))?
         .rows_affected()
     {
         0 => Err(ProblemType::NotFound.into()),

@@ -17,7 +17,7 @@ use uuid::Uuid;
 
 use crate::{
     erasure, session,
-    state::{Accounts, Answer, unavailable},
+    state::{Accounts, Answer, database_error},
 };
 
 const MAX_NAME_CHARS: usize = 100;
@@ -72,7 +72,7 @@ impl Accounts {
     pub(crate) async fn profile(&self, id: ShopperId) -> Result<Profile, ProblemResponse> {
         let read = async { read(&mut *self.sql.acquire().await?, id).await };
         read.await
-            .map_err(|error| unavailable(&error))?
+            .map_err(|error| database_error(&error))?
             .ok_or_else(|| ProblemType::Unauthenticated.into())
     }
 }
@@ -128,7 +128,7 @@ pub(crate) async fn change(
     change
         .execute(&accounts.sql)
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     Ok(private(
         StatusCode::OK,
         &accounts.profile(claims.sub).await?,
@@ -145,7 +145,7 @@ pub(crate) async fn read_addresses(
         .bind(id.uuid())
         .fetch_optional(&accounts.sql)
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     Ok(found.map(|Json(addresses)| addresses).unwrap_or_default())
 }
 
@@ -193,7 +193,7 @@ pub(crate) async fn set_addresses(
         .bind(Json(&book.items));
     save.execute(&accounts.sql)
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     Ok(private(StatusCode::OK, &book))
 }
 
@@ -208,7 +208,7 @@ async fn read_wishes(
         .bind(id.uuid())
         .fetch_optional(&accounts.sql)
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     Ok(found.map(|Json(products)| products).unwrap_or_default())
 }
 
@@ -242,7 +242,7 @@ pub(crate) async fn set_wish_list(
         .bind(Json(&list.products));
     save.execute(&accounts.sql)
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     Ok(private(StatusCode::OK, &list))
 }
 
@@ -258,7 +258,7 @@ impl Accounts {
         let wish_list = read_wishes(self, id).await?;
         let sessions = session::all(&self.sql, id, current)
             .await
-            .map_err(|error| unavailable(&error))?;
+            .map_err(|error| database_error(&error))?;
         Ok(Export {
             profile,
             addresses,
@@ -303,6 +303,6 @@ pub(crate) async fn erase(State(accounts): State<Arc<Accounts>>, headers: Header
     };
     erase
         .await
-        .map_err(|error: sqlx::Error| unavailable(&error))?;
+        .map_err(|error: sqlx::Error| database_error(&error))?;
     Ok(StatusCode::NO_CONTENT.into_response())
 }

@@ -23,7 +23,7 @@ pub(crate) use store::{all, end_all, end_others};
 
 use begin::set_token;
 
-use crate::state::{Accounts, Answer, unavailable};
+use crate::state::{Accounts, Answer, database_error};
 
 /// Ends the session of the request. Its token stops working at every edge within seconds.
 #[utoipa::path(post, path = accounts_api::paths::SIGN_OUT, extensions(("x-session" = json!("optional"))), responses((status = 204), (status = 401, body = Problem)))]
@@ -31,7 +31,7 @@ pub(crate) async fn sign_out(State(accounts): State<Arc<Accounts>>, headers: Hea
     let claims = accounts.shopper(&headers)?;
     store::end(&accounts.sql, claims.sub, claims.sid)
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     Ok(StatusCode::NO_CONTENT.into_response())
 }
 
@@ -41,7 +41,7 @@ pub(crate) async fn list(State(accounts): State<Arc<Accounts>>, headers: HeaderM
     let claims = accounts.shopper(&headers)?;
     let items = all(&accounts.sql, claims.sub, claims.sid)
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     Ok(private(StatusCode::OK, &Sessions { items }))
 }
 
@@ -59,7 +59,7 @@ pub(crate) async fn end(
         .map_err(|_| invalid_field("id", messages::invalid_session_id()))?;
     match store::end(&accounts.sql, claims.sub, id)
         .await
-        .map_err(|error| unavailable(&error))?
+        .map_err(|error| database_error(&error))?
     {
         true => Ok(StatusCode::NO_CONTENT.into_response()),
         false => Err(ProblemType::NotFound.into()),
@@ -81,7 +81,7 @@ pub(crate) async fn renew(State(accounts): State<Arc<Accounts>>, headers: Header
     let claims = claims.ok_or_else(ended)?;
     let home = store::touch(&accounts.sql, claims.sub, claims.sid)
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     let session_token = accounts.keys.sign(&Claims::of_shopper(
         claims.sub,
         claims.sid,
@@ -111,6 +111,6 @@ pub(crate) async fn ended(
 ) -> Result<Response, storefront_service::ProblemResponse> {
     let items = store::ended(&accounts.sql, after)
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     Ok(private(StatusCode::OK, &EndedSessions { items }))
 }

@@ -7,7 +7,7 @@ use axum::response::Response;
 use http::HeaderMap;
 use notifications_api::NotificationsClient;
 use sqlx::PgPool;
-use storefront_service::ProblemResponse;
+use storefront_service::{ProblemResponse, database::error_response};
 use storefront_token::{Claims, Kind, SigningKeys, Verifier, bearer};
 use storefront_types::{Problem, ProblemType, Region};
 use time::OffsetDateTime;
@@ -52,10 +52,7 @@ impl Accounts {
     }
 }
 
-/// PostgreSQL does not answer.
-pub(crate) fn unavailable(error: &sqlx::Error) -> ProblemResponse {
-    tracing::warn!(%error, "PostgreSQL cannot serve a request");
-    Problem::new(ProblemType::Unavailable)
-        .detail(messages::accounts_unavailable())
-        .into()
+pub(crate) fn database_error(error: &sqlx::Error) -> ProblemResponse {
+    let outage = Problem::new(ProblemType::Unavailable).detail(messages::accounts_unavailable());
+    error_response(error, outage)
 }

@@ -37,7 +37,7 @@ pub(crate) struct Delivery {
 pub(crate) enum Failure {
     #[error("{0}")]
     Later(String),
-    #[error("PostgreSQL did not respond: {0}")]
+    #[error("a query failed: {0}")]
     Database(#[from] sqlx::Error),
     #[error("the message is unreadable: {0}")]
     Unreadable(#[from] serde_json::Error),

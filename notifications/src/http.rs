@@ -6,7 +6,7 @@ use axum::{Json, Router, extract::State, response::Response, routing::get};
 use http::StatusCode;
 use minijinja::context;
 use notifications_api::{
-    Addresses, AlertRequest, CodeRequest, NoticeKind, NoticeRequest, PushKey, messages, paths,
+    Addresses, AlertRequest, CodeRequest, NoticeKind, NoticeRequest, PushKey, paths,
 };
 use serde::Deserialize;
 use serde_json::json;
@@ -24,7 +24,7 @@ use crate::{
     newsletter,
     queue::{CodeData, Request},
     recipient::Target,
-    state::{Api, page, unavailable},
+    state::{Api, database_error, page},
     stop::Topic,
     texts::texts,
 };
@@ -63,7 +63,7 @@ pub(crate) fn router(api: Api) -> Router {
 impl Api {
     async fn add(&self, request: Request<'_>) -> Result<StatusCode, ProblemResponse> {
         self.require_room()?;
-        self.queue.add(request).await.map_err(unavailable)?;
+        self.queue.add(request).await.map_err(database_error)?;
         Ok(StatusCode::ACCEPTED)
     }
 }
@@ -146,7 +146,7 @@ async fn add_alert(
 ) -> Result<StatusCode, ProblemResponse> {
     let to = api.target(&to, &language)?;
     let has_room = api.queue.add_alert(&to, &sku, &language).await;
-    if !has_room.map_err(unavailable)? {
+    if !has_room.map_err(database_error)? {
         let detail = format!("this address already waits for {MAX_OF_ADDRESS} products");
         return Err(Problem::new(ProblemType::Forbidden).detail(detail).into());
     }
@@ -172,7 +172,7 @@ async fn customer_data(
         api.queue
             .customer_data(&targets(&addresses)?)
             .await
-            .map_err(unavailable)?,
+            .map_err(database_error)?,
     ))
 }
 
@@ -185,17 +185,24 @@ async fn erase(
     api.queue
         .erase(&targets(&addresses)?)
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 /// Returns the key that browsers need to subscribe.
 #[utoipa::path(get, path = paths::PUSH_KEY, responses((status = 200, body = PushKey)))]
 async fn push_key(State(api): State<Arc<Api>>) -> Result<Json<PushKey>, ProblemResponse> {
-    let key = api.push.public_key().await.map_err(|error| {
-        tracing::warn!(%error, "there is no push key");
-        Problem::new(ProblemType::Unavailable).detail(messages::queue_unavailable())
-    })?;
+    let key = api
+        .push
+        .public_key()
+        .await
+        .map_err(|error| match error.downcast() {
+            Ok(error) => database_error(error),
+            Err(error) => {
+                tracing::error!(%error, "there is no push key");
+                ProblemType::Internal.into()
+            }
+        })?;
     Ok(Json(PushKey { key }))
 }
 
@@ -239,7 +246,7 @@ async fn stop(
     api.stop_list
         .stop(&query.address, query.about)
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     stop_page(&query, "done", false)
 }
 

@@ -20,7 +20,7 @@ use crate::{
     letter::render,
     queue::Queue,
     recipient::Target,
-    state::{Api, page, unavailable},
+    state::{Api, database_error, page},
     stop::{StopList, Topic},
     texts::texts,
 };
@@ -99,7 +99,7 @@ pub(crate) async fn ask(
         .and_then(|client| client.to_str().ok())
         .unwrap_or_default();
     let has_room = api.queue.ask_for_newsletter(&to, client, &language).await;
-    if has_room.map_err(unavailable)? {
+    if has_room.map_err(database_error)? {
         return Ok(StatusCode::ACCEPTED);
     }
     let detail = "too many addresses were entered from this network; try again in an hour";
@@ -136,7 +136,7 @@ pub(crate) async fn confirm(
         return confirmation_page(&query, "wrong", false);
     }
     let is_known = api.queue.confirm_newsletter(&query.address).await;
-    let text = match is_known.map_err(unavailable)? {
+    let text = match is_known.map_err(database_error)? {
         true => "done",
         false => "late",
     };
@@ -209,7 +209,7 @@ async fn subscribers(
         .bind(i64::from(PAGE) + 1)
         .fetch_all(&sql)
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     let items = found.into_iter().map(|(address, language, confirmed_at)| {
         let to = Target::stored(&address);
         Subscriber {

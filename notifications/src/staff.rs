@@ -20,7 +20,7 @@ use utoipa::{IntoParams, Modify, OpenApi, ToSchema};
 use utoipa_axum::{router::OpenApiRouter, routes};
 use uuid::Uuid;
 
-use crate::state::unavailable;
+use crate::state::database_error;
 use crate::template::{self, Templates};
 use crate::{kind, newsletter, queue::Queue, recipient::Target, texts::texts, webhook};
 
@@ -140,7 +140,7 @@ async fn read(
         .bind(id)
         .bind(about.order_id.map(|id| id.to_string()))
         .bind(to.as_ref().map(Target::as_str));
-    read.fetch_all(&queue.sql).await.map_err(unavailable)
+    read.fetch_all(&queue.sql).await.map_err(database_error)
 }
 
 async fn undelivered(queue: &Queue) -> Result<Vec<SentMessage>, ProblemResponse> {
@@ -152,7 +152,7 @@ async fn undelivered(queue: &Queue) -> Result<Vec<SentMessage>, ProblemResponse>
                  and copy.kind = message.kind and copy.created_at > message.created_at)
          order by done_at desc limit 200",
     );
-    read.fetch_all(&queue.sql).await.map_err(unavailable)
+    read.fetch_all(&queue.sql).await.map_err(database_error)
 }
 
 /// Lists the messages about an order or to an address, the newest first. They stay for a week, and
@@ -224,7 +224,7 @@ async fn write(
         .bind(to.as_ref().map(Target::as_str))
         .bind(texts(&new.language).language);
     let add = add.bind(json!({"order_id": new.order_id, "text": text, "by": staff.to_string()}));
-    add.execute(&queue.sql).await.map_err(unavailable)?;
+    add.execute(&queue.sql).await.map_err(database_error)?;
     queue.bell.notify_waiters();
     Ok(StatusCode::ACCEPTED)
 }
@@ -241,7 +241,7 @@ async fn send_again(State(queue): State<Queue>, Path(id): Path<String>) -> Resul
         .bind(kind::private().collect::<Vec<_>>())
         .execute(&queue.sql)
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     queue.bell.notify_waiters();
     if again.rows_affected() > 0 {
         Ok(StatusCode::ACCEPTED)

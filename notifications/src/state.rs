@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::response::{Html, IntoResponse, Response};
 use http::{HeaderValue, header};
 use notifications_api::{Recipient, messages};
-use storefront_service::{ProblemResponse, invalid, invalid_field};
+use storefront_service::{ProblemResponse, database::error_response, invalid, invalid_field};
 use storefront_types::{Problem, ProblemType};
 
 use crate::{provider::PushServices, queue::Queue, recipient::Target, stop::StopList};
@@ -42,11 +42,9 @@ impl Api {
     }
 }
 
-pub(crate) fn unavailable(error: sqlx::Error) -> ProblemResponse {
-    tracing::warn!(%error, "PostgreSQL did not respond to a request");
-    Problem::new(ProblemType::Unavailable)
-        .detail(messages::queue_unavailable())
-        .into()
+pub(crate) fn database_error(error: sqlx::Error) -> ProblemResponse {
+    let outage = Problem::new(ProblemType::Unavailable).detail(messages::queue_unavailable());
+    error_response(&error, outage)
 }
 
 /// A page that belongs to one address.

@@ -21,7 +21,7 @@ use utoipa_axum::{router::OpenApiRouter, routes};
 
 use crate::kind::{BACK_IN_STOCK, CODE, Kind, MESSAGE, NEWSLETTER, names};
 use crate::letter::Letter;
-use crate::state::unavailable;
+use crate::state::database_error;
 use crate::texts::{LOCALES, Texts, fill, texts};
 
 /// Size limit of a text.
@@ -220,7 +220,10 @@ async fn list(State(templates): State<Templates>) -> Result<Json<Page<Template>>
     let read = sqlx::query_as::<_, (String, String, i64, SqlJson<Parts>)>(
         "select name, language, version, texts from message_template",
     );
-    let saved = read.fetch_all(&templates.sql).await.map_err(unavailable)?;
+    let saved = read
+        .fetch_all(&templates.sql)
+        .await
+        .map_err(database_error)?;
     let item = |(name, language): (&str, &str)| {
         let own = saved
             .iter()
@@ -255,7 +258,7 @@ async fn save(
     let texts = known(&name, &language)?;
     let own = checked(&name, &texts, given)?;
     let id = format!("{name}.{language}");
-    let mut sql = templates.sql.begin().await.map_err(unavailable)?;
+    let mut sql = templates.sql.begin().await.map_err(database_error)?;
     let add = sqlx::query(
         "insert into message_template (name, language) values ($1, $2) on conflict do nothing",
     );
@@ -263,7 +266,7 @@ async fn save(
         .bind(&language)
         .execute(&mut *sql)
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     let read = sqlx::query_as::<_, (i64, Value)>(
         "select version, texts from message_template where name = $1 and language = $2 for update",
     );
@@ -272,11 +275,11 @@ async fn save(
         .bind(&language)
         .fetch_one(&mut *sql)
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     if version != seen {
         return Err(version_conflict(&mut sql, ("template", &id), seen, version)
             .await
-            .map_err(unavailable)?
+            .map_err(database_error)?
             .into());
     }
     let change = sqlx::query(
@@ -288,13 +291,13 @@ async fn save(
         .bind(json!(own))
         .execute(&mut *sql)
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     let old = (version, &before);
     let new = (version + 1, &json!(own));
     record_change(&mut sql, ("template", &id), Some(old), Some(new))
         .await
-        .map_err(unavailable)?;
-    sql.commit().await.map_err(unavailable)?;
+        .map_err(database_error)?;
+    sql.commit().await.map_err(database_error)?;
     Ok(Json(template(&name, &texts, version + 1, &own)))
 }
 

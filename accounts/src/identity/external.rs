@@ -20,7 +20,7 @@ use super::{
 };
 use crate::{
     provider::{Attempt, Identity, Provider},
-    state::{Accounts, Answer, unavailable},
+    state::{Accounts, Answer, database_error},
 };
 
 fn failed(provider: &Provider, error: &anyhow::Error) -> ProblemResponse {
@@ -97,7 +97,7 @@ pub(crate) async fn finish(
         .bind(&identity.subject)
         .fetch_optional(&accounts.sql)
         .await;
-    if let Some(account) = known.map_err(|error| unavailable(&error))? {
+    if let Some(account) = known.map_err(|error| database_error(&error))? {
         let profile = accounts.profile(ShopperId::new(account)).await?;
         return accounts.begin_session(&context, &headers, profile).await;
     }
@@ -109,13 +109,13 @@ pub(crate) async fn finish(
     if identity.is_proved {
         let home = accounts.home_of(&headers);
         let opened = store::open(&accounts.sql, &contact, &home, &language(&headers)).await;
-        let Proof::Account(profile) = opened.map_err(|error| unavailable(&error))? else {
+        let Proof::Account(profile) = opened.map_err(|error| database_error(&error))? else {
             return Err(missing().into());
         };
         accounts
             .link(profile.id, &identity)
             .await
-            .map_err(|error| unavailable(&error))?;
+            .map_err(|error| database_error(&error))?;
         return accounts.begin_session(&context, &headers, profile).await;
     }
     let pending = Uuid::new_v4();
@@ -154,7 +154,7 @@ impl Accounts {
         save.execute(&self.sql)
             .await
             .map(drop)
-            .map_err(|error| unavailable(&error))
+            .map_err(|error| database_error(&error))
     }
 
     async fn link(&self, account: ShopperId, identity: &Identity) -> Result<(), sqlx::Error> {
@@ -190,7 +190,7 @@ impl Accounts {
             true => self
                 .link(account, &identity)
                 .await
-                .map_err(|error| unavailable(&error)),
+                .map_err(|error| database_error(&error)),
             false => Ok(()),
         }
     }

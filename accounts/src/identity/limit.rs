@@ -7,7 +7,7 @@ use storefront_service::ProblemResponse;
 use storefront_types::{Problem, ProblemType};
 use time::OffsetDateTime;
 
-use crate::state::unavailable;
+use crate::state::database_error;
 
 /// Messages with a code to one address. The last one of an hour has a long code that works in every
 /// browser, so strangers can neither flood a mailbox nor lock its owner out.
@@ -76,7 +76,7 @@ impl Limit {
             .bind(&self.subject)
             .fetch_one(sql)
             .await
-            .map_err(|error| unavailable(&error))
+            .map_err(|error| database_error(&error))
     }
 
     /// Counts an event, and refuses it beyond the limit.

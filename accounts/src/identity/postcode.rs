@@ -9,7 +9,7 @@ use storefront_types::{CallContext, Problem, ProblemType, ShopperId};
 use super::contact::Contact;
 use crate::{
     profile,
-    state::{Accounts, unavailable},
+    state::{Accounts, database_error},
 };
 
 /// Wrong postcodes until the number opens only a new account. The new owner of a number often lives
@@ -52,7 +52,7 @@ impl Accounts {
             .bind(contact.as_str())
             .fetch_optional(&self.sql)
             .await
-            .map_err(|error| unavailable(&error))?;
+            .map_err(|error| database_error(&error))?;
         if wrong.is_some_and(|wrong| wrong > MAX_WRONG) {
             return Err(needed(
                 "too many postcodes were wrong; continue as a new customer",

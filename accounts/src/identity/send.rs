@@ -13,7 +13,7 @@ use super::{
     request::{language, text},
     store,
 };
-use crate::state::{Accounts, unavailable};
+use crate::state::{Accounts, database_error};
 
 impl Accounts {
     /// Returns the length of the code in the newest message to the address.
@@ -57,7 +57,7 @@ impl Accounts {
         let asker = self.asker(headers);
         store::save_code(&self.sql, contact.as_str(), &asker, &code, &hash)
             .await
-            .map_err(|error| unavailable(&error))?;
+            .map_err(|error| database_error(&error))?;
         let request = CodeRequest {
             to: contact.recipient(),
             code: code.as_str().to_owned(),

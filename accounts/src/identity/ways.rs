@@ -18,7 +18,7 @@ use uuid::Uuid;
 use super::{code::Code, contact::Contact, store, wrong_code};
 use crate::{
     session::{self, device},
-    state::{Accounts, Answer, unavailable},
+    state::{Accounts, Answer, database_error},
 };
 
 /// E-mail addresses and phone numbers of one account. `notifications` deletes the messages of at
@@ -69,7 +69,7 @@ impl Accounts {
 
     async fn ways(&self, account: ShopperId) -> Result<SignInWays, ProblemResponse> {
         let read = async { read(&mut *self.sql.acquire().await?, account).await };
-        let rows = read.await.map_err(|error| unavailable(&error))?;
+        let rows = read.await.map_err(|error| database_error(&error))?;
         Ok(SignInWays {
             items: rows.into_iter().map(|row| self.way(row)).collect(),
         })
@@ -150,7 +150,7 @@ pub(crate) async fn add(
     };
     let added = add
         .await
-        .map_err(|error: sqlx::Error| unavailable(&error))?;
+        .map_err(|error: sqlx::Error| database_error(&error))?;
     match added {
         None => return Err(wrong_code()),
         Some(Added::Taken) => {
@@ -287,7 +287,7 @@ pub(crate) async fn remove(
     };
     if !remove
         .await
-        .map_err(|error: sqlx::Error| unavailable(&error))?
+        .map_err(|error: sqlx::Error| database_error(&error))?
     {
         let detail = "the account has no other address; add a new one first";
         return Err(Problem::new(ProblemType::Forbidden).detail(detail).into());

@@ -11,7 +11,7 @@ use storefront_types::CallContext;
 use time::OffsetDateTime;
 
 use super::{device, store};
-use crate::state::{Accounts, Answer, unavailable};
+use crate::state::{Accounts, Answer, database_error};
 
 /// Makes the edge set the session cookie.
 pub(super) fn set_token(response: &mut Response, token: &str) {
@@ -31,7 +31,7 @@ impl Accounts {
         let device = device::of(headers);
         let session = store::begin(&self.sql, profile.id, &device)
             .await
-            .map_err(|error| unavailable(&error))?;
+            .map_err(|error| database_error(&error))?;
         if session.is_new_device {
             self.warn(context, &profile, device).await;
         }

@@ -15,7 +15,7 @@ use uuid::Uuid;
 
 use crate::{
     session::device,
-    state::{Accounts, Answer, unavailable},
+    state::{Accounts, Answer, database_error},
 };
 
 /// An IPv6 address has less.
@@ -132,7 +132,7 @@ pub(crate) async fn list(
         .bind(i64::from(limit) + 1)
         .fetch_all(&accounts.sql)
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     let has_more = rows.len() > limit as usize;
     rows.truncate(limit as usize);
     let next_cursor = rows

@@ -11,7 +11,7 @@ use storefront_service::{
 };
 use storefront_types::Page;
 
-use crate::state::{Accounts, Answer, unavailable};
+use crate::state::{Accounts, Answer, database_error};
 
 /// Returns the newest changes first.
 #[utoipa::path(get, path = accounts_api::paths::admin::AUDIT, params(AuditQuery), extensions(("x-permission" = json!("audit"))),
@@ -24,6 +24,6 @@ pub(crate) async fn list(
     let page = async { query.page(&mut *accounts.sql.acquire().await?).await };
     Ok(private(
         StatusCode::OK,
-        &page.await.map_err(|error| unavailable(&error))?,
+        &page.await.map_err(|error| database_error(&error))?,
     ))
 }

@@ -22,7 +22,7 @@ use uuid::Uuid;
 
 use crate::{
     erasure, profile, session,
-    state::{Accounts, Answer, unavailable},
+    state::{Accounts, Answer, database_error},
 };
 
 /// A query has room for this many ids.
@@ -107,7 +107,7 @@ pub(crate) async fn list(
         StatusCode::OK,
         &read
             .await
-            .map_err(|error: sqlx::Error| unavailable(&error))?,
+            .map_err(|error: sqlx::Error| database_error(&error))?,
     ))
 }
 
@@ -119,7 +119,7 @@ pub(crate) async fn show(State(accounts): State<Arc<Accounts>>, Path(id): Path<S
     let found = async { profile::read(&mut *accounts.sql.acquire().await?, id).await };
     let profile = found
         .await
-        .map_err(|error| unavailable(&error))?
+        .map_err(|error| database_error(&error))?
         .ok_or(ProblemType::NotFound)?;
     let addresses = profile::read_addresses(&accounts, id).await?;
     Ok(private(StatusCode::OK, &Customer { profile, addresses }))
@@ -161,7 +161,7 @@ pub(crate) async fn export(
         .bind(id.uuid())
         .fetch_optional(&accounts.sql)
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     let (contacts, sign_in) = found.ok_or(ProblemType::NotFound)?;
     let account = accounts.export(id, Uuid::nil()).await?;
     let others = &accounts.others;
@@ -190,7 +190,7 @@ pub(crate) async fn export(
         .await
     };
     note.await
-        .map_err(|error: sqlx::Error| unavailable(&error))?;
+        .map_err(|error: sqlx::Error| database_error(&error))?;
     let data = json!({"account": account, "contacts": contacts, "sign_in": sign_in, "orders": orders, "reviews": reviews, "messages": messages});
     Ok(private(StatusCode::OK, &data))
 }
@@ -216,7 +216,7 @@ pub(crate) async fn end_sessions(
         sql.commit().await
     };
     end.await
-        .map_err(|error: sqlx::Error| unavailable(&error))?;
+        .map_err(|error: sqlx::Error| database_error(&error))?;
     Ok(StatusCode::NO_CONTENT.into_response())
 }
 
@@ -240,6 +240,6 @@ pub(crate) async fn erase(State(accounts): State<Arc<Accounts>>, Path(id): Path<
     };
     erase
         .await
-        .map_err(|error: sqlx::Error| unavailable(&error))?;
+        .map_err(|error: sqlx::Error| database_error(&error))?;
     Ok(StatusCode::NO_CONTENT.into_response())
 }

@@ -29,7 +29,7 @@ use super::{
     secret, sellers,
     sign_in::{self, KEY_PREFIX, add},
 };
-use crate::state::{Accounts, Answer, unavailable};
+use crate::state::{Accounts, Answer, database_error};
 
 /// Colleagues and keys in one response. A shop has fewer.
 const MAX_ROWS: i64 = 1_000;
@@ -52,7 +52,7 @@ async fn checked_role(
 ) -> Result<BTreeSet<Permission>, ProblemResponse> {
     let found = role::permissions(sql, role)
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     found.ok_or_else(|| invalid_field("role", messages::unknown_role()))
 }
 
@@ -88,7 +88,7 @@ pub(crate) async fn list(
         .bind(scope.as_argument().or(wanted.as_deref()))
         .fetch_all(&accounts.sql)
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     let items = all
         .into_iter()
         .map(|(id, name, role, seller)| Colleague {
@@ -125,7 +125,7 @@ pub(crate) async fn invite(
         .sql
         .begin()
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     let granted = match employer {
         Some(_) => Permission::OF_SELLERS.iter().copied().collect(),
         None => checked_role(&mut *sql, &role).await?,
@@ -170,7 +170,7 @@ pub(crate) async fn invite(
             true => Problem::new(ProblemType::AlreadyTaken)
                 .invalid_param("email", messages::email_taken())
                 .into(),
-            false => unavailable(&error),
+            false => database_error(&error),
         }
     })?;
     let colleague = Colleague {
@@ -270,17 +270,17 @@ async fn replace(
         .sql
         .begin()
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     let (before, seller) = locked_role(&mut sql, staff, id)
         .await
-        .map_err(|error| unavailable(&error))?
+        .map_err(|error| database_error(&error))?
         .ok_or(ProblemType::NotFound)?;
     if seller.is_some() && role.is_some() {
         return Err(sellers::one_role());
     }
     let had = role::of_colleague(&mut *sql, &before, seller.as_deref())
         .await
-        .map_err(|error| unavailable(&error))?
+        .map_err(|error| database_error(&error))?
         .unwrap_or_default();
     let gets = if let Some(role) = role {
         checked_role(&mut *sql, role).await?
@@ -297,7 +297,7 @@ async fn replace(
     if is_needed
         && !has_other_owner(&mut sql, id)
             .await
-            .map_err(|error| unavailable(&error))?
+            .map_err(|error| database_error(&error))?
     {
         return Err(last_owner());
     }
@@ -337,7 +337,7 @@ async fn replace(
     };
     change
         .await
-        .map_err(|error: sqlx::Error| unavailable(&error))?;
+        .map_err(|error: sqlx::Error| database_error(&error))?;
     Ok(StatusCode::NO_CONTENT.into_response())
 }
 
@@ -382,7 +382,7 @@ pub(crate) async fn keys(State(accounts): State<Arc<Accounts>>, staff: Staff) ->
         .bind(scope.as_argument())
         .fetch_all(&accounts.sql)
         .await
-        .map_err(|error| unavailable(&error))?
+        .map_err(|error| database_error(&error))?
         .into_iter();
     let key = |row: KeyRow| ApiKey {
         id: row.id,
@@ -430,7 +430,7 @@ pub(crate) async fn create_key(
         .sql
         .begin()
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     require_now(
         &mut sql,
         &staff,
@@ -443,7 +443,7 @@ pub(crate) async fn create_key(
     }
     let (created_by, creator) = creator(&mut sql, &staff)
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     let save = async {
         let save = sqlx::query(
             "insert into api_key (id, hash, name, permissions, expires_at, created_by, creator, seller) values ($1, $2, $3, $4, $5, $6, $7, $8)",
@@ -470,7 +470,7 @@ pub(crate) async fn create_key(
         sql.commit().await
     };
     save.await
-        .map_err(|error: sqlx::Error| unavailable(&error))?;
+        .map_err(|error: sqlx::Error| database_error(&error))?;
     let key = ApiKey {
         id,
         name,
@@ -497,7 +497,7 @@ pub(crate) async fn remove_key(
         .sql
         .begin()
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     require_now(&mut sql, &staff, [Permission::ApiKeys]).await?;
     let remove = async {
         let removed =
@@ -521,7 +521,7 @@ pub(crate) async fn remove_key(
     };
     match remove
         .await
-        .map_err(|error: sqlx::Error| unavailable(&error))?
+        .map_err(|error: sqlx::Error| database_error(&error))?
     {
         true => Ok(StatusCode::NO_CONTENT.into_response()),
         false => Err(ProblemType::NotFound.into()),

@@ -17,7 +17,7 @@ use storefront_service::{
 use storefront_token::Permission::{self, *};
 use storefront_types::{Page, Problem, ProblemType};
 
-use crate::state::{Accounts, Answer, unavailable};
+use crate::state::{Accounts, Answer, database_error};
 
 pub(super) const OWNER: &str = "owner";
 
@@ -136,7 +136,7 @@ pub(super) async fn require_now(
     };
     let current = read
         .await
-        .map_err(|error: sqlx::Error| unavailable(&error))?
+        .map_err(|error: sqlx::Error| database_error(&error))?
         .ok_or(ProblemType::Unauthenticated)?;
     needed
         .into_iter()
@@ -156,7 +156,7 @@ pub(crate) async fn list(State(accounts): State<Arc<Accounts>>) -> Answer {
     let own = own
         .fetch_all(&accounts.sql)
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     let built_in = ROLES.iter().map(|(name, permissions)| Role {
         name: (*name).to_owned(),
         permissions: permissions.iter().copied().collect(),
@@ -245,7 +245,7 @@ async fn replace(
         .sql
         .begin()
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     let found = sqlx::query_as::<_, (Vec<String>, i64)>(
         "select permissions, version from role where name = $1 for update",
     );
@@ -253,7 +253,7 @@ async fn replace(
         .bind(&name)
         .fetch_optional(&mut *sql)
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     let before = found.map(|(names, version)| (version, parsed(&names)));
     let had = before.iter().flat_map(|(_, permissions)| permissions);
     require_now(
@@ -269,7 +269,7 @@ async fn replace(
     if let Some(seen) = seen.filter(|seen| *seen != version) {
         let conflict = audit::version_conflict(&mut sql, ("role", &name), seen, version).await;
         return Ok(conflict
-            .map_err(|error| unavailable(&error))?
+            .map_err(|error| database_error(&error))?
             .into_response());
     }
     // Each statement uses both parameters.
@@ -310,7 +310,7 @@ async fn replace(
     match (
         change
             .await
-            .map_err(|error: sqlx::Error| unavailable(&error))?,
+            .map_err(|error: sqlx::Error| database_error(&error))?,
         after,
     ) {
         (true, Some(permissions)) => Ok(private(

@@ -7,7 +7,7 @@ use texts::Email;
 use uuid::Uuid;
 
 use super::role::SELLER;
-use crate::state::unavailable;
+use crate::state::database_error;
 
 /// Colleagues and API keys of one seller, together. So no seller can fill the owner's lists.
 const MAX_OF_SELLER: i64 = 100;
@@ -47,7 +47,7 @@ pub(super) async fn invited_before(
     let find = "select id from staff where seller = $1 and email = $2 and not exists (select from staff_passkey where staff_id = staff.id)";
     let find = sqlx::query_scalar(find).bind(seller).bind(email.as_str());
     let found = find.fetch_optional(sql).await;
-    found.map_err(|error| unavailable(&error))
+    found.map_err(|error| database_error(&error))
 }
 
 pub(super) async fn require_room(
@@ -57,7 +57,7 @@ pub(super) async fn require_room(
     let count = "select (select count(*) from staff where seller = $1) + (select count(*) from api_key where seller = $1)";
     let count = sqlx::query_scalar::<_, i64>(count).bind(seller);
     let count = count.fetch_one(sql).await;
-    if count.map_err(|error| unavailable(&error))? < MAX_OF_SELLER {
+    if count.map_err(|error| database_error(&error))? < MAX_OF_SELLER {
         return Ok(());
     }
     let reason = "a seller has at most 100 colleagues and API keys; remove one first";
@@ -76,7 +76,7 @@ pub(super) async fn require_own(
     };
     let find = sqlx::query("select from staff where id = $1 and seller = $2");
     let found = find.bind(colleague).bind(seller).fetch_optional(sql).await;
-    match found.map_err(|error| unavailable(&error))? {
+    match found.map_err(|error| database_error(&error))? {
         Some(_) => Ok(()),
         None => Err(ProblemType::NotFound.into()),
     }

@@ -16,7 +16,7 @@ use time::OffsetDateTime;
 use uuid::Uuid;
 
 use super::{people::parsed_id, role::require_now, sellers::require_own};
-use crate::state::{Accounts, Answer, unavailable};
+use crate::state::{Accounts, Answer, database_error};
 
 /// A session ends after 12 hours, so a colleague has few.
 const MAX_ROWS: i64 = 200;
@@ -41,7 +41,7 @@ pub(crate) async fn list(
         .bind(MAX_ROWS)
         .fetch_all(&accounts.sql)
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     let session = |(id, device, address, created_at, last_used_at)| ColleagueSession {
         id,
         device,
@@ -86,7 +86,7 @@ async fn end(accounts: &Accounts, staff: &Staff, id: Uuid, session: Option<Uuid>
         .sql
         .begin()
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     require_now(&mut sql, staff, [Permission::Staff]).await?;
     require_own(&mut *sql, staff, id).await?;
     let end = async {
@@ -103,7 +103,7 @@ async fn end(accounts: &Accounts, staff: &Staff, id: Uuid, session: Option<Uuid>
     };
     let has_ended = end
         .await
-        .map_err(|error: sqlx::Error| unavailable(&error))?;
+        .map_err(|error: sqlx::Error| database_error(&error))?;
     if has_ended || session.is_none() {
         Ok(StatusCode::NO_CONTENT.into_response())
     } else {

@@ -29,7 +29,7 @@ use crate::{
     config::CreateOwnerArgs,
     database,
     passkey::{credential, refused},
-    state::{Accounts, Answer, unavailable},
+    state::{Accounts, Answer, database_error},
 };
 
 /// The time for which a token is valid.
@@ -54,7 +54,7 @@ async fn invited(
         .bind(secret::hash(invitation))
         .fetch_optional(sql)
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     let detail = "the invitation was used or has expired; ask for a new one";
     found.ok_or_else(|| Problem::new(ProblemType::Forbidden).detail(detail).into())
 }
@@ -125,7 +125,7 @@ async fn accept_invitation(
     };
     match save
         .await
-        .map_err(|error: sqlx::Error| unavailable(&error))?
+        .map_err(|error: sqlx::Error| database_error(&error))?
     {
         true => Ok(staff),
         false => Err(refused()),
@@ -180,7 +180,7 @@ async fn check_passkey(
         .bind(staff)
         .fetch_optional(&accounts.sql)
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     let Json(mut key) = key.ok_or_else(refused)?;
     let result = accounts
         .staff_webauthn
@@ -194,7 +194,7 @@ async fn check_passkey(
         update
             .execute(&accounts.sql)
             .await
-            .map_err(|error| unavailable(&error))?;
+            .map_err(|error| database_error(&error))?;
     }
     Ok(staff)
 }
@@ -224,7 +224,7 @@ impl Accounts {
                 .bind(id)
                 .fetch_optional(&self.sql)
                 .await
-                .map_err(|error| unavailable(&error))
+                .map_err(|error| database_error(&error))
         };
         let staff = match staff {
             Ok(staff) => staff,
@@ -251,7 +251,7 @@ impl Accounts {
             .bind(&origin.address)
             .execute(&self.sql)
             .await;
-        begin.map_err(|error| unavailable(&error))?;
+        begin.map_err(|error| database_error(&error))?;
         let name = name(staff).await?.unwrap_or_default();
         let subject = Some((staff, name.as_str()));
         access::record(&self.sql, AccessOutcome::SignedIn, subject, origin).await;
@@ -339,7 +339,7 @@ pub(crate) async fn token(
     let holder = accounts
         .holder(secret)
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     if holder.is_none() && secret.starts_with(KEY_PREFIX) {
         accounts.key_refused(secret, &headers).await;
     }
@@ -371,7 +371,7 @@ pub(crate) async fn token(
         Some(other) => {
             let others = role::permissions(&accounts.sql, &other)
                 .await
-                .map_err(|error| unavailable(&error))?;
+                .map_err(|error| database_error(&error))?;
             (
                 other,
                 Some(role),
@@ -418,7 +418,7 @@ pub(crate) async fn sign_out(State(accounts): State<Arc<Accounts>>, headers: Hea
         .bind(secret::hash(bearer(&headers).unwrap_or_default()));
     end.execute(&accounts.sql)
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     Ok(StatusCode::NO_CONTENT.into_response())
 }
 

@@ -16,7 +16,7 @@ use utoipa::IntoParams;
 use uuid::Uuid;
 
 use super::people::{checked_name, parsed_id};
-use crate::state::{Accounts, Answer, unavailable};
+use crate::state::{Accounts, Answer, database_error};
 
 /// Views in one response: those of the colleague, then shared ones.
 const MAX_ROWS: i64 = 100;
@@ -62,7 +62,7 @@ pub(crate) async fn list(
         is_own,
     };
     let items = views
-        .map_err(|error| unavailable(&error))?
+        .map_err(|error| database_error(&error))?
         .into_iter()
         .map(view)
         .collect();
@@ -118,7 +118,7 @@ pub(crate) async fn save(
     let id = save
         .fetch_optional(&accounts.sql)
         .await
-        .map_err(|error| unavailable(&error))?
+        .map_err(|error| database_error(&error))?
         .ok_or_else(|| {
             let detail = messages::view_limit_reached(50);
             Problem::new(ProblemType::Forbidden).detail(detail)
@@ -152,7 +152,10 @@ pub(crate) async fn remove(
         .bind(staff.has(Permission::Staff))
         .execute(&accounts.sql)
         .await;
-    match remove.map_err(|error| unavailable(&error))?.rows_affected() {
+    match remove
+        .map_err(|error| database_error(&error))?
+        .rows_affected()
+    {
         0 => Err(ProblemType::NotFound.into()),
         _ => Ok(StatusCode::NO_CONTENT.into_response()),
     }

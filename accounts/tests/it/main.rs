@@ -5,6 +5,7 @@
 mod nightly;
 mod openapi;
 mod profile;
+mod query_errors;
 mod running;
 mod sellers;
 mod sessions;

@@ -27,7 +27,7 @@ pub(crate) struct Running {
     /// The instances.
     _accounts: [ServiceProcess; 2],
     stop: CancellationToken,
-    _folder: tempfile::TempDir,
+    folder: tempfile::TempDir,
 }
 
 impl Drop for Running {
@@ -145,7 +145,7 @@ impl Running {
             _redis: redis,
             _accounts: [eu, us],
             stop,
-            _folder: folder,
+            folder,
         };
         let url = format!("http://{notifications}/v1/codes");
         let probe = json!({"to": {"email": "probe@example.org"}, "code": "0000", "language": "en", "minutes": 1});
@@ -177,6 +177,10 @@ impl Running {
             String::from_utf8(done.stdout).unwrap(),
             String::from_utf8(done.stderr).unwrap(),
         )
+    }
+
+    pub(crate) fn log(&self) -> String {
+        std::fs::read_to_string(self.folder.path().join("accounts.log")).unwrap()
     }
 
     pub(crate) async fn sql(&self) -> PgConnection {

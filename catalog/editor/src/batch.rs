@@ -2,7 +2,7 @@
 
 use axum::extract::State;
 use catalog_api::paths::admin as paths;
-use catalog_products::response::{Answer, unavailable};
+use catalog_products::response::{Answer, database_error};
 use http::StatusCode;
 use serde::Deserialize;
 use serde_json::json;
@@ -85,7 +85,7 @@ async fn one(
     batch: &Batch,
     id: ProductId,
 ) -> Result<(), ProblemResponse> {
-    let mut sql = pool.begin().await.map_err(unavailable)?;
+    let mut sql = pool.begin().await.map_err(database_error)?;
     let saved = change::find(&mut sql, scope, id).await?;
     let patch = match batch.action {
         BatchAction::Publish => json!({"state": "published"}),

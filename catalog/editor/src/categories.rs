@@ -10,7 +10,7 @@ use catalog_api::{ShopProfile, Texts, paths::admin as paths};
 use catalog_products::{
     hash::key,
     record::{category_path, slug},
-    response::{Answer, OutdatedVersion, unavailable},
+    response::{Answer, OutdatedVersion, database_error},
     rules::is_line,
     settings::{notify, read, write},
     store,
@@ -77,7 +77,7 @@ async fn all(
             .fetch_all(sql)
             .await;
     Ok(paths
-        .map_err(unavailable)?
+        .map_err(database_error)?
         .into_iter()
         .map(|path| category(shop, path))
         .collect())
@@ -87,7 +87,7 @@ async fn all(
 pub(crate) async fn names(
     sql: &mut PgConnection,
 ) -> Result<Vec<(String, Vec<String>)>, ProblemResponse> {
-    let (_, shop) = read(sql, SHOP).await.map_err(unavailable)?;
+    let (_, shop) = read(sql, SHOP).await.map_err(database_error)?;
     let names = |category: AdminCategory| {
         let last = category_path(Some(&category.path)).pop().map(str::to_owned);
         let mut names = vec![category.path];
@@ -134,8 +134,8 @@ fn checked(path: &str) -> Result<String, ProblemResponse> {
 /// and positions.
 #[utoipa::path(get, path = paths::CATEGORIES, extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))), responses((status = 200, body = Page<AdminCategory>)))]
 pub(crate) async fn list(State(pool): State<PgPool>) -> Answer {
-    let mut sql = pool.acquire().await.map_err(unavailable)?;
-    let (version, shop) = read(&mut sql, SHOP).await.map_err(unavailable)?;
+    let mut sql = pool.acquire().await.map_err(database_error)?;
+    let (version, shop) = read(&mut sql, SHOP).await.map_err(database_error)?;
     let page = Page {
         items: all(&mut sql, &shop).await?,
         next_cursor: None,
@@ -151,14 +151,14 @@ pub(crate) async fn create(
     StrictJson(new): StrictJson<NewCategory>,
 ) -> Answer {
     let mut path = Some(checked(&new.path)?);
-    let mut sql = pool.acquire().await.map_err(unavailable)?;
+    let mut sql = pool.acquire().await.map_err(database_error)?;
     write_as_known(&mut sql, &mut path)
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     let path = path.unwrap_or_default();
     store::add_categories(&mut sql, [path.as_str()].into_iter())
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     Ok(private(
         StatusCode::CREATED,
         &category(&ShopProfile::default(), path),
@@ -174,10 +174,10 @@ pub(crate) async fn change(
     headers: HeaderMap,
     StrictJson(change): StrictJson<CategoryChange>,
 ) -> axum::response::Result<Response> {
-    let mut sql = pool.begin().await.map_err(unavailable)?;
+    let mut sql = pool.begin().await.map_err(database_error)?;
     let (_, mut shop) = read::<ShopProfile>(&mut sql, SHOP)
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     let before = all(&mut sql, &shop)
         .await?
         .into_iter()
@@ -191,7 +191,7 @@ pub(crate) async fn change(
     if path != before.path {
         move_products(&mut sql, &before.path, &path)
             .await
-            .map_err(unavailable)?;
+            .map_err(database_error)?;
         shop.categories = moved(shop.categories, &before.slug, &slug);
         shop.category_order = moved(shop.category_order, &before.slug, &slug);
         if slug != before.slug {
@@ -213,8 +213,8 @@ pub(crate) async fn change(
         parse(serde_json::to_value(shop).unwrap_or_default()).map_err(ProblemResponse::from)?;
     // This also checks the version that the caller has seen.
     let (_, version) = write(&mut sql, SHOP, &headers, &shop).await?;
-    notify(&mut sql).await.map_err(unavailable)?;
-    sql.commit().await.map_err(unavailable)?;
+    notify(&mut sql).await.map_err(database_error)?;
+    sql.commit().await.map_err(database_error)?;
     Ok(with_etag(
         private(StatusCode::OK, &category(&shop, path)),
         version,

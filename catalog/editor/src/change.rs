@@ -4,7 +4,7 @@ use axum::response::Response;
 use catalog_api::{AdminProduct, paths::admin as paths};
 use catalog_products::{
     record::ProductRecord,
-    response::{Answer, unavailable},
+    response::{Answer, database_error},
     seller::{Categories, goods},
     store,
     store::{Conflict, PRODUCT as KIND, Saved},
@@ -35,7 +35,7 @@ pub(crate) async fn find(
     scope: &Scope,
     id: ProductId,
 ) -> Result<Saved, ProblemResponse> {
-    let saved = store::read(sql, id).await.map_err(unavailable)?;
+    let saved = store::read(sql, id).await.map_err(database_error)?;
     let saved = saved.filter(|saved| scope.covers(saved.record.owner.as_ref()));
     Ok(saved.ok_or(ProblemType::NotFound)?)
 }
@@ -46,12 +46,12 @@ async fn categorize(
     product: &mut ProductRecord,
 ) -> Result<(), ProblemResponse> {
     let written = categories::write_as_known(sql, &mut product.category).await;
-    written.map_err(unavailable)?;
+    written.map_err(database_error)?;
     if product.owner.is_some()
         && let Some(path) = product.category.as_ref().filter(|path| !path.is_empty())
         && Categories::read(sql)
             .await
-            .map_err(unavailable)?
+            .map_err(database_error)?
             .find(path)
             .is_none()
     {
@@ -120,7 +120,7 @@ pub(crate) async fn seen(
     let version = saved.revision.version;
     if version != seen {
         let conflict = audit::version_conflict(sql, (KIND, &id.to_string()), seen, version).await;
-        return Err(conflict.map_err(unavailable)?.into());
+        return Err(conflict.map_err(database_error)?.into());
     }
     Ok((version, saved.record))
 }
@@ -135,10 +135,10 @@ pub(crate) async fn published(
 ) -> Answer {
     store::publish(&mut sql, &[id.uuid()])
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     let saved = store::read(&mut sql, id)
         .await
-        .map_err(unavailable)?
+        .map_err(database_error)?
         .ok_or(ProblemType::NotFound)?;
     let version = saved.revision.version;
     let after = content(saved.record.clone())?;
@@ -149,8 +149,8 @@ pub(crate) async fn published(
         Some((version, &after)),
     )
     .await
-    .map_err(unavailable)?;
-    sql.commit().await.map_err(unavailable)?;
+    .map_err(database_error)?;
+    sql.commit().await.map_err(database_error)?;
     Ok(answer(status, saved))
 }
 
@@ -213,7 +213,7 @@ pub(crate) fn not_written(error: sqlx::Error) -> ProblemResponse {
         return invalid("owner", "the shop has no such seller");
     }
     if !refusal.is_some_and(sqlx::error::DatabaseError::is_unique_violation) {
-        return unavailable(error);
+        return database_error(error);
     }
     let problem = Problem::new(ProblemType::AlreadyTaken).detail("another product has this handle");
     problem

@@ -2,7 +2,7 @@
 
 use axum::extract::{Path, State};
 use catalog_api::{AdminProduct, ProductState, paths::admin as paths};
-use catalog_products::response::{Answer, unavailable};
+use catalog_products::response::{Answer, database_error};
 use serde::Deserialize;
 use serde_json::json;
 use sqlx::PgPool;
@@ -34,7 +34,7 @@ pub(crate) async fn copy(
     StrictJson(NewCopy { owner }): StrictJson<NewCopy>,
 ) -> Answer {
     staff.require(Permission::Sellers)?;
-    let mut sql = pool.begin().await.map_err(unavailable)?;
+    let mut sql = pool.begin().await.map_err(database_error)?;
     let original = find(&mut sql, &staff.scope(), product_id(&id)?).await?;
     let mut copy = fields(original.record);
     copy.state = ProductState::Draft;

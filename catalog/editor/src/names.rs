@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use axum::extract::State;
 use catalog_api::paths::admin as paths;
 use catalog_products::{
-    response::{Answer, unavailable},
+    response::{Answer, database_error},
     seller::goods,
     staff_search,
 };
@@ -216,21 +216,21 @@ pub(crate) async fn find_names(
     if count > MAX_NAMES {
         return Err(invalid("skus", "send at most 1,000 names"));
     }
-    let mut sql = pool.acquire().await.map_err(unavailable)?;
+    let mut sql = pool.acquire().await.map_err(database_error)?;
     let mut names = Names::default();
     for sku in typed.skus {
         let whole = scope.seller().map(|owner| goods::whole_sku(owner, &sku));
         let whole = whole.as_ref().unwrap_or(&sku);
         let known = skus_like(&mut sql, &scope, whole)
             .await
-            .map_err(unavailable)?;
+            .map_err(database_error)?;
         let named = find(whole, known.iter().map(String::as_str));
         names.skus.insert(sku, named);
     }
     if !typed.tags.is_empty() {
         let known = tags_like(&mut sql, &scope, &typed.tags)
             .await
-            .map_err(unavailable)?;
+            .map_err(database_error)?;
         for tag in typed.tags {
             let named = find(&tag, known.iter().map(String::as_str));
             names.tags.insert(tag, named);
@@ -263,7 +263,7 @@ pub(crate) async fn list_tags(State(pool): State<PgPool>, staff: Staff) -> Answe
         .bind(NEWEST_PRODUCTS)
         .bind(MAX_LISTED)
         .bind(scope.as_argument());
-    let mut items: Vec<String> = found.fetch_all(&pool).await.map_err(unavailable)?;
+    let mut items: Vec<String> = found.fetch_all(&pool).await.map_err(database_error)?;
     items.sort_unstable();
     Ok(private(StatusCode::OK, &Tags { items }))
 }

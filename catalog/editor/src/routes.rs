@@ -10,7 +10,7 @@ use catalog_api::{
 };
 use catalog_images::ImageStore;
 use catalog_products::{
-    response::{Answer, OutdatedVersion, unavailable},
+    response::{Answer, OutdatedVersion, database_error},
     rules::MAX_ITEMS,
     staff_search::ProductFilter,
     store,
@@ -111,7 +111,7 @@ async fn list(
     };
     let page = store::list(&pool, &filter, limit)
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     Ok(private(StatusCode::OK, &page))
 }
 
@@ -120,7 +120,7 @@ async fn list(
     responses((status = 200, body = AdminProduct)))]
 async fn show(State(pool): State<PgPool>, staff: Staff, Path(id): Path<String>) -> Answer {
     let id = product_id(&id)?;
-    let mut sql = pool.begin().await.map_err(unavailable)?;
+    let mut sql = pool.begin().await.map_err(database_error)?;
     let saved = find(&mut sql, &staff.scope(), id).await?;
     Ok(answer(StatusCode::OK, saved))
 }
@@ -141,7 +141,7 @@ async fn create(
         }
     }
     let product = parse_product(body, None)?;
-    created(pool.begin().await.map_err(unavailable)?, product).await
+    created(pool.begin().await.map_err(database_error)?, product).await
 }
 
 /// Changes a product with a JSON merge patch. `{"state": "published"}` publishes it, and
@@ -160,7 +160,7 @@ async fn change(
 ) -> axum::response::Result<Response> {
     check_prices(&staff, &patch)?;
     let id = product_id(&id)?;
-    let mut sql = pool.begin().await.map_err(unavailable)?;
+    let mut sql = pool.begin().await.map_err(database_error)?;
     let (version, current) = seen(&mut sql, &staff.scope(), id, &headers).await?;
     Ok(patched(sql, id, version, current, patch).await?)
 }
@@ -176,13 +176,13 @@ async fn delete(
     headers: HeaderMap,
 ) -> axum::response::Result<Response> {
     let id = product_id(&id)?;
-    let mut sql = pool.begin().await.map_err(unavailable)?;
+    let mut sql = pool.begin().await.map_err(database_error)?;
     let (version, before) = seen(&mut sql, &staff.scope(), id, &headers).await?;
     let before = content(before)?;
-    store::delete(&mut sql, id).await.map_err(unavailable)?;
+    store::delete(&mut sql, id).await.map_err(database_error)?;
     store::publish(&mut sql, &[id.uuid()])
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     audit::record_change(
         &mut sql,
         (KIND, &id.to_string()),
@@ -190,8 +190,8 @@ async fn delete(
         None,
     )
     .await
-    .map_err(unavailable)?;
-    sql.commit().await.map_err(unavailable)?;
+    .map_err(database_error)?;
+    sql.commit().await.map_err(database_error)?;
     Ok(StatusCode::NO_CONTENT.into_response())
 }
 
@@ -207,11 +207,11 @@ async fn add_picture(
 ) -> Answer {
     let id = product_id(&id)?;
     // Nobody may store a picture under the id of another's product.
-    let mut sql = state.pool.acquire().await.map_err(unavailable)?;
+    let mut sql = state.pool.acquire().await.map_err(database_error)?;
     find(&mut sql, &staff.scope(), id).await?;
     drop(sql);
     let src = state.images.add(body, id.uuid()).await?;
-    let mut sql = state.pool.begin().await.map_err(unavailable)?;
+    let mut sql = state.pool.begin().await.map_err(database_error)?;
     let saved = find(&mut sql, &staff.scope(), id).await?;
     if saved.record.images.iter().any(|image| image.src == src) {
         return Ok(answer(StatusCode::CREATED, saved));
@@ -242,8 +242,8 @@ async fn audit_log(
 ) -> Answer {
     let query = query.check()?;
     let page = query
-        .page(&mut *pool.acquire().await.map_err(unavailable)?)
+        .page(&mut *pool.acquire().await.map_err(database_error)?)
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     Ok(private(StatusCode::OK, &page))
 }

@@ -10,7 +10,7 @@ use catalog_api::{
 use catalog_images::ImageStore;
 use catalog_products::{
     database, html,
-    response::{Answer, OutdatedVersion, unavailable, versioned},
+    response::{Answer, OutdatedVersion, database_error, versioned},
     rules::is_line,
     seller,
     settings::{notify, read, write},
@@ -55,12 +55,16 @@ pub struct SetShopArgs {
 /// `Has-Sellers: true`.
 #[utoipa::path(get, path = paths::SHOP, extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))), responses((status = 200, body = ShopProfile)))]
 pub(crate) async fn show(State(pool): State<PgPool>) -> Answer {
-    let mut sql = pool.acquire().await.map_err(unavailable)?;
+    let mut sql = pool.acquire().await.map_err(database_error)?;
     let (version, shop) = read::<ShopProfile>(&mut sql, SHOP)
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     let mut response = versioned(&shop, version);
-    if seller::store::count(&mut sql).await.map_err(unavailable)? > 0 {
+    if seller::store::count(&mut sql)
+        .await
+        .map_err(database_error)?
+        > 0
+    {
         let yes = HeaderValue::from_static("true");
         response.headers_mut().insert("has-sellers", yes);
     }
@@ -79,17 +83,17 @@ pub(crate) async fn change(
     if !patch.is_object() {
         return Err(invalid("body", "send an object with the fields to change").into());
     }
-    let mut sql = pool.begin().await.map_err(unavailable)?;
+    let mut sql = pool.begin().await.map_err(database_error)?;
     let (_, current) = read::<ShopProfile>(&mut sql, SHOP)
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     let mut document = serde_json::to_value(current).unwrap_or_default();
     merge_patch(&mut document, patch);
     let shop = parse(document).map_err(ProblemResponse::from)?;
     // This also checks that `current` is the version that the caller has seen.
     let (_, version) = write(&mut sql, SHOP, &headers, &shop).await?;
-    notify(&mut sql).await.map_err(unavailable)?;
-    sql.commit().await.map_err(unavailable)?;
+    notify(&mut sql).await.map_err(database_error)?;
+    sql.commit().await.map_err(database_error)?;
     Ok(versioned(&shop, version))
 }
 

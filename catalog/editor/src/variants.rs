@@ -4,7 +4,7 @@ use axum::extract::State;
 use catalog_api::{Image, ProductState, Supply, paths::admin as paths};
 use catalog_products::{
     record::VariantRecord,
-    response::{Answer, unavailable},
+    response::{Answer, database_error},
     rules,
     seller::goods,
     staff_search::{HEAD_START, ProductFilter, spellings, words},
@@ -141,7 +141,7 @@ pub(crate) async fn list_variants(
         let page = Page {
             items: named(&pool, &scope, &query.sku)
                 .await
-                .map_err(unavailable)?,
+                .map_err(database_error)?,
             next_cursor: None,
         };
         return Ok(private(StatusCode::OK, &page));
@@ -179,14 +179,14 @@ pub(crate) async fn list_variants(
          order by rank desc, nth limit $4 + 1";
     let skus = filter.search.map(|typed| spellings(typed, filter.owner));
     let find = sqlx::query(find)
-        .bind(filter.ranks(&pool).await.map_err(unavailable)?)
+        .bind(filter.ranks(&pool).await.map_err(database_error)?)
         .bind(after.map(|(rank, _)| rank))
         .bind(after.map(|(_, position)| position))
         .bind(i64::from(limit))
         .bind(search.as_deref().map(words))
         .bind(HEAD_START)
         .bind(skus.unwrap_or_default());
-    let mut rows = find.fetch_all(&pool).await.map_err(unavailable)?;
+    let mut rows = find.fetch_all(&pool).await.map_err(database_error)?;
     let has_more = rows.len() > limit as usize;
     rows.truncate(limit as usize);
     let place = |row: &PgRow| -> Result<String, sqlx::Error> {
@@ -197,8 +197,8 @@ pub(crate) async fn list_variants(
     let last = rows.last().filter(|_| has_more).map(place).transpose();
     let items: Result<Vec<ListedVariant>, sqlx::Error> = rows.iter().map(listed).collect();
     let page = Page {
-        items: items.map_err(unavailable)?,
-        next_cursor: last.map_err(unavailable)?,
+        items: items.map_err(database_error)?,
+        next_cursor: last.map_err(database_error)?,
     };
     Ok(private(StatusCode::OK, &page))
 }

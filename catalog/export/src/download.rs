@@ -8,7 +8,7 @@ use axum::{
 use catalog_api::paths::admin as paths;
 use catalog_products::{
     record::ProductRecord,
-    response::{Answer, unavailable},
+    response::{Answer, database_error},
     seller, store,
 };
 use futures_util::stream;
@@ -80,12 +80,12 @@ async fn download_products(
     Path(id): Path<String>,
     StrictQuery(query): StrictQuery<FileQuery>,
 ) -> Answer {
-    let mut sql = pool.acquire().await.map_err(unavailable)?;
+    let mut sql = pool.acquire().await.map_err(database_error)?;
     let seller = seller::store::find_in_scope(&mut sql, &staff, &id)
         .await?
         .id;
     drop(sql);
-    let usual = store::usual_currency(&pool).await.map_err(unavailable)?;
+    let usual = store::usual_currency(&pool).await.map_err(database_error)?;
     let download = Download {
         pool,
         seller,

@@ -2,7 +2,7 @@
 
 use axum::extract::State;
 use catalog_api::paths::admin as paths;
-use catalog_products::response::{Answer, unavailable};
+use catalog_products::response::{Answer, database_error};
 use http::StatusCode;
 use serde::Serialize;
 use sqlx::{FromRow, PgPool};
@@ -49,7 +49,7 @@ async fn progress(pool: &PgPool, scope: &Scope, status: StatusCode) -> Answer {
         .bind(scope.as_argument())
         .fetch_one(pool)
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     let failures = "select product_id, left(content ->> 'title', 500) as title, source, coalesce(failure, '') as reason
          from picture_copy join product on id = product_id where src is null and failure is not null and ($2::text is null or owner = $2)
          order by number, source limit $1";
@@ -58,7 +58,7 @@ async fn progress(pool: &PgPool, scope: &Scope, status: StatusCode) -> Answer {
         .bind(scope.as_argument())
         .fetch_all(pool)
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     let progress = PictureCopies {
         copied,
         waiting,
@@ -80,6 +80,6 @@ async fn show(State(pool): State<PgPool>, staff: Staff) -> Answer {
 async fn start(State(pool): State<PgPool>, staff: Staff) -> Answer {
     crate::copy::copy_all(&pool, staff.scope().as_argument())
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     progress(&pool, &staff.scope(), StatusCode::ACCEPTED).await
 }

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, io::Cursor, time::Duration};
 use axum::{body::Bytes, extract::State};
 use catalog_api::paths::admin as paths;
 use catalog_products::{
-    response::{Answer, OutdatedVersion, unavailable},
+    response::{Answer, OutdatedVersion, database_error},
     rules::shorten,
     store,
 };
@@ -115,7 +115,7 @@ async fn result(pool: &PgPool, staff: &Staff, status: StatusCode, upload: Option
             .bind(importer(staff))
             .fetch_optional(pool)
             .await;
-        let mut import: ProductImport = found.map_err(unavailable)?.unwrap_or_default();
+        let mut import: ProductImport = found.map_err(database_error)?.unwrap_or_default();
         import.of_colleague = import.uploaded_by.is_some_and(|by| by != staff.id());
         if upload.is_some() && import.upload != upload {
             let detail =
@@ -156,7 +156,7 @@ async fn upload(
             .map_err(|_| ProblemResponse::from(ProblemType::Internal))?
             .map_err(|error| invalid("body", &error.to_string()))?;
     }
-    let currency = store::usual_currency(&pool).await.map_err(unavailable)?;
+    let currency = store::usual_currency(&pool).await.map_err(database_error)?;
     let upload = Uuid::now_v7();
     let mut file_name = query.file_name.map(|name| texts::clean::line(&name));
     if let Some(name) = &mut file_name {
@@ -176,7 +176,7 @@ async fn upload(
         .bind(importer(&staff))
         .execute(&pool)
         .await
-        .map_err(unavailable)?
+        .map_err(database_error)?
         .rows_affected()
         == 0
     {
@@ -217,7 +217,7 @@ async fn assign(
         .bind(importer(&staff))
         .fetch_optional(&pool)
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     let upload = upload.ok_or_else(outdated)?;
     result(&pool, &staff, StatusCode::ACCEPTED, upload).await
 }
@@ -237,7 +237,7 @@ async fn imported_stock(State(pool): State<PgPool>, staff: Staff) -> Answer {
         "select coalesce(stock, '{}') from product_import where state = 'done' and seller = $1",
     )
     .bind(importer(&staff));
-    let stock: Option<Value> = stock.fetch_optional(&pool).await.map_err(unavailable)?;
+    let stock: Option<Value> = stock.fetch_optional(&pool).await.map_err(database_error)?;
     Ok(private(StatusCode::OK, &stock.unwrap_or_else(|| json!({}))))
 }
 
@@ -254,14 +254,14 @@ async fn apply(
     staff.require(Permission::Products)?;
     staff.require(Permission::Prices)?;
     let version = expected_version(&headers)?;
-    let mut sql = pool.begin().await.map_err(unavailable)?;
+    let mut sql = pool.begin().await.map_err(database_error)?;
     let find = "select uploaded_by, report from product_import where version = $1 and state = 'preview' and seller = $2 for update";
     let seen: Option<(Option<Uuid>, Option<Value>)> = sqlx::query_as(find)
         .bind(version)
         .bind(importer(&staff))
         .fetch_optional(&mut *sql)
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     let (uploaded_by, report) = seen.ok_or_else(outdated)?;
     if uploaded_by.is_some_and(|uploader| uploader != staff.id()) && !with.of_colleague {
         let detail = "a colleague uploaded this file; look at it again, and confirm that you want to apply it";
@@ -283,12 +283,15 @@ async fn apply(
         .bind(with.currency.to_string())
         .bind(with.uncount)
         .bind(importer(&staff));
-    let report = apply.fetch_optional(&mut *sql).await.map_err(unavailable)?;
+    let report = apply
+        .fetch_optional(&mut *sql)
+        .await
+        .map_err(database_error)?;
     let report = report.ok_or_else(outdated)?;
     let counts = json!({"new": report["new"], "changed": report["changed"]});
     audit::record_change(&mut sql, IMPORT, None, Some((version + 1, &counts)))
         .await
-        .map_err(unavailable)?;
-    sql.commit().await.map_err(unavailable)?;
+        .map_err(database_error)?;
+    sql.commit().await.map_err(database_error)?;
     result(&pool, &staff, StatusCode::ACCEPTED, None).await
 }

@@ -7,7 +7,9 @@ use axum::{
 use catalog_api::SURROGATE_KEY_HEADER;
 use http::{HeaderMap, HeaderValue, StatusCode, header};
 use serde::{Deserialize, Serialize};
-use storefront_service::{ProblemResponse, audit::VersionConflict, with_etag};
+use storefront_service::{
+    ProblemResponse, audit::VersionConflict, database::error_response, with_etag,
+};
 use storefront_types::{Problem, ProblemType};
 use utoipa::{IntoParams, IntoResponses};
 
@@ -110,11 +112,10 @@ pub enum OutdatedVersion {
     clippy::needless_pass_by_value,
     reason = "map_err passes the error by value"
 )]
-pub fn unavailable(error: sqlx::Error) -> ProblemResponse {
-    tracing::warn!(%error, "PostgreSQL does not answer");
-    Problem::new(ProblemType::Unavailable)
-        .detail("PostgreSQL does not answer; try again")
-        .into()
+pub fn database_error(error: sqlx::Error) -> ProblemResponse {
+    let outage =
+        Problem::new(ProblemType::Unavailable).detail("PostgreSQL does not answer; try again");
+    error_response(&error, outage)
 }
 
 /// A setting with its version.

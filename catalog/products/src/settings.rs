@@ -6,7 +6,7 @@ use serde_json::Value;
 use sqlx::{PgConnection, Row, types::Json as SqlJson};
 use storefront_service::{audit, expected_version};
 
-use crate::response::unavailable;
+use crate::response::database_error;
 
 /// The kind of these settings in the audit log.
 const KIND: &str = "setting";
@@ -42,11 +42,11 @@ pub async fn write<T: Serialize + DeserializeOwned + Default + Send + Sync + Unp
     sqlx::query("lock table search_setting in exclusive mode")
         .execute(&mut *sql)
         .await
-        .map_err(unavailable)?;
-    let (version, before) = read::<T>(sql, name).await.map_err(unavailable)?;
+        .map_err(database_error)?;
+    let (version, before) = read::<T>(sql, name).await.map_err(database_error)?;
     if version != seen {
         let conflict = audit::version_conflict(sql, (KIND, name), seen, version).await;
-        return Err(conflict.map_err(unavailable)?.into());
+        return Err(conflict.map_err(database_error)?.into());
     }
     let upsert = "insert into search_setting (name, content) values ($1, $2)
          on conflict (name) do update set content = $2, version = search_setting.version + 1 returning version";
@@ -55,13 +55,13 @@ pub async fn write<T: Serialize + DeserializeOwned + Default + Send + Sync + Unp
         .bind(SqlJson(content))
         .fetch_one(&mut *sql)
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     let json = |content: &T| serde_json::to_value(content).unwrap_or(Value::Null);
     let old = json(&before);
     let new = json(content);
     let recorded =
         audit::record_change(sql, (KIND, name), Some((version, &old)), Some((now, &new))).await;
-    recorded.map_err(unavailable)?;
+    recorded.map_err(database_error)?;
     Ok((before, now))
 }
 

@@ -15,7 +15,7 @@ use catalog_search::{
 };
 use http::{HeaderMap, header};
 use sqlx::PgPool;
-use storefront_service::{ProblemResponse, StrictQuery};
+use storefront_service::{ProblemResponse, StrictQuery, database::error_response};
 use storefront_token::Verifier;
 use storefront_types::{Problem, ProblemType};
 use utoipa_axum::{router::OpenApiRouter, routes};
@@ -104,9 +104,9 @@ async fn buy_again(
         .bind(shopper.uuid())
         .bind(2 * MAX_LIST as i64);
     let ids: Vec<Uuid> = frequent.fetch_all(&state.pool).await.map_err(|error| {
-        tracing::warn!(%error, "cannot read the purchases of a shopper");
-        Problem::new(ProblemType::Unavailable)
-            .detail("your purchases are not available now; try again in a minute")
+        let outage = Problem::new(ProblemType::Unavailable)
+            .detail("your purchases are not available now; try again in a minute");
+        error_response(&error, outage)
     })?;
     let items = state
         .catalog

@@ -5,6 +5,7 @@ use axum::{
     extract::{Path, State},
 };
 use catalog_images::ImageStore;
+use catalog_products::response::database_error;
 use http::StatusCode;
 use orders_api::EraseRequest;
 use sqlx::PgPool;
@@ -18,12 +19,11 @@ pub(crate) async fn customer_data(
     State(pool): State<PgPool>,
     Path(shopper): Path<ShopperId>,
 ) -> Result<Json<serde_json::Value>, ProblemResponse> {
-    Ok(Json(store::customer_data(&pool, shopper).await.map_err(
-        |error| {
-            tracing::warn!(%error, "the reviews of a customer cannot be read now");
-            ProblemType::Unavailable
-        },
-    )?))
+    Ok(Json(
+        store::customer_data(&pool, shopper)
+            .await
+            .map_err(database_error)?,
+    ))
 }
 
 /// Deletes what an erased account wrote. Internal.
@@ -34,9 +34,12 @@ pub(crate) async fn erase(
 ) -> Result<StatusCode, ProblemResponse> {
     store::erase(&pool, &images, shopper_id)
         .await
-        .map_err(|error| {
-            tracing::warn!(%error, "the reviews of an erased account are deleted later");
-            ProblemType::Unavailable
+        .map_err(|error| match error.downcast() {
+            Ok(error) => database_error(error),
+            Err(error) => {
+                tracing::warn!(%error, "the reviews of an erased account are deleted later");
+                ProblemType::Unavailable.into()
+            }
         })?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -19,7 +19,11 @@ use http::{HeaderMap, StatusCode};
 use orders_api::paths::CUSTOMER_DATA;
 use serde::Deserialize;
 use sqlx::PgPool;
-use storefront_service::{ProblemResponse, StrictJson, StrictQuery, invalid, page_limit, private};
+use storefront_service::{
+    ProblemResponse, StrictJson, StrictQuery,
+    database::{error_response, is_transient},
+    invalid, page_limit, private,
+};
 use storefront_tls::Peers;
 use storefront_token::Verifier;
 use storefront_types::{Problem, ProblemType, ProductId, ShopperId, Sku};
@@ -75,11 +79,10 @@ pub fn routes() -> OpenApiRouter<Reviews> {
         .route(CUSTOMER_DATA, get(privacy::customer_data))
 }
 
-fn unavailable(error: &sqlx::Error) -> ProblemResponse {
-    tracing::warn!(%error, "reviews need PostgreSQL");
-    Problem::new(ProblemType::Unavailable)
-        .detail("reviews are not available now; try again in a minute")
-        .into()
+fn database_error(error: &sqlx::Error) -> ProblemResponse {
+    let outage = Problem::new(ProblemType::Unavailable)
+        .detail("reviews are not available now; try again in a minute");
+    error_response(error, outage)
 }
 
 /// Counts an action of the shopper, and refuses it if there were too many today.
@@ -91,7 +94,7 @@ async fn limit(
 ) -> Result<(), ProblemResponse> {
     let count = store::count_activity(&reviews.pool, shopper, kind)
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     let detail = || format!("this works {most} times a day; continue tomorrow");
     if count <= most {
         Ok(())
@@ -185,16 +188,19 @@ async fn older(
     filter: &ReviewFilter,
     known: Option<KnownPage>,
 ) -> Result<ReviewPage, ProblemResponse> {
-    let found = timeout(PATIENCE, store::page(sql, product, filter)).await;
-    if let Ok(Ok(page)) = found {
-        return Ok(page);
+    match timeout(PATIENCE, store::page(sql, product, filter)).await {
+        Ok(Ok(page)) => return Ok(page),
+        Ok(Err(error)) if !is_transient(&error) => return Err(database_error(&error)),
+        _ => {}
     }
-    let part = known.map(|known| known.page);
-    part.filter(|page| !page.items.is_empty()).ok_or_else(|| {
-        Problem::new(ProblemType::Unavailable)
-            .detail("older reviews are not available now; try again in a minute")
-            .into()
-    })
+    let partial = known.map(|known| known.page);
+    partial
+        .filter(|page| !page.items.is_empty())
+        .ok_or_else(|| {
+            Problem::new(ProblemType::Unavailable)
+                .detail("older reviews are not available now; try again in a minute")
+                .into()
+        })
 }
 
 /// Returns the shopper's own review, also before it is published.
@@ -209,7 +215,7 @@ async fn own(
     let (product, _) = product(&reviews, name).await?;
     let own = store::own(&reviews.pool, product, shopper)
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     Ok(private(StatusCode::OK, &own.ok_or(ProblemType::NotFound)?))
 }
 
@@ -227,11 +233,11 @@ async fn write(
     let shopper = signed_in(&reviews.verifier, &headers)?;
     let fields = rules::checked(fields)?;
     let (product, skus) = product(&reviews, name).await?;
-    let unavailable = |error: sqlx::Error| unavailable(&error);
+    let database_error = |error: sqlx::Error| database_error(&error);
     limit(&reviews, shopper, "review", rules::MAX_DAILY).await?;
     if !store::owns_pictures(&reviews.pool, shopper, &fields.pictures)
         .await
-        .map_err(unavailable)?
+        .map_err(database_error)?
     {
         return Err(invalid(
             "pictures",
@@ -241,10 +247,10 @@ async fn write(
     let is_verified = store::has_bought(&reviews.orders, shopper, &skus).await;
     store::write(&reviews.pool, product, shopper, &fields, is_verified)
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     let own = store::own(&reviews.pool, product, shopper)
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     Ok(private(StatusCode::OK, &own.ok_or(ProblemType::NotFound)?))
 }
 
@@ -259,7 +265,7 @@ async fn delete_own(
     let (product, _) = product(&reviews, name).await?;
     store::delete(&reviews.pool, product, shopper)
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     Ok(StatusCode::NO_CONTENT.into_response())
 }
 
@@ -277,7 +283,7 @@ async fn vote(
     limit(reviews, shopper, "vote", rules::MAX_DAILY_VOTES).await?;
     match store::vote(&reviews.pool, id, shopper, reason, is_removed)
         .await
-        .map_err(|error| unavailable(&error))?
+        .map_err(|error| database_error(&error))?
     {
         Vote::Counted => Ok(StatusCode::NO_CONTENT.into_response()),
         Vote::NotAllowed => Err(ProblemType::NotFound.into()),
@@ -336,6 +342,6 @@ async fn add_picture(State(reviews): State<Reviews>, request: Request) -> Answer
     let src = reviews.images.add(body, shopper.uuid()).await?;
     store::add_picture(&reviews.pool, shopper, &src)
         .await
-        .map_err(|error| unavailable(&error))?;
+        .map_err(|error| database_error(&error))?;
     Ok(private(StatusCode::CREATED, &UploadedPicture { src }))
 }

@@ -2,7 +2,7 @@
 
 use axum::{extract::State, response::Response};
 use catalog_api::{AdminReview, ReviewDecision, ReviewState, paths::admin as paths};
-use catalog_products::response::{Answer, OutdatedVersion, unavailable};
+use catalog_products::response::{Answer, OutdatedVersion, database_error};
 use http::{HeaderMap, StatusCode};
 use serde::Deserialize;
 use sqlx::PgPool;
@@ -51,7 +51,7 @@ async fn reviews(
     StrictQuery(query): StrictQuery<AdminReviewsQuery>,
 ) -> Answer {
     let limit = page_limit(query.limit)?;
-    let mut sql = pool.acquire().await.map_err(unavailable)?;
+    let mut sql = pool.acquire().await.map_err(database_error)?;
     let page = store::for_staff(
         &mut sql,
         staff.scope().as_argument(),
@@ -61,7 +61,7 @@ async fn reviews(
         limit,
     )
     .await
-    .map_err(unavailable)?;
+    .map_err(database_error)?;
     Ok(private(StatusCode::OK, &page))
 }
 
@@ -88,12 +88,12 @@ async fn change(
     {
         return Err(invalid("reply", "use at most 5,000 characters").into());
     }
-    let mut sql = pool.begin().await.map_err(unavailable)?;
+    let mut sql = pool.begin().await.map_err(database_error)?;
     let scope = staff.scope();
     let owner = scope.as_argument();
     if owner.is_some() {
         let own = store::for_staff(&mut sql, owner, None, None, Some(id), 1).await;
-        if own.map_err(unavailable)?.items.is_empty() {
+        if own.map_err(database_error)?.items.is_empty() {
             return Err(ProblemResponse::from(ProblemType::NotFound).into());
         }
         if decision.state.is_some() {
@@ -110,10 +110,10 @@ async fn change(
         decision.reply.as_deref(),
     )
     .await
-    .map_err(unavailable)?;
+    .map_err(database_error)?;
     let page = store::for_staff(&mut sql, owner, None, None, Some(id), 1)
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     let review = page
         .items
         .into_iter()
@@ -122,7 +122,7 @@ async fn change(
     let Some(version) = decided else {
         let conflict =
             audit::version_conflict(&mut sql, (KIND, &id.to_string()), seen, review.version).await;
-        return Err(conflict.map_err(unavailable)?.into());
+        return Err(conflict.map_err(database_error)?.into());
     };
     // The text belongs to the shopper, so the log has only the decision.
     let after = serde_json::json!({"state": decision.state, "reply": decision.reply});
@@ -135,7 +135,7 @@ async fn change(
         Some((version, &after)),
     )
     .await;
-    changed.map_err(unavailable)?;
-    sql.commit().await.map_err(unavailable)?;
+    changed.map_err(database_error)?;
+    sql.commit().await.map_err(database_error)?;
     Ok(with_etag(private(StatusCode::OK, &review), version))
 }

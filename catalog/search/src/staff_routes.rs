@@ -9,7 +9,7 @@ use axum::{
 use catalog_api::{Boosts, Synonyms, paths::admin as paths};
 use catalog_products::{
     record::{category_path, slug},
-    response::{Answer, OutdatedVersion, unavailable, versioned},
+    response::{Answer, OutdatedVersion, database_error, versioned},
     settings::{read, write},
     store,
 };
@@ -42,10 +42,10 @@ pub fn staff_routes() -> OpenApiRouter<PgPool> {
     responses((status = 200, body = Synonyms)))]
 async fn synonyms(State(pool): State<PgPool>, Path(language): Path<String>) -> Answer {
     let name = synonyms_of(&language)?;
-    let mut sql = pool.acquire().await.map_err(unavailable)?;
+    let mut sql = pool.acquire().await.map_err(database_error)?;
     let (version, synonyms) = read::<Synonyms>(&mut sql, &name)
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     Ok(versioned(&synonyms, version))
 }
 
@@ -71,23 +71,23 @@ async fn set_synonyms(
     if let Some((nth, reason)) = wrong.next() {
         return Err(invalid(&format!("rules[{nth}]"), reason).into());
     }
-    let mut sql = pool.begin().await.map_err(unavailable)?;
+    let mut sql = pool.begin().await.map_err(database_error)?;
     let (_, version) = write(&mut sql, &name, &headers, &synonyms).await?;
     sqlx::query("select pg_notify('catalog', 'settings')")
         .execute(&mut *sql)
         .await
-        .map_err(unavailable)?;
-    sql.commit().await.map_err(unavailable)?;
+        .map_err(database_error)?;
+    sql.commit().await.map_err(database_error)?;
     Ok(versioned(&synonyms, version))
 }
 
 /// Returns the boosts.
 #[utoipa::path(get, path = paths::BOOSTS, extensions(("x-permission" = json!("search-settings"))), responses((status = 200, body = Boosts)))]
 async fn boosts(State(pool): State<PgPool>) -> Answer {
-    let mut sql = pool.acquire().await.map_err(unavailable)?;
+    let mut sql = pool.acquire().await.map_err(database_error)?;
     let (version, boosts) = read::<Boosts>(&mut sql, store::BOOSTS)
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     Ok(versioned(&boosts, version))
 }
 
@@ -115,15 +115,15 @@ async fn set_boosts(
             return Err(invalid(&format!("{field}.{name}"), "use -5 to 5").into());
         }
     }
-    let mut sql = pool.begin().await.map_err(unavailable)?;
+    let mut sql = pool.begin().await.map_err(database_error)?;
     let (before, version) = write(&mut sql, store::BOOSTS, &headers, &boosts).await?;
     let changed = affected(&mut sql, &before, &boosts)
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     store::publish(&mut sql, &changed)
         .await
-        .map_err(unavailable)?;
-    sql.commit().await.map_err(unavailable)?;
+        .map_err(database_error)?;
+    sql.commit().await.map_err(database_error)?;
     Ok(versioned(&boosts, version))
 }
 

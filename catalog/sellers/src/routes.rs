@@ -9,7 +9,7 @@ use catalog_api::{
     Seller, SellerDecision, SellerNotice, SellerPause, SellerRecord, SellerState, paths,
 };
 use catalog_products::{
-    response::{Answer, cacheable_json, not_found, unavailable},
+    response::{Answer, cacheable_json, database_error, not_found},
     seller::store,
 };
 use catalog_search::Catalog;
@@ -83,10 +83,10 @@ async fn notices(
         return Ok(Json(notices));
     }
     let since = OffsetDateTime::now_utc() - NOTICES_KEPT;
-    let mut sql = pool.acquire().await.map_err(unavailable)?;
+    let mut sql = pool.acquire().await.map_err(database_error)?;
     for seller in store::list(&mut sql, None, None)
         .await
-        .map_err(unavailable)?
+        .map_err(database_error)?
     {
         let decisions = seller.standing.decisions.into_iter();
         let due = decisions.filter(|decision| !decision.is_own && decision.at > since);
@@ -107,8 +107,8 @@ async fn pause(
     Path(id): Path<SellerId>,
     StrictJson(SellerPause { reason }): StrictJson<SellerPause>,
 ) -> Result<StatusCode, ProblemResponse> {
-    let mut sql = pool.begin().await.map_err(unavailable)?;
-    let before = store::lock(&mut sql, &id).await.map_err(unavailable)?;
+    let mut sql = pool.begin().await.map_err(database_error)?;
+    let before = store::lock(&mut sql, &id).await.map_err(database_error)?;
     let before = before.ok_or(ProblemType::NotFound)?;
     let at = OffsetDateTime::now_utc();
     if before.standing.is_free_on(at.date()) {
@@ -123,8 +123,8 @@ async fn pause(
         });
         decided.map_err(|_| invalid("reason", "use 1 to 2,000 characters"))?;
         let replaced = store::replace(&mut sql, &before, &mut after).await;
-        replaced.map_err(unavailable)?;
-        sql.commit().await.map_err(unavailable)?;
+        replaced.map_err(database_error)?;
+        sql.commit().await.map_err(database_error)?;
     }
     Ok(StatusCode::NO_CONTENT)
 }

@@ -8,7 +8,7 @@ use catalog_api::{
     IdentityCheck, SellerDecision, SellerDetails, SellerRecord, SellerState, paths::admin as paths,
 };
 use catalog_products::{
-    response::{Answer, OutdatedVersion, unavailable, versioned},
+    response::{Answer, OutdatedVersion, database_error, versioned},
     seller::{
         details,
         standing::Refusal,
@@ -83,15 +83,15 @@ pub fn staff_routes() -> OpenApiRouter<PgPool> {
 }
 
 async fn committed(mut sql: PgTransaction<'_>, status: StatusCode, seller: &Stored) -> Answer {
-    let rules = store::rules(&mut sql).await.map_err(unavailable)?;
-    sql.commit().await.map_err(unavailable)?;
+    let rules = store::rules(&mut sql).await.map_err(database_error)?;
+    sql.commit().await.map_err(database_error)?;
     let record = seller.record(rules, OffsetDateTime::now_utc().date());
     Ok(with_etag(private(status, &record), record.version))
 }
 
 async fn replaced(mut sql: PgTransaction<'_>, before: &Stored, mut after: Stored) -> Answer {
     let replaced = store::replace(&mut sql, before, &mut after).await;
-    replaced.map_err(unavailable)?;
+    replaced.map_err(database_error)?;
     committed(sql, StatusCode::OK, &after).await
 }
 
@@ -103,11 +103,11 @@ async fn list(
     staff: Staff,
     StrictQuery(query): StrictQuery<SellersQuery>,
 ) -> Answer {
-    let mut sql = pool.acquire().await.map_err(unavailable)?;
-    let rules = store::rules(&mut sql).await.map_err(unavailable)?;
+    let mut sql = pool.acquire().await.map_err(database_error)?;
+    let rules = store::rules(&mut sql).await.map_err(database_error)?;
     let scope = staff.scope();
     let sellers = store::list(&mut sql, scope.as_argument(), query.limit).await;
-    let sellers = sellers.map_err(unavailable)?;
+    let sellers = sellers.map_err(database_error)?;
     let today = OffsetDateTime::now_utc().date();
     let records = sellers.iter().map(|seller| seller.record(rules, today));
     let page = Page {
@@ -122,14 +122,16 @@ async fn list(
     responses((status = 201, body = SellerRecord), (status = 409, body = Problem, description = "The short name is taken, or goods of the shop have a SKU that begins with `seller:`")))]
 async fn create(State(pool): State<PgPool>, StrictJson(new): StrictJson<NewSeller>) -> Answer {
     let details = details::parse(new.details)?;
-    let mut sql = pool.begin().await.map_err(unavailable)?;
-    let count = store::count(&mut sql).await.map_err(unavailable)?;
+    let mut sql = pool.begin().await.map_err(database_error)?;
+    let count = store::count(&mut sql).await.map_err(database_error)?;
     if count >= MAX_SELLERS {
         return Err(invalid("id", "a shop has at most 1,000 sellers"));
     }
     let taken = Problem::new(ProblemType::AlreadyTaken);
     if count == 0
-        && let Some((sku, title)) = store::reserved_sku(&mut sql).await.map_err(unavailable)?
+        && let Some((sku, title)) = store::reserved_sku(&mut sql)
+            .await
+            .map_err(database_error)?
     {
         let detail = format!(
             "the product \"{title}\" has the SKU {sku}, and SKUs that begin with seller: would belong to a seller; give it another SKU first"
@@ -139,7 +141,7 @@ async fn create(State(pool): State<PgPool>, StrictJson(new): StrictJson<NewSelle
     let created = store::create(&mut sql, &new.id, &details).await;
     let reason = "another seller has this short name; choose another one";
     let seller = created
-        .map_err(unavailable)?
+        .map_err(database_error)?
         .ok_or_else(|| taken.detail(reason).invalid_param("id", reason))?;
     committed(sql, StatusCode::CREATED, &seller).await
 }
@@ -148,7 +150,7 @@ async fn create(State(pool): State<PgPool>, StrictJson(new): StrictJson<NewSelle
 #[utoipa::path(get, path = paths::SELLER, params(("id" = SellerId, Path)), extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))),
     responses((status = 200, body = SellerRecord)))]
 async fn show(State(pool): State<PgPool>, staff: Staff, Path(id): Path<String>) -> Answer {
-    let mut sql = pool.begin().await.map_err(unavailable)?;
+    let mut sql = pool.begin().await.map_err(database_error)?;
     let seller = store::find_in_scope(&mut sql, &staff, &id).await?;
     committed(sql, StatusCode::OK, &seller).await
 }
@@ -166,11 +168,11 @@ async fn change(
     StrictJson(change): StrictJson<SellerChange>,
 ) -> axum::response::Result<Response> {
     let seen = expected_version(&headers)?;
-    let mut sql = pool.begin().await.map_err(unavailable)?;
+    let mut sql = pool.begin().await.map_err(database_error)?;
     let before = store::find_in_scope(&mut sql, &staff, &id).await?;
     if before.version != seen {
         let conflict = audit::version_conflict(&mut sql, (KIND, &id), seen, before.version).await;
-        return Err(conflict.map_err(unavailable)?.into());
+        return Err(conflict.map_err(database_error)?.into());
     }
     let mut document = json!(before.details);
     merge_patch(&mut document, change.details);
@@ -192,7 +194,7 @@ async fn decide(
     Path(id): Path<String>,
     StrictJson(new): StrictJson<NewDecision>,
 ) -> Answer {
-    let mut sql = pool.begin().await.map_err(unavailable)?;
+    let mut sql = pool.begin().await.map_err(database_error)?;
     let before = store::find_in_scope(&mut sql, &staff, &id).await?;
     let mut after = before.clone();
     let decided = after.standing.decide(SellerDecision {
@@ -221,7 +223,7 @@ async fn confirm_identity(
     staff: Staff,
     Path(id): Path<String>,
 ) -> Answer {
-    let mut sql = pool.begin().await.map_err(unavailable)?;
+    let mut sql = pool.begin().await.map_err(database_error)?;
     let before = store::find_in_scope(&mut sql, &staff, &id).await?;
     let mut after = before.clone();
     after.identity_check = Some(IdentityCheck {
@@ -234,9 +236,9 @@ async fn confirm_identity(
 /// Returns what the shop asks of its sellers.
 #[utoipa::path(get, path = paths::SELLER_RULES, extensions(("x-permission" = json!("sellers"))), responses((status = 200, body = SellerRules)))]
 async fn rules(State(pool): State<PgPool>) -> Answer {
-    let mut sql = pool.acquire().await.map_err(unavailable)?;
+    let mut sql = pool.acquire().await.map_err(database_error)?;
     let found = settings::read::<SellerRules>(&mut sql, RULES).await;
-    let (version, rules) = found.map_err(unavailable)?;
+    let (version, rules) = found.map_err(database_error)?;
     Ok(versioned(&rules, version))
 }
 
@@ -248,9 +250,9 @@ async fn set_rules(
     headers: HeaderMap,
     StrictJson(rules): StrictJson<SellerRules>,
 ) -> axum::response::Result<Response> {
-    let mut sql = pool.begin().await.map_err(unavailable)?;
+    let mut sql = pool.begin().await.map_err(database_error)?;
     let (_, version) = settings::write(&mut sql, RULES, &headers, &rules).await?;
-    notify(&mut sql).await.map_err(unavailable)?;
-    sql.commit().await.map_err(unavailable)?;
+    notify(&mut sql).await.map_err(database_error)?;
+    sql.commit().await.map_err(database_error)?;
     Ok(versioned(&rules, version))
 }

@@ -12,6 +12,7 @@ mod migrations;
 mod nightly;
 mod on_sale;
 mod openapi;
+mod query_errors;
 mod recommendations;
 mod relevance;
 mod reviews;

@@ -24,7 +24,7 @@ use utoipa_axum::{router::OpenApiRouter, routes};
 use uuid::Uuid;
 
 use super::{Webhooks, event_names};
-use crate::state::unavailable;
+use crate::state::database_error;
 
 #[derive(Default, Serialize, Deserialize, FromRow, ToSchema)]
 #[serde(default, deny_unknown_fields)]
@@ -107,13 +107,13 @@ async fn changes(
 ) -> Result<Json<Page<AuditEntry>>, ProblemResponse> {
     let query = query.check()?;
     let page = async { query.page(&mut *webhooks.sql.acquire().await?).await };
-    Ok(Json(page.await.map_err(unavailable)?))
+    Ok(Json(page.await.map_err(database_error)?))
 }
 
 async fn read(sql: impl PgExecutor<'_>, id: Option<Uuid>) -> Result<Vec<Webhook>, ProblemResponse> {
     let read =
         sqlx::query_as("select * from webhook_state where $1 is null or id = $1 order by url, id");
-    read.bind(id).fetch_all(sql).await.map_err(unavailable)
+    read.bind(id).fetch_all(sql).await.map_err(database_error)
 }
 
 async fn find(sql: impl PgExecutor<'_>, id: &str) -> Result<Webhook, ProblemResponse> {
@@ -131,18 +131,18 @@ async fn begin(
     headers: &HeaderMap,
 ) -> Result<(PgTransaction<'static>, Webhook)> {
     let seen = expected_version(headers)?;
-    let mut sql = webhooks.sql.begin().await.map_err(unavailable)?;
+    let mut sql = webhooks.sql.begin().await.map_err(database_error)?;
     sqlx::query("select from webhook where id::text = $1 for update")
         .bind(id)
         .execute(&mut *sql)
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     let webhook = find(&mut *sql, id).await?;
     if webhook.version != seen {
         return Err(
             version_conflict(&mut sql, ("webhook", id), seen, webhook.version)
                 .await
-                .map_err(unavailable)?
+                .map_err(database_error)?
                 .into(),
         );
     }
@@ -163,8 +163,8 @@ async fn commit(mut sql: PgTransaction<'_>, id: Uuid, before: Option<&Webhook>) 
         Some((after.version, &new)),
     )
     .await
-    .map_err(unavailable)?;
-    sql.commit().await.map_err(unavailable)?;
+    .map_err(database_error)?;
+    sql.commit().await.map_err(database_error)?;
     Ok(after)
 }
 
@@ -210,7 +210,7 @@ async fn create(
         events,
         is_paused,
     } = checked(&webhooks, &body, &[])?;
-    let mut sql = webhooks.sql.begin().await.map_err(unavailable)?;
+    let mut sql = webhooks.sql.begin().await.map_err(database_error)?;
     let create = sqlx::query_as(
         "insert into webhook (url, events, is_paused) select $1, $2, $3 where (select count(*) from webhook) < 50
          returning id, 'whsec_' || encode(secret, 'base64')",
@@ -221,7 +221,7 @@ async fn create(
         .bind(is_paused)
         .fetch_optional(&mut *sql)
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     let (id, secret) =
         created.ok_or_else(|| invalid_field("url", messages::too_many_webhooks(50)))?;
     Ok((
@@ -270,7 +270,7 @@ async fn change(
         .bind(events)
         .bind(is_paused)
         .bind(before.fields.is_paused);
-    change.execute(&mut *sql).await.map_err(unavailable)?;
+    change.execute(&mut *sql).await.map_err(database_error)?;
     commit(sql, before.id, Some(&before)).await
 }
 
@@ -286,12 +286,12 @@ async fn delete(
         .bind(before.id)
         .execute(&mut *sql)
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     let old = (before.version, &json!(before.fields));
     record_change(&mut sql, ("webhook", &id), Some(old), None)
         .await
-        .map_err(unavailable)?;
-    sql.commit().await.map_err(unavailable)?;
+        .map_err(database_error)?;
+    sql.commit().await.map_err(database_error)?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -301,7 +301,7 @@ async fn change_secret(
     State(webhooks): State<Webhooks>,
     Path(id): Path<String>,
 ) -> Result<Webhook> {
-    let mut sql = webhooks.sql.begin().await.map_err(unavailable)?;
+    let mut sql = webhooks.sql.begin().await.map_err(database_error)?;
     let before = find(&mut *sql, &id).await?;
     let change = sqlx::query_scalar(
         "update webhook set old_secret = secret, secret = default, secret_changed_at = now(), version = version + 1 where id = $1
@@ -311,7 +311,7 @@ async fn change_secret(
         .bind(before.id)
         .fetch_one(&mut *sql)
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     Ok(Webhook {
         secret: Some(secret),
         ..commit(sql, before.id, Some(&before)).await?
@@ -337,7 +337,7 @@ async fn test(State(webhooks): State<Webhooks>, Path(id): Path<String>) -> Resul
         .bind(event_id)
         .bind(kind)
         .bind(body.to_string());
-    add.execute(&webhooks.sql).await.map_err(unavailable)?;
+    add.execute(&webhooks.sql).await.map_err(database_error)?;
     let _ = timeout(
         Duration::from_secs(5),
         tokio::spawn(webhooks.deliver_due(webhook.id)),
@@ -362,7 +362,7 @@ async fn replay(
         .bind(find(&hooks.sql, &id).await?.id)
         .bind(of.event_id.map(|id| id.replace('\0', "")))
         .bind(of.since);
-    again.execute(&hooks.sql).await.map_err(unavailable)?;
+    again.execute(&hooks.sql).await.map_err(database_error)?;
     Ok(StatusCode::ACCEPTED)
 }
 
@@ -380,7 +380,7 @@ async fn deliveries(
         .bind(find(&webhooks.sql, &id).await?.id)
         .fetch_all(&webhooks.sql)
         .await
-        .map_err(unavailable)?;
+        .map_err(database_error)?;
     Ok(Json(Page {
         items,
         next_cursor: None,

@@ -10,6 +10,7 @@ mod nightly;
 mod openapi;
 mod parts;
 mod push;
+mod query_errors;
 mod receipts;
 mod requests;
 mod running;

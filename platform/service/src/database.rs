@@ -7,8 +7,9 @@ use sqlx::{
     migrate::{MigrateError, Migrator},
     postgres::{PgConnectOptions, PgPoolOptions},
 };
+use storefront_types::{Problem, ProblemType};
 
-use crate::Readiness;
+use crate::{ProblemResponse, Readiness};
 
 /// A connection that was idle for longer may be broken.
 const PING_AFTER: Duration = Duration::from_secs(1);
@@ -234,5 +235,17 @@ pub fn is_transient(error: &sqlx::Error) -> bool {
         | sqlx::Error::PoolClosed
         | sqlx::Error::WorkerCrashed => true,
         _ => false,
+    }
+}
+
+/// Logs a failed query, and returns its response: `outage` if the error [`is_transient`], and `500`
+/// otherwise.
+pub fn error_response(error: &sqlx::Error, outage: Problem) -> ProblemResponse {
+    if is_transient(error) {
+        tracing::warn!(%error, "PostgreSQL does not answer");
+        outage.into()
+    } else {
+        tracing::error!(%error, "a query failed");
+        ProblemType::Internal.into()
     }
 }

@@ -6,7 +6,7 @@ use axum::{
     routing::get,
 };
 use catalog_api::{FEED_AFTER_HEADER, paths};
-use catalog_products::{price_rules, record::ProductRecord};
+use catalog_products::{price_rules, record::ProductRecord, response::database_error};
 use catalog_search::Catalog;
 use http::HeaderValue;
 use orders_api::PriceRules;
@@ -98,10 +98,7 @@ async fn feed_chunk(
     State(pool): State<PgPool>,
     StrictQuery(query): StrictQuery<ChunkQuery>,
 ) -> Result<Response, ProblemResponse> {
-    let read = read(&pool, query.after).await.map_err(|error| {
-        tracing::warn!(%error, "the feed cannot be read now");
-        ProblemType::Unavailable
-    })?;
+    let read = read(&pool, query.after).await.map_err(database_error)?;
     let written = tokio::task::spawn_blocking(move || write(&catalog, &query, read)).await;
     let (text, last) = written
         .map_err(|_| ProblemType::Internal)?

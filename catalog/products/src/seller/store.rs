@@ -10,7 +10,7 @@ use time::Date;
 use utoipa::ToSchema;
 
 use super::{details, standing::Standing};
-use crate::response::unavailable;
+use crate::response::database_error;
 
 /// The kind of sellers in the audit log.
 pub const KIND: &str = "seller";
@@ -182,5 +182,7 @@ pub async fn find_in_scope(
     let id = id.parse::<SellerId>().ok();
     let id = id.filter(|id| staff.scope().covers(Some(id)));
     let found = lock(sql, &id.ok_or(ProblemType::NotFound)?).await;
-    Ok(found.map_err(unavailable)?.ok_or(ProblemType::NotFound)?)
+    Ok(found
+        .map_err(database_error)?
+        .ok_or(ProblemType::NotFound)?)
 }
