@@ -10,7 +10,6 @@ mod numbers;
 mod of_sellers;
 mod page;
 mod print;
-mod seller_words;
 mod shown;
 mod sub_orders;
 mod words;

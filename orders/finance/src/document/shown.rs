@@ -9,8 +9,7 @@ use time::OffsetDateTime;
 use super::{
     content::{Content, Row, What},
     numbers::{Issued, Kind},
-    seller_words::{CommissionWords, SellerWords},
-    words::Words,
+    words::{CommissionWords, Words},
 };
 
 pub(super) struct Shown {
@@ -108,10 +107,7 @@ impl Shown {
             facts.extend(content.shipped_at.map(|at| (words.shipped_on, day(at))));
         }
         if let Some(on_behalf) = &content.on_behalf {
-            facts.push((
-                SellerWords::of(&content.language).issued_by,
-                on_behalf.by.clone(),
-            ));
+            facts.push((words.issued_by, on_behalf.by.clone()));
         }
         let row = |row: &Row| ShownRow {
             title: match &row.what {

@@ -15,8 +15,8 @@ use super::{
     DocumentError, Documents, PATIENCE, commission,
     numbers::{self, Due, Issued, Kind, Place},
     of_sellers, print,
-    seller_words::SellerWords,
     shown::Shown,
+    words::Words,
 };
 
 /// Pause between two looks at the documents that wait. Whoever opens one needs not wait for this.
@@ -86,7 +86,7 @@ impl Documents {
         let missing = missing.join(", ");
         match shown.last_mut() {
             Some(last) if !missing.is_empty() => {
-                last.notice = format!("{} {missing}", SellerWords::of(&last.language).follows);
+                last.notice = format!("{} {missing}", Words::of(&last.language).follows);
             }
             Some(_) => {}
             None if !missing.is_empty() => return Err(DocumentError::NoTaxNumber(missing)),

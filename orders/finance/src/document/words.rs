@@ -1,664 +1,112 @@
-//! The words of invoices and credit notes.
+//! The labels of invoices and credit notes, from the Fluent files in `locales/`.
 
-pub(super) struct Words {
-    pub(super) invoice: &'static str,
-    pub(super) credit_note: &'static str,
-    pub(super) number: &'static str,
-    pub(super) date: &'static str,
-    pub(super) order: &'static str,
-    pub(super) ordered_on: &'static str,
-    pub(super) paid_on: &'static str,
-    pub(super) shipped_on: &'static str,
-    pub(super) corrects: &'static str,
-    pub(super) tax_number: &'static str,
-    pub(super) item: &'static str,
-    pub(super) quantity: &'static str,
-    pub(super) unit_price: &'static str,
-    pub(super) discount: &'static str,
-    pub(super) tax: &'static str,
-    pub(super) net: &'static str,
-    pub(super) total: &'static str,
-    pub(super) shipping: &'static str,
-    pub(super) fee: &'static str,
-    pub(super) reduction: &'static str,
-    pub(super) credited_before: &'static str,
-    pub(super) by_gift_card: &'static str,
-    pub(super) remaining: &'static str,
-    pub(super) payment: &'static str,
+use std::{collections::BTreeMap, sync::LazyLock};
+
+use fluent_bundle::{FluentBundle, FluentResource};
+use include_dir::{Dir, File, include_dir};
+
+static INVOICE: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/locales/invoice");
+static COMMISSION: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/locales/commission");
+
+/// Declares a struct with one field for each message: `credit_note` for `credit-note`.
+macro_rules! labels {
+    ($(#[$doc:meta])* $name:ident in $folder:ident { $($field:ident,)* }) => {
+        $(#[$doc])*
+        pub(super) struct $name {
+            $(pub(super) $field: &'static str,)*
+        }
+
+        impl $name {
+            /// Takes a tag such as `de-AT`. Falls back to English.
+            pub(super) fn of(language: &str) -> &'static Self {
+                static ALL: LazyLock<BTreeMap<String, $name>> = LazyLock::new(|| {
+                    let files = $folder.files();
+                    files.filter_map(|file| Some((code(file), $name::read(file).ok()?))).collect()
+                });
+                let primary = language.split(['-', '_']).next().unwrap_or_default();
+                ALL.get(&primary.to_ascii_lowercase()).unwrap_or(&ALL["en"])
+            }
+
+            /// Leaks the texts, because a process reads each file once.
+            fn read(file: &File<'_>) -> Result<Self, String> {
+                let bundle = parse(file)?;
+                Ok(Self { $($field: message(&bundle, stringify!($field))?.leak(),)* })
+            }
+        }
+    };
 }
 
-impl Words {
-    /// Takes a tag such as `de-AT`. Other languages get English words.
-    pub(super) fn of(language: &str) -> &'static Self {
-        let main = language.split(['-', '_']).next().unwrap_or_default();
-        let known = ALL.iter().find(|(code, _)| main.eq_ignore_ascii_case(code));
-        known.map_or(&ENGLISH, |(_, words)| words)
+labels! {
+    /// For all documents.
+    Words in INVOICE {
+        invoice,
+        credit_note,
+        number,
+        date,
+        order,
+        ordered_on,
+        paid_on,
+        shipped_on,
+        corrects,
+        tax_number,
+        item,
+        quantity,
+        unit_price,
+        discount,
+        tax,
+        net,
+        total,
+        shipping,
+        fee,
+        reduction,
+        credited_before,
+        by_gift_card,
+        remaining,
+        payment,
+        issued_by,
+        follows,
     }
 }
 
-static ALL: [(&str, Words); 21] = [
-    ("de", GERMAN),
-    ("fr", FRENCH),
-    ("es", SPANISH),
-    ("it", ITALIAN),
-    ("nl", DUTCH),
-    ("pl", POLISH),
-    ("pt", PORTUGUESE),
-    ("sv", SWEDISH),
-    ("da", DANISH),
-    ("fi", FINNISH),
-    ("cs", CZECH),
-    ("sk", SLOVAK),
-    ("hu", HUNGARIAN),
-    ("ro", ROMANIAN),
-    ("el", GREEK),
-    ("bg", BULGARIAN),
-    ("hr", CROATIAN),
-    ("sl", SLOVENIAN),
-    ("et", ESTONIAN),
-    ("lv", LATVIAN),
-    ("lt", LITHUANIAN),
-];
+labels! {
+    /// For the shop's invoices to sellers, in the languages of the dashboard.
+    CommissionWords in COMMISSION {
+        commission,
+        period,
+        settled,
+        reverse_charge,
+    }
+}
 
-static ENGLISH: Words = Words {
-    invoice: "Invoice",
-    credit_note: "Credit note",
-    number: "Number",
-    date: "Date",
-    order: "Order",
-    ordered_on: "Ordered on",
-    paid_on: "Paid on",
-    shipped_on: "Shipped on",
-    corrects: "Corrects invoice",
-    tax_number: "Tax number",
-    item: "Item",
-    quantity: "Quantity",
-    unit_price: "Net unit price",
-    discount: "Net discount",
-    tax: "Tax",
-    net: "Net amount",
-    total: "Total with tax",
-    shipping: "Shipping",
-    fee: "Fee for the way to pay",
-    reduction: "Price reduction",
-    credited_before: "Credited before",
-    by_gift_card: "Paid by gift card",
-    remaining: "Remaining amount",
-    payment: "Payment",
-};
+/// The language of a file: `de` for `de.ftl`.
+fn code(file: &File<'_>) -> String {
+    file.path().with_extension("").display().to_string()
+}
 
-/// "Gutschrift" would be an invoice that the buyer writes (§ 14 UStG).
-const GERMAN: Words = Words {
-    invoice: "Rechnung",
-    credit_note: "Rechnungskorrektur",
-    number: "Nummer",
-    date: "Datum",
-    order: "Bestellung",
-    ordered_on: "Bestellt am",
-    paid_on: "Bezahlt am",
-    shipped_on: "Versandt am",
-    corrects: "Zur Rechnung",
-    tax_number: "Steuernummer",
-    item: "Artikel",
-    quantity: "Menge",
-    unit_price: "Einzelpreis netto",
-    discount: "Rabatt netto",
-    tax: "Steuer",
-    net: "Netto",
-    total: "Gesamtbetrag mit Steuer",
-    shipping: "Versand",
-    fee: "Gebühr für die Zahlungsart",
-    reduction: "Preisnachlass",
-    credited_before: "Früher erstattet",
-    by_gift_card: "Mit Gutschein bezahlt",
-    remaining: "Restbetrag",
-    payment: "Zahlung",
-};
+fn parse(file: &File<'_>) -> Result<FluentBundle<FluentResource>, String> {
+    let source = file.contents_utf8().ok_or("not UTF-8")?.to_owned();
+    let resource = FluentResource::try_new(source).map_err(|(_, errors)| format!("{errors:?}"))?;
+    let mut bundle = FluentBundle::default();
+    bundle
+        .add_resource(resource)
+        .map_err(|errors| format!("{errors:?}"))?;
+    Ok(bundle)
+}
 
-const FRENCH: Words = Words {
-    invoice: "Facture",
-    credit_note: "Avoir",
-    number: "Numéro",
-    date: "Date",
-    order: "Commande",
-    ordered_on: "Commandé le",
-    paid_on: "Payé le",
-    shipped_on: "Expédié le",
-    corrects: "Rectifie la facture",
-    tax_number: "N° de TVA",
-    item: "Article",
-    quantity: "Quantité",
-    unit_price: "Prix unitaire HT",
-    discount: "Remise HT",
-    tax: "TVA",
-    net: "Montant HT",
-    total: "Total TTC",
-    shipping: "Livraison",
-    fee: "Frais de paiement",
-    reduction: "Réduction de prix",
-    credited_before: "Déjà remboursé",
-    by_gift_card: "Payé par carte cadeau",
-    remaining: "Montant restant",
-    payment: "Paiement",
-};
-
-const SPANISH: Words = Words {
-    invoice: "Factura",
-    credit_note: "Factura rectificativa",
-    number: "Número",
-    date: "Fecha",
-    order: "Pedido",
-    ordered_on: "Pedido el",
-    paid_on: "Pagado el",
-    shipped_on: "Enviado el",
-    corrects: "Rectifica la factura",
-    tax_number: "NIF",
-    item: "Artículo",
-    quantity: "Cantidad",
-    unit_price: "Precio unitario sin IVA",
-    discount: "Descuento sin IVA",
-    tax: "IVA",
-    net: "Importe sin IVA",
-    total: "Total con IVA",
-    shipping: "Envío",
-    fee: "Gastos de pago",
-    reduction: "Reducción del precio",
-    credited_before: "Reembolsado antes",
-    by_gift_card: "Pagado con tarjeta regalo",
-    remaining: "Importe restante",
-    payment: "Pago",
-};
-
-const ITALIAN: Words = Words {
-    invoice: "Fattura",
-    credit_note: "Nota di credito",
-    number: "Numero",
-    date: "Data",
-    order: "Ordine",
-    ordered_on: "Ordinato il",
-    paid_on: "Pagato il",
-    shipped_on: "Spedito il",
-    corrects: "Rettifica la fattura",
-    tax_number: "Partita IVA",
-    item: "Articolo",
-    quantity: "Quantità",
-    unit_price: "Prezzo unitario senza IVA",
-    discount: "Sconto senza IVA",
-    tax: "IVA",
-    net: "Imponibile",
-    total: "Totale con IVA",
-    shipping: "Spedizione",
-    fee: "Spese di pagamento",
-    reduction: "Riduzione del prezzo",
-    credited_before: "Già rimborsato",
-    by_gift_card: "Pagato con carta regalo",
-    remaining: "Importo rimanente",
-    payment: "Pagamento",
-};
-
-const DUTCH: Words = Words {
-    invoice: "Factuur",
-    credit_note: "Creditnota",
-    number: "Nummer",
-    date: "Datum",
-    order: "Bestelling",
-    ordered_on: "Besteld op",
-    paid_on: "Betaald op",
-    shipped_on: "Verzonden op",
-    corrects: "Corrigeert factuur",
-    tax_number: "Btw-nummer",
-    item: "Artikel",
-    quantity: "Aantal",
-    unit_price: "Stukprijs zonder btw",
-    discount: "Korting zonder btw",
-    tax: "Btw",
-    net: "Bedrag zonder btw",
-    total: "Totaal met btw",
-    shipping: "Verzending",
-    fee: "Betaalkosten",
-    reduction: "Prijsverlaging",
-    credited_before: "Eerder terugbetaald",
-    by_gift_card: "Betaald met cadeaukaart",
-    remaining: "Resterend bedrag",
-    payment: "Betaling",
-};
-
-const POLISH: Words = Words {
-    invoice: "Faktura",
-    credit_note: "Faktura korygująca",
-    number: "Numer",
-    date: "Data",
-    order: "Zamówienie",
-    ordered_on: "Zamówiono",
-    paid_on: "Zapłacono",
-    shipped_on: "Wysłano",
-    corrects: "Koryguje fakturę",
-    tax_number: "NIP",
-    item: "Towar",
-    quantity: "Ilość",
-    unit_price: "Cena netto",
-    discount: "Rabat netto",
-    tax: "VAT",
-    net: "Kwota netto",
-    total: "Razem brutto",
-    shipping: "Wysyłka",
-    fee: "Opłata za płatność",
-    reduction: "Obniżka ceny",
-    credited_before: "Zwrócono wcześniej",
-    by_gift_card: "Zapłacono kartą podarunkową",
-    remaining: "Pozostała kwota",
-    payment: "Płatność",
-};
-
-const PORTUGUESE: Words = Words {
-    invoice: "Fatura",
-    credit_note: "Nota de crédito",
-    number: "Número",
-    date: "Data",
-    order: "Encomenda",
-    ordered_on: "Encomendado em",
-    paid_on: "Pago em",
-    shipped_on: "Enviado em",
-    corrects: "Retifica a fatura",
-    tax_number: "NIF",
-    item: "Artigo",
-    quantity: "Qtd.",
-    unit_price: "Preço unitário sem IVA",
-    discount: "Desconto sem IVA",
-    tax: "IVA",
-    net: "Valor sem IVA",
-    total: "Total com IVA",
-    shipping: "Envio",
-    fee: "Taxa de pagamento",
-    reduction: "Redução do preço",
-    credited_before: "Reembolsado antes",
-    by_gift_card: "Pago com cartão-oferta",
-    remaining: "Valor restante",
-    payment: "Pagamento",
-};
-
-const SWEDISH: Words = Words {
-    invoice: "Faktura",
-    credit_note: "Kreditfaktura",
-    number: "Nummer",
-    date: "Datum",
-    order: "Beställning",
-    ordered_on: "Beställd den",
-    paid_on: "Betald den",
-    shipped_on: "Skickad den",
-    corrects: "Avser faktura",
-    tax_number: "Momsreg.nr",
-    item: "Artikel",
-    quantity: "Antal",
-    unit_price: "Styckpris exkl. moms",
-    discount: "Rabatt exkl. moms",
-    tax: "Moms",
-    net: "Belopp exkl. moms",
-    total: "Totalt inkl. moms",
-    shipping: "Frakt",
-    fee: "Betalningsavgift",
-    reduction: "Prisavdrag",
-    credited_before: "Krediterat tidigare",
-    by_gift_card: "Betalt med presentkort",
-    remaining: "Återstående belopp",
-    payment: "Betalning",
-};
-
-const DANISH: Words = Words {
-    invoice: "Faktura",
-    credit_note: "Kreditnota",
-    number: "Nummer",
-    date: "Dato",
-    order: "Ordre",
-    ordered_on: "Bestilt den",
-    paid_on: "Betalt den",
-    shipped_on: "Afsendt den",
-    corrects: "Vedrører faktura",
-    tax_number: "Momsnummer",
-    item: "Vare",
-    quantity: "Antal",
-    unit_price: "Stykpris ekskl. moms",
-    discount: "Rabat ekskl. moms",
-    tax: "Moms",
-    net: "Beløb ekskl. moms",
-    total: "I alt inkl. moms",
-    shipping: "Fragt",
-    fee: "Betalingsgebyr",
-    reduction: "Prisafslag",
-    credited_before: "Krediteret tidligere",
-    by_gift_card: "Betalt med gavekort",
-    remaining: "Restbeløb",
-    payment: "Betaling",
-};
-
-const FINNISH: Words = Words {
-    invoice: "Lasku",
-    credit_note: "Hyvityslasku",
-    number: "Numero",
-    date: "Päiväys",
-    order: "Tilaus",
-    ordered_on: "Tilattu",
-    paid_on: "Maksettu",
-    shipped_on: "Lähetetty",
-    corrects: "Koskee laskua",
-    tax_number: "ALV-tunniste",
-    item: "Tuote",
-    quantity: "Määrä",
-    unit_price: "Veroton yksikköhinta",
-    discount: "Veroton alennus",
-    tax: "ALV",
-    net: "Veroton summa",
-    total: "Verollinen summa",
-    shipping: "Toimitus",
-    fee: "Maksutavan kulu",
-    reduction: "Hinnanalennus",
-    credited_before: "Hyvitetty aiemmin",
-    by_gift_card: "Maksettu lahjakortilla",
-    remaining: "Jäljellä oleva summa",
-    payment: "Maksu",
-};
-
-const CZECH: Words = Words {
-    invoice: "Faktura",
-    credit_note: "Opravný daňový doklad",
-    number: "Číslo",
-    date: "Datum",
-    order: "Objednávka",
-    ordered_on: "Objednáno",
-    paid_on: "Zaplaceno",
-    shipped_on: "Odesláno",
-    corrects: "Opravuje fakturu",
-    tax_number: "DIČ",
-    item: "Položka",
-    quantity: "Množství",
-    unit_price: "Jednotková cena bez DPH",
-    discount: "Sleva bez DPH",
-    tax: "DPH",
-    net: "Cena bez DPH",
-    total: "Celkem s DPH",
-    shipping: "Doprava",
-    fee: "Poplatek za platbu",
-    reduction: "Sleva z ceny",
-    credited_before: "Vráceno dříve",
-    by_gift_card: "Zaplaceno dárkovou kartou",
-    remaining: "Zbývající částka",
-    payment: "Platba",
-};
-
-const SLOVAK: Words = Words {
-    invoice: "Faktúra",
-    credit_note: "Dobropis",
-    number: "Číslo",
-    date: "Dátum",
-    order: "Objednávka",
-    ordered_on: "Objednané",
-    paid_on: "Zaplatené",
-    shipped_on: "Odoslané",
-    corrects: "Opravuje faktúru",
-    tax_number: "IČ DPH",
-    item: "Položka",
-    quantity: "Množstvo",
-    unit_price: "Jednotková cena bez DPH",
-    discount: "Zľava bez DPH",
-    tax: "DPH",
-    net: "Suma bez DPH",
-    total: "Spolu s DPH",
-    shipping: "Doprava",
-    fee: "Poplatok za platbu",
-    reduction: "Zľava z ceny",
-    credited_before: "Vrátené skôr",
-    by_gift_card: "Zaplatené darčekovou kartou",
-    remaining: "Zostávajúca suma",
-    payment: "Platba",
-};
-
-const HUNGARIAN: Words = Words {
-    invoice: "Számla",
-    credit_note: "Módosító számla",
-    number: "Sorszám",
-    date: "Kelt",
-    order: "Rendelés",
-    ordered_on: "Megrendelve",
-    paid_on: "Fizetve",
-    shipped_on: "Feladva",
-    corrects: "Módosított számla",
-    tax_number: "Adószám",
-    item: "Termék",
-    quantity: "Mennyiség",
-    unit_price: "Nettó egységár",
-    discount: "Nettó kedvezmény",
-    tax: "Áfa",
-    net: "Nettó összeg",
-    total: "Bruttó összeg",
-    shipping: "Szállítás",
-    fee: "Fizetési mód díja",
-    reduction: "Árengedmény",
-    credited_before: "Korábban visszatérítve",
-    by_gift_card: "Ajándékkártyával fizetve",
-    remaining: "Fennmaradó összeg",
-    payment: "Fizetés",
-};
-
-const ROMANIAN: Words = Words {
-    invoice: "Factură",
-    credit_note: "Factură storno",
-    number: "Număr",
-    date: "Data",
-    order: "Comandă",
-    ordered_on: "Comandat la",
-    paid_on: "Plătit la",
-    shipped_on: "Expediat la",
-    corrects: "Corectează factura",
-    tax_number: "CIF",
-    item: "Produs",
-    quantity: "Cantitate",
-    unit_price: "Preț unitar fără TVA",
-    discount: "Reducere fără TVA",
-    tax: "TVA",
-    net: "Valoare fără TVA",
-    total: "Total cu TVA",
-    shipping: "Livrare",
-    fee: "Comision de plată",
-    reduction: "Reducere de preț",
-    credited_before: "Rambursat anterior",
-    by_gift_card: "Plătit cu card cadou",
-    remaining: "Sumă rămasă",
-    payment: "Plată",
-};
-
-const GREEK: Words = Words {
-    invoice: "Τιμολόγιο",
-    credit_note: "Πιστωτικό τιμολόγιο",
-    number: "Αριθμός",
-    date: "Ημερομηνία",
-    order: "Παραγγελία",
-    ordered_on: "Ημερομηνία παραγγελίας",
-    paid_on: "Ημερομηνία πληρωμής",
-    shipped_on: "Ημερομηνία αποστολής",
-    corrects: "Διορθώνει το τιμολόγιο",
-    tax_number: "ΑΦΜ",
-    item: "Είδος",
-    quantity: "Ποσότητα",
-    unit_price: "Τιμή μονάδας χωρίς ΦΠΑ",
-    discount: "Έκπτωση χωρίς ΦΠΑ",
-    tax: "ΦΠΑ",
-    net: "Αξία χωρίς ΦΠΑ",
-    total: "Σύνολο με ΦΠΑ",
-    shipping: "Αποστολή",
-    fee: "Χρέωση πληρωμής",
-    reduction: "Μείωση τιμής",
-    credited_before: "Προηγούμενη επιστροφή",
-    by_gift_card: "Πληρωμή με δωροκάρτα",
-    remaining: "Υπόλοιπο",
-    payment: "Πληρωμή",
-};
-
-const BULGARIAN: Words = Words {
-    invoice: "Фактура",
-    credit_note: "Кредитно известие",
-    number: "Номер",
-    date: "Дата",
-    order: "Поръчка",
-    ordered_on: "Поръчано на",
-    paid_on: "Платено на",
-    shipped_on: "Изпратено на",
-    corrects: "Към фактура",
-    tax_number: "ДДС номер",
-    item: "Артикул",
-    quantity: "Кол-во",
-    unit_price: "Единична цена без ДДС",
-    discount: "Отстъпка без ДДС",
-    tax: "ДДС",
-    net: "Данъчна основа",
-    total: "Общо с ДДС",
-    shipping: "Доставка",
-    fee: "Такса за плащане",
-    reduction: "Намаление на цената",
-    credited_before: "Възстановено преди",
-    by_gift_card: "Платено с карта за подарък",
-    remaining: "Оставаща сума",
-    payment: "Плащане",
-};
-
-const CROATIAN: Words = Words {
-    invoice: "Račun",
-    credit_note: "Odobrenje",
-    number: "Broj",
-    date: "Datum",
-    order: "Narudžba",
-    ordered_on: "Naručeno",
-    paid_on: "Plaćeno",
-    shipped_on: "Poslano",
-    corrects: "Ispravlja račun",
-    tax_number: "OIB",
-    item: "Artikl",
-    quantity: "Količina",
-    unit_price: "Cijena bez PDV-a",
-    discount: "Popust bez PDV-a",
-    tax: "PDV",
-    net: "Iznos bez PDV-a",
-    total: "Ukupno s PDV-om",
-    shipping: "Dostava",
-    fee: "Naknada za plaćanje",
-    reduction: "Sniženje cijene",
-    credited_before: "Vraćeno ranije",
-    by_gift_card: "Plaćeno darovnom karticom",
-    remaining: "Preostali iznos",
-    payment: "Plaćanje",
-};
-
-const SLOVENIAN: Words = Words {
-    invoice: "Račun",
-    credit_note: "Dobropis",
-    number: "Številka",
-    date: "Datum",
-    order: "Naročilo",
-    ordered_on: "Naročeno",
-    paid_on: "Plačano",
-    shipped_on: "Odposlano",
-    corrects: "Popravlja račun",
-    tax_number: "ID za DDV",
-    item: "Izdelek",
-    quantity: "Količina",
-    unit_price: "Cena na enoto brez DDV",
-    discount: "Popust brez DDV",
-    tax: "DDV",
-    net: "Znesek brez DDV",
-    total: "Skupaj z DDV",
-    shipping: "Dostava",
-    fee: "Strošek plačila",
-    reduction: "Znižanje cene",
-    credited_before: "Vrnjeno prej",
-    by_gift_card: "Plačano z darilno kartico",
-    remaining: "Preostali znesek",
-    payment: "Plačilo",
-};
-
-const ESTONIAN: Words = Words {
-    invoice: "Arve",
-    credit_note: "Kreeditarve",
-    number: "Number",
-    date: "Kuupäev",
-    order: "Tellimus",
-    ordered_on: "Tellitud",
-    paid_on: "Makstud",
-    shipped_on: "Saadetud",
-    corrects: "Krediteerib arvet",
-    tax_number: "KMKR number",
-    item: "Kaup",
-    quantity: "Kogus",
-    unit_price: "Hind KM-ta",
-    discount: "Soodustus KM-ta",
-    tax: "KM",
-    net: "Summa KM-ta",
-    total: "Kokku KM-ga",
-    shipping: "Tarne",
-    fee: "Makseviisi tasu",
-    reduction: "Hinnaalandus",
-    credited_before: "Varem tagastatud",
-    by_gift_card: "Makstud kinkekaardiga",
-    remaining: "Järelejäänud summa",
-    payment: "Makse",
-};
-
-const LATVIAN: Words = Words {
-    invoice: "Rēķins",
-    credit_note: "Kredītrēķins",
-    number: "Numurs",
-    date: "Datums",
-    order: "Pasūtījums",
-    ordered_on: "Pasūtīts",
-    paid_on: "Apmaksāts",
-    shipped_on: "Nosūtīts",
-    corrects: "Labo rēķinu",
-    tax_number: "PVN numurs",
-    item: "Prece",
-    quantity: "Daudzums",
-    unit_price: "Cena bez PVN",
-    discount: "Atlaide bez PVN",
-    tax: "PVN",
-    net: "Summa bez PVN",
-    total: "Kopā ar PVN",
-    shipping: "Piegāde",
-    fee: "Maksājuma veida maksa",
-    reduction: "Cenas samazinājums",
-    credited_before: "Atmaksāts iepriekš",
-    by_gift_card: "Apmaksāts ar dāvanu karti",
-    remaining: "Atlikusī summa",
-    payment: "Maksājums",
-};
-
-const LITHUANIAN: Words = Words {
-    invoice: "PVM sąskaita faktūra",
-    credit_note: "Kreditinė PVM sąskaita faktūra",
-    number: "Numeris",
-    date: "Data",
-    order: "Užsakymas",
-    ordered_on: "Užsakyta",
-    paid_on: "Apmokėta",
-    shipped_on: "Išsiųsta",
-    corrects: "Patikslina sąskaitą",
-    tax_number: "PVM mokėtojo kodas",
-    item: "Prekė",
-    quantity: "Kiekis",
-    unit_price: "Vieneto kaina be PVM",
-    discount: "Nuolaida be PVM",
-    tax: "PVM",
-    net: "Suma be PVM",
-    total: "Iš viso su PVM",
-    shipping: "Pristatymas",
-    fee: "Mokėjimo būdo mokestis",
-    reduction: "Kainos sumažinimas",
-    credited_before: "Grąžinta anksčiau",
-    by_gift_card: "Apmokėta dovanų kortele",
-    remaining: "Likusi suma",
-    payment: "Mokėjimas",
-};
+fn message(bundle: &FluentBundle<FluentResource>, field: &str) -> Result<String, String> {
+    let id = field.replace('_', "-");
+    let pattern = bundle.get_message(&id).and_then(|message| message.value());
+    let pattern = pattern.ok_or_else(|| format!("{id} is missing"))?;
+    let mut errors = Vec::new();
+    let text = bundle.format_pattern(pattern, None, &mut errors);
+    match errors.first() {
+        Some(error) => Err(format!("{id}: {error}")),
+        None => Ok(text.into_owned()),
+    }
+}
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
-
     use super::*;
 
     #[test]
@@ -670,12 +118,24 @@ mod tests {
     }
 
     #[test]
-    fn each_language_is_there_once() {
-        let codes: BTreeSet<&str> = ALL.iter().map(|(code, _)| *code).collect();
-        assert_eq!(codes.len(), ALL.len());
-        for (code, words) in &ALL {
+    fn each_language_is_complete() {
+        assert_eq!(INVOICE.files().count(), 22);
+        for file in INVOICE.files() {
+            let code = code(file);
+            assert_eq!(Words::read(file).err(), None, "{code}");
+            let words = Words::of(&code);
             assert_ne!(words.invoice, words.credit_note, "{code}");
-            assert_ne!(words.total, ENGLISH.total, "{code}");
+            assert_eq!(words.total == Words::of("en").total, code == "en", "{code}");
         }
+        for file in COMMISSION.files() {
+            assert_eq!(CommissionWords::read(file).err(), None, "{}", code(file));
+        }
+        assert_eq!(CommissionWords::of("de").commission, "Provision");
+    }
+
+    #[test]
+    fn an_incomplete_language_is_an_error() {
+        let file = File::new("ga.ftl", b"invoice = Sonrasc");
+        assert_eq!(Words::read(&file).err().unwrap(), "credit-note is missing");
     }
 }

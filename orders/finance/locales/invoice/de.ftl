@@ -1,0 +1,27 @@
+invoice = Rechnung
+# "Gutschrift" would be an invoice that the buyer writes (§ 14 UStG).
+credit-note = Rechnungskorrektur
+number = Nummer
+date = Datum
+order = Bestellung
+ordered-on = Bestellt am
+paid-on = Bezahlt am
+shipped-on = Versandt am
+corrects = Zur Rechnung
+tax-number = Steuernummer
+item = Artikel
+quantity = Menge
+unit-price = Einzelpreis netto
+discount = Rabatt netto
+tax = Steuer
+net = Netto
+total = Gesamtbetrag mit Steuer
+shipping = Versand
+fee = Gebühr für die Zahlungsart
+reduction = Preisnachlass
+credited-before = Früher erstattet
+by-gift-card = Mit Gutschein bezahlt
+remaining = Restbetrag
+payment = Zahlung
+issued-by = Im Namen des Verkäufers ausgestellt von
+follows = Belege dieser Verkäufer folgen später:
