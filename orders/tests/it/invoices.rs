@@ -486,3 +486,33 @@ async fn a_sold_gift_card_is_no_sale_until_it_pays() {
     assert!(table.contains(",gift cards,25.00,0.00,25.00,"), "{table}");
     assert!(!table.contains(",0%,"), "{table}");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_invoice_has_the_address_layout_of_the_country_unless_it_was_issued_without() {
+    let shop = Shop::open().await;
+    let mut ids = Vec::new();
+    for (country, region, postal_code, expected) in [
+        ("US", "TX", "78701", "Town, TX 78701<br>United States"),
+        ("DE", "", "10115", "10115 Town<br>Germany"),
+        ("GB", "", "SW1A 1AA", "Town<br>SW1A 1AA<br>United Kingdom"),
+        ("JP", "13", "105-0011", "Town, Tokyo<br>105-0011<br>Japan"),
+    ] {
+        shop.shopper.fill(&[("LAMP", 1)]).await;
+        let bought = shop.shopper.checkout(json!({"delivery_address": {
+            "name": "Ada", "line1": "1 Main St", "city": "Town", "region": region,
+            "postal_code": postal_code, "country": country,
+        }}));
+        let (status, order) = answer(bought.header("idempotency-key", country)).await;
+        assert_eq!(status, 201, "{order}");
+        let id = order["id"].as_str().unwrap();
+        shop.pay(id).await;
+        let (_, page) = shop.document(id, "invoice").await;
+        let expected = format!("Ada<br>1 Main St<br>{expected}<br>");
+        assert!(page.contains(&expected), "{expected}: {page}");
+        ids.push(id.to_owned());
+    }
+    let released = "update document set content = content::jsonb - 'has_country_layout'";
+    shop.running.sql().await.execute(released).await.unwrap();
+    let (_, page) = shop.document(&ids[0], "invoice").await;
+    assert!(page.contains("78701 Town<br>TX<br>United States"), "{page}");
+}

@@ -229,6 +229,7 @@ mod tests {
             content: Some(Content {
                 language: "en".to_owned(),
                 time_zone: "UTC".to_owned(),
+                has_country_layout: true,
                 seller: Seller::default(),
                 currency: Currency::EUR,
                 ordered_at: at,

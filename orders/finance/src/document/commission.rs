@@ -161,6 +161,7 @@ impl SellerMonth {
         let content = Content {
             language: if is_german { "de" } else { "en" }.to_owned(),
             time_zone: known.zone.to_string(),
+            has_country_layout: true,
             seller,
             currency: self.currency,
             ordered_at: known.zone.start_of(self.first_day),

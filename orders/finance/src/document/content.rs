@@ -60,6 +60,10 @@ pub(crate) struct Content {
     /// The shop invoices its commission for the month that begins at `ordered_at`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) commission: Option<CommissionOf>,
+    /// The buyer's address has the layout of its country. Older documents keep the default layout,
+    /// because an issued document never changes.
+    #[serde(default)]
+    pub(crate) has_country_layout: bool,
 }
 
 /// Article 220 of the directive lets a third party issue a seller's invoice.
@@ -202,6 +206,7 @@ impl Content {
         Self {
             language: issuer.language.clone(),
             time_zone: issuer.time_zone.clone(),
+            has_country_layout: true,
             seller: issuer.seller.clone(),
             currency: quote.currency,
             ordered_at: order.placed_at,

@@ -52,16 +52,12 @@ fn lines(text: &str) -> impl Iterator<Item = String> {
     text.lines().map(str::to_owned)
 }
 
-fn buyer(to: &Address, formats: &Formats) -> Vec<String> {
-    let city = format!("{} {}", to.postal_code, to.city);
-    let lines = [Some(&to.name), Some(&to.line1), to.line2.as_ref()];
-    let mut lines: Vec<String> = lines
-        .into_iter()
-        .flatten()
-        .flat_map(|text| self::lines(text))
-        .collect();
-    lines.extend(self::lines(city.trim()));
-    lines.extend(to.region.clone());
+fn buyer(to: &Address, content: &Content, formats: &Formats) -> Vec<String> {
+    let mut address = to.postal();
+    if !content.has_country_layout {
+        address.country = "";
+    }
+    let mut lines = address.domestic_lines();
     lines.push(formats.country(&to.country).to_owned());
     lines
 }
@@ -82,7 +78,7 @@ impl Shown {
             (words.number, issued.name()),
             (words.date, day(issued.issued_at)),
         ];
-        let mut buyer = buyer(&issued.address, &formats);
+        let mut buyer = buyer(&issued.address, content, &formats);
         let mut terms: Vec<String> = lines(&content.terms).collect();
         let commission_words = CommissionWords::of(&content.language);
         if let Some(commission) = &content.commission {
