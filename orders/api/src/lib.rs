@@ -70,7 +70,7 @@ pub use life::{
     PlainCommand, RefundCommand, RefundedGoods, ReturnCommand, ReturnLine, ReturnRequestBody,
     ShipCommand, TIME_LIMIT, TrackCommand, TrackedOrder, UnitsFrom,
 };
-pub use order_batch::{BatchedOrder, OrderBatch};
+pub use order_batch::{BatchedOrder, OrderBatch, OrderBatchReport};
 pub use order_status::OrderStatus;
 pub use part::{MAX_CART_SELLERS, OrderPart, PartGoods};
 pub use part_work::{CancelCommand, LatePart, PartForSeller};

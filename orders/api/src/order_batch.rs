@@ -1,7 +1,7 @@
 //! Work of staff that the shop does without them: on many orders, or after a delay.
 
 use serde::{Deserialize, Serialize};
-use storefront_types::{Money, OrderId};
+use storefront_types::{Message, Money, OrderId};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
@@ -32,6 +32,17 @@ pub struct OrderBatch {
     /// In a list, only work on one order has them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub items: Vec<BatchedOrder>,
+}
+
+/// A batch with the codes of its problems.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct OrderBatchReport {
+    #[serde(flatten)]
+    pub batch: OrderBatch,
+    /// The `text` of each is the `problem` of some orders. A problem without a detail has the path
+    /// of its type as `code`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub messages: Vec<Message>,
 }
 
 /// An order of an [`OrderBatch`].

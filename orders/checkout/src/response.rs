@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use axum::response::Response;
 use http::StatusCode;
-use orders_api::{CheckoutQuote, NextAction};
+use orders_api::{CheckoutQuote, NextAction, messages};
 use orders_http::unavailable;
 use serde_json::json;
 use storefront_service::{ProblemResponse, invalid, private};
-use storefront_types::{Problem, ProblemType};
+use storefront_types::{Message, Problem, ProblemType};
 use time::format_description::well_known::Rfc3339;
 
 use crate::{
@@ -45,7 +45,7 @@ pub(crate) fn outcome(result: &Result<Bought, NotBought>) -> &'static str {
     }
 }
 
-fn refused(lines: &[Shortage], detail: impl Into<String>) -> Problem {
+fn refused(lines: &[Shortage], detail: impl Into<Message>) -> Problem {
     Problem::new(ProblemType::InsufficientStock)
         .detail(detail)
         .lines(lines.iter().map(|line| json!(line)).collect())
@@ -77,8 +77,12 @@ fn too_much_held(held: &TooMuchHeld) -> Problem {
 /// Has the new quote, and the lines whose prices changed.
 fn price_changed(lines: &[CartLine], quote: &CheckoutQuote, used_up: &[String]) -> Problem {
     let detail = match used_up {
-        [] => "nothing was bought; show the shopper the new price, and check out again with its `quote_id`".to_owned(),
-        names => format!("nothing was bought, because {} is used up; show the shopper the new price", names.join(", ")),
+        [] => messages::quote_outdated(),
+        names => format!(
+            "nothing was bought, because {} is used up; show the shopper the new price",
+            names.join(", ")
+        )
+        .into(),
     };
     let changed = lines.iter().filter_map(
         |CartLine {
@@ -108,11 +112,11 @@ pub fn respond(result: Result<Bought, NotBought>) -> Result<Response, ProblemRes
 
 /// Says why nothing was bought, and what the client can do.
 pub fn not_bought(reason: NotBought) -> ProblemResponse {
-    let problem = |kind: ProblemType, detail: &str| Problem::new(kind).detail(detail);
+    let problem = |kind: ProblemType, detail: Message| Problem::new(kind).detail(detail);
     match reason {
         NotBought::Refused(lines) | NotBought::NotSold(lines) => refused(
             &lines,
-            "nothing was bought; lower the quantities of these lines or remove them, and check out again with a new key",
+            messages::lines_out_of_stock(),
         )
         .into(),
         NotBought::OverLimit(lines) => refused(
@@ -130,13 +134,13 @@ pub fn not_bought(reason: NotBought) -> ProblemResponse {
             let detail = format!(
                 "the provider declined the payment ({reason}), and nothing was bought; {advice}"
             );
-            problem(ProblemType::PaymentDeclined, &detail)
+            problem(ProblemType::PaymentDeclined, detail.into())
                 .member("reason", json!(reason))
                 .into()
         }
         NotBought::ActionNeeded(url) => {
             let detail = "the shopper must confirm the payment on this page; afterwards, repeat the same request";
-            problem(ProblemType::PaymentActionRequired, detail)
+            problem(ProblemType::PaymentActionRequired, detail.into())
                 .member("next_action", json!(NextAction::Redirect { url }))
                 .into()
         }
@@ -164,7 +168,7 @@ pub fn not_bought(reason: NotBought) -> ProblemResponse {
         }
         NotBought::MixedCurrencies => problem(
             ProblemType::MixedCurrencies,
-            "buy the lines of each currency separately",
+            "buy the lines of each currency separately".into(),
         )
         .into(),
         NotBought::TooLarge => invalid(
@@ -172,33 +176,33 @@ pub fn not_bought(reason: NotBought) -> ProblemResponse {
             "the cart is too large for one order; remove some lines",
         ),
         NotBought::EmptyCart => {
-            problem(ProblemType::EmptyCart, "add something to the cart first").into()
+            problem(ProblemType::EmptyCart, "add something to the cart first".into()).into()
         }
         NotBought::Unnamed => {
-            let detail = "send cart_id, quote_id or the header Idempotency-Key, so that a repeated request buys nothing twice";
+            let detail = messages::unnamed_checkout();
             problem(ProblemType::MissingIdempotencyKey, detail).into()
         }
         NotBought::KeyReused => problem(
             ProblemType::IdempotencyKeyReused,
-            "this key belongs to another cart; send a new key",
+            "this key belongs to another cart; send a new key".into(),
         )
         .into(),
         NotBought::GivenUp => {
             let detail = "this cart was not bought, and the shopper has changed it since; show the current cart, and check out with a new key";
-            problem(ProblemType::CheckoutGivenUp, detail).into()
+            problem(ProblemType::CheckoutGivenUp, detail.into()).into()
         }
         NotBought::PaidTooLate => {
             let detail = "the payment took too long, so the shop gave the money back; check out again with a new key";
-            problem(ProblemType::CheckoutGivenUp, detail).into()
+            problem(ProblemType::CheckoutGivenUp, detail.into()).into()
         }
         NotBought::CartMoved => problem(
             ProblemType::CheckoutGivenUp,
-            "a sign-in changed the cart; show it, and check out again",
+            "a sign-in changed the cart; show it, and check out again".into(),
         )
         .into(),
         NotBought::PaymentPending => problem(
             ProblemType::UnknownOutcome,
-            "the provider has not decided about the payment; repeat the same request",
+            "the provider has not decided about the payment; repeat the same request".into(),
         )
         .into(),
         NotBought::Unavailable(Service::Catalog) => {
@@ -217,13 +221,13 @@ pub fn not_bought(reason: NotBought) -> ProblemResponse {
             let detail = "the payment provider takes no more payments at this moment; the shop holds the units, so repeat the same request";
             // Clients wait for whole seconds.
             let wait = Duration::from_secs(wait.as_secs() + 1);
-            problem(ProblemType::TooManyRequests, detail)
+            problem(ProblemType::TooManyRequests, detail.into())
                 .retry_after(wait)
                 .into()
         }
         NotBought::Unknown => problem(
             ProblemType::UnknownOutcome,
-            "the order may exist; repeat the same request to find out",
+            "the order may exist; repeat the same request to find out".into(),
         )
         .into(),
     }

@@ -1,8 +1,8 @@
 //! Validates the address, contact and payment method of a checkout request.
 
-use orders_api::{CheckoutRequest, Contact};
-use storefront_service::{ProblemResponse, invalid};
-use storefront_types::{Country, Problem, ProblemType};
+use orders_api::{CheckoutRequest, Contact, messages};
+use storefront_service::{ProblemResponse, invalid_field};
+use storefront_types::{Country, Message, Problem, ProblemType};
 use texts::{Email, PhoneNumber, code, region};
 
 /// Longest id of a payment method. Stripe's ids have less than 40 bytes.
@@ -13,14 +13,14 @@ const MAX_METHOD_BYTES: usize = 64;
 fn parse_contact(
     contact: Contact,
     country: Option<Country>,
-) -> Result<Contact, (&'static str, &'static str)> {
+) -> Result<Contact, (&'static str, Message)> {
     match contact {
         Contact::Email(text) => Email::parse(&text)
             .map(|email| Contact::Email(email.as_str().to_owned()))
-            .map_err(|reason| ("contact.email", reason)),
+            .map_err(|_| ("contact.email", messages::invalid_email())),
         Contact::PhoneNumber(text) => PhoneNumber::parse(&text, country)
             .map(|number| Contact::PhoneNumber(number.as_str().to_owned()))
-            .map_err(|reason| ("contact.phone_number", reason)),
+            .map_err(|_| ("contact.phone_number", messages::invalid_phone_number())),
     }
 }
 
@@ -29,14 +29,14 @@ pub fn checked_contact(
     contact: Contact,
     country: Option<Country>,
 ) -> Result<Contact, ProblemResponse> {
-    parse_contact(contact, country).map_err(|(field, reason)| invalid(field, reason))
+    parse_contact(contact, country).map_err(|(field, reason)| invalid_field(field, reason))
 }
 
 /// Cleans and checks all fields, so that one response names all mistakes.
 pub fn checked(mut request: CheckoutRequest) -> Result<CheckoutRequest, ProblemResponse> {
     let mut problem = Problem::new(ProblemType::InvalidRequest);
     let country = code::fold(&request.delivery_address.country).parse().ok();
-    match request.delivery_address.clone().checked() {
+    match request.delivery_address.clone().validated() {
         Ok(address) => request.delivery_address = address,
         Err(mistakes) => {
             for (field, reason) in mistakes {
@@ -66,7 +66,7 @@ pub fn checked(mut request: CheckoutRequest) -> Result<CheckoutRequest, ProblemR
         .as_ref()
         .is_some_and(|id| id.is_empty() || id.len() > MAX_METHOD_BYTES || !is_plain(id))
     {
-        problem = problem.invalid_param("quote_id", "the `quote_id` of a quote");
+        problem = problem.invalid_param("quote_id", messages::invalid_quote_id());
     }
     if problem.invalid_params.is_empty() {
         Ok(request)
@@ -83,5 +83,5 @@ pub fn known_region(
 ) -> Result<(), ProblemResponse> {
     region::written(country.as_str(), region.unwrap_or_default())
         .map(drop)
-        .map_err(|unknown| invalid(field, &unknown.to_string()))
+        .map_err(|unknown| invalid_field(field, unknown.message()))
 }

@@ -18,6 +18,7 @@ use std::time::{Duration, Instant};
 
 use catalog_api::{CatalogClient, Good, GoodsRequest};
 use futures_util::{StreamExt, stream};
+use orders_api::messages;
 use orders_db::{Connections, DatabaseError, give_way};
 use orders_records::{OrderAggregate, StateStore, provision};
 use orders_settings::{BusinessStore, CurrentSettings};
@@ -82,19 +83,17 @@ impl Name {
 
 #[derive(Debug, thiserror::Error)]
 pub enum DocumentError {
-    #[error("the order has no such refund")]
+    #[error("{}", messages::refund_not_found())]
     NotFound,
-    #[error("the order was cancelled before it was paid, so it has no invoice")]
+    #[error("{}", messages::no_invoice())]
     NoSale,
-    #[error("the invoice comes when the order is paid, or when its first parcel leaves")]
+    #[error("{}", messages::invoice_not_due())]
     NotYet,
-    #[error(
-        "these goods were cancelled before the invoice, which leaves them out, so they have no credit note"
-    )]
+    #[error("{}", messages::no_credit_note())]
     BeforeInvoice,
     #[error("the document gets its number in a moment")]
     InQueue,
-    #[error("this document is issued as soon as {0} has entered a tax number")]
+    #[error("{}", messages::tax_number_required(.0))]
     NoTaxNumber(String),
     #[error(transparent)]
     Database(#[from] DatabaseError),

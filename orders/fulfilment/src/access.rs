@@ -1,10 +1,11 @@
 //! Who may see an order: its shopper, or a guest with the signed link and the postcode.
 
 use http::HeaderMap;
+use orders_api::messages;
 use orders_http::{client, failed};
 use orders_records::{OrderAggregate, Postcode};
 use serde::Deserialize;
-use storefront_service::{ProblemResponse, invalid};
+use storefront_service::{ProblemResponse, invalid, invalid_field};
 use storefront_types::{CallContext, OrderId, Problem, ProblemType};
 use utoipa::IntoParams;
 
@@ -21,10 +22,7 @@ pub(crate) struct LinkQuery {
 }
 
 pub(crate) fn unreadable(error: &(dyn std::error::Error + 'static)) -> ProblemResponse {
-    failed(
-        error,
-        "the shop cannot read orders now; try again in a few seconds",
-    )
+    failed(error, messages::orders_unavailable())
 }
 
 impl App {
@@ -73,7 +71,7 @@ impl App {
     ) -> Result<OrderAggregate, ProblemResponse> {
         let id: OrderId = id
             .parse()
-            .map_err(|_| invalid("id", "an order id is a UUID"))?;
+            .map_err(|_| invalid_field("id", messages::invalid_order_id()))?;
         let missing = || ProblemResponse::from(ProblemType::NotFound);
         let Some(token) = &link.token else {
             let shopper = self.sessions.needed(headers)?.sub;

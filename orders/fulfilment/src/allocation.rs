@@ -1,9 +1,10 @@
 //! Chooses the locations whose units an order gets.
 
+use orders_api::messages;
 use orders_http::{database_failed, no_such_order, unavailable};
 use orders_pricing::is_redemption;
 use orders_records::TransitionRequest;
-use storefront_service::{ProblemResponse, background_context, invalid};
+use storefront_service::{ProblemResponse, background_context, invalid_field};
 use storefront_types::OrderId;
 
 use crate::{
@@ -23,7 +24,7 @@ impl App {
     pub(crate) async fn allocate_as(&self, id: &str, actor: &str) -> Result<(), ProblemResponse> {
         let order: OrderId = id
             .parse()
-            .map_err(|_| invalid("id", "an order id is a UUID"))?;
+            .map_err(|_| invalid_field("id", messages::invalid_order_id()))?;
         let found = self.states.read(order).await.map_err(database_failed)?;
         if found
             .ok_or_else(no_such_order)?
@@ -52,10 +53,10 @@ impl App {
     ) -> Result<Vec<orders_api::UnitsFrom>, ProblemResponse> {
         let id: OrderId = id
             .parse()
-            .map_err(|_| invalid("id", "an order id is a UUID"))?;
+            .map_err(|_| invalid_field("id", messages::invalid_order_id()))?;
         let found = self.inventory.reservation(&background_context(), id.into()).await.map_err(|error| {
             tracing::warn!(%error, order = %id, "the inventory does not say where the units of an order are");
-            unavailable("the inventory does not answer now; repeat the command, or name the lines")
+            unavailable(messages::allocation_unavailable())
         })?;
         let lines = found.map(|found| found.lines).unwrap_or_default();
         let parts = lines.into_iter().flat_map(|line| {

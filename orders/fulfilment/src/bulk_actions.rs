@@ -5,7 +5,7 @@ use std::time::Duration;
 use axum::{extract::FromRequestParts, response::Response};
 use futures_util::future::join_all;
 use http::{HeaderMap, StatusCode, request::Parts as RequestParts};
-use orders_api::{CancelCommand, OrderBatch, RefundCommand, ShipCommand};
+use orders_api::{CancelCommand, OrderBatch, RefundCommand, ShipCommand, messages};
 use orders_db::DatabaseError;
 use orders_http::{Answer, database_failed, required_key};
 use orders_records::{
@@ -15,11 +15,11 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use sha2::{Digest, Sha256};
 use storefront_service::{
-    ProblemResponse, background_context, invalid,
+    ProblemResponse, background_context, invalid, invalid_field,
     jobs::{Job, Progress, skip_failed},
 };
 use storefront_token::Permission;
-use storefront_types::{OrderId, Problem, ProblemType};
+use storefront_types::{Message, OrderId, Problem, ProblemType};
 use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
@@ -160,7 +160,9 @@ impl Action {
                     (Some(parcel), Some(tracking)) => {
                         commands::track(parcel, Some(carrier), tracking)?
                     }
-                    (Some(_), None) => return Err(invalid("items", "enter the tracking number")),
+                    (Some(_), None) => {
+                        return Err(invalid_field("items", messages::tracking_number_required()));
+                    }
                     (None, tracking) => commands::ship(&ShipCommand {
                         carrier: carrier.to_owned(),
                         tracking: tracking.cloned(),
@@ -225,7 +227,7 @@ impl App {
     pub(crate) async fn begin_batch(&self, batch: &NewBatch) -> Answer {
         let is_full = self.states.has_waiting(MAX_WAITING).await;
         if is_full.map_err(database_failed)? {
-            let detail = "the shop still works on 10,000 other orders; try again in a few minutes";
+            let detail = messages::batch_queue_full(messages::Grouped(10_000));
             return Err(Problem::new(ProblemType::TooManyRequests)
                 .detail(detail)
                 .into());
@@ -245,7 +247,7 @@ impl App {
     ) -> Answer {
         let order: OrderId = id
             .parse()
-            .map_err(|_| invalid("id", "an order id is a UUID"))?;
+            .map_err(|_| invalid_field("id", messages::invalid_order_id()))?;
         let item = Item::of(order);
         let request = action.transition_request(&item, headers)?;
         let mut batch = new_batch(headers, &action, &[item], delay_s)?;
@@ -333,9 +335,12 @@ impl App {
                 skip_failed::<()>(&claimed.key, Err(problem.detail.unwrap_or(problem.title)));
                 return;
             }
-            Err(ProblemResponse(problem)) => Some(problem.detail.unwrap_or(problem.title)),
+            Err(ProblemResponse(problem)) => Some(problem.message().unwrap_or_else(|| Message {
+                code: problem.kind().map(|kind| kind.path().to_owned()),
+                ..problem.title.into()
+            })),
         };
-        let noted = self.states.finish_item(claimed, problem.as_deref()).await;
+        let noted = self.states.finish_item(claimed, problem.as_ref()).await;
         skip_failed(&claimed.key, noted);
     }
 

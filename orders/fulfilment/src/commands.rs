@@ -3,13 +3,13 @@
 use http::HeaderMap;
 use orders_api::{
     CancelCommand, MAX_CART_LINES, RefundCommand, RefundedGoods, ReturnLine, ShipCommand,
-    UnitsFrom, UnitsOf,
+    UnitsFrom, UnitsOf, messages,
 };
 use orders_http::{calling_seller, idempotency_key, required_key};
 use orders_outbox::{ReturnedUnits, Units, UnitsAt};
 use orders_pricing::MAX_AMOUNT;
 use orders_records::{OrderCommand, TransitionRequest, WantedRefund};
-use storefront_service::{ProblemResponse, Staff, invalid};
+use storefront_service::{ProblemResponse, Staff, invalid, invalid_field};
 use storefront_types::Money;
 use texts::clean;
 
@@ -23,7 +23,7 @@ pub(crate) const MAX_REFERENCE: usize = 200;
 pub(crate) fn text(name: &str, text: &str, most: usize) -> Result<String, ProblemResponse> {
     let text = clean::line(text);
     if text.is_empty() || clean::length(&text) > most {
-        return Err(invalid(name, &format!("use 1 to {most} characters")));
+        return Err(invalid_field(name, messages::invalid_length(most)));
     }
     Ok(text)
 }
@@ -43,9 +43,9 @@ pub(crate) fn reason(given: Option<&str>) -> Result<Option<String>, ProblemRespo
 fn bounded<T>(lines: &[T]) -> Result<(), ProblemResponse> {
     match lines.len() {
         0..=MAX_CART_LINES => Ok(()),
-        _ => Err(invalid(
+        _ => Err(invalid_field(
             "lines",
-            &format!("an order has at most {MAX_CART_LINES} lines"),
+            messages::too_many_lines(MAX_CART_LINES),
         )),
     }
 }
@@ -169,7 +169,7 @@ pub(crate) fn transition_request(
 ) -> Result<TransitionRequest, ProblemResponse> {
     let order = id
         .parse()
-        .map_err(|_| invalid("id", "an order id is a UUID"))?;
+        .map_err(|_| invalid_field("id", messages::invalid_order_id()))?;
     let needs_key = matches!(
         command.plain(),
         OrderCommand::Ship { .. }
@@ -214,8 +214,8 @@ pub(crate) fn tags(tags: &[String]) -> Result<Vec<String>, ProblemResponse> {
 pub(crate) fn positive(amount: Money) -> Result<Money, ProblemResponse> {
     match amount.amount() {
         1..=MAX_AMOUNT => Ok(amount),
-        ..=0 => Err(invalid("amount", "use an amount above 0")),
-        _ => Err(invalid("amount", "the amount is too large")),
+        ..=0 => Err(invalid_field("amount", messages::amount_not_positive())),
+        _ => Err(invalid_field("amount", messages::amount_too_large())),
     }
 }
 

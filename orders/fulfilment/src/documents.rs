@@ -7,12 +7,12 @@ use axum::{
     response::{Html, IntoResponse, Response},
 };
 use http::{HeaderMap, HeaderValue, header};
-use orders_api::paths;
+use orders_api::{messages, paths};
 use orders_finance::{DocumentError, Name};
 use orders_http::{calling_seller, unavailable};
 use orders_records::OrderAggregate;
 use serde::Deserialize;
-use storefront_service::{Context, ProblemResponse, StrictQuery, invalid};
+use storefront_service::{Context, ProblemResponse, StrictQuery, invalid, invalid_field};
 use storefront_types::{OrderId, Problem, ProblemType};
 use utoipa::IntoParams;
 
@@ -83,7 +83,7 @@ pub(crate) async fn document(
 ) -> Result<Response, ProblemResponse> {
     let id: OrderId = id
         .parse()
-        .map_err(|_| invalid("id", "an order id is a UUID"))?;
+        .map_err(|_| invalid_field("id", messages::invalid_order_id()))?;
     let (name, format) = match name.strip_suffix(".pdf") {
         Some(name) => (name, Format::Pdf),
         None => (name.as_str(), Format::Page),
@@ -123,17 +123,15 @@ impl App {
                 .await
                 .map(|pdf| ([(header::CONTENT_TYPE, "application/pdf")], pdf).into_response()),
         };
+        let conflict =
+            |detail| ProblemResponse(Problem::new(ProblemType::OrderConflict).detail(detail));
         let mut response = made.map_err(|error| match error {
             DocumentError::NotFound => ProblemType::NotFound.into(),
-            DocumentError::NoSale
-            | DocumentError::NotYet
-            | DocumentError::BeforeInvoice
-            | DocumentError::NoTaxNumber(_) => Problem::new(ProblemType::OrderConflict)
-                .detail(error.to_string())
-                .into(),
-            DocumentError::InQueue => {
-                unavailable("the document gets its number in a moment; try again in a few seconds")
-            }
+            DocumentError::NoSale => conflict(messages::no_invoice()),
+            DocumentError::NotYet => conflict(messages::invoice_not_due()),
+            DocumentError::BeforeInvoice => conflict(messages::no_credit_note()),
+            DocumentError::NoTaxNumber(name) => conflict(messages::tax_number_required(name)),
+            DocumentError::InQueue => unavailable(messages::document_number_pending()),
             DocumentError::Database(_) | DocumentError::Template(_) | DocumentError::Paper(_) => {
                 unreadable(&error)
             }

@@ -1,11 +1,12 @@
 //! Applies a transition to an order, and turns its refusal into a problem.
 
+use orders_api::messages;
 use orders_http::{failed, no_such_order};
 use orders_records::{OrderAggregate, Refused, TransitionError, TransitionRequest, record_now};
 use serde_json::json;
 use sha2::Digest;
-use storefront_service::{ProblemResponse, invalid};
-use storefront_types::{CallContext, OrderId, Problem, ProblemType};
+use storefront_service::{ProblemResponse, invalid, invalid_field};
+use storefront_types::{CallContext, Message, OrderId, Problem, ProblemType};
 
 use crate::app::App;
 
@@ -47,14 +48,13 @@ pub(crate) fn refusal(order: OrderId, error: TransitionError) -> ProblemResponse
         TransitionError::NotFound => no_such_order(),
         TransitionError::Refused(refused) => problem(&refused).into(),
         TransitionError::KeyReused => {
-            let detail =
-                "this Idempotency-Key belongs to another command of this order; use a new one";
+            let detail = messages::command_key_reused();
             Problem::new(ProblemType::IdempotencyKeyReused)
                 .detail(detail)
                 .into()
         }
         TransitionError::Changed(version) => {
-            let detail = "someone changed the order after you read it; read it again, and repeat your change";
+            let detail = messages::order_changed();
             Problem::new(ProblemType::VersionConflict)
                 .detail(detail)
                 .member("version", version)
@@ -62,7 +62,7 @@ pub(crate) fn refusal(order: OrderId, error: TransitionError) -> ProblemResponse
         }
         TransitionError::Database(error) => {
             let _order = tracing::warn_span!("transition", %order).entered();
-            failed(&error, "orders cannot be changed now; repeat the command")
+            failed(&error, messages::transition_unavailable())
         }
     }
 }
@@ -74,16 +74,11 @@ pub(crate) async fn recorded(
 ) -> Result<bool, ProblemResponse> {
     record_now(&app.orders, &app.inventory, context, id)
         .await
-        .map_err(|error| {
-            failed(
-                &error,
-                "the shop cannot change orders now; repeat the command",
-            )
-        })
+        .map_err(|error| failed(&error, messages::recording_unavailable()))
 }
 
 fn problem(refused: &Refused) -> Problem {
-    let conflict = |detail: String| Problem::new(ProblemType::OrderConflict).detail(detail);
+    let conflict = |detail: Message| Problem::new(ProblemType::OrderConflict).detail(detail);
     match refused {
         Refused::NotNow {
             status,
@@ -95,10 +90,7 @@ fn problem(refused: &Refused) -> Problem {
             } else {
                 allowed.join(", ")
             };
-            conflict(format!(
-                "the order is {}, so {wanted} is not possible; possible: {may}",
-                status.as_str()
-            ))
+            conflict(messages::command_not_allowed(status.as_str(), wanted, may))
         }
         Refused::TooMany {
             sku,
@@ -106,15 +98,10 @@ fn problem(refused: &Refused) -> Problem {
             possible,
         } => {
             let line = json!({"sku": sku, "requested": requested, "possible": possible});
-            conflict(format!(
-                "the command names {requested} units of {sku}, but only {possible} are possible"
-            ))
-            .lines(vec![line])
+            conflict(messages::too_many_units(requested, sku, possible)).lines(vec![line])
         }
-        Refused::CardIsUsed { sku } => conflict(format!(
-            "a gift card {sku} has paid for another order, so it cannot come back; leave it out, or block it and refund an amount"
-        )),
-        Refused::TooManyTags => invalid("tags", "an order has at most 20 tags; remove one first").0,
+        Refused::CardIsUsed { sku } => conflict(messages::gift_card_spent(sku)),
+        Refused::TooManyTags => invalid_field("tags", messages::too_many_tags(20)).0,
         Refused::OtherPhone => {
             let reason = "use the phone number of the order, or an e-mail address";
             invalid("contact.phone_number", reason).0
@@ -124,49 +111,35 @@ fn problem(refused: &Refused) -> Problem {
             invalid("contact.email", reason).0
         }
         Refused::PaymentLost => {
-            let detail = "the payment of this order has failed, so the goods must not leave; ask the customer to pay again and mark the order as paid, try the payment again, or cancel the order";
+            let detail = messages::payment_failed();
             conflict(detail.to_owned())
         }
-        Refused::TooOften => {
-            conflict("the order was changed more often than any order is".to_owned())
-        }
+        Refused::TooOften => conflict("the order was changed more often than any order is".into()),
         Refused::UnknownParcel { parcel } => {
-            Problem::new(ProblemType::NotFound).detail(format!("the order has no parcel {parcel}"))
+            Problem::new(ProblemType::NotFound).detail(messages::parcel_not_found(parcel))
         }
         Refused::UnknownReturn { number } => {
-            Problem::new(ProblemType::NotFound).detail(format!("the order has no return {number}"))
+            Problem::new(ProblemType::NotFound).detail(messages::return_not_found(number))
         }
-        Refused::IsWithdrawal { number } => conflict(format!(
-            "the shopper withdrew from the contract with return {number}, which a shop cannot decline"
-        )),
+        Refused::IsWithdrawal { number } => conflict(messages::withdrawal_not_declinable(number)),
         Refused::TooMuch { possible } => {
-            conflict(format!("the order has {possible} left to refund"))
-                .member("possible", possible)
+            conflict(messages::refund_too_high(possible)).member("possible", possible)
         }
         Refused::PaidAsAWhole => {
             let reason = "this order is paid as a whole; leave the amount out";
             invalid("amount", reason).0
         }
-        Refused::NoMoney => invalid("amount", "say how much money came").0,
+        Refused::NoMoney => invalid_field("amount", messages::amount_required()).0,
         Refused::OtherCurrency { currency } => {
             invalid("amount.currency", &format!("the order is in {currency}")).0
         }
-        Refused::UnknownLine { sku } => {
-            invalid("lines", &format!("the order has no line of {sku}")).0
-        }
-        Refused::TwiceNamed { sku } => {
-            invalid(
-                "lines",
-                &format!("{sku} is named twice; name it once with the sum"),
-            )
-            .0
-        }
+        Refused::UnknownLine { sku } => invalid_field("lines", messages::line_not_found(sku)).0,
+        Refused::TwiceNamed { sku } => invalid_field("lines", messages::duplicate_sku(sku)).0,
         Refused::NoSuchSubOrder => no_such_order().0,
         Refused::AmbiguousSubOrder => {
-            let reason =
-                "this order has goods of sellers; name the lines, or the seller of a refund";
-            invalid("lines", reason).0
+            let reason = messages::sub_order_required();
+            invalid_field("lines", reason).0
         }
-        Refused::Empty => invalid("lines", "name at least one").0,
+        Refused::Empty => invalid_field("lines", messages::empty_list()).0,
     }
 }

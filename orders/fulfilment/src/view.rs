@@ -2,11 +2,12 @@
 
 use orders_api::{
     ConsumerRules, Order, OrderDetail, OrderLine, ReturnRequest, ReturnState, WithdrawalRight,
+    messages,
 };
 use orders_http::{Answer, calling_seller, database_failed, no_such_order, unavailable};
 use orders_outbox::Units;
 use orders_records::{OrderAggregate, units_of};
-use storefront_service::{ProblemResponse, background_context, invalid};
+use storefront_service::{ProblemResponse, background_context, invalid_field};
 use storefront_types::{OrderId, SellerId};
 use time::OffsetDateTime;
 
@@ -163,7 +164,7 @@ impl App {
     ) -> Result<(OrderAggregate, OrderDetail), ProblemResponse> {
         let id: OrderId = id
             .parse()
-            .map_err(|_| invalid("id", "an order id is a UUID"))?;
+            .map_err(|_| invalid_field("id", messages::invalid_order_id()))?;
         let found = self.states.read(id).await.map_err(database_failed)?;
         let aggregate = found.ok_or_else(no_such_order)?;
         let mut detail = aggregate.detail();

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use http::HeaderMap;
-use orders_api::CLIENT_HEADER;
-use storefront_service::{ProblemResponse, Staff, invalid};
+use orders_api::{CLIENT_HEADER, messages};
+use storefront_service::{ProblemResponse, Staff, invalid_field};
 use storefront_types::{IdempotencyKey, Problem, ProblemType, SellerId};
 use time::OffsetDateTime;
 use uuid::Uuid;
@@ -48,8 +48,7 @@ pub fn idempotency_key(headers: &HeaderMap) -> Result<Option<IdempotencyKey>, Pr
 /// The `Idempotency-Key` of a command that would have another effect if it were repeated.
 pub fn required_key(headers: &HeaderMap) -> Result<IdempotencyKey, ProblemResponse> {
     idempotency_key(headers)?.ok_or_else(|| {
-        let detail =
-            "send a fresh UUID as Idempotency-Key, and the same one when you repeat the command";
+        let detail = messages::idempotency_key_required();
         Problem::new(ProblemType::MissingIdempotencyKey)
             .detail(detail)
             .into()
@@ -65,6 +64,6 @@ pub fn cursor(text: Option<&str>) -> Result<Option<(OffsetDateTime, Uuid)>, Prob
             id.parse().ok()?,
         ))
     };
-    let bad = || invalid("cursor", "use the `next_cursor` of the previous page");
+    let bad = || invalid_field("cursor", messages::invalid_cursor());
     text.map(|text| read(text).ok_or_else(bad)).transpose()
 }

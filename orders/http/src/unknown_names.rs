@@ -2,8 +2,10 @@
 //! is refused.
 
 use catalog_api::{CatalogClient, ProductNames};
+use orders_api::messages;
 use serde_json::{Value, json};
 use storefront_service::background_context;
+use storefront_types::Message;
 
 /// The names of products, tags and categories in a discount.
 pub fn of_discount(discount: &Value) -> ProductNames {
@@ -34,29 +36,22 @@ fn collect(value: &Value, names: &mut ProductNames) {
     }
 }
 
-/// Adds `warnings` to an answer. If no catalog answers, there are none.
+/// Adds `warnings` to an answer, and the same with codes as `warning_messages`. If no catalog
+/// answers, there are none.
 pub async fn warn(catalog: &CatalogClient, names: &ProductNames, answer: &mut Value) {
     if *names == ProductNames::default() {
         return;
     }
     let asked = catalog.unknown_names(&background_context(), names).await;
     let Ok(unknown) = asked else { return };
-    let kinds = [
-        ("SKU", &unknown.skus),
-        ("tag", &unknown.tags),
-        ("category", &unknown.categories),
-    ];
-    let warnings: Vec<String> = kinds
-        .into_iter()
-        .flat_map(|(kind, names)| names.iter().map(move |name| warning(kind, name)))
-        .collect();
+    let skus = unknown.skus.iter().map(messages::unmatched_sku);
+    let tags = unknown.tags.iter().map(messages::unmatched_tag);
+    let categories = unknown.categories.iter().map(messages::unmatched_category);
+    let warnings: Vec<Message> = skus.chain(tags).chain(categories).collect();
     if !warnings.is_empty() {
-        answer["warnings"] = json!(warnings);
+        answer["warnings"] = warnings.iter().map(Message::to_string).collect();
+        answer["warning_messages"] = json!(warnings);
     }
-}
-
-fn warning(kind: &str, name: &str) -> String {
-    format!("no product on sale has the {kind} {name:?}; look whether it is misspelt")
 }
 
 #[cfg(test)]

@@ -145,7 +145,7 @@ pub enum PaymentError {
     #[error("the payment provider gave no clear answer: {0}")]
     Unknown(String),
     /// Repeating it does not help.
-    #[error("the payment provider refused: {0}")]
+    #[error("{}", orders_api::messages::provider_refused(.0))]
     Refused(String),
 }
 

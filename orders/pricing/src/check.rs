@@ -1,7 +1,7 @@
 //! Checks a setting before it is stored: an invalid one could make every cart invalid.
 
-use orders_api::{PickUpPlace, WayToPay};
-use storefront_types::{Country, InvalidParam};
+use orders_api::{PickUpPlace, WayToPay, messages};
+use storefront_types::{Country, FieldError, InvalidParam, Message};
 use texts::{clean, region};
 
 use crate::{
@@ -23,16 +23,18 @@ const MAX_TEXT: usize = 500;
 /// An invoice is paid within weeks, and a deposit for a large machine within months.
 const MAX_DAYS: u16 = 365;
 
-const NO_NAME: &str = "use 1 to 64 characters on one line";
-const NO_CURRENCY: &str = "name the currency of the amounts";
-
 /// Wrong fields and what to do about them.
 #[derive(Default)]
-struct Check(Vec<InvalidParam>);
+struct Check(Vec<FieldError>);
 
 impl Setting {
     /// Returns every field that has a wrong value.
     pub fn invalid_fields(&self) -> Vec<InvalidParam> {
+        self.field_errors().into_iter().map(Into::into).collect()
+    }
+
+    /// Like [`Self::invalid_fields`], with the codes of the errors.
+    pub fn field_errors(&self) -> Vec<FieldError> {
         let mut check = Check::default();
         match self {
             Self::Market(market) => check.market(market),
@@ -46,9 +48,9 @@ impl Setting {
 }
 
 impl Check {
-    fn is(&mut self, valid: bool, name: impl Into<String>, reason: impl Into<String>) {
+    fn is(&mut self, valid: bool, name: impl Into<String>, reason: impl Into<Message>) {
         if !valid {
-            self.0.push(InvalidParam {
+            self.0.push(FieldError {
                 name: name.into(),
                 reason: reason.into(),
             });
@@ -62,14 +64,14 @@ impl Check {
         self.is(
             is_tag && market.language.len() <= MAX_NAME,
             "language",
-            "use a language tag such as en or pt-BR",
+            messages::invalid_language_tag(),
         );
         let delivers =
             market.countries.is_empty() || market.countries.contains(&market.default_country);
         self.is(
             delivers,
             "default_country",
-            "use one of the market's countries",
+            messages::country_not_in_market(),
         );
         for (way, terms) in market.ways_to_pay.all() {
             self.terms(way, terms);
@@ -82,7 +84,7 @@ impl Check {
         self.is(
             market.currency.is_some() || !has_fee,
             "currency",
-            NO_CURRENCY,
+            messages::currency_required(),
         );
     }
 
@@ -93,13 +95,13 @@ impl Check {
         self.is(
             terms.days.is_none_or(|days| (1..=MAX_DAYS).contains(&days)),
             field("days"),
-            format!("use 1 to {MAX_DAYS} days"),
+            messages::days_out_of_range(MAX_DAYS),
         );
     }
 
     fn place(&mut self, place: &PickUpPlace) {
         self.text(&place.hours, "pick_up.hours".to_owned());
-        for (field, reason) in place.address.clone().checked().err().unwrap_or_default() {
+        for (field, reason) in place.address.clone().validated().err().unwrap_or_default() {
             self.is(false, format!("pick_up.address.{field}"), reason);
         }
     }
@@ -108,7 +110,7 @@ impl Check {
         self.is(
             clean::length(text) <= MAX_TEXT,
             field,
-            format!("use at most {MAX_TEXT} characters"),
+            messages::too_long(MAX_TEXT),
         );
     }
 
@@ -117,16 +119,12 @@ impl Check {
         self.is(
             !zone.rates.is_empty(),
             "rates",
-            "add a rate for the category standard",
+            messages::standard_rate_required(),
         );
         for (category, ppm) in &zone.rates {
             let field = format!("rates.{category}");
-            self.is(is_name(category), &field, NO_NAME);
-            self.is(
-                *ppm <= ONE,
-                field,
-                format!("use 0 to {ONE} parts per million; 190000 is 19 %"),
-            );
+            self.is(is_name(category), &field, messages::invalid_line(MAX_NAME));
+            self.is(*ppm <= ONE, field, messages::rate_out_of_range(ONE));
         }
     }
 
@@ -134,7 +132,7 @@ impl Check {
         self.is(
             !method.rates.is_empty(),
             "rates",
-            "add a rate; the price 0 is free shipping",
+            messages::shipping_rate_required(),
         );
         for (
             index,
@@ -162,7 +160,7 @@ impl Check {
             self.is(
                 method.zones.is_empty(),
                 "zones",
-                "shoppers from everywhere can pick up their orders; remove the countries",
+                messages::pickup_has_zones(),
             );
         }
         self.is(
@@ -170,7 +168,7 @@ impl Check {
                 .days
                 .is_none_or(|days| days.from <= days.to && days.to < 100),
             "days",
-            "use 0 to 99 days, the smaller number first",
+            messages::invalid_delivery_days(),
         );
         let has_amount = method
             .rates
@@ -179,41 +177,41 @@ impl Check {
         self.is(
             method.currency.is_some() || !has_amount,
             "currency",
-            NO_CURRENCY,
+            messages::currency_required(),
         );
     }
 
     fn discount(&mut self, discount: &Discount) {
         if let Some(field) = discount.out_of_bounds() {
-            self.is(
-                false,
-                field,
-                format!("use 0 to {ONE} parts per million, amounts of 0 to {MAX_AMOUNT}, and quantities from 1"),
-            );
+            self.is(false, field, messages::effect_out_of_range(ONE, MAX_AMOUNT));
         }
         for (field, name) in [("name", &discount.name), ("code", &discount.code)] {
-            self.is(name.as_deref().is_none_or(is_name), field, NO_NAME);
+            self.is(
+                name.as_deref().is_none_or(is_name),
+                field,
+                messages::invalid_line(MAX_NAME),
+            );
         }
         self.is(
             discount.currency.is_some() || !discount.has_amount(),
             "currency",
-            NO_CURRENCY,
+            messages::currency_required(),
         );
         for (field, items) in discount.selectors() {
             let mut names = items.collections.iter().chain(&items.tags);
-            self.is(names.all(|name| is_name(name)), field, NO_NAME);
+            self.is(
+                names.all(|name| is_name(name)),
+                field,
+                messages::invalid_line(MAX_NAME),
+            );
         }
         let conditions = &discount.conditions;
         let is_period = conditions
             .from
             .zip(conditions.until)
             .is_none_or(|(from, until)| from < until);
-        self.is(is_period, "conditions.until", "use a time after `from`");
-        self.is(
-            !discount.used_up,
-            "used_up",
-            "the shop counts the uses; to end the discount, set `conditions.until`",
-        );
+        self.is(is_period, "conditions.until", messages::end_before_start());
+        self.is(!discount.used_up, "used_up", messages::usage_limit_fixed());
     }
 
     fn region(&mut self, country: Country, region: Option<&str>, field: String) {
@@ -222,10 +220,10 @@ impl Check {
             Some(region) if field == "region" && area::is_postcode(region) => {}
             Some(region) if is_name(region) => {
                 if let Err(unknown) = region::written(country.as_str(), region) {
-                    self.is(false, field, unknown.to_string());
+                    self.is(false, field, unknown.message());
                 }
             }
-            Some(_) => self.is(false, field, NO_NAME),
+            Some(_) => self.is(false, field, messages::invalid_line(MAX_NAME)),
             None => {}
         }
     }
@@ -234,7 +232,7 @@ impl Check {
         self.is(
             is_amount(amount),
             field,
-            format!("use 0 to {MAX_AMOUNT} minor units"),
+            messages::amount_out_of_range(MAX_AMOUNT),
         );
     }
 }

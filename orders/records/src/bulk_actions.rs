@@ -10,7 +10,7 @@ use orders_api::{BatchedOrder, OrderBatch, order_number};
 use orders_db::{DatabaseError, within};
 use serde_json::Value;
 use sqlx::{Postgres, QueryBuilder, Row, postgres::PgRow, types::Json};
-use storefront_types::{Money, OrderId};
+use storefront_types::{Message, Money, OrderId};
 use uuid::Uuid;
 
 use crate::StateStore;
@@ -256,21 +256,31 @@ impl StateStore {
         Ok(rows.iter().map(claimed).collect::<Result<_, _>>()?)
     }
 
+    /// Returns the distinct problems of a batch with their codes.
+    pub async fn batch_messages(&self, id: Uuid) -> Result<Vec<Message>, DatabaseError> {
+        let find = sqlx::query_scalar::<_, sqlx::types::Json<Message>>(
+            "select distinct message from order_batch_item where batch_id = $1 and message is not null",
+        );
+        let found = within(async { find.bind(id).fetch_all(&self.sql).await }).await?;
+        Ok(found.into_iter().map(|message| message.0).collect())
+    }
+
     /// `problem`: why the order did not change.
     pub async fn finish_item(
         &self,
         claimed: &BatchItem,
-        problem: Option<&str>,
+        problem: Option<&Message>,
     ) -> Result<(), DatabaseError> {
         // A later refusal is news, also if the colleague has seen the earlier ones.
         let finish = sqlx::query(
             "with news as (update order_batch set is_seen = false where id = $1 and is_seen and $3::text is not null)
-             update order_batch_item set done_at = now(), problem = $3 where batch_id = $1 and position = $2 and done_at is null",
+             update order_batch_item set done_at = now(), problem = $3, message = $4 where batch_id = $1 and position = $2 and done_at is null",
         );
         let finish = finish
             .bind(claimed.batch)
             .bind(claimed.position)
-            .bind(problem);
+            .bind(problem.map(|problem| &problem.text))
+            .bind(problem.map(sqlx::types::Json));
         within(async { finish.execute(&self.sql).await })
             .await
             .map(drop)

@@ -12,7 +12,7 @@ use storefront_service::{
     audit::{self, VersionConflict},
     jobs::Job,
 };
-use storefront_types::InvalidParam;
+use storefront_types::FieldError;
 use texts::clean;
 use url::Url;
 
@@ -145,11 +145,11 @@ fn is_hash(hash: &str) -> bool {
 }
 
 /// Removes what nobody sees, and names each wrong field.
-pub(crate) fn check(settings: &mut Assistants) -> Vec<InvalidParam> {
+pub(crate) fn check(settings: &mut Assistants) -> Vec<FieldError> {
     let mut mistakes = Vec::new();
     let mut wrong = |name: String, reason: &str| {
-        let reason = reason.to_owned();
-        mistakes.push(InvalidParam { name, reason });
+        let reason = reason.into();
+        mistakes.push(FieldError { name, reason });
     };
     let tags = settings.hidden_tags.iter().map(|tag| clean::line(tag));
     settings.hidden_tags = tags.filter(|tag| !tag.is_empty()).collect();

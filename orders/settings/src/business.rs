@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use orders_api::{Business, StoredBusiness};
+use orders_api::{Business, StoredBusiness, messages};
 use orders_db::{Connections, DatabaseError, within};
 use serde_json::Value;
 use sqlx::{Connection, Row, types::Json};
@@ -16,7 +16,7 @@ use storefront_service::{
     audit::{self, VersionConflict},
     jobs::Job,
 };
-use storefront_types::InvalidParam;
+use storefront_types::FieldError;
 use texts::{clean, zone::Zone};
 
 /// A change counts everywhere after this time.
@@ -192,7 +192,7 @@ impl Known {
 }
 
 /// Removes what nobody sees, and names each wrong field.
-pub(crate) fn checked(business: Business) -> (Business, Vec<InvalidParam>) {
+pub(crate) fn checked(business: Business) -> (Business, Vec<FieldError>) {
     let business = Business {
         name: clean::line(&business.name),
         address: clean::paragraphs(&business.address),
@@ -206,19 +206,15 @@ pub(crate) fn checked(business: Business) -> (Business, Vec<InvalidParam>) {
         ("tax_number", &business.tax_number, MAX_TAX_NUMBER),
         ("contact", &business.contact, MAX_CONTACT),
     ];
-    let wrong = |name: &str, reason: String| InvalidParam {
-        name: name.to_owned(),
-        reason,
-    };
     let long = lengths
         .into_iter()
         .filter(|(_, text, most)| clean::length(text) > *most);
     let mut mistakes: Vec<_> = long
-        .map(|(name, _, most)| wrong(name, format!("use at most {most} characters")))
+        .map(|(name, _, most)| FieldError::new(name, messages::too_long(most)))
         .collect();
     let zone = business.time_zone.as_deref().map(str::parse::<Zone>);
     if let Some(Err(unknown)) = zone {
-        mistakes.push(wrong("time_zone", unknown.to_string()));
+        mistakes.push(FieldError::new("time_zone", unknown.message()));
     }
     (business, mistakes)
 }

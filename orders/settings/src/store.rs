@@ -4,13 +4,13 @@
 mod current;
 mod names;
 
-use orders_api::OrderLimit;
+use orders_api::{OrderLimit, messages};
 use orders_db::{Connections, DatabaseError, within};
 use orders_pricing::{Setting, same_code};
 use serde_json::{Value, json};
 use sqlx::Connection;
 use storefront_service::audit::{self, VersionConflict};
-use storefront_types::{Page, SellerId, Sku, enum_names};
+use storefront_types::{Message, Page, SellerId, Sku, enum_names};
 
 pub use current::CurrentSettings;
 
@@ -49,7 +49,7 @@ pub enum Changed {
     /// Another object has the same value in this field.
     Taken(&'static str),
     /// There are too many objects. Names a field and what to do.
-    Full(&'static str, &'static str),
+    Full(&'static str, Message),
 }
 
 #[derive(Clone)]
@@ -296,17 +296,14 @@ impl SettingStore {
         Ok(if others.all >= MAX_OBJECTS {
             Some(Changed::Full(
                 "id",
-                "a shop has at most 10,000 objects of a kind; delete one first",
+                "a shop has at most 10,000 objects of a kind; delete one first".into(),
             ))
         } else if others.of_seller >= MAX_OF_SELLER {
-            Some(Changed::Full(
-                "id",
-                "a seller has at most 500 objects of a kind; delete one first",
-            ))
+            Some(Changed::Full("id", messages::seller_limit_reached()))
         } else if is_automatic && others.automatic >= MAX_AUTOMATIC {
             Some(Changed::Full(
                 "code",
-                "a shop has at most 25 discounts without a code; add a code, or delete another one",
+                messages::too_many_automatic_discounts(25),
             ))
         } else {
             None

@@ -1,10 +1,11 @@
 //! Asks before a misspelt location becomes a new one. The inventory accepts every name.
 
 use inventory_api::Consistency;
+use orders_api::messages;
 use orders_http::calling_seller;
 use orders_pricing::is_redemption;
-use storefront_service::{ProblemResponse, background_context, invalid};
-use storefront_types::{LocationId, Sku};
+use storefront_service::{ProblemResponse, background_context, invalid_field};
+use storefront_types::{LocationId, Message, Sku};
 use texts::lookup::{self, Found};
 
 use crate::app::App;
@@ -23,7 +24,7 @@ fn question(
     location: &str,
     known: &[String],
     is_new: Option<bool>,
-) -> Option<(String, Vec<String>)> {
+) -> Option<(Message, Vec<String>)> {
     let is_known = known.iter().any(|name| name == location);
     if is_known || known.is_empty() || is_new == Some(true) {
         return None;
@@ -38,13 +39,10 @@ fn question(
         (None, Found::Known(name)) => vec![name],
         (None, Found::Like(like)) => like,
     };
-    let question = lookup::question(&like);
+
     let reason = match like[..] {
-        [] => format!(
-            "{location} would be a new location. The known ones are {}",
-            known.join(", ")
-        ),
-        _ => format!("{location} would be a new location.{question}"),
+        [] => messages::unlisted_location(location, known.join(", ")),
+        _ => lookup::suggest(messages::new_location(location), &like),
     };
     Some((reason, like.into_iter().map(str::to_owned).collect()))
 }
@@ -98,7 +96,7 @@ fn confirmed(
     let Some((reason, like)) = question(location.as_str(), known, is_new) else {
         return Ok(());
     };
-    let ProblemResponse(problem) = invalid(field, &reason);
+    let ProblemResponse(problem) = invalid_field(field, reason);
     Err(problem
         .member("like", like)
         .member("confirm", "is_new")
@@ -133,6 +131,6 @@ mod tests {
             "the first location"
         );
         let (reason, _) = question("warehouse", &known, Some(false)).unwrap();
-        assert!(reason.ends_with("eu-1, main-street"), "{reason}");
+        assert!(reason.text.ends_with("eu-1, main-street"), "{reason}");
     }
 }

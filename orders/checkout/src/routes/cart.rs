@@ -8,10 +8,12 @@ use std::sync::{
 use axum::extract::State;
 use http::{HeaderMap, StatusCode};
 use inventory_api::Consistency;
-use orders_api::{Cart, CartRefusal, CartRemoveRequest, CartRequest, CartUpdateRequest};
+use orders_api::{Cart, CartRefusal, CartRemoveRequest, CartRequest, CartUpdateRequest, messages};
 use orders_http::{Answer, failed, unavailable};
 use serde::Deserialize;
-use storefront_service::{Context, ProblemResponse, StrictJson, StrictQuery, invalid, private};
+use storefront_service::{
+    Context, ProblemResponse, StrictJson, StrictQuery, invalid_field, private,
+};
 use storefront_types::{CallContext, InvalidCurrency, Problem, ProblemType, Sku};
 use tokio::time::timeout;
 use utoipa::IntoParams;
@@ -163,7 +165,7 @@ impl CartQuery {
             Some(code) => code
                 .parse()
                 .map(WantedCurrency::Given)
-                .map_err(|error: InvalidCurrency| invalid("currency", &error.to_string())),
+                .map_err(|error: InvalidCurrency| invalid_field("currency", error.message())),
         }
     }
 }
@@ -217,10 +219,10 @@ pub(super) async fn add(
             unavailable("the shop does not know its prices now; try again in a few seconds")
         })?;
     let Some(quote) = quote else {
-        let detail = format!("this shop does not sell {sku}");
+        let detail = messages::sku_not_sold(sku);
         return Err(Problem::new(ProblemType::UnknownSku)
             .detail(detail)
-            .invalid_param("sku", "not on sale")
+            .invalid_param("sku", messages::not_on_sale())
             .into());
     };
     let quote = match currency {

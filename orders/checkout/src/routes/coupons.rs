@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use axum::extract::{Path, State};
 use http::{HeaderMap, StatusCode};
-use orders_api::{Cart, CheckoutQuote, CouponRequest, QuoteRequest};
+use orders_api::{Cart, CheckoutQuote, CouponRequest, QuoteRequest, messages};
 use orders_http::Answer;
 use orders_pricing::DiscountReason;
 use serde_json::json;
-use storefront_service::{Context, ProblemResponse, StrictJson, invalid, private};
+use storefront_service::{Context, ProblemResponse, StrictJson, invalid, invalid_field, private};
 use storefront_types::{Problem, ProblemType};
 use texts::clean;
 
@@ -36,7 +36,7 @@ pub(super) async fn add(
     let owner = Owner::from(&*claims);
     let code = clean::line(&code);
     if code.is_empty() || clean::length(&code) > MAX_CODE {
-        return Err(invalid("code", "use 1 to 64 characters"));
+        return Err(invalid_field("code", messages::invalid_length(64)));
     }
     let mut checkouts = app.checkouts.with_context(context).for_shopper(&claims);
     match checkouts.add_code(&owner, &code).await {

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
-use orders_api::{RegisterRequest, RegisterResponse, User};
-use storefront_service::{ProblemResponse, StrictJson, invalid, private};
+use orders_api::{RegisterRequest, RegisterResponse, User, messages};
+use storefront_service::{ProblemResponse, StrictJson, invalid_field, private};
 use storefront_token::bearer;
 use storefront_types::Problem;
 use texts::{Email, PhoneNumber};
@@ -29,9 +29,10 @@ pub(crate) async fn register(
     headers: HeaderMap,
     StrictJson(body): StrictJson<RegisterRequest>,
 ) -> Result<Response, ProblemResponse> {
-    let email = Email::parse(&body.email).map_err(|reason| invalid("email", reason))?;
+    let email =
+        Email::parse(&body.email).map_err(|_| invalid_field("email", messages::invalid_email()))?;
     let phone_number = PhoneNumber::parse(&body.phone_number, None)
-        .map_err(|reason| invalid("phone_number", reason))?;
+        .map_err(|_| invalid_field("phone_number", messages::invalid_phone_number()))?;
     let email = email.as_str().to_owned();
     let phone_number = phone_number.as_str().to_owned();
     let registered = Registered {

@@ -27,7 +27,7 @@ pub(crate) async fn checkout_state(
     let checkouts = app.checkouts.with_context(context);
     let key: IdempotencyKey = key.parse().map_err(|error: InvalidIdempotencyKey| {
         ProblemResponse::from(
-            Problem::new(ProblemType::InvalidIdempotencyKey).detail(error.to_string()),
+            Problem::new(ProblemType::InvalidIdempotencyKey).detail(error.message()),
         )
     })?;
     let cart = checkouts.carts.load(&owner).await?.record;

@@ -1,5 +1,6 @@
 //! Bookings that the owner makes by hand.
 
+use orders_api::messages;
 use orders_pricing::MAX_AMOUNT;
 use orders_records::BookingKind;
 use serde::Deserialize;
@@ -71,11 +72,10 @@ impl Adjustment {
         );
         let due = due.bind(self.seller.as_str()).bind(currency.to_string());
         let due = due.fetch_optional(&mut *sql).await?;
-        let due =
-            due.ok_or_else(|| invalid("amount", "this seller has sold nothing in this currency"))?;
+        let due = due.ok_or_else(|| invalid("amount", messages::no_sales_in_currency()))?;
         if self.kind == AdjustmentKind::DebtPayment && self.amount.amount() > -due {
             let debt = Money::new((-due).max(0), currency);
-            return Err(invalid("amount", format!("the seller owes only {debt}")));
+            return Err(invalid("amount", messages::exceeds_debt(debt)));
         }
         let Some(order) = self.order else {
             return Ok(());
@@ -89,18 +89,10 @@ impl Adjustment {
             .bind(self.seller.as_str())
             .bind(currency.to_string());
         let left = left.fetch_one(sql).await?;
-        let left = left.ok_or_else(|| {
-            invalid(
-                "order",
-                "this seller got no money in this currency from this order",
-            )
-        })?;
+        let left = left.ok_or_else(|| invalid("order", messages::no_proceeds_from_order()))?;
         if self.amount.amount() > left {
             let left = Money::new(left.max(0), currency);
-            return Err(invalid(
-                "amount",
-                format!("only {left} of the seller's part of this order can be charged"),
-            ));
+            return Err(invalid("amount", messages::charge_too_high(left)));
         }
         Ok(())
     }
@@ -142,13 +134,10 @@ impl Ledger {
     /// Books once for each key. It also works after a restore, to enter what was lost.
     pub(crate) async fn adjust(&self, adjustment: &Adjustment) -> Outcome<()> {
         if !(1..=MAX_AMOUNT).contains(&adjustment.amount.amount()) {
-            return Err(invalid(
-                "amount",
-                "enter an amount above zero that is not too high",
-            ));
+            return Err(invalid("amount", messages::invalid_adjustment_amount()));
         }
         if adjustment.order.is_some() && adjustment.kind != AdjustmentKind::Charge {
-            return Err(invalid("order", "only a charge names an order"));
+            return Err(invalid("order", messages::unexpected_order()));
         }
         in_time(async {
             let mut sql = self.sql.acquire().await?;

@@ -4,7 +4,7 @@
 //! after the seller got a message about it, and the seller's money waits until then. The thief
 //! could also change the e-mail address, so the one from the time of the last IBAN gets a copy.
 
-use orders_api::BankAccountNotice;
+use orders_api::{BankAccountNotice, messages};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use sqlx::{Connection, Row};
@@ -67,28 +67,20 @@ impl Ledger {
         seller: Option<&SellerId>,
         new: &NewBankAccount,
     ) -> Outcome<()> {
-        let iban = sepa::iban(&new.iban).map_err(|error| invalid("iban", error.to_string()))?;
+        let iban = sepa::iban(&new.iban).map_err(|error| invalid("iban", error.message()))?;
         let holder = clean::line(&new.holder);
         if clean::length(&holder) > MAX_HOLDER {
-            return Err(invalid(
-                "holder",
-                format!("use at most {MAX_HOLDER} characters"),
-            ));
+            return Err(invalid("holder", messages::too_long(MAX_HOLDER)));
         }
         if sepa::name(&holder).is_empty() {
-            return Err(invalid(
-                "holder",
-                "enter the name that the bank has for this account",
-            ));
+            return Err(invalid("holder", messages::account_holder_required()));
         }
         let email = match seller {
             Some(seller) => self.seller(seller).await?.details.email,
             None => String::new(),
         };
         if seller.is_some() && email.is_empty() {
-            return Err(LedgerError::NotNow(
-                "the seller gets a message about a new IBAN, so enter the seller's e-mail address first",
-            ));
+            return Err(LedgerError::NotNow(messages::seller_email_required()));
         }
         let before = self.bank_account(seller).await?;
         let before = before.map(|before| json!({"iban": before.iban, "holder": before.holder}));

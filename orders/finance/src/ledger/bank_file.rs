@@ -1,6 +1,7 @@
 //! Files with which the owner's bank pays the sellers.
 
 use askama::Template;
+use orders_api::messages;
 use serde::Serialize;
 use sqlx::{Connection, PgConnection, Row, postgres::PgRow};
 use storefront_types::{Currency, Money, Page, SellerId};
@@ -91,9 +92,7 @@ impl Ledger {
     /// file.
     pub(crate) async fn make_bank_file(&self, key: &str, zone: &Zone) -> Outcome<BankFile> {
         let account = self.bank_account(None).await?;
-        let account = account.ok_or(LedgerError::NotNow(
-            "enter the shop's own bank account first",
-        ))?;
+        let account = account.ok_or(LedgerError::NotNow(messages::shop_account_required()))?;
         let from = Party {
             holder: account.holder,
             iban: account.iban,
@@ -110,9 +109,7 @@ impl Ledger {
             let id = Uuid::now_v7();
             let transfers = plan(&mut transaction, id).await?;
             if transfers.is_empty() {
-                return Err(LedgerError::NotNow(
-                    "no seller can get money by bank file now; that needs euros whose return window has ended, and an IBAN that counts",
-                ));
+                return Err(LedgerError::NotNow(messages::no_payable_sellers()));
             }
             let created_at = OffsetDateTime::now_utc();
             let order = TransferOrder {
@@ -167,9 +164,7 @@ impl Ledger {
     /// Returns the same text each time.
     pub(crate) async fn bank_file_content(&self, id: Uuid) -> Outcome<String> {
         if self.bank_file(id).await?.failed > 0 {
-            return Err(LedgerError::NotNow(
-                "a payout of this file has failed, and the next file pays its money; the bank must not get this file any more",
-            ));
+            return Err(LedgerError::NotNow(messages::bank_file_failed()));
         }
         let read = sqlx::query_scalar("select content from bank_file where id = $1");
         in_time(async { Ok(read.bind(id).fetch_one(&self.sql).await?) }).await

@@ -1,6 +1,7 @@
 //! Payouts in PostgreSQL. A payout and its booking are written together, and so are its failure and
 //! the booking that gives the money back.
 
+use orders_api::messages;
 use serde::{Deserialize, Serialize};
 use sqlx::{Connection, PgConnection, Row, postgres::PgRow};
 use storefront_service::Staff;
@@ -115,9 +116,7 @@ pub(super) async fn lock(sql: &mut PgConnection) -> sqlx::Result<bool> {
 /// Like [`lock`], but fails while payouts have stopped.
 pub(super) async fn lock_running(sql: &mut PgConnection) -> Outcome<()> {
     if lock(sql).await? {
-        return Err(LedgerError::NotNow(
-            "payouts have stopped, because the shop was restored from a backup; compare them with the bank and Stripe, and then let them continue",
-        ));
+        return Err(LedgerError::NotNow(messages::payouts_stopped()));
     }
     Ok(())
 }
@@ -235,12 +234,10 @@ impl Ledger {
             let mut transaction = sql.begin().await?;
             let payout = locked(&mut transaction, id).await?;
             if payout.way == PayoutWay::Stripe {
-                return Err(LedgerError::NotNow(
-                    "Stripe reports what becomes of this payout; to take it back, reverse the transfer at Stripe",
-                ));
+                return Err(LedgerError::NotNow(messages::payout_managed_by_stripe()));
             }
             if state < payout.state {
-                return Err(invalid("state", "a payout cannot return to an earlier state"));
+                return Err(invalid("state", messages::payout_state_regression()));
             }
             advance(&mut transaction, &payout, state, reason).await?;
             let payout = locked(&mut transaction, id).await?;

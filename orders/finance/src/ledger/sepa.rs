@@ -2,7 +2,8 @@
 
 use askama::Template;
 use iban::{Iban, IbanLike, ParseBaseIbanError, ParseIbanError};
-use storefront_types::{Country, Currency, Money};
+use orders_api::messages;
+use storefront_types::{Country, Currency, Message, Money};
 use texts::{code, spreadsheet::Dialect};
 use time::{Date, OffsetDateTime, format_description::well_known::Rfc3339};
 use uuid::Uuid;
@@ -18,13 +19,21 @@ pub(super) const MAX_TRANSFER: i64 = 99_999_999_999;
 const REST_OF_EEA: [&str; 3] = ["IS", "LI", "NO"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", self.message())]
 pub(super) enum IbanError {
-    #[error("an IBAN looks like DE89 3704 0044 0532 0130 00; compare it with the bank statement")]
     Malformed,
-    #[error("this IBAN has a typing error; compare it with the bank statement")]
     Mistyped,
-    #[error("use an account in the EU, Iceland, Liechtenstein or Norway")]
     Abroad,
+}
+
+impl IbanError {
+    pub(super) fn message(&self) -> Message {
+        match self {
+            Self::Malformed => messages::malformed_iban(),
+            Self::Mistyped => messages::invalid_iban_checksum(),
+            Self::Abroad => messages::iban_outside_eea(),
+        }
+    }
 }
 
 /// Reads an IBAN as people type or paste it, and returns it without spaces.

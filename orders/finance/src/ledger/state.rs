@@ -1,11 +1,12 @@
 //! What the work on sellers' money needs, and why it can fail.
 
 use catalog_api::{CatalogClient, ClientError, SellerRecord};
+use orders_api::messages;
 use orders_db::{Connections, DatabaseError, within};
 use orders_payments::{Connect, PaymentError};
 use sqlx::{Row, postgres::PgRow};
 use storefront_service::background_context;
-use storefront_types::{Currency, Money, SellerId};
+use storefront_types::{Currency, Message, Money, SellerId};
 
 /// Cheap to clone.
 #[derive(Clone)]
@@ -23,11 +24,11 @@ pub enum LedgerError {
     NotFound,
     /// The name of a field, and what to do.
     #[error("{0}: {1}")]
-    Invalid(&'static str, String),
+    Invalid(&'static str, Message),
     /// The money or a payout does not allow it now.
     #[error("{0}")]
-    NotNow(&'static str),
-    #[error("this Idempotency-Key belongs to another booking; use a new one")]
+    NotNow(Message),
+    #[error("{}", messages::booking_key_reused())]
     KeyReused,
     #[error(transparent)]
     Catalog(#[from] ClientError),
@@ -45,7 +46,7 @@ impl From<sqlx::Error> for LedgerError {
     }
 }
 
-pub(super) fn invalid(field: &'static str, reason: impl Into<String>) -> LedgerError {
+pub(super) fn invalid(field: &'static str, reason: impl Into<Message>) -> LedgerError {
     LedgerError::Invalid(field, reason.into())
 }
 

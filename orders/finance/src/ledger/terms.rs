@@ -1,11 +1,12 @@
 //! What the owner agreed with each seller, and the defaults for all of them.
 
+use orders_api::messages;
 use orders_pricing::MAX_AMOUNT;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sqlx::{Connection, types::Json};
 use storefront_service::audit::{self, VersionConflict};
-use storefront_types::{InvalidParam, Money, SellerId};
+use storefront_types::{FieldError, Money, SellerId};
 use utoipa::ToSchema;
 
 use super::{
@@ -68,36 +69,37 @@ fn object(seller: Option<&SellerId>) -> (&'static str, &str) {
 
 impl PayoutTerms {
     /// Names each wrong field.
-    pub(crate) fn mistakes(&self, has_stripe: bool) -> Vec<InvalidParam> {
+    pub(crate) fn mistakes(&self, has_stripe: bool) -> Vec<FieldError> {
         let is_no_rate = |ppm: Option<u32>| ppm.is_some_and(|ppm| ppm > WHOLE);
         let is_no_amount = |money: Option<Money>| {
             money.is_some_and(|money| !(0..=MAX_AMOUNT).contains(&money.amount()))
         };
-        let rate = "use 0 to 1000000 parts per million; 190000 is 19 %";
-        let amount = format!("use 0 to {MAX_AMOUNT} minor units");
-        let days = format!("use at most {MAX_RETURN_DAYS} days");
+        let rate = messages::rate_out_of_range(WHOLE);
+        let amount = messages::amount_out_of_range(MAX_AMOUNT);
+        let days = messages::too_many_days(MAX_RETURN_DAYS);
         let checks = [
-            ("commission_ppm", is_no_rate(self.commission_ppm), rate),
+            (
+                "commission_ppm",
+                is_no_rate(self.commission_ppm),
+                rate.clone(),
+            ),
             ("tax_ppm", is_no_rate(self.tax_ppm), rate),
-            ("fee", is_no_amount(self.fee), amount.as_str()),
-            ("debt_limit", is_no_amount(self.debt_limit), amount.as_str()),
+            ("fee", is_no_amount(self.fee), amount.clone()),
+            ("debt_limit", is_no_amount(self.debt_limit), amount),
             (
                 "return_days",
                 self.return_days > Some(MAX_RETURN_DAYS),
-                days.as_str(),
+                days,
             ),
             (
                 "way",
                 self.way == Some(PayoutWay::Stripe) && !has_stripe,
-                "this shop takes no payments with Stripe, so choose another way",
+                messages::stripe_not_configured(),
             ),
         ];
         let wrong = checks.into_iter().filter(|(_, is_wrong, _)| *is_wrong);
         wrong
-            .map(|(name, _, reason)| InvalidParam {
-                name: name.to_owned(),
-                reason: reason.to_owned(),
-            })
+            .map(|(name, _, reason)| FieldError::new(name, reason))
             .collect()
     }
 }

@@ -3,6 +3,7 @@
 //! The shop books a payout first, and sends it afterwards. It repeats a transfer until Stripe gives a
 //! clear answer, and books the money back only after a clear refusal.
 
+use orders_api::messages;
 use orders_payments::{Connect, NewTransfer, Transfer, Transferred};
 use serde::Serialize;
 use sqlx::{Connection, Row, postgres::PgRow};
@@ -43,9 +44,7 @@ pub(crate) enum StripeState {
 impl Ledger {
     fn connected(&self) -> Outcome<&Connect> {
         let connect = self.connect.as_ref();
-        connect.ok_or(LedgerError::NotNow(
-            "this shop takes no payments with Stripe, so choose another way",
-        ))
+        connect.ok_or(LedgerError::NotNow(messages::stripe_not_configured()))
     }
 
     /// The id of the seller's account, and whether it accepted transfers at the last look.
@@ -99,9 +98,9 @@ impl Ledger {
         };
         if !is_usable {
             let details = self.seller(seller).await?.details;
-            let country = details
-                .country
-                .ok_or(LedgerError::NotNow("enter the seller's country first"))?;
+            let country = details.country.ok_or(LedgerError::NotNow(
+                "enter the seller's country first".into(),
+            ))?;
             let id = connect.create_account(seller, country).await?;
             let save = sqlx::query(
                 "insert into stripe_account (seller, id) values ($1, $2)
@@ -278,7 +277,7 @@ impl Ledger {
                 &mut transaction,
                 &payout,
                 reversed,
-                Some("the transfer was reversed at Stripe"),
+                Some(&messages::transfer_reversed().text),
             )
             .await?;
             Ok(transaction.commit().await?)

@@ -10,12 +10,12 @@ use axum::{
 use bytes::Bytes;
 use futures_util::stream;
 use http::{StatusCode, header};
-use orders_api::{AccountingMonth, AccountingSum, paths::admin};
+use orders_api::{AccountingMonth, AccountingSum, messages, paths::admin};
 use orders_db::DatabaseError;
 use orders_http::{Answer, database_failed, unavailable};
 use paper::Paper;
 use serde::Deserialize;
-use storefront_service::{ProblemResponse, StrictQuery, invalid, private};
+use storefront_service::{ProblemResponse, StrictQuery, invalid, invalid_field, private};
 use storefront_types::SellerId;
 use time::OffsetDateTime;
 use tokio::sync::{Semaphore, mpsc};
@@ -51,7 +51,7 @@ pub(super) struct MonthQuery {
 }
 
 fn month(text: &str) -> Result<Month, ProblemResponse> {
-    Month::parse(text).ok_or_else(|| invalid("month", "use a month such as 2026-12"))
+    Month::parse(text).ok_or_else(|| invalid_field("month", messages::invalid_month()))
 }
 
 impl App {
@@ -178,7 +178,7 @@ pub(crate) async fn invoices(
     }
     let turn = PRINTER
         .try_acquire()
-        .map_err(|_| unavailable("the shop prints another month now; try again in a minute"))?;
+        .map_err(|_| unavailable(messages::export_busy()))?;
     let (sender, mut pages) = mpsc::channel::<Vec<Issued>>(1);
     let title = format!("Invoices {}", query.month);
     let printed = tokio::task::spawn_blocking(move || {

@@ -7,14 +7,18 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use http::{HeaderMap, StatusCode};
+use orders_api::messages;
 use orders_http::{Answer, database_failed, failed, required_key, unavailable};
+use orders_payments::PaymentError;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use storefront_service::{
     ProblemResponse, Staff, StrictJson, StrictQuery, audit::VersionConflict, expected_version,
-    invalid, merge_patch, page_limit, parse_fields, private, with_etag,
+    invalid, invalid_field, merge_patch, page_limit, parse_object, private, with_etag,
 };
-use storefront_types::{IdempotencyKey, Money, OrderId, Page, Problem, ProblemType, SellerId};
+use storefront_types::{
+    IdempotencyKey, Message, Money, OrderId, Page, Problem, ProblemType, SellerId,
+};
 use texts::clean;
 use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
@@ -35,17 +39,21 @@ const MAX_URL_BYTES: usize = 2_000;
 
 impl From<LedgerError> for ProblemResponse {
     fn from(error: LedgerError) -> Self {
-        let with = |kind| Problem::new(kind).detail(error.to_string()).into();
+        let with = |kind, detail: Message| Problem::new(kind).detail(detail).into();
         match &error {
             LedgerError::NotFound => ProblemType::NotFound.into(),
-            LedgerError::Invalid(name, reason) => invalid(name, reason),
-            LedgerError::NotNow(_) => with(ProblemType::CommandRefused),
-            LedgerError::KeyReused => with(ProblemType::IdempotencyKeyReused),
-            LedgerError::Provider(_) => with(ProblemType::Unavailable),
-            LedgerError::Catalog(_) => {
-                unavailable("the catalog does not answer now; repeat the same request")
+            LedgerError::Invalid(name, reason) => invalid_field(name, reason.clone()),
+            LedgerError::NotNow(reason) => with(ProblemType::CommandRefused, reason.clone()),
+            LedgerError::KeyReused => with(
+                ProblemType::IdempotencyKeyReused,
+                messages::booking_key_reused(),
+            ),
+            LedgerError::Provider(PaymentError::Refused(reason)) => {
+                unavailable(messages::provider_refused(reason))
             }
-            LedgerError::Database(_) => failed(&error, "PostgreSQL does not answer; try again"),
+            LedgerError::Provider(_) => unavailable(error.to_string()),
+            LedgerError::Catalog(_) => unavailable(messages::catalog_unavailable()),
+            LedgerError::Database(_) => failed(&error, messages::database_unavailable()),
         }
     }
 }
@@ -74,23 +82,20 @@ pub(super) fn cursor<T: std::str::FromStr>(
     text: Option<&str>,
 ) -> Result<Option<T>, ProblemResponse> {
     let parsed = text.map(str::parse).transpose();
-    parsed.map_err(|_| invalid("cursor", "use the `next_cursor` of the previous page"))
+    parsed.map_err(|_| invalid_field("cursor", messages::invalid_cursor()))
 }
 
 /// Accepts no single day.
 pub(crate) fn whole_month(text: &str) -> Result<Month, ProblemResponse> {
     let month = Month::parse(text).filter(|_| text.len() == "2026-12".len());
-    month.ok_or_else(|| invalid("month", "use a month such as 2026-12"))
+    month.ok_or_else(|| invalid_field("month", messages::invalid_month()))
 }
 
 /// `None` for an empty text.
 pub(super) fn reason(text: Option<&str>) -> Result<Option<String>, ProblemResponse> {
     let reason = clean::line(text.unwrap_or_default());
     if clean::length(&reason) > MAX_REASON {
-        return Err(invalid(
-            "reason",
-            &format!("use at most {MAX_REASON} characters"),
-        ));
+        return Err(invalid_field("reason", messages::too_long(MAX_REASON)));
     }
     Ok(Some(reason).filter(|reason| !reason.is_empty()))
 }
@@ -270,7 +275,7 @@ async fn order_id(app: &App, text: &str) -> Result<OrderId, ProblemResponse> {
     let found = found.map_err(database_failed)?;
     found
         .map(|order| order.id)
-        .ok_or_else(|| invalid("order", "no order has this number"))
+        .ok_or_else(|| invalid_field("order", messages::unknown_order_number()))
 }
 
 /// Charges a seller, or records the payment of a debt or a payout by hand.
@@ -287,7 +292,7 @@ pub(crate) async fn book(
     let seller = seller_in_scope(&staff, &seller)?;
     let key = required_key(&headers)?.to_string();
     let reason = reason(Some(&booking.reason))?;
-    let reason = reason.ok_or_else(|| invalid("reason", "tell the seller the reason"))?;
+    let reason = reason.ok_or_else(|| invalid_field("reason", messages::reason_required()))?;
     let order = match &booking.order {
         Some(order) => Some(order_id(&app, order).await?),
         None => None,
@@ -356,15 +361,11 @@ async fn change_terms(
     let before = app.ledger.terms(seller).await?.own;
     let mut document = serde_json::to_value(&before).unwrap_or_default();
     merge_patch(&mut document, patch);
-    let (terms, mut wrong) = parse_fields::<PayoutTerms>(document);
+    let (terms, mut wrong) = parse_object::<PayoutTerms>(document);
     let terms = terms.unwrap_or_default();
     wrong.extend(terms.mistakes(app.ledger.connect.is_some()));
-    if let Some(first) = wrong.first() {
-        let detail = format!("{}: {}", first.name, first.reason);
-        let problem = Problem {
-            invalid_params: wrong,
-            ..Problem::new(ProblemType::InvalidRequest).detail(detail)
-        };
+    if !wrong.is_empty() {
+        let problem = Problem::invalid_fields(wrong);
         return Err(problem.into());
     }
     Ok(

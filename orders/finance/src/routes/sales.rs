@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use http::StatusCode;
-use orders_api::{SalesOfHour, SoldProduct, SoldToCountry, VisitCounts, paths::admin};
+use orders_api::{SalesOfHour, SoldProduct, SoldToCountry, VisitCounts, messages, paths::admin};
 use orders_http::{Answer, database_failed, failed};
 use serde::{
     Deserialize, Deserializer,
     de::{Error as _, IntoDeserializer},
 };
-use storefront_service::{ProblemResponse, StrictQuery, invalid, private};
+use storefront_service::{ProblemResponse, StrictQuery, invalid, invalid_field, private};
 use texts::zone::Zone;
 use time::{
     Date, Duration, OffsetDateTime, format_description::well_known::Rfc3339,
@@ -103,10 +103,16 @@ impl GroupQuery {
     fn read(self, zone: &Zone) -> Result<Wanted, ProblemResponse> {
         let limit = self.limit.unwrap_or(DEFAULT_ROWS);
         if !(1..=MAX_ROWS).contains(&limit) {
-            return Err(invalid("limit", "use 1 to 1,000"));
+            return Err(invalid_field(
+                "limit",
+                messages::out_of_range(messages::Grouped(1_000)),
+            ));
         }
         if self.before_from.is_some() != self.before_to.is_some() {
-            return Err(invalid("before_to", "send `before_from` and `before_to`"));
+            return Err(invalid_field(
+                "before_to",
+                messages::incomplete_comparison(),
+            ));
         }
         let before = self.before_from.zip(self.before_to);
         Ok(Wanted {
@@ -181,7 +187,7 @@ pub(super) async fn sales(
     let zone = app.business.zone();
     let (from, to) = period(from, to, &zone);
     if to < from {
-        return Err(invalid("to", "use a time after `from`"));
+        return Err(invalid_field("to", messages::end_before_start()));
     }
     let by = match by.as_deref().map(Step::parse) {
         Some(None) => return Err(invalid("by", "use hour, day, week or month")),
@@ -191,7 +197,7 @@ pub(super) async fn sales(
         None => Step::Month,
     };
     let starts = starts((from, to), by, &zone, MAX_BUCKETS);
-    let starts = starts.ok_or_else(|| invalid("by", "choose longer parts, or a shorter period"))?;
+    let starts = starts.ok_or_else(|| invalid_field("by", messages::too_many_intervals()))?;
     let totals = app.sales.totals((from, to), &starts).await;
     let bucket = |bucket: Totals| SalesOfHour {
         hour: bucket.start,
@@ -227,12 +233,7 @@ pub(crate) async fn sold_products(
     };
     let sold: Vec<_> = sold
         .await
-        .map_err(|error| {
-            failed(
-                &error,
-                "the shop cannot read so many sales now; choose a shorter period, or try again",
-            )
-        })?
+        .map_err(|error| failed(&error, messages::sales_report_unavailable()))?
         .into_iter()
         .map(product)
         .collect();

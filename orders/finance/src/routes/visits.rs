@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::{extract::State, response::IntoResponse};
 use http::StatusCode;
-use orders_api::{MAX_REPORTED_QUARTERS, VisitReport};
+use orders_api::{MAX_REPORTED_QUARTERS, VisitReport, messages};
 use orders_http::{Answer, failed};
 use storefront_service::{StrictJson, invalid};
 
@@ -19,11 +19,6 @@ pub(super) async fn report(
         return Err(invalid("quarters", &reason));
     }
     let noted = app.sales.note_visits(&report).await;
-    noted.map_err(|error| {
-        failed(
-            &error,
-            "PostgreSQL does not answer; repeat the request later",
-        )
-    })?;
+    noted.map_err(|error| failed(&error, messages::retry_later()))?;
     Ok(StatusCode::NO_CONTENT.into_response())
 }

@@ -7,7 +7,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use http::StatusCode;
-use orders_api::{EraseRequest, PurchaseAnswer, PurchaseRequest};
+use orders_api::{EraseRequest, PurchaseAnswer, PurchaseRequest, messages};
 use orders_checkout::{CartRecord, Owner};
 use orders_http::{database_failed, failed};
 use storefront_service::{ProblemResponse, StrictJson, private};
@@ -25,12 +25,7 @@ pub(crate) async fn purchases(
         .orders
         .has_bought(shopper_id, &skus)
         .await
-        .map_err(|error| {
-            failed(
-                &error,
-                "PostgreSQL does not answer; repeat the request later",
-            )
-        })?;
+        .map_err(|error| failed(&error, messages::retry_later()))?;
     Ok(private(StatusCode::OK, &PurchaseAnswer { has_bought }))
 }
 
@@ -74,12 +69,7 @@ pub(crate) async fn erase(
         .orders
         .erase_contacts(shopper)
         .await
-        .map_err(|error| {
-            failed(
-                &error,
-                "PostgreSQL does not answer; repeat the request later",
-            )
-        })?;
+        .map_err(|error| failed(&error, messages::retry_later()))?;
     let is_done = !is_undecided && !has_open_orders;
     Ok(if is_done {
         StatusCode::NO_CONTENT

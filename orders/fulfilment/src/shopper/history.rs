@@ -4,11 +4,13 @@ use std::sync::Arc;
 
 use axum::extract::{Path, State};
 use http::{HeaderMap, StatusCode};
-use orders_api::{Order, OrderHistory, OrderStatus};
+use orders_api::{Order, OrderHistory, OrderStatus, messages};
 use orders_checkout::{Found, LOOKUP_FAILED, Owner};
 use orders_http::{Answer, cursor, failed, unavailable};
 use serde::Deserialize;
-use storefront_service::{Context, ProblemResponse, StrictQuery, invalid, page_limit, private};
+use storefront_service::{
+    Context, ProblemResponse, StrictQuery, invalid_field, page_limit, private,
+};
 use storefront_types::{CallContext, OrderId, Page, Problem, ProblemType};
 use utoipa::IntoParams;
 
@@ -93,7 +95,7 @@ pub(crate) async fn own(
     let owner = Owner::from(&*app.sessions.needed(headers)?);
     let id: OrderId = id
         .parse()
-        .map_err(|_| invalid("id", "an order id is a UUID"))?;
+        .map_err(|_| invalid_field("id", messages::invalid_order_id()))?;
     match app.checkouts.with_context(context).find(&owner, id).await {
         Found::Recorded(order) | Found::Accepted(order) if order.id == id => Ok(*order),
         Found::Unknown => Err(unavailable(LOOKUP_FAILED)),

@@ -8,12 +8,14 @@ use axum::{
 };
 use http::HeaderMap;
 use orders_api::{
-    FindOrderRequest, FoundOrder, Order, OrderStatus, TrackedOrder, order_number, paths,
+    FindOrderRequest, FoundOrder, Order, OrderStatus, TrackedOrder, messages, order_number, paths,
 };
 use orders_checkout::checked_contact;
 use orders_http::client;
 use serde::Deserialize;
-use storefront_service::{Context, ProblemResponse, StrictJson, StrictQuery, invalid, private};
+use storefront_service::{
+    Context, ProblemResponse, StrictJson, StrictQuery, invalid_field, private,
+};
 use storefront_types::{OrderId, Problem, ProblemType};
 use utoipa::IntoParams;
 
@@ -54,7 +56,7 @@ pub(crate) async fn track(
 ) -> Result<Response, ProblemResponse> {
     let id: OrderId = id
         .parse()
-        .map_err(|_| invalid("id", "an order id is a UUID"))?;
+        .map_err(|_| invalid_field("id", messages::invalid_order_id()))?;
     let Some(aggregate) = app.linked(&context, id, &query.token).await? else {
         // The inventory can forget an order only after PostgreSQL has it, so this order is on its
         // way there.

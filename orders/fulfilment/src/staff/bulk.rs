@@ -9,13 +9,14 @@ use axum::{
 };
 use futures_util::{StreamExt, stream};
 use http::{HeaderMap, StatusCode};
-use orders_api::{OrderBatch, paths::admin};
+use orders_api::{OrderBatch, OrderBatchReport, messages, paths::admin};
 use orders_http::{Answer, database_failed};
 use orders_records::{Claim, TransitionRequest};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use storefront_service::{
-    ProblemResponse, Staff, StrictJson, StrictQuery, invalid, jobs::skip_failed, private,
+    ProblemResponse, Staff, StrictJson, StrictQuery, invalid, invalid_field, jobs::skip_failed,
+    private,
 };
 use storefront_token::Permission;
 use storefront_types::{IdempotencyKey, MAX_PAGE_LIMIT, OrderId, Problem, ProblemType};
@@ -61,7 +62,8 @@ pub(crate) struct OpenQuery {
 }
 
 fn batch_id(id: &str) -> Result<Uuid, ProblemResponse> {
-    id.parse().map_err(|_| invalid("id", "use a UUID"))
+    id.parse()
+        .map_err(|_| invalid_field("id", messages::invalid_batch_id()))
 }
 
 impl App {
@@ -120,11 +122,14 @@ pub(crate) async fn begin(
 ) -> Answer {
     staff.require(permission(action.name()))?;
     if items.is_empty() && matches!(action, Action::Ship(_)) {
-        let advice = "choose an order, or enter a tracking number";
-        return Err(invalid("items", advice));
+        let advice = messages::order_required();
+        return Err(invalid_field("items", advice));
     }
     if !(1..=MAX_ORDERS).contains(&items.len()) {
-        return Err(invalid("items", "choose 1 to 1,000 orders"));
+        return Err(invalid_field(
+            "items",
+            messages::invalid_batch_size(messages::Grouped(1_000)),
+        ));
     }
     let named: BTreeSet<_> = items.iter().map(|item| (item.id, item.parcel)).collect();
     if named.len() < items.len() {
@@ -161,18 +166,24 @@ pub(crate) async fn waiting_orders(State(app): State<Arc<App>>) -> Answer {
 
 /// Shows the progress and the result of some work. That of a refund needs the permission `refunds`.
 #[utoipa::path(get, path = admin::ORDER_BATCH, extensions(("x-permission" = json!("orders"))), params(("id" = String, Path)),
-    responses((status = 200, body = OrderBatch), (status = 404, body = Problem)))]
+    responses((status = 200, body = OrderBatchReport), (status = 404, body = Problem)))]
 pub(crate) async fn show(
     State(app): State<Arc<App>>,
     staff: Staff,
     Path(id): Path<String>,
 ) -> Answer {
-    let batch = app.shown_batch(batch_id(&id)?).await?;
+    let id = batch_id(&id)?;
+    let batch = app.shown_batch(id).await?;
     // Its refusals name amounts.
     if batch.action == "refund" {
         staff.require(Permission::Refunds)?;
     }
-    Ok(for_staff(&batch))
+    let messages = app
+        .states
+        .batch_messages(id)
+        .await
+        .map_err(database_failed)?;
+    Ok(for_staff(&OrderBatchReport { batch, messages }))
 }
 
 /// Stops work, and needs the permission of its action. `stopped` counts the orders that stay as they
@@ -189,7 +200,7 @@ pub(crate) async fn stop(
     stopped.map_err(database_failed)?;
     let batch = app.shown_batch(id).await?;
     if batch.stopped == 0 {
-        let detail = "it is too late to stop this; open the order to see what has happened";
+        let detail = messages::batch_not_stoppable();
         return Err(Problem::new(ProblemType::OrderConflict)
             .detail(detail)
             .into());

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use http::StatusCode;
-use orders_api::{Buyer, paths::admin};
+use orders_api::{Buyer, messages, paths::admin};
 use orders_http::{Answer, cursor, database_failed};
 use serde::Deserialize;
-use storefront_service::{StrictQuery, invalid, private};
+use storefront_service::{StrictQuery, invalid_field, private};
 use storefront_types::Page;
 use texts::clean;
 use utoipa::IntoParams;
@@ -42,7 +42,7 @@ pub(crate) async fn list(
         .as_ref()
         .is_some_and(|text| clean::length(text) > MAX_SEARCH || text.contains('\0'))
     {
-        return Err(invalid("q", "use at most 200 characters"));
+        return Err(invalid_field("q", messages::too_long(200)));
     }
     let after = cursor(query.cursor.as_deref())?;
     let page = app.states.buyers(text.as_deref(), after).await;

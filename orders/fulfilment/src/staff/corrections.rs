@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::extract::{Path, State};
 use http::HeaderMap;
-use orders_api::{Address, Contact, OrderDetail, paths::admin};
+use orders_api::{Address, Contact, OrderDetail, messages, paths::admin};
 use orders_checkout::{checked_contact, lines};
 use orders_http::{Answer, database_failed};
 use orders_pricing::{DeliveryPlace, Settings};
@@ -13,7 +13,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use sha2::Digest;
 use storefront_service::{
-    Context, ProblemResponse, Staff, StrictJson, expected_version, invalid, merge_patch,
+    Context, ProblemResponse, Staff, StrictJson, expected_version, invalid, invalid_field,
+    merge_patch,
 };
 use storefront_token::Permission;
 use storefront_types::{CallContext, OrderId, Problem, ProblemType};
@@ -106,7 +107,7 @@ pub(crate) async fn change(
     let mut seen = i32::try_from(expected_version(&headers)?).unwrap_or_default();
     let order: OrderId = id
         .parse()
-        .map_err(|_| invalid("id", "an order id is a UUID"))?;
+        .map_err(|_| invalid_field("id", messages::invalid_order_id()))?;
     let found = app
         .states
         .read(order)

@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use axum::extract::State;
-use orders_api::{OrderStatus, OrderSummary, paths::admin};
+use orders_api::{OrderStatus, OrderSummary, messages, paths::admin};
 use orders_db::DatabaseError;
 use orders_http::{Answer, calling_seller, cursor, database_failed, no_such_order};
 use orders_records::OrderFilter;
 use serde::Deserialize;
-use storefront_service::{ProblemResponse, StrictQuery, invalid};
+use storefront_service::{ProblemResponse, StrictQuery, invalid, invalid_field};
 use storefront_types::{DEFAULT_PAGE_LIMIT, MAX_PAGE_LIMIT, Page};
 use texts::clean;
 use time::{Duration, OffsetDateTime};
@@ -87,33 +87,29 @@ pub(crate) async fn list(
         (
             (1..=MAX_PAGE_LIMIT).contains(&limit),
             "limit",
-            "use 1 to 200",
+            messages::out_of_range(200),
         ),
-        (is_text(&search), "q", "use at most 200 characters"),
-        (
-            is_text(&query.seller),
-            "seller",
-            "use at most 200 characters",
-        ),
-        (is_text(&query.tag), "tag", "use at most 200 characters"),
+        (is_text(&search), "q", messages::too_long(200)),
+        (is_text(&query.seller), "seller", messages::too_long(200)),
+        (is_text(&query.tag), "tag", messages::too_long(200)),
         (
             is_known(&query.returns, &["requested"]),
             "returns",
-            "use `requested`",
+            messages::invalid_return_filter(),
         ),
         (
             is_known(&query.sort, &["placed_at", "-placed_at"]),
             "sort",
-            "use `placed_at` or `-placed_at`",
+            messages::invalid_sort(),
         ),
         (
             query.days.is_none_or(|days| (1..=3_650).contains(&days)),
             "days",
-            "use 1 to 3650",
+            messages::out_of_range(3_650),
         ),
     ] {
         if !is_valid {
-            return Err(invalid(name, reason));
+            return Err(invalid_field(name, reason));
         }
     }
     let caller = calling_seller();
@@ -153,10 +149,7 @@ pub(crate) async fn list(
             DatabaseError::Sql(sqlx::Error::Database(error))
                 if is_search && error.code().is_some_and(|code| code == "57014") =>
             {
-                invalid(
-                    "q",
-                    "too many orders fit; type more letters, or choose a period",
-                )
+                invalid_field("q", messages::search_too_broad())
             }
             error => database_failed(error),
         });

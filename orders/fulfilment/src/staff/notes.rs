@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use axum::extract::{Path, State};
 use http::HeaderMap;
-use orders_api::{NoteRequest, OrderDetail, paths::admin};
+use orders_api::{NoteRequest, OrderDetail, messages, paths::admin};
 use orders_http::{Answer, database_failed, idempotency_key};
-use storefront_service::{ProblemResponse, Staff, StrictJson, invalid};
+use storefront_service::{ProblemResponse, Staff, StrictJson, invalid_field};
 use storefront_types::{OrderId, Problem, ProblemType};
 use texts::clean;
 use uuid::Uuid;
@@ -27,10 +27,13 @@ pub(crate) async fn add_note(
 ) -> Answer {
     let order: OrderId = id
         .parse()
-        .map_err(|_| invalid("id", "an order id is a UUID"))?;
+        .map_err(|_| invalid_field("id", messages::invalid_order_id()))?;
     let text = clean::paragraphs(&text);
     if text.is_empty() || clean::length(&text) > MAX_NOTE {
-        return Err(invalid("text", "use 1 to 2,000 characters"));
+        return Err(invalid_field(
+            "text",
+            messages::invalid_length(messages::Grouped(2_000)),
+        ));
     }
     let key = idempotency_key(&headers)?
         .map_or_else(|| Uuid::new_v4().to_string(), |key| key.as_str().to_owned());
@@ -53,7 +56,7 @@ pub(crate) async fn delete_note(
     Path((id, number)): Path<(String, String)>,
     staff: Staff,
 ) -> Answer {
-    let detail = "you can delete only notes that you wrote";
+    let detail = messages::foreign_note();
     let not_found = || ProblemResponse::from(Problem::new(ProblemType::NotFound).detail(detail));
     let (Ok(order), Ok(number)) = (id.parse(), number.parse()) else {
         return Err(not_found());

@@ -6,7 +6,8 @@ use axum::extract::{Path, State};
 use http::HeaderMap;
 use orders_api::{
     AllocateCommand, CancelCommand, Order, OrderBatch, OrderDetail, PayCommand, PlainCommand,
-    RefundCommand, ReturnCommand, ReturnLine, ReturnState, ShipCommand, TrackCommand, paths::admin,
+    RefundCommand, ReturnCommand, ReturnLine, ReturnState, ShipCommand, TrackCommand, messages,
+    paths::admin,
 };
 use orders_http::{Answer, calling_seller, database_failed, failed, no_such_order};
 use orders_records::{OrderCommand, TransitionRequest};
@@ -47,9 +48,7 @@ impl App {
             return Ok(());
         }
         let taken = self.checkouts.settlement.capture_authorised(order).await;
-        let is_taken = taken.map_err(|error| {
-            failed(&error, "the customer has authorised a card payment, and the payment provider does not answer; try again in a moment")
-        })?;
+        let is_taken = taken.map_err(|error| failed(&error, messages::capture_unavailable()))?;
         if is_taken {
             let note = "The shop took the card payment that the customer had authorised. If the customer also paid in another way, refund one of the payments.";
             let noted = self.states.add_note(order, "card-payment", "shop", note);

@@ -6,7 +6,7 @@ use axum::extract::State;
 use http::{HeaderMap, StatusCode};
 use orders_api::{
     Address, CheckoutQuote, CheckoutRequest, Contact, Destination, Order, QuoteRequest, UnitsOf,
-    WayToPay, paths::admin,
+    WayToPay, messages, paths::admin,
 };
 use orders_checkout::{Bought, CartError, CartRecord, Owner, checked, not_bought, respond};
 use orders_http::{Answer, database_failed, required_key, unavailable};
@@ -14,7 +14,7 @@ use orders_payments::Payments;
 use orders_pricing::{Id, Place};
 use serde::Deserialize;
 use sha2::{Digest, Sha256};
-use storefront_service::{Context, ProblemResponse, Staff, StrictJson, invalid, private};
+use storefront_service::{Context, ProblemResponse, Staff, StrictJson, invalid_field, private};
 use storefront_types::{
     CallContext, Currency, IdempotencyKey, Problem, ProblemType, ShopperId, Sku,
 };
@@ -64,10 +64,12 @@ pub(crate) fn request(
 }
 
 pub(crate) fn place(address: &Address) -> Result<Place, ProblemResponse> {
-    let country = address
-        .country
-        .parse()
-        .map_err(|_| invalid("delivery_address.country", "use a code such as DE"))?;
+    let country = address.country.parse().map_err(|_| {
+        invalid_field(
+            "delivery_address.country",
+            messages::invalid_delivery_country(),
+        )
+    })?;
     let place = Place {
         country,
         region: address.region.clone(),
@@ -103,9 +105,9 @@ impl App {
                 currency.is_none_or(|currency| quote.unit_price.currency() == currency)
             });
             let reason = || {
-                invalid(
+                invalid_field(
                     &format!("lines[{at}].sku"),
-                    &format!("the shop does not sell {sku} in this currency"),
+                    messages::sku_not_sold_in_currency(sku),
                 )
             };
             cart.add(

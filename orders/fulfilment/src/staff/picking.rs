@@ -5,10 +5,10 @@ use std::sync::Arc;
 use axum::extract::{Path, State};
 use http::StatusCode;
 use inventory_api::Consistency;
-use orders_api::{UnitsToFetch, paths::admin};
+use orders_api::{UnitsToFetch, messages, paths::admin};
 use orders_http::{Answer, calling_seller, database_failed, no_such_order};
 use orders_records::Allocation;
-use storefront_service::{ProblemResponse, background_context, invalid, private};
+use storefront_service::{ProblemResponse, background_context, invalid_field, private};
 use storefront_types::{LocationId, OrderId, Problem, Sku};
 
 use crate::app::App;
@@ -48,7 +48,7 @@ impl App {
     async fn to_fetch(&self, id: &str) -> Result<Vec<UnitsToFetch>, ProblemResponse> {
         let order: OrderId = id
             .parse()
-            .map_err(|_| invalid("id", "an order id is a UUID"))?;
+            .map_err(|_| invalid_field("id", messages::invalid_order_id()))?;
         let found = self.states.read(order).await.map_err(database_failed)?;
         let mut order = found.ok_or_else(no_such_order)?;
         let seller = calling_seller();

@@ -4,14 +4,14 @@ use std::sync::Arc;
 
 use axum::{extract::State, response::Response};
 use http::StatusCode;
-use orders_api::WayToPay;
+use orders_api::{WayToPay, messages};
 use orders_checkout::{known_region, lines};
 use orders_http::database_failed;
 use orders_pricing::{
     DeliveryPlace, Discount, Id, Line, Place, PricingError, Quote, Setting, Settings, Wanted,
 };
 use serde::{Deserialize, Serialize};
-use storefront_service::{Context, ProblemResponse, StrictJson, invalid, private};
+use storefront_service::{Context, ProblemResponse, StrictJson, invalid, invalid_field, private};
 use storefront_types::{CallContext, Currency, Problem};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
@@ -59,7 +59,7 @@ impl App {
         number: &str,
         currency: Currency,
     ) -> Result<Vec<Line>, ProblemResponse> {
-        let unknown = || invalid("order", "no order has this number");
+        let unknown = || invalid_field("order", messages::unknown_order_number());
         let order = self.states.by_number(number).await;
         let order = order.map_err(database_failed)?.ok_or_else(unknown)?;
         let units: Vec<_> = order
@@ -113,8 +113,11 @@ pub(crate) async fn quote(
     let mut draft = None;
     if let Some(discount) = test.draft {
         let setting = Setting::Discount(discount.clone());
-        if let Some(wrong) = setting.invalid_fields().first() {
-            return Err(invalid(&format!("draft.{}", wrong.name), &wrong.reason));
+        if let Some(wrong) = setting.field_errors().into_iter().next() {
+            return Err(invalid_field(
+                &format!("draft.{}", wrong.name),
+                wrong.reason,
+            ));
         }
         cart.discounts.retain(|other| other.id != discount.id);
         cart.discounts.push(discount);

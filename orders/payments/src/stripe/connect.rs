@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use orders_api::messages;
 use serde::Deserialize;
 use storefront_types::{Country, Currency, Money, SellerId};
 use uuid::Uuid;
@@ -102,9 +103,9 @@ impl Sent {
 /// Says a refusal in words for the owner and the seller.
 fn reason(code: Option<&str>, otherwise: String) -> String {
     match code {
-        Some("balance_insufficient") => "the shop has too little money at Stripe".to_owned(),
+        Some("balance_insufficient") => messages::stripe_balance_insufficient().text,
         Some("insufficient_capabilities_for_transfer") => {
-            "Stripe has restricted the seller's account".to_owned()
+            messages::stripe_account_restricted().text
         }
         _ => otherwise,
     }

@@ -1,5 +1,6 @@
 //! Captures and refunds the payments of recorded orders.
 
+use orders_api::messages;
 use orders_db::DatabaseError;
 use orders_payments::{Captured, PaymentError, PaymentState, Payments, Refund, Refunded, Voided};
 use storefront_types::{Money, OrderId};
@@ -203,7 +204,7 @@ impl Settlement {
         }
         if self
             .store
-            .failed(order, "the provider voided the payment, or never had it")
+            .failed(order, &messages::payment_voided().text)
             .await?
         {
             tracing::error!(%order, "the payment of a recorded order can never be captured; see GET /admin/v1/payments?state=failed");

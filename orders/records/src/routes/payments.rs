@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use axum::extract::{Path, State};
 use http::StatusCode;
-use orders_api::{PaymentPhase, PaymentSummary, paths::admin};
+use orders_api::{PaymentPhase, PaymentSummary, messages, paths::admin};
 use orders_http::{Answer, cursor, database_failed};
 use serde::Deserialize;
-use storefront_service::{StrictQuery, invalid, page_limit, private};
+use storefront_service::{StrictQuery, invalid, invalid_field, page_limit, private};
 use storefront_types::{OrderId, Page, Problem, ProblemType};
 use utoipa::IntoParams;
 
@@ -53,7 +53,7 @@ pub(super) async fn payments(
 pub(crate) async fn retry_payment(State(app): State<Arc<App>>, Path(id): Path<String>) -> Answer {
     let id: OrderId = id
         .parse()
-        .map_err(|_| invalid("id", "an order id is a UUID"))?;
+        .map_err(|_| invalid_field("id", messages::invalid_order_id()))?;
     match app
         .settlement
         .store

@@ -13,10 +13,10 @@ use serde_json::Value;
 use sha2::{Digest, Sha256};
 use storefront_service::{
     ProblemResponse, StrictJson, audit::VersionConflict, expected_version, invalid, merge_patch,
-    parse_fields, private, with_etag,
+    parse_object, private, with_etag,
 };
 use storefront_token::new_session_id;
-use storefront_types::{InvalidParam, Problem, ProblemType};
+use storefront_types::{FieldError, Problem, ProblemType};
 
 use crate::{app::App, assistants::check};
 
@@ -31,16 +31,11 @@ fn random() -> Result<String, ProblemResponse> {
 }
 
 /// Refuses the request if a field is wrong.
-fn refuse(wrong: Vec<InvalidParam>) -> Result<(), ProblemResponse> {
-    let Some(first) = wrong.first() else {
-        return Ok(());
-    };
-    let detail = format!("{}: {}", first.name, first.reason);
-    let problem = Problem {
-        invalid_params: wrong,
-        ..Problem::new(ProblemType::InvalidRequest).detail(detail)
-    };
-    Err(problem.into())
+fn refuse(wrong: Vec<FieldError>) -> Result<(), ProblemResponse> {
+    match wrong.is_empty() {
+        true => Ok(()),
+        false => Err(Problem::invalid_fields(wrong).into()),
+    }
 }
 
 /// The settings for an edge.
@@ -73,7 +68,7 @@ fn patched(before: &Assistants, patch: Value) -> Result<Assistants, ProblemRespo
         return Err(invalid(unknown, "the settings have no such field"));
     }
     merge_patch(&mut document, patch);
-    let (parsed, mut wrong) = parse_fields::<Assistants>(document);
+    let (parsed, mut wrong) = parse_object::<Assistants>(document);
     let mut settings = parsed.unwrap_or_default();
     wrong.extend(check(&mut settings));
     refuse(wrong)?;

@@ -8,10 +8,10 @@ use orders_api::{Business, StoredBusiness, paths::admin};
 use orders_http::{Answer, database_failed};
 use serde_json::Value;
 use storefront_service::{
-    StrictJson, audit::VersionConflict, expected_version, invalid, merge_patch, parse_fields,
+    StrictJson, audit::VersionConflict, expected_version, invalid, merge_patch, parse_object,
     private, with_etag,
 };
-use storefront_types::{Problem, ProblemType};
+use storefront_types::Problem;
 
 use crate::{
     app::App,
@@ -47,15 +47,11 @@ pub(super) async fn change(
         }
         let mut document = serde_json::to_value(&known.business).unwrap_or_default();
         merge_patch(&mut document, patch);
-        let (parsed, mut wrong) = parse_fields::<Business>(document);
+        let (parsed, mut wrong) = parse_object::<Business>(document);
         let (business, more) = checked(parsed.unwrap_or_default());
         wrong.extend(more);
-        if let Some(first) = wrong.first() {
-            let detail = format!("{}: {}", first.name, first.reason);
-            let problem = Problem {
-                invalid_params: wrong,
-                ..Problem::new(ProblemType::InvalidRequest).detail(detail)
-            };
+        if !wrong.is_empty() {
+            let problem = Problem::invalid_fields(wrong);
             return Err(storefront_service::ProblemResponse::from(problem).into());
         }
         app.business.save(&known, &business).await

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::{extract::State, response::Response};
 use http::StatusCode;
-use orders_api::Delivery;
+use orders_api::{Delivery, messages};
 use orders_http::unavailable;
 use serde::Deserialize;
 use storefront_service::{ProblemResponse, StrictQuery, private};
@@ -39,8 +39,7 @@ pub(super) async fn show(
         unavailable("the shop cannot read its settings now; try again in a few seconds")
     })?;
     let delivery = settings.delivery_by(query.seller.as_ref(), query.currency, query.country);
-    let delivery = delivery.ok_or_else(|| {
-        Problem::new(ProblemType::NotFound).detail("the shop has no market with this currency")
-    })?;
+    let delivery = delivery
+        .ok_or_else(|| Problem::new(ProblemType::NotFound).detail(messages::market_not_found()))?;
     Ok(private(StatusCode::OK, &delivery))
 }

@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use http::StatusCode;
-use orders_api::{MAX_LINE_QUANTITY, OrderLimit, paths::admin};
+use orders_api::{MAX_LINE_QUANTITY, OrderLimit, messages, paths::admin};
 use orders_http::{Answer, database_failed};
 use orders_pricing::is_redemption;
 use serde::Deserialize;
-use storefront_service::{StrictJson, StrictQuery, invalid, page_limit, private};
+use storefront_service::{StrictJson, StrictQuery, invalid_field, page_limit, private};
 use storefront_types::{Page, Sku};
 use utoipa::IntoParams;
 
@@ -34,10 +34,7 @@ pub(super) async fn list(
     let limit = page_limit(query.limit)?;
     let after = query.cursor.as_deref();
     if after.is_some_and(|after| after.contains('\0')) {
-        return Err(invalid(
-            "cursor",
-            "use the `next_cursor` of the previous page",
-        ));
+        return Err(invalid_field("cursor", messages::invalid_cursor()));
     }
     let found = app.settings.order_limits(after, limit + 1).await;
     let page = Page::first(found.map_err(database_failed)?, limit, |last| {
@@ -57,13 +54,13 @@ pub(super) async fn set(
         .max_units
         .is_some_and(|units| units == 0 || units > MAX_LINE_QUANTITY)
     {
-        return Err(invalid("max_units", "use 1 to 10000, or null for no limit"));
+        return Err(invalid_field(
+            "max_units",
+            messages::invalid_purchase_limit(),
+        ));
     }
     if limit.sku.as_ref().is_some_and(is_redemption) {
-        return Err(invalid(
-            "sku",
-            "coupons and gift cards have their own pages",
-        ));
+        return Err(invalid_field("sku", messages::redemption_sku()));
     }
     app.settings
         .set_order_limit(&limit)

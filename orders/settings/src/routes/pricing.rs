@@ -10,16 +10,17 @@ use axum::{
 };
 use catalog_api::CatalogClient;
 use http::{HeaderMap, HeaderValue, StatusCode, header};
+use orders_api::messages;
 use orders_db::DatabaseError;
 use orders_http::{calling_seller, database_failed, unknown_names};
 use orders_pricing::{Id, Setting};
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 use storefront_service::{
-    ProblemResponse, StrictJson, StrictQuery, expected_version, invalid, merge_patch, page_limit,
-    parse_fields, private, with_etag,
+    ProblemResponse, StrictJson, StrictQuery, expected_version, invalid, invalid_field,
+    merge_patch, page_limit, parse_object, private, with_etag,
 };
-use storefront_types::{InvalidParam, Page, Problem, ProblemType, SellerId};
+use storefront_types::{FieldError, Page, Problem, ProblemType, SellerId};
 use texts::code;
 use uuid::Uuid;
 
@@ -77,7 +78,7 @@ async fn list(
     let limit = page_limit(query.limit)?;
     let after = query.cursor.unwrap_or_default();
     if after.contains('\0') {
-        return Err(invalid("cursor", "use the `next_cursor` of the previous page").into());
+        return Err(invalid_field("cursor", messages::invalid_cursor()).into());
     }
     let seller = calling_seller().filter(|_| kind.has_sellers());
     let Page { items, next_cursor } = app
@@ -245,14 +246,9 @@ fn parse(kind: Kind, document: Value) -> Result<(String, Value), ProblemResponse
         Kind::Shipping => parse_as(document, Setting::Shipping),
         Kind::Discount => parse_as(document, Setting::Discount),
     };
-    wrong.extend(setting.iter().flat_map(Setting::invalid_fields));
-    if let Some(first) = wrong.first() {
-        let detail = format!("{}: {}", first.name, first.reason);
-        return Err(Problem {
-            invalid_params: wrong,
-            ..Problem::new(ProblemType::InvalidRequest).detail(detail)
-        }
-        .into());
+    wrong.extend(setting.iter().flat_map(Setting::field_errors));
+    if !wrong.is_empty() {
+        return Err(Problem::invalid_fields(wrong).into());
     }
     let value = serde_json::to_value(setting)
         .ok()
@@ -264,8 +260,8 @@ fn parse(kind: Kind, document: Value) -> Result<(String, Value), ProblemResponse
 fn parse_as<T: DeserializeOwned>(
     document: Value,
     kind: fn(T) -> Setting,
-) -> (Option<Setting>, Vec<InvalidParam>) {
-    let (parsed, wrong) = parse_fields(document);
+) -> (Option<Setting>, Vec<FieldError>) {
+    let (parsed, wrong) = parse_object(document);
     let setting = parsed.map(|parsed| kind(parsed).cleaned());
     (setting, wrong)
 }
@@ -277,14 +273,14 @@ fn done(changed: Result<Changed, DatabaseError>) -> axum::response::Result<i64> 
         Ok(Changed::Conflict(conflict)) => return Err((*conflict).into()),
         Ok(Changed::NotFound) => ProblemType::NotFound.into(),
         Ok(Changed::Taken(field)) => {
-            let reason = "another object has this value; use another one";
+            let reason = messages::value_taken();
             ProblemResponse(
                 Problem::new(ProblemType::AlreadyTaken)
-                    .detail(format!("{field}: {reason}"))
+                    .detail(reason.clone().with_text(format!("{field}: {reason}")))
                     .invalid_param(field, reason),
             )
         }
-        Ok(Changed::Full(field, reason)) => invalid(field, reason),
+        Ok(Changed::Full(field, reason)) => invalid_field(field, reason),
         Err(error) => database_failed(error),
     };
     Err(problem.into())

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use orders_pricing::{Discount, MAX_AMOUNT, MarketSettings, Method, TaxZone};
 use serde_json::{Value, json};
-use storefront_types::MAX_PAGE_LIMIT;
+use storefront_types::{MAX_PAGE_LIMIT, Message};
 use utoipa::OpenApi;
 use utoipa_axum::router::OpenApiRouter;
 
@@ -57,6 +57,7 @@ fn document() -> utoipa::openapi::OpenApi {
         stored["properties"]["version"] = json!({"type": "integer", "format": "int64", "description": "The `ETag`. Each change increases it."});
         if kind == Kind::Discount {
             stored["properties"]["warnings"] = json!({"type": "array", "items": {"type": "string"}, "description": "Names in the discount that no product on sale has. `GET` has them with `warnings=true`."});
+            stored["properties"]["warning_messages"] = json!({"type": "array", "items": <Message as utoipa::PartialSchema>::schema(), "description": "`warnings` with their codes."});
         }
         schemas[format!("Stored{schema}")] = stored;
         schemas[format!("New{schema}")] = new;

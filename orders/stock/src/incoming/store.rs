@@ -3,6 +3,7 @@
 
 use std::collections::HashMap;
 
+use orders_api::messages;
 use orders_db::{Connections, DatabaseError, within};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -86,7 +87,7 @@ pub(crate) struct Arrival {
 /// Why a delivery did not change.
 #[derive(Debug, thiserror::Error)]
 pub enum Refused {
-    #[error("there is no such delivery")]
+    #[error("{}", messages::delivery_not_found())]
     NotFound,
     #[error("the delivery is no longer on the way")]
     Closed(IncomingState),

@@ -13,6 +13,7 @@ use inventory_api::{
     BatchRequest, CommandRequest, Consistency, CountRequest, MoveRequest, Outcome, OutcomeCode,
     ReceiveRequest,
 };
+use orders_api::messages;
 use orders_db::{DatabaseError, within};
 use orders_http::{Answer, calling_seller, failed, inventory_refused, required_key, unknown_names};
 use orders_pricing::is_redemption;
@@ -20,10 +21,11 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use storefront_service::{
-    ProblemResponse, StrictJson, audit::record_change, background_context, invalid, private,
+    ProblemResponse, StrictJson, audit::record_change, background_context, invalid, invalid_field,
+    private,
 };
 use storefront_types::{
-    CommandId, IdempotencyKey, LocationId, Problem, ProblemType, Quantity, SellerId, Sku,
+    CommandId, IdempotencyKey, LocationId, Message, Problem, ProblemType, Quantity, SellerId, Sku,
 };
 use texts::clean;
 use utoipa::ToSchema;
@@ -132,10 +134,7 @@ fn check_scope(sku: &Sku) -> Result<(), ProblemResponse> {
         return Ok(());
     }
     let prefix = calling_seller().as_ref().map(SellerId::sku_prefix);
-    let detail = format!(
-        "you have no SKU {sku}; yours begin with {}",
-        prefix.unwrap_or_default()
-    );
+    let detail = messages::foreign_sku(sku, prefix.unwrap_or_default());
     Err(Problem::new(ProblemType::NotFound).detail(detail).into())
 }
 
@@ -156,7 +155,7 @@ fn check_reason(reason: Option<&str>) -> Result<(), ProblemResponse> {
     if is_valid {
         Ok(())
     } else {
-        Err(invalid("reason", "use at most 500 characters"))
+        Err(invalid_field("reason", messages::too_long(500)))
     }
 }
 
@@ -185,10 +184,7 @@ async fn carry_out<T: Serialize>(
 ) -> Answer {
     let key = required_key(headers)?;
     if is_redemption(sku) {
-        return Err(invalid(
-            "sku",
-            "coupons and gift cards have their own pages",
-        ));
+        return Err(invalid_field("sku", messages::redemption_sku()));
     }
     let mut content = serde_json::to_value(content).unwrap_or_default();
     check_reason(content["reason"].as_str())?;
@@ -218,35 +214,30 @@ async fn carry_out<T: Serialize>(
     {
         record(app, &[id], sku.as_str(), &content).await?;
     }
-    let conflict = |detail: &str| {
+    let conflict = |detail: Message| {
         Err(Problem::new(ProblemType::InsufficientStock)
             .detail(detail)
             .into())
     };
     match outcome.map(|outcome| outcome.outcome) {
         Some(OutcomeCode::Ok) => show_now(app, sku, is_new).await,
-        Some(OutcomeCode::InsufficientStock) => {
-            conflict("the location does not have that many free units; enter fewer")
-        }
-        Some(OutcomeCode::StaleCount) => conflict(
-            "units were sold or received while you counted; look at the new number and count again",
-        ),
+        Some(OutcomeCode::InsufficientStock) => conflict(messages::insufficient_free_units()),
+        Some(OutcomeCode::StaleCount) => conflict(messages::stale_count()),
         Some(OutcomeCode::ConflictingDuplicate) => {
-            let detail = "this Idempotency-Key belongs to another change; reload the page, and look whether the first change was made";
+            let detail = messages::idempotency_key_reused();
             Err(Problem::new(ProblemType::IdempotencyKeyReused)
                 .detail(detail)
                 .into())
         }
-        Some(OutcomeCode::UnknownSku) => Err(invalid(
-            "sku",
-            "the inventory does not know this SKU; receive units first",
-        )),
-        Some(OutcomeCode::UnknownLocation) => Err(invalid(
+        Some(OutcomeCode::UnknownSku) => {
+            Err(invalid_field("sku", messages::sku_not_in_inventory()))
+        }
+        Some(OutcomeCode::UnknownLocation) => Err(invalid_field(
             "location",
-            "the inventory does not know this location",
+            messages::location_not_in_inventory(),
         )),
         _ => Err(Problem::new(ProblemType::CommandRefused)
-            .detail("the inventory refused the change; check the quantity")
+            .detail(messages::stock_change_refused())
             .into()),
     }
 }
@@ -420,10 +411,8 @@ pub(crate) async fn count_many(
             .fold(problem, |problem, (id, sku)| {
                 let reason = match refused.get(id) {
                     None => return problem,
-                    Some(OutcomeCode::StaleCount) => {
-                        "units were sold or received since you saw the number; load the page again"
-                    }
-                    Some(_) => "the inventory refused this number",
+                    Some(OutcomeCode::StaleCount) => messages::stale_stock(),
+                    Some(_) => messages::count_refused(),
                 };
                 problem.invalid_param(format!("on_hand.{sku}"), reason)
             });

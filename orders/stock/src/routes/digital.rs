@@ -9,11 +9,13 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
-use orders_api::{FILE_BYTES_HEADER, FILE_ID_HEADER, FILE_NAME_HEADER};
+use orders_api::{FILE_BYTES_HEADER, FILE_ID_HEADER, FILE_NAME_HEADER, messages};
 use orders_http::{Answer, database_failed};
 use orders_pricing::is_redemption;
 use serde::{Deserialize, Serialize};
-use storefront_service::{ProblemResponse, StrictJson, StrictQuery, invalid, private};
+use storefront_service::{
+    ProblemResponse, StrictJson, StrictQuery, invalid, invalid_field, private,
+};
 use storefront_types::{OrderId, Problem, ProblemType, Sku};
 use texts::clean;
 use time::OffsetDateTime;
@@ -116,11 +118,11 @@ pub(crate) async fn add_keys(
     let keys: Vec<String> = keys.iter().map(|key| clean::line(key)).collect();
     let is_key = |key: &String| (1..=MAX_KEY_CHARS).contains(&clean::length(key));
     if !(1..=MAX_KEYS).contains(&keys.len()) {
-        return Err(invalid("keys", &format!("send 1 to {MAX_KEYS} keys")));
+        return Err(invalid_field("keys", messages::invalid_key_count(MAX_KEYS)));
     }
     if let Some(nth) = keys.iter().position(|key| !is_key(key)) {
-        let reason = format!("use 1 to {MAX_KEY_CHARS} characters");
-        return Err(invalid(&format!("keys[{nth}]"), &reason));
+        let reason = messages::invalid_length(MAX_KEY_CHARS);
+        return Err(invalid_field(&format!("keys[{nth}]"), reason));
     }
     app.digital
         .add_keys(&sku, &keys)
@@ -147,7 +149,7 @@ pub(crate) async fn upload(
     })?;
     let name = clean::line(&piece.name);
     if !(1..=MAX_NAME).contains(&clean::length(&name)) {
-        return Err(invalid("name", &format!("use 1 to {MAX_NAME} characters")));
+        return Err(invalid_field("name", messages::invalid_length(MAX_NAME)));
     }
     let is_aligned = |bytes: u64| bytes.is_multiple_of(CHUNK_BYTES as u64);
     let bytes = content.len() as u64;
@@ -156,10 +158,10 @@ pub(crate) async fn upload(
         return Err(invalid("offset", reason));
     }
     if bytes == 0 {
-        return Err(invalid("body", "the file is empty; choose another one"));
+        return Err(invalid_field("body", messages::empty_upload()));
     }
     if piece.offset.saturating_add(bytes) > MAX_FILE_BYTES {
-        let detail = format!("a file may have at most {} MiB", MAX_FILE_BYTES >> 20);
+        let detail = messages::file_too_large(MAX_FILE_BYTES >> 20);
         return Err(Problem::new(ProblemType::BodyTooLarge)
             .detail(detail)
             .into());

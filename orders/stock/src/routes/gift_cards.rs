@@ -5,15 +5,16 @@ use std::sync::Arc;
 use axum::extract::{Path, State};
 use http::{HeaderMap, StatusCode};
 use inventory_api::Consistency;
+use orders_api::messages;
 use orders_http::{Answer, cursor, database_failed, required_key, unavailable};
 use orders_pricing::{Id, MAX_BALANCE, gift_card_sku};
 use orders_records::{Card, gift_cards};
 use serde::{Deserialize, Serialize};
 use storefront_service::{
-    ProblemResponse, Staff, StrictJson, StrictQuery, background_context, invalid, private,
+    ProblemResponse, Staff, StrictJson, StrictQuery, background_context, invalid_field, private,
 };
 use storefront_types::{
-    Currency, DEFAULT_PAGE_LIMIT, IdempotencyKey, Money, Page, Problem, ProblemType,
+    Currency, DEFAULT_PAGE_LIMIT, IdempotencyKey, Message, Money, Page, Problem, ProblemType,
 };
 use utoipa::{IntoParams, ToSchema};
 
@@ -77,18 +78,13 @@ pub(crate) async fn issue(
     StrictJson(NewGiftCard { balance }): StrictJson<NewGiftCard>,
 ) -> Answer {
     let key = required_key(&headers)?;
-    if !(1..=MAX_BALANCE).contains(&balance.amount) {
-        return Err(invalid(
-            "balance.amount",
-            &format!("use 1 to {MAX_BALANCE} minor units"),
-        ));
-    }
+    check_balance(balance.amount).map_err(|reason| invalid_field("balance.amount", reason))?;
     let balance = Money::new(balance.amount, balance.currency);
     let issued = gift_cards::issue(&app.sql, &format!("{staff} {key}"), balance)
         .await
         .map_err(database_failed)?;
     let (id, code) = issued.ok_or_else(|| {
-        let detail = "this Idempotency-Key belongs to a card with another balance; use a new one";
+        let detail = messages::gift_card_key_reused();
         ProblemResponse::from(Problem::new(ProblemType::IdempotencyKeyReused).detail(detail))
     })?;
     Ok(private(
@@ -131,7 +127,7 @@ pub(super) async fn show(State(app): State<Arc<App>>, Path(id): Path<String>) ->
         .inventory
         .stock(&background_context(), &sku, Consistency::Linearizable)
         .await;
-    let stock = stock.map_err(|_| unavailable("the inventory does not answer; try again"))?;
+    let stock = stock.map_err(|_| unavailable(messages::inventory_unavailable()))?;
     let balance = stock
         .as_ref()
         .map_or(0, |stock| stock.on_hand().cast_signed());
@@ -166,4 +162,25 @@ pub(super) async fn change(
         .await
         .map_err(database_failed)?;
     show(State(app), Path(id)).await
+}
+
+fn check_balance(amount: i64) -> Result<(), Message> {
+    match amount {
+        ..=0 => Err(messages::balance_too_low(MAX_BALANCE)),
+        1..=MAX_BALANCE => Ok(()),
+        _ => Err(messages::balance_too_high(MAX_BALANCE)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_balance_of_zero_is_too_low() {
+        let code = |amount| check_balance(amount).err()?.code;
+        assert_eq!(code(0).as_deref(), Some("balance_too_low"));
+        assert_eq!(code(MAX_BALANCE), None);
+        assert_eq!(code(MAX_BALANCE + 1).as_deref(), Some("balance_too_high"));
+    }
 }

@@ -7,11 +7,12 @@ use axum::{
     response::Response,
 };
 use http::{HeaderMap, StatusCode};
+use orders_api::messages;
 use orders_http::{Answer, database_failed, required_key};
 use orders_pricing::is_redemption;
 use serde::{Deserialize, Deserializer};
 use storefront_service::{
-    ProblemResponse, StrictJson, StrictQuery, expected_version, invalid, page_limit, private,
+    ProblemResponse, StrictJson, StrictQuery, expected_version, invalid_field, page_limit, private,
     with_etag,
 };
 use storefront_types::{IdempotencyKey, LocationId, Page, Problem, ProblemType, Quantity, Sku};
@@ -93,13 +94,13 @@ fn parse_day(text: &str) -> Option<Date> {
 }
 
 fn day(text: &str) -> Result<Date, ProblemResponse> {
-    parse_day(text.trim()).ok_or_else(|| invalid("expected_on", "use a day such as 2026-12-24"))
+    parse_day(text.trim()).ok_or_else(|| invalid_field("expected_on", messages::invalid_date()))
 }
 
 fn note(text: &str) -> Result<Option<String>, ProblemResponse> {
     let text = clean::line(text);
     if clean::length(&text) > MAX_NOTE {
-        return Err(invalid("note", "use at most 500 characters"));
+        return Err(invalid_field("note", messages::too_long(500)));
     }
     Ok(Some(text).filter(|text| !text.is_empty()))
 }
@@ -107,7 +108,7 @@ fn note(text: &str) -> Result<Option<String>, ProblemResponse> {
 fn cursor(text: &str) -> Result<(Date, Uuid), ProblemResponse> {
     let parts = text.split_once('.');
     let place = parts.and_then(|(day, id)| parse_day(day).zip(id.parse().ok()));
-    place.ok_or_else(|| invalid("cursor", "use the `next_cursor` of the previous page"))
+    place.ok_or_else(|| invalid_field("cursor", messages::invalid_cursor()))
 }
 
 fn delivery_id(text: &str) -> Result<Uuid, ProblemResponse> {
@@ -117,22 +118,15 @@ fn delivery_id(text: &str) -> Result<Uuid, ProblemResponse> {
 fn refused(refused: Refused) -> ProblemResponse {
     let (kind, detail) = match refused {
         Refused::Database(error) => return database_failed(error),
-        Refused::NotFound => (ProblemType::NotFound, "there is no such delivery"),
-        Refused::Closed(IncomingState::Cancelled) => (
-            ProblemType::VersionConflict,
-            "somebody has cancelled this delivery; if it came, receive its units as stock",
-        ),
-        Refused::Closed(_) => (
-            ProblemType::VersionConflict,
-            "somebody has received this delivery already, and its units count once",
-        ),
-        Refused::Changed => (
-            ProblemType::VersionConflict,
-            "somebody has changed this delivery, or received a part of it; load it again",
-        ),
+        Refused::NotFound => (ProblemType::NotFound, messages::delivery_not_found()),
+        Refused::Closed(IncomingState::Cancelled) => {
+            (ProblemType::VersionConflict, messages::delivery_cancelled())
+        }
+        Refused::Closed(_) => (ProblemType::VersionConflict, messages::delivery_received()),
+        Refused::Changed => (ProblemType::VersionConflict, messages::delivery_changed()),
         Refused::KeyReused => (
             ProblemType::IdempotencyKeyReused,
-            "this Idempotency-Key belongs to another change; reload the page, and look whether the first change was made",
+            messages::idempotency_key_reused(),
         ),
     };
     Problem::new(kind).detail(detail).into()
@@ -175,8 +169,8 @@ pub(super) async fn expect(
 ) -> Answer {
     let key = required_key(&headers)?;
     if is_redemption(&new.sku) {
-        let reason = "coupons and gift cards have their own pages";
-        return Err(invalid("sku", reason));
+        let reason = messages::redemption_sku();
+        return Err(invalid_field("sku", reason));
     }
     let plan = Plan {
         location: new.location.as_str().to_owned(),
@@ -186,8 +180,8 @@ pub(super) async fn expect(
     };
     let supply = app.supply(&new.sku).await;
     if supply.is_some_and(|supply| supply.is_digital()) {
-        let reason = "digital goods have no deliveries; add files and keys on the page of the SKU";
-        return Err(invalid("sku", reason));
+        let reason = messages::digital_delivery();
+        return Err(invalid_field("sku", reason));
     }
     app.check_location("location", Some(&new.sku), &new.location, new.is_new)
         .await?;
@@ -282,7 +276,7 @@ pub(crate) async fn receive(
         Booking::Done => StatusCode::OK,
         Booking::Waiting => StatusCode::ACCEPTED,
         Booking::Refused => {
-            let detail = "the inventory refused these units, so the delivery is still on the way; load it again, and check the quantity";
+            let detail = messages::delivery_refused();
             return Err(Problem::new(ProblemType::CommandRefused)
                 .detail(detail)
                 .into());

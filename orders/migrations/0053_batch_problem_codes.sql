@@ -1,0 +1,2 @@
+-- `problem` with its code and parameters, for translation. Older services leave it empty.
+alter table order_batch_item add column message jsonb;
