@@ -215,7 +215,7 @@ async fn write(
     }
     let add = sqlx::query(
         "insert into message (event_id, kind, channel, recipient, language, data, expires_at, is_requested)
-         values (concat_ws(':', $1, gen_random_uuid()), 'message', $2, $3, $4, $5, now() + interval '3 days', true)",
+         values (concat_ws(':', $1::text, gen_random_uuid()), 'message', $2, $3, $4, $5, now() + interval '3 days', true)",
     );
     let add = add
         .bind(new.order_id.map(|id| id.to_string()))

@@ -107,6 +107,7 @@ impl ProductFilter<'_> {
             Strategy::Sku => (None, MAX_WITH_SKU),
             Strategy::Newest | Strategy::Index => (self.before, i64::from(self.products)),
         };
+        // Dynamic SQL: each filter adds its own condition.
         let mut query = QueryBuilder::<Postgres>::new(
             "select number from (select number, words, content from product where true",
         );

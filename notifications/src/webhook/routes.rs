@@ -111,8 +111,9 @@ async fn changes(
 }
 
 async fn read(sql: impl PgExecutor<'_>, id: Option<Uuid>) -> Result<Vec<Webhook>, ProblemResponse> {
-    let read =
-        sqlx::query_as("select * from webhook_state where $1 is null or id = $1 order by url, id");
+    let read = sqlx::query_as(
+        "select * from webhook_state where $1::uuid is null or id = $1 order by url, id",
+    );
     read.bind(id).fetch_all(sql).await.map_err(database_error)
 }
 

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use orders_api::{BatchedOrder, OrderBatch, order_number};
 use orders_db::{DatabaseError, within};
 use serde_json::Value;
-use sqlx::{Postgres, QueryBuilder, Row, postgres::PgRow, types::Json};
+use sqlx::{AssertSqlSafe, Row, postgres::PgRow, types::Json};
 use storefront_types::{Message, Money, OrderId};
 use uuid::Uuid;
 
@@ -227,32 +227,32 @@ impl StateStore {
         items: Claim,
         most: i64,
     ) -> Result<Vec<BatchItem>, DatabaseError> {
-        let mut claim = QueryBuilder::<Postgres>::new(
-            "with due as (select batch_id, position from order_batch_item where done_at is null and ",
-        );
-        match items {
-            Claim::Due => claim.push("due_at <= now()"),
-            Claim::OfBatch(id) => claim.push("attempts = 0 and batch_id = ").push_bind(id),
-            Claim::Shipments(order) => claim
-                .push("(select action ->> 'action' from order_batch where id = batch_id) = 'ship' and order_id = ")
-                .push_bind(order.uuid()),
+        let id = match items {
+            Claim::Due => None,
+            Claim::OfBatch(id) => Some(id),
+            Claim::Shipments(order) => Some(order.uuid()),
+        };
+        let which = match items {
+            Claim::Due => "due_at <= now() and $1::uuid is null",
+            Claim::OfBatch(_) => "attempts = 0 and batch_id = $1",
+            Claim::Shipments(_) => {
+                "(select action ->> 'action' from order_batch where id = batch_id) = 'ship' and order_id = $1"
+            }
         };
         let lock = match items {
-            Claim::Due | Claim::OfBatch(_) => " for update skip locked)",
-            Claim::Shipments(_) => " for update)",
+            Claim::Due | Claim::OfBatch(_) => "for update skip locked",
+            Claim::Shipments(_) => "for update",
         };
-        claim
-            .push(" order by due_at, batch_id, position limit ")
-            .push_bind(most)
-            .push(lock)
-            .push(" update order_batch_item item set attempts = item.attempts + 1, due_at = now() + make_interval(secs => ")
-            .push_bind(LEASE_S)
-            .push(
-                ") from due join order_batch batch on batch.id = due.batch_id
-                 where item.batch_id = due.batch_id and item.position = due.position
-                 returning item.batch_id, item.position, item.attempts, item.content, batch.actor, batch.action, batch.command_key",
-            );
-        let rows = within(async { claim.build().fetch_all(&self.sql).await }).await?;
+        let claim = format!(
+            "with due as (select batch_id, position from order_batch_item where done_at is null and {which}
+                 order by due_at, batch_id, position limit $2 {lock})
+             update order_batch_item item set attempts = item.attempts + 1, due_at = now() + make_interval(secs => $3)
+             from due join order_batch batch on batch.id = due.batch_id
+             where item.batch_id = due.batch_id and item.position = due.position
+             returning item.batch_id, item.position, item.attempts, item.content, batch.actor, batch.action, batch.command_key"
+        );
+        let claim = sqlx::query(AssertSqlSafe(claim)).bind(id).bind(most);
+        let rows = within(claim.bind(LEASE_S).fetch_all(&self.sql)).await?;
         Ok(rows.iter().map(claimed).collect::<Result<_, _>>()?)
     }
 

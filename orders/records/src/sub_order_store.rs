@@ -2,7 +2,7 @@
 
 use orders_api::{LatePart, OrderStatus, OrderSummary, ReturnState, Tasks, order_number};
 use orders_db::{DatabaseError, within};
-use sqlx::{PgConnection, Postgres, QueryBuilder, Row, postgres::PgRow};
+use sqlx::{AssertSqlSafe, PgConnection, Postgres, QueryBuilder, Row, postgres::PgRow};
 use storefront_types::{OrderId, Page, SellerId};
 use texts::code;
 
@@ -13,20 +13,10 @@ use crate::{
     recorder::columns::NewOrder,
 };
 
-macro_rules! insert {
-    ($on_conflict:literal) => {
-        concat!(
-            "insert into seller_part (order_id, seller, name, number, placed_at, status, total, units, title, due_at, expects_return, shop_ships)
-             values ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12) on conflict (order_id, seller) do ",
-            $on_conflict
-        )
-    };
-}
-
 /// Notes the sub-orders of a new order. Safe to repeat, also after the order has changed.
 pub(crate) async fn begin(sql: &mut PgConnection, order: &NewOrder) -> sqlx::Result<()> {
     let order = OrderAggregate::placed(order.id, &order.content);
-    write(sql, &order, insert!("nothing")).await
+    write(sql, &order, "nothing").await
 }
 
 /// Notes the state of the sub-orders after a change.
@@ -34,15 +24,14 @@ pub(crate) async fn follow(sql: &mut PgConnection, order: &OrderAggregate) -> sq
     if order.state.sub_orders.is_empty() {
         return Ok(());
     }
-    let upsert =
-        insert!("update set status = $6, due_at = $10, expects_return = $11, shop_ships = $12");
+    let upsert = "update set status = $6, due_at = $10, expects_return = $11, shop_ships = $12";
     write(sql, order, upsert).await
 }
 
 async fn write(
     sql: &mut PgConnection,
     aggregate: &OrderAggregate,
-    statement: &'static str,
+    on_conflict: &'static str,
 ) -> sqlx::Result<()> {
     let order = aggregate.order();
     let mut parts = order.cost.parts.iter();
@@ -60,7 +49,11 @@ async fn write(
         });
         let units: i64 = lines().map(|line| i64::from(line.quantity)).sum();
         let title = lines().next().map_or("", |line| line.title.as_str());
-        sqlx::query(statement)
+        let insert = format!(
+            "insert into seller_part (order_id, seller, name, number, placed_at, status, total, units, title, due_at, expects_return, shop_ships)
+             values ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12) on conflict (order_id, seller) do {on_conflict}"
+        );
+        sqlx::query(AssertSqlSafe(insert))
             .bind(order.id.uuid())
             .bind(seller.as_str())
             .bind(sub_order.goods.name.as_deref().unwrap_or_default())
@@ -112,6 +105,7 @@ impl StateStore {
         filter: &OrderFilter,
         limit: u32,
     ) -> Result<Page<OrderSummary>, DatabaseError> {
+        // Dynamic SQL: each filter adds its own condition.
         let mut query = QueryBuilder::<Postgres>::new(
             "select o.id, part.status, o.version, '00000000-0000-0000-0000-000000000000'::uuid as shopper_id, part.total as total_amount,
                 o.currency, part.placed_at, '{}'::text[] as tags, o.delivery_address ->> 'name' as name,

@@ -53,7 +53,7 @@ pub(crate) async fn record_author(
     reason: Option<&str>,
 ) -> Result<(), sqlx::Error> {
     let actor = Staff::current().map(|staff| staff.to_string());
-    let insert = "insert into stock_command (id, actor, reason) select id, $2, $3 from unnest($1) as id on conflict do nothing";
+    let insert = "insert into stock_command (id, actor, reason) select id, $2, $3 from unnest($1::uuid[]) as id on conflict do nothing";
     sqlx::query(insert)
         .bind(commands)
         .bind(actor.unwrap_or_default())

@@ -76,6 +76,7 @@ impl Session {
     /// Applies the settings in one round trip. Like [`refuse_standby`], fails on a standby.
     pub async fn begin(self, connection: &mut PgConnection) -> Result<(), sqlx::Error> {
         static WARNED: Once = Once::new();
+        // Dynamic SQL: each pool has its own settings.
         let row = connection.fetch_one(AssertSqlSafe(self.0)).await?;
         let is_shared: bool = row.try_get(1)?;
         if is_shared {

@@ -42,7 +42,7 @@ struct Sold {
 /// The SKUs that lead on the days of a period, as far as these days show it.
 const DAILY_LEADERS: &str = "
     with days as (
-        select generate_series(greatest($2, min(day)), least($3 - interval '24 hours', max(day)), interval '24 hours') as day
+        select generate_series(greatest($2, min(day)), least($3::timestamptz - interval '24 hours', max(day)), interval '24 hours') as day
         from sales_of_sku having min(day) is not null
     ), leaders as (
         select sku, total from days, lateral (select sku, total from sales_of_sku where day = days.day order by total desc limit $5) best
@@ -55,7 +55,7 @@ const DAILY_LEADERS: &str = "
 /// The SKUs that can have sold `$5` or more. Both ends of the period together count as one more day.
 const CANDIDATES: &str = "
     with days as (
-        select generate_series(greatest($2, min(day)), least($3 - interval '24 hours', max(day)), interval '24 hours') as day
+        select generate_series(greatest($2, min(day)), least($3::timestamptz - interval '24 hours', max(day)), interval '24 hours') as day
         from sales_of_sku having min(day) is not null
     ), share as (select case when $5 > 0 then $5 / (count(*) + 1) else $5 end as amount from days)
     select sku from days, lateral (select sku from sales_of_sku where day = days.day and total >= (select amount from share) offset 0) above
@@ -67,7 +67,7 @@ const CANDIDATES: &str = "
 /// would estimate each SKU, which takes a second for 100,000 of them.
 const SUMS: &str = "
     select sku, currency, sum(units)::bigint as units, sum(total)::bigint as total, max(last) as last
-    from (select days.* from unnest($5) wanted (sku), lateral (
+    from (select days.* from unnest($5::text[]) wanted (sku), lateral (
               select sku, currency, sum(units) as units, sum(total) as total, max(last) as last from sales_of_sku
               where sku = wanted.sku and day >= $2 and day < $3 group by sku, currency) days
           union all

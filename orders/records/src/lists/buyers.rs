@@ -38,6 +38,7 @@ impl StateStore {
         text: Option<&str>,
         after: Option<(OffsetDateTime, Uuid)>,
     ) -> Result<Page<Buyer>, DatabaseError> {
+        // Dynamic SQL: each filter adds its own condition.
         let mut query = QueryBuilder::<Postgres>::new(
             "select id, owner_of(shopper_id, contact) as owner, contact, placed_at, delivery_address ->> 'name' as name,
                  delivery_address ->> 'city' as city

@@ -2,7 +2,7 @@
 
 use orders_api::{Backlog, OrderStatus, OrderSummary, Tasks};
 use orders_db::{DatabaseError, within};
-use sqlx::{Postgres, QueryBuilder, Row, postgres::PgRow};
+use sqlx::{AssertSqlSafe, Postgres, QueryBuilder, Row, postgres::PgRow};
 use storefront_types::{Currency, Money, OrderId, Page, SellerId, ShopperId};
 use time::OffsetDateTime;
 use uuid::Uuid;
@@ -40,6 +40,7 @@ pub struct OrderFilter {
 /// `sifted` has the orders of the page, if the list has a search or a tag.
 fn query(filter: &OrderFilter, sifted: Option<&[Uuid]>, limit: u32) -> QueryBuilder<Postgres> {
     let order = if filter.is_newest_first { " desc" } else { "" };
+    // Dynamic SQL: each filter adds its own condition.
     let mut query = QueryBuilder::new("select o.*, items.units, items.title, ");
     query
         .push(WAITS)
@@ -233,39 +234,18 @@ impl StateStore {
     }
 
     pub async fn tasks(&self) -> Result<Tasks, DatabaseError> {
-        let mut counts = QueryBuilder::<Postgres>::new(
-            "select (select count(*) from (select from shop_order where status in ",
+        let counts = format!(
+            "select (select count(*) from (select from shop_order where status in ('placed', 'paid', 'allocated', 'partly_shipped')
+                     and not {WAITS}shop_order.id) and not {WAITS_FOR_SELLERS}shop_order.id) limit $1) x) as to_ship,
+                 (select count(*) from (select from payment where state = 'failed' limit $1) x) as payments,
+                 (select count(distinct order_id) from ({OPEN_RETURNS} limit $1) x) as returns,
+                 (select placed_at from shop_order where status = 'paid' and not {WAITS_FOR_SELLERS}shop_order.id)
+                     order by placed_at limit 1) as oldest,
+                 (select count(*) from (select from reorder_point where available < units limit $1) x) as low_stock,
+                 (select count(*) from (select from seller_part where due_at < now() limit $1) x) as late"
         );
-        counts
-            .push("('placed', 'paid', 'allocated', 'partly_shipped') and not ")
-            .push(WAITS)
-            .push("shop_order.id) and not ")
-            .push(WAITS_FOR_SELLERS)
-            .push("shop_order.id) limit ")
-            .push_bind(MAX_COUNT)
-            .push(") x) as to_ship, ");
-        counts
-            .push("(select count(*) from (select from payment where state = 'failed' limit ")
-            .push_bind(MAX_COUNT);
-        counts
-            .push(") x) as payments, (select count(distinct order_id) from (")
-            .push(OPEN_RETURNS)
-            .push(" limit ");
-        counts
-            .push_bind(MAX_COUNT)
-            .push(
-                ") x) as returns, (select placed_at from shop_order where status = 'paid' and not ",
-            )
-            .push(WAITS_FOR_SELLERS)
-            .push("shop_order.id) order by placed_at limit 1) as oldest, ");
-        counts
-            .push("(select count(*) from (select from reorder_point where available < units limit ")
-            .push_bind(MAX_COUNT);
-        counts
-            .push(") x) as low_stock, (select count(*) from (select from seller_part where due_at < now() limit ")
-            .push_bind(MAX_COUNT);
-        counts.push(") x) as late");
-        let row = within(async { counts.build().fetch_one(&self.sql).await }).await?;
+        let counts = sqlx::query(AssertSqlSafe(counts)).bind(MAX_COUNT);
+        let row = within(counts.fetch_one(&self.sql)).await?;
         let count = |name: &str| row.try_get::<i64, _>(name).map(i64::unsigned_abs);
         Ok(Tasks {
             to_ship: count("to_ship")?,

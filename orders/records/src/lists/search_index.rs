@@ -37,10 +37,10 @@ const MAX_ORDERS_OF_SKU: i64 = 1_000;
 /// Without `offset 0`, it would read all items from the newest one when no item has the SKU.
 const ORDERS_OF_SKU: &str = "
     (select order_id from (select order_id from order_item
-        where upper(sku) = any(upper($1) || $2) and order_id >= first_id(now() - interval '30 days') offset 0) item order by order_id desc limit $3)
+        where upper(sku) = any(upper($1) || $2::text[]) and order_id >= first_id(now() - interval '30 days') offset 0) item order by order_id desc limit $3)
     union all
     (select order_id from (select order_id from order_item
-        where upper(sku) = any(upper($1) || $2) and order_id < first_id(now() - interval '30 days') offset 0) item order by order_id desc limit $3)
+        where upper(sku) = any(upper($1) || $2::text[]) and order_id < first_id(now() - interval '30 days') offset 0) item order by order_id desc limit $3)
     limit $3";
 
 /// Pause between two runs of [`index_new_words`]. It must come before 4 MB of words wait, because
@@ -158,6 +158,7 @@ impl SearchIndex {
         let order = wanted.order();
         let orders = wanted.orders;
         let read = orders * for_each;
+        // Dynamic SQL: each filter adds its own condition.
         let mut query = QueryBuilder::<Postgres>::new("select id from (select * from shop_order ");
         query.push(format_args!("{order} limit {read}) shop_order where ("));
         self.push(&mut query);
@@ -178,6 +179,7 @@ impl SearchIndex {
         wanted: &Wanted<impl Fn(&mut QueryBuilder<Postgres>)>,
         most: Option<i64>,
     ) -> Result<(i64, Vec<Uuid>), DatabaseError> {
+        // Dynamic SQL: each filter adds its own condition.
         let mut query = QueryBuilder::<Postgres>::new("select count(*), coalesce((array_agg(id ");
         query.push(wanted.order()).push(") filter (where true");
         (wanted.conditions)(&mut query);
@@ -199,6 +201,7 @@ impl SearchIndex {
         wanted: &Wanted<impl Fn(&mut QueryBuilder<Postgres>)>,
     ) -> Result<(bool, Vec<Uuid>), DatabaseError> {
         // PostgreSQL reads only as many rows of `next` as the page needs.
+        // Dynamic SQL: each filter adds its own condition.
         let mut query = QueryBuilder::<Postgres>::new(
             "with next as materialized (select id, contact, delivery_address, tags from shop_order where true",
         );

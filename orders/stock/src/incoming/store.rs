@@ -213,6 +213,7 @@ impl Deliveries {
         after: Option<(Date, Uuid)>,
         limit: u32,
     ) -> Result<Page<IncomingDelivery>, DatabaseError> {
+        // Dynamic SQL: each filter adds its own condition.
         let mut query =
             QueryBuilder::<Postgres>::new("select * from incoming_delivery where state = ");
         query.push_bind(state.as_str());
