@@ -186,6 +186,7 @@ problem-product_without_price = das Produkt hat keinen Preis, daher wird es ein 
 problem-unknown_product_state = „{ $text }“ ist unbekannt; verwenden Sie active, draft oder archived
 problem-invalid_boolean = „{ $text }“ ist weder wahr noch falsch
 problem-invalid_weight = „{ $text }“ ist kein Gewicht; verwenden Sie 0 bis { $max } Gramm, etwa 450 oder 0,45 kg
+problem-ambiguous_currency_sign = „{ $text }“ ist kein Betrag in { $currency }; schreiben Sie das Währungskürzel statt des Zeichens
 problem-negative_amount = { $text } ist negativ
 problem-stock_too_large = { $text } Stück sind zu viele
 problem-unknown_product = der Shop hat kein Produkt { $handle }, und die Datei hat keinen Titel für ein neues; importieren Sie zuerst die Produkte

@@ -63,6 +63,8 @@ storefront_types::declare_messages! {
     invalid_boolean(text) = "{text:?} is neither true nor false";
     invalid_weight(text, max) =
         "{text:?} is no weight; use 0 to {max} grams, such as 450 or 0.45 kg";
+    ambiguous_currency_sign(text, currency) =
+        "{text:?} is not in {currency}; write the code of its currency in place of the sign";
     negative_amount(text) = "{text} is below zero";
     stock_too_large(text) = "{text} units are too many";
     unknown_product(handle) =

@@ -6,7 +6,7 @@ use axum::{
     extract::{Path, State},
     response::Response,
 };
-use catalog_api::{ShopProfile, Texts, paths::admin as paths};
+use catalog_api::{ShopProfile, Texts, messages, paths::admin as paths};
 use catalog_products::{
     hash::key,
     record::{category_path, slug},
@@ -19,7 +19,7 @@ use catalog_products::{
 use http::{HeaderMap, StatusCode};
 use serde::{Deserialize, Serialize};
 use sqlx::{PgConnection, PgPool};
-use storefront_service::{ProblemResponse, StrictJson, invalid, private, with_etag};
+use storefront_service::{ProblemResponse, StrictJson, invalid_field, private, with_etag};
 use storefront_types::{Page, ProblemType};
 use texts::{clean, code};
 use utoipa::ToSchema;
@@ -122,10 +122,7 @@ fn checked(path: &str) -> Result<String, ProblemResponse> {
     let names = category_path(Some(path)).into_iter().map(clean::line);
     let names = names.collect::<Vec<_>>().join(" > ");
     if !is_line(&names) {
-        return Err(invalid(
-            "path",
-            "use 1 to 500 characters on one line, such as Home > Lighting",
-        ));
+        return Err(invalid_field("path", messages::invalid_category_path(500)));
     }
     Ok(names)
 }

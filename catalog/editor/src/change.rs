@@ -1,7 +1,7 @@
 //! Changes one product, and records who did it.
 
 use axum::response::Response;
-use catalog_api::{AdminProduct, paths::admin as paths};
+use catalog_api::{AdminProduct, messages, paths::admin as paths};
 use catalog_products::{
     record::ProductRecord,
     response::{Answer, database_error},
@@ -13,8 +13,8 @@ use http::{HeaderMap, HeaderValue, StatusCode, header};
 use serde_json::Value;
 use sqlx::{PgConnection, PgTransaction};
 use storefront_service::{
-    ProblemResponse, Staff, audit, audit::Version, expected_version, invalid, merge_patch, private,
-    with_etag,
+    ProblemResponse, Staff, audit, audit::Version, expected_version, invalid, invalid_field,
+    merge_patch, private, with_etag,
 };
 use storefront_token::{Permission, Scope};
 use storefront_types::{Problem, ProblemType, ProductId, SellerId};
@@ -26,7 +26,7 @@ use crate::{
 
 pub(crate) fn product_id(text: &str) -> Result<ProductId, ProblemResponse> {
     text.parse()
-        .map_err(|_| invalid("id", "a product id is a UUID"))
+        .map_err(|_| invalid_field("id", messages::invalid_product_id()))
 }
 
 /// Locks a product. For a seller, the products of others do not exist.
@@ -192,17 +192,13 @@ fn refuse_conflict(conflict: &Conflict) -> Result<(), ProblemResponse> {
     if conflict.is_empty() {
         return Ok(());
     }
-    let mut problem = Problem::new(ProblemType::AlreadyTaken)
-        .detail("another product has the same SKU or handle");
+    let mut problem =
+        Problem::new(ProblemType::AlreadyTaken).detail(messages::sku_or_handle_taken());
     for sku in &conflict.skus {
-        problem =
-            problem.invalid_param(format!("variants.{sku}"), "another product sells this SKU");
+        problem = problem.invalid_param(format!("variants.{sku}"), messages::sku_taken());
     }
     for handle in &conflict.handles {
-        problem = problem.invalid_param(
-            "translations",
-            format!("another product has the handle {handle}"),
-        );
+        problem = problem.invalid_param("translations", messages::translated_handle_taken(handle));
     }
     Err(problem.into())
 }
@@ -215,9 +211,9 @@ pub(crate) fn not_written(error: sqlx::Error) -> ProblemResponse {
     if !refusal.is_some_and(sqlx::error::DatabaseError::is_unique_violation) {
         return database_error(error);
     }
-    let problem = Problem::new(ProblemType::AlreadyTaken).detail("another product has this handle");
+    let problem = Problem::new(ProblemType::AlreadyTaken).detail(messages::handle_taken());
     problem
-        .invalid_param("handle", "choose a handle that no other product has")
+        .invalid_param("handle", messages::handle_not_unique())
         .into()
 }
 

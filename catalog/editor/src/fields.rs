@@ -2,7 +2,9 @@
 
 use std::collections::HashSet;
 
-use catalog_api::{ProductFields, ProductState, TranslationFields, VariantFields, VariantOption};
+use catalog_api::{
+    ProductFields, ProductState, TranslationFields, VariantFields, VariantOption, messages,
+};
 use catalog_products::{
     html,
     record::{ProductRecord, VariantRecord, slug, variant_title},
@@ -10,18 +12,18 @@ use catalog_products::{
     seller::goods,
 };
 use serde_json::Value;
-use storefront_service::parse_fields;
-use storefront_types::{InvalidParam, Problem, ProblemType, Sku};
+use storefront_service::parse_object;
+use storefront_types::{FieldError, Message, Problem, Sku};
 use texts::clean;
 
 /// Every wrong field, with its first reason.
-struct FieldErrors(Vec<InvalidParam>);
+struct FieldErrors(Vec<FieldError>);
 
 impl FieldErrors {
-    fn refuse(&mut self, name: String, reason: impl Into<String>) {
+    fn refuse(&mut self, name: String, reason: impl Into<Message>) {
         if !self.0.iter().any(|known| known.name == name) {
             let reason = reason.into();
-            self.0.push(InvalidParam { name, reason });
+            self.0.push(FieldError { name, reason });
         }
     }
 }
@@ -32,7 +34,7 @@ pub(crate) fn parse_product(
     document: Value,
     before: Option<&ProductRecord>,
 ) -> Result<ProductRecord, Problem> {
-    let (fields, wrong) = parse_fields::<ProductFields>(document);
+    let (fields, wrong) = parse_object::<ProductFields>(document);
     let mut wrong = FieldErrors(wrong);
     let product = fields.map(|mut fields| {
         clean_codes(&mut fields, before, &mut wrong);
@@ -54,7 +56,7 @@ pub(crate) fn parse_product(
     }
     match product {
         Some(product) if wrong.0.is_empty() => Ok(product),
-        _ => Err(refusal(wrong.0)),
+        _ => Err(Problem::invalid_fields(wrong.0)),
     }
 }
 
@@ -134,8 +136,7 @@ fn clean_codes(
             None => clean::line(&typed),
         };
         if is_new && Sku::parse(&sku).is_ok_and(|sku| sku.is_redemption()) {
-            let reason =
-                "only coupons and gift cards have SKUs that begin like this; choose another one";
+            let reason = messages::reserved_sku();
             wrong.refuse(format!("variants.{sku}"), reason);
         }
         if fields.variants.insert(sku.clone(), variant).is_some() {
@@ -229,17 +230,6 @@ fn translation(texts: TranslationFields) -> TranslationFields {
     }
 }
 
-fn refusal(wrong: Vec<InvalidParam>) -> Problem {
-    let detail = wrong
-        .first()
-        .map(|first| format!("{}: {}", first.name, first.reason))
-        .unwrap_or_default();
-    Problem {
-        invalid_params: wrong,
-        ..Problem::new(ProblemType::InvalidRequest).detail(detail)
-    }
-}
-
 /// Returns a variant with its position, or `None` if its SKU is wrong.
 fn variant(
     wrong: &mut FieldErrors,
@@ -248,13 +238,13 @@ fn variant(
     fields: VariantFields,
 ) -> Option<(u32, VariantRecord)> {
     let sku = Sku::parse(sku)
-        .map_err(|error| wrong.refuse(format!("variants.{sku}"), error.to_string()))
+        .map_err(|error| wrong.refuse(format!("variants.{sku}"), error.message()))
         .ok()?;
     let values = fields.options;
     if values.len() != names.len() {
         let reason = match names {
-            [] => "the product has no options, so its variants need no values".to_owned(),
-            names => format!("use one value for each option: {}", names.join("; ")),
+            [] => messages::unexpected_option_values(),
+            names => messages::option_values_required(names.join("; ")),
         };
         wrong.refuse(format!("variants.{sku}.options"), reason);
     }

@@ -6,7 +6,8 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use catalog_api::{
-    AdminListItem, AdminProduct, Image, ProductFields, ProductState, paths::admin as paths,
+    AdminListItem, AdminProduct, Image, ProductFields, ProductState, messages,
+    paths::admin as paths,
 };
 use catalog_images::ImageStore;
 use catalog_products::{
@@ -23,7 +24,7 @@ use sqlx::PgPool;
 use storefront_service::{
     Staff, StrictJson, StrictQuery, audit,
     audit::{AuditEntry, AuditQuery},
-    invalid, page_limit, private,
+    invalid, invalid_field, page_limit, private,
 };
 use storefront_types::{Page, Problem, ProductId, SellerId};
 use utoipa::IntoParams;
@@ -94,7 +95,7 @@ async fn list(
     StrictQuery(query): StrictQuery<ListQuery>,
 ) -> Answer {
     let limit = page_limit(query.limit)?;
-    let bad_cursor = || invalid("cursor", "use the `next_cursor` of the previous page");
+    let bad_cursor = || invalid_field("cursor", messages::invalid_cursor());
     let before = query
         .cursor
         .map(|cursor| cursor.parse().map_err(|_| bad_cursor()))
@@ -220,10 +221,7 @@ async fn add_picture(
     let before = content(saved.record.clone())?;
     let mut product = saved.record.clone();
     if product.images.len() >= MAX_ITEMS {
-        return Err(invalid(
-            "images",
-            "the product has 250 pictures; delete one first",
-        ));
+        return Err(invalid_field("images", messages::too_many_images(250)));
     }
     product.images.push(Image { src, alt: None });
     store::replace(&mut sql, id, &saved.record, &product)

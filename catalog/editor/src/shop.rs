@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, path::PathBuf};
 use anyhow::Context;
 use axum::{body::Bytes, extract::State, response::Response};
 use catalog_api::{
-    Block, BlockKind, OwnPage, ShopProfile, Texts, UploadedPicture, paths::admin as paths,
+    Block, BlockKind, OwnPage, ShopProfile, Texts, UploadedPicture, messages, paths::admin as paths,
 };
 use catalog_images::ImageStore;
 use catalog_products::{
@@ -20,10 +20,10 @@ use http::{HeaderMap, HeaderValue, StatusCode};
 use serde_json::Value;
 use sqlx::PgPool;
 use storefront_service::{
-    ProblemResponse, StrictJson, database::DatabaseArgs, invalid, merge_patch, parse_fields,
+    ProblemResponse, StrictJson, database::DatabaseArgs, invalid, merge_patch, parse_object,
     private,
 };
-use storefront_types::{InvalidParam, Problem, ProblemType};
+use storefront_types::{FieldError, Message, Problem};
 use texts::{clean, code};
 use uuid::Uuid;
 
@@ -152,7 +152,7 @@ pub async fn set(args: &SetShopArgs) -> anyhow::Result<()> {
 
 /// Removes active content. The problem names every wrong field.
 pub(crate) fn parse(document: Value) -> Result<ShopProfile, Problem> {
-    let (shop, mut wrong) = parse_fields::<ShopProfile>(document);
+    let (shop, mut wrong) = parse_object::<ShopProfile>(document);
     if let Some(mut shop) = shop {
         clean_names(&mut shop);
         check(&shop, &mut wrong);
@@ -161,26 +161,23 @@ pub(crate) fn parse(document: Value) -> Result<ShopProfile, Problem> {
             if serde_json::to_vec(&shop).is_ok_and(|json| json.len() <= MAX_BYTES) {
                 return Ok(shop);
             }
-            wrong.push(InvalidParam {
+            wrong.push(FieldError {
                 name: "pages".to_owned(),
-                reason: "all pages together have at most 1 MiB".to_owned(),
+                reason: messages::pages_too_large(),
             });
         }
     }
-    let mut problem =
-        Problem::new(ProblemType::InvalidRequest).detail("some fields have wrong values");
-    problem.invalid_params = wrong;
-    Err(problem)
+    Err(Problem::invalid_fields(wrong).detail("some fields have wrong values"))
 }
 
-fn clean_pages(shop: &mut ShopProfile, wrong: &mut Vec<InvalidParam>) {
+fn clean_pages(shop: &mut ShopProfile, wrong: &mut Vec<FieldError>) {
     for (name, page) in &mut shop.pages {
         for (language, text) in &mut page.text {
             match html::clean(text) {
                 Ok(clean) => *text = clean,
-                Err(error) => wrong.push(InvalidParam {
+                Err(error) => wrong.push(FieldError {
                     name: format!("pages.{name}.text.{language}"),
-                    reason: error.to_string(),
+                    reason: error.to_string().into(),
                 }),
             }
         }
@@ -232,32 +229,28 @@ fn is_link(text: &str) -> bool {
         && (text.starts_with("https://") || text.starts_with('/') && !text.starts_with("//"))
 }
 
-fn check(shop: &ShopProfile, wrong: &mut Vec<InvalidParam>) {
-    let mut is = |valid: bool, name: &str, reason: &str| {
+fn check(shop: &ShopProfile, wrong: &mut Vec<FieldError>) {
+    let mut is = |valid: bool, name: &str, reason: Message| {
         if !valid {
-            wrong.push(InvalidParam {
+            wrong.push(FieldError {
                 name: name.to_owned(),
-                reason: reason.to_owned(),
+                reason,
             });
         }
     };
     let distinct: BTreeSet<&String> = shop.languages.iter().collect();
     let has_languages = (1..=MAX_LANGUAGES).contains(&shop.languages.len())
         && distinct.len() == shop.languages.len();
-    is(
-        is_line(&shop.name),
-        "name",
-        "use 1 to 500 characters on one line",
-    );
+    is(is_line(&shop.name), "name", messages::invalid_line(500));
     is(
         has_languages && shop.languages.iter().all(|code| is_language(code)),
         "languages",
-        "use 1 to 20 codes of two letters, such as en",
+        messages::invalid_languages(20),
     );
     is(
         shop.logo.as_deref().is_none_or(is_link),
         "logo",
-        "use https://..., or a path that begins with /",
+        messages::invalid_link(),
     );
     let is_color = |text: &str| {
         text.len() == 7
@@ -271,18 +264,22 @@ fn check(shop: &ShopProfile, wrong: &mut Vec<InvalidParam>) {
             .as_deref()
             .is_none_or(|text| text.is_ascii() && is_color(text)),
         "color",
-        "use a color such as #17523f",
+        messages::invalid_color(),
     );
-    is(shop.menu.len() <= MAX_LINKS, "menu", "use at most 20 links");
+    is(
+        shop.menu.len() <= MAX_LINKS,
+        "menu",
+        messages::too_many_links(20),
+    );
     is(
         shop.options.len() <= MAX_OPTION_WORDS,
         "options",
-        "use at most 1,000 names",
+        "use at most 1,000 names".into(),
     );
     is(
         shop.pages.len() <= MAX_PAGES,
         "pages",
-        "use at most 50 pages",
+        messages::too_many_pages(50),
     );
     let mut lines: Vec<(String, &Texts)> = vec![
         ("headline".to_owned(), &shop.headline),
@@ -293,18 +290,18 @@ fn check(shop: &ShopProfile, wrong: &mut Vec<InvalidParam>) {
         is(
             !link.title.is_empty(),
             &format!("menu[{nth}].title"),
-            "add a text",
+            messages::text_required(),
         );
         is(
             is_link(&link.link),
             &format!("menu[{nth}].link"),
-            "use https://..., or a path that begins with /",
+            messages::invalid_link(),
         );
     }
     is(
         shop.blocks.len() <= MAX_BLOCKS,
         "blocks",
-        "use at most 20 blocks",
+        messages::too_many_blocks(20),
     );
     let mut paragraphs: Vec<(String, &Texts)> = Vec::new();
     for (nth, block) in shop.blocks.iter().enumerate() {
@@ -314,7 +311,7 @@ fn check(shop: &ShopProfile, wrong: &mut Vec<InvalidParam>) {
         is(
             block.parts.len() <= MAX_PARTS,
             &format!("{name}.parts"),
-            "use at most 6 parts",
+            messages::too_many_block_items(6),
         );
         for (nth, part) in block.parts.iter().enumerate() {
             let name = format!("{name}.parts[{nth}]");
@@ -323,22 +320,22 @@ fn check(shop: &ShopProfile, wrong: &mut Vec<InvalidParam>) {
             is(
                 part.image.as_deref().is_none_or(is_link),
                 &format!("{name}.image"),
-                "use https://..., or a path that begins with /",
+                messages::invalid_link(),
             );
             is(
                 part.link.as_deref().is_none_or(is_link),
                 &format!("{name}.link"),
-                "use https://..., or a path that begins with /",
+                messages::invalid_link(),
             );
             is(
                 part.link.is_none() || !part.title.is_empty(),
                 &format!("{name}.title"),
-                "add a title, which is the text of the link",
+                messages::link_title_required(),
             );
             is(
                 part.link.is_some() || block.kind != BlockKind::Video,
                 &format!("{name}.link"),
-                "add the address of the video",
+                messages::video_url_required(),
             );
         }
     }
@@ -349,7 +346,7 @@ fn check(shop: &ShopProfile, wrong: &mut Vec<InvalidParam>) {
         is(
             is_valid,
             &name,
-            "use languages such as en, and texts of 1 to 2,000 characters",
+            "use languages such as en, and texts of 1 to 2,000 characters".into(),
         );
     }
     for (name, OwnPage { title, text }) in &shop.pages {
@@ -361,17 +358,17 @@ fn check(shop: &ShopProfile, wrong: &mut Vec<InvalidParam>) {
         is(
             is_name,
             &format!("pages.{name}"),
-            "use small letters, digits and hyphens for the name of a page",
+            messages::invalid_page_name(),
         );
         is(
             !title.is_empty() && !text.is_empty(),
             &format!("pages.{name}"),
-            "a page needs a title and a text",
+            messages::incomplete_page(),
         );
         is(
             text.keys().all(|language| is_language(language)),
             &format!("pages.{name}.text"),
-            "use languages such as en",
+            "use languages such as en".into(),
         );
         lines.push((format!("pages.{name}.title"), title));
     }
@@ -387,7 +384,7 @@ fn check(shop: &ShopProfile, wrong: &mut Vec<InvalidParam>) {
         is(
             is_valid,
             &name,
-            "use languages such as en, and texts of 1 to 500 characters on one line",
+            "use languages such as en, and texts of 1 to 500 characters on one line".into(),
         );
     }
 }

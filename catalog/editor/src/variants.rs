@@ -1,7 +1,7 @@
 //! Lists variants with their products, for pages that show stock or change many prices.
 
 use axum::extract::State;
-use catalog_api::{Image, ProductState, Supply, paths::admin as paths};
+use catalog_api::{Image, ProductState, Supply, messages, paths::admin as paths};
 use catalog_products::{
     record::VariantRecord,
     response::{Answer, database_error},
@@ -12,7 +12,9 @@ use catalog_products::{
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
 use sqlx::{PgPool, Row, postgres::PgRow, types::Json};
-use storefront_service::{ProblemResponse, Staff, StrictQuery, invalid, page_limit, private};
+use storefront_service::{
+    ProblemResponse, Staff, StrictQuery, invalid, invalid_field, page_limit, private,
+};
 use storefront_token::Scope;
 use storefront_types::{Money, Page, ProductId, SellerId, Sku};
 use texts::clean;
@@ -67,7 +69,7 @@ pub(crate) fn search(typed: Option<String>) -> Result<Option<String>, ProblemRes
     let typed = typed.filter(|q| !q.is_empty());
     let is_wrong = |q: &str| clean::length(q) > MAX_SEARCH || q.contains('\0');
     if typed.as_deref().is_some_and(is_wrong) {
-        return Err(invalid("q", "use at most 200 characters, without NUL"));
+        return Err(invalid_field("q", messages::invalid_text(200)));
     }
     Ok(typed.map(|q| clean::line(&q)))
 }
@@ -146,7 +148,7 @@ pub(crate) async fn list_variants(
         };
         return Ok(private(StatusCode::OK, &page));
     }
-    let bad_cursor = || invalid("cursor", "use the `next_cursor` of the previous page");
+    let bad_cursor = || invalid_field("cursor", messages::invalid_cursor());
     let after = query
         .cursor
         .map(|cursor| parse_cursor(&cursor).ok_or_else(bad_cursor))

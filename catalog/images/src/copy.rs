@@ -3,7 +3,7 @@
 use std::{collections::HashSet, time::Duration};
 
 use bytes::Bytes;
-use catalog_api::Image;
+use catalog_api::{Image, messages};
 use catalog_products::{leadership::Leadership, store, store::Saved};
 use futures_util::{StreamExt, stream};
 use http::{Request, header};
@@ -14,7 +14,7 @@ use storefront_service::{
     jobs::{Job, Progress},
 };
 use storefront_tls::{PublicClient, TlsError};
-use storefront_types::ProductId;
+use storefront_types::{Message, ProductId};
 use url::Url;
 use uuid::Uuid;
 
@@ -112,13 +112,18 @@ impl ImageCopier {
     }
 
     /// Stores an image, and returns its path. The error is for the merchant.
-    async fn copy(&self, source: &str, product: Uuid) -> Result<String, String> {
+    async fn copy(&self, source: &str, product: Uuid) -> Result<String, Message> {
         let picture = self.fetch(source).await?;
         let stored = self.images.add(picture, product).await;
-        stored.map_err(|problem| problem.0.detail.unwrap_or(problem.0.title))
+        stored.map_err(|problem| {
+            problem.0.message().unwrap_or_else(|| Message {
+                code: problem.0.kind().map(|kind| kind.path().to_owned()),
+                ..problem.0.title.into()
+            })
+        })
     }
 
-    async fn fetch(&self, source: &str) -> Result<Bytes, String> {
+    async fn fetch(&self, source: &str) -> Result<Bytes, Message> {
         let mut address = Url::parse(source).map_err(|error| error.to_string())?;
         for _ in 0..=MAX_REDIRECTS {
             let request = Request::get(address.as_str())
@@ -139,17 +144,17 @@ impl ImageCopier {
             let next = next.and_then(|next| next.to_str().ok());
             address = match next.filter(|_| status.is_redirection()) {
                 Some(next) => address.join(next).map_err(|error| error.to_string())?,
-                None => return Err(format!("the other shop answers with the status {status}")),
+                None => return Err(messages::image_download_failed(status.to_string())),
             };
         }
-        Err("the other shop redirects without end".to_owned())
+        Err("the other shop redirects without end".into())
     }
 
     async fn note(
         &self,
         product: Uuid,
         picture: &PendingCopy,
-        copied: Result<String, String>,
+        copied: Result<String, Message>,
     ) -> Result<(), sqlx::Error> {
         let attempts = picture.attempts + 1;
         let (src, failure) = match copied {
@@ -158,16 +163,17 @@ impl ImageCopier {
         };
         let again = (src.is_none() && attempts < MAX_ATTEMPTS).then_some(i32::from(attempts) * 5);
         // A copy stays due until its product shows it.
-        let update = "update picture_copy set src = $3, failure = $4, attempts = $5,
+        let update = "update picture_copy set src = $3, failure = $4, attempts = $5, failure_message = $7,
                  due_at = case when $3::text is null then now() + make_interval(mins => $6) else due_at end
              where product_id = $1 and source = $2";
         sqlx::query(update)
             .bind(product)
             .bind(&picture.source)
             .bind(src)
-            .bind(failure)
+            .bind(failure.as_ref().map(|failure| &failure.text))
             .bind(attempts)
             .bind(again)
+            .bind(failure.as_ref().map(sqlx::types::Json))
             .execute(&self.pool)
             .await
             .map(drop)

@@ -8,7 +8,7 @@ use serde::Serialize;
 use sqlx::{FromRow, PgPool};
 use storefront_service::{Staff, private};
 use storefront_token::Scope;
-use storefront_types::ProductId;
+use storefront_types::{Message, ProductId};
 use utoipa::ToSchema;
 use utoipa_axum::{router::OpenApiRouter, routes};
 use uuid::Uuid;
@@ -24,6 +24,10 @@ struct FailedPicture {
     /// The address in the other shop.
     source: String,
     reason: String,
+    /// `reason` with its code.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[sqlx(json(nullable))]
+    message: Option<Message>,
 }
 
 /// How far the work is.
@@ -50,7 +54,8 @@ async fn progress(pool: &PgPool, scope: &Scope, status: StatusCode) -> Answer {
         .fetch_one(pool)
         .await
         .map_err(database_error)?;
-    let failures = "select product_id, left(content ->> 'title', 500) as title, source, coalesce(failure, '') as reason
+    let failures = "select product_id, left(content ->> 'title', 500) as title, source, coalesce(failure, '') as reason,
+             case when failure_message ->> 'text' = failure then failure_message end as message
          from picture_copy join product on id = product_id where src is null and failure is not null and ($2::text is null or owner = $2)
          order by number, source limit $1";
     let failures = sqlx::query_as(failures)

@@ -5,6 +5,7 @@ use std::{io::Cursor, path::Path, sync::Arc, time::Duration};
 
 use anyhow::Context;
 use bytes::Bytes;
+use catalog_api::messages;
 use http_body_util::{BodyExt, Full};
 use image::{
     DynamicImage, ImageDecoder, ImageError, ImageReader, Limits,
@@ -25,7 +26,7 @@ use object_store::{
 };
 use storefront_service::ProblemResponse;
 use storefront_tls::PublicClient;
-use storefront_types::{Problem, ProblemType};
+use storefront_types::{Message, Problem, ProblemType};
 use tokio::sync::Semaphore;
 use uuid::Uuid;
 
@@ -233,20 +234,20 @@ impl ImageStore {
 fn unavailable(error: object_store::Error) -> ProblemResponse {
     tracing::error!(%error, "the store for pictures fails");
     Problem::new(ProblemType::Unavailable)
-        .detail("the store for pictures does not answer; try again later")
+        .detail(messages::image_store_unavailable())
         .into()
 }
 
 /// Says what to do about an image that cannot be stored.
-fn reason(error: &ImageError) -> String {
+fn reason(error: &ImageError) -> Message {
     match error {
         ImageError::Limits(_) => format!(
             "the picture has too many pixels; make it smaller, to at most {MAX_MEGAPIXELS} megapixels and {MAX_SIDE} pixels a side"
-        ),
+        ).into(),
         ImageError::Unsupported(_) => {
-            "the shop cannot read this kind of picture; save it as JPEG, PNG or WebP".to_owned()
+            messages::unsupported_image()
         }
-        _ => format!("the picture is damaged; save it again as JPEG, PNG or WebP ({error})"),
+        _ => messages::damaged_image(error.to_string()),
     }
 }
 

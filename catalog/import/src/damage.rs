@@ -1,5 +1,8 @@
 //! Detects malformed rows, none of whose cells can be trusted. Pure.
 
+use catalog_api::messages;
+use storefront_types::Message;
+
 use crate::{header::Cells, row::Damage};
 
 /// Lines of a text that can look like rows by chance.
@@ -10,7 +13,7 @@ const ERRORS: &str = "#N/A #NV #N/D #N/B #Н/Д #REF! #BEZUG! #¡REF! #RIF! #VER
     #VALORE! #WAARDE! #ЗНАЧ! #NAME? #NOM? #¿NOMBRE? #NOME? #NAAM? #ИМЯ? #DIV/0! #¡DIV/0! #NUM! #ZAHL! #NULL! #ERROR!";
 
 /// The position of a cell, and what is wrong with it.
-type Found = Option<(usize, String)>;
+type Found = Option<(usize, Message)>;
 
 /// `separator`: what stands between the cells, if the file is a text.
 pub(crate) fn find(cells: &Cells<'_>, separator: Option<char>) -> Option<Damage> {
@@ -28,8 +31,8 @@ pub(crate) fn find(cells: &Cells<'_>, separator: Option<char>) -> Option<Damage>
 fn other_encoding(cells: &Cells<'_>) -> Found {
     let is_damaged = |cell: &str| cells.row.is_damaged && cell.contains('\u{fffd}');
     let at = cells.row.cells.iter().position(is_damaged)?;
-    let reason = "some letters are in another encoding than the rest of the file; type them again";
-    Some((at, reason.to_owned()))
+    let reason = messages::mixed_encodings();
+    Some((at, reason))
 }
 
 /// A cell contains parts of other rows if a quotation mark is missing.
@@ -49,10 +52,7 @@ fn other_rows(cells: &Cells<'_>, separator: char) -> Found {
     };
     let all = cells.row.cells.iter().enumerate();
     let (at, _) = all.filter(|(_, cell)| cell.contains('\n')).find(has_rows)?;
-    let reason = format!(
-        "the cell contains other rows; is a quotation mark missing in row {}?",
-        cells.row.number
-    );
+    let reason = messages::unclosed_quote(cells.row.number);
     Some((at, reason))
 }
 
@@ -64,7 +64,7 @@ fn more_cells(cells: &Cells<'_>, separator: char) -> Found {
         let reason = format!(
             "the row has more cells than the {columns} columns; put texts and numbers with {separator:?} between quotation marks"
         );
-        (columns, reason)
+        (columns, reason.into())
     })
 }
 
@@ -75,6 +75,6 @@ fn failed_formula(cells: &Cells<'_>) -> Found {
             && cells.header.reads(*at)
     };
     let (at, error) = cells.row.cells.iter().enumerate().find(is_error)?;
-    let reason = format!("{error} is a formula that failed in the spreadsheet; write the value");
+    let reason = messages::failed_formula(error);
     Some((at, reason))
 }

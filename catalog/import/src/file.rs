@@ -7,9 +7,10 @@ use std::{
     io::{BufReader, BufWriter, Read, Seek, SeekFrom, Write},
 };
 
+use catalog_api::messages;
 use catalog_products::rules::shorten;
 use serde::{Deserialize, Serialize};
-use storefront_types::Currency;
+use storefront_types::{Currency, Message};
 use tables::{StringRecord, Table, TableError};
 use tempfile::SpooledTempFile;
 use texts::{clean, number::Separators};
@@ -115,17 +116,29 @@ pub(crate) enum FileError {
     Spool(#[from] io::Error),
 }
 
-fn unknown(columns: &[Column], looks_like: Option<&str>) -> String {
+impl FileError {
+    pub(crate) fn message(&self) -> Message {
+        match self {
+            Self::Unknown {
+                columns,
+                looks_like,
+            } => unknown(columns, *looks_like),
+            Self::Table(error) => error.message(),
+            Self::Spool(_) => self.to_string().into(),
+        }
+    }
+}
+
+fn unknown(columns: &[Column], looks_like: Option<&str>) -> Message {
     if let Some(kind) = looks_like {
         return format!(
             "this is no product export but {kind}; export the products of the other shop"
-        );
+        )
+        .into();
     }
     let names = columns.iter().map(|column| column.name.as_str());
     let names = names.take(MAX_NAMED).collect::<Vec<_>>().join(", ");
-    format!(
-        "this is no product export that the shop knows. Its columns are: {names}. Say which of them has the title, the price and the SKU"
-    )
+    messages::unknown_import_format(names)
 }
 
 /// The products of one file.
@@ -302,8 +315,8 @@ impl Products {
     }
 
     /// For people, such as `a product export of Etsy`.
-    pub(crate) fn source(&self) -> &'static str {
-        self.source.name
+    pub(crate) fn source(&self) -> &'static Message {
+        &self.source.name
     }
 
     /// What the merchant should know about the whole file.

@@ -92,7 +92,10 @@ async fn work(pool: &PgPool) -> anyhow::Result<()> {
                     "the import ended early, and some products can be missing. Correct the file, and import it again ({error:#})"
                 ),
             };
-            (Report::of_failure(reason, is_preview), BTreeMap::new())
+            (
+                Report::of_failure(reason.into(), is_preview),
+                BTreeMap::new(),
+            )
         }
     };
     // There is nothing to apply after a failed preview, but staff can assign the columns.

@@ -2,10 +2,13 @@
 
 use std::collections::{BTreeMap, HashSet};
 
-use catalog_api::{Contents, ContentsUnit, Image, ProductState, STANDARD_TAX, Supply, TAX_EXEMPT};
+use catalog_api::{
+    Contents, ContentsUnit, Image, ProductState, STANDARD_TAX, Supply, TAX_EXEMPT, messages,
+};
 use catalog_products::rules::{MAX_TAX_CATEGORY_BYTES, is_tax_category};
-use serde::Serialize;
-use storefront_types::{Currency, Money};
+use serde::{Serialize, Serializer};
+use serde_json::json;
+use storefront_types::{Currency, Message, Money};
 use texts::number::Separators;
 
 use crate::{
@@ -32,7 +35,8 @@ pub(crate) struct Refused {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) sku: Option<String>,
     pub(crate) column: String,
-    pub(crate) reason: String,
+    #[serde(flatten, serialize_with = "as_reason")]
+    pub(crate) reason: Message,
 }
 
 /// Something that the merchant should know, although the import can go on.
@@ -41,7 +45,16 @@ pub(crate) struct Remark {
     pub(crate) line: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) sku: Option<String>,
-    pub(crate) text: String,
+    #[serde(flatten, serialize_with = "as_text")]
+    pub(crate) message: Message,
+}
+
+fn as_reason<S: Serializer>(message: &Message, serializer: S) -> Result<S::Ok, S::Error> {
+    json!({"reason": message.text, "message": message}).serialize(serializer)
+}
+
+fn as_text<S: Serializer>(message: &Message, serializer: S) -> Result<S::Ok, S::Error> {
+    json!({"text": message.text, "message": message}).serialize(serializer)
 }
 
 /// What a file wants to do with an optional field.
@@ -129,7 +142,7 @@ fn change(rows: &[&Row], pick: fn(&Row) -> &Option<Cell>) -> Change<String> {
 
 impl Row {
     /// Names a cell of this row as wrong.
-    pub(crate) fn refuse(&self, column: &str, reason: impl Into<String>) -> Refused {
+    pub(crate) fn refuse(&self, column: &str, reason: impl Into<Message>) -> Refused {
         Refused {
             line: self.number,
             sku: text(self.sku.as_ref()).map(str::to_owned),
@@ -138,11 +151,11 @@ impl Row {
         }
     }
 
-    pub(crate) fn remark(&self, about: impl Into<String>) -> Remark {
+    pub(crate) fn remark(&self, about: impl Into<Message>) -> Remark {
         Remark {
             line: self.number,
             sku: text(self.sku.as_ref()).map(str::to_owned),
-            text: about.into(),
+            message: about.into(),
         }
     }
 }
@@ -153,7 +166,7 @@ impl Listing {
         drop_unused_options(&mut rows);
         let mut listing = Self::default();
         for row in &rows {
-            let remarks = row.remarks.iter().map(|text| row.remark(text));
+            let remarks = row.remarks.iter().map(|text| row.remark(text.clone()));
             listing.remarks.extend(remarks);
         }
         let about: Vec<&Row> = rows
@@ -251,12 +264,11 @@ impl Listing {
                 Some(Status::Known(state)) => self.state = Some(state),
                 Some(Status::Unlisted) => {
                     self.state = Some(ProductState::Draft);
-                    let remark = "the shop has no unlisted products, so this one becomes a draft";
+                    let remark = messages::unlisted_product();
                     self.remarks.push(row.remark(remark));
                 }
                 None => {
-                    let reason =
-                        format!("{:?} is unknown; use active, draft or archived", cell.text);
+                    let reason = messages::unknown_product_state(&cell.text);
                     self.refused.push(row.refuse(&cell.column, reason));
                 }
             }
@@ -269,7 +281,7 @@ impl Listing {
                 }
                 Some(false) => {}
                 None => {
-                    let reason = format!("{:?} is neither true nor false", cell.text);
+                    let reason = messages::invalid_boolean(&cell.text);
                     self.refused.push(row.refuse(&cell.column, reason));
                 }
             }
@@ -290,7 +302,7 @@ impl Listing {
             if let Some(cell) = row.taxable.as_ref().filter(|cell| !cell.is_empty()) {
                 match values::flag(&cell.text) {
                     None => {
-                        let reason = format!("{:?} is neither true nor false", cell.text);
+                        let reason = messages::invalid_boolean(&cell.text);
                         self.refused.push(row.refuse(&cell.column, reason));
                     }
                     Some(value) if taxable.is_some_and(|first| first != value) => {
@@ -427,7 +439,7 @@ impl Reader<'_> {
     fn parse<T>(
         &mut self,
         cell: &Option<Cell>,
-        parse: impl FnOnce(&str) -> Result<T, String>,
+        parse: impl FnOnce(&str) -> Result<T, Message>,
     ) -> Option<T> {
         let cell = cell.as_ref().filter(|cell| !is_blank(cell))?;
         let refuse = |reason| self.refused.push(self.row.refuse(&cell.column, reason));
@@ -457,7 +469,7 @@ impl Reader<'_> {
     fn change<T>(
         &mut self,
         cell: &Option<Cell>,
-        parse: impl FnOnce(&str) -> Result<Option<T>, String>,
+        parse: impl FnOnce(&str) -> Result<Option<T>, Message>,
     ) -> Change<T> {
         match cell {
             None => Change::Keep,
@@ -517,7 +529,7 @@ fn tags(text: &str) -> Vec<String> {
 }
 
 /// Reads prices such as `EUR 95.95; GBP 80.00`.
-fn other_prices(text: &str, separators: Separators) -> Result<BTreeMap<Currency, i64>, String> {
+fn other_prices(text: &str, separators: Separators) -> Result<BTreeMap<Currency, i64>, Message> {
     let each = text.split(';').map(str::trim);
     let price = |price: &str| {
         let (code, amount) = price
@@ -531,7 +543,7 @@ fn other_prices(text: &str, separators: Separators) -> Result<BTreeMap<Currency,
 }
 
 /// Converts `0.5` and `l` to 500 ml. A measure of 0 stands for none.
-fn contents(size: &str, unit: &str, separators: Separators) -> Result<Option<Contents>, String> {
+fn contents(size: &str, unit: &str, separators: Separators) -> Result<Option<Contents>, Message> {
     let (factor, unit) = match unit.to_lowercase().as_str() {
         "g" => (1.0, ContentsUnit::Gram),
         "kg" => (1_000.0, ContentsUnit::Gram),
@@ -544,7 +556,7 @@ fn contents(size: &str, unit: &str, separators: Separators) -> Result<Option<Con
         // Shopify has more units, such as square metres, for which this shop shows no price.
         _ => return Ok(None),
     };
-    let amount = texts::number::decimal(size, "", separators).map_err(|error| error.to_string())?;
+    let amount = texts::number::decimal(size, "", separators).map_err(|error| error.message())?;
     let amount = amount
         .parse::<f64>()
         .ok()

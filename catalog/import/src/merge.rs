@@ -10,7 +10,7 @@ mod variants;
 
 use std::collections::HashMap;
 
-use catalog_api::{ProductState, STANDARD_TAX, ShopProfile};
+use catalog_api::{ProductState, STANDARD_TAX, ShopProfile, messages};
 use catalog_products::{record::ProductRecord, rules};
 pub(crate) use losses::{Loss, Lost};
 use storefront_types::{SellerId, Sku};
@@ -95,11 +95,9 @@ pub(crate) fn merge(
             Some(sku) if !has_handle => format!("with the SKU {sku}"),
             _ => format!("{handle:?}"),
         };
-        let reason = format!(
-            "the shop has no product {name}, and the file has no title for a new one; import the products first"
-        );
+        let reason = messages::unknown_product(name);
         let cell: CellOf = |row| row.handle.as_ref().or(row.sku.as_ref());
-        merger.refuse(0, cell, "Handle", &reason);
+        merger.refuse(0, cell, "Handle", reason);
         return merger.merged;
     }
     if listing.is_count() {

@@ -1,15 +1,18 @@
 //! The report of an import.
 
-use std::path::{Path, PathBuf};
+use std::{
+    fmt,
+    path::{Path, PathBuf},
+};
 
-use catalog_api::Supply;
+use catalog_api::{Supply, messages};
 use catalog_products::{
     record::{ProductRecord, VariantRecord},
     rules::{MAX_TEXT, shorten},
 };
 use comfy_table::Table;
 use serde::Serialize;
-use storefront_types::{Currency, Money};
+use storefront_types::{Currency, Message, Money};
 
 use crate::{
     file::{Column, FileError, Products},
@@ -34,6 +37,9 @@ pub(crate) struct Example {
     title: String,
     /// `null` if the product is new.
     changes: Option<Vec<String>>,
+    /// `changes` with their codes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    change_messages: Option<Vec<Message>>,
 }
 
 #[derive(Debug, Serialize)]
@@ -52,6 +58,9 @@ pub(crate) struct Report {
     /// What wrote the file, such as `a product export of Etsy`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) source: Option<&'static str>,
+    /// `source` with its code.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) source_message: Option<&'static Message>,
     /// The columns of a file that the shop does not know. The merchant can assign them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) columns: Vec<Column>,
@@ -67,6 +76,9 @@ pub(crate) struct Report {
     /// Why the import of an uploaded file ended early.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) failed: Option<String>,
+    /// `failed` with its code.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) failed_message: Option<Message>,
     /// Products that were on sale and are missing from the files (`--archive-missing`).
     pub(crate) archived: u64,
     /// Why `--archive-missing` archived nothing.
@@ -98,7 +110,7 @@ pub(crate) struct Report {
 }
 
 /// Names the fields that differ, and the prices.
-fn differences(before: &ProductRecord, after: &ProductRecord) -> Vec<String> {
+fn differences(before: &ProductRecord, after: &ProductRecord) -> Vec<Message> {
     let was = |after: &VariantRecord| {
         before
             .variants
@@ -106,19 +118,13 @@ fn differences(before: &ProductRecord, after: &ProductRecord) -> Vec<String> {
             .find(|before| before.sku == after.sku)?
             .price
     };
-    let text =
-        |price: Option<Money>| price.map_or_else(|| "none".to_owned(), |price| price.to_string());
+    let text = |price: Option<Money>| price.map_or(Price::Missing("none"), Price::Known);
     let prices = after
         .variants
         .iter()
         .filter(|variant| was(variant) != variant.price);
     let prices = prices.map(|variant| {
-        format!(
-            "price of {}: {}, was {}",
-            variant.sku,
-            text(variant.price),
-            text(was(variant))
-        )
+        messages::price_changed(&variant.sku, text(variant.price), text(was(variant)))
     });
     let [old, new] = [before, after].map(|record| serde_json::to_value(record).unwrap_or_default());
     let fields = new
@@ -127,9 +133,36 @@ fn differences(before: &ProductRecord, after: &ProductRecord) -> Vec<String> {
         .flatten()
         .filter(|(name, value)| old.get(name) != Some(value));
     prices
-        .chain(fields.map(|(name, _)| name.replace('_', " ")))
+        .chain(fields.map(|(name, _)| name.replace('_', " ").into()))
         .take(MAX_CHANGES)
         .collect()
+}
+
+/// A price as the parameter of a message.
+#[derive(Debug, Serialize)]
+#[serde(untagged)]
+enum Price {
+    Known(Money),
+    Missing(&'static str),
+}
+
+impl fmt::Display for Price {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Known(price) => price.fmt(f),
+            Self::Missing(word) => word.fmt(f),
+        }
+    }
+}
+
+/// Shortens the parameters too, because they quote the same cells as the text.
+fn shorten_message(message: &mut Message) {
+    shorten(&mut message.text, MAX_TEXT, "");
+    for param in message.params.values_mut() {
+        if let serde_json::Value::String(text) = param {
+            shorten(text, MAX_TEXT, "");
+        }
+    }
 }
 
 impl Report {
@@ -141,7 +174,7 @@ impl Report {
             last = Some(refused.line);
             if self.refused.len() < MAX_LISTED {
                 // It can quote a cell of any length, and PostgreSQL stores no NUL.
-                shorten(&mut refused.reason, MAX_TEXT, "");
+                shorten_message(&mut refused.reason);
                 if let Some(sku) = &mut refused.sku {
                     shorten(sku, MAX_TEXT, "");
                 }
@@ -154,7 +187,7 @@ impl Report {
         self.remarks_total += remarks.len() as u64;
         let room = MAX_LISTED.saturating_sub(self.remarks.len());
         for mut remark in remarks.into_iter().take(room) {
-            shorten(&mut remark.text, MAX_TEXT, "");
+            shorten_message(&mut remark.message);
             self.remarks.push(remark);
         }
     }
@@ -174,10 +207,11 @@ impl Report {
 
     /// The report of an import or a preview that ended early. It also lists the reason as a refused
     /// row, because programs read these.
-    pub(crate) fn of_failure(reason: String, dry_run: bool) -> Self {
+    pub(crate) fn of_failure(reason: Message, dry_run: bool) -> Self {
         let mut report = Self {
             dry_run,
-            failed: Some(reason.clone()),
+            failed: Some(reason.text.clone()),
+            failed_message: Some(reason.clone()),
             ..Self::default()
         };
         let refused = Refused {
@@ -192,7 +226,11 @@ impl Report {
 
     /// The preview of a file that cannot be read, or whose columns are unknown.
     pub(crate) fn of_file_error(error: &anyhow::Error) -> Self {
-        let mut report = Self::of_failure(error.to_string(), true);
+        let message = error.downcast_ref().map(FileError::message);
+        let mut report = Self::of_failure(
+            message.unwrap_or_default().with_text(error.to_string()),
+            true,
+        );
         // Nobody wants the orders of another shop as products.
         if let Some(FileError::Unknown {
             columns,
@@ -233,7 +271,10 @@ impl Report {
             let changes = before.map(|before| differences(before, after));
             self.examples.push(Example {
                 title: after.title.clone(),
-                changes,
+                changes: changes
+                    .as_ref()
+                    .map(|all| all.iter().map(Message::to_string).collect()),
+                change_messages: changes,
             });
         }
     }
@@ -250,7 +291,7 @@ impl Report {
         let remark = Remark {
             line: 0,
             sku: None,
-            text: text.to_owned(),
+            message: text.into(),
         };
         // It must be seen, also among many others.
         self.remarks.insert(0, remark);
@@ -259,24 +300,25 @@ impl Report {
 
     /// Notes what is known about a whole file. `path` names it if there can be several.
     pub(crate) fn begin(&mut self, products: &Products, path: Option<&Path>) {
-        self.source = Some(products.source());
+        self.source = Some(&products.source().text);
+        self.source_message = Some(products.source());
         if path.is_none() {
             self.assigned.clone_from(&products.assigned);
         }
         let remark = products.remark().map(|text| Remark {
             line: 0,
             sku: None,
-            text: text.to_owned(),
+            message: text.into(),
         });
         let total = products.total_row.map(|line| Remark {
             line,
             sku: None,
-            text: "the row has totals and no product, so it is left out".to_owned(),
+            message: messages::totals_row_skipped(),
         });
         let nothing = (products.count == 0).then(|| Remark {
             line: 0,
             sku: None,
-            text: "the file has no rows below the names of its columns".to_owned(),
+            message: messages::no_rows(),
         });
         let remarks = remark.into_iter().chain(total).chain(nothing);
         self.remark(remarks.collect());
@@ -356,8 +398,8 @@ impl Report {
         }
         for remark in &self.remarks {
             lines.push(match remark.line {
-                0 => remark.text.clone(),
-                line => format!("row {line}: {}", remark.text),
+                0 => remark.message.text.clone(),
+                line => format!("row {line}: {}", remark.message.text),
             });
         }
         let more = self.remarks_total.saturating_sub(self.remarks.len() as u64);
@@ -367,5 +409,24 @@ impl Report {
         let columns = self.unknown_columns.iter();
         lines.extend(columns.map(|column| format!("not used: column {column}")));
         lines.join("\n")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_refused_row_has_its_text_and_a_code_that_postgresql_can_store() {
+        let report = Report::of_failure(messages::negative_amount("-1\0x"), true);
+        let text = "-1 x is below zero";
+        let row = &json!(report)["refused"][0];
+        assert_eq!(row["reason"], text);
+        assert_eq!(
+            row["message"],
+            json!({"text": text, "code": "negative_amount", "params": {"text": "-1 x"}})
+        );
     }
 }

@@ -2,6 +2,7 @@
 
 use catalog_api::Supply;
 use serde::{Deserialize, Serialize};
+use storefront_types::Message;
 
 use crate::header::Cell;
 
@@ -24,7 +25,8 @@ pub(crate) struct OptionCells {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Damage {
     pub(crate) column: String,
-    pub(crate) reason: String,
+    #[serde(with = "as_json")]
+    pub(crate) reason: Message,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -70,7 +72,7 @@ pub(crate) struct Row {
     /// Why nothing in the row can be trusted, with the name of a column.
     pub(crate) damage: Option<Damage>,
     /// What the merchant should know about the way in which the shop reads the row.
-    pub(crate) remarks: Vec<String>,
+    pub(crate) remarks: Vec<Message>,
     /// The row only counts the units of a variant that the shop has.
     pub(crate) is_count: bool,
     pub(crate) kind: RowKind,
@@ -130,5 +132,23 @@ impl Row {
         cells.iter().any(|cell| has_text(cell))
             || !self.elsewhere.is_empty()
             || self.options.iter().any(|option| has_text(&option.value))
+    }
+}
+
+/// Rows are spooled with postcard, which cannot read the free-form parameters of a [`Message`].
+mod as_json {
+    use serde::{Deserialize, Deserializer, Serialize, Serializer, de, ser};
+
+    pub(super) fn serialize<S: Serializer>(
+        value: &impl Serialize,
+        to: S,
+    ) -> Result<S::Ok, S::Error> {
+        to.serialize_str(&serde_json::to_string(value).map_err(ser::Error::custom)?)
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>, T: de::DeserializeOwned>(
+        from: D,
+    ) -> Result<T, D::Error> {
+        serde_json::from_str(&String::deserialize(from)?).map_err(de::Error::custom)
     }
 }

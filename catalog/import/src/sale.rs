@@ -1,6 +1,8 @@
 //! Converts a regular price and a sale price, with optional dates, to a price and a compare-at
 //! price. Pure.
 
+use catalog_api::messages;
+use storefront_types::Message;
 use time::{Date, Month};
 
 use crate::header::{Cell, Cells, filled};
@@ -10,7 +12,7 @@ pub(crate) struct Prices {
     pub(crate) price: Option<Cell>,
     pub(crate) compare_at: Option<Cell>,
     /// What the merchant should know about the days of the reduction.
-    pub(crate) remark: Option<String>,
+    pub(crate) remark: Option<Message>,
 }
 
 /// Reads `2026-12-31 23:59`, `31.12.2026` and `12/31/26`.
@@ -58,15 +60,11 @@ pub(crate) fn prices_today(
     match days.map(|cell| day(&cell?.text)) {
         [_, Some(last)] if last < today => without(),
         [Some(first), _] if first > today => Prices {
-            remark: Some(format!(
-                "the reduction begins on {first}, so the shop takes the regular price. Add a discount for these days"
-            )),
+            remark: Some(messages::future_sale_ignored(first.to_string())),
             ..without()
         },
         [_, Some(last)] => Prices {
-            remark: Some(format!(
-                "in the old shop, the reduction ends on {last}. Here, it stays until you change the price"
-            )),
+            remark: Some(messages::sale_end_ignored(last.to_string())),
             ..reduced
         },
         [_, None] => reduced,

@@ -13,6 +13,7 @@ mod woocommerce;
 use std::{collections::HashMap, sync::LazyLock};
 
 use shopify::ASSIGNABLE;
+use storefront_types::Message;
 use tables::StringRecord;
 use texts::clean;
 
@@ -28,7 +29,7 @@ pub(crate) const ABOVE: &str = "\0above";
 #[derive(Debug)]
 pub(crate) struct Source {
     /// For people, such as `a product export of Etsy`.
-    pub(crate) name: &'static str,
+    pub(crate) name: Message,
     pub(crate) dictionary: Dictionary,
     /// English names of columns. A file of this source has one of each group.
     marks: &'static [&'static [&'static str]],
@@ -218,7 +219,7 @@ mod tests {
         for (file, name) in samples {
             let products = Products::open(Cursor::new(file), Currency::EUR, &HashMap::new());
             let products = products.unwrap();
-            assert_eq!(products.source(), name);
+            assert_eq!(products.source().text, name);
             assert_eq!(products.unknown_columns(), [""; 0], "{name}");
         }
     }
@@ -250,7 +251,7 @@ mod tests {
         for (header, name) in headers {
             let cells: StringRecord = header.split(',').collect::<Vec<_>>().into();
             let source = of_header(&cells)
-                .map(|source| source.name)
+                .map(|source| source.name.text.as_str())
                 .unwrap_or_default();
             assert!(source.ends_with(name), "{header}: {source:?}");
         }
@@ -402,6 +403,7 @@ mod tests {
             assert!(
                 unknown[0].refused[0]
                     .reason
+                    .text
                     .contains("import the products first")
             );
         }

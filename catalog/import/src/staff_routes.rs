@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, io::Cursor, time::Duration};
 
 use axum::{body::Bytes, extract::State};
-use catalog_api::paths::admin as paths;
+use catalog_api::{messages, paths::admin as paths};
 use catalog_products::{
     response::{Answer, OutdatedVersion, database_error},
     rules::shorten,
@@ -14,8 +14,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use sqlx::{FromRow, PgPool, types::Json};
 use storefront_service::{
-    ProblemResponse, Staff, StrictJson, StrictQuery, audit, expected_version, invalid, private,
-    with_etag,
+    ProblemResponse, Staff, StrictJson, StrictQuery, audit, expected_version, invalid,
+    invalid_field, private, with_etag,
 };
 use storefront_token::Permission;
 use storefront_types::{Currency, Problem, ProblemType};
@@ -118,8 +118,7 @@ async fn result(pool: &PgPool, staff: &Staff, status: StatusCode, upload: Option
         let mut import: ProductImport = found.map_err(database_error)?.unwrap_or_default();
         import.of_colleague = import.uploaded_by.is_some_and(|by| by != staff.id());
         if upload.is_some() && import.upload != upload {
-            let detail =
-                "a colleague has uploaded another file; upload yours again when that one is done";
+            let detail = messages::upload_replaced();
             return Err(Problem::new(ProblemType::AlreadyTaken)
                 .detail(detail)
                 .into());
@@ -181,7 +180,7 @@ async fn upload(
         == 0
     {
         return Err(Problem::new(ProblemType::AlreadyTaken)
-            .detail("the shop applies another file now; try again later")
+            .detail(messages::import_running())
             .into());
     }
     result(&pool, &staff, StatusCode::ACCEPTED, Some(upload)).await
@@ -204,10 +203,7 @@ async fn assign(
     let columns = assigned(chosen.iter().map(String::as_str))
         .map_err(|reason| invalid("columns", &reason))?;
     if columns.values().all(String::is_empty) {
-        return Err(invalid(
-            "columns",
-            "say which column has the title, the SKU or the price",
-        ));
+        return Err(invalid_field("columns", messages::key_column_required()));
     }
     let assign = "update product_import set state = 'checking', columns = $2, report = null, version = version + 1
          where version = $1 and state = 'preview' and seller = $3 returning upload";
@@ -225,7 +221,7 @@ async fn assign(
 /// Someone changed the import since the caller saw it.
 fn outdated() -> ProblemResponse {
     Problem::new(ProblemType::VersionConflict)
-        .detail("someone changed the import; look at it again")
+        .detail(messages::import_changed())
         .into()
 }
 
@@ -264,16 +260,16 @@ async fn apply(
         .map_err(database_error)?;
     let (uploaded_by, report) = seen.ok_or_else(outdated)?;
     if uploaded_by.is_some_and(|uploader| uploader != staff.id()) && !with.of_colleague {
-        let detail = "a colleague uploaded this file; look at it again, and confirm that you want to apply it";
+        let detail = messages::foreign_upload();
         return Err(Problem::new(ProblemType::AlreadyTaken)
             .detail(detail)
             .invalid_param("of_colleague", "send true to apply the file of a colleague")
             .into());
     }
     if report.is_some_and(|report| report["columns"].is_array()) {
-        return Err(invalid(
+        return Err(invalid_field(
             "columns",
-            "say first what the columns of the file mean",
+            messages::column_mapping_required(),
         ));
     }
     let apply = "update product_import set state = 'applying', currency = $2, may_uncount = $3, version = version + 1

@@ -16,7 +16,7 @@ fn violation(file: &str, shop: &str) -> (u64, String) {
     let products = merged(file, &imported(shop));
     let mut refused = products.into_iter().flat_map(|merged| merged.refused);
     let first = refused.next().unwrap();
-    (first.line, first.reason)
+    (first.line, first.reason.text)
 }
 
 const SHIRT: &str =
@@ -119,7 +119,12 @@ fn a_price_list_in_the_second_currency_keeps_the_first() {
     assert_eq!(variants(&cup), ["cup 5.00 EUR"]);
     assert_eq!(cup.variants[0].prices[&"GBP".parse().unwrap()], 450);
     let other = merged("Handle,Price\ncup,6 USD\n", &shop).remove(0);
-    assert!(other.remarks[0].text.contains("changes its currency"));
+    assert!(
+        other.remarks[0]
+            .message
+            .text
+            .contains("changes its currency")
+    );
 }
 
 #[test]
@@ -196,7 +201,9 @@ fn variations_of_woocommerce_inherit_from_their_product() {
     );
     for words in ["any Size", "share 10 units", "switched off"] {
         assert!(
-            tee.remarks.iter().any(|remark| remark.text.contains(words)),
+            tee.remarks
+                .iter()
+                .any(|remark| remark.message.text.contains(words)),
             "{words}"
         );
     }

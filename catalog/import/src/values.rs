@@ -1,9 +1,9 @@
 //! Parses cells: booleans, statuses, amounts, quantities, weights and lists. Pure.
 
-use catalog_api::{ProductState, Supply};
+use catalog_api::{ProductState, Supply, messages};
 use catalog_products::rules::MAX_WEIGHT_G;
 use percent_encoding::percent_decode_str;
-use storefront_types::{Currency, Money};
+use storefront_types::{Currency, Message, Money};
 use texts::{
     clean, code, currency, number,
     number::{NumberError, Separators},
@@ -91,7 +91,7 @@ pub(crate) fn flag(text: &str) -> Option<bool> {
 }
 
 /// Reads `on_order 100`: the kind of goods, and how many of them the shop may sell on backorder.
-pub(crate) fn supply(text: &str) -> Result<(Supply, Option<u32>), String> {
+pub(crate) fn supply(text: &str) -> Result<(Supply, Option<u32>), Message> {
     let (kind, limit) = text.split_once(' ').unwrap_or((text, ""));
     let kind = serde_json::from_value(kind.into());
     let limit = (!limit.is_empty()).then(|| limit.parse()).transpose();
@@ -99,7 +99,8 @@ pub(crate) fn supply(text: &str) -> Result<(Supply, Option<u32>), String> {
         (Ok(kind), Ok(limit)) => Ok((kind, limit)),
         _ => Err(format!(
             "{text:?} is unknown; use counted, on_order, download, licence_key or gift_card"
-        )),
+        )
+        .into()),
     }
 }
 
@@ -196,8 +197,8 @@ pub(crate) fn handle(text: &str) -> String {
 }
 
 /// Reads a SKU.
-pub(crate) fn sku(text: &str) -> Result<String, String> {
-    code::of_cell(text).map_err(|error| error.to_string())
+pub(crate) fn sku(text: &str) -> Result<String, Message> {
+    code::of_cell(text).map_err(|error| error.message())
 }
 
 /// Shortest number on a product: EAN-8.
@@ -205,7 +206,7 @@ const MIN_BARCODE: usize = 8;
 
 /// Reads a barcode, which spreadsheets and programs take for a number: `4,006,381,333,931` or
 /// `4006381333931.0`.
-pub(crate) fn barcode(text: &str) -> Result<String, String> {
+pub(crate) fn barcode(text: &str) -> Result<String, Message> {
     let text = sku(text)?;
     let whole = text.strip_suffix(".0").unwrap_or(&text);
     let digits: String = whole.chars().filter(char::is_ascii_digit).collect();
@@ -219,12 +220,14 @@ pub(crate) fn barcode(text: &str) -> Result<String, String> {
 }
 
 /// Reads the cell for the currency, such as `eur` or `€`.
-pub(crate) fn currency(unit: &str, usual: Currency) -> Result<Currency, String> {
+pub(crate) fn currency(unit: &str, usual: Currency) -> Result<Currency, Message> {
     if currency::can_mean(unit, usual) {
         return Ok(usual);
     }
     let named = currency::named(unit);
-    named.ok_or_else(|| format!("{unit:?} is no clear currency; write its code, such as {usual}"))
+    named.ok_or_else(|| {
+        format!("{unit:?} is no clear currency; write its code, such as {usual}").into()
+    })
 }
 
 /// The currency in the name of a column such as `Price (EUR)` or `Preis in €`.
@@ -242,16 +245,16 @@ pub(crate) fn amount(
     text: &str,
     currency: Currency,
     separators: Separators,
-) -> Result<Money, String> {
+) -> Result<Money, Message> {
     let currency = number::currency_of(text, currency);
     let amount = number::amount(text, currency, separators).map_err(|error| match error {
-        NumberError::OtherCurrency(..) => {
-            format!("{error}; write the code of its currency in place of the sign")
+        NumberError::OtherCurrency(text, currency) => {
+            messages::ambiguous_currency_sign(text, currency)
         }
-        _ => error.to_string(),
+        _ => error.message(),
     })?;
     match amount.amount() < 0 {
-        true => Err(format!("{text} is below zero")),
+        true => Err(messages::negative_amount(text)),
         false => Ok(amount),
     }
 }
@@ -260,7 +263,7 @@ pub(crate) fn amount(
 const PIECES: &str = "pc pcs piece pieces unit units ea stk st stück stuks pièces uds pz szt шт";
 
 /// An export has a negative number if the other shop sold more than it had. Then there is no stock.
-pub(crate) fn units(text: &str, separators: Separators) -> Result<Option<u32>, String> {
+pub(crate) fn units(text: &str, separators: Separators) -> Result<Option<u32>, Message> {
     if text.eq_ignore_ascii_case("not stocked") {
         return Ok(None);
     }
@@ -268,10 +271,10 @@ pub(crate) fn units(text: &str, separators: Separators) -> Result<Option<u32>, S
     let word = text[number.len()..].trim_matches(['.', ' ']).to_lowercase();
     let has_word = PIECES.split(' ').any(|known| known == word);
     let units = number::whole(if has_word { number } else { text }, separators);
-    let units = units.map_err(|error| error.to_string())?;
+    let units = units.map_err(|error| error.message())?;
     u32::try_from(units.max(0))
         .map(Some)
-        .map_err(|_| format!("{text} units are too many"))
+        .map_err(|_| messages::stock_too_large(text))
 }
 
 /// Units of weight in grams.
@@ -294,9 +297,8 @@ const WEIGHTS: [(&str, f64); 15] = [
 ];
 
 /// Reads a weight such as `450`, `0.45 kg` or `16 oz`. A whole number without a unit is in grams.
-pub(crate) fn grams(text: &str, separators: Separators) -> Result<u32, String> {
-    let wrong =
-        || format!("{text:?} is no weight; use 0 to {MAX_WEIGHT_G} grams, such as 450 or 0.45 kg");
+pub(crate) fn grams(text: &str, separators: Separators) -> Result<u32, Message> {
+    let wrong = || messages::invalid_weight(text, MAX_WEIGHT_G);
     let amount = text.trim_end_matches(|c: char| c.is_alphabetic() || c == '.' || c == ' ');
     let unit = text[amount.len()..].trim().trim_matches('.').to_lowercase();
     let factor = match unit.as_str() {
@@ -306,11 +308,9 @@ pub(crate) fn grams(text: &str, separators: Separators) -> Result<u32, String> {
             known.ok_or_else(wrong)?.1
         }
     };
-    let amount = number::decimal(amount, "", separators).map_err(|error| error.to_string())?;
+    let amount = number::decimal(amount, "", separators).map_err(|error| error.message())?;
     if unit.is_empty() && amount.contains('.') {
-        return Err(format!(
-            "{text} needs its unit; write {text} kg or {text} g"
-        ));
+        return Err(format!("{text} needs its unit; write {text} kg or {text} g").into());
     }
     let grams = amount
         .parse::<f64>()
@@ -460,7 +460,10 @@ mod tests {
             assert_eq!(barcode(text).as_deref(), Ok(code), "{text}");
         }
         for text in ["4.00638E+12", "4,00638E+12", "4E+12"] {
-            assert!(barcode(text).unwrap_err().contains("lost digits"), "{text}");
+            assert!(
+                barcode(text).unwrap_err().text.contains("lost digits"),
+                "{text}"
+            );
         }
     }
 

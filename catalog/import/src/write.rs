@@ -7,7 +7,7 @@ use std::{
 };
 
 use anyhow::Context;
-use catalog_api::ProductState;
+use catalog_api::{ProductState, messages};
 use catalog_products::{
     record::{ProductRecord, slug},
     rules::MAX_HANDLE_BYTES,
@@ -17,7 +17,7 @@ use catalog_products::{
 };
 use futures_util::TryStreamExt;
 use sqlx::{PgConnection, PgPool, PgTransaction, Row as _};
-use storefront_types::{SellerId, Sku};
+use storefront_types::{Message, SellerId, Sku};
 use texts::code;
 use uuid::Uuid;
 
@@ -133,12 +133,12 @@ impl Product {
             return None;
         }
         let (file, listing) = self.listings.first()?;
-        let reason = "choose a handle that no other product has";
+        let reason = messages::handle_not_unique();
         Some((file.clone(), listing.rows.first()?.refuse("Handle", reason)))
     }
 
     /// Names the row with a SKU, or the first one.
-    fn refuse(&self, sku: &Sku, reason: String) -> Option<(PathBuf, Refused)> {
+    fn refuse(&self, sku: &Sku, reason: Message) -> Option<(PathBuf, Refused)> {
         let has_sku = |row: &&Row| {
             row.sku
                 .as_ref()
@@ -306,16 +306,12 @@ impl Writer {
                     continue;
                 }
                 Some(Conflict::InShop(sku, owner)) => {
-                    let reason = format!(
-                        "the product {owner:?} already sells {sku}; give each product SKUs of its own"
-                    );
+                    let reason = messages::sku_of_other_product(owner, &sku);
                     report.refuse(product.refuse(&sku, reason));
                     continue;
                 }
                 Some(Conflict::InFiles(sku)) => {
-                    let reason = format!(
-                        "another product in the file already has the SKU {sku}; give each product SKUs of its own"
-                    );
+                    let reason = messages::sku_repeated_in_file(&sku);
                     report.refuse(product.refuse(&sku, reason));
                     continue;
                 }

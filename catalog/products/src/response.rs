@@ -4,7 +4,7 @@ use axum::{
     Json,
     response::{IntoResponse, Response},
 };
-use catalog_api::SURROGATE_KEY_HEADER;
+use catalog_api::{SURROGATE_KEY_HEADER, messages};
 use http::{HeaderMap, HeaderValue, StatusCode, header};
 use serde::{Deserialize, Serialize};
 use storefront_service::{
@@ -113,8 +113,7 @@ pub enum OutdatedVersion {
     reason = "map_err passes the error by value"
 )]
 pub fn database_error(error: sqlx::Error) -> ProblemResponse {
-    let outage =
-        Problem::new(ProblemType::Unavailable).detail("PostgreSQL does not answer; try again");
+    let outage = Problem::new(ProblemType::Unavailable).detail(messages::database_unavailable());
     error_response(&error, outage)
 }
 

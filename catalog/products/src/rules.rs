@@ -5,8 +5,8 @@
 
 use std::{collections::BTreeSet, fmt};
 
-use catalog_api::Image;
-use storefront_types::Money;
+use catalog_api::{Image, messages};
+use storefront_types::{Message, Money};
 
 use crate::{
     html,
@@ -85,45 +85,45 @@ impl fmt::Display for FieldPath {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
     pub place: FieldPath,
-    pub reason: String,
+    pub reason: Message,
 }
 
 #[derive(Default)]
 struct Found(Vec<Violation>);
 
 impl Found {
-    fn check(&mut self, is_good: bool, place: FieldPath, reason: impl fmt::Display) {
+    fn check(&mut self, is_good: bool, place: FieldPath, reason: impl FnOnce() -> Message) {
         if !is_good && !self.0.iter().any(|known| known.place == place) {
-            let reason = reason.to_string();
+            let reason = reason();
             self.0.push(Violation { place, reason });
         }
     }
 
     fn line(&mut self, place: FieldPath, text: &str) {
-        let reason = format_args!("use 1 to {MAX_TEXT} characters on one line");
+        let reason = || messages::invalid_line(MAX_TEXT);
         self.check(is_line(text), place, reason);
     }
 
     fn description(&mut self, place: FieldPath, html: &str) {
         let is_good = html.chars().count() <= MAX_DESCRIPTION && !html.contains('\0');
-        let reason = format_args!("use at most {MAX_DESCRIPTION} characters, without NUL");
+        let reason = || messages::invalid_text(MAX_DESCRIPTION);
         self.check(is_good, place, reason);
     }
 
     fn paragraphs(&mut self, place: FieldPath, text: Option<&str>, most: usize) {
         if text.is_some_and(|text| text.chars().count() > most) {
-            self.check(false, place, format!("use at most {most} characters"));
+            self.check(false, place, || messages::too_long(most));
         }
     }
 
     fn handle(&mut self, place: FieldPath, handle: &str) {
-        let reason = format_args!("use 1 to {MAX_HANDLE_BYTES} bytes without '/'");
+        let reason = || messages::invalid_handle(MAX_HANDLE_BYTES);
         self.check(is_handle(handle), place, reason);
     }
 
     fn image(&mut self, src: FieldPath, alt: FieldPath, image: &Image) {
         self.line(src.clone(), &image.src);
-        let reason = "use https://..., http://..., or a path that begins with /";
+        let reason = || "use https://..., http://..., or a path that begins with /".into();
         self.check(is_address(&image.src), src, reason);
         if let Some(text) = &image.alt {
             self.line(alt, text);
@@ -131,7 +131,7 @@ impl Found {
     }
 
     fn count(&mut self, name: &'static str, count: usize, most: usize) {
-        let reason = format_args!("use at most {most}");
+        let reason = || messages::too_many(most);
         self.check(count <= most, FieldPath::Field(name), reason);
     }
 }
@@ -211,7 +211,7 @@ pub fn violations(product: &ProductRecord) -> Vec<Violation> {
     for (language, texts) in &product.translations {
         let place = |field| FieldPath::Translation(language.clone(), field);
         let is_code = language.len() == 2 && language.bytes().all(|byte| byte.is_ascii_lowercase());
-        let reason = "use a language code with two letters, such as de";
+        let reason = || "use a language code with two letters, such as de".into();
         found.check(is_code, place(""), reason);
         found.paragraphs(place("warnings"), texts.warnings.as_deref(), MAX_WARNINGS);
         if let Some(title) = &texts.title {
@@ -224,15 +224,14 @@ pub fn violations(product: &ProductRecord) -> Vec<Violation> {
             found.handle(place("handle"), handle);
         }
     }
-    let reason =
-        format_args!("use 1 to {MAX_TAX_CATEGORY_BYTES} bytes on one line, such as standard");
+    let reason = || messages::invalid_tax_category(MAX_TAX_CATEGORY_BYTES);
     let is_good = is_tax_category(&product.tax_category);
     found.check(is_good, FieldPath::Field("tax_category"), reason);
     found.count("tags", product.tags.len(), MAX_ITEMS);
     found.count("images", product.images.len(), MAX_ITEMS);
     found.count("options", product.options.len(), MAX_OPTIONS);
     let is_good = product.variants.len() <= MAX_VARIANTS;
-    let reason = format_args!("a product has at most {MAX_VARIANTS} variants");
+    let reason = || messages::too_many_variants(MAX_VARIANTS);
     found.check(is_good, FieldPath::Field("variants"), reason);
     for (nth, tag) in product.tags.iter().enumerate() {
         found.line(FieldPath::Tag(nth), tag);
@@ -249,7 +248,7 @@ pub fn violations(product: &ProductRecord) -> Vec<Violation> {
     }
     let names: BTreeSet<&String> = product.options.iter().collect();
     let is_good = names.len() == product.options.len();
-    let reason = "each option needs its own name";
+    let reason = || "each option needs its own name".into();
     found.check(is_good, FieldPath::Field("options"), reason);
     for (nth, variant) in product.variants.iter().enumerate() {
         for Violation { place, reason } in variant_violations(variant) {
@@ -270,7 +269,7 @@ fn variant_violations(variant: &VariantRecord) -> Vec<Violation> {
     for (nth, option) in variant.options.iter().enumerate() {
         found.line(FieldPath::Option(nth), &option.value);
     }
-    let limit = format_args!("use 0 to {MAX_PRICE} minor units");
+    let limit = || messages::amount_out_of_range(MAX_PRICE);
     for (name, money) in [
         ("price.amount", variant.price),
         ("compare_at_price.amount", variant.compare_at_price),
@@ -280,24 +279,25 @@ fn variant_violations(variant: &VariantRecord) -> Vec<Violation> {
     }
     let is_good = variant.prices.values().all(|amount| is_price(*amount));
     found.check(is_good, place("prices"), limit);
-    let reason = format_args!("use 0 to {MAX_WEIGHT_G} grams");
+    let reason = || messages::weight_out_of_range(MAX_WEIGHT_G);
     found.check(variant.weight_g <= MAX_WEIGHT_G, place("weight_g"), reason);
     let is_good = variant.original_sku.as_deref().is_none_or(is_line);
-    let reason = format_args!("use 1 to {MAX_TEXT} characters on one line");
+    let reason = || messages::invalid_line(MAX_TEXT);
     found.check(is_good, place("original_sku"), reason);
     let is_good = variant.barcode.as_deref().is_none_or(is_barcode);
-    let reason = format_args!("use 1 to {MAX_BARCODE} characters on one line");
+    let reason = || messages::invalid_line(MAX_BARCODE);
     found.check(is_good, place("barcode"), reason);
     let is_good = variant
         .contents
         .is_none_or(|contents| (1..=MAX_CONTENTS).contains(&contents.amount));
-    let reason = format_args!("use 1 to {MAX_CONTENTS}");
+    let reason = || messages::out_of_range(MAX_CONTENTS);
     found.check(is_good, place("contents.amount"), reason);
     if let Some(before) = variant.compare_at_price {
         let is_higher = variant.price.is_some_and(|now| {
             now.currency() == before.currency() && now.amount() < before.amount()
         });
-        let reason = "use a former price that is higher than the price, in the same currency";
+        let reason =
+            || "use a former price that is higher than the price, in the same currency".into();
         found.check(is_higher, place("compare_at_price"), reason);
     }
     found.0

@@ -7,7 +7,9 @@ use axum::{
     response::IntoResponse,
     routing::{get, post},
 };
-use catalog_api::{OwnReview, ReviewFields, ReviewPage, ReviewReport, UploadedPicture, paths};
+use catalog_api::{
+    OwnReview, ReviewFields, ReviewPage, ReviewReport, UploadedPicture, messages, paths,
+};
 use catalog_images::{ImageStore, MAX_UPLOAD_BYTES};
 use catalog_products::{
     extras::{KnownPage, ReviewFilter, ReviewSort},
@@ -22,7 +24,7 @@ use sqlx::PgPool;
 use storefront_service::{
     ProblemResponse, StrictJson, StrictQuery,
     database::{error_response, is_transient},
-    invalid, page_limit, private,
+    invalid, invalid_field, page_limit, private,
 };
 use storefront_tls::Peers;
 use storefront_token::Verifier;
@@ -140,13 +142,13 @@ async fn list(
 ) -> Answer {
     let limit = page_limit(query.limit)?;
     if query.stars.is_some_and(|stars| !(1..=5).contains(&stars)) {
-        return Err(invalid("stars", "use 1 to 5"));
+        return Err(invalid_field("stars", messages::out_of_range(5)));
     }
     let read = |cursor: &String| {
         let (key, id) = cursor.split_once('.')?;
         Some((key.parse().ok()?, id.parse().ok()?))
     };
-    let bad_cursor = || invalid("cursor", "use the `next_cursor` of the previous page");
+    let bad_cursor = || invalid_field("cursor", messages::invalid_cursor());
     let after = query
         .cursor
         .as_ref()
@@ -279,7 +281,7 @@ async fn vote(
     let shopper = signed_in(&reviews.verifier, headers)?;
     let id: Uuid = id
         .parse()
-        .map_err(|_| invalid("id", "the id of a review is a UUID"))?;
+        .map_err(|_| invalid_field("id", messages::invalid_review_id()))?;
     limit(reviews, shopper, "vote", rules::MAX_DAILY_VOTES).await?;
     match store::vote(&reviews.pool, id, shopper, reason, is_removed)
         .await
@@ -322,7 +324,7 @@ async fn report(
 ) -> Answer {
     let reason = clean::paragraphs(&reason);
     if !(1..=500).contains(&clean::length(&reason)) {
-        return Err(invalid("reason", "use 1 to 500 characters"));
+        return Err(invalid_field("reason", messages::invalid_length(500)));
     }
     vote(&reviews, &headers, &id, Some(&reason), false).await
 }

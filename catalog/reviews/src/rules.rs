@@ -1,7 +1,7 @@
 //! Validates reviews, and decides which need moderation. Pure.
 
-use catalog_api::{ReviewFields, ReviewState};
-use storefront_types::{InvalidParam, Problem, ProblemType};
+use catalog_api::{ReviewFields, ReviewState, messages};
+use storefront_types::{FieldError, Message, Problem};
 use texts::clean;
 
 const MAX_TITLE: usize = 200;
@@ -40,9 +40,9 @@ pub(crate) fn checked(review: ReviewFields) -> Result<ReviewFields, Problem> {
         ..review
     };
     let mut wrong = Vec::new();
-    let mut refuse = |is_good: bool, name: &str, reason: String| {
+    let mut refuse = |is_good: bool, name: &str, reason: Message| {
         if !is_good {
-            wrong.push(InvalidParam {
+            wrong.push(FieldError {
                 name: name.to_owned(),
                 reason,
             });
@@ -51,37 +51,31 @@ pub(crate) fn checked(review: ReviewFields) -> Result<ReviewFields, Problem> {
     refuse(
         (1..=5).contains(&review.stars),
         "stars",
-        "use 1 to 5".to_owned(),
+        messages::out_of_range(5),
     );
     refuse(
         (1..=MAX_AUTHOR).contains(&clean::length(&review.author)),
         "author",
-        format!("use 1 to {MAX_AUTHOR} characters"),
+        messages::invalid_length(MAX_AUTHOR),
     );
     refuse(
         clean::length(&review.title) <= MAX_TITLE,
         "title",
-        format!("use at most {MAX_TITLE} characters"),
+        messages::too_long(MAX_TITLE),
     );
     refuse(
         clean::length(&review.text) <= MAX_TEXT,
         "text",
-        format!("use at most {MAX_TEXT} characters"),
+        messages::too_long(MAX_TEXT),
     );
     refuse(
         review.pictures.len() <= MAX_PICTURES,
         "pictures",
-        format!("use at most {MAX_PICTURES}"),
+        messages::too_many(MAX_PICTURES),
     );
-    match wrong.first() {
-        None => Ok(review),
-        Some(first) => {
-            let detail = format!("{}: {}", first.name, first.reason);
-            Err(Problem {
-                invalid_params: wrong,
-                ..Problem::new(ProblemType::InvalidRequest).detail(detail)
-            })
-        }
+    match wrong.is_empty() {
+        true => Ok(review),
+        false => Err(Problem::invalid_fields(wrong)),
     }
 }
 

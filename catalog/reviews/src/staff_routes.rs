@@ -1,14 +1,14 @@
 //! `/admin/v1/reviews`: staff publish, reject and answer reviews.
 
 use axum::{extract::State, response::Response};
-use catalog_api::{AdminReview, ReviewDecision, ReviewState, paths::admin as paths};
+use catalog_api::{AdminReview, ReviewDecision, ReviewState, messages, paths::admin as paths};
 use catalog_products::response::{Answer, OutdatedVersion, database_error};
 use http::{HeaderMap, StatusCode};
 use serde::Deserialize;
 use sqlx::PgPool;
 use storefront_service::{
-    ProblemResponse, Staff, StrictJson, StrictQuery, audit, expected_version, invalid, page_limit,
-    private, with_etag,
+    ProblemResponse, Staff, StrictJson, StrictQuery, audit, expected_version, invalid_field,
+    page_limit, private, with_etag,
 };
 use storefront_types::{Page, Problem, ProblemType};
 use texts::clean;
@@ -78,7 +78,7 @@ async fn change(
 ) -> axum::response::Result<Response> {
     let id: Uuid = id
         .parse()
-        .map_err(|_| invalid("id", "the id of a review is a UUID"))?;
+        .map_err(|_| invalid_field("id", messages::invalid_review_id()))?;
     let seen = expected_version(&headers)?;
     decision.reply = decision.reply.as_deref().map(clean::paragraphs);
     if decision
@@ -86,7 +86,7 @@ async fn change(
         .as_ref()
         .is_some_and(|reply| clean::length(reply) > MAX_REPLY)
     {
-        return Err(invalid("reply", "use at most 5,000 characters").into());
+        return Err(invalid_field("reply", messages::too_long(messages::Grouped(5_000))).into());
     }
     let mut sql = pool.begin().await.map_err(database_error)?;
     let scope = staff.scope();

@@ -11,7 +11,7 @@ use axum::{
 };
 use catalog_api::{
     CatalogChange, Category, Goods, GoodsRequest, MAX_PRICE_SKUS, PriceQuotes, PricesRequest,
-    Product, ProductNames, ProductPage, ShopProfile, paths,
+    Product, ProductNames, ProductPage, ShopProfile, messages, paths,
 };
 use catalog_products::{
     option_translations,
@@ -21,7 +21,9 @@ use catalog_products::{
 use http::{HeaderMap, header};
 use orders_api::paths::PRICE_RULES;
 use serde::Deserialize;
-use storefront_service::{ProblemResponse, StrictJson, StrictQuery, invalid, page_limit};
+use storefront_service::{
+    ProblemResponse, StrictJson, StrictQuery, invalid, invalid_field, page_limit,
+};
 use storefront_types::{Problem, ProblemType, Sku};
 use tokio::time::{Instant, timeout, timeout_at};
 use utoipa::{IntoParams, IntoResponses};
@@ -105,12 +107,8 @@ async fn products(
         return Err(invalid(name, "use at most 20 values"));
     }
     let read = |text: &String| {
-        Cursor::read(text).ok_or_else(|| {
-            invalid(
-                "cursor",
-                "use the `next_cursor` of the previous page, or begin without a cursor",
-            )
-        })
+        Cursor::read(text)
+            .ok_or_else(|| invalid_field("cursor", messages::invalid_product_cursor()))
     };
     let cursor = query.cursor.as_ref().map(read).transpose()?;
     let found = catalog.search(move |snapshot, stock| {
@@ -193,7 +191,7 @@ async fn prices(
     StrictJson(body): StrictJson<PricesRequest>,
 ) -> Result<Response, ProblemResponse> {
     if body.skus.len() > MAX_PRICE_SKUS {
-        return Err(invalid("skus", "use at most 256"));
+        return Err(invalid_field("skus", messages::too_many(256)));
     }
     // The index can only be newer than this.
     let as_of = catalog.index.as_of();
@@ -216,7 +214,7 @@ async fn goods(
     StrictJson(GoodsRequest { skus, language }): StrictJson<GoodsRequest>,
 ) -> Result<Response, ProblemResponse> {
     if skus.len() > MAX_PRICE_SKUS {
-        return Err(invalid("skus", "use at most 256"));
+        return Err(invalid_field("skus", messages::too_many(256)));
     }
     let goods = catalog.read(move |snapshot, _| {
         let reader = Reader::new(&snapshot.state, language.as_deref());

@@ -6,7 +6,7 @@ use axum::{
     extract::{Path, State},
     response::Response,
 };
-use catalog_api::{Boosts, Synonyms, paths::admin as paths};
+use catalog_api::{Boosts, Synonyms, messages, paths::admin as paths};
 use catalog_products::{
     record::{category_path, slug},
     response::{Answer, OutdatedVersion, database_error, versioned},
@@ -15,7 +15,7 @@ use catalog_products::{
 };
 use http::HeaderMap;
 use sqlx::{PgConnection, PgPool};
-use storefront_service::{StrictJson, invalid};
+use storefront_service::{StrictJson, invalid, invalid_field};
 use utoipa_axum::{router::OpenApiRouter, routes};
 use uuid::Uuid;
 
@@ -69,7 +69,7 @@ async fn set_synonyms(
         .enumerate()
         .filter_map(|(nth, rule)| Some((nth, check_synonym(rule).err()?)));
     if let Some((nth, reason)) = wrong.next() {
-        return Err(invalid(&format!("rules[{nth}]"), reason).into());
+        return Err(invalid_field(&format!("rules[{nth}]"), reason).into());
     }
     let mut sql = pool.begin().await.map_err(database_error)?;
     let (_, version) = write(&mut sql, &name, &headers, &synonyms).await?;
@@ -106,7 +106,7 @@ async fn set_boosts(
         ("categories", &boosts.categories),
     ] {
         if list.len() > MAX_BOOSTS {
-            return Err(invalid(field, "use at most 10,000").into());
+            return Err(invalid_field(field, messages::too_many(messages::Grouped(10_000))).into());
         }
         if let Some((name, _)) = list
             .iter()

@@ -6,7 +6,7 @@ use axum::{
     routing::{get, post},
 };
 use catalog_api::{
-    Seller, SellerDecision, SellerNotice, SellerPause, SellerRecord, SellerState, paths,
+    Seller, SellerDecision, SellerNotice, SellerPause, SellerRecord, SellerState, messages, paths,
 };
 use catalog_products::{
     response::{Answer, cacheable_json, database_error, not_found},
@@ -15,7 +15,7 @@ use catalog_products::{
 use catalog_search::Catalog;
 use http::{HeaderMap, StatusCode};
 use sqlx::PgPool;
-use storefront_service::{ProblemResponse, StrictJson, invalid};
+use storefront_service::{ProblemResponse, StrictJson, invalid_field};
 use storefront_types::{Problem, ProblemType, SellerId};
 use time::{Duration, OffsetDateTime};
 use utoipa_axum::{router::OpenApiRouter, routes};
@@ -121,7 +121,9 @@ async fn pause(
             is_own: false,
             at,
         });
-        decided.map_err(|_| invalid("reason", "use 1 to 2,000 characters"))?;
+        decided.map_err(|_| {
+            invalid_field("reason", messages::invalid_length(messages::Grouped(2_000)))
+        })?;
         let replaced = store::replace(&mut sql, &before, &mut after).await;
         replaced.map_err(database_error)?;
         sql.commit().await.map_err(database_error)?;

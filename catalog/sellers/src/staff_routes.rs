@@ -23,8 +23,8 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use sqlx::{PgPool, PgTransaction};
 use storefront_service::{
-    ProblemResponse, Staff, StrictJson, StrictQuery, audit, expected_version, invalid, merge_patch,
-    private, with_etag,
+    ProblemResponse, Staff, StrictJson, StrictQuery, audit, expected_version, invalid,
+    invalid_field, merge_patch, private, with_etag,
 };
 use storefront_token::Scope;
 use storefront_types::{Page, Problem, ProblemType, SellerId};
@@ -207,7 +207,7 @@ async fn decide(
     });
     match decided {
         Ok(()) => replaced(sql, &before, after).await,
-        Err(Refusal::Invalid(field, reason)) => Err(invalid(field, reason)),
+        Err(Refusal::Invalid(field, reason)) => Err(invalid_field(field, reason)),
         Err(Refusal::OfShop) => {
             let detail = "sellers cannot do this; ask the shop's owner";
             Err(Problem::new(ProblemType::Forbidden).detail(detail).into())

@@ -65,6 +65,9 @@ async fn staff_see_what_a_file_changes_before_they_apply_it() {
         report["examples"][0]["changes"][0],
         "price of LAMP-1: 61.00 USD, was 59.99 USD"
     );
+    let change = &report["examples"][0]["change_messages"][0];
+    assert_eq!(change["code"], "price_changed");
+    assert_eq!(change["params"]["now"]["amount"], 6_100);
     assert_eq!(
         server.json("/v1/products/lamp").await["variants"][0]["price"]["amount"],
         5999
@@ -553,6 +556,9 @@ async fn pictures_move_into_the_shop() {
             (progress["copied"] == 3 - failed && failures == failed).then_some(progress)
         };
         let progress = eventually("all attempts", tried).await;
+        for failure in progress["failures"].as_array().unwrap() {
+            assert_eq!(failure["message"]["text"], failure["reason"]);
+        }
         if failed == 3 {
             // Without the setting for tests, the shop asks only public addresses.
             assert_eq!(requests.load(Ordering::Relaxed), 0, "{progress}");

@@ -1,6 +1,6 @@
 //! Merges the text fields, the category and the status of a product. Pure.
 
-use catalog_api::{ProductState, ShopProfile};
+use catalog_api::{ProductState, ShopProfile, messages};
 use catalog_products::{
     record::{ProductRecord, category_path, slug},
     seller::goods,
@@ -93,7 +93,7 @@ impl Merger<'_> {
             if before.is_none_or(|before| before.state != ProductState::Draft)
                 && let Some(row) = self.listing.rows.first()
             {
-                let remark = "the product has no price, so it becomes a draft";
+                let remark = messages::product_without_price();
                 self.merged.remarks.push(row.remark(remark));
             }
         } else if is_public && !goods::missing_for_sale(record).is_empty() {

@@ -1,6 +1,6 @@
 //! Merges the images of a product. Pure.
 
-use catalog_api::Image;
+use catalog_api::{Image, messages};
 use catalog_products::{rules, rules::MAX_ITEMS};
 
 use super::{Loss, Merger};
@@ -13,9 +13,7 @@ impl Merger<'_> {
         for (at, image) in &self.listing.pictures {
             let row = &self.listing.rows[*at];
             if images.len() == MAX_ITEMS {
-                let text = format!(
-                    "a product has at most {MAX_ITEMS} pictures, so the others are left out"
-                );
+                let text = messages::images_skipped(MAX_ITEMS);
                 self.merged.remarks.push(row.remark(text));
                 break;
             }
@@ -27,10 +25,7 @@ impl Merger<'_> {
                 Some(image) => images.push(image),
                 None => {
                     has_all = false;
-                    let text = format!(
-                        "the picture {:?} is left out; its address must begin with https://",
-                        image.src
-                    );
+                    let text = messages::image_url_skipped(&image.src);
                     self.merged.remarks.push(row.remark(text));
                 }
             }

@@ -25,7 +25,12 @@ fn a_product_has_one_currency() {
     let mixed = merged(file, &[]).remove(0);
     assert_eq!(mixed.refused.len(), 1);
     assert_eq!(mixed.refused[0].line, 3);
-    assert!(mixed.refused[0].reason.contains("prices in USD and EUR"));
+    assert!(
+        mixed.refused[0]
+            .reason
+            .text
+            .contains("prices in USD and EUR")
+    );
     // The first released version stored such products.
     let mut shop = vec![mixed.record];
     shop[0].title = "Stockings".to_owned();
@@ -53,7 +58,7 @@ fn spreadsheets_change_neither_sizes_nor_skus() {
     assert_eq!(unknown.remarks[0].line, 3);
     assert_eq!(unknown.refused[0].line, 2);
     assert_eq!(unknown.refused[0].column, "Size");
-    assert!(unknown.refused[0].reason.contains("took for a date"));
+    assert!(unknown.refused[0].reason.text.contains("took for a date"));
 }
 
 #[test]
@@ -121,6 +126,7 @@ fn one_price_for_different_variants_is_a_question() {
     assert!(
         merged.refused[0]
             .reason
+            .text
             .contains("2 variants with different prices")
     );
     let alike = VASE.replace("11.00", "9.00");
@@ -342,7 +348,7 @@ fn gift_and_unlisted_products_are_not_hidden_without_a_word() {
     assert_eq!(products[0].remarks[0].line, 2);
     assert_eq!(products[1].record.state, ProductState::Published);
     assert_eq!(products[2].record.state, ProductState::Draft);
-    assert!(products[2].remarks[0].text.contains("no price"));
+    assert!(products[2].remarks[0].message.text.contains("no price"));
 }
 
 #[test]
@@ -364,7 +370,7 @@ fn a_missing_quotation_mark_is_named() {
             .partition(|merged| merged.refused.is_empty());
         assert_eq!(good.len(), 1, "{row}");
         assert_eq!(good[0].record.handle, "lamp");
-        let reason = &bad[0].refused[0].reason;
+        let reason = &bad[0].refused[0].reason.text;
         assert!(
             reason.ends_with("is a quotation mark missing in row 2?"),
             "{reason}"

@@ -1,10 +1,12 @@
 //! Validates the merged product, and traces each error to its cell. Pure.
 
+use catalog_api::messages;
 use catalog_products::{
     record::ProductRecord,
     rules,
     rules::{FieldPath, Violation},
 };
+use storefront_types::Message;
 
 use super::{CellOf, Merger};
 use crate::{header::Cell, listing::Refused, row::Row, spreadsheet};
@@ -54,7 +56,7 @@ impl Merger<'_> {
         row: usize,
         cell: impl Fn(&Row) -> Option<&Cell>,
         column: &str,
-        reason: &str,
+        reason: impl Into<Message>,
     ) {
         let Some(row) = self.listing.rows.get(row) else {
             return;
@@ -70,13 +72,18 @@ impl Merger<'_> {
 
     pub(super) fn refuse_double(&mut self, row: usize, first: usize) {
         let line = self.listing.rows[first].number;
-        let reason =
-            format!("row {line} describes the same variant; give each one its own options or SKU");
-        self.refuse(row, |row| row.sku.as_ref(), "SKU", &reason);
+        let reason = messages::duplicate_variant(line);
+        self.refuse(row, |row| row.sku.as_ref(), "SKU", reason);
     }
 
     /// Names the value of an option as wrong. `name`: the option, if the file has no column for it.
-    pub(super) fn refuse_option(&mut self, row: usize, option: usize, name: &str, reason: &str) {
+    pub(super) fn refuse_option(
+        &mut self,
+        row: usize,
+        option: usize,
+        name: &str,
+        reason: impl Into<Message>,
+    ) {
         let value = |row: &Row| row.options.get(option)?.value.clone();
         let column = self.listing.rows.get(row).and_then(value);
         let column = column.map_or_else(|| name.to_owned(), |cell| cell.column.to_string());
@@ -96,7 +103,7 @@ impl Merger<'_> {
                     let reason = format!(
                         "{value:?} looks like a size such as 1-2 that a spreadsheet took for a date; format the column as text, and write it again. A real date needs its year"
                     );
-                    self.refuse_option(listed.row, at, "Option", &reason);
+                    self.refuse_option(listed.row, at, "Option", reason);
                 } else if spreadsheet::is_whole_date(value) {
                     let text = format!(
                         "the option {value} is a date. If it was a size such as 1-2, format the column as text, and write it again"
@@ -121,7 +128,7 @@ impl Merger<'_> {
                 self.listing.rows.iter().position(has_text)
             };
             let row = row.or_else(first).unwrap_or_default();
-            self.refuse(row, cell, column, &reason);
+            self.refuse(row, cell, column, reason);
         }
     }
 
@@ -144,6 +151,6 @@ impl Merger<'_> {
             "the product has prices in {first} and {other}; use one currency, and write the others into the column \"Variant Prices In Other Currencies\", such as {other} 9.50"
         );
         let row = self.rows.get(nth).copied().flatten().unwrap_or_default();
-        self.refuse(row, |row| row.price.as_ref(), "Price", &reason);
+        self.refuse(row, |row| row.price.as_ref(), "Price", reason);
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use catalog_api::{Supply, VariantOption};
+use catalog_api::{Supply, VariantOption, messages};
 use catalog_products::record::{VariantRecord, variant_title};
 use storefront_types::Sku;
 
@@ -46,8 +46,8 @@ impl Merger<'_> {
         names: &[String],
     ) -> bool {
         if let Some(at) = listed.values.iter().position(String::is_empty) {
-            let reason = format!("a variant needs a value for {:?}", names[at]);
-            self.refuse_option(listed.row, at, &names[at], &reason);
+            let reason = messages::option_value_required(&names[at]);
+            self.refuse_option(listed.row, at, &names[at], reason);
             return false;
         }
         let options = names.iter().zip(&listed.values);
@@ -72,10 +72,7 @@ impl Merger<'_> {
             && variant.sku.as_str().strip_prefix('\'') != Some(text);
         match Sku::parse(text) {
             Ok(sku) if is_renamed && self.is_own_sku(text) => {
-                let remark = format!(
-                    "the SKU {} becomes {sku}; units on hand stay with the old one",
-                    variant.sku
-                );
+                let remark = messages::sku_changed(&variant.sku, &sku);
                 let row = &self.listing.rows[listed.row];
                 self.merged.remarks.push(row.remark(remark));
                 variant.sku = sku;
@@ -106,12 +103,10 @@ impl Merger<'_> {
         };
         let original = listed.sku.clone().filter(|_| is_made);
         if let Some(original) = &original {
-            let reason = match self.is_own_sku(original) {
-                true => "the shop cannot store the SKU",
-                false => "several variants have the SKU",
+            let text = match self.is_own_sku(original) {
+                true => messages::invalid_sku_replaced(original, &sku),
+                false => messages::duplicate_sku_replaced(original, &sku),
             };
-            let text =
-                format!("{reason} {original}, so this one gets {sku}. The search finds both");
             self.merged.remarks.push(row.remark(text));
         }
         taken.insert(sku.clone());
@@ -152,7 +147,7 @@ impl Merger<'_> {
         if let (Some(before), Some(now)) = (before, variant.price)
             && before.currency() != now.currency()
         {
-            let text = format!("the price changes its currency: {now}, was {before}");
+            let text = messages::currency_changed(now, before);
             let row = &self.listing.rows[listed.row];
             self.merged.remarks.push(row.remark(text));
         }

@@ -2,8 +2,9 @@
 
 use std::collections::HashSet;
 
+use catalog_api::messages;
 use catalog_products::record::VariantRecord;
-use storefront_types::Sku;
+use storefront_types::{Message, Sku};
 use texts::clean;
 
 use super::{CellOf, Loss, Merger, Shop};
@@ -24,7 +25,7 @@ impl Merger<'_> {
         self.listing.variants.iter().filter(same).count() == 1
     }
 
-    fn target(&self, listed: &ListedVariant, known: &[VariantRecord]) -> Result<Target, String> {
+    fn target(&self, listed: &ListedVariant, known: &[VariantRecord]) -> Result<Target, Message> {
         // Only their options tell variants apart that share a SKU.
         let is_clear = |sku: &&str| listed.values.is_empty() || self.is_own_sku(sku);
         if let Some(sku) = listed.sku.as_deref().filter(is_clear) {
@@ -65,16 +66,10 @@ impl Merger<'_> {
             [first, ..] if listed.sku.is_none() && self.listing.variants.len() == 1 => {
                 match known.iter().all(|variant| variant.price == first.price) {
                     true => Ok(Target::All),
-                    false => Err(format!(
-                        "the product has {} variants with different prices; add a column with their SKUs or options",
-                        known.len()
-                    )),
+                    false => Err(messages::ambiguous_variant(known.len())),
                 }
             }
-            [first, ..] if !first.options.is_empty() => Err(
-                "the product has no variant with this SKU; add columns with the options of a new one"
-                    .to_owned(),
-            ),
+            [first, ..] if !first.options.is_empty() => Err(messages::unknown_variant_sku()),
             _ => Ok(Target::New),
         }
     }
@@ -85,7 +80,7 @@ impl Merger<'_> {
         self.rows = vec![None; known.len()];
         for listed in &self.listing.variants {
             let Ok(Target::Known(at)) = self.target(listed, &known) else {
-                let reason = "the product has no such variant; import the products first";
+                let reason = messages::variant_not_found();
                 self.refuse(listed.row, |row| row.sku.as_ref(), "SKU", reason);
                 continue;
             };
@@ -153,11 +148,11 @@ impl Merger<'_> {
                         Some(_) => |row| row.sku.as_ref(),
                         None => |row| row.price.as_ref(),
                     };
-                    self.refuse(listed.row, cell, "SKU", &reason);
+                    self.refuse(listed.row, cell, "SKU", reason);
                 }
                 Ok(Target::All) => {
                     if listed.quantity.is_some() {
-                        let text = "the units are left out, because the product has several variants; add a column with their SKUs";
+                        let text = messages::stock_skipped();
                         let row = &self.listing.rows[listed.row];
                         self.merged.remarks.push(row.remark(text));
                     }

@@ -1,5 +1,6 @@
 //! Etsy's list of listings. One row has all variations of a listing, which share its price.
 
+use catalog_api::messages;
 use catalog_products::rules::{MAX_TEXT, MAX_VARIANTS};
 
 use super::Source;
@@ -56,7 +57,7 @@ const KINDS: [usize; 2] = [1, 2];
 
 pub(super) fn source() -> Source {
     Source {
-        name: "a list of listings of Etsy",
+        name: messages::source_etsy(),
         dictionary: Dictionary::new(&COLUMNS, &IGNORED),
         marks: &[
             &["title"],

@@ -1,5 +1,7 @@
 //! Feeds for Google Merchant Center. They have one row for each variant.
 
+use catalog_api::messages;
+
 use super::Source;
 use crate::{
     header::{Cell, Cells, Dictionary},
@@ -50,7 +52,7 @@ const OPTIONS: [&str; 4] = ["color", "size", "material", "pattern"];
 
 pub(super) fn source() -> Source {
     Source {
-        name: "a feed for Google Merchant Center",
+        name: messages::source_google(),
         dictionary: Dictionary::new(&COLUMNS, &IGNORED),
         marks: &[
             &["id"],

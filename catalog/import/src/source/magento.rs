@@ -1,7 +1,7 @@
 //! Product exports of Magento (Adobe Commerce) 2 and 1. Each variant has a row of its own, and the
 //! configurable product lists their SKUs and options.
 
-use catalog_api::ProductState;
+use catalog_api::{ProductState, messages};
 
 use super::{ABOVE, Source, woocommerce};
 use crate::{
@@ -142,7 +142,7 @@ const REMARK: &str = "Magento's file names pictures without their address, so ad
 
 pub(super) fn source() -> Source {
     Source {
-        name: "a product export of Magento",
+        name: messages::source_product_export("Magento"),
         dictionary: Dictionary::new(&COLUMNS, &IGNORED),
         marks: &[
             &["sku"],
@@ -166,7 +166,7 @@ pub(super) fn source() -> Source {
 
 pub(super) fn first_source() -> Source {
     Source {
-        name: "a product export of Magento 1",
+        name: messages::source_product_export("Magento 1"),
         dictionary: Dictionary::new(&FIRST_COLUMNS, &FIRST_IGNORED),
         marks: &[
             &["sku"],

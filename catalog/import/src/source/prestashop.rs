@@ -1,5 +1,7 @@
 //! PrestaShop's list of products, as its import describes it and as its export writes it.
 
+use catalog_api::messages;
+
 use super::Source;
 use crate::{
     header::{Cell, Cells, Dictionary},
@@ -60,7 +62,7 @@ const IGNORED: [&str; 1] = ["*"];
 
 pub(super) fn source() -> Source {
     Source {
-        name: "a list of products of PrestaShop",
+        name: messages::source_prestashop(),
         dictionary: Dictionary::new(&COLUMNS, &IGNORED),
         marks: &[
             &["product id"],

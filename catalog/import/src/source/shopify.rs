@@ -1,6 +1,8 @@
 //! Shopify's product export of both generations, our own export, and tables that people make. They
 //! have one row for each variant.
 
+use catalog_api::messages;
+
 use super::{Source, woocommerce};
 use crate::{
     header::{Cell, Cells, Dictionary, filled},
@@ -169,7 +171,7 @@ pub(crate) const ASSIGNABLE: [&str; 22] = [
 
 pub(super) fn source() -> Source {
     Source {
-        name: "a product export of Shopify, or a table of products",
+        name: messages::source_shopify(),
         dictionary: Dictionary::new(&COLUMNS, &IGNORED),
         marks: &[
             &["handle", "title", "sku"],

@@ -3,6 +3,8 @@
 
 use std::collections::{HashMap, HashSet};
 
+use catalog_api::messages;
+
 use super::Source;
 use crate::{
     header::{Cell, Cells, Dictionary},
@@ -42,7 +44,7 @@ const IGNORED: [&str; 8] = [
 
 pub(super) fn source() -> Source {
     Source {
-        name: "an inventory export of Shopify",
+        name: messages::source_shopify_inventory(),
         dictionary: Dictionary::new(&COLUMNS, &IGNORED).with_places(),
         marks: &[
             &["handle", "sku"],

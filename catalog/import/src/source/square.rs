@@ -1,5 +1,7 @@
 //! Square's item library, with one row for each variation and columns for each location.
 
+use catalog_api::messages;
+
 use super::{Source, woocommerce};
 use crate::{
     header::{Cell, Cells, Dictionary},
@@ -61,7 +63,7 @@ const ONLY: &str = "Regular";
 
 pub(super) fn source() -> Source {
     Source {
-        name: "an item library of Square",
+        name: messages::source_square(),
         dictionary: Dictionary::new(&COLUMNS, &IGNORED),
         marks: &[&["item name"], &["variation name"], &["price"]],
         keys,

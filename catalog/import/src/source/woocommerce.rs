@@ -3,6 +3,8 @@
 
 pub(super) mod layout;
 
+use catalog_api::messages;
+use storefront_types::Message;
 use texts::{clean, number, number::Separators};
 
 use super::Source;
@@ -124,7 +126,7 @@ const IGNORED: [&str; 1] = ["*"];
 
 pub(super) fn source() -> Source {
     Source {
-        name: "a product export of WooCommerce",
+        name: messages::source_product_export("WooCommerce"),
         dictionary: Dictionary::new(&COLUMNS, &IGNORED),
         marks: &[
             &["type", "id"],
@@ -229,17 +231,14 @@ fn published(cells: &Cells<'_>) -> Option<Cell> {
 }
 
 /// Why shoppers cannot buy a product here, although WooCommerce shows it, with the cell that says so.
-fn kept_back(cells: &Cells<'_>) -> Option<(Cell, &'static str)> {
+fn kept_back(cells: &Cells<'_>) -> Option<(Cell, Message)> {
     if has_type(cells, "external") {
-        let reason = "another shop sells this product, so it becomes a draft";
+        let reason = messages::external_product();
         return Some((cells.filled("type")?, reason));
     }
     let hidden = cells.filled("visibility in catalog");
     let hidden = hidden.filter(|cell| cell.text == "hidden" && !has_type(cells, "variation"))?;
-    Some((
-        hidden,
-        "the shop has no hidden products, so this one becomes a draft",
-    ))
+    Some((hidden, messages::hidden_product()))
 }
 
 fn is_yes(text: &str) -> bool {
@@ -256,18 +255,18 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
     let days = ["date sale price starts", "date sale price ends"].map(|name| cells.filled(name));
     let regular = cells.get("regular price");
     let mut prices = sale::prices_today(cells, regular, cells.get("sale price"), days);
-    let mut remarks: Vec<String> = prices.remark.take().into_iter().collect();
+    let mut remarks: Vec<Message> = prices.remark.take().into_iter().collect();
     let published = published(cells);
     let is_off = |cell: &Cell| values::flag(&cell.text) == Some(false);
     if is_variation && published.as_ref().is_some_and(is_off) {
         prices = sale::prices(None, None);
-        remarks.push("the variation is switched off, so the shop leaves out its price".to_owned());
+        remarks.push(messages::variation_disabled());
     }
     let is_draft = |cell: &Cell| cell.text == "draft";
     let mut status = published.clone().filter(is_draft);
     if let Some((cell, reason)) = kept_back(cells) {
         status = Some(cell.with("draft"));
-        remarks.push(reason.to_owned());
+        remarks.push(reason);
     }
     let images = cells.filled("images");
     let pictures = images.iter().flat_map(|images| {
@@ -345,10 +344,7 @@ fn join(mut rows: Vec<Row>) -> Vec<Row> {
     match &mut variations[..] {
         [] => {}
         [only] => only.quantity = Some(shared),
-        [first, ..] => first.remarks.push(format!(
-            "the variations share {} units, and this shop counts each one on its own. Enter their stock after the import",
-            shared.text
-        )),
+        [first, ..] => first.remarks.push(messages::shared_stock(shared.text)),
     }
     rows
 }
@@ -394,6 +390,6 @@ fn align_options(rows: &mut [Row]) {
         first.remarks.push(format!(
             "the variations are for any {}, so shoppers cannot choose it here. Add this option to the product",
             name.text
-        ));
+        ).into());
     }
 }

@@ -1,38 +1,33 @@
 //! Validates a seller's business details, and lists the missing ones. Pure.
 
-use catalog_api::SellerDetails;
+use catalog_api::{SellerDetails, messages};
 use serde_json::Value;
-use storefront_service::parse_fields;
-use storefront_types::{InvalidParam, Problem, ProblemType};
+use storefront_service::parse_object;
+use storefront_types::{FieldError, Message, Problem};
 use texts::{Email, PhoneNumber, clean};
 
 const OUTSIDE_EU: &str = "the shop accepts only sellers who are established in the EU and ship from there, because it would owe the VAT of others";
 
 /// Cleans and checks the details. The problem names every wrong field below `details`.
 pub fn parse(document: Value) -> Result<SellerDetails, Problem> {
-    let (mut details, mut wrong) = parse_fields::<SellerDetails>(document);
+    let (mut details, mut wrong) = parse_object::<SellerDetails>(document);
     if let Some(details) = &mut details {
-        check(details, &mut |name: &str, reason: &str| {
+        check(details, &mut |name: &str, reason: Message| {
             if wrong.iter().all(|known| known.name != name) {
                 let name = name.to_owned();
-                let reason = reason.to_owned();
-                wrong.push(InvalidParam { name, reason });
+
+                wrong.push(FieldError { name, reason });
             }
         });
     }
     if let Some(details) = details.filter(|_| wrong.is_empty()) {
         return Ok(details);
     }
-    let mut problem = Problem::new(ProblemType::InvalidRequest);
-    for InvalidParam { name, reason } in wrong {
-        problem = problem.invalid_param(format!("details.{name}"), reason);
-    }
-    let first = problem.invalid_params.first();
-    problem.detail = first.map(|first| format!("{}: {}", first.name, first.reason));
-    Err(problem)
+    let nested = |FieldError { name, reason }| FieldError::new(format!("details.{name}"), reason);
+    Err(Problem::invalid_fields(wrong.into_iter().map(nested)))
 }
 
-fn check(details: &mut SellerDetails, refuse: &mut impl FnMut(&str, &str)) {
+fn check(details: &mut SellerDetails, refuse: &mut impl FnMut(&str, Message)) {
     let line: fn(&str) -> String = clean::line;
     let paragraphs: fn(&str) -> String = clean::paragraphs;
     for (name, text, cleaned, most) in [
@@ -52,33 +47,33 @@ fn check(details: &mut SellerDetails, refuse: &mut impl FnMut(&str, &str)) {
     ] {
         *text = cleaned(text);
         if clean::length(text) > most {
-            refuse(name, &format!("use at most {most} characters"));
+            refuse(name, messages::too_long(most));
         }
     }
     if details.name.is_empty() {
-        refuse("name", "a seller needs the name of its company");
+        refuse("name", "a seller needs the name of its company".into());
     }
     match Email::parse(&details.email) {
         Ok(email) => email.as_str().clone_into(&mut details.email),
-        Err(reason) => refuse("email", reason),
+        Err(_) => refuse("email", messages::invalid_email()),
     }
     if !details.phone.is_empty() {
         match PhoneNumber::parse(&details.phone, details.country) {
             Ok(phone) => phone.as_str().clone_into(&mut details.phone),
-            Err(reason) => refuse("phone", reason),
+            Err(_) => refuse("phone", messages::invalid_phone_number()),
         }
     }
     let is_of_tag = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-';
     if !details.language.bytes().all(is_of_tag) {
         refuse(
             "language",
-            "use a language code with two letters, such as de",
+            "use a language code with two letters, such as de".into(),
         );
     }
     if details.country.is_none() {
         refuse(
             "country",
-            "choose the country in which the seller is established",
+            "choose the country in which the seller is established".into(),
         );
     }
     for (name, country) in [
@@ -86,7 +81,7 @@ fn check(details: &mut SellerDetails, refuse: &mut impl FnMut(&str, &str)) {
         ("ships_from", details.ships_from),
     ] {
         if country.is_some_and(|country| !country.is_in_eu()) {
-            refuse(name, OUTSIDE_EU);
+            refuse(name, OUTSIDE_EU.into());
         }
     }
 }

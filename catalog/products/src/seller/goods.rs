@@ -49,7 +49,7 @@ pub fn violations(product: &ProductRecord, before: Option<&ProductRecord>) -> Ve
         };
         found.push(Violation {
             place: FieldPath::Variant(nth, sku.to_string(), field.to_owned()),
-            reason: reason.to_owned(),
+            reason: reason.into(),
         });
     }
     found

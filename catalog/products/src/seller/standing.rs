@@ -1,7 +1,8 @@
 //! The state machine of a seller: who may pause, block and close it. Pure.
 
-use catalog_api::{SellerDecision, SellerState};
+use catalog_api::{SellerDecision, SellerState, messages};
 use serde::{Deserialize, Serialize};
+use storefront_types::Message;
 use texts::clean;
 use time::{Date, Duration, macros::format_description};
 
@@ -30,7 +31,7 @@ pub enum Refusal {
     /// Only the shop can decide this.
     OfShop,
     /// A field and what is wrong with it.
-    Invalid(&'static str, &'static str),
+    Invalid(&'static str, Message),
 }
 
 impl Standing {
@@ -54,11 +55,14 @@ impl Standing {
         let today = decision.at.date();
         decision.reason = clean::paragraphs(&decision.reason);
         if clean::length(&decision.reason) > MAX_REASON {
-            return Err(Refusal::Invalid("reason", "use at most 2,000 characters"));
+            return Err(Refusal::Invalid(
+                "reason",
+                messages::too_long(messages::Grouped(2_000)),
+            ));
         }
         if decision.reason.is_empty() && !decision.is_own && decision.state != SellerState::Active {
             let reason = "give the reason; the seller has a right to it, and receives it by e-mail";
-            return Err(Refusal::Invalid("reason", reason));
+            return Err(Refusal::Invalid("reason", reason.into()));
         }
         if decision.state == SellerState::Closed {
             let mut last = last_day(&decision, today)?.to_string();
@@ -72,7 +76,7 @@ impl Standing {
             if decision.ends_on.is_some() {
                 return Err(Refusal::Invalid(
                     "ends_on",
-                    "only the end of a contract has a date",
+                    "only the end of a contract has a date".into(),
                 ));
             }
             let is_blocking = decision.state == SellerState::Blocked;
@@ -107,8 +111,11 @@ fn last_day(decision: &SellerDecision, today: Date) -> Result<Date, Refusal> {
     };
     match Date::parse(day, format_description!("[year]-[month]-[day]")) {
         Ok(day) if day >= earliest => Ok(day),
-        Ok(_) => Err(Refusal::Invalid("ends_on", too_early)),
-        Err(_) => Err(Refusal::Invalid("ends_on", "use a day such as 2027-01-31")),
+        Ok(_) => Err(Refusal::Invalid("ends_on", too_early.into())),
+        Err(_) => Err(Refusal::Invalid(
+            "ends_on",
+            "use a day such as 2027-01-31".into(),
+        )),
     }
 }
 

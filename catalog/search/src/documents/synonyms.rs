@@ -2,6 +2,9 @@
 
 use std::collections::HashMap;
 
+use catalog_api::messages;
+use storefront_types::Message;
+
 use super::analyzer::{Analyzer, Compound, Word};
 
 /// Longest phrase with synonyms, in words.
@@ -73,16 +76,16 @@ impl Synonyms {
 }
 
 /// Says what is wrong with a rule.
-pub(crate) fn check(rule: &str) -> Result<(), &'static str> {
+pub(crate) fn check(rule: &str) -> Result<(), Message> {
     let (from, to) = rule.split_once("=>").unwrap_or((rule, ""));
     let is_list = |list: &str| list.split(',').all(|text| !text.trim().is_empty());
     let is_one_way = rule.contains("=>");
     match () {
-        () if rule.len() > 500 => Err("use at most 500 bytes"),
+        () if rule.len() > 500 => Err("use at most 500 bytes".into()),
         () if !is_list(from) || (is_one_way && !is_list(to)) => {
-            Err("write WORD, WORD or WORD => WORD")
+            Err(messages::invalid_synonym_rule())
         }
-        () if !is_one_way && !from.contains(',') => Err("name at least two words"),
+        () if !is_one_way && !from.contains(',') => Err(messages::too_few_synonyms()),
         () => Ok(()),
     }
 }
