@@ -155,6 +155,17 @@ mod tests {
     use super::*;
 
     #[test]
+    fn the_title_follows_the_type() {
+        let title =
+            |kind: &str| explained(None, json!({"type": kind, "title": "Other"}))["title"].take();
+        assert_eq!(
+            title(&ProblemType::VersionConflict.uri()),
+            "Somebody else changed this"
+        );
+        assert_eq!(title("https://storefront.example/problems/newer"), "Other");
+    }
+
+    #[test]
     fn a_question_has_buttons() {
         let form = Form::parse(b"sku=LAMP&location:short=eu1&is_new:flag=false");
         let problem = json!({
