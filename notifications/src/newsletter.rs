@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use axum::{Json, extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
 use minijinja::context;
-use notifications_api::{NewsletterRequest, paths};
+use notifications_api::{NewsletterRequest, Subscriber, paths};
 use orders_api::CLIENT_HEADER;
 use serde::{Deserialize, Serialize};
 use sqlx::PgPool;
@@ -165,19 +165,6 @@ fn confirmation_page(
 pub(crate) struct Subscribers {
     pub(crate) sql: PgPool,
     pub(crate) stop_list: StopList,
-}
-
-/// An address whose owner confirmed that they want the newsletter.
-#[derive(Serialize, ToSchema)]
-struct Subscriber {
-    address: String,
-    language: String,
-    #[serde(with = "time::serde::rfc3339")]
-    #[schema(value_type = String, format = DateTime)]
-    confirmed_at: OffsetDateTime,
-    /// The link that ends the newsletter for this address. It belongs into each letter, and into its
-    /// header `List-Unsubscribe` (RFC 8058).
-    unsubscribe: Option<String>,
 }
 
 #[derive(Deserialize, IntoParams)]

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use axum::extract::{Path, State};
 use axum::{Json, response::Result};
 use http::HeaderMap;
-use notifications_api::{NoticeKind, messages};
+use notifications_api::{EmailPreview, NoticeKind, messages};
 use serde::Serialize;
 use serde_json::{Value, json};
 use sqlx::{PgPool, types::Json as SqlJson};
@@ -309,7 +309,7 @@ async fn preview(
     State(templates): State<Templates>,
     Path((name, language)): Path<(String, String)>,
     StrictJson(given): StrictJson<Parts>,
-) -> Result<Json<Value>> {
+) -> Result<Json<EmailPreview>> {
     let texts = known(&name, &language)?;
     let own = checked(&name, &texts, given)?;
     let letter = Letter::sample(&with_own(texts, &name, own), &templates.shop, &name);
@@ -317,7 +317,7 @@ async fn preview(
         .and_then(|letter| letter.html().ok())
         .ok_or(ProblemType::Internal)
         .map_err(ProblemResponse::from)?;
-    Ok(Json(json!({"html": html})))
+    Ok(Json(EmailPreview { html }))
 }
 
 #[cfg(test)]

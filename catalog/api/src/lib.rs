@@ -5,6 +5,7 @@ mod admin;
 mod block;
 mod client;
 mod feed_id;
+mod lookup;
 pub mod messages;
 mod product;
 mod review;
@@ -19,6 +20,7 @@ pub use admin::{
 pub use block::{Block, BlockKind, BlockPart};
 pub use client::{CatalogClient, ClientError};
 pub use feed_id::{feed_id, named_sku};
+pub use lookup::{AdminCategory, ListedVariant, Named, Names, Tags};
 pub use product::{
     CatalogChange, Category, CategoryFacet, Facets, Good, Goods, GoodsRequest, Image, ListItem,
     MAX_LOOKS, Matched, NextStep, OptionFacet, PriceFacet, PriceQuote, PriceQuotes, PriceUnit,

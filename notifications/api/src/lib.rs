@@ -155,3 +155,22 @@ pub struct NoticeDetails {
     #[schema(max_length = 320)]
     pub way: String,
 }
+
+/// An address whose owner confirmed that they want the newsletter.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Subscriber {
+    pub address: String,
+    pub language: String,
+    #[serde(with = "time::serde::rfc3339")]
+    #[schema(value_type = String, format = DateTime)]
+    pub confirmed_at: OffsetDateTime,
+    /// The link that ends the newsletter for this address. It belongs into each letter, and into its
+    /// header `List-Unsubscribe` (RFC 8058).
+    pub unsubscribe: Option<String>,
+}
+
+/// `POST /admin/v1/templates/{name}/{language}/preview`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EmailPreview {
+    pub html: String,
+}

@@ -53,3 +53,6 @@ pub struct SoldToCountry {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub before: Option<Money>,
 }
+
+/// Most invoices and credit notes in one PDF. A larger month is printed day by day.
+pub const MAX_PRINTED_DOCUMENTS: u64 = 5_000;

@@ -79,3 +79,27 @@ pub struct ReturnRequest {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_withdrawal: bool,
 }
+
+/// What happened to the units of an order line.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LineUnits {
+    pub ordered: u32,
+    pub cancelled: u32,
+    pub shipped: u32,
+    pub returned: u32,
+}
+
+impl LineUnits {
+    /// Units that the shopper gets in the end.
+    pub const fn net(self) -> u32 {
+        self.ordered.saturating_sub(self.cancelled)
+    }
+
+    pub const fn unshipped(self) -> u32 {
+        self.net().saturating_sub(self.shipped)
+    }
+
+    pub const fn returnable(self) -> u32 {
+        self.shipped.saturating_sub(self.returned)
+    }
+}

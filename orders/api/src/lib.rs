@@ -17,7 +17,9 @@ mod contract_text;
 mod dashboard;
 mod digital;
 mod discount;
+pub mod discount_rule;
 mod found_order;
+mod incoming;
 mod internal;
 mod life;
 pub mod messages;
@@ -30,15 +32,19 @@ mod pick_up;
 mod prepared_cart;
 mod price_rules;
 mod quote;
+mod quote_preview;
+pub mod redacted;
 mod shipping_offer;
 mod visits;
 mod way_to_pay;
 mod withdrawal;
 
 pub use account::{JoinRequest, RegisterRequest, RegisterResponse, User};
-pub use accounting::{AccountingMonth, AccountingSum, SoldProduct, SoldToCountry};
+pub use accounting::{
+    AccountingMonth, AccountingSum, MAX_PRINTED_DOCUMENTS, SoldProduct, SoldToCountry,
+};
 pub use address::{Address, has_postcodes};
-pub use after_sale::{Parcel, Refund, RefundState, ReturnRequest, ReturnState, UnitsOf};
+pub use after_sale::{LineUnits, Parcel, Refund, RefundState, ReturnRequest, ReturnState, UnitsOf};
 pub use assistants::{AssistantPlatform, Assistants, PlatformKey, StoredAssistants};
 pub use bank_account::BankAccountNotice;
 pub use business::{Business, StoredBusiness};
@@ -60,6 +66,7 @@ pub use dashboard::{
 pub use digital::{DigitalGood, Download, FILE_BYTES_HEADER, FILE_ID_HEADER, FILE_NAME_HEADER};
 pub use discount::{DiscountReason, Explanation, Id, InvalidId, Subject};
 pub use found_order::{FindOrderRequest, FoundOrder};
+pub use incoming::{IncomingDelivery, IncomingState};
 pub use internal::{
     DeliveryAnswer, EraseRequest, MAX_ORDERS_TO_TELL, MAX_STOCK_SKUS, OrderWithBrowsers,
     OrdersToTell, OrdersToTellRequest, PurchaseAnswer, PurchaseRequest, PushSubscription,
@@ -70,7 +77,7 @@ pub use life::{
     PlainCommand, RefundCommand, RefundedGoods, ReturnCommand, ReturnLine, ReturnRequestBody,
     ShipCommand, TIME_LIMIT, TrackCommand, TrackedOrder, UnitsFrom,
 };
-pub use order_batch::{BatchedOrder, OrderBatch, OrderBatchReport};
+pub use order_batch::{BatchOutcome, BatchOutcomes, BatchedOrder, OrderBatch, OrderBatchReport};
 pub use order_status::OrderStatus;
 pub use part::{MAX_CART_SELLERS, OrderPart, PartGoods};
 pub use part_work::{CancelCommand, LatePart, PartForSeller};
@@ -85,6 +92,7 @@ pub use quote::{
     CheckoutQuote, Cost, CouponRequest, Deduction, Delivery, DeliveryMethod, Destination,
     NO_SHIPPING, QuoteRequest, QuotedLine,
 };
+pub use quote_preview::{QuotePreview, QuoteTotals, QuotedShipping};
 pub use shipping_offer::{DeliveryDays, ShippingOffer};
 pub use visits::{
     MAX_REPORTED_QUARTERS, QUARTER_SECONDS, VisitCounts, VisitReport, VisitsOfQuarter,

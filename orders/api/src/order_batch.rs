@@ -1,7 +1,7 @@
 //! Work of staff that the shop does without them: on many orders, or after a delay.
 
 use serde::{Deserialize, Serialize};
-use storefront_types::{Message, Money, OrderId};
+use storefront_types::{Message, Money, OrderId, Problem};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
@@ -58,4 +58,21 @@ pub struct BatchedOrder {
     /// Why the order did not change.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub problem: Option<String>,
+}
+
+/// `POST /admin/v1/orders/batch`.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct BatchOutcomes {
+    pub outcomes: Vec<BatchOutcome>,
+}
+
+/// The new version of an order, or the reason why it did not change.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct BatchOutcome {
+    pub id: OrderId,
+    pub status: u16,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub version: Option<i32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub problem: Option<Problem>,
 }

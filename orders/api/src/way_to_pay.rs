@@ -30,6 +30,18 @@ enum_names!(
     AtPickUp = "at_pick_up"
 );
 
+impl WayToPay {
+    /// The payment methods that need no payment provider. Each market has its own terms for them.
+    pub fn offline() -> impl Iterator<Item = Self> {
+        Self::ALL.iter().copied().filter(|way| *way != Self::Online)
+    }
+
+    /// Returns whether the order ships only after staff have recorded the payment.
+    pub fn is_prepayment(self) -> bool {
+        self == Self::BankTransfer
+    }
+}
+
 /// A way to pay for a cart.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PaymentOffer {
