@@ -1,6 +1,6 @@
 //! Carries out what staff submit: each form becomes one command to one service.
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 use accounts_api::StaffToken;
 use axum::{
@@ -13,20 +13,27 @@ use axum::{
     response::{IntoResponse, Redirect, Response},
 };
 use bytes::{Bytes, BytesMut};
+use catalog_api::{AdminProduct, UploadedPicture};
 use http::{HeaderMap, HeaderName, HeaderValue, Method, Request, StatusCode, header};
 use minijinja::{context, value::Serde};
+use notifications_api::EmailPreview;
+use orders_api::{BatchOutcomes, CheckoutQuote};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Map, Value, json};
 use storefront_service::{Context, ProblemResponse};
-use storefront_types::{CallContext, Problem, ProblemType};
+use storefront_types::{CallContext, Page, Problem, ProblemType};
 use texts::clean;
 
 use crate::{
     cookie,
     counts::{self, Count, MAX_COUNTS},
+    discount::StoredDiscount,
     form::{Form, WrongField},
     forward::{Answer, Call, MAX_PICTURE_BYTES, Services, body},
-    names, quote, reason, refusal, session,
+    names, quote, reason, refusal,
+    resource::Resource,
+    session,
     table::{self, Change},
     templates::{self, problem_page},
     variants,
@@ -129,6 +136,12 @@ fn typed_again(status: StatusCode, problem: &Value, path: &str, form: &Form) -> 
     (status, templates::render("refused.html", content)).into_response()
 }
 
+/// Any new object that has a page of its own.
+#[derive(Deserialize)]
+struct Created {
+    id: String,
+}
+
 enum Next {
     Link(String),
     /// The price of a test cart. Only the script shows it.
@@ -191,19 +204,16 @@ async fn signed_in<'a>(
 }
 
 /// Fails if a service refused some of many objects.
-fn check_outcomes(answer: &Value) -> Result<(), Refused> {
-    let Some(outcomes) = answer["outcomes"].as_array() else {
-        return Ok(());
-    };
+fn check_outcomes(BatchOutcomes { outcomes }: &BatchOutcomes) -> Result<(), Refused> {
     let refused: Vec<_> = outcomes
         .iter()
-        .filter(|outcome| outcome["problem"].is_object())
+        .filter_map(|outcome| outcome.problem.as_ref())
         .collect();
     let Some(first) = refused.first() else {
         return Ok(());
     };
     let reason =
-        reason::of_field(&first["problem"], "detail").unwrap_or_else(|| t!("refused-no-reason"));
+        reason::of_field(&json!(first), "detail").unwrap_or_else(|| t!("refused-no-reason"));
     let detail = t!(
         "refused-some",
         count = refused.len(),
@@ -219,11 +229,9 @@ fn base_sku(form: &Form) -> String {
 }
 
 /// Returns the page that follows, with the message that the command succeeded.
-fn next_page(form: &Form, answer: &Value) -> String {
+fn next_page(form: &Form, id: &str) -> String {
     let next = form.get("_next").filter(|next| session::is_own(next));
-    let next = next
-        .unwrap_or("/")
-        .replace("{id}", answer["id"].as_str().unwrap_or_default());
+    let next = next.unwrap_or("/").replace("{id}", id);
     let mark = if next.contains('?') { '&' } else { '?' };
     match form.get("_done").filter(|done| {
         done.bytes()
@@ -235,11 +243,18 @@ fn next_page(form: &Form, answer: &Value) -> String {
 }
 
 /// Says that a product is saved, but that the inventory refused its stock.
-fn without_stock(form: &Form, answer: &Value, refused: Refused) -> Result<Next, Refused> {
+fn without_stock(
+    form: &Form,
+    product: Option<&AdminProduct>,
+    refused: Refused,
+) -> Result<Next, Refused> {
     let Refused(status, mut problem) = refused;
     // The same form would make the variants again.
     let is_new = form.get("_method").is_none() || form.get("_options").is_some();
-    if let Some(id) = answer["id"].as_str().filter(|_| is_new) {
+    if let Some(id) = product
+        .map(|product| product.revision.id)
+        .filter(|_| is_new)
+    {
         return Ok(Next::Link(format!("/products/{id}?done=uncounted")));
     }
     if let Value::Object(members) = &mut problem {
@@ -247,7 +262,10 @@ fn without_stock(form: &Form, answer: &Value, refused: Refused) -> Result<Next, 
         members.remove("type");
         let title = t!("refused-stock");
         members.insert("title".to_owned(), json!(title));
-        members.insert("version".to_owned(), answer["version"].clone());
+        members.insert(
+            "version".to_owned(),
+            json!(product.map(|product| product.revision.version)),
+        );
     }
     Err(Refused(status, problem))
 }
@@ -292,7 +310,7 @@ impl Sender<'_> {
     async fn submit(&self, path: &str, form: &Form) -> Result<Next, Refused> {
         if path == IMPORTED_STOCK {
             self.import_stock(form).await?;
-            return Ok(Next::Link(next_page(form, &Value::Null)));
+            return Ok(Next::Link(next_page(form, "")));
         }
         let counts = counts::of(form).map_err(|wrong| unreadable(&wrong))?;
         if path == counts::PATH || path == table::PATH {
@@ -301,7 +319,7 @@ impl Sender<'_> {
             } else {
                 self.count(form, &counts).await?;
             }
-            let next = next_page(form, &Value::Null);
+            let next = next_page(form, "");
             let next = match form.get("_reason") {
                 Some("Undo") => next,
                 _ => counts::with_undo(next, &counts),
@@ -315,48 +333,88 @@ impl Sender<'_> {
             Some(options) => {
                 let sku = base_sku(form);
                 let (answer, added) = self.add_variants(path, form, &sku, options).await?;
-                (answer, counts::spread(counts, &sku, &added))
+                (Some(answer), counts::spread(counts, &sku, &added))
             }
             None => (self.send(path, form).await?, counts),
         };
-        check_outcomes(&answer)?;
-        let counts = counts::of_owner(counts, &answer);
+        let product: Option<AdminProduct> = match &answer {
+            // Only the forms of a product also set stock.
+            Some(answer) if !counts.is_empty() => Some(answer.parse()?),
+            _ => None,
+        };
+        let owner = product
+            .as_ref()
+            .and_then(|product| product.fields.owner.as_ref());
+        let counts = counts::of_owner(counts, owner);
         if let Err(refused) = self.count(form, &counts).await {
-            return without_stock(form, &answer, refused);
+            return without_stock(form, product.as_ref(), refused);
         }
-        if let Some(name @ ("invitation" | "key" | "card")) = form.get("_show") {
-            let admin_url = &self.services.admin_url;
-            let content = context! { answer => Serde(&answer), name, admin_url };
-            return Ok(Next::Page(templates::render("secret.html", content)));
+        let answer = answer.unwrap_or_default();
+        if let Some(result) = self.result(path, form, &answer).await? {
+            return Ok(result);
         }
-        if form.get("_show") == Some("sign-up") {
-            // The policy of the pages lets no form lead to another site, but a link can.
-            let content = context! { url => answer["url"].as_str() };
-            return Ok(Next::Page(templates::render("sign_up.html", content)));
-        }
-        if let Some(html) = answer["html"].as_str() {
-            return Ok(Next::Page(templates::email(html)));
-        }
-        if path == "quotes" {
-            let draft = form.get("draft/id").zip(form.get("draft/name"));
-            let saved = self.read("discounts?limit=200").await.unwrap_or_default();
-            let saved = saved["items"].as_array().into_iter().flatten();
-            let saved = saved.filter_map(|saved| saved["id"].as_str().zip(saved["name"].as_str()));
-            let names: Vec<_> = draft.into_iter().chain(saved).collect();
-            return Ok(Next::Quote(
-                quote::table(&answer, &names).unwrap_or_default(),
-            ));
-        }
-        if answer["quote_id"].is_string() {
-            return Ok(Next::Quote(json!({"sentence": quote::sentence(&answer)})));
-        }
-        let next = next_page(form, &answer);
+        let next = match form.get("_next") {
+            Some(next) if next.contains("{id}") => next_page(form, &answer.parse::<Created>()?.id),
+            _ => next_page(form, ""),
+        };
         // The first units of new variants need no way back.
         let is_change = form.get("_method").is_some() && options.is_none();
         Ok(Next::Link(match is_change {
             true => counts::with_undo(next, &counts),
             false => next,
         }))
+    }
+
+    /// What to show of a response. `None` for commands that only lead to the next page.
+    async fn result(
+        &self,
+        path: &str,
+        form: &Form,
+        answer: &Resource,
+    ) -> Result<Option<Next>, Refused> {
+        let page = |template: &str, kind: &str| {
+            let admin_url = &self.services.admin_url;
+            let content = context! { answer => answer.to_value(), kind, admin_url };
+            Next::Page(templates::render(template, content))
+        };
+        let is_shown = form.get("_show").is_some();
+        let segments: Vec<&str> = path.split('/').collect();
+        Ok(Some(match segments[..] {
+            ["staff"] if is_shown => page("secret.html", "invitation"),
+            ["gift-cards"] if is_shown => page("secret.html", "card"),
+            ["api-keys"] if is_shown => page("secret.html", "key"),
+            ["assistants", "platforms", _, "key"] if is_shown => page("secret.html", "platform"),
+            ["webhooks"] | ["webhooks", _, "secret"] if is_shown => page("secret.html", "webhook"),
+            // The policy of the pages lets no form lead to another site, but a link can.
+            ["balances", _, "stripe"] if is_shown => page("sign_up.html", "stripe"),
+            ["templates", _, _, "preview"] => {
+                Next::Page(templates::email(&answer.parse::<EmailPreview>()?.html))
+            }
+            ["quotes"] => Next::Quote(self.test_cart(form, answer).await?),
+            ["orders"] if form.get("only_price:flag") == Some("true") => {
+                let quote: CheckoutQuote = answer.parse()?;
+                let sentence = quote::sentence(quote.to_pay, &quote.cost.shipping_method);
+                Next::Quote(json!({"sentence": sentence}))
+            }
+            ["orders", "batch"] => return check_outcomes(&answer.parse()?).map(|()| None),
+            _ => return Ok(None),
+        }))
+    }
+
+    async fn test_cart(&self, form: &Form, answer: &Resource) -> Result<Value, Refused> {
+        let draft = form.get("draft/id").zip(form.get("draft/name"));
+        let saved = self
+            .read::<Page<StoredDiscount>>("discounts?limit=200")
+            .await;
+        let saved =
+            saved
+                .iter()
+                .flat_map(|page| &page.items)
+                .filter_map(|StoredDiscount { discount }| {
+                    Some((discount.id.as_str(), discount.name.as_deref()?))
+                });
+        let names: Vec<_> = draft.into_iter().chain(saved).collect();
+        Ok(quote::table(&answer.parse()?, &names))
     }
 
     async fn ask(
@@ -381,7 +439,7 @@ impl Sender<'_> {
 
     /// Sends one command. After a change by someone else to other fields, it sends the command
     /// again for the new version.
-    async fn send(&self, path: &str, form: &Form) -> Result<Value, Refused> {
+    async fn send(&self, path: &str, form: &Form) -> Result<Option<Resource>, Refused> {
         let method = form
             .get("_method")
             .and_then(|method| method.parse().ok())
@@ -396,7 +454,7 @@ impl Sender<'_> {
         let is_empty = content.as_object().is_some_and(Map::is_empty);
         if is_empty && method == Method::PATCH && !form.below("_units").is_empty() {
             // Only the stock of the product changes, which another service has.
-            return Ok(Value::Null);
+            return Ok(None);
         }
         self.look_up(path, form, &mut content).await?;
         if let Some(list) = form
@@ -412,6 +470,7 @@ impl Sender<'_> {
         let version = form.get("_version").map(str::to_owned);
         self.command(&method, path, form.get("_key"), version, &content)
             .await
+            .map(Some)
     }
 
     /// Sends JSON. `version` is the one of the object that the person has seen.
@@ -422,7 +481,7 @@ impl Sender<'_> {
         key: Option<&str>,
         mut version: Option<String>,
         content: &Value,
-    ) -> Result<Value, Refused> {
+    ) -> Result<Resource, Refused> {
         let mut attempts = 0;
         loop {
             attempts += 1;
@@ -452,10 +511,10 @@ impl Sender<'_> {
                 content.to_string().into()
             };
             let answer = self.ask(method, path, headers, bytes).await?;
-            let told: Value = serde_json::from_slice(&answer.body).unwrap_or_default();
             if answer.status.is_success() {
-                return Ok(told);
+                return Ok(Resource::new(method, path, &answer));
             }
+            let told: Value = serde_json::from_slice(&answer.body).unwrap_or_default();
             let missed = told["changes"]
                 .as_array()
                 .filter(|_| answer.status == StatusCode::PRECONDITION_FAILED);
@@ -476,15 +535,15 @@ impl Sender<'_> {
         }
     }
 
-    async fn read(&self, path: &str) -> Result<Value, Refused> {
+    async fn read<T: DeserializeOwned>(&self, path: &str) -> Result<T, Refused> {
         let answer = self
             .ask(&Method::GET, path, HeaderMap::new(), Bytes::new())
             .await?;
-        let told = serde_json::from_slice(&answer.body).unwrap_or_default();
-        match answer.status.is_success() {
-            true => Ok(told),
-            false => Err(Refused(answer.status, told)),
+        if !answer.status.is_success() {
+            let problem = serde_json::from_slice(&answer.body).unwrap_or_default();
+            return Err(Refused(answer.status, problem));
         }
+        Ok(Resource::new(&Method::GET, path, &answer).parse()?)
     }
 
     /// Sets the units that somebody typed.
@@ -521,20 +580,22 @@ impl Sender<'_> {
         form: &Form,
         sku: &str,
         options: &str,
-    ) -> Result<(Value, Vec<String>), Refused> {
+    ) -> Result<(Resource, Vec<String>), Refused> {
         let is_new = path == "products";
-        let product = match is_new {
-            true => json!({}),
-            false => self.read(path).await?,
+        let product: Option<AdminProduct> = match is_new {
+            true => None,
+            false => Some(self.read(path).await?),
         };
+        let version = product
+            .as_ref()
+            .map(|product| product.revision.version.to_string());
+        let product = product.map(|product| product.fields).unwrap_or_default();
         let mut content = form.json(false).map_err(|wrong| unreadable(&wrong))?;
         let made = variants::all(&product, options, sku, &content["variants"][sku])
             .map_err(|wrong| unreadable(&[wrong]))?;
         content["options"] = json!(made.options);
         content["variants"] = Value::Object(made.variants);
         let method = if is_new { Method::POST } else { Method::PATCH };
-        let version = product["version"].as_i64();
-        let version = version.map(|version| version.to_string());
         let answer = self
             .command(&method, path, form.get("_key"), version, &content)
             .await?;
@@ -575,10 +636,9 @@ impl Sender<'_> {
             first.map(|change| change.refused(&reason)).collect()
         };
         let path = format!("products/{}", utf8_percent_encode(id, NON_ALPHANUMERIC));
-        let product = self.read(&path).await.map_err(refused)?;
-        let patch = table::patch(changes, &product)?;
-        let version = product["version"].as_i64();
-        let version = version.map(|version| version.to_string());
+        let product: AdminProduct = self.read(&path).await.map_err(refused)?;
+        let patch = table::patch(changes, &product.fields)?;
+        let version = Some(product.revision.version.to_string());
         let done = self.command(&Method::PATCH, &path, None, version, &patch);
         done.await.map(drop).map_err(refused)
     }
@@ -599,7 +659,7 @@ impl Sender<'_> {
         if !answer.status.is_success() {
             return Ok(());
         }
-        let told: Value = serde_json::from_slice(&answer.body).unwrap_or_default();
+        let told = Resource::new(&Method::POST, names::PATH, &answer).parse()?;
         let is_sure = form.get("_sure").is_some();
         names::replace(path, form, content, &told, is_sure)
             .map_err(|question| Refused(StatusCode::BAD_REQUEST, question))
@@ -611,13 +671,7 @@ impl Sender<'_> {
         let is_new = form.get("is_new:flag") == Some("true");
         let [import, location] =
             ["_import", "location"].map(|name| form.get(name).unwrap_or_default());
-        let answer = self
-            .ask(&Method::GET, IMPORTED_STOCK, HeaderMap::new(), Bytes::new())
-            .await?;
-        let told: Value = serde_json::from_slice(&answer.body).unwrap_or_default();
-        let Some(stock) = told.as_object().filter(|_| answer.status.is_success()) else {
-            return Err(Refused(answer.status, told));
-        };
+        let stock: BTreeMap<String, u64> = self.read(IMPORTED_STOCK).await?;
         let stock: Vec<_> = stock.iter().collect();
         for (nth, part) in stock.chunks(MAX_COUNTS).enumerate() {
             // Staff can press the button again after a failure. With the same key, a count does not
@@ -633,10 +687,7 @@ impl Sender<'_> {
                 (header::CONTENT_TYPE, json),
                 (HeaderName::from_static("idempotency-key"), key),
             ]);
-            let on_hand: Map<_, _> = part
-                .iter()
-                .map(|(sku, units)| ((*sku).clone(), (*units).clone()))
-                .collect();
+            let on_hand: BTreeMap<_, _> = part.iter().copied().collect();
             let counts = json!({"location": location, "on_hand": on_hand, "reason": "Import", "is_new": is_new});
             let answer = self
                 .ask(
@@ -759,9 +810,10 @@ impl Sender<'_> {
                 return Err(Refused(answer.status, told));
             }
             // Any block can show the picture, so the page only says where it is.
-            let stored = told["src"].as_str().filter(|_| path == SHOP_PICTURES);
-            if let Some(src) = stored {
-                let src = utf8_percent_encode(src, NON_ALPHANUMERIC);
+            if path == SHOP_PICTURES {
+                let UploadedPicture { src } =
+                    Resource::new(&Method::POST, path, &answer).parse()?;
+                let src = utf8_percent_encode(&src, NON_ALPHANUMERIC);
                 return Ok(format!("/settings?done=saved&picture={src}#blocks"));
             }
         }
@@ -798,7 +850,7 @@ mod tests {
 
     #[test]
     fn the_next_page_is_on_this_site() {
-        let next = |text: &str| next_page(&Form::parse(text.as_bytes()), &json!({"id": "7"}));
+        let next = |text: &str| next_page(&Form::parse(text.as_bytes()), "7");
         assert_eq!(
             next("_next=/products/{id}&_done=saved"),
             "/products/7?done=saved"

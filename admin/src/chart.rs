@@ -1,10 +1,10 @@
 //! The sales of a period as a picture, beside those of an earlier time. Pure.
 
+use orders_api::SalesOfHour;
 use serde::Serialize;
-use serde_json::Value;
 use storefront_types::{Currency, Money};
 use texts::zone::Zone;
-use time::{Date, Duration, OffsetDateTime, format_description::well_known::Rfc3339};
+use time::{Date, Duration};
 
 use crate::{language::formats, period::Days, view::money, words::t};
 
@@ -45,18 +45,14 @@ pub(crate) struct Chart {
     other_currencies: Vec<String>,
 }
 
-fn rows(answer: &Value, zone: &Zone) -> Vec<Row> {
-    let read = |row: &Value| {
-        let start = OffsetDateTime::parse(row["hour"].as_str()?, &Rfc3339).ok()?;
-        Some(Row {
-            day: zone.local(start).date(),
-            orders: row["orders"].as_u64()?,
-            total: serde_json::from_value(row["total"].clone()).ok()?,
-            refunds: row["refunds"]["amount"].as_i64().unwrap_or_default(),
-        })
+fn rows(sales: &[SalesOfHour], zone: &Zone) -> Vec<Row> {
+    let row = |sales: &SalesOfHour| Row {
+        day: zone.local(sales.hour).date(),
+        orders: sales.orders,
+        total: sales.total,
+        refunds: sales.refunds.map_or(0, Money::amount),
     };
-    let rows = answer.as_array().into_iter().flatten();
-    rows.filter_map(read).collect()
+    sales.iter().map(row).collect()
 }
 
 /// The currencies of the rows, those with the most orders first.
@@ -95,8 +91,8 @@ fn name(day: Date) -> String {
 /// Converts two answers of `/admin/v1/sales`, for a period and for the time before it. `by` is
 /// `day`, `week` or `month`.
 pub(crate) fn draw(
-    now: &Value,
-    before: &Value,
+    now: &[SalesOfHour],
+    before: &[SalesOfHour],
     days: &Days,
     by: &str,
     zone: &Zone,
@@ -174,21 +170,22 @@ mod tests {
 
     use super::*;
 
-    fn row(hour: &str, orders: u32, amount: i64, currency: &str) -> Value {
-        json!({"hour": hour, "orders": orders, "total": {"amount": amount, "currency": currency},
-            "refunds": {"amount": 100, "currency": currency}})
+    fn row(hour: &str, orders: u32, amount: i64, currency: &str) -> SalesOfHour {
+        let row = json!({"hour": hour, "orders": orders, "total": {"amount": amount, "currency": currency},
+            "refunds": {"amount": 100, "currency": currency}});
+        serde_json::from_value(row).unwrap()
     }
 
     #[test]
     fn a_period_stands_beside_the_time_before() {
         let days = Days::parse("2026-12-01", "2026-12-31").unwrap();
         let berlin = "Europe/Berlin".parse().unwrap();
-        let now = json!([
+        let now = [
             row("2026-11-30T23:00:00Z", 2, 4_000, "EUR"),
             row("2026-12-30T23:00:00Z", 1, 1_000, "EUR"),
             row("2026-12-30T23:00:00Z", 1, 9_000, "USD"),
-        ]);
-        let before = json!([row("2026-10-31T23:00:00Z", 1, 2_000, "EUR")]);
+        ];
+        let before = [row("2026-10-31T23:00:00Z", 1, 2_000, "EUR")];
         let chart = draw(&now, &before, &days, "day", &berlin).unwrap();
         assert_eq!(chart.parts.len(), 31);
         assert_eq!(chart.parts[0].name, "Dec 1, 2026");
@@ -201,14 +198,14 @@ mod tests {
         assert_eq!(chart.orders, 3);
         assert_eq!(chart.before, "Nov 1, 2026 to Nov 30, 2026");
         assert_eq!(chart.other_currencies, ["USD"]);
-        assert!(draw(&json!([]), &before, &days, "day", &berlin).is_none());
+        assert!(draw(&[], &before, &days, "day", &berlin).is_none());
     }
 
     #[test]
     fn a_longer_month_before_counts_whole() {
         let days = Days::parse("2026-11-01", "2026-11-30").unwrap();
-        let now = json!([row("2026-11-02T00:00:00Z", 1, 1_000, "EUR")]);
-        let before = json!([row("2026-10-31T00:00:00Z", 3, 2_000, "EUR")]);
+        let now = [row("2026-11-02T00:00:00Z", 1, 1_000, "EUR")];
+        let before = [row("2026-10-31T00:00:00Z", 3, 2_000, "EUR")];
         let chart = draw(&now, &before, &days, "day", &Zone::utc()).unwrap();
         assert_eq!(chart.total_before, "\u{20ac}20.00");
         assert_eq!(chart.orders_before, 3);
@@ -217,11 +214,11 @@ mod tests {
     #[test]
     fn a_week_can_begin_before_the_period() {
         let days = Days::parse("2026-12-23", "2027-01-05").unwrap();
-        let now = json!([
+        let now = [
             row("2026-12-21T00:00:00Z", 1, 1_000, "EUR"),
             row("2027-01-04T00:00:00Z", 1, 2_000, "EUR"),
-        ]);
-        let chart = draw(&now, &Value::Null, &days, "week", &Zone::utc()).unwrap();
+        ];
+        let chart = draw(&now, &[], &days, "week", &Zone::utc()).unwrap();
         assert_eq!(chart.parts.len(), 3);
         assert_eq!(chart.parts[0].height, 50);
         assert_eq!(chart.parts[1].height, 0);

@@ -3,9 +3,11 @@
 use crate::messages;
 
 use axum::response::Response;
+use cookie::{Cookie, SameSite};
 use http::{HeaderMap, HeaderValue, header};
 use storefront_service::ProblemResponse;
 use storefront_types::{Problem, ProblemType};
+use time::Duration;
 
 const COOKIE: &str = "staff";
 
@@ -33,17 +35,16 @@ pub(crate) fn language(headers: &HeaderMap) -> Option<&str> {
     value(headers, LANGUAGE)
 }
 
-fn value<'a>(headers: &'a HeaderMap, cookie: &str) -> Option<&'a str> {
+fn value<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
     let lines = headers
         .get_all(header::COOKIE)
         .iter()
         .filter_map(|value| value.to_str().ok());
-    let mut pairs = lines
-        .flat_map(|line| line.split(';'))
-        .filter_map(|pair| pair.trim().split_once('='));
-    pairs
-        .find(|(name, value)| *name == cookie && !value.is_empty())
-        .map(|(_, value)| value)
+    lines
+        .flat_map(Cookie::split_parse)
+        .flatten()
+        .find(|cookie| cookie.name() == name && !cookie.value().is_empty())?
+        .value_raw()
 }
 
 /// Fails if a page of another site sent the request. `SameSite` alone does not protect against
@@ -61,22 +62,21 @@ pub(crate) fn from_this_site(headers: &HeaderMap) -> Result<(), ProblemResponse>
 /// would have to sign in again.
 pub(crate) fn set(response: Response, secret: &str, has_tls: bool) -> Response {
     let age = if secret.is_empty() { 0 } else { MAX_AGE_S };
-    with(response, &format!("{COOKIE}={secret}"), age, has_tls)
+    with(response, (COOKIE, secret), age, has_tls)
 }
 
 pub(crate) fn set_language(response: Response, tag: &str, has_tls: bool) -> Response {
-    with(
-        response,
-        &format!("{LANGUAGE}={tag}"),
-        LANGUAGE_AGE_S,
-        has_tls,
-    )
+    with(response, (LANGUAGE, tag), LANGUAGE_AGE_S, has_tls)
 }
 
-fn with(mut response: Response, pair: &str, age: u32, has_tls: bool) -> Response {
-    let secure = if has_tls { "; Secure" } else { "" };
-    let cookie = format!("{pair}; Path=/; HttpOnly; SameSite=Lax; Max-Age={age}{secure}");
-    if let Ok(cookie) = HeaderValue::try_from(cookie) {
+fn with(mut response: Response, pair: (&str, &str), age: u32, has_tls: bool) -> Response {
+    let cookie = Cookie::build(pair)
+        .path("/")
+        .http_only(true)
+        .same_site(SameSite::Lax)
+        .max_age(Duration::seconds(age.into()))
+        .secure(has_tls);
+    if let Ok(cookie) = HeaderValue::try_from(cookie.to_string()) {
         response.headers_mut().insert(header::SET_COOKIE, cookie);
     }
     response

@@ -129,9 +129,8 @@ pub(crate) fn spread(counts: Vec<Count>, sku: &str, others: &[String]) -> Vec<Co
 }
 
 /// Gives the SKUs of new variants the beginning that the catalog has given them.
-pub(crate) fn of_owner(mut counts: Vec<Count>, product: &Value) -> Vec<Count> {
-    let owner = product["owner"].as_str();
-    if let Some(owner) = owner.and_then(|owner| owner.parse::<SellerId>().ok()) {
+pub(crate) fn of_owner(mut counts: Vec<Count>, owner: Option<&SellerId>) -> Vec<Count> {
+    if let Some(owner) = owner {
         let typed = counts
             .iter_mut()
             .filter(|count| !count.sku.starts_with(SELLER_PREFIX));

@@ -3,12 +3,16 @@
 
 use std::collections::BTreeMap;
 
-use orders_api::{DiscountReason, Explanation, Subject};
-use serde::Serialize;
-use serde_json::{Value, json};
-use storefront_types::{Currency, Money};
+use catalog_api::{AdminCategory, ListedVariant};
+use orders_api::{
+    DiscountReason, Explanation, Id, Subject,
+    discount_rule::{Conditions, Discount, Effect, Items, ONE, Off},
+};
+use serde::{Deserialize, Serialize};
+
+use storefront_types::{Currency, Money, Page, Sku};
 use texts::zone::Zone;
-use time::{Duration, OffsetDateTime, format_description::well_known::Rfc3339};
+use time::{Duration, OffsetDateTime};
 
 use crate::{language::formats, words::t};
 
@@ -18,56 +22,34 @@ const MAX_NAMES: usize = 3;
 /// The rules of a discount have four of these lists. Staff type the names that are not on them.
 const MAX_LISTED: usize = 100;
 
-fn strings(value: &Value) -> Vec<&str> {
-    let items = value.as_array().into_iter().flatten();
-    items.filter_map(Value::as_str).collect()
+/// Ignores the `version` and the `warnings` beside a discount's own fields.
+#[derive(Deserialize)]
+pub(crate) struct StoredDiscount {
+    #[serde(flatten)]
+    pub(crate) discount: Discount,
 }
 
-fn items(list: Option<&Value>) -> &[Value] {
-    let items = list.and_then(|list| list["items"].as_array());
-    items.map_or(&[][..], Vec::as_slice)
-}
-
-/// Adds the sentence `says` to a discount, or to each one of a list.
-pub(crate) fn describe(
-    main: &mut Value,
-    categories: Option<&Value>,
+pub(crate) fn summary(
+    discount: &Discount,
+    categories: &[AdminCategory],
     now: OffsetDateTime,
     zone: &Zone,
-) {
-    let add = |discount: &mut Value| {
-        if discount["effect"].is_object() {
-            discount["says"] = json!(sentence(discount, items(categories), now, zone));
-        }
-    };
-    if let Some(list) = main.get_mut("items").and_then(Value::as_array_mut) {
-        list.iter_mut().for_each(add);
-    } else if main.is_object() {
-        add(main);
-    }
-}
-
-fn sentence(discount: &Value, categories: &[Value], now: OffsetDateTime, zone: &Zone) -> String {
-    let currency = discount["currency"].as_str();
-    let currency: Currency = currency
-        .and_then(|code| code.parse().ok())
-        .unwrap_or(Currency::EUR);
-    let conditions = &discount["conditions"];
-    let amount = |value: &Value| {
-        let amount = value.as_i64().filter(|amount| *amount > 0)?;
-        Some(formats().short_money(Money::new(amount, currency)))
-    };
-    let mut parts = vec![effect(&discount["effect"], categories, amount)];
-    if let Some(least) = amount(&conditions["min_subtotal"]) {
+) -> String {
+    let currency = discount.currency.unwrap_or(Currency::EUR);
+    let conditions = &discount.conditions;
+    let amount =
+        |amount: i64| (amount > 0).then(|| formats().short_money(Money::new(amount, currency)));
+    let mut parts = vec![effect(&discount.effect, categories, amount)];
+    if let Some(least) = amount(conditions.min_subtotal) {
         parts.push(t!("says-least-amount", least = least));
     }
-    if let Some(least @ 2..) = conditions["min_quantity"].as_u64() {
-        parts.push(t!("says-least-units", least = least));
+    if conditions.min_quantity > 1 {
+        parts.push(t!("says-least-units", least = conditions.min_quantity));
     }
-    if conditions["first_order"] == true {
+    if conditions.first_order {
         parts.push(t!("says-first-order"));
     }
-    let markets = strings(&conditions["markets"]);
+    let markets: Vec<&str> = conditions.markets.iter().map(Id::as_str).collect();
     if !markets.is_empty() {
         parts.push(t!("says-markets", markets = listed(markets)));
     }
@@ -114,61 +96,53 @@ pub(crate) fn reason(
 }
 
 fn effect(
-    effect: &Value,
-    categories: &[Value],
-    amount: impl Fn(&Value) -> Option<String>,
+    effect: &Effect,
+    categories: &[AdminCategory],
+    amount: impl Fn(i64) -> Option<String>,
 ) -> String {
-    let off = |off: &Value| match off["ppm"].as_u64() {
-        Some(ppm) => formats().percent(u32::try_from(ppm).unwrap_or_default()),
-        None => amount(&off["amount"]).unwrap_or_else(|| "0".to_owned()),
+    let reduction = |off: Off| match off {
+        Off::Ppm(ppm) => formats().percent(ppm),
+        Off::Amount(off) => amount(off).unwrap_or_else(|| "0".to_owned()),
     };
-    match effect["kind"].as_str() {
-        Some("products") => {
-            let goods = goods(&effect["items"], categories);
-            let goods = goods.unwrap_or_else(|| t!("says-all-products"));
-            t!("says-off-goods", off = off(&effect["off"]), goods = goods)
+    match effect {
+        Effect::Products { items, off, .. } => {
+            let goods = goods(items, categories).unwrap_or_else(|| t!("says-all-products"));
+            t!("says-off-goods", off = reduction(*off), goods = goods)
         }
-        Some("order") => t!("says-off-order", off = off(&effect["off"])),
-        Some("buy_x_get_y") => {
-            let [buy, get] = ["buy", "get"].map(|part| &effect[part]);
-            let units = |part: &Value| match goods(&part["items"], categories) {
-                Some(goods) => t!(
-                    "says-units-of",
-                    units = part["quantity"].to_string(),
-                    goods = goods
-                ),
-                None => part["quantity"].to_string(),
+        Effect::Order { off } => t!("says-off-order", off = reduction(*off)),
+        Effect::BuyXGetY { buy, get, .. } => {
+            let units = |quantity: u32, items| match goods(items, categories) {
+                Some(goods) => t!("says-units-of", units = quantity.to_string(), goods = goods),
+                None => quantity.to_string(),
             };
-            match get["off"]["ppm"].as_u64() {
-                Some(1_000_000) => t!("says-get-free", buy = units(buy), get = units(get)),
-                _ => t!(
+            let bought = units(buy.quantity, &buy.items);
+            let reduced = units(get.quantity, &get.items);
+            match get.off {
+                Off::Ppm(ONE) => t!("says-get-free", buy = bought, get = reduced),
+                off => t!(
                     "says-get-off",
-                    buy = units(buy),
-                    get = units(get),
-                    off = off(&get["off"])
+                    buy = bought,
+                    get = reduced,
+                    off = reduction(off)
                 ),
             }
         }
-        Some("free_shipping") => match amount(&effect["max_price"]) {
+        Effect::FreeShipping { max_price } => match max_price.and_then(&amount) {
             Some(most) => t!("says-shipping-up-to", most = most),
             None => t!("discount-free-shipping"),
         },
-        // A newer version of the shop made it.
-        _ => t!("says-unknown"),
     }
 }
 
 /// The products of a rule by their names. `None`: all products.
-fn goods(chosen: &Value, categories: &[Value]) -> Option<String> {
-    let path = |slug: &str| {
-        let found = categories.iter().find(|category| category["slug"] == slug);
-        let path = found.and_then(|category| category["path"].as_str());
-        path.unwrap_or(slug).to_owned()
+fn goods(chosen: &Items, categories: &[AdminCategory]) -> Option<String> {
+    let path = |slug: &String| {
+        let found = categories.iter().find(|category| category.slug == *slug);
+        found.map_or(slug, |category| &category.path).clone()
     };
-    let collections = strings(&chosen["collections"]).into_iter().map(path);
-    let tags = strings(&chosen["tags"]).into_iter();
-    let tags = tags.map(|tag| t!("says-tagged", tag = tag));
-    let skus = strings(&chosen["skus"]).into_iter().map(str::to_owned);
+    let collections = chosen.collections.iter().map(path);
+    let tags = chosen.tags.iter().map(|tag| t!("says-tagged", tag = tag));
+    let skus = chosen.skus.iter().map(Sku::to_string);
     let names: Vec<String> = collections.chain(tags).chain(skus).collect();
     (!names.is_empty()).then(|| listed(names.iter().map(String::as_str).collect()))
 }
@@ -189,14 +163,13 @@ fn listed(mut names: Vec<&str>) -> String {
 }
 
 /// When a discount runs, on the clocks of the shop. `None`: always.
-fn period(conditions: &Value, now: OffsetDateTime, zone: &Zone) -> Option<String> {
-    let moment = |field: &str| OffsetDateTime::parse(conditions[field].as_str()?, &Rfc3339).ok();
-    let begin = moment("from").filter(|from| *from > now).map(|from| {
+fn period(conditions: &Conditions, now: OffsetDateTime, zone: &Zone) -> Option<String> {
+    let begin = conditions.from.filter(|from| *from > now).map(|from| {
         let from = zone.local(from);
         let is_morning = from.hour() == 0 && from.minute() == 0;
         written(from, is_morning, zone.local(now))
     });
-    let until = moment("until");
+    let until = conditions.until;
     let end = until.map(|until| {
         // `until` is the first moment without the discount. Midnight belongs to the day before.
         let last = zone.local(until - Duration::SECOND);
@@ -249,8 +222,8 @@ pub(crate) struct Choices {
     others: String,
 }
 
-fn choices(chosen: &Value, known: &[Known]) -> Choices {
-    let chosen = strings(chosen);
+fn choices<'a>(chosen: impl Iterator<Item = &'a str>, known: &[Known]) -> Choices {
+    let chosen: Vec<&str> = chosen.collect();
     let mut others = chosen.clone();
     let mut listed = Vec::new();
     for Known { names, label } in known {
@@ -271,74 +244,80 @@ fn choices(chosen: &Value, known: &[Known]) -> Choices {
 }
 
 /// The products of a list of variants, with all of their SKUs.
-fn products(variants: Option<&Value>) -> Vec<Known> {
-    let mut products: Vec<(&Value, Known)> = Vec::new();
-    for variant in items(variants) {
-        let Some(sku) = variant["sku"].as_str() else {
-            continue;
-        };
-        match products.last_mut() {
-            Some((id, known)) if *id == &variant["product_id"] => known.names.push(sku.to_owned()),
-            _ => {
-                let label = variant["title"].as_str().unwrap_or(sku).to_owned();
-                let names = vec![sku.to_owned()];
-                products.push((&variant["product_id"], Known { names, label }));
-            }
-        }
-    }
+fn products(variants: &Page<ListedVariant>) -> Vec<Known> {
+    let product = |variants: &[ListedVariant]| Known {
+        names: variants
+            .iter()
+            .map(|variant| variant.sku.to_string())
+            .collect(),
+        label: variants[0].title.clone(),
+    };
+    let products = variants.items.chunk_by(|a, b| a.product_id == b.product_id);
+    let mut products: Vec<Known> = products.map(product).collect();
     // The next page may have the other SKUs of the last product.
-    if variants.is_some_and(|variants| variants["next_cursor"].is_string()) {
+    if variants.next_cursor.is_some() {
         products.pop();
     }
-    products.into_iter().map(|(_, known)| known).collect()
+    products
 }
 
 /// Returns what each rule of a discount chooses, by the name of the rule and the kind of the names.
 pub(crate) fn rules(
-    discount: &Value,
-    categories: Option<&Value>,
-    tags: Option<&Value>,
-    variants: Option<&Value>,
+    discount: Option<&Discount>,
+    categories: &[AdminCategory],
+    tags: &[String],
+    variants: Option<&Page<ListedVariant>>,
 ) -> BTreeMap<&'static str, BTreeMap<&'static str, Choices>> {
-    let categories = items(categories).iter().filter_map(|category| {
-        Some(Known {
-            names: vec![category["slug"].as_str()?.to_owned()],
-            label: category["path"].as_str()?.to_owned(),
-        })
-    });
-    let tags = items(tags).iter().filter_map(|tag| {
-        let tag = tag.as_str()?.to_owned();
-        Some(Known {
-            names: vec![tag.clone()],
-            label: tag,
-        })
-    });
-    let known: [(&str, Vec<Known>); 3] = [
-        ("collections", categories.take(MAX_LISTED).collect()),
-        ("tags", tags.take(MAX_LISTED).collect()),
-        ("skus", products(variants)),
-    ];
-    let effect = &discount["effect"];
-    let rules = [
-        ("items", &effect["items"]),
-        ("buy", &effect["buy"]["items"]),
-        ("get", &effect["get"]["items"]),
-        ("count", &discount["conditions"]["items"]),
-    ];
-    let of_rule = |chosen: &Value| -> BTreeMap<&str, Choices> {
-        let kinds = known.iter();
-        kinds
-            .map(|(kind, known)| (*kind, choices(&chosen[*kind], known)))
-            .collect()
+    let known = |name: &String, label: &String| Known {
+        names: vec![name.clone()],
+        label: label.clone(),
     };
-    rules
-        .into_iter()
-        .map(|(rule, chosen)| (rule, of_rule(chosen)))
-        .collect()
+    let categories: Vec<Known> = categories
+        .iter()
+        .take(MAX_LISTED)
+        .map(|category| known(&category.slug, &category.path))
+        .collect();
+    let tags: Vec<Known> = tags
+        .iter()
+        .take(MAX_LISTED)
+        .map(|tag| known(tag, tag))
+        .collect();
+    let products = variants.map(products).unwrap_or_default();
+    let none = &Items::default();
+    let [items, buy, get] = match discount.map(|discount| &discount.effect) {
+        Some(Effect::Products { items, .. }) => [items, none, none],
+        Some(Effect::BuyXGetY { buy, get, .. }) => [none, &buy.items, &get.items],
+        Some(Effect::Order { .. } | Effect::FreeShipping { .. }) | None => [none; 3],
+    };
+    let count = discount.map_or(none, |discount| &discount.conditions.items);
+    let of_rule = |chosen: &Items| {
+        BTreeMap::from([
+            (
+                "collections",
+                choices(chosen.collections.iter().map(String::as_str), &categories),
+            ),
+            (
+                "tags",
+                choices(chosen.tags.iter().map(String::as_str), &tags),
+            ),
+            (
+                "skus",
+                choices(chosen.skus.iter().map(Sku::as_str), &products),
+            ),
+        ])
+    };
+    let rules = [
+        ("items", items),
+        ("buy", buy),
+        ("get", get),
+        ("count", count),
+    ];
+    rules.map(|(rule, chosen)| (rule, of_rule(chosen))).into()
 }
 
 #[cfg(test)]
 mod tests {
+    use serde_json::{Value, from_value, json};
     use time::macros::datetime;
 
     use super::*;
@@ -346,11 +325,21 @@ mod tests {
     /// A Wednesday.
     const NOW: OffsetDateTime = datetime!(2026-12-23 10:00 UTC);
 
-    fn says(mut discount: Value) -> String {
-        let categories = json!({"items": [{"slug": "kitchen", "path": "Kitchen"}]});
+    fn parse(mut discount: Value) -> Discount {
+        discount["id"] = json!("sale");
+        from_value(discount).unwrap()
+    }
+
+    fn says(discount: Value) -> String {
+        let kitchen =
+            json!({"id": "1", "slug": "kitchen", "path": "Kitchen", "names": {}, "position": 0});
         let berlin = "Europe/Berlin".parse().unwrap();
-        describe(&mut discount, Some(&categories), NOW, &berlin);
-        discount["says"].as_str().unwrap().to_owned()
+        summary(
+            &parse(discount),
+            &[from_value(kitchen).unwrap()],
+            NOW,
+            &berlin,
+        )
     }
 
     #[test]
@@ -437,10 +426,18 @@ mod tests {
 
     #[test]
     fn a_product_is_chosen_with_all_of_its_skus() {
-        let variant = |sku: &str, id: u32| json!({"sku": sku, "product_id": id, "title": format!("Lamp {id}")});
+        let variant = |sku: &str, id: u32| {
+            json!({"sku": sku, "product_id": format!("00000000-0000-7000-8000-{id:012}"),
+                "variant": "", "state": "draft", "supply": "counted", "title": format!("Lamp {id}")})
+        };
         let variants = json!({"items": [variant("A", 1), variant("B", 1), variant("C", 2), variant("D", 3)], "next_cursor": "9.1"});
-        let discount = json!({"effect": {"items": {"skus": ["A", "B", "OLD"]}}});
-        let rules = rules(&discount, None, None, Some(&variants));
+        let discount = json!({"effect": {"kind": "products", "off": {"ppm": 1}, "items": {"skus": ["A", "B", "OLD"]}}});
+        let rules = rules(
+            Some(&parse(discount)),
+            &[],
+            &[],
+            Some(&from_value(variants).unwrap()),
+        );
         let skus = &rules["items"]["skus"];
         assert_eq!(skus.others, "OLD");
         assert_eq!(skus.listed.len(), 2);

@@ -8,15 +8,14 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use http::{HeaderMap, StatusCode, header};
-use serde_json::Value;
+use orders_api::redacted::OrderSummary;
 use storefront_service::{Context, missing_permission};
 use storefront_token::Permission;
-use storefront_types::{CallContext, Money, Problem, ProblemType};
+use storefront_types::{CallContext, Page, Problem, ProblemType};
 use texts::{
     spreadsheet::{self, Dialect},
     zone::Zone,
 };
-use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 
 use crate::{
     forward::Services, language::Language, reader::Reader, session, templates::problem_page,
@@ -87,26 +86,16 @@ pub(crate) fn file(written: csv::Result<()>, sheet: csv::Writer<Vec<u8>>, name: 
     (headers, file).into_response()
 }
 
-fn row(order: &Value, dialect: Dialect, zone: &Zone) -> [String; 9] {
-    let text = |name: &str| {
-        order[name]
-            .as_str()
-            .map(spreadsheet::text)
-            .unwrap_or_default()
-    };
-    let placed_at = order["placed_at"].as_str();
-    let placed_at = placed_at.and_then(|at| OffsetDateTime::parse(at, &Rfc3339).ok());
-    let total: Option<Money> = serde_json::from_value(order["total"].clone()).ok();
+fn row(order: &OrderSummary, dialect: Dialect, zone: &Zone) -> [String; 9] {
+    let total = order.total;
     [
-        text("number"),
-        placed_at
-            .map(|at| spreadsheet::moment(zone.local(at)))
-            .unwrap_or_default(),
-        text("status"),
-        text("name"),
-        text("city"),
-        order["units"].to_string(),
-        text("title"),
+        spreadsheet::text(&order.number),
+        spreadsheet::moment(zone.local(order.placed_at)),
+        order.status.as_str().to_owned(),
+        spreadsheet::text(&order.name),
+        spreadsheet::text(&order.city),
+        order.units.to_string(),
+        spreadsheet::text(&order.title),
         total.map(|total| dialect.amount(total)).unwrap_or_default(),
         total
             .map(|total| total.currency().to_string())
@@ -132,10 +121,7 @@ pub(crate) async fn orders(
         values: std::collections::BTreeMap::new(),
     };
     let query = query.unwrap_or_default();
-    let business = reader.part("business").await;
-    let zone: Zone = business
-        .and_then(|business| business["zone"].as_str()?.parse().ok())
-        .unwrap_or_default();
+    let zone = reader.zone().await;
     let dialect = Dialect::of(language(&headers));
     let mut sheet = sheet(dialect);
     let mut written = sheet.write_record(COLUMNS);
@@ -149,18 +135,17 @@ pub(crate) async fn orders(
                 &serde_json::to_value(problem).unwrap_or_default(),
             );
         }
-        let page = match reader
-            .get(&format!("orders?{query}&limit=200{cursor}"))
+        let page: Page<OrderSummary> = match reader
+            .read(&format!("orders?{query}&limit=200{cursor}"))
             .await
         {
-            Ok((status, page)) if status.is_success() => page,
-            Ok((status, problem)) => return problem_page(status, &problem),
+            Ok(page) => page,
             Err(problem) => return problem.into_response(),
         };
-        for order in page["items"].as_array().into_iter().flatten() {
+        for order in &page.items {
             written = written.and_then(|()| sheet.write_record(row(order, dialect, &zone)));
         }
-        let Some(next) = page["next_cursor"].as_str() else {
+        let Some(next) = &page.next_cursor else {
             break;
         };
         cursor = format!("&cursor={next}");
@@ -175,10 +160,17 @@ mod tests {
 
     use super::*;
 
+    fn order() -> OrderSummary {
+        let order = json!({
+            "number": "7KQ2M-4XD9R", "status": "paid", "name": "=HYPERLINK(1)", "city": "", "title": "",
+            "units": 2, "placed_at": "2026-12-22T20:11:29.946Z", "total": {"amount": 1990, "currency": "EUR"},
+        });
+        serde_json::from_value(order).unwrap()
+    }
+
     #[test]
     fn a_name_is_never_a_formula() {
-        let order = json!({"number": "7KQ2M-4XD9R", "name": "=HYPERLINK(1)", "units": 2, "total": {"amount": 1990, "currency": "EUR"}});
-        let row = row(&order, Dialect::of("en"), &Zone::utc());
+        let row = row(&order(), Dialect::of("en"), &Zone::utc());
         assert_eq!(row[3].as_str(), "'=HYPERLINK(1)");
         assert_eq!(row[5].as_str(), "2");
         assert_eq!(row[7].as_str(), "19.90");
@@ -186,8 +178,11 @@ mod tests {
 
     #[test]
     fn excel_reads_times_and_amounts() {
-        let order = json!({"placed_at": "2026-12-22T20:11:29.946Z", "total": {"amount": 1990, "currency": "EUR"}});
-        let row = row(&order, Dialect::of("de"), &"Europe/Berlin".parse().unwrap());
+        let row = row(
+            &order(),
+            Dialect::of("de"),
+            &"Europe/Berlin".parse().unwrap(),
+        );
         assert_eq!(row[1], "2026-12-22 21:11:29");
         assert_eq!(row[7], "19,90");
         let headers = |text| {

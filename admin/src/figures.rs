@@ -4,26 +4,25 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use axum::{
     extract::{RawQuery, State},
-    response::{IntoResponse, Response},
+    response::Response,
 };
 use http::HeaderMap;
+use orders_api::{SalesOfHour, SoldProduct, SoldToCountry};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
-use serde_json::Value;
 use storefront_service::Context;
 use storefront_types::Money;
 use texts::{
     spreadsheet::{self, Dialect},
     zone::Zone,
 };
-use time::{OffsetDateTime, format_description::well_known::Rfc3339};
+use time::OffsetDateTime;
 
 use crate::{
     export::{self, exporter, language, sheet},
     forward::Services,
     language::formats,
     period::{self, Days},
-    reader::Reader,
-    templates::problem_page,
+    reader::{ReadError, Reader},
     words::t,
 };
 
@@ -45,52 +44,73 @@ const COLUMNS: [&str; 9] = [
     "currency",
 ];
 
-/// What a row is about.
-#[derive(Clone, Copy)]
-enum Group<'a> {
-    /// A `day`, `week` or `month`, on the clocks of the shop.
-    Time(&'a str, &'a Zone),
-    Product,
-    Country,
+struct Row<'a> {
+    /// `day`, `week`, `month`, `product` or `country`.
+    by: &'a str,
+    name: String,
+    code: String,
+    orders: Option<u64>,
+    units: Option<i64>,
+    refunds: Option<Money>,
+    total: Money,
+    before: Option<Money>,
 }
 
-fn row(group: Group<'_>, row: &Value, dialect: Dialect) -> [String; 9] {
-    let text = |name: &str| row[name].as_str().unwrap_or_default();
-    let money = |name: &str| serde_json::from_value::<Money>(row[name].clone()).ok();
-    let amount = |name: &str| money(name).map_or_else(String::new, |money| dialect.amount(money));
-    let number = |name: &str| {
-        row[name]
-            .as_i64()
-            .map_or_else(String::new, |n| n.to_string())
-    };
-    let (by, name, code) = match group {
-        Group::Time(by, zone) => {
-            let start = OffsetDateTime::parse(text("hour"), &Rfc3339).ok();
-            let day = start.map(|start| spreadsheet::day(zone.local(start)));
-            (by, day.unwrap_or_default(), String::new())
+impl<'a> Row<'a> {
+    fn period(sales: &SalesOfHour, by: &'a str, zone: &Zone) -> Self {
+        Self {
+            by,
+            name: spreadsheet::day(zone.local(sales.hour)),
+            code: String::new(),
+            orders: Some(sales.orders),
+            units: None,
+            refunds: sales.refunds,
+            total: sales.total,
+            before: None,
         }
-        Group::Product => (
-            "product",
-            spreadsheet::text(text("title")),
-            spreadsheet::text(text("sku")),
-        ),
-        Group::Country => {
-            let code = text("country");
-            let name = formats().country(code).to_owned();
-            ("country", name, code.to_owned())
+    }
+
+    fn product(sales: &SoldProduct) -> Self {
+        Self {
+            by: "product",
+            name: spreadsheet::text(&sales.title),
+            code: spreadsheet::text(sales.sku.as_str()),
+            orders: None,
+            units: Some(sales.units),
+            refunds: None,
+            total: sales.total,
+            before: sales.before,
         }
-    };
-    [
-        spreadsheet::text(&t!(&format!("sales-each-{by}"))),
-        name,
-        code,
-        number("orders"),
-        number("units"),
-        amount("refunds"),
-        amount("total"),
-        amount("before"),
-        money("total").map_or_else(String::new, |total| total.currency().to_string()),
-    ]
+    }
+
+    fn country(sales: &SoldToCountry) -> Self {
+        Self {
+            by: "country",
+            name: formats().country(&sales.country).to_owned(),
+            code: sales.country.clone(),
+            orders: Some(sales.orders),
+            units: None,
+            refunds: Some(sales.refunds),
+            total: sales.total,
+            before: sales.before,
+        }
+    }
+
+    fn cells(self, dialect: Dialect) -> [String; 9] {
+        let amount =
+            |money: Option<Money>| money.map_or_else(String::new, |money| dialect.amount(money));
+        [
+            spreadsheet::text(&t!(&format!("sales-each-{}", self.by))),
+            self.name,
+            self.code,
+            self.orders.map_or_else(String::new, |n| n.to_string()),
+            self.units.map_or_else(String::new, |n| n.to_string()),
+            amount(self.refunds),
+            dialect.amount(self.total),
+            amount(self.before),
+            self.total.currency().to_string(),
+        ]
+    }
 }
 
 /// `GET /sales.csv` with the period of the page.
@@ -99,10 +119,10 @@ pub(crate) async fn file(
     Context(context): Context,
     RawQuery(query): RawQuery,
     headers: HeaderMap,
-) -> Response {
+) -> Result<Response, ReadError> {
     let staff = match exporter(&services, &context, &headers).await {
         Ok(staff) => staff,
-        Err(response) => return response,
+        Err(response) => return Ok(response),
     };
     let query = query.unwrap_or_default();
     let mut query: Vec<(String, String)> = form_urlencoded::parse(query.as_bytes())
@@ -125,37 +145,28 @@ pub(crate) async fn file(
     let [first, last, step] =
         [from, to, by].map(|text| utf8_percent_encode(text, NON_ALPHANUMERIC).to_string());
     let compared = Days::parse(from, to).map_or_else(String::new, |days| days.compared());
-    let groups = [
-        (Group::Time(by, &zone), format!("sales?by={step}")),
-        (
-            Group::Product,
-            format!("sales/products?limit={MAX_ROWS}{compared}"),
-        ),
-        (
-            Group::Country,
-            format!("sales/countries?limit={MAX_ROWS}{compared}"),
-        ),
-    ];
+    let period = format!("from={first}&to={last}");
+    let top = format!("{period}&limit={MAX_ROWS}{compared}");
+    let periods: Vec<_> = reader.read(&format!("sales?{period}&by={step}")).await?;
+    let products: Vec<_> = reader.read(&format!("sales/products?{top}")).await?;
+    let countries: Vec<_> = reader.read(&format!("sales/countries?{top}")).await?;
+    let rows = periods
+        .iter()
+        .map(|sales| Row::period(sales, by, &zone))
+        .chain(products.iter().map(Row::product))
+        .chain(countries.iter().map(Row::country));
     let dialect = Dialect::of(language(&headers));
     let mut sheet = sheet(dialect);
     let mut written = sheet.write_record(COLUMNS.map(|id| t!(id)));
-    for (group, path) in groups {
-        // A file without one of its parts would look complete.
-        let sales = match reader.get(&format!("{path}&from={first}&to={last}")).await {
-            Ok((status, sales)) if status.is_success() => sales,
-            Ok((status, problem)) => return problem_page(status, &problem),
-            Err(problem) => return problem.into_response(),
-        };
-        for sold in sales.as_array().into_iter().flatten() {
-            written = written.and_then(|()| sheet.write_record(row(group, sold, dialect)));
-        }
+    for row in rows {
+        written = written.and_then(|()| sheet.write_record(row.cells(dialect)));
     }
-    export::file(written, sheet, "sales.csv")
+    Ok(export::file(written, sheet, "sales.csv"))
 }
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{from_value, json};
 
     use super::*;
 
@@ -166,18 +177,24 @@ mod tests {
         let berlin: Zone = "Europe/Berlin".parse().unwrap();
         let week = json!({"hour": "2026-12-20T23:00:00Z", "orders": 7, "total": euros(70_000), "refunds": euros(500)});
         assert_eq!(
-            row(Group::Time("week", &berlin), &week, dialect).join(","),
+            Row::period(&from_value(week).unwrap(), "week", &berlin)
+                .cells(dialect)
+                .join(","),
             "week,2026-12-21,,7,,5.00,700.00,,EUR"
         );
         let lamp = json!({"sku": "LAMP", "title": "=Lamp", "units": -1, "total": euros(-500), "before": euros(2_000)});
         assert_eq!(
-            row(Group::Product, &lamp, dialect).join(","),
+            Row::product(&from_value(lamp).unwrap())
+                .cells(dialect)
+                .join(","),
             "product,'=Lamp,LAMP,,-1,,-5.00,20.00,EUR"
         );
         let country =
             json!({"country": "DE", "orders": 2, "total": euros(100), "refunds": euros(0)});
         assert_eq!(
-            row(Group::Country, &country, dialect).join(","),
+            Row::country(&from_value(country).unwrap())
+                .cells(dialect)
+                .join(","),
             "country,Germany,DE,2,,0.00,1.00,,EUR"
         );
     }

@@ -19,7 +19,10 @@ mod failure;
 mod figures;
 mod form;
 mod forward;
-mod goods;
+mod openapi;
+mod resource;
+mod strict;
+
 mod jobs;
 mod label;
 mod language;

@@ -1,8 +1,9 @@
 //! Finds out which products, categories and tags a form names. The catalog knows them, in whatever
 //! case staff type them. Pure.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
+use catalog_api::{Named, Names};
 use serde_json::{Value, json};
 
 use crate::{form::Form, label::label, reason::with_suggestions, refusal::choice, typed, words::t};
@@ -112,8 +113,8 @@ pub(crate) fn wanted(path: &str, content: &mut Value) -> Wanted {
 }
 
 /// Returns the names that a text stands for, or `None` if the catalog knows none.
-fn known(text: &str, told: &Value) -> Option<Vec<String>> {
-    let name = |text: &str| told[text]["name"].as_str().map(str::to_owned);
+fn known(text: &str, told: &BTreeMap<String, Named>) -> Option<Vec<String>> {
+    let name = |text: &str| told.get(text)?.name.clone();
     name(text).map(|name| vec![name]).or_else(|| {
         let parts = typed::parts(text);
         let parts: Option<Vec<String>> = parts.iter().map(|part| name(part)).collect();
@@ -127,14 +128,14 @@ pub(crate) fn replace(
     path: &str,
     form: &Form,
     content: &mut Value,
-    told: &Value,
+    told: &Names,
     is_sure: bool,
 ) -> Result<(), Value> {
     let keeps = is_sure || rule(path) != Some(Unknown::Ask);
     let mut wrong = Vec::new();
     let mut choices = Vec::new();
     walk(content, "", &mut |place, kind, value| {
-        let told = &told[KINDS[kind]];
+        let told = [&told.skus, &told.tags, &told.categories][kind];
         let mut names = Vec::new();
         for text in strings(value) {
             if let Some(known) = known(text, told) {
@@ -145,7 +146,8 @@ pub(crate) fn replace(
             if keeps {
                 continue;
             }
-            let like: Vec<&str> = strings(&told[text]["like"]);
+            let like = told.get(text).into_iter().flat_map(|named| &named.like);
+            let like: Vec<&str> = like.map(String::as_str).collect();
             let id = format!("unknown-{}", KINDS[kind]);
             let reason = with_suggestions(t!(&id, name = text), &like);
             let field = form.field_of(place);
@@ -183,8 +185,8 @@ pub(crate) fn replace(
 mod tests {
     use super::*;
 
-    fn told() -> Value {
-        json!({
+    fn told() -> Names {
+        let names = json!({
             "skus": {"lamp": {"name": "LAMP", "like": []}, "LMAP": {"name": null, "like": ["LAMP"]}},
             "tags": {
                 "oak, oiled": {"name": "oak, oiled", "like": []},
@@ -195,7 +197,8 @@ mod tests {
                 "Kitchen": {"name": "kitchen", "like": []},
                 "Kichen": {"name": null, "like": ["Kitchen"]},
             },
-        })
+        });
+        serde_json::from_value(names).unwrap()
     }
 
     #[test]

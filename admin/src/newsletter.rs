@@ -7,12 +7,12 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use http::{HeaderMap, StatusCode};
+use notifications_api::Subscriber;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
-use serde_json::Value;
 use storefront_service::Context;
-use storefront_types::{Problem, ProblemType};
+use storefront_types::{Page, Problem, ProblemType};
 use texts::spreadsheet::{self, Dialect};
-use time::{OffsetDateTime, UtcOffset, format_description::well_known::Rfc3339};
+use time::UtcOffset;
 
 use crate::{
     export::{exporter, file, language, sheet},
@@ -27,20 +27,12 @@ const MAX_PAGES: usize = 200;
 
 const COLUMNS: [&str; 4] = ["Email", "Language", "Confirmed (UTC)", "Unsubscribe"];
 
-fn row(subscriber: &Value) -> [String; 4] {
-    let text = |name: &str| {
-        let text = subscriber[name].as_str();
-        text.map(spreadsheet::text).unwrap_or_default()
-    };
-    let confirmed_at = subscriber["confirmed_at"].as_str();
-    let confirmed_at = confirmed_at.and_then(|at| OffsetDateTime::parse(at, &Rfc3339).ok());
+fn row(subscriber: &Subscriber) -> [String; 4] {
     [
-        text("address"),
-        text("language"),
-        confirmed_at
-            .map(|at| spreadsheet::moment(at.to_offset(UtcOffset::UTC)))
-            .unwrap_or_default(),
-        text("unsubscribe"),
+        spreadsheet::text(&subscriber.address),
+        spreadsheet::text(&subscriber.language),
+        spreadsheet::moment(subscriber.confirmed_at.to_offset(UtcOffset::UTC)),
+        spreadsheet::text(subscriber.unsubscribe.as_deref().unwrap_or_default()),
     ]
 }
 
@@ -72,15 +64,15 @@ pub(crate) async fn subscribers(
                 &serde_json::to_value(problem).unwrap_or_default(),
             );
         }
-        let page = match reader.get(&format!("newsletter?cursor={cursor}")).await {
-            Ok((status, page)) if status.is_success() => page,
-            Ok((status, problem)) => return problem_page(status, &problem),
+        let page: Page<Subscriber> = match reader.read(&format!("newsletter?cursor={cursor}")).await
+        {
+            Ok(page) => page,
             Err(problem) => return problem.into_response(),
         };
-        for subscriber in page["items"].as_array().into_iter().flatten() {
+        for subscriber in &page.items {
             written = written.and_then(|()| sheet.write_record(row(subscriber)));
         }
-        let Some(next) = page["next_cursor"].as_str() else {
+        let Some(next) = &page.next_cursor else {
             break;
         };
         cursor = utf8_percent_encode(next, NON_ALPHANUMERIC).to_string();
@@ -97,6 +89,7 @@ mod tests {
     #[test]
     fn an_address_is_never_a_formula() {
         let subscriber = json!({"address": "=1+1@example.org", "language": "de", "confirmed_at": "2026-12-22T21:11:29+01:00"});
+        let subscriber = serde_json::from_value(subscriber).unwrap();
         let expected = ["'=1+1@example.org", "de", "2026-12-22 20:11:29", ""];
         assert_eq!(row(&subscriber), expected);
     }

@@ -43,8 +43,24 @@ struct Drill {
     invalid: Option<String>,
     aborted: Option<String>,
     rpo_ops: u64,
-    checks: Vec<Value>,
-    recovery: Option<Value>,
+    checks: Vec<Check>,
+    recovery: Option<Recovery>,
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+struct Check {
+    outcome: String,
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+struct Recovery {
+    #[serde(default)]
+    faults: Vec<Fault>,
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+struct Fault {
+    rto_ms: Option<u64>,
 }
 
 impl Sources {

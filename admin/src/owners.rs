@@ -5,6 +5,8 @@ use std::{collections::BTreeMap, sync::LazyLock};
 
 use serde::{Deserialize, de::IgnoredAny};
 
+use crate::openapi;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Owner {
     Accounts,
@@ -16,18 +18,9 @@ pub(crate) enum Owner {
 
 /// `orders` gets all other paths.
 const DOCUMENTS: [(Owner, &str); 3] = [
-    (
-        Owner::Accounts,
-        include_str!("../../accounts/openapi-admin.json"),
-    ),
-    (
-        Owner::Catalog,
-        include_str!("../../catalog/openapi-admin.json"),
-    ),
-    (
-        Owner::Notifications,
-        include_str!("../../notifications/openapi-admin.json"),
-    ),
+    (Owner::Accounts, openapi::ACCOUNTS),
+    (Owner::Catalog, openapi::CATALOG),
+    (Owner::Notifications, openapi::NOTIFICATIONS),
 ];
 
 /// Each service has the log of its own objects below this name.
@@ -79,7 +72,7 @@ mod tests {
 
     #[test]
     fn each_documented_path_reaches_its_service() {
-        let orders = include_str!("../../orders/openapi-admin.json");
+        let orders = openapi::ORDERS;
         for (owner, document) in DOCUMENTS.into_iter().chain([(Owner::Orders, orders)]) {
             let names: Vec<String> = names_in(document).collect();
             assert!(!names.is_empty(), "{owner:?}");

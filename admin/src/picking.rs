@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use orders_api::UnitsToFetch;
 use serde::Serialize;
-use serde_json::Value;
 
 /// Goods at one place. The name is empty for goods whose place is not known.
 #[derive(Debug, PartialEq, Eq, Serialize)]
@@ -28,16 +28,18 @@ struct Part {
 }
 
 /// Adds up the units of orders. Each order has its number, and the answer of `orders/{id}/places`.
-pub(crate) fn list(orders: &[(String, Value)]) -> Vec<Place> {
+pub(crate) fn list(orders: &[(String, Vec<UnitsToFetch>)]) -> Vec<Place> {
     let mut places: BTreeMap<String, BTreeMap<(String, String), Goods>> = BTreeMap::new();
     for (number, lines) in orders {
-        for line in lines.as_array().into_iter().flatten() {
-            let text = |name: &str| line[name].as_str().unwrap_or_default().to_owned();
-            let units = line["quantity"].as_u64().unwrap_or_default();
-            let place = places.entry(text("location")).or_default();
-            let goods = place.entry((text("title"), text("sku"))).or_default();
-            goods.title = text("title");
-            goods.sku = text("sku");
+        for line in lines {
+            let units = u64::from(line.quantity);
+            let location = line.location.as_ref().map(ToString::to_string);
+            let place = places.entry(location.unwrap_or_default()).or_default();
+            let goods = place
+                .entry((line.title.clone(), line.sku.to_string()))
+                .or_default();
+            goods.title.clone_from(&line.title);
+            goods.sku = line.sku.to_string();
             goods.units += units;
             goods.orders.push(Part {
                 number: number.clone(),
@@ -60,9 +62,12 @@ mod tests {
 
     #[test]
     fn goods_of_all_orders_are_fetched_once() {
-        let line = |sku: &str, units: u64, place: Option<&str>| json!({"sku": sku, "title": sku, "quantity": units, "location": place});
-        let first = json!([line("MUG", 1, Some("eu-1")), line("LAMP", 2, Some("eu-1"))]);
-        let second = json!([line("LAMP", 3, Some("eu-1")), line("LAMP", 1, None)]);
+        let line = |sku: &str, units: u64, place: Option<&str>| {
+            let line = json!({"sku": sku, "title": sku, "quantity": units, "location": place});
+            serde_json::from_value(line).unwrap()
+        };
+        let first = vec![line("MUG", 1, Some("eu-1")), line("LAMP", 2, Some("eu-1"))];
+        let second = vec![line("LAMP", 3, Some("eu-1")), line("LAMP", 1, None)];
         let places = list(&[("A".to_owned(), first), ("B".to_owned(), second)]);
         let names: Vec<&str> = places.iter().map(|place| place.name.as_str()).collect();
         assert_eq!(names, ["", "eu-1"]);

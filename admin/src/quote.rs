@@ -1,32 +1,26 @@
 //! The price of a test cart, as the page shows it. Pure.
 
-use orders_api::Explanation;
-use serde::Deserialize;
+use orders_api::QuotePreview;
 use serde_json::{Value, json};
-use storefront_types::{Currency, Money};
+use storefront_types::Money;
 
 use crate::{discount, view::money, words::t};
 
 /// Returns the rows of the table for the answer of `/admin/v1/quotes`, and the reasons.
 /// `names` has the ids and the names of discounts, because the reasons name them by their ids.
-pub(crate) fn table(answer: &Value, names: &[(&str, &str)]) -> Option<Value> {
-    let saved = &answer["saved"];
-    let quote = Some(&answer["draft"]).filter(|draft| draft.is_object());
-    let quote = quote.unwrap_or(saved);
-    let currency: Currency = quote["currency"].as_str()?.parse().ok()?;
-    let amount = |value: &Value| value.as_i64().unwrap_or_default();
-    let goods = amount(&quote["subtotal"]);
-    let discount = amount(&quote["discount"]);
-    let shipping = amount(&quote["shipping"]["price"]);
-    let tax = amount(&quote["total"]) - (goods - discount + shipping);
+pub(crate) fn table(preview: &QuotePreview, names: &[(&str, &str)]) -> Value {
+    let saved = &preview.saved;
+    let quote = preview.draft.as_ref().unwrap_or(saved);
+    let currency = quote.currency;
+    let tax = quote.total - (quote.subtotal - quote.discount + quote.shipping.price);
     let rows = [
-        (t!("products"), Some(goods)),
-        (t!("quote-discount"), Some(-discount)),
-        (t!("quote-shipping"), Some(shipping)),
+        (t!("products"), Some(quote.subtotal)),
+        (t!("quote-discount"), Some(-quote.discount)),
+        (t!("quote-shipping"), Some(quote.shipping.price)),
         // Otherwise, the prices include it.
         (t!("quote-tax"), Some(tax).filter(|tax| *tax > 0)),
-        (t!("quote-to-pay"), Some(amount(&quote["to_pay"]))),
-        (t!("quote-saved"), Some(amount(&saved["to_pay"]))),
+        (t!("quote-to-pay"), Some(quote.to_pay)),
+        (t!("quote-saved"), Some(saved.to_pay)),
     ];
     let rows = rows
         .into_iter()
@@ -36,21 +30,17 @@ pub(crate) fn table(answer: &Value, names: &[(&str, &str)]) -> Option<Value> {
         let found = names.iter().find(|(known, _)| *known == id);
         found.map_or(id, |(_, name)| *name).to_owned()
     };
-    // A newer version of `orders` can know more reasons.
-    let reasons = quote["explain"].as_array().into_iter().flatten();
-    let reasons = reasons.filter_map(|why| Explanation::deserialize(why).ok());
-    let reasons: Vec<String> = reasons
-        .map(|why| discount::reason(&why, currency, name))
+    let reasons: Vec<String> = quote
+        .explain
+        .iter()
+        .map(|why| discount::reason(why, currency, name))
         .collect();
-    Some(json!({"rows": rows, "reasons": reasons}))
+    json!({"rows": rows, "reasons": reasons})
 }
 
 /// Says what the customer of an order by phone pays.
-pub(crate) fn sentence(answer: &Value) -> Option<String> {
-    let to_pay: Money = serde_json::from_value(answer["to_pay"].clone()).ok()?;
-    let method = answer["shipping_method"].as_str()?;
-    let price = money(to_pay);
-    Some(t!("quote-by-phone", price = price, method = method))
+pub(crate) fn sentence(to_pay: Money, method: &str) -> String {
+    t!("quote-by-phone", price = money(to_pay), method = method)
 }
 
 #[cfg(test)]
@@ -67,8 +57,8 @@ mod tests {
             {"discount": "pair", "result": {"kind": "quantity_too_low", "missing": 1}},
             {"code": "NO SUCH", "result": {"kind": "unknown_code"}},
         ]});
-        let answer = json!({"saved": quote});
-        let told = table(&answer, &[("new", "Winter sale")]).unwrap();
+        let answer = serde_json::from_value(json!({"saved": quote})).unwrap();
+        let told = table(&answer, &[("new", "Winter sale")]);
         assert_eq!(
             told["reasons"],
             json!([
@@ -86,9 +76,7 @@ mod tests {
 
     #[test]
     fn an_order_by_phone_has_its_price() {
-        let answer =
-            json!({"to_pay": {"amount": 1_990, "currency": "EUR"}, "shipping_method": "dhl"});
-        let told = sentence(&answer).unwrap();
+        let told = sentence(Money::new(1_990, storefront_types::Currency::EUR), "dhl");
         assert_eq!(
             told,
             "The customer pays \u{20ac}19.90, with tax and shipping by dhl."

@@ -1,10 +1,10 @@
 //! The sales on the first page: today beside the same day of last week. Pure.
 
+use orders_api::SalesOfHour;
 use serde::Serialize;
-use serde_json::Value;
 use storefront_types::{Currency, Money};
 use texts::zone::Zone;
-use time::{Duration, OffsetDateTime, format_description::well_known::Rfc3339};
+use time::{Duration, OffsetDateTime};
 
 use crate::view::money;
 
@@ -35,17 +35,12 @@ pub(crate) struct Sales {
 
 /// Converts the response of `/admin/v1/sales` for the last eight days. Hours are those of the
 /// shop's zone.
-pub(crate) fn compare(rows: &Value, now: OffsetDateTime, zone: &Zone) -> Option<Sales> {
+pub(crate) fn compare(rows: &[SalesOfHour], now: OffsetDateTime, zone: &Zone) -> Sales {
     let now = zone.local(now);
-    let read = |row: &Value| {
-        let hour = OffsetDateTime::parse(row["hour"].as_str()?, &Rfc3339).ok()?;
-        Some((
-            zone.local(hour),
-            row["orders"].as_u64()?,
-            serde_json::from_value::<Money>(row["total"].clone()).ok()?,
-        ))
-    };
-    let rows: Vec<_> = rows.as_array()?.iter().filter_map(read).collect();
+    let rows: Vec<_> = rows
+        .iter()
+        .map(|row| (zone.local(row.hour), row.orders, row.total))
+        .collect();
     let mut currencies: Vec<(u64, Currency)> = Vec::new();
     for (_, orders, total) in &rows {
         match currencies
@@ -95,7 +90,7 @@ pub(crate) fn compare(rows: &Value, now: OffsetDateTime, zone: &Zone) -> Option<
     let (total, orders) = sum(&today);
     let (total_before, orders_before) = sum(&before[..=until]);
     let text = |amount| money(Money::new(amount, currency));
-    Some(Sales {
+    Sales {
         total: text(total),
         total_before: text(total_before),
         average: text(total / i64::try_from(orders.max(1)).unwrap_or(1)),
@@ -111,7 +106,7 @@ pub(crate) fn compare(rows: &Value, now: OffsetDateTime, zone: &Zone) -> Option<
             .skip(1)
             .map(|(_, currency)| currency.to_string())
             .collect(),
-    })
+    }
 }
 
 #[cfg(test)]
@@ -123,13 +118,14 @@ mod tests {
     #[test]
     fn compares_with_the_same_hours_of_last_week() {
         let row = |hour, orders, amount, currency| json!({"hour": hour, "orders": orders, "total": {"amount": amount, "currency": currency}});
-        let rows = json!([
+        let rows = [
             row("2026-12-14T09:00:00Z", 2, 2_000, "EUR"),
             row("2026-12-14T11:00:00Z", 9, 9_000, "EUR"),
             row("2026-12-21T09:00:00Z", 4, 5_000, "EUR"),
             row("2026-12-21T09:00:00Z", 1, 700, "USD"),
-        ]);
-        let sales = compare(&rows, datetime!(2026-12-21 10:30 UTC), &Zone::utc()).unwrap();
+        ]
+        .map(|row| serde_json::from_value(row).unwrap());
+        let sales = compare(&rows, datetime!(2026-12-21 10:30 UTC), &Zone::utc());
         assert_eq!(sales.total.as_str(), "€50.00");
         assert_eq!(sales.total_before.as_str(), "€20.00");
         assert_eq!(sales.average.as_str(), "€12.50");
@@ -142,13 +138,14 @@ mod tests {
     #[test]
     fn today_begins_at_midnight_in_the_shop() {
         let row = |hour, amount| json!({"hour": hour, "orders": 1, "total": {"amount": amount, "currency": "EUR"}});
-        let rows = json!([
+        let rows = [
             row("2026-12-20T22:00:00Z", 700),
             row("2026-12-20T23:00:00Z", 500),
             row("2026-12-21T09:00:00Z", -200),
-        ]);
+        ]
+        .map(|row| serde_json::from_value(row).unwrap());
         let berlin = "Europe/Berlin".parse().unwrap();
-        let sales = compare(&rows, datetime!(2026-12-21 10:30 UTC), &berlin).unwrap();
+        let sales = compare(&rows, datetime!(2026-12-21 10:30 UTC), &berlin);
         assert_eq!(sales.total, "€3.00");
         assert_eq!(sales.until, 11);
         assert_eq!(sales.today[0].height, 100);

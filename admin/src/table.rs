@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use catalog_api::ProductFields;
 use serde_json::{Value, json};
 
 use crate::{
@@ -101,13 +102,16 @@ pub(crate) fn changes(form: &Form) -> Result<BTreeMap<String, Vec<Change>>, Vec<
 
 /// Returns the merge patch with the changes of one product. Fails for those fields that a colleague
 /// has changed since the page showed them.
-pub(crate) fn patch(changes: &[Change], product: &Value) -> Result<Value, Vec<WrongField>> {
+pub(crate) fn patch(changes: &[Change], product: &ProductFields) -> Result<Value, Vec<WrongField>> {
     let mut patch = json!({});
     let mut wrong = Vec::new();
     for change in changes {
         let current = match &change.sku {
-            Some(sku) => shown(&product["variants"][sku.as_str()]["price"]),
-            None => shown(&product["state"]),
+            Some(sku) => {
+                let price = product.variants.get(sku).and_then(|variant| variant.price);
+                price.map_or_else(String::new, |price| price.amount().to_string())
+            }
+            None => product.state.as_str().to_owned(),
         };
         if current != change.before && current != shown(&change.now) {
             wrong.push(change.refused(&t!("refused-cell-changed")));
@@ -149,10 +153,13 @@ mod tests {
         let price = |amount: i64| json!({"price": {"amount": amount, "currency": "EUR"}});
         let product = json!({"state": "draft", "variants": {"A:1": price(1_990)}});
         let expected = json!({"state": "published", "variants": {"A:1": price(2_150)}});
-        assert_eq!(patch(&changes["7"], &product).unwrap(), expected);
+        assert_eq!(
+            patch(&changes["7"], &serde_json::from_value(product).unwrap()).unwrap(),
+            expected
+        );
 
         let newer = json!({"state": "published", "variants": {"A:1": price(1_800)}});
-        let wrong = patch(&changes["7"], &newer).unwrap_err();
+        let wrong = patch(&changes["7"], &serde_json::from_value(newer).unwrap()).unwrap_err();
         assert_eq!(wrong.len(), 1);
         assert_eq!(wrong[0].field, "_price/7/A%3A1/EUR/1990");
     }

@@ -7,7 +7,7 @@ use http::{StatusCode, header};
 use minijinja::{Environment, Value, context, value::Serde};
 use serde_json::Value as Json;
 
-use crate::{refusal, view};
+use crate::{refusal, strict, view};
 
 /// Scripts and styles come from files, so that text in a page never runs as a script.
 const POLICY: &str = "default-src 'none'; script-src 'self'; connect-src 'self'; style-src 'self'; img-src 'self' https: data:; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
@@ -42,10 +42,7 @@ templates! {
 }
 
 pub(crate) fn render(name: &str, content: Value) -> Response {
-    let text = TEMPLATES
-        .get_template(name)
-        .and_then(|template| template.render(content));
-    match text {
+    match strict::render(&TEMPLATES, name, content) {
         Ok(text) => {
             let headers = [
                 (header::CONTENT_SECURITY_POLICY, POLICY),

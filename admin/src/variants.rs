@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use catalog_api::{ProductFields, VariantFields};
 use serde_json::{Map, Value, json};
 use storefront_types::SellerId;
 use texts::{clean, code};
@@ -97,12 +98,12 @@ fn new_sku(base: &str, values: &[&str], taken: &BTreeSet<String>) -> String {
 
 /// Returns the values of a known variant, one for each option. It has none for a new option, and
 /// gets the first one.
-fn values_of(variant: &Value, options: &[String], choices: &[Choice]) -> Vec<String> {
+fn values_of(variant: &VariantFields, options: &[String], choices: &[Choice]) -> Vec<String> {
     let value = |(name, values): &Choice| {
         let form = code::fold(name);
         let at = options.iter().position(|known| code::fold(known) == form);
-        let known = at.and_then(|at| variant["options"][at].as_str());
-        known.map_or_else(|| values[0].clone(), str::to_owned)
+        let known = at.and_then(|at| variant.options.get(at));
+        known.unwrap_or(&values[0]).clone()
     };
     choices.iter().map(value).collect()
 }
@@ -110,7 +111,7 @@ fn values_of(variant: &Value, options: &[String], choices: &[Choice]) -> Vec<Str
 /// Makes a variant for each combination of the values in `text`. Those that the product has stay as
 /// they are. `new` has the fields of each new one, such as its price, and its SKU begins with `base`.
 pub(crate) fn all(
-    product: &Value,
+    product: &ProductFields,
     text: &str,
     base: &str,
     new: &Value,
@@ -120,7 +121,6 @@ pub(crate) fn all(
     let count = choices.iter().fold(1_usize, |count, (_, values)| {
         count.saturating_mul(values.len())
     });
-    let known = product["variants"].as_object().cloned().unwrap_or_default();
     let too_many = |count: usize| {
         let reason = t!(
             "typed-variant-count",
@@ -132,11 +132,7 @@ pub(crate) fn all(
     if count > MAX_VARIANTS {
         return too_many(count);
     }
-    let options = product["options"].as_array().into_iter().flatten();
-    let options: Vec<String> = options
-        .filter_map(|name| name.as_str().map(str::to_owned))
-        .collect();
-    for option in &options {
+    for option in &product.options {
         let form = code::fold(option);
         if !choices.iter().any(|(name, _)| code::fold(name) == form) {
             let reason = t!("typed-option-missing", option = option.as_str());
@@ -149,8 +145,8 @@ pub(crate) fn all(
     let mut taken = BTreeSet::new();
     let mut others: Vec<(&String, Vec<String>)> = Vec::new();
     let mut with_values: HashMap<Vec<String>, (&String, Vec<String>)> = HashMap::new();
-    for (sku, variant) in &known {
-        let values = values_of(variant, &options, &choices);
+    for (sku, variant) in &product.variants {
+        let values = values_of(variant, &product.options, &choices);
         let own = SellerId::split_sku(sku).map_or(sku.as_str(), |(_, own)| own);
         taken.extend([code::fold(sku), code::fold(own)]);
         // Old products can have two variants with the same values.
@@ -208,7 +204,7 @@ mod tests {
     #[test]
     fn a_new_product_gets_each_combination() {
         let price = json!({"price": {"amount": 4_900, "currency": "EUR"}});
-        let made = all(&json!({}), DRESS, "DRESS", &price).unwrap();
+        let made = all(&ProductFields::default(), DRESS, "DRESS", &price).unwrap();
         assert_eq!(made.options, ["Size", "Colour"]);
         let skus = [
             "DRESS-S-BLUE",
@@ -231,6 +227,7 @@ mod tests {
             "options": ["Size"],
             "variants": {"OLD-M": {"options": ["m"]}, "OLD-XL": {"options": ["XL"]}},
         });
+        let product = serde_json::from_value(product).unwrap();
         let made = all(&product, "Colour: Blue\nSize: S, M", "NEW", &json!({})).unwrap();
         assert_eq!(made.added, ["NEW-BLUE-S"]);
         assert_eq!(made.variants["OLD-M"]["options"], json!(["Blue", "m"]));
@@ -242,9 +239,21 @@ mod tests {
 
     #[test]
     fn values_that_differ_only_in_signs_have_their_own_skus() {
-        let made = all(&json!({}), "Power: +1.00; -1.00", "LENS", &json!({})).unwrap();
+        let made = all(
+            &ProductFields::default(),
+            "Power: +1.00; -1.00",
+            "LENS",
+            &json!({}),
+        )
+        .unwrap();
         assert_eq!(made.added, ["LENS-1-00", "LENS-1-00-2"]);
-        let made = all(&json!({}), "Length: \"1,2 m\", 3 m", "CB", &json!({})).unwrap();
+        let made = all(
+            &ProductFields::default(),
+            "Length: \"1,2 m\", 3 m",
+            "CB",
+            &json!({}),
+        )
+        .unwrap();
         assert_eq!(made.added, ["CB-1-2-M", "CB-3-M"]);
     }
 
@@ -262,9 +271,12 @@ mod tests {
             "A: 1\nB: 1\nC: 1\nD: 1",
             many.as_str(),
         ] {
-            assert!(all(&json!({}), text, "A", &json!({})).is_err(), "{text}");
+            assert!(
+                all(&ProductFields::default(), text, "A", &json!({})).is_err(),
+                "{text}"
+            );
         }
-        let unnamed = all(&json!({}), DRESS, "", &json!({})).unwrap_err();
+        let unnamed = all(&ProductFields::default(), DRESS, "", &json!({})).unwrap_err();
         assert_eq!(unnamed.field, "_sku");
     }
 }

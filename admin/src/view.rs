@@ -2,10 +2,12 @@
 
 use std::cell::RefCell;
 
+use catalog_api::Supply;
 use minijinja::{
     AutoEscape, Environment, UndefinedBehavior, Value, escape_formatter,
     value::{Kwargs, Serde},
 };
+use orders_api::{Address, MAX_PRINTED_DOCUMENTS, WayToPay};
 use storefront_types::{Country, Currency, Money, SellerId};
 use texts::zone::{self, Zone};
 use time::{OffsetDateTime, format_description::well_known::Rfc3339, macros::format_description};
@@ -151,7 +153,8 @@ fn list_query(
 
 pub(crate) fn environment() -> Environment<'static> {
     let mut pages = Environment::new();
-    // Services leave out empty fields, so `discount.conditions.until` may end early.
+    // Services leave out empty fields, so `discount.conditions.until` may end early. `strict` rejects
+    // unknown fields.
     pages.set_undefined_behavior(UndefinedBehavior::Chainable);
     pages.set_auto_escape_callback(|_| AutoEscape::Html);
     // An absent value is an empty field, not the word "None".
@@ -174,6 +177,26 @@ pub(crate) fn environment() -> Environment<'static> {
     pages.add_filter("day", day);
     pages.add_filter("country", |code: String| {
         formats().country(&code).to_owned()
+    });
+    pages.add_filter("address_lines", |address: Serde<Address>| {
+        address.postal().lines(&formats())
+    });
+    pages.add_filter("locality", |address: Serde<Address>| {
+        address.postal().locality()
+    });
+    pages.add_global("max_printed_documents", MAX_PRINTED_DOCUMENTS);
+    pages.add_global(
+        "offline_payment_methods",
+        WayToPay::offline().map(WayToPay::as_str).collect::<Value>(),
+    );
+    pages.add_global("all_supplies", Serde(Supply::ALL));
+    pages.add_test("prepayment", |way: &str| {
+        WayToPay::parse(way).is_some_and(WayToPay::is_prepayment)
+    });
+    pages.add_test("digital", |supply: Option<&str>| {
+        supply
+            .and_then(Supply::parse)
+            .is_some_and(Supply::is_digital)
     });
     pages.add_function("zones", zones);
     pages.add_function("eu_countries", eu_countries);

@@ -5,23 +5,28 @@ pub(crate) struct Page {
     pub(crate) template: &'static str,
     /// Without this request, the page shows only its problem.
     pub(crate) main: Option<&'static str>,
-    /// Names and paths of further requests, which run at the same time.
-    pub(crate) parts: &'static [(&'static str, &'static str)],
+    /// Variable names and paths of concurrent requests. One that fails is `none` in the template.
+    pub(crate) optional: &'static [(&'static str, &'static str)],
 }
 
 const fn page(
     path: &'static str,
     template: &'static str,
     main: Option<&'static str>,
-    parts: &'static [(&'static str, &'static str)],
+    optional: &'static [(&'static str, &'static str)],
 ) -> Page {
     Page {
         path,
         template,
         main,
-        parts,
+        optional,
     }
 }
+
+pub(crate) const HOME: &str = "/";
+pub(crate) const ORDER: &str = "/orders/{id}";
+pub(crate) const CUSTOMER: &str = "/customers/{id}";
+pub(crate) const OPERATIONS: &str = "/operations";
 
 /// The query or a form names the orders.
 pub(crate) const PACKING_SLIPS: &str = "/orders/packing-slips";
@@ -77,7 +82,7 @@ pub(crate) const WORK: (&str, &str) = ("own_work", "order-batches");
 
 pub(crate) const ALL: &[Page] = &[
     page(
-        "/",
+        HOME,
         "home.html",
         None,
         &[
@@ -120,7 +125,7 @@ pub(crate) const ALL: &[Page] = &[
         ],
     ),
     page(
-        "/orders/{id}",
+        ORDER,
         "order.html",
         Some("orders/{id}"),
         &[
@@ -271,12 +276,7 @@ pub(crate) const ALL: &[Page] = &[
         &[("buyers", "buyers?q={q}")],
     ),
     page(GUESTS, "guests.html", Some("buyers?{query}"), &[]),
-    page(
-        "/customers/{id}",
-        "customer.html",
-        Some("customers/{id}"),
-        &[STAFF],
-    ),
+    page(CUSTOMER, "customer.html", Some("customers/{id}"), &[STAFF]),
     page(
         ACCOUNTING,
         "accounting.html",
@@ -347,7 +347,7 @@ pub(crate) const ALL: &[Page] = &[
         &[SELLERS],
     ),
     page("/messages", "undelivered.html", Some(UNDELIVERED.1), &[]),
-    page("/operations", "operations.html", Some("status"), &[]),
+    page(OPERATIONS, "operations.html", Some("status"), &[]),
     page("/settings", "shop.html", Some("shop"), &[]),
     page("/settings/business", "business.html", Some("business"), &[]),
     page(

@@ -6,17 +6,26 @@
 mod assistants;
 mod deliveries;
 mod discounts;
+mod every_page;
+mod example;
 mod forms;
 mod german;
 mod goods;
 mod guests;
 mod home_page;
+mod mock;
 mod monday;
 mod month;
 mod nightly;
+#[path = "../../src/openapi.rs"]
+mod openapi;
 mod operations;
 mod order_parts;
+mod order_rules;
 mod payouts;
+#[path = "../../src/pages/routes.rs"]
+#[allow(dead_code, reason = "the tests only need the paths")]
+mod routes;
 mod sellers;
 mod shop;
 mod texts;

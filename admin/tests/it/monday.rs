@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::shop::Shop;
+use super::{example::UUID_PREFIX, shop::Shop};
 
 fn row(id: &str) -> Value {
     let total = json!({"amount": 2_000, "currency": "EUR"});
@@ -82,7 +82,11 @@ async fn a_packer_goes_from_order_to_order() {
     let answers = [
         ("GET orders/1", 200, order("1")),
         ("GET orders", 200, next),
-        ("GET waiting-orders", 200, json!({"actions": {"4": "ship"}})),
+        (
+            "GET waiting-orders",
+            200,
+            json!({"actions": {format!("{UUID_PREFIX}4"): "ship"}}),
+        ),
     ];
     let shop = Shop::start(&answers).await;
     let page = shop.open("/orders/1?done=shipping").await.html;
@@ -102,7 +106,7 @@ async fn many_parcels_get_their_numbers_in_one_table() {
         ("GET orders/1", 200, order("1")),
         ("GET orders/2", 200, sent),
         ("GET orders/3", 200, order("3")),
-        ("POST order-batches", 202, json!({"id": "b7"})),
+        ("POST order-batches", 202, json!({"id": "b"})),
     ];
     let shop = Shop::start(&answers).await;
     let page = shop.open("/orders/tracking?items=1&items=2&items=3").await;
@@ -111,7 +115,7 @@ async fn many_parcels_get_their_numbers_in_one_table() {
         ("items/#1/tracking:text!", "JD02"),
     ];
     let saved = shop.submit_on(&page, "/do/order-batches", &typed).await;
-    assert_eq!(saved.next, "/orders/batches/b7", "{}", saved.html);
+    assert_eq!(saved.next, "/orders/batches/b", "{}", saved.html);
     let items = json!([{"id": "1", "tracking": "JD01"}, {"id": "2", "tracking": "JD02", "parcel": 1, "carrier": "DPD"}]);
     assert_eq!(
         shop.got("POST order-batches").unwrap(),
@@ -122,19 +126,19 @@ async fn many_parcels_get_their_numbers_in_one_table() {
 #[tokio::test]
 async fn work_on_many_orders_shows_its_progress() {
     let batch = |done: u64| {
-        json!({"id": "b7", "action": "ship", "created_at": "2026-12-21T10:00:00Z", "orders": 3, "done": done, "refused": 1,
+        json!({"id": "b", "action": "ship", "created_at": "2026-12-21T10:00:00Z", "orders": 3, "done": done, "refused": 1,
             "stopped": 0, "stoppable": 0, "starts_in_s": 0,
             "items": [{"id": "1", "number": "N-1", "is_done": true, "problem": "the order is cancelled"},
                 {"id": "2", "number": "N-2", "is_done": true}, {"id": "3", "number": "N-3", "is_done": done == 3}]})
     };
     let latest = json!({"items": [batch(2)]});
     let answers = [
-        ("GET order-batches/b7", 200, batch(2)),
+        ("GET order-batches/b", 200, batch(2)),
         ("GET order-batches", 200, latest),
         ("GET tasks", 200, tasks()),
     ];
     let shop = Shop::start(&answers).await;
-    let page = shop.open("/orders/batches/b7").await.html;
+    let page = shop.open("/orders/batches/b").await.html;
     for part in [
         "1 of 3 orders",
         "http-equiv=\"refresh\"",
@@ -143,17 +147,17 @@ async fn work_on_many_orders_shows_its_progress() {
         assert!(page.contains(part), "{part}: {page}");
     }
     let list = shop.open("/orders").await.html;
-    assert!(list.contains("href=\"/orders/batches/b7\""), "{list}");
+    assert!(list.contains("href=\"/orders/batches/b\""), "{list}");
 
-    let shop = Shop::start(&[("GET order-batches/b7", 200, batch(3))]).await;
-    let page = shop.open("/orders/batches/b7").await.html;
+    let shop = Shop::start(&[("GET order-batches/b", 200, batch(3))]).await;
+    let page = shop.open("/orders/batches/b").await.html;
     assert!(page.contains("2 of 3 orders are done"), "{page}");
     assert!(!page.contains("http-equiv=\"refresh\""), "{page}");
 }
 
 /// Work on the order `1` whose delay has just begun.
 fn waiting(action: &str) -> Value {
-    json!({"id": "b7", "action": action, "created_at": "2026-12-21T10:00:00Z", "orders": 1, "done": 0, "refused": 0,
+    json!({"id": "b", "action": action, "created_at": "2026-12-21T10:00:00Z", "orders": 1, "done": 0, "refused": 0,
         "stopped": 0, "stoppable": 1, "starts_in_s": 30,
         "items": [{"id": "1", "number": "N-1", "is_done": false, "is_stopped": false}]})
 }
@@ -191,14 +195,14 @@ async fn a_bar_on_every_page_stops_a_refund() {
     for part in ["Refund for <a href=\"/orders/1\">N-1</a>", "€1,000.00"] {
         assert!(elsewhere.html.contains(part), "{part}: {}", elsewhere.html);
     }
-    let stop = "/do/order-batches/b7/stop";
+    let stop = "/do/order-batches/b/stop";
     let stopped = shop.submit_on(&elsewhere, stop, &[]).await;
     assert_eq!(stopped.next, "/orders/1?done=stopped");
-    assert!(shop.got("POST order-batches/b7/stop").is_some());
+    assert!(shop.got("POST order-batches/b/stop").is_some());
 
     let page = shop.open("/orders/1").await.html;
     assert_eq!(page.matches(stop).count(), 1, "{page}");
-    assert!(page.contains("/do/order-batches/b7/start"), "{page}");
+    assert!(page.contains("/do/order-batches/b/start"), "{page}");
     assert!(!page.contains("/do/orders/1/ship"), "{page}");
 }
 
@@ -214,9 +218,9 @@ async fn a_shipment_that_was_refused_later_is_shown_on_every_page() {
         "{}",
         page.html
     );
-    let seen = "/do/order-batches/b7/seen";
+    let seen = "/do/order-batches/b/seen";
     let shown = shop.submit_on(&page, seen, &[]).await;
-    assert_eq!(shown.next, "/orders/batches/b7");
+    assert_eq!(shown.next, "/orders/batches/b");
 }
 
 #[tokio::test]

@@ -15,10 +15,10 @@ async fn the_first_page_cancels_a_late_part() {
     let late = json!({"order_id": "1", "number": "7K2M9-4XQ0D", "seller": "oilmill", "name": "Oil Mill", "due_at": "2026-12-01T12:00:00Z"});
     let shop = Shop::start(&[
         ("GET tasks", 200, json!({"late_parts": 1})),
-        ("GET shop", 200, json!({"has_sellers": true})),
         ("GET late-parts", 200, json!({"items": [late]})),
     ])
     .await;
+    shop.services().has_sellers = true;
     let home = shop.open("/").await;
     assert!(home.html.contains("Oil Mill is late."), "{}", home.html);
     shop.submit_on(&home, "/do/orders/1/cancel", &[]).await;

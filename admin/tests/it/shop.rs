@@ -1,47 +1,20 @@
 //! A dashboard with mocks of the services, and a browser without scripts.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex},
-};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use admin::{Config, run};
-use axum::{Router, body::Bytes, extract::State, response::IntoResponse};
+use axum::Router;
 use clap::Parser;
-use http::{Method, StatusCode, Uri, header};
 use serde_json::{Value, json};
 use storefront_service::Listeners;
 use storefront_token::Permission;
 use tokio::net::TcpListener;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-/// What the services answer, by method and path without its query, and what they got.
-#[derive(Default)]
-struct Services {
-    answers: BTreeMap<String, (u16, Value)>,
-    got: Vec<(String, Value)>,
-}
-
-type Shared = Arc<Mutex<Services>>;
-
-async fn answer(
-    State(services): State<Shared>,
-    method: Method,
-    uri: Uri,
-    body: Bytes,
-) -> impl IntoResponse {
-    let request = format!("{method} {}", uri.path().trim_start_matches("/admin/v1/"));
-    let mut services = services.lock().unwrap();
-    let body: Value = serde_json::from_slice(&body).unwrap_or_default();
-    services.got.push((request.clone(), body));
-    let (status, answer) = match services.answers.get(&request) {
-        Some(answer) => answer.clone(),
-        None if method == Method::GET => (200, json!({"items": []})),
-        None => (200, json!({"id": "7"})),
-    };
-    let status = StatusCode::from_u16(status).unwrap();
-    (status, [(header::ETAG, "\"3\"")], answer.to_string())
-}
+use crate::{
+    example::UUID_PREFIX,
+    mock::{Services, Shared, answer},
+};
 
 pub(crate) struct Shop {
     services: Shared,
@@ -66,16 +39,11 @@ impl Shop {
     pub(crate) async fn start(answers: &[(&str, u16, Value)]) -> Self {
         let token = json!({"token": "t", "expires_in_s": 600, "name": "Ada", "role": "owner", "own_role": null,
             "permissions": Permission::ALL});
-        let answers = answers
-            .iter()
-            .map(|(request, status, answer)| ((*request).to_owned(), (*status, answer.clone())));
-        let services = Services {
-            answers: [("POST token".to_owned(), (200, token))]
-                .into_iter()
-                .chain(answers)
-                .collect(),
-            got: Vec::new(),
-        };
+        let mut services = Services::default();
+        services.set("POST token", 200, token);
+        for (request, status, answer) in answers {
+            services.set(request, *status, answer.clone());
+        }
         let services = Arc::new(Mutex::new(services));
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let peers = listener.local_addr().unwrap().to_string();
@@ -105,6 +73,10 @@ impl Shop {
         }
     }
 
+    pub(crate) fn services(&self) -> MutexGuard<'_, Services> {
+        self.services.lock().unwrap()
+    }
+
     async fn send(&self, mut request: reqwest::RequestBuilder) -> Page {
         for (name, value) in &self.headers {
             request = request.header(*name, value);
@@ -117,8 +89,15 @@ impl Shop {
                 .map_or("", |cookie| cookie.to_str().unwrap())
                 .to_owned(),
             status: answer.status().as_u16(),
-            next: next.map_or("", |next| next.to_str().unwrap()).to_owned(),
-            html: answer.text().await.unwrap().replace("&#x2f;", "/"),
+            next: next
+                .map_or("", |next| next.to_str().unwrap())
+                .replace(UUID_PREFIX, ""),
+            html: answer
+                .text()
+                .await
+                .unwrap()
+                .replace("&#x2f;", "/")
+                .replace(UUID_PREFIX, ""),
         }
     }
 
@@ -155,6 +134,10 @@ impl Shop {
                 None => fields.push(((*name).to_owned(), (*text).to_owned())),
             }
         }
+        self.post(target, fields).await
+    }
+
+    pub(crate) async fn post(&self, target: &str, fields: Vec<(String, String)>) -> Page {
         let body = form_urlencoded::Serializer::new(String::new())
             .extend_pairs(fields)
             .finish();
