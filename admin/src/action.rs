@@ -1,37 +1,34 @@
 //! Carries out what staff submit: each form becomes one command to one service.
 
+mod result;
+mod upload;
+
 use std::{collections::BTreeMap, sync::Arc};
 
 use accounts_api::StaffToken;
 use axum::{
     Json,
     body::Body,
-    extract::{
-        FromRequest, Multipart, State,
-        multipart::{Field, MultipartError},
-    },
+    extract::State,
     response::{IntoResponse, Redirect, Response},
 };
-use bytes::{Bytes, BytesMut};
-use catalog_api::{AdminProduct, UploadedPicture};
+use bytes::Bytes;
+use catalog_api::AdminProduct;
 use http::{HeaderMap, HeaderName, HeaderValue, Method, Request, StatusCode, header};
 use minijinja::{context, value::Serde};
-use notifications_api::EmailPreview;
-use orders_api::{BatchOutcomes, CheckoutQuote};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Map, Value, json};
 use storefront_service::{Context, ProblemResponse};
-use storefront_types::{CallContext, Page, Problem, ProblemType};
+use storefront_types::{CallContext, Problem, ProblemType};
 use texts::clean;
 
 use crate::{
     cookie,
     counts::{self, Count, MAX_COUNTS},
-    discount::StoredDiscount,
     form::{Form, WrongField},
     forward::{Answer, Call, MAX_PICTURE_BYTES, Services, body},
-    names, quote, reason, refusal,
+    names, refusal,
     resource::Resource,
     session,
     table::{self, Change},
@@ -48,12 +45,6 @@ const IMPORTED_STOCK: &str = "products/import/stock";
 
 /// Where staff upload product files.
 const PRODUCT_FILE: &str = "products/import";
-
-/// Where staff upload pictures for the home page.
-const SHOP_PICTURES: &str = "shop/pictures";
-
-/// A piece of a file that shoppers buy. `orders` accepts no larger ones.
-const PIECE_BYTES: usize = 8 * 1024 * 1024;
 
 type Done<T> = Result<T, ProblemResponse>;
 
@@ -203,26 +194,6 @@ async fn signed_in<'a>(
     Ok((sender, request))
 }
 
-/// Fails if a service refused some of many objects.
-fn check_outcomes(BatchOutcomes { outcomes }: &BatchOutcomes) -> Result<(), Refused> {
-    let refused: Vec<_> = outcomes
-        .iter()
-        .filter_map(|outcome| outcome.problem.as_ref())
-        .collect();
-    let Some(first) = refused.first() else {
-        return Ok(());
-    };
-    let reason =
-        reason::of_field(&json!(first), "detail").unwrap_or_else(|| t!("refused-no-reason"));
-    let detail = t!(
-        "refused-some",
-        count = refused.len(),
-        all = outcomes.len(),
-        reason = reason
-    );
-    Err(ProblemResponse::from(Problem::new(ProblemType::OrderConflict).detail(detail)).into())
-}
-
 /// The SKU of a new variant, as the names of its fields have it.
 fn base_sku(form: &Form) -> String {
     clean::line(form.get("_sku").unwrap_or_default())
@@ -268,24 +239,6 @@ fn without_stock(
         );
     }
     Err(Refused(status, problem))
-}
-
-/// The path for a product file. Colleagues see its name, and can assign the columns of any table.
-fn file_path(name: &str) -> String {
-    let name = utf8_percent_encode(name, NON_ALPHANUMERIC);
-    format!("{PRODUCT_FILE}?assign=true&file_name={name}")
-}
-
-/// Reads a picture or a product file. The services accept no larger ones.
-async fn read_file(mut part: Field<'_>) -> Result<Bytes, MultipartError> {
-    let mut file = BytesMut::new();
-    // A browser shows the answer only if it could send everything.
-    while let Some(chunk) = part.chunk().await? {
-        if file.len() <= MAX_PICTURE_BYTES {
-            file.extend_from_slice(&chunk);
-        }
-    }
-    Ok(file.freeze())
 }
 
 /// Returns whether a patch has a field that someone else changed, such as `variants.LAMP.price`.
@@ -363,58 +316,6 @@ impl Sender<'_> {
             true => counts::with_undo(next, &counts),
             false => next,
         }))
-    }
-
-    /// What to show of a response. `None` for commands that only lead to the next page.
-    async fn result(
-        &self,
-        path: &str,
-        form: &Form,
-        answer: &Resource,
-    ) -> Result<Option<Next>, Refused> {
-        let page = |template: &str, kind: &str| {
-            let admin_url = &self.services.admin_url;
-            let content = context! { answer => answer.to_value(), kind, admin_url };
-            Next::Page(templates::render(template, content))
-        };
-        let is_shown = form.get("_show").is_some();
-        let segments: Vec<&str> = path.split('/').collect();
-        Ok(Some(match segments[..] {
-            ["staff"] if is_shown => page("secret.html", "invitation"),
-            ["gift-cards"] if is_shown => page("secret.html", "card"),
-            ["api-keys"] if is_shown => page("secret.html", "key"),
-            ["assistants", "platforms", _, "key"] if is_shown => page("secret.html", "platform"),
-            ["webhooks"] | ["webhooks", _, "secret"] if is_shown => page("secret.html", "webhook"),
-            // The policy of the pages lets no form lead to another site, but a link can.
-            ["balances", _, "stripe"] if is_shown => page("sign_up.html", "stripe"),
-            ["templates", _, _, "preview"] => {
-                Next::Page(templates::email(&answer.parse::<EmailPreview>()?.html))
-            }
-            ["quotes"] => Next::Quote(self.test_cart(form, answer).await?),
-            ["orders"] if form.get("only_price:flag") == Some("true") => {
-                let quote: CheckoutQuote = answer.parse()?;
-                let sentence = quote::sentence(quote.to_pay, &quote.cost.shipping_method);
-                Next::Quote(json!({"sentence": sentence}))
-            }
-            ["orders", "batch"] => return check_outcomes(&answer.parse()?).map(|()| None),
-            _ => return Ok(None),
-        }))
-    }
-
-    async fn test_cart(&self, form: &Form, answer: &Resource) -> Result<Value, Refused> {
-        let draft = form.get("draft/id").zip(form.get("draft/name"));
-        let saved = self
-            .read::<Page<StoredDiscount>>("discounts?limit=200")
-            .await;
-        let saved =
-            saved
-                .iter()
-                .flat_map(|page| &page.items)
-                .filter_map(|StoredDiscount { discount }| {
-                    Some((discount.id.as_str(), discount.name.as_deref()?))
-                });
-        let names: Vec<_> = draft.into_iter().chain(saved).collect();
-        Ok(quote::table(&answer.parse()?, &names))
     }
 
     async fn ask(
@@ -705,126 +606,6 @@ impl Sender<'_> {
             }
         }
         Ok(())
-    }
-
-    /// Sends a file that shoppers buy in pieces, so that it needs little memory.
-    async fn upload_file(&self, path: &str, request: Request<Body>) -> Result<String, Refused> {
-        let broken = |_| {
-            ProblemResponse::from(
-                Problem::new(ProblemType::InvalidRequest).detail(t!("refused-broken-file")),
-            )
-        };
-        let mut parts = Multipart::from_request(request, &())
-            .await
-            .map_err(|_| ProblemResponse::from(ProblemType::InvalidRequest))?;
-        while let Some(mut part) = parts.next_field().await.map_err(broken)? {
-            let Some(name) = part.file_name().filter(|name| !name.is_empty()) else {
-                continue;
-            };
-            let name = utf8_percent_encode(name, NON_ALPHANUMERIC).to_string();
-            let kind = part
-                .content_type()
-                .and_then(|kind| HeaderValue::from_str(kind).ok());
-            let kind = kind.unwrap_or(HeaderValue::from_static("application/octet-stream"));
-            let upload = uuid::Uuid::now_v7();
-            let mut waiting = BytesMut::new();
-            let mut offset = 0;
-            let mut has_more = true;
-            while has_more {
-                let next = part.chunk().await.map_err(broken)?;
-                let is_end = next.is_none();
-                waiting.extend_from_slice(&next.unwrap_or_default());
-                while has_more && (is_end || waiting.len() > PIECE_BYTES) {
-                    let piece = waiting.split_to(waiting.len().min(PIECE_BYTES));
-                    has_more = !is_end || !waiting.is_empty();
-                    let query =
-                        format!("name={name}&upload={upload}&offset={offset}&has_more={has_more}");
-                    offset += piece.len();
-                    let headers = HeaderMap::from_iter([(header::CONTENT_TYPE, kind.clone())]);
-                    let path = format!("{path}?{query}");
-                    let answer = self
-                        .ask(&Method::POST, &path, headers, piece.freeze())
-                        .await?;
-                    if !answer.status.is_success() {
-                        let told = serde_json::from_slice(&answer.body).unwrap_or_default();
-                        return Err(Refused(answer.status, told));
-                    }
-                }
-            }
-        }
-        Ok(format!("/{}?done=saved", path.trim_end_matches("/file")))
-    }
-
-    /// Adds the pictures of a form to a product, or stores one for the home page.
-    async fn upload(&self, path: &str, request: Request<Body>) -> Result<String, Refused> {
-        if path.starts_with("stock/") {
-            return self.upload_file(path, request).await;
-        }
-        let broken = |_| {
-            ProblemResponse::from(
-                Problem::new(ProblemType::InvalidRequest).detail(t!("refused-broken-file")),
-            )
-        };
-        let is_table = path == PRODUCT_FILE;
-        let mut parts = Multipart::from_request(request, &())
-            .await
-            .map_err(|_| ProblemResponse::from(ProblemType::InvalidRequest))?;
-        while let Some(part) = parts.next_field().await.map_err(broken)? {
-            let kind = part
-                .content_type()
-                .and_then(|kind| HeaderValue::from_str(kind).ok());
-            let kind = kind.or_else(|| {
-                is_table.then_some(HeaderValue::from_static("application/octet-stream"))
-            });
-            let path = &match path {
-                PRODUCT_FILE => file_path(part.file_name().unwrap_or_default()),
-                path => path.to_owned(),
-            };
-            let file = read_file(part).await.map_err(broken)?;
-            if file.len() > MAX_PICTURE_BYTES {
-                let detail = match is_table {
-                    true => t!("refused-large-table"),
-                    false => t!("refused-large-picture"),
-                };
-                let problem = Problem::new(ProblemType::BodyTooLarge).detail(detail);
-                return Err(ProblemResponse::from(problem).into());
-            }
-            if is_table && file.is_empty() {
-                let detail = t!("refused-empty-file");
-                let problem = Problem::new(ProblemType::InvalidRequest).detail(detail);
-                return Err(ProblemResponse::from(problem).into());
-            }
-            let Some(kind) = kind.filter(|_| !file.is_empty()) else {
-                continue;
-            };
-            let answer = self
-                .ask(
-                    &Method::POST,
-                    path,
-                    HeaderMap::from_iter([(header::CONTENT_TYPE, kind)]),
-                    file,
-                )
-                .await?;
-            let told: Value = serde_json::from_slice(&answer.body).unwrap_or_default();
-            if !answer.status.is_success() {
-                return Err(Refused(answer.status, told));
-            }
-            // Any block can show the picture, so the page only says where it is.
-            if path == SHOP_PICTURES {
-                let UploadedPicture { src } =
-                    Resource::new(&Method::POST, path, &answer).parse()?;
-                let src = utf8_percent_encode(&src, NON_ALPHANUMERIC);
-                return Ok(format!("/settings?done=saved&picture={src}#blocks"));
-            }
-        }
-        // Nothing is saved before the merchant has seen the changes.
-        if is_table {
-            return Ok(format!("/{PRODUCT_FILE}"));
-        }
-        Ok(format!(
-            "/{}?done=saved",
-            path.trim_end_matches("/pictures")
-        ))
     }
 }
 
