@@ -1,5 +1,4 @@
-//! The files of a month: the table for the tax adviser, and all invoices as one PDF. They pass
-//! through while `orders` writes them.
+//! Streams the accounting export of a month from `orders`: a CSV file, or all invoices as one PDF.
 
 use std::sync::Arc;
 

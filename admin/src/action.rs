@@ -1,4 +1,4 @@
-//! Carries out what staff submit: each form becomes one command to one service.
+//! Handles form submissions: each form becomes one request to one admin API.
 
 mod result;
 mod upload;
@@ -24,17 +24,17 @@ use storefront_types::{CallContext, Problem, ProblemType};
 use texts::clean;
 
 use crate::{
+    bulk_edit::{self, Change},
     cookie,
-    counts::{self, Count, MAX_COUNTS},
     form::{Form, WrongField},
-    forward::{Answer, Call, MAX_PICTURE_BYTES, Services, body},
+    forward::{Answer, Call, MAX_UPLOAD_BYTES, Services, body},
+    i18n::t,
     names, refusal,
     resource::Resource,
     session,
-    table::{self, Change},
+    stock_counts::{self, Count, MAX_COUNTS},
     templates::{self, problem_page},
     variants,
-    words::t,
 };
 
 /// Attempts to save a change while colleagues save others.
@@ -83,7 +83,7 @@ pub(crate) async fn act(
         .headers()
         .get(header::ACCEPT)
         .is_some_and(|value| value == "application/json");
-    let (form, done) = carry_out(&services, &context, &path, request).await;
+    let (form, done) = execute(&services, &context, &path, request).await;
     let done = done.map_err(|Refused(status, problem)| {
         Refused(status, refusal::explained(form.as_ref(), problem))
     });
@@ -95,7 +95,7 @@ pub(crate) async fn act(
         Err(Refused(status, problem)) if wants_json => (status, Json(problem)).into_response(),
         Err(Refused(StatusCode::UNAUTHORIZED, _)) => Redirect::to("/sign-in").into_response(),
         Err(Refused(status, problem)) => match form {
-            Some(form) => typed_again(status, &problem, &path, &form),
+            Some(form) => redisplay_form(status, &problem, &path, &form),
             None => problem_page(status, &problem),
         },
     }
@@ -103,7 +103,7 @@ pub(crate) async fn act(
 
 /// Shows the wrong fields again, with what was typed. The other fields are hidden, so nothing is
 /// lost. Scripts do the same on the page itself.
-fn typed_again(status: StatusCode, problem: &Value, path: &str, form: &Form) -> Response {
+fn redisplay_form(status: StatusCode, problem: &Value, path: &str, form: &Form) -> Response {
     // After a lost answer, the same command must not count twice. Otherwise, it is a new one.
     let key = form.get("_key").filter(|_| status.is_server_error());
     let wrong = problem["wrong"].as_array();
@@ -141,7 +141,7 @@ enum Next {
 }
 
 /// Returns the form, too, because a refusal shows it again.
-async fn carry_out(
+async fn execute(
     services: &Services,
     context: &CallContext,
     path: &str,
@@ -166,7 +166,7 @@ async fn carry_out(
         });
         return (None, uploaded.map(Next::Link));
     }
-    match body(request, MAX_PICTURE_BYTES).await {
+    match body(request, MAX_UPLOAD_BYTES).await {
         Ok(body) => {
             let form = Form::parse(&body);
             let done = sender.submit(path, &form).await;
@@ -181,7 +181,7 @@ async fn signed_in<'a>(
     context: &'a CallContext,
     request: Request<Body>,
 ) -> Result<(Sender<'a>, Request<Body>), Refused> {
-    cookie::from_this_site(request.headers())?;
+    cookie::require_same_origin(request.headers())?;
     let secret = cookie::of(request.headers())
         .ok_or(ProblemType::Unauthenticated)
         .map_err(ProblemResponse::from)?
@@ -265,9 +265,9 @@ impl Sender<'_> {
             self.import_stock(form).await?;
             return Ok(Next::Link(next_page(form, "")));
         }
-        let counts = counts::of(form).map_err(|wrong| unreadable(&wrong))?;
-        if path == counts::PATH || path == table::PATH {
-            if path == table::PATH {
+        let counts = stock_counts::of(form).map_err(|wrong| unreadable(&wrong))?;
+        if path == stock_counts::PATH || path == bulk_edit::PATH {
+            if path == bulk_edit::PATH {
                 self.change_many(form, &counts).await?;
             } else {
                 self.count(form, &counts).await?;
@@ -275,7 +275,7 @@ impl Sender<'_> {
             let next = next_page(form, "");
             let next = match form.get("_reason") {
                 Some("Undo") => next,
-                _ => counts::with_undo(next, &counts),
+                _ => stock_counts::with_undo(next, &counts),
             };
             return Ok(Next::Link(next));
         }
@@ -286,7 +286,7 @@ impl Sender<'_> {
             Some(options) => {
                 let sku = base_sku(form);
                 let (answer, added) = self.add_variants(path, form, &sku, options).await?;
-                (Some(answer), counts::spread(counts, &sku, &added))
+                (Some(answer), stock_counts::spread(counts, &sku, &added))
             }
             None => (self.send(path, form).await?, counts),
         };
@@ -298,7 +298,7 @@ impl Sender<'_> {
         let owner = product
             .as_ref()
             .and_then(|product| product.fields.owner.as_ref());
-        let counts = counts::of_owner(counts, owner);
+        let counts = stock_counts::of_owner(counts, owner);
         if let Err(refused) = self.count(form, &counts).await {
             return without_stock(form, product.as_ref(), refused);
         }
@@ -313,7 +313,7 @@ impl Sender<'_> {
         // The first units of new variants need no way back.
         let is_change = form.get("_method").is_some() && options.is_none();
         Ok(Next::Link(match is_change {
-            true => counts::with_undo(next, &counts),
+            true => stock_counts::with_undo(next, &counts),
             false => next,
         }))
     }
@@ -415,8 +415,8 @@ impl Sender<'_> {
             if answer.status.is_success() {
                 return Ok(Resource::new(method, path, &answer));
             }
-            let told: Value = serde_json::from_slice(&answer.body).unwrap_or_default();
-            let missed = told["changes"]
+            let body: Value = serde_json::from_slice(&answer.body).unwrap_or_default();
+            let missed = body["changes"]
                 .as_array()
                 .filter(|_| answer.status == StatusCode::PRECONDITION_FAILED);
             let is_elsewhere = missed.is_some_and(|missed| {
@@ -425,12 +425,12 @@ impl Sender<'_> {
                         !touches(content, change["field"].as_str().unwrap_or_default())
                     })
             });
-            let newer = told["version"]
+            let newer = body["version"]
                 .as_i64()
                 .map(|newer| newer.to_string())
                 .filter(|_| is_elsewhere);
             if newer.is_none() || attempts == MAX_ATTEMPTS {
-                return Err(Refused(answer.status, told));
+                return Err(Refused(answer.status, body));
             }
             version = newer;
         }
@@ -451,16 +451,16 @@ impl Sender<'_> {
     async fn count(&self, form: &Form, counts: &[Count]) -> Result<(), Refused> {
         let fresh = || uuid::Uuid::now_v7().to_string();
         let key = form.get("_key").map_or_else(fresh, str::to_owned);
-        let requests = counts::requests(counts, form.get("_reason"));
+        let requests = stock_counts::requests(counts, form.get("_reason"));
         for (nth, request) in requests.iter().enumerate() {
             let key = format!("{key}-{nth}");
             let done = self
-                .command(&Method::POST, counts::PATH, Some(&key), None, request)
+                .command(&Method::POST, stock_counts::PATH, Some(&key), None, request)
                 .await;
             let Err(Refused(status, mut problem)) = done else {
                 continue;
             };
-            let wrong = counts::refused(counts, &problem);
+            let wrong = stock_counts::refused(counts, &problem);
             if !wrong.is_empty() {
                 return Err(Refused(status, refusal::of_fields(&wrong)));
             }
@@ -506,9 +506,9 @@ impl Sender<'_> {
     /// Carries out the changes of the table, one product after the other. A refused one does not
     /// prevent the others.
     async fn change_many(&self, form: &Form, counts: &[Count]) -> Result<(), Refused> {
-        let products = table::changes(form).map_err(|wrong| unreadable(&wrong))?;
-        if products.len() > table::MAX_PRODUCTS {
-            let detail = t!("refused-too-many-products", most = table::MAX_PRODUCTS);
+        let products = bulk_edit::changes(form).map_err(|wrong| unreadable(&wrong))?;
+        if products.len() > bulk_edit::MAX_PRODUCTS {
+            let detail = t!("refused-too-many-products", most = bulk_edit::MAX_PRODUCTS);
             let problem = Problem::new(ProblemType::InvalidRequest).detail(detail);
             return Err(ProblemResponse::from(problem).into());
         }
@@ -530,15 +530,15 @@ impl Sender<'_> {
     async fn change_one(&self, id: &str, changes: &[Change]) -> Result<(), Vec<WrongField>> {
         // The catalog refuses a product as a whole, so its reason stands at the first change.
         let refused = |Refused(_, problem): Refused| -> Vec<WrongField> {
-            let told = refusal::explained(None, problem);
-            let reason = told["detail"].as_str();
+            let body = refusal::explained(None, problem);
+            let reason = body["detail"].as_str();
             let reason = reason.map_or_else(|| t!("refused-no-reason"), str::to_owned);
             let first = changes.first().into_iter();
             first.map(|change| change.refused(&reason)).collect()
         };
         let path = format!("products/{}", utf8_percent_encode(id, NON_ALPHANUMERIC));
         let product: AdminProduct = self.read(&path).await.map_err(refused)?;
-        let patch = table::patch(changes, &product.fields)?;
+        let patch = bulk_edit::patch(changes, &product.fields)?;
         let version = Some(product.revision.version.to_string());
         let done = self.command(&Method::PATCH, &path, None, version, &patch);
         done.await.map(drop).map_err(refused)
@@ -560,9 +560,9 @@ impl Sender<'_> {
         if !answer.status.is_success() {
             return Ok(());
         }
-        let told = Resource::new(&Method::POST, names::PATH, &answer).parse()?;
+        let body = Resource::new(&Method::POST, names::PATH, &answer).parse()?;
         let is_sure = form.get("_sure").is_some();
-        names::replace(path, form, content, &told, is_sure)
+        names::replace(path, form, content, &body, is_sure)
             .map_err(|question| Refused(StatusCode::BAD_REQUEST, question))
     }
 

@@ -13,11 +13,11 @@ use storefront_service::Context;
 
 use crate::{
     forward::{Call, Services},
-    words,
+    i18n,
 };
 
 /// The picture of a product. Every shopper can see it, so it needs no session.
-pub(crate) async fn picture(
+pub(crate) async fn image(
     State(services): State<Arc<Services>>,
     Context(context): Context,
     Path(name): Path<String>,
@@ -46,7 +46,7 @@ pub(crate) async fn asset(Path(name): Path<String>) -> Response {
     let texts;
     let (kind, text) = match name.as_str() {
         "texts.js" => {
-            texts = words::script();
+            texts = i18n::script();
             ("text/javascript; charset=utf-8", texts.as_str())
         }
         "admin.css" => (

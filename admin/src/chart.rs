@@ -1,4 +1,4 @@
-//! The sales of a period as a picture, beside those of an earlier time. Pure.
+//! The bar chart of sales in a period, compared with the previous period. Pure.
 
 use orders_api::SalesOfHour;
 use serde::Serialize;
@@ -6,12 +6,12 @@ use storefront_types::{Currency, Money};
 use texts::zone::Zone;
 use time::{Date, Duration};
 
-use crate::{language::formats, period::Days, view::money, words::t};
+use crate::{i18n::t, language::formats, period::Days, view::money};
 
 /// `orders` returns no longer lists.
-const MAX_PARTS: usize = 1_200;
+const MAX_BARS: usize = 1_200;
 
-/// The sales of a part of a period in one currency.
+/// The sales of a day, week or month in one currency.
 struct Row {
     day: Date,
     orders: u64,
@@ -21,7 +21,7 @@ struct Row {
 
 /// A bar, with its height in percent.
 #[derive(Clone, Debug, Default, Serialize)]
-struct Part {
+struct Bar {
     /// Its first day.
     name: String,
     total: String,
@@ -33,7 +33,7 @@ struct Part {
 /// Figures in the currency with the most orders.
 #[derive(Debug, Serialize)]
 pub(crate) struct Chart {
-    parts: Vec<Part>,
+    bars: Vec<Bar>,
     most: String,
     total: String,
     total_before: String,
@@ -69,7 +69,7 @@ fn currencies(rows: &[Row]) -> Vec<Currency> {
     known.into_iter().map(|(_, currency)| currency).collect()
 }
 
-/// The number of the part that has a day, or `None` if it is before the first one.
+/// The number of the bar that has a day, or `None` if it is before the first one.
 fn position(day: Date, first: Date, by: &str) -> Option<usize> {
     let month = |day: Date| i64::from(day.year()) * 12 + i64::from(u8::from(day.month()));
     let monday = |day: Date| {
@@ -105,7 +105,7 @@ pub(crate) fn draw(
     let before = rows(before, zone);
     let currencies = currencies(&now);
     let currency = *currencies.first()?;
-    let mut amounts = vec![[0_i64; 2]; count.min(MAX_PARTS)];
+    let mut amounts = vec![[0_i64; 2]; count.min(MAX_BARS)];
     let mut orders = [0; 2];
     let mut totals = [0_i64; 2];
     let mut refunds = 0;
@@ -117,8 +117,8 @@ pub(crate) fn draw(
             // A first week can begin before the period.
             let position = position(row.day, first, by).unwrap_or_default();
             // The time before can be longer. Its last days have no bar, but they count.
-            if let Some(part) = amounts.get_mut(position) {
-                part[nth] += row.total.amount();
+            if let Some(bar) = amounts.get_mut(position) {
+                bar[nth] += row.total.amount();
             }
             totals[nth] += row.total.amount();
             orders[nth] += row.orders;
@@ -132,17 +132,17 @@ pub(crate) fn draw(
     let text = |amount| money(Money::new(amount, currency));
     // More refunds than sales have no bar.
     let height = |amount: i64| amount.max(0).saturating_mul(100) / most;
-    let mut parts = vec![Part::default(); amounts.len()];
-    for (part, [total, before]) in parts.iter_mut().zip(&amounts) {
-        part.total = text(*total);
-        part.before = text(*before);
-        part.height = height(*total);
-        part.height_before = height(*before);
+    let mut bars = vec![Bar::default(); amounts.len()];
+    for (bar, [total, before]) in bars.iter_mut().zip(&amounts) {
+        bar.total = text(*total);
+        bar.before = text(*before);
+        bar.height = height(*total);
+        bar.height_before = height(*before);
     }
     let mut day = days.from;
-    while let Some(part) = position(day, days.from, by).and_then(|nth| parts.get_mut(nth)) {
-        if part.name.is_empty() {
-            part.name = name(day);
+    while let Some(bar) = position(day, days.from, by).and_then(|nth| bars.get_mut(nth)) {
+        if bar.name.is_empty() {
+            bar.name = name(day);
         }
         let Some(next) = day.next_day() else { break };
         day = next;
@@ -160,7 +160,7 @@ pub(crate) fn draw(
             last = name(days.before_to)
         ),
         other_currencies: currencies[1..].iter().map(Currency::to_string).collect(),
-        parts,
+        bars,
     })
 }
 
@@ -187,11 +187,11 @@ mod tests {
         ];
         let before = [row("2026-10-31T23:00:00Z", 1, 2_000, "EUR")];
         let chart = draw(&now, &before, &days, "day", &berlin).unwrap();
-        assert_eq!(chart.parts.len(), 31);
-        assert_eq!(chart.parts[0].name, "Dec 1, 2026");
-        assert_eq!(chart.parts[0].height, 100);
-        assert_eq!(chart.parts[0].height_before, 50);
-        assert_eq!(chart.parts[30].height, 25);
+        assert_eq!(chart.bars.len(), 31);
+        assert_eq!(chart.bars[0].name, "Dec 1, 2026");
+        assert_eq!(chart.bars[0].height, 100);
+        assert_eq!(chart.bars[0].height_before, 50);
+        assert_eq!(chart.bars[30].height, 25);
         assert_eq!(chart.total, "\u{20ac}50.00");
         assert_eq!(chart.total_before, "\u{20ac}20.00");
         assert_eq!(chart.refunds, "\u{20ac}2.00");
@@ -219,9 +219,9 @@ mod tests {
             row("2027-01-04T00:00:00Z", 1, 2_000, "EUR"),
         ];
         let chart = draw(&now, &[], &days, "week", &Zone::utc()).unwrap();
-        assert_eq!(chart.parts.len(), 3);
-        assert_eq!(chart.parts[0].height, 50);
-        assert_eq!(chart.parts[1].height, 0);
-        assert_eq!(chart.parts[2].name, "Jan 4, 2027");
+        assert_eq!(chart.bars.len(), 3);
+        assert_eq!(chart.bars[0].height, 50);
+        assert_eq!(chart.bars[1].height, 0);
+        assert_eq!(chart.bars[2].name, "Jan 4, 2027");
     }
 }

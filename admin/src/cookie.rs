@@ -49,7 +49,7 @@ fn value<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
 
 /// Fails if a page of another site sent the request. `SameSite` alone does not protect against
 /// other hosts of the same domain.
-pub(crate) fn from_this_site(headers: &HeaderMap) -> Result<(), ProblemResponse> {
+pub(crate) fn require_same_origin(headers: &HeaderMap) -> Result<(), ProblemResponse> {
     match headers.get("sec-fetch-site").map(HeaderValue::as_bytes) {
         None | Some(b"same-origin" | b"none") => Ok(()),
         Some(_) => Err(Problem::new(ProblemType::Forbidden)

@@ -1,4 +1,4 @@
-//! Makes HTML of a description that somebody wrote without it. Pure.
+//! Converts a product description from Markdown to HTML. Pure.
 
 use minijinja::HtmlEscape;
 use pulldown_cmark::{CowStr, Event, HeadingLevel, Parser, Tag, TagEnd};

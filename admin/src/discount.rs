@@ -14,7 +14,7 @@ use storefront_types::{Currency, Money, Page, Sku};
 use texts::zone::Zone;
 use time::{Duration, OffsetDateTime};
 
-use crate::{language::formats, words::t};
+use crate::{i18n::t, language::formats};
 
 /// A sentence counts further names.
 const MAX_NAMES: usize = 3;
@@ -383,7 +383,7 @@ mod tests {
     fn the_sentence_is_in_the_language_of_the_colleague() {
         let effect = json!({"kind": "products", "off": {"ppm": 200_000}, "items": {"collections": ["kitchen"]}});
         let discount = json!({"effect": effect, "conditions": {"until": "2026-12-27T22:59:00Z"}});
-        let says = crate::language::Language::German.speak(|| says(discount));
+        let says = crate::language::Language::German.scope(|| says(discount));
         assert_eq!(says, "20\u{a0}% Rabatt auf Kitchen, gilt bis Sonntag");
     }
 

@@ -1,4 +1,4 @@
-//! The list of orders as a file for accounting.
+//! Exports the order list as CSV.
 
 use std::sync::Arc;
 
@@ -18,8 +18,8 @@ use texts::{
 };
 
 use crate::{
-    forward::Services, language::Language, reader::Reader, session, templates::problem_page,
-    words::t,
+    forward::Services, i18n::t, language::Language, reader::Reader, session,
+    templates::problem_page,
 };
 
 /// A file has at most this many orders. Larger shops choose a period.

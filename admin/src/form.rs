@@ -18,7 +18,7 @@ use serde_json::{Map, Value, json};
 use storefront_types::Currency;
 use texts::{clean, term};
 
-use crate::typed;
+use crate::input;
 
 /// No API has deeper objects.
 const MAX_DEPTH: usize = 8;
@@ -198,7 +198,7 @@ impl Form {
         let kind = name.split('@').next().unwrap_or_default();
         let kind = kind.split_once(':').map_or("text", |(_, kind)| kind);
         let kind = kind.trim_end_matches('!');
-        let of_empty = || typed::value(kind, "", None);
+        let of_empty = || input::value(kind, "", None);
         self.get(name).is_some() || of_empty().is_ok_and(|value| !value.is_null())
     }
 
@@ -243,7 +243,7 @@ impl Form {
         let known = text.parse().ok().filter(|_| !argument.starts_with('$'));
         match known {
             Some(currency) => Ok(Some(currency)),
-            None => term::currency(text).map(Some).map_err(typed::told),
+            None => term::currency(text).map(Some).map_err(input::told),
         }
     }
 
@@ -284,8 +284,8 @@ impl Form {
                 _ => self.source(argument),
             };
             let value = match kind {
-                "time" => typed::time(text, argument),
-                _ => currency.and_then(|currency| typed::value(kind, text, currency)),
+                "time" => input::time(text, argument),
+                _ => currency.and_then(|currency| input::value(kind, text, currency)),
             };
             let value = value.unwrap_or_else(|reason| {
                 let field = cause.map_or(field, |(name, _)| name).clone();

@@ -35,7 +35,7 @@ pub(crate) const MAX_BODY_BYTES: usize = 1024 * 1024;
 
 /// Size limit of other bodies. Photos of a phone have up to 12 MB, and a product with 2,048
 /// variants has 400 KB.
-pub(crate) const MAX_PICTURE_BYTES: usize = 15 * 1024 * 1024;
+pub(crate) const MAX_UPLOAD_BYTES: usize = 15 * 1024 * 1024;
 
 /// Size limit of a file that shoppers buy, with the other fields of its form. `orders` has the same
 /// limit for the file.
@@ -45,14 +45,14 @@ pub(crate) const MAX_FILE_BYTES: usize = (1024 + 1) * 1024 * 1024;
 const MAX_KEYS_BYTES: usize = 4 * 1024 * 1024;
 
 /// A revoked session or key stops working after this time.
-const ASK_AGAIN: Duration = Duration::from_secs(5);
+const TOKEN_REFRESH: Duration = Duration::from_secs(5);
 
 /// Tokens are valid for 10 minutes. While `accounts` does not answer, staff can work on with the
 /// last one.
-const KEEP_TOKEN: Duration = Duration::from_secs(540);
+const TOKEN_MAX_AGE: Duration = Duration::from_secs(540);
 
 /// Sessions and API keys whose tokens are remembered.
-const REMEMBERED: usize = 10_000;
+const CACHED_TOKENS: usize = 10_000;
 
 /// The catalog sends it with the profile of a shop that has sellers.
 pub(crate) const HAS_SELLERS: &str = "has-sellers";
@@ -122,7 +122,7 @@ fn too_large(limit: usize) -> Problem {
 fn largest_body(path: &str) -> usize {
     let path = path.split('?').next().unwrap_or_default();
     match path.rsplit('/').next() {
-        Some("file" | "import" | "pictures") => MAX_PICTURE_BYTES,
+        Some("file" | "import" | "pictures") => MAX_UPLOAD_BYTES,
         Some("keys") => MAX_KEYS_BYTES,
         _ => MAX_BODY_BYTES,
     }
@@ -162,7 +162,7 @@ impl Services {
             operations,
             has_tls,
             admin_url: admin_url.trim_end_matches('/').to_owned(),
-            tokens: Cache::new(REMEMBERED),
+            tokens: Cache::new(CACHED_TOKENS),
         })
     }
 
@@ -255,10 +255,10 @@ impl Services {
         let known = self
             .tokens
             .get(secret)
-            .filter(|(_, since)| since.elapsed() < KEEP_TOKEN);
+            .filter(|(_, since)| since.elapsed() < TOKEN_MAX_AGE);
         if let Some((token, _)) = known
             .as_ref()
-            .filter(|(_, since)| since.elapsed() < ASK_AGAIN)
+            .filter(|(_, since)| since.elapsed() < TOKEN_REFRESH)
         {
             return Ok(token.clone());
         }
@@ -326,7 +326,7 @@ pub(crate) async fn forward(
     let secret = match (key, cookie::of(request.headers())) {
         (Some(key), _) => key.trim().to_owned(),
         (None, Some(secret)) => {
-            cookie::from_this_site(request.headers())?;
+            cookie::require_same_origin(request.headers())?;
             secret.to_owned()
         }
         (None, None) => return Err(ProblemType::Unauthenticated.into()),
@@ -343,7 +343,7 @@ pub(crate) async fn forward(
         method,
         path: &path,
         headers,
-        body: body(request, MAX_PICTURE_BYTES).await?,
+        body: body(request, MAX_UPLOAD_BYTES).await?,
         token: Some(token.token.clone()),
     };
     Ok(services

@@ -3,7 +3,7 @@
 use fluent_bundle::FluentArgs;
 use storefront_types::SellerId;
 
-use crate::words::{self, t};
+use crate::i18n::{self, t};
 
 /// Objects whose entries have a name of their own, such as an SKU.
 const NAMED: &[&str] = &["variants", "translations", "pages", "rates", "categories"];
@@ -49,7 +49,7 @@ pub(crate) fn label(path: &str) -> String {
         None => (field, None),
     };
     let last = field.rsplit('.').next().unwrap_or(field);
-    let known = words::find(&format!("field-{last}"), &FluentArgs::new());
+    let known = i18n::find(&format!("field-{last}"), &FluentArgs::new());
     let name = known.unwrap_or_else(|| capitalized(&last.replace('_', " ")));
     match (entry, row) {
         ("", None) => name,

@@ -45,15 +45,15 @@ impl Language {
 
     /// Makes this the current language while `work` runs.
     #[cfg(test)]
-    pub(crate) fn speak<T>(self, work: impl FnOnce() -> T) -> T {
+    pub(crate) fn scope<T>(self, work: impl FnOnce() -> T) -> T {
         CURRENT.sync_scope(self, work)
     }
 
     /// The language that a browser likes most, of those that the dashboard has.
     fn of_browser(headers: &HeaderMap) -> Option<Self> {
-        let wishes = headers.get(header::ACCEPT_LANGUAGE)?.to_str().ok()?;
-        let known = wishes.split(',').filter_map(|wish| {
-            let (tag, weight) = wish.split_once(';').unwrap_or((wish, "q=1"));
+        let preferences = headers.get(header::ACCEPT_LANGUAGE)?.to_str().ok()?;
+        let known = preferences.split(',').filter_map(|preference| {
+            let (tag, weight) = preference.split_once(';').unwrap_or((preference, "q=1"));
             let weight: f32 = weight.trim().strip_prefix("q=")?.parse().ok()?;
             Some((Self::parse(tag)?, weight)).filter(|_| weight > 0.0)
         });
@@ -88,17 +88,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_best_known_wish_of_the_browser_counts() {
-        for (wishes, expected) in [
+    fn the_best_known_preference_of_the_browser_counts() {
+        for (preferences, expected) in [
             ("de-AT,de;q=0.9,en;q=0.8", Some(Language::German)),
             ("en-GB, de", Some(Language::English)),
             ("fr, en;q=0.5, DE; q=0.7", Some(Language::German)),
             ("de;q=0", None),
             ("den, *", None),
         ] {
-            let wish = (header::ACCEPT_LANGUAGE, HeaderValue::from_static(wishes));
-            let headers = HeaderMap::from_iter([wish]);
-            assert_eq!(Language::of_browser(&headers), expected, "{wishes}");
+            let preference = (
+                header::ACCEPT_LANGUAGE,
+                HeaderValue::from_static(preferences),
+            );
+            let headers = HeaderMap::from_iter([preference]);
+            assert_eq!(Language::of_browser(&headers), expected, "{preferences}");
         }
     }
 }

@@ -1,5 +1,4 @@
-//! The files about the money and the products of sellers. They pass through while a service writes
-//! them.
+//! Streams sellers' downloads: bank files, statements, income reports and product exports.
 
 use std::sync::Arc;
 

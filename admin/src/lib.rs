@@ -10,19 +10,23 @@ mod assets;
 mod chart;
 mod config;
 mod cookie;
-mod counts;
 mod description;
 mod discount;
 mod drill_report;
+mod error_page;
 mod export;
-mod failure;
-mod figures;
 mod form;
 mod forward;
 mod openapi;
 mod resource;
+mod sales_export;
+mod stock_counts;
 mod strict;
 
+mod bulk_edit;
+mod client_ip;
+mod i18n;
+mod input;
 mod jobs;
 mod label;
 mod language;
@@ -31,7 +35,6 @@ mod messages;
 mod names;
 mod newsletter;
 mod operations;
-mod origin;
 mod owners;
 mod pages;
 mod period;
@@ -43,12 +46,9 @@ mod reason;
 mod refusal;
 mod sales;
 mod session;
-mod table;
 mod templates;
-mod typed;
 mod variants;
 mod view;
-mod words;
 
 use std::sync::Arc;
 
@@ -85,7 +85,7 @@ pub async fn run(
         .route(pages::routes::PACKING_SLIPS, post(pages::show_selected))
         .route(pages::routes::TRACKING, post(pages::show_selected))
         .route("/orders.csv", get(export::orders))
-        .route(figures::FILE, get(figures::file))
+        .route(sales_export::FILE, get(sales_export::file))
         .route("/newsletter.csv", get(newsletter::subscribers))
         .route(accounting::TABLE, get(accounting::file))
         .route(accounting::INVOICES, get(accounting::file))
@@ -94,7 +94,7 @@ pub async fn run(
         .route(ledger::INCOME, get(ledger::income))
         .route(ledger::PRODUCTS, get(ledger::products))
         .route("/operations/drills/{name}", get(drill_report::drill))
-        .route("/images/{name}", get(assets::picture))
+        .route("/images/{name}", get(assets::image))
         .route("/sign-in", get(session::sign_in_page))
         .route("/invitation", get(session::invitation_page))
         .route("/sign-out", post(session::sign_out))
@@ -103,11 +103,14 @@ pub async fn run(
         .route("/session/{*step}", post(session::sign_in))
         .route("/assets/{name}", get(assets::asset))
         .route("/admin/v1/{*path}", any(forward::forward))
-        .route("/{*path}", any(failure::no_page))
-        .layer(DefaultBodyLimit::max(4 * forward::MAX_PICTURE_BYTES))
-        .layer(middleware::from_fn(failure::as_page))
+        .route("/{*path}", any(error_page::no_page))
+        .layer(DefaultBodyLimit::max(4 * forward::MAX_UPLOAD_BYTES))
+        .layer(middleware::from_fn(error_page::as_page))
         .layer(middleware::from_fn(language::choose))
-        .layer(middleware::from_fn_with_state(proxies, origin::name))
+        .layer(middleware::from_fn_with_state(
+            proxies,
+            client_ip::set_header,
+        ))
         .with_state(services);
     let readiness = Readiness::new(&[]);
     serve(PortAccess::Public, listeners, app, readiness, shutdown).await

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use catalog_api::{Named, Names};
 use serde_json::{Value, json};
 
-use crate::{form::Form, label::label, reason::with_suggestions, refusal::choice, typed, words::t};
+use crate::{form::Form, i18n::t, input, label::label, reason::with_suggestions, refusal::choice};
 
 /// The catalog answers there.
 pub(crate) const PATH: &str = "products/names";
@@ -106,17 +106,17 @@ pub(crate) fn wanted(path: &str, content: &mut Value) -> Wanted {
     walk(content, "", &mut |_, kind, value| {
         for text in strings(value) {
             wanted.0[kind].insert(text.to_owned());
-            wanted.0[kind].extend(typed::parts(text));
+            wanted.0[kind].extend(input::parts(text));
         }
     });
     wanted
 }
 
 /// Returns the names that a text stands for, or `None` if the catalog knows none.
-fn known(text: &str, told: &BTreeMap<String, Named>) -> Option<Vec<String>> {
-    let name = |text: &str| told.get(text)?.name.clone();
+fn known(text: &str, matches: &BTreeMap<String, Named>) -> Option<Vec<String>> {
+    let name = |text: &str| matches.get(text)?.name.clone();
     name(text).map(|name| vec![name]).or_else(|| {
-        let parts = typed::parts(text);
+        let parts = input::parts(text);
         let parts: Option<Vec<String>> = parts.iter().map(|part| name(part)).collect();
         parts.filter(|parts| !parts.is_empty())
     })
@@ -128,17 +128,17 @@ pub(crate) fn replace(
     path: &str,
     form: &Form,
     content: &mut Value,
-    told: &Names,
+    matches: &Names,
     is_sure: bool,
 ) -> Result<(), Value> {
     let keeps = is_sure || rule(path) != Some(Unknown::Ask);
     let mut wrong = Vec::new();
     let mut choices = Vec::new();
     walk(content, "", &mut |place, kind, value| {
-        let told = [&told.skus, &told.tags, &told.categories][kind];
+        let matches = [&matches.skus, &matches.tags, &matches.categories][kind];
         let mut names = Vec::new();
         for text in strings(value) {
-            if let Some(known) = known(text, told) {
+            if let Some(known) = known(text, matches) {
                 names.extend(known);
                 continue;
             }
@@ -146,7 +146,7 @@ pub(crate) fn replace(
             if keeps {
                 continue;
             }
-            let like = told.get(text).into_iter().flat_map(|named| &named.like);
+            let like = matches.get(text).into_iter().flat_map(|named| &named.like);
             let like: Vec<&str> = like.map(String::as_str).collect();
             let id = format!("unknown-{}", KINDS[kind]);
             let reason = with_suggestions(t!(&id, name = text), &like);
@@ -185,7 +185,7 @@ pub(crate) fn replace(
 mod tests {
     use super::*;
 
-    fn told() -> Names {
+    fn matches() -> Names {
         let names = json!({
             "skus": {"lamp": {"name": "LAMP", "like": []}, "LMAP": {"name": null, "like": ["LAMP"]}},
             "tags": {
@@ -211,7 +211,7 @@ mod tests {
             wanted["tags"],
             json!(["new", "new, sale", "oak", "oak, oiled", "oiled", "sale"])
         );
-        replace("discounts/a", &form, &mut rule, &told(), false).unwrap();
+        replace("discounts/a", &form, &mut rule, &matches(), false).unwrap();
         assert_eq!(
             rule["effect"]["items"],
             json!({"skus": ["LAMP"], "tags": ["oak, oiled", "new", "Sale"], "collections": ["kitchen"]})
@@ -222,7 +222,8 @@ mod tests {
     fn an_unknown_name_is_a_question() {
         let form = Form::parse(b"effect/items/collections:lines=Kitchen%0AKichen");
         let rule = json!({"effect": {"items": {"collections": ["Kitchen", "Kichen"]}}});
-        let question = replace("discounts", &form, &mut rule.clone(), &told(), false).unwrap_err();
+        let question =
+            replace("discounts", &form, &mut rule.clone(), &matches(), false).unwrap_err();
         assert_eq!(
             question["detail"],
             "Categories: there is no category \"Kichen\". Did you mean Kitchen?"
@@ -233,7 +234,7 @@ mod tests {
             question["choices"][0],
             choice("Use Kitchen", field, "Kitchen\nKitchen")
         );
-        assert!(replace("discounts", &form, &mut rule.clone(), &told(), true).is_ok());
+        assert!(replace("discounts", &form, &mut rule.clone(), &matches(), true).is_ok());
     }
 
     #[test]
@@ -243,7 +244,8 @@ mod tests {
         let mut receipt = json!({"sku": "LMAP", "location": "eu-1"});
         assert!(!wanted("stock/receive", &mut receipt).is_empty());
         let form = Form::parse(b"sku=LMAP");
-        let question = replace("stock/receive", &form, &mut receipt, &told(), false).unwrap_err();
+        let question =
+            replace("stock/receive", &form, &mut receipt, &matches(), false).unwrap_err();
         assert_eq!(question["choices"][0], choice("Use LAMP", "sku", "LAMP"));
     }
 }

@@ -1,4 +1,4 @@
-//! The confirmed addresses of the newsletter, as a file for the program that sends it.
+//! Exports the confirmed newsletter subscribers as CSV.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -17,9 +17,9 @@ use time::UtcOffset;
 use crate::{
     export::{exporter, file, language, sheet},
     forward::Services,
+    i18n::t,
     reader::Reader,
     templates::problem_page,
-    words::t,
 };
 
 /// A file has at most this many pages of 1,000 addresses. It then has 60 MB.

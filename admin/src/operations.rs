@@ -1,4 +1,4 @@
-//! What the edges counted, for the page Operations, and the last drills.
+//! Data of the Operations page: the checkout error budget, background jobs and chaos drills.
 
 use std::{
     cmp::Reverse,

@@ -213,7 +213,7 @@ pub(crate) async fn show_selected(
     headers: HeaderMap,
     form: String,
 ) -> Response {
-    if let Err(problem) = cookie::from_this_site(&headers) {
+    if let Err(problem) = cookie::require_same_origin(&headers) {
         return problem.into_response();
     }
     let query = RawQuery(Some(form));

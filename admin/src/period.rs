@@ -1,4 +1,4 @@
-//! The periods that pages show before staff choose one, and the time before a period. Pure.
+//! Default reporting periods, and the periods that they are compared with. Pure.
 
 use time::{Date, Duration, Month, OffsetDateTime, macros::format_description};
 

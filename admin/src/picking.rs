@@ -1,4 +1,4 @@
-//! The list of what to fetch for many orders, by place. Pure.
+//! Builds the pick list of several orders, grouped by stock location. Pure.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use serde::Serialize;
 
 /// Goods at one place. The name is empty for goods whose place is not known.
 #[derive(Debug, PartialEq, Eq, Serialize)]
-pub(crate) struct Place {
+pub(crate) struct Location {
     name: String,
     goods: Vec<Goods>,
 }
@@ -18,17 +18,17 @@ pub(crate) struct Goods {
     sku: String,
     units: u64,
     /// The orders that need them.
-    orders: Vec<Part>,
+    orders: Vec<OrderUnits>,
 }
 
 #[derive(Debug, PartialEq, Eq, Serialize)]
-struct Part {
+struct OrderUnits {
     number: String,
     units: u64,
 }
 
 /// Adds up the units of orders. Each order has its number, and the answer of `orders/{id}/places`.
-pub(crate) fn list(orders: &[(String, Vec<UnitsToFetch>)]) -> Vec<Place> {
+pub(crate) fn list(orders: &[(String, Vec<UnitsToFetch>)]) -> Vec<Location> {
     let mut places: BTreeMap<String, BTreeMap<(String, String), Goods>> = BTreeMap::new();
     for (number, lines) in orders {
         for line in lines {
@@ -41,13 +41,13 @@ pub(crate) fn list(orders: &[(String, Vec<UnitsToFetch>)]) -> Vec<Place> {
             goods.title.clone_from(&line.title);
             goods.sku = line.sku.to_string();
             goods.units += units;
-            goods.orders.push(Part {
+            goods.orders.push(OrderUnits {
                 number: number.clone(),
                 units,
             });
         }
     }
-    let place = |(name, goods): (String, BTreeMap<_, Goods>)| Place {
+    let place = |(name, goods): (String, BTreeMap<_, Goods>)| Location {
         name,
         goods: goods.into_values().collect(),
     };

@@ -4,7 +4,7 @@ use orders_api::QuotePreview;
 use serde_json::{Value, json};
 use storefront_types::Money;
 
-use crate::{discount, view::money, words::t};
+use crate::{discount, i18n::t, view::money};
 
 /// Returns the rows of the table for the answer of `/admin/v1/quotes`, and the reasons.
 /// `names` has the ids and the names of discounts, because the reasons name them by their ids.
@@ -58,9 +58,9 @@ mod tests {
             {"code": "NO SUCH", "result": {"kind": "unknown_code"}},
         ]});
         let answer = serde_json::from_value(json!({"saved": quote})).unwrap();
-        let told = table(&answer, &[("new", "Winter sale")]);
+        let shown = table(&answer, &[("new", "Winter sale")]);
         assert_eq!(
-            told["reasons"],
+            shown["reasons"],
             json!([
                 "Winter sale applies.",
                 "newer does not combine with Winter sale, old.",
@@ -69,16 +69,16 @@ mod tests {
                 "NO SUCH is no known code."
             ])
         );
-        assert_eq!(told["rows"][1], json!(["Discount", "\u{2212}\u{a5}500"]));
-        assert_eq!(told["rows"][3], json!(["Tax", "\u{a5}530"]));
-        assert_eq!(told["rows"].as_array().unwrap().len(), 6);
+        assert_eq!(shown["rows"][1], json!(["Discount", "\u{2212}\u{a5}500"]));
+        assert_eq!(shown["rows"][3], json!(["Tax", "\u{a5}530"]));
+        assert_eq!(shown["rows"].as_array().unwrap().len(), 6);
     }
 
     #[test]
     fn an_order_by_phone_has_its_price() {
-        let told = sentence(Money::new(1_990, storefront_types::Currency::EUR), "dhl");
+        let shown = sentence(Money::new(1_990, storefront_types::Currency::EUR), "dhl");
         assert_eq!(
-            told,
+            shown,
             "The customer pays \u{20ac}19.90, with tax and shipping by dhl."
         );
     }

@@ -9,8 +9,8 @@ use serde_json::Value;
 use storefront_types::{Message, Money, ProblemType};
 
 use crate::{
+    i18n::{self, t},
     language::formats,
-    words::{self, t},
 };
 
 pub(crate) fn translated(message: &Message) -> String {
@@ -33,7 +33,7 @@ pub(crate) fn filter(value: &minijinja::Value) -> String {
 }
 
 pub(crate) fn title(kind: ProblemType) -> Option<String> {
-    words::find(&id(kind.path()), &FluentArgs::new())
+    i18n::find(&id(kind.path()), &FluentArgs::new())
 }
 
 /// Appends "Did you mean …?" if there are suggestions.
@@ -53,7 +53,7 @@ fn id(code: &str) -> String {
 fn by_code(message: &Message) -> Option<String> {
     let params = message.params.iter();
     let values = params.filter_map(|(name, value)| Some((name.as_str(), argument(value)?)));
-    let text = words::find_complete(&id(message.code.as_ref()?), &values.collect())?;
+    let text = i18n::find_complete(&id(message.code.as_ref()?), &values.collect())?;
     let suggestions = message.params.get(Message::SUGGESTIONS);
     let suggestions = suggestions.and_then(|names| Vec::<&str>::deserialize(names).ok());
     Some(with_suggestions(text, &suggestions.unwrap_or_default()))
@@ -93,7 +93,7 @@ mod tests {
     #[test]
     fn every_code_and_type_has_a_text_in_every_language() {
         for language in Language::ALL {
-            let ids: BTreeSet<&str> = words::ids(language).collect();
+            let ids: BTreeSet<&str> = i18n::ids(language).collect();
             let types = ProblemType::ALL.iter().map(|kind| (kind.path(), &[][..]));
             let codes = declared().into_iter().map(|one| (one.code, one.params));
             for (code, params) in codes.chain(types) {
@@ -102,7 +102,7 @@ mod tests {
                     continue;
                 }
                 let values = params.iter().map(|name| (*name, 7)).collect();
-                let text = language.speak(|| words::find_complete(&id, &values));
+                let text = language.scope(|| i18n::find_complete(&id, &values));
                 assert!(
                     text.is_some(),
                     "{} needs {id} with {params:?}",
@@ -121,7 +121,7 @@ mod tests {
         for one in declared().iter().filter(|one| one.name == one.code) {
             assert!(known.insert(id(one.code)), "{one:?}");
         }
-        let ids = Language::ALL.into_iter().flat_map(words::ids);
+        let ids = Language::ALL.into_iter().flat_map(i18n::ids);
         for id in ids.filter(|id| id.starts_with("problem-")) {
             assert!(known.contains(id), "{id}");
         }
@@ -151,7 +151,7 @@ mod tests {
                 "„Germny“ ist kein Land. Meinten Sie Germany?",
             ),
         ] {
-            assert_eq!(Language::German.speak(|| translated(&message)), expected);
+            assert_eq!(Language::German.scope(|| translated(&message)), expected);
             assert_eq!(translated(&message), message.text);
         }
     }
@@ -176,7 +176,7 @@ mod tests {
         let text = "use at most 5 characters";
         for code in [None, Some("newer_rule"), Some("too_long")] {
             let param = json!({"reason": text, "code": code, "params": {"other": 5}});
-            let shown = Language::German.speak(|| of_field(&param, "reason"));
+            let shown = Language::German.scope(|| of_field(&param, "reason"));
             assert_eq!(shown.as_deref(), Some(text));
         }
     }

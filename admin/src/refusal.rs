@@ -7,9 +7,9 @@ use storefront_types::{Money, ProblemType};
 
 use crate::{
     form::{Form, WrongField},
+    i18n::{self, t},
     label::{capitalized, label},
     reason, view,
-    words::{self, t},
 };
 
 /// A button that repeats the form with another value.
@@ -53,7 +53,7 @@ fn detail(fields: &[Value]) -> String {
 /// Says what happened, for a problem that is not about fields.
 fn told(problem: &Value) -> Option<String> {
     if let Some(permission) = problem["permission"].as_str() {
-        let name = words::find(&format!("permission-{permission}"), &FluentArgs::new());
+        let name = i18n::find(&format!("permission-{permission}"), &FluentArgs::new());
         let name = name.unwrap_or_else(|| permission.to_owned());
         return Some(t!("refused-permission", permission = name));
     }

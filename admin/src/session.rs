@@ -15,7 +15,7 @@ use storefront_service::{Context, ProblemResponse};
 use storefront_types::{CallContext, ProblemType, SellerId};
 
 use crate::{
-    cookie::{self, AS, FOR_SELLER, from_this_site},
+    cookie::{self, AS, FOR_SELLER, require_same_origin},
     forward::{Call, MAX_BODY_BYTES, Services, body},
     language::Language,
     templates::render,
@@ -47,7 +47,7 @@ pub(crate) async fn sign_in(
     Path(step): Path<String>,
     request: Request,
 ) -> Result<Response, ProblemResponse> {
-    from_this_site(request.headers())?;
+    require_same_origin(request.headers())?;
     let steps = [
         admin::INVITATION_START,
         admin::INVITATION_FINISH,
@@ -90,7 +90,7 @@ pub(crate) async fn see_as(
     headers: HeaderMap,
     Form(SeeAs { role, seller }): Form<SeeAs>,
 ) -> Result<Response, ProblemResponse> {
-    from_this_site(&headers)?;
+    require_same_origin(&headers)?;
     let secret = cookie::of(&headers)
         .and_then(|secret| secret.split(AS).next())
         .ok_or(ProblemType::Unauthenticated)?;
@@ -129,7 +129,7 @@ pub(crate) async fn switch_language(
     headers: HeaderMap,
     Form(Switch { language, next }): Form<Switch>,
 ) -> Result<Response, ProblemResponse> {
-    from_this_site(&headers)?;
+    require_same_origin(&headers)?;
     let language = Language::parse(&language).ok_or(ProblemType::InvalidRequest)?;
     let back = Redirect::to(if is_own(&next) { &next } else { "/" }).into_response();
     Ok(cookie::set_language(back, language.tag(), services.has_tls))
@@ -140,7 +140,7 @@ pub(crate) async fn sign_out(
     Context(context): Context,
     headers: HeaderMap,
 ) -> Result<Response, ProblemResponse> {
-    from_this_site(&headers)?;
+    require_same_origin(&headers)?;
     if let Some(secret) = cookie::of(&headers).and_then(|secret| secret.split(AS).next()) {
         services.forget(secret);
         let token = Some(secret.to_owned());

@@ -29,16 +29,20 @@ macro_rules! templates {
 }
 
 templates! {
-    "accounting.html", "assistants.html", "base.html", "business.html", "categories.html", "changes.html", "colleague.html", "contract_texts.html", "customer.html",
-    "customers.html", "discount.html", "discounts.html", "gift_card.html", "gift_cards.html", "goods.html", "guests.html", "home.html", "home_blocks.html",
-    "deliveries.html", "delivery.html", "incoming.html",
-    "import.html", "macros.html", "market.html", "markets.html", "message_texts.html", "messages.html", "method.html", "methods.html",
-    "operations.html", "order.html", "order_batch.html", "order_new.html", "order_parts.html", "orders.html", "packing_slips.html", "payments.html", "plain.html",
-    "problem.html", "product.html", "product_new.html", "product_table.html", "products.html", "refused.html", "results.html", "reviews.html",
-    "roles.html", "sales.html", "search.html", "secret.html", "settings.html", "shop.html", "sign_in.html", "sign_ins.html", "staff.html",
-    "balance.html", "bookings.html", "ledger_parts.html", "payout_list.html", "payouts.html", "sign_up.html",
-    "seller.html", "seller_parts.html", "sellers.html",
-    "stock.html", "stocks.html", "tax.html", "taxes.html", "tracking.html", "undelivered.html", "waiting.html", "webhook.html", "webhooks.html",
+    "accounting.html", "assistants.html", "balance.html", "base.html", "bookings.html",
+    "business.html", "categories.html", "changes.html", "colleague.html", "contract_texts.html",
+    "customer.html", "customers.html", "deliveries.html", "delivery.html", "discount.html",
+    "discounts.html", "gift_card.html", "gift_cards.html", "goods.html", "guests.html", "home.html",
+    "home_blocks.html", "import.html", "incoming.html", "ledger_macros.html", "macros.html",
+    "market.html", "markets.html", "message_texts.html", "messages.html", "method.html",
+    "methods.html", "operations.html", "order.html", "order_batch.html", "order_new.html",
+    "orders.html", "packing_slips.html", "payments.html", "payout_list.html", "payouts.html",
+    "plain.html", "problem.html", "product.html", "product_new.html", "product_table.html",
+    "products.html", "refused.html", "results.html", "reviews.html", "roles.html", "sales.html",
+    "search.html", "secret.html", "seller.html", "seller_macros.html", "sellers.html",
+    "settings.html", "shop.html", "sign_in.html", "sign_ins.html", "sign_up.html", "staff.html",
+    "stock.html", "stocks.html", "sub_orders.html", "tax.html", "taxes.html", "tracking.html",
+    "undelivered.html", "waiting.html", "webhook.html", "webhooks.html",
 }
 
 pub(crate) fn render(name: &str, content: Value) -> Response {

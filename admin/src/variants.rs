@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 use storefront_types::SellerId;
 use texts::{clean, code};
 
-use crate::{form::WrongField, typed, words::t};
+use crate::{form::WrongField, i18n::t, input};
 
 /// The catalog accepts this many variants of a product.
 const MAX_VARIANTS: usize = 2_048;
@@ -53,7 +53,7 @@ fn choices(text: &str) -> Result<Vec<Choice>, String> {
         }
         let name = clean::line(name);
         let mut seen = BTreeSet::new();
-        let mut values: Vec<String> = typed::parts(&values)
+        let mut values: Vec<String> = input::parts(&values)
             .iter()
             .map(|value| clean::line(value))
             .collect();

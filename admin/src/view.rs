@@ -13,9 +13,10 @@ use texts::zone::{self, Zone};
 use time::{OffsetDateTime, format_description::well_known::Rfc3339, macros::format_description};
 
 use crate::{
+    i18n,
     label::label,
     language::{Language, formats, with_decimal_sign},
-    reason, words,
+    reason,
 };
 
 /// `€1,204.95`.
@@ -165,8 +166,8 @@ pub(crate) fn environment() -> Environment<'static> {
             escape_formatter(out, state, value)
         }
     });
-    pages.add_function("t", words::html);
-    pages.add_filter("named", words::named);
+    pages.add_function("t", i18n::html);
+    pages.add_filter("named", i18n::named);
     pages.add_function("lang", || Language::current().tag());
     pages.add_filter("money", |given: Serde<Money>| money(given.0));
     pages.add_filter("decimal", decimal);
@@ -264,15 +265,15 @@ mod tests {
             (1_255, "KWD"),
         ] {
             for writer in Language::ALL {
-                let shown = writer.speak(|| decimal(amount, code));
+                let shown = writer.scope(|| decimal(amount, code));
                 for reader in Language::ALL {
                     let read =
-                        reader.speak(|| crate::typed::value("money", &shown, code.parse().ok()));
+                        reader.scope(|| crate::input::value("money", &shown, code.parse().ok()));
                     assert_eq!(read, Ok(amount.into()), "{shown} {code}");
                 }
             }
         }
-        assert_eq!(Language::German.speak(|| decimal(1990, "EUR")), "19,90");
+        assert_eq!(Language::German.scope(|| decimal(1990, "EUR")), "19,90");
     }
 
     #[test]

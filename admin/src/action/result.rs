@@ -11,10 +11,10 @@ use super::{Next, Refused, Sender};
 use crate::{
     discount::StoredDiscount,
     form::Form,
+    i18n::t,
     quote, reason,
     resource::Resource,
     templates::{self},
-    words::t,
 };
 
 /// Fails if a service refused some of many objects.

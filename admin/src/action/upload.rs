@@ -16,7 +16,7 @@ use storefront_service::ProblemResponse;
 use storefront_types::{Problem, ProblemType};
 
 use super::{PRODUCT_FILE, Refused, Sender};
-use crate::{forward::MAX_PICTURE_BYTES, resource::Resource, words::t};
+use crate::{forward::MAX_UPLOAD_BYTES, i18n::t, resource::Resource};
 
 /// Where staff upload pictures for the home page.
 const SHOP_PICTURES: &str = "shop/pictures";
@@ -35,7 +35,7 @@ async fn read_file(mut part: Field<'_>) -> Result<Bytes, MultipartError> {
     let mut file = BytesMut::new();
     // A browser shows the answer only if it could send everything.
     while let Some(chunk) = part.chunk().await? {
-        if file.len() <= MAX_PICTURE_BYTES {
+        if file.len() <= MAX_UPLOAD_BYTES {
             file.extend_from_slice(&chunk);
         }
     }
@@ -82,8 +82,8 @@ impl Sender<'_> {
                         .ask(&Method::POST, &path, headers, chunk.freeze())
                         .await?;
                     if !answer.status.is_success() {
-                        let told = serde_json::from_slice(&answer.body).unwrap_or_default();
-                        return Err(Refused(answer.status, told));
+                        let problem = serde_json::from_slice(&answer.body).unwrap_or_default();
+                        return Err(Refused(answer.status, problem));
                     }
                 }
             }
@@ -121,7 +121,7 @@ impl Sender<'_> {
                 path => path.to_owned(),
             };
             let file = read_file(part).await.map_err(broken)?;
-            if file.len() > MAX_PICTURE_BYTES {
+            if file.len() > MAX_UPLOAD_BYTES {
                 let detail = match is_table {
                     true => t!("refused-large-table"),
                     false => t!("refused-large-picture"),
@@ -145,9 +145,9 @@ impl Sender<'_> {
                     file,
                 )
                 .await?;
-            let told: Value = serde_json::from_slice(&answer.body).unwrap_or_default();
+            let problem: Value = serde_json::from_slice(&answer.body).unwrap_or_default();
             if !answer.status.is_success() {
-                return Err(Refused(answer.status, told));
+                return Err(Refused(answer.status, problem));
             }
             // Any block can show the picture, so the page only says where it is.
             if path == SHOP_PICTURES {

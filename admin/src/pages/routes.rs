@@ -60,9 +60,9 @@ pub(crate) const DISCOUNT: &str = "/discounts/{id}";
 
 const STAFF: (&str, &str) = ("colleagues", "staff");
 const SELLERS: (&str, &str) = ("sellers", "sellers");
-const LATE_PARTS: (&str, &str) = ("late", "late-parts");
+const LATE_SUB_ORDERS: (&str, &str) = ("late", "late-parts");
 /// A shop without sellers sends none of these requests.
-pub(crate) const ABOUT_SELLERS: [(&str, &str); 2] = [SELLERS, LATE_PARTS];
+pub(crate) const ABOUT_SELLERS: [(&str, &str); 2] = [SELLERS, LATE_SUB_ORDERS];
 /// The record of the seller who has signed in. Each of its pages shows the name.
 pub(crate) const OWN_SELLER: (&str, &str) = ("own_record", "sellers?limit=1");
 const MARKETS: (&str, &str) = ("markets", "markets?limit=200");
@@ -93,7 +93,7 @@ pub(crate) const ALL: &[Page] = &[
             ("webhooks", "webhooks"),
             ("newest", "products?limit=1"),
             SELLERS,
-            LATE_PARTS,
+            LATE_SUB_ORDERS,
             BUSY,
             UNDELIVERED,
         ],

@@ -11,10 +11,10 @@ use storefront_service::invalid;
 use storefront_types::Page;
 
 use crate::{
-    picking::{self, Place},
+    i18n::t,
+    picking::{self, Location},
     reader::{CONCURRENT_READS, ReadError, Reader},
     resource::Resource,
-    words::t,
 };
 
 /// `orders` accepts no larger batch.
@@ -60,7 +60,10 @@ async fn units_to_pick(reader: &Reader<'_>, order: &Order) -> Option<(String, Ve
 }
 
 /// The pick list of several orders. `None` if a request fails: an incomplete list is worse than none.
-pub(super) async fn pick_list(reader: &Reader<'_>, orders: &[OrderDetail]) -> Option<Vec<Place>> {
+pub(super) async fn pick_list(
+    reader: &Reader<'_>,
+    orders: &[OrderDetail],
+) -> Option<Vec<Location>> {
     if orders.len() < 2 {
         return None;
     }

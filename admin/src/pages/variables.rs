@@ -17,11 +17,11 @@ use super::{guests, order, query::PageQuery, routes, selection, skus};
 use crate::{
     chart,
     discount::{self, StoredDiscount},
+    i18n::t,
     reader::{ReadError, Reader},
     resource::Resource,
     sales,
     strict::model,
-    words::t,
 };
 
 type Variables = Vec<(&'static str, Value)>;

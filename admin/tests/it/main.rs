@@ -9,24 +9,24 @@ mod discounts;
 mod every_page;
 mod example;
 mod forms;
+mod fulfilment;
 mod german;
 mod goods;
 mod guests;
 mod home_page;
 mod mock;
-mod monday;
-mod month;
 mod nightly;
 #[path = "../../src/openapi.rs"]
 mod openapi;
 mod operations;
-mod order_parts;
 mod order_rules;
+mod payment_methods;
 mod payouts;
+mod reports;
 #[path = "../../src/pages/routes.rs"]
 #[allow(dead_code, reason = "the tests only need the paths")]
 mod routes;
 mod sellers;
 mod shop;
+mod sub_orders;
 mod texts;
-mod ways_to_pay;

@@ -63,7 +63,7 @@ fn german_has_the_same_texts_with_the_same_values() {
 
 #[test]
 fn the_program_reads_every_file_of_texts() {
-    let words = &files("src")["words.rs"];
+    let words = &files("src")["i18n.rs"];
     for name in files("locales/en").keys() {
         let area = name.trim_end_matches(".ftl");
         assert!(words.contains(&format!("\"{area}\",")), "{name}");

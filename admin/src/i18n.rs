@@ -86,7 +86,7 @@ pub(crate) fn text<'a>(
 /// A plain text in the current language: `t!("label-of", name = name, entry = entry)`.
 macro_rules! t {
     ($id:expr $(, $name:ident = $value:expr)* $(,)?) => {
-        $crate::words::text(
+        $crate::i18n::text(
             $id,
             [$((stringify!($name), fluent_bundle::FluentValue::from($value))),*],
         )

@@ -1,4 +1,4 @@
-//! Gives a browser a page for each failure. Programs get the problem as JSON.
+//! Turns error responses into HTML pages for browsers. API clients get the problem as JSON.
 
 use axum::{body::to_bytes, extract::Request, middleware::Next, response::Response};
 use http::{HeaderMap, header};

@@ -1,4 +1,4 @@
-//! Changes of prices and states in the table of many products. Pure.
+//! Parses the price and status changes in the bulk editor for products. Pure.
 //!
 //! The name of a field says what the page showed: `_price/PRODUCT/LAMP/EUR/1990`. So only changes
 //! are sent, and a change that a colleague made in the meantime is not lost.
@@ -10,8 +10,8 @@ use serde_json::{Value, json};
 
 use crate::{
     form::{Form, WrongField},
-    typed,
-    words::t,
+    i18n::t,
+    input,
 };
 
 /// The table sends its form there.
@@ -85,7 +85,7 @@ pub(crate) fn changes(form: &Form) -> Result<BTreeMap<String, Vec<Change>>, Vec<
             before: before.clone(),
             now,
         };
-        match typed::value("price", text, currency.parse().ok()) {
+        match input::value("price", text, currency.parse().ok()) {
             Ok(now) if shown(&now) == *before => {}
             Ok(now) => changes
                 .entry(product.clone())

@@ -1,4 +1,4 @@
-//! Reads what staff type into one field of a form. Pure.
+//! Parses the value of one form field, such as an amount, a date or a country. Pure.
 
 use std::sync::LazyLock;
 
@@ -17,9 +17,9 @@ use time::{
 
 use crate::{
     description,
+    i18n::t,
     language::{Language, with_decimal_sign},
     reason,
-    words::t,
 };
 
 /// A value of the type, or what the person can do about the text.
@@ -270,7 +270,7 @@ mod tests {
 
     #[test]
     fn the_language_decides_about_thousands() {
-        let german = |typed| Language::German.speak(|| value("money", typed, Some(Currency::EUR)));
+        let german = |typed| Language::German.scope(|| value("money", typed, Some(Currency::EUR)));
         assert_eq!(german("1.000"), Ok(json!(100_000)));
         assert_eq!(german("1.000,5"), Ok(json!(100_050)));
         assert_eq!(german("19.95"), Ok(json!(1_995)));

@@ -1,4 +1,4 @@
-//! The units that staff type beside SKUs. Pure.
+//! Parses the stock counts in a form. Pure.
 //!
 //! The name of such a field says what the page showed: `_units/LAMP/eu-1/5`. So a number that nobody
 //! changed is not sent, with or without scripts, and the inventory refuses a number that somebody
@@ -12,8 +12,8 @@ use storefront_types::{SELLER_PREFIX, SellerId};
 
 use crate::{
     form::{Form, WrongField},
-    reason, typed,
-    words::t,
+    i18n::t,
+    input, reason,
 };
 
 /// `orders` sets the units of many SKUs there.
@@ -40,7 +40,7 @@ pub(crate) struct Count {
 }
 
 fn units(text: &str) -> Result<u32, String> {
-    let number = typed::value("number", text, None)?;
+    let number = input::value("number", text, None)?;
     let units = number.as_u64().and_then(|units| u32::try_from(units).ok());
     units
         .filter(|units| *units <= MAX_UNITS)
@@ -62,7 +62,7 @@ pub(crate) fn of(form: &Form) -> Result<Vec<Count>, Vec<WrongField>> {
     // New stock goes to the place that the form names once.
     let place = form
         .get("_place")
-        .map(|name| typed::value("short", name, None));
+        .map(|name| input::value("short", name, None));
     let is_for_place = |field: &str, text: &str| {
         field.starts_with("_units/") && field.contains("/$place/") && !text.is_empty()
     };

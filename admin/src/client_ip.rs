@@ -1,4 +1,4 @@
-//! Names the network address of each request, for the log of sign-ins.
+//! Passes the client's IP address to `accounts`, for the sign-in log.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use storefront_service::{
 };
 
 /// Replaces the header that a client may have sent itself.
-pub(crate) async fn name(
+pub(crate) async fn set_header(
     State(proxies): State<Arc<[Network]>>,
     mut request: Request,
     next: Next,

@@ -1,4 +1,4 @@
-//! The sales of a period as a file: its days, weeks or months, products and countries.
+//! Exports the sales of a period as CSV: by day, week or month, by product and by country.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -20,10 +20,10 @@ use time::OffsetDateTime;
 use crate::{
     export::{self, exporter, language, sheet},
     forward::Services,
+    i18n::t,
     language::formats,
     period::{self, Days},
     reader::{ReadError, Reader},
-    words::t,
 };
 
 pub(crate) const FILE: &str = "/sales.csv";
