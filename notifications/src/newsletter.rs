@@ -7,7 +7,7 @@ use http::{HeaderMap, StatusCode};
 use minijinja::context;
 use notifications_api::{NewsletterRequest, Subscriber, paths};
 use orders_api::CLIENT_HEADER;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use sqlx::PgPool;
 use storefront_service::{ProblemResponse, StrictJson, StrictQuery, invalid};
 use storefront_types::{Page, Problem, ProblemType};

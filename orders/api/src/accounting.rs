@@ -54,5 +54,6 @@ pub struct SoldToCountry {
     pub before: Option<Money>,
 }
 
-/// Most invoices and credit notes in one PDF. A larger month is printed day by day.
+/// Most invoices and credit notes in one PDF, which take about 100 MB of memory. A larger month is
+/// printed day by day.
 pub const MAX_PRINTED_DOCUMENTS: u64 = 5_000;

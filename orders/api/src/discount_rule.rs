@@ -282,3 +282,24 @@ impl Off {
 pub fn is_amount(amount: i64) -> bool {
     (0..=MAX_AMOUNT).contains(&amount)
 }
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_category_is_known_by_its_name() {
+        for (written, address) in [
+            ("kitchen", "kitchen"),
+            ("Kitchen", "kitchen"),
+            ("Home & Garden > Desk Lamps", "home-garden/desk-lamps"),
+            ("home-garden/desk-lamps", "home-garden/desk-lamps"),
+            (" ", ""),
+        ] {
+            let items: Items = serde_json::from_value(json!({"collections": [written]})).unwrap();
+            assert_eq!(items.collections.first().unwrap(), address, "{written:?}");
+        }
+    }
+}

@@ -47,3 +47,14 @@ pub struct IncomingDelivery {
     /// of the SKU shows whether they are in stock.
     pub is_unconfirmed: bool,
 }
+
+impl IncomingDelivery {
+    /// Marks the delivery if it should have come before `today`.
+    #[must_use]
+    pub fn on(self, today: Date) -> Self {
+        Self {
+            is_late: self.state == IncomingState::Expected && self.expected_on < today,
+            ..self
+        }
+    }
+}

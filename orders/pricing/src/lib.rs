@@ -13,9 +13,7 @@ mod check;
 mod combine;
 mod commission;
 mod conditions;
-mod discount;
 mod minimum_charge;
-mod name;
 mod payment_method;
 mod priced;
 mod quote;
@@ -38,6 +36,7 @@ pub use cart::{
 pub use commission::{Commission, SellerTerms};
 pub use conditions::same_code;
 pub use discount::{Buy, Class, Conditions, Discount, Effect, Get, Items, MAX_AMOUNT, Off, Per};
+use orders_api::discount_rule as discount;
 pub use orders_api::{DiscountReason, Id, InvalidId};
 pub use priced::{
     Priced, coupon_sku, customer_sku, discount_of_customer_sku, gift_card_of, gift_card_sku,

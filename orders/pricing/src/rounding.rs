@@ -4,8 +4,7 @@ use std::cmp::Reverse;
 
 use crate::steps::step;
 
-/// 100 % in parts per million.
-pub(crate) const ONE: u32 = 1_000_000;
+pub(crate) use orders_api::discount_rule::ONE;
 
 /// `amount * numerator / denominator`, rounded half up. For amounts that are not negative.
 pub(crate) fn fraction(amount: i64, numerator: u32, denominator: u32) -> i64 {

@@ -12,8 +12,7 @@ use crate::{
     area,
     cart::{Method, Place, ShippingTax, TaxRate},
     commission::SellerTerms,
-    discount::Discount,
-    name::Name,
+    discount::{Discount, Name},
     payment_method::WaysToPay,
 };
 

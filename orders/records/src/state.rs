@@ -21,7 +21,7 @@ mod tracking;
 mod withdrawal;
 
 use catalog_api::Supply;
-use orders_api::OrderStatus;
+use orders_api::{LineUnits, OrderStatus};
 use orders_outbox::{ReturnedUnits, Units, UnitsAt};
 use orders_pricing::{Priced, refund};
 use storefront_types::{Money, Sku};
@@ -54,14 +54,23 @@ pub struct LineState {
 }
 
 impl LineState {
+    const fn units(&self) -> LineUnits {
+        LineUnits {
+            ordered: self.ordered,
+            cancelled: self.cancelled,
+            shipped: self.shipped,
+            returned: self.returned,
+        }
+    }
+
     /// Units that the shopper gets in the end.
     const fn wanted(&self) -> u32 {
-        self.ordered - self.cancelled
+        self.units().net()
     }
 
     /// Units that are still to be shipped.
     pub const fn left(&self) -> u32 {
-        self.wanted() - self.shipped
+        self.units().unshipped()
     }
 
     /// The price of `units` more units whose money goes back.
@@ -327,7 +336,7 @@ impl OrderState {
                 self.check("return")?;
                 self.check_units(
                     lines.iter().map(|line| (&line.sku, line.quantity)),
-                    |line| line.shipped - line.returned,
+                    |line| line.units().returnable(),
                 )?;
                 self.with_refund(Change::Returned {
                     lines: lines.clone(),
@@ -466,7 +475,7 @@ impl OrderState {
             .filter(|units| units.sku == line.sku)
             .map(|units| units.quantity)
             .sum();
-        (line.shipped - line.returned).saturating_sub(expected)
+        line.units().returnable().saturating_sub(expected)
     }
 
     fn to_ship(&self, asked: &[Units]) -> Result<Vec<Units>, Refused> {

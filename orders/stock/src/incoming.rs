@@ -4,7 +4,8 @@
 mod receipt;
 mod store;
 
+pub(crate) use orders_api::{IncomingDelivery, IncomingState};
 pub(crate) use receipt::Booking;
 pub use receipt::{Receipts, book_again_since};
 pub use store::Deliveries;
-pub(crate) use store::{Arrival, IncomingDelivery, IncomingState, Plan, Refused};
+pub(crate) use store::{Arrival, Plan, Refused};

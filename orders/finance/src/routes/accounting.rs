@@ -10,7 +10,7 @@ use axum::{
 use bytes::Bytes;
 use futures_util::stream;
 use http::{StatusCode, header};
-use orders_api::{AccountingMonth, AccountingSum, messages, paths::admin};
+use orders_api::{AccountingMonth, AccountingSum, MAX_PRINTED_DOCUMENTS, messages, paths::admin};
 use orders_db::DatabaseError;
 use orders_http::{Answer, database_failed, unavailable};
 use paper::Paper;
@@ -29,10 +29,6 @@ use crate::{
 
 /// Documents that one query reads.
 const PAGE: i64 = 200;
-
-/// A PDF has at most this many documents, which take about 100 MB of memory. Larger shops print each
-/// day alone.
-const MAX_PRINTED: u64 = 5_000;
 
 /// A PDF of a whole month keeps a processor busy for some seconds.
 static PRINTER: Semaphore = Semaphore::const_new(1);
@@ -172,7 +168,7 @@ pub(crate) async fn invoices(
     let period = month.period(&app.business.zone());
     let sums = app.sums(month).await?;
     let count: u64 = sums.iter().map(|sum| sum.invoices + sum.credit_notes).sum();
-    if count > MAX_PRINTED {
+    if count > MAX_PRINTED_DOCUMENTS {
         let reason = "more than 5,000 documents fit; print one day at a time, such as 2026-12-24";
         return Err(invalid("month", reason));
     }

@@ -9,11 +9,13 @@ use axum::{
 };
 use futures_util::{StreamExt, stream};
 use http::{HeaderMap, StatusCode};
-use orders_api::{OrderBatch, OrderBatchReport, messages, paths::admin};
+use orders_api::{
+    BatchOutcome, BatchOutcomes, OrderBatch, OrderBatchReport, messages, paths::admin,
+};
 use orders_http::{Answer, database_failed};
 use orders_records::{Claim, TransitionRequest};
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::json;
 use storefront_service::{
     ProblemResponse, Staff, StrictJson, StrictQuery, invalid, invalid_field, jobs::skip_failed,
     private,
@@ -67,14 +69,16 @@ fn batch_id(id: &str) -> Result<Uuid, ProblemResponse> {
 }
 
 impl App {
-    async fn outcome(&self, request: TransitionRequest) -> Value {
-        match self.change_one(&request).await {
-            Ok(order) => {
-                json!({"id": request.order, "status": 200, "version": order.state.version})
-            }
-            Err(ProblemResponse(problem)) => {
-                json!({"id": request.order, "status": problem.status, "problem": problem})
-            }
+    async fn outcome(&self, request: TransitionRequest) -> BatchOutcome {
+        let (status, version, problem) = match self.change_one(&request).await {
+            Ok(order) => (200, Some(order.state.version), None),
+            Err(ProblemResponse(problem)) => (problem.status, None, Some(problem)),
+        };
+        BatchOutcome {
+            id: request.order,
+            status,
+            version,
+            problem,
         }
     }
 
@@ -105,8 +109,8 @@ pub(crate) async fn change(
         .map(|item| action.transition_request(item, &headers))
         .collect::<Result<Vec<_>, _>>()?;
     let outcomes = stream::iter(requests).map(|request| app.outcome(request));
-    let outcomes: Vec<Value> = outcomes.buffered(AT_ONCE).collect().await;
-    Ok(private(StatusCode::OK, &json!({"outcomes": outcomes})))
+    let outcomes = outcomes.buffered(AT_ONCE).collect().await;
+    Ok(private(StatusCode::OK, &BatchOutcomes { outcomes }))
 }
 
 /// Begins to tag, cancel, ship or refund up to 1,000 orders. The answer has the `id` of the work, which

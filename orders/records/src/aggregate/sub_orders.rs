@@ -2,7 +2,7 @@
 
 #![cfg_attr(not(test), deny(clippy::disallowed_methods, clippy::disallowed_types))]
 
-use orders_api::{HistoryEntry, OrderDetail, OrderPart, Refund, RefundState, WayToPay};
+use orders_api::{HistoryEntry, OrderDetail, OrderPart, Refund, RefundState};
 use storefront_types::{Money, SellerId, ShopperId, Sku};
 use time::{Duration, OffsetDateTime, Weekday};
 use uuid::Uuid;
@@ -148,7 +148,7 @@ impl OrderAggregate {
 
     /// The promised time begins when the goods may leave.
     fn may_leave_since(&self) -> OffsetDateTime {
-        let waits = self.priced.way_to_pay() == WayToPay::BankTransfer;
+        let waits = self.priced.way_to_pay().is_prepayment();
         let mut history = self.history.iter();
         let paid = history.find(|entry| waits && entry.change["kind"] == "paid");
         paid.map_or(self.placed_at, |entry| entry.at)

@@ -1,6 +1,6 @@
 //! Money that comes without the payment provider. Pure.
 
-use orders_api::{OrderPayment, WayToPay};
+use orders_api::OrderPayment;
 use orders_pricing::Priced;
 use storefront_types::{Money, OrderId};
 use time::OffsetDateTime;
@@ -22,7 +22,7 @@ impl OrderState {
 
     /// Goods for a bank transfer leave after the money.
     pub(super) fn may_leave(&self) -> bool {
-        let waits = |bill: &Bill| bill.way() == WayToPay::BankTransfer;
+        let waits = |bill: &Bill| bill.way().is_prepayment();
         self.has_money() || !self.bill.as_ref().is_some_and(waits)
     }
 

@@ -3,7 +3,7 @@
 
 use std::collections::HashMap;
 
-use orders_api::messages;
+use orders_api::{IncomingDelivery, IncomingState, messages};
 use orders_db::{Connections, DatabaseError, within};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -15,53 +15,6 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use crate::history::record_author;
-
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum IncomingState {
-    #[default]
-    Expected,
-    Received,
-    Cancelled,
-}
-
-impl IncomingState {
-    fn as_str(self) -> &'static str {
-        match self {
-            Self::Expected => "expected",
-            Self::Received => "received",
-            Self::Cancelled => "cancelled",
-        }
-    }
-}
-
-/// Units of one SKU that a supplier brings to one location.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
-pub struct IncomingDelivery {
-    pub id: Uuid,
-    /// Send it as `If-Match`.
-    pub version: i64,
-    pub state: IncomingState,
-    pub sku: String,
-    pub location: String,
-    /// Units that have not arrived. In a closed delivery, they never will.
-    pub quantity: i64,
-    /// Units that have arrived.
-    pub(crate) received: i64,
-    #[serde(serialize_with = "day")]
-    #[schema(value_type = String, format = Date)]
-    pub(crate) expected_on: Date,
-    pub note: Option<String>,
-    /// The day has passed at the place of the shop, and units are still expected.
-    pub(crate) is_late: bool,
-    /// The inventory did not confirm the last receipt, so its units are expected again. The history
-    /// of the SKU shows whether they are in stock.
-    pub(crate) is_unconfirmed: bool,
-}
-
-fn day<S: serde::Serializer>(day: &Date, to: S) -> Result<S::Ok, S::Error> {
-    to.collect_str(day)
-}
 
 /// What staff can change while a delivery is on the way.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -101,40 +54,32 @@ pub enum Refused {
 
 type Decided<T> = Result<T, Refused>;
 
-impl IncomingDelivery {
-    pub(crate) fn plan(&self) -> Plan {
-        Plan {
-            location: self.location.clone(),
-            quantity: self.quantity,
-            expected_on: self.expected_on,
-            note: self.note.clone(),
-        }
-    }
-
-    /// Marks the delivery if it should have come before `today`.
-    pub(crate) fn on(self, today: Date) -> Self {
+impl Plan {
+    pub(crate) fn of(delivery: &IncomingDelivery) -> Self {
         Self {
-            is_late: self.state == IncomingState::Expected && self.expected_on < today,
-            ..self
+            location: delivery.location.clone(),
+            quantity: delivery.quantity,
+            expected_on: delivery.expected_on,
+            note: delivery.note.clone(),
         }
     }
+}
 
-    /// Fails unless the colleague has seen the delivery as it is, and it is still on the way.
-    fn check(&self, seen: i64) -> Decided<()> {
-        match self.state {
-            IncomingState::Expected if self.version == seen => Ok(()),
-            IncomingState::Expected => Err(Refused::Changed),
-            state => Err(Refused::Closed(state)),
-        }
+/// Fails unless the colleague has seen the delivery as it is, and it is still on the way.
+fn check_open(delivery: &IncomingDelivery, seen: i64) -> Decided<()> {
+    match delivery.state {
+        IncomingState::Expected if delivery.version == seen => Ok(()),
+        IncomingState::Expected => Err(Refused::Changed),
+        state => Err(Refused::Closed(state)),
     }
+}
 
-    /// The entry for the log of changes.
-    fn entry(&self, kind: &str) -> Value {
-        json!({
-            "kind": kind, "delivery": self.id, "location": self.location, "quantity": self.quantity,
-            "expected_on": self.expected_on.to_string(), "reason": self.note,
-        })
-    }
+/// The entry for the log of changes.
+fn audit_entry(delivery: &IncomingDelivery, kind: &str) -> Value {
+    json!({
+        "kind": kind, "delivery": delivery.id, "location": delivery.location, "quantity": delivery.quantity,
+        "expected_on": delivery.expected_on.to_string(), "reason": delivery.note,
+    })
 }
 
 fn delivery(row: &PgRow) -> Result<IncomingDelivery, sqlx::Error> {
@@ -267,7 +212,7 @@ impl Deliveries {
                 return Ok(None);
             };
             let added = delivery(&row)?;
-            let entry = added.entry("expect");
+            let entry = audit_entry(&added, "expect");
             let object = ("stock", sku.as_str());
             record_change(&mut transaction, object, None, Some((0, &entry))).await?;
             transaction.commit().await?;
@@ -278,7 +223,7 @@ impl Deliveries {
         }
         let known = self.read(id).await?;
         // A later version no longer says what the first request wanted.
-        let is_same = known.sku == sku.as_str() && (known.version > 1 || known.plan() == *plan);
+        let is_same = known.sku == sku.as_str() && (known.version > 1 || Plan::of(&known) == *plan);
         is_same.then_some(known).ok_or(Refused::KeyReused)
     }
 
@@ -320,10 +265,10 @@ impl Deliveries {
             if changed == known {
                 return Ok(Ok(known));
             }
-            if let Err(refused) = known.check(seen) {
+            if let Err(refused) = check_open(&known, seen) {
                 return Ok(Err(refused));
             }
-            let saved = save(&mut transaction, &changed, &changed.entry(kind)).await?;
+            let saved = save(&mut transaction, &changed, &audit_entry(&changed, kind)).await?;
             transaction.commit().await?;
             Ok(Ok(saved))
         });
@@ -371,7 +316,7 @@ async fn receive(
         let is_same = first == request;
         return Ok(is_same.then_some(command).ok_or(Refused::KeyReused));
     }
-    if let Err(refused) = known.check(seen) {
+    if let Err(refused) = check_open(known, seen) {
         return Ok(Err(refused));
     }
     let units = arrival.quantity.map(|units| i64::from(units.get()));

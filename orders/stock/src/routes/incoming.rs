@@ -211,7 +211,7 @@ pub(super) async fn change(
 ) -> Answer {
     let id = delivery_id(&id)?;
     let seen = expected_version(&headers)?;
-    let mut plan = app.incoming.read(id).await.map_err(refused)?.plan();
+    let mut plan = Plan::of(&app.incoming.read(id).await.map_err(refused)?);
     let moved = change.location.filter(|to| to.as_str() != plan.location);
     if let Some(location) = moved {
         app.check_location("location", None, &location, change.is_new)
