@@ -12,7 +12,7 @@ use sqlx::PgPool;
 use storefront_service::{ProblemResponse, StrictJson, StrictQuery, invalid};
 use storefront_types::{Page, Problem, ProblemType};
 use time::OffsetDateTime;
-use utoipa::{IntoParams, ToSchema};
+use utoipa::IntoParams;
 use utoipa_axum::{router::OpenApiRouter, routes};
 
 use crate::{

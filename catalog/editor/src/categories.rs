@@ -6,7 +6,7 @@ use axum::{
     extract::{Path, State},
     response::Response,
 };
-use catalog_api::{ShopProfile, Texts, messages, paths::admin as paths};
+use catalog_api::{AdminCategory, ShopProfile, messages, paths::admin as paths};
 use catalog_products::{
     hash::key,
     record::{category_path, slug},
@@ -17,7 +17,7 @@ use catalog_products::{
     store::SHOP,
 };
 use http::{HeaderMap, StatusCode};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use sqlx::{PgConnection, PgPool};
 use storefront_service::{ProblemResponse, StrictJson, invalid_field, private, with_etag};
 use storefront_types::{Page, ProblemType};
@@ -26,19 +26,6 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use crate::shop::parse;
-
-#[derive(Serialize, ToSchema)]
-pub(crate) struct AdminCategory {
-    id: String,
-    /// Its name in addresses, discounts and boosts.
-    slug: String,
-    path: String,
-    /// The name that shoppers see, by language. By default, it is the last one of the path.
-    #[schema(value_type = BTreeMap<String, String>)]
-    names: Texts,
-    /// Lower positions come first.
-    position: i32,
-}
 
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]

@@ -1,16 +1,16 @@
 //! Finds the products, categories and tags that staff name, for example in a discount.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use axum::extract::State;
-use catalog_api::paths::admin as paths;
+use catalog_api::{Named, Names, Tags, paths::admin as paths};
 use catalog_products::{
     response::{Answer, database_error},
     seller::goods,
     staff_search,
 };
 use http::StatusCode;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use sqlx::{PgConnection, PgPool};
 use storefront_service::{Staff, StrictJson, invalid, private};
 use storefront_token::Scope;
@@ -47,23 +47,6 @@ pub(crate) struct Typed {
     skus: BTreeSet<String>,
     tags: BTreeSet<String>,
     categories: BTreeSet<String>,
-}
-
-/// What a text stands for.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, ToSchema)]
-pub(crate) struct Named {
-    /// The SKU, the tag, or the `slug` of the category. `null` if none has this name.
-    name: Option<String>,
-    /// Names that are like it, the best one first.
-    like: Vec<String>,
-}
-
-/// The answer for each text.
-#[derive(Debug, Default, Serialize, ToSchema)]
-pub(crate) struct Names {
-    skus: BTreeMap<String, Named>,
-    tags: BTreeMap<String, Named>,
-    categories: BTreeMap<String, Named>,
 }
 
 fn find<'a>(typed: &str, known: impl IntoIterator<Item = &'a str>) -> Named {
@@ -244,11 +227,6 @@ pub(crate) async fn find_names(
         }
     }
     Ok(private(StatusCode::OK, &names))
-}
-
-#[derive(Debug, Serialize, ToSchema)]
-pub(crate) struct Tags {
-    items: Vec<String>,
 }
 
 /// Returns the tags that most of the newest products have, by name.

@@ -1,7 +1,7 @@
 //! Lists variants with their products, for pages that show stock or change many prices.
 
 use axum::extract::State;
-use catalog_api::{Image, ProductState, Supply, messages, paths::admin as paths};
+use catalog_api::{Image, ListedVariant, ProductState, messages, paths::admin as paths};
 use catalog_products::{
     record::VariantRecord,
     response::{Answer, database_error},
@@ -10,15 +10,15 @@ use catalog_products::{
     staff_search::{HEAD_START, ProductFilter, spellings, words},
 };
 use http::StatusCode;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use sqlx::{PgPool, Row, postgres::PgRow, types::Json};
 use storefront_service::{
     ProblemResponse, Staff, StrictQuery, invalid, invalid_field, page_limit, private,
 };
 use storefront_token::Scope;
-use storefront_types::{Money, Page, ProductId, SellerId, Sku};
+use storefront_types::{Page, ProductId, SellerId, Sku};
 use texts::clean;
-use utoipa::{IntoParams, ToSchema};
+use utoipa::IntoParams;
 
 /// Longest search text, in characters.
 const MAX_SEARCH: usize = 200;
@@ -46,22 +46,6 @@ pub(crate) struct VariantQuery {
     #[serde(default)]
     #[param(max_items = 100)]
     sku: Vec<Sku>,
-}
-
-/// A variant of `GET /admin/v1/products/variants`.
-#[derive(Debug, Serialize, ToSchema)]
-pub(crate) struct ListedVariant {
-    sku: Sku,
-    /// Its option values, such as `S / Moss`. Empty if the product has no options.
-    variant: String,
-    product_id: ProductId,
-    /// The title of the product.
-    title: String,
-    state: ProductState,
-    /// The picture of the variant, or the cover of the product.
-    image: Option<Image>,
-    price: Option<Money>,
-    supply: Supply,
 }
 
 /// Checks the words that staff search. An empty text is no search.
