@@ -137,7 +137,8 @@ pub(crate) fn complete(value: &mut Value, schema: Node) {
             }
             if all.iter().all(|one| variants(*one).count() < 2) {
                 for (name, value) in entries(&Example::Minimal.of(schema, "")) {
-                    if !ALWAYS_SENT.contains(&name.as_str()) {
+                    let mut required = all.iter().flat_map(|one| one.list("required"));
+                    if required.any(|field| field.json == name) {
                         fields.entry(name).or_insert_with(|| value.clone());
                     }
                 }

@@ -151,11 +151,11 @@ async fn the_problems_of_a_batch_are_german_if_they_have_a_code() {
     let message = orders_api::messages::sku_not_sold("LAMP");
     let item =
         |problem: &str| json!({"id": "1", "number": "N-1", "is_done": true, "problem": problem});
-    let batch = json!({"id": "b7", "action": "ship", "created_at": "2026-12-21T10:00:00Z", "orders": 2, "done": 2,
+    let batch = json!({"id": "b", "action": "ship", "created_at": "2026-12-21T10:00:00Z", "orders": 2, "done": 2,
         "refused": 2, "stopped": 0, "stoppable": 0, "starts_in_s": 0,
         "items": [item(&message.text), item("an older refusal")], "messages": [message]});
-    let shop = shop(&[("GET order-batches/b7", 200, batch)]).await;
-    let page = shop.open("/orders/batches/b7").await.html;
+    let shop = shop(&[("GET order-batches/b", 200, batch)]).await;
+    let page = shop.open("/orders/batches/b").await.html;
     for expected in ["dieser Shop verkauft LAMP nicht", "an older refusal"] {
         assert!(page.contains(expected), "{page}");
     }

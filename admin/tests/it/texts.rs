@@ -74,7 +74,13 @@ fn the_program_reads_every_file_of_texts() {
 fn every_used_text_exists_and_gets_its_values() {
     let known = texts("en");
     let mut used = 0;
-    for (folder, call) in [("templates", "t("), ("assets", "t("), ("src", "t!(")] {
+    for (folder, call) in [
+        ("templates", "t("),
+        ("assets", "t("),
+        ("src", "t!("),
+        ("src/action", "t!("),
+        ("src/pages", "t!("),
+    ] {
         for (name, file) in files(folder) {
             for (at, _) in file.match_indices(call) {
                 let rest = file[at + call.len()..].trim_start().strip_prefix('"');
