@@ -6,6 +6,7 @@ mod app;
 mod bill;
 mod booking;
 mod bulk_actions;
+mod columns;
 mod command;
 mod effect;
 pub mod gift_cards;
@@ -34,6 +35,7 @@ pub use aggregate::{Credit, OrderAggregate, read as read_aggregate};
 pub use app::App;
 pub use booking::{BookingKind, unbooked};
 pub use bulk_actions::{BatchItem, Claim, NewBatch};
+pub use columns::NewOrder;
 pub use command::{
     Change as OrderChange, Command as OrderCommand, Refund as WantedRefund, Refused,
 };
@@ -51,7 +53,6 @@ pub use payment::{
     settlement::{Settlement, Taken},
     store::{PaymentStore, Recorded},
 };
-pub use recorder::columns::NewOrder;
 pub use recovery::{
     effects::look_again,
     orders::{OrderRecovery, Pass, record_now},

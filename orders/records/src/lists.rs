@@ -4,4 +4,5 @@ mod buyers;
 pub(crate) mod orders;
 pub(crate) mod search;
 pub(crate) mod search_index;
+mod sub_orders;
 mod unpaid;

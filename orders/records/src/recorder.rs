@@ -3,8 +3,6 @@
 //! One statement writes orders, items, payments and events, so PostgreSQL has all of an order or
 //! nothing. An order that PostgreSQL refuses does not keep the others out.
 
-pub(crate) mod columns;
-
 use std::time::Duration;
 
 use orders_db::{Batched, Connections, Timing, bisecting};
@@ -14,11 +12,11 @@ use storefront_types::OrderId;
 use uuid::Uuid;
 
 use crate::{
+    columns::{Columns, NewOrder, columns},
     effect::{SECOND_SALE, undo_sale},
     provision, sub_order_store,
     transitions::write_effects,
 };
-use columns::{Columns, NewOrder, columns};
 
 /// The checkout itself captures a payment right away. The recovery tries it after this time.
 const CAPTURE_AFTER: Duration = Duration::from_secs(10);
@@ -174,7 +172,7 @@ mod tests {
 
     use super::*;
     use crate::PaymentChoice;
-    use columns::tests::new_order;
+    use crate::columns::tests::new_order;
 
     async fn fresh() -> Connections {
         let url = test_servers::database("recorder").await;

@@ -13,7 +13,8 @@ use time::OffsetDateTime;
 use uuid::Uuid;
 
 use crate::{
-    recorder::{self, columns::NewOrder},
+    columns::NewOrder,
+    recorder,
     rows::{self, ItemRow, OrderRow},
     unpaid,
 };

@@ -1,17 +1,9 @@
-//! Notes in PostgreSQL what each seller has to do, and lists it.
+//! Stores the status of each sub-order, for the lists of its seller.
 
-use orders_api::{LatePart, OrderStatus, OrderSummary, ReturnState, Tasks, order_number};
-use orders_db::{DatabaseError, within};
-use sqlx::{AssertSqlSafe, PgConnection, Postgres, QueryBuilder, Row, postgres::PgRow};
-use storefront_types::{OrderId, Page, SellerId};
-use texts::code;
+use orders_api::{OrderStatus, ReturnState};
+use sqlx::{AssertSqlSafe, PgConnection};
 
-use crate::{
-    StateStore,
-    aggregate::OrderAggregate,
-    lists::orders::{MAX_COUNT, OrderFilter, WAITS, page_of},
-    recorder::columns::NewOrder,
-};
+use crate::{aggregate::OrderAggregate, columns::NewOrder};
 
 /// Notes the sub-orders of a new order. Safe to repeat, also after the order has changed.
 pub(crate) async fn begin(sql: &mut PgConnection, order: &NewOrder) -> sqlx::Result<()> {
@@ -70,125 +62,4 @@ async fn write(
             .await?;
     }
     Ok(())
-}
-
-/// A seller searches only what it can see: the number, the recipient and its own SKUs.
-fn push_search(query: &mut QueryBuilder<Postgres>, seller: &SellerId, text: &str) {
-    query
-        .push(" and (replace(part.number, '-', '') = upper(")
-        .push_bind(code::joined(text))
-        .push(") or strpos(lower(o.delivery_address ->> 'name'), lower(")
-        .push_bind(text.to_owned())
-        .push(")) > 0 or exists (select from order_item where order_id = o.id and upper(sku) = upper(");
-    let prefix = seller.sku_prefix();
-    let sku = format!("{prefix}{}", text.strip_prefix(&prefix).unwrap_or(text));
-    query.push_bind(sku).push(")))");
-}
-
-fn late_part(row: &PgRow) -> sqlx::Result<LatePart> {
-    let order_id = OrderId::new(row.try_get("order_id")?);
-    let seller = row.try_get::<&str, _>("seller")?.parse::<SellerId>();
-    Ok(LatePart {
-        order_id,
-        number: order_number(order_id),
-        seller: seller.map_err(|error| sqlx::Error::Decode(error.into()))?,
-        name: row.try_get("name")?,
-        due_at: row.try_get("due_at")?,
-    })
-}
-
-impl StateStore {
-    /// Lists the sub-orders of a seller as if they were whole orders. They have no shopper and no tags.
-    pub async fn list_sub_orders(
-        &self,
-        seller: &SellerId,
-        filter: &OrderFilter,
-        limit: u32,
-    ) -> Result<Page<OrderSummary>, DatabaseError> {
-        // Dynamic SQL: each filter adds its own condition.
-        let mut query = QueryBuilder::<Postgres>::new(
-            "select o.id, part.status, o.version, '00000000-0000-0000-0000-000000000000'::uuid as shopper_id, part.total as total_amount,
-                o.currency, part.placed_at, '{}'::text[] as tags, o.delivery_address ->> 'name' as name,
-                o.delivery_address ->> 'city' as city, part.units, part.title, ",
-        );
-        query
-            .push(WAITS)
-            .push("o.id) as waits, false as waits_for_sellers from seller_part part join shop_order o on o.id = part.order_id where part.seller = ")
-            .push_bind(seller.to_string());
-        if !filter.statuses.is_empty() {
-            let statuses = filter.statuses.iter();
-            let statuses: Vec<&str> = statuses.map(|status| status.as_str()).collect();
-            query.push(format_args!(
-                " and part.status in ('{}')",
-                statuses.join("', '")
-            ));
-        }
-        if filter.wants_return {
-            query.push(" and part.expects_return");
-        }
-        if filter.tag.is_some() {
-            query.push(" and false");
-        }
-        if let Some(text) = &filter.search {
-            push_search(&mut query, seller, text);
-        }
-        if let Some(from) = filter.from {
-            query.push(" and part.placed_at >= ").push_bind(from);
-        }
-        if let Some((at, id)) = filter.after {
-            let beyond = if filter.is_newest_first { "<" } else { ">" };
-            query.push(format_args!(
-                " and (part.placed_at, part.order_id) {beyond} ("
-            ));
-            query.push_bind(at).push(", ").push_bind(id).push(")");
-        }
-        let order = if filter.is_newest_first { " desc" } else { "" };
-        query
-            .push(format_args!(
-                " order by part.placed_at{order}, part.order_id{order} limit "
-            ))
-            .push_bind(i64::from(limit) + 1);
-        within(async { page_of(&query.build().fetch_all(&self.sql).await?, limit) }).await
-    }
-
-    /// Counts the work that waits for a seller.
-    pub async fn tasks_of(&self, seller: &SellerId) -> Result<Tasks, DatabaseError> {
-        let counts = sqlx::query(
-            "select (select count(*) from (select from seller_part where seller = $1 and due_at is not null limit $3) x) as to_ship,
-                (select min(placed_at) from seller_part where seller = $1 and due_at is not null) as oldest,
-                (select count(*) from (select from seller_part where seller = $1 and due_at < now() limit $3) x) as late,
-                (select count(*) from (select from seller_part where seller = $1 and expects_return limit $3) x) as returns,
-                (select count(*) from (select from reorder_point where available < units and starts_with(sku, $2) limit $3) x) as low_stock",
-        );
-        let counts = counts.bind(seller.as_str()).bind(seller.sku_prefix());
-        let row = within(counts.bind(MAX_COUNT).fetch_one(&self.sql)).await?;
-        let count = |name: &str| row.try_get::<i64, _>(name).map(i64::unsigned_abs);
-        Ok(Tasks {
-            to_ship: count("to_ship")?,
-            oldest_to_ship: row.try_get("oldest")?,
-            failed_payments: 0,
-            returns: count("returns")?,
-            low_stock: count("low_stock")?,
-            late_parts: Some(count("late")?).filter(|late| *late > 0),
-        })
-    }
-
-    /// Returns the sub-orders that are late for the longest time, of one seller or of all.
-    pub async fn late_sub_orders(
-        &self,
-        seller: Option<&str>,
-        limit: u32,
-    ) -> Result<Vec<LatePart>, DatabaseError> {
-        let late = sqlx::query(
-            "select order_id, seller, name, due_at from seller_part
-             where due_at < now() and ($1::text is null or seller = $1) order by due_at limit $2",
-        );
-        let rows = within(
-            late.bind(seller)
-                .bind(i64::from(limit))
-                .fetch_all(&self.sql),
-        )
-        .await?;
-        Ok(rows.iter().map(late_part).collect::<sqlx::Result<_>>()?)
-    }
 }

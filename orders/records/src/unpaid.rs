@@ -7,8 +7,7 @@ use storefront_types::OrderId;
 use time::OffsetDateTime;
 
 use crate::{
-    aggregate::OrderAggregate, bill::Bill, command::Change, recorder::columns::NewOrder,
-    state::OrderState,
+    aggregate::OrderAggregate, bill::Bill, columns::NewOrder, command::Change, state::OrderState,
 };
 
 /// What an order waits for.
