@@ -2,7 +2,7 @@
 
 use std::{
     collections::{BTreeMap, HashMap},
-    sync::LazyLock,
+    sync::{LazyLock, OnceLock},
 };
 
 use icu_normalizer::DecomposingNormalizerBorrowed;
@@ -130,29 +130,42 @@ impl Line {
     }
 }
 
-static REGIONS: LazyLock<HashMap<&'static str, Vec<Region>>> = LazyLock::new(|| {
-    let mut regions: HashMap<&str, BTreeMap<&str, Region>> = HashMap::new();
-    let mut lines: Vec<Line> = NAMES.lines().filter_map(Line::parse).collect();
+/// Most processes see few countries, so each one is indexed at its first use.
+#[derive(Default)]
+struct LazyRegions {
+    lines: Vec<&'static str>,
+    regions: OnceLock<Vec<Region>>,
+}
+
+static REGIONS: LazyLock<HashMap<&'static str, LazyRegions>> = LazyLock::new(|| {
+    let mut countries: HashMap<&str, LazyRegions> = HashMap::new();
+    for line in NAMES.lines() {
+        if let Some((country, _)) = line.split_once('\t') {
+            countries.entry(country).or_default().lines.push(line);
+        }
+    }
+    countries
+});
+
+fn index(lines: &[&'static str]) -> Vec<Region> {
+    let mut regions: BTreeMap<&str, Region> = BTreeMap::new();
+    let mut lines: Vec<Line> = lines.iter().copied().filter_map(Line::parse).collect();
     // People also use the names of regions that ended, but lists show the current ones.
     lines.sort_by_key(|line| line.current_code() != line.code);
     for line in lines {
         let code = line.current_code();
         let Line { country, names, .. } = line;
         let others = OTHER_CODES.iter().filter(|(of, ..)| *of == country);
-        let region = regions
-            .entry(country)
-            .or_default()
-            .entry(code)
-            .or_insert_with(|| Region {
-                code,
-                names: Vec::new(),
-                keys: Vec::new(),
-                bare_keys: Vec::new(),
-                other_codes: others
-                    .filter(|(.., current)| *current == code)
-                    .map(|(_, other, _)| *other)
-                    .collect(),
-            });
+        let region = regions.entry(code).or_insert_with(|| Region {
+            code,
+            names: Vec::new(),
+            keys: Vec::new(),
+            bare_keys: Vec::new(),
+            other_codes: others
+                .filter(|(.., current)| *current == code)
+                .map(|(_, other, _)| *other)
+                .collect(),
+        });
         let mut keys: Vec<String> = names.iter().map(|(_, name)| key(name)).collect();
         keys.extend(names.iter().filter_map(|(_, name)| spelled_out(name)));
         region
@@ -163,11 +176,8 @@ static REGIONS: LazyLock<HashMap<&'static str, Vec<Region>>> = LazyLock::new(|| 
             region.names.extend(names);
         }
     }
-    regions
-        .into_iter()
-        .map(|(country, regions)| (country, regions.into_values().collect()))
-        .collect()
-});
+    regions.into_values().collect()
+}
 
 /// The key of `Thueringen` for `Thüringen`. `None` for a name without umlauts.
 fn spelled_out(name: &str) -> Option<String> {
@@ -217,7 +227,8 @@ pub fn is_needed(country: &str) -> bool {
 }
 
 fn of(country: &str) -> Option<&'static [Region]> {
-    REGIONS.get(country).map(Vec::as_slice)
+    let LazyRegions { lines, regions } = REGIONS.get(country)?;
+    Some(regions.get_or_init(|| index(lines)))
 }
 
 /// The codes and names of a country's regions, in the order of the names. Empty for countries whose
