@@ -71,7 +71,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with: {micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none}
       # Unoptimised programs of three regions need more processors than the runner has.
-      - run: cargo build --release --bin storefront
+      - run: cargo build --release -p storefront
       - run: PROGRAMS=target/release deploy/helm/cluster/run ${{ matrix.test }}
       - if: failure()
         uses: actions/upload-artifact@v7

@@ -112,7 +112,11 @@ impl Package {
     pub(crate) fn run(&self) -> anyhow::Result<u8> {
         // A missing tool is reported before minutes of compiling.
         let kinds = self.kinds()?;
-        let programs = Programs::build(&[WHOLE_SHOP], !self.unoptimised)?;
+        let programs = match self.unoptimised {
+            true => Programs::build(&[WHOLE_SHOP], false)?,
+            // A build of the workspace would add test-only features, such as `simulation`.
+            false => Programs::build_package(WHOLE_SHOP, true)?,
+        };
         let files = collect_files(&programs)?;
         let default = || installation::home().join("packages");
         let out = std::path::absolute(self.out.clone().unwrap_or_else(default))?;
