@@ -169,7 +169,7 @@ fn checkouts(
 ) -> anyhow::Result<Checkouts> {
     let inventory = InventoryClient::new(args.inventory.clone())
         .with_tls(args.inventory_tls.clone().open()?.as_ref());
-    let redis = connect_redis(&args.redis_url, REDIS_TIMEOUT)?;
+    let redis = connect_redis(&args.redis_url, orders_db::scaled(REDIS_TIMEOUT))?;
     let payments = args
         .payment
         .open(links.mark_source(), References::new(redis.clone()))?;

@@ -8,6 +8,7 @@ mod error;
 pub mod fault;
 mod months;
 mod priority;
+mod timeouts;
 
 use std::{
     future::Future,
@@ -30,6 +31,7 @@ pub use error::DatabaseError;
 pub use months::{keep_months_ahead, make_months};
 pub use priority::low_priority;
 pub use priority::{RunningCheckout, after_sale, give_way};
+pub use timeouts::scaled;
 
 /// Longest time for a call, including the wait for a connection.
 const DEADLINE: Duration = Duration::from_millis(1_500);
@@ -145,9 +147,10 @@ pub async fn within<T>(
     if !circuit_breaker(|breaker| breaker.allows_call(began)) {
         return Err(DatabaseError::Unavailable);
     }
-    let result = match tokio::time::timeout(DEADLINE, in_database_span(work)).await {
+    let deadline = scaled(DEADLINE);
+    let result = match tokio::time::timeout(deadline, in_database_span(work)).await {
         Ok(result) => result.map_err(DatabaseError::from),
-        Err(_) => Err(DatabaseError::NoAnswer { after: DEADLINE }),
+        Err(_) => Err(DatabaseError::NoAnswer { after: deadline }),
     };
     let now = PROCESS_START.elapsed();
     let has_opened = circuit_breaker(|breaker| {

@@ -66,7 +66,7 @@ fn archived(folder: &Path, kind: &str) -> Vec<Value> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn old_orders_move_into_a_file_and_unfinished_ones_stay() {
-    let url = filled("archive", ORDERS).await;
+    let url = filled(ORDERS).await;
     let mut sql = PgConnection::connect(&url).await.unwrap();
     sql.execute("update shop_order set status = 'delivered'")
         .await
@@ -124,7 +124,7 @@ async fn old_orders_move_into_a_file_and_unfinished_ones_stay() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn old_changes_of_stock_move_into_a_file_and_the_newest_of_each_sku_stays() {
-    let url = migrated("archive_stock").await;
+    let url = migrated().await;
     let mut sql = PgConnection::connect(&url).await.unwrap();
     sqlx::raw_sql(MOVEMENTS).execute(&mut sql).await.unwrap();
     let folder = tempfile::tempdir().unwrap();

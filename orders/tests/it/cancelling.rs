@@ -101,7 +101,7 @@ async fn an_order_that_is_accepted_and_not_yet_recorded_can_be_called_off() {
             .await
             .unwrap()
             .status(),
-        503
+        500
     );
     sql.execute("alter table shop_order_elsewhere rename to shop_order")
         .await

@@ -136,6 +136,7 @@ async fn the_uses_of_a_customer_are_exact_while_postgresql_is_stopped() {
     let place = folder.path().join("server");
     let port = free_port().unwrap();
     let mut server = Postgres::start(&place, port, "test", &place.with_extension("log")).unwrap();
+    running.timeout_scale = 1;
     running.database_url = server.url("test", "postgres");
     let orders = running.orders(None, &[]).await;
     discount(

@@ -3,17 +3,23 @@
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 
 /// Creates a database with the schema, and returns its URL.
-pub(crate) async fn migrated(name: &'static str) -> String {
-    let url = test_servers::database(name).await;
-    let pool = sqlx::PgPool::connect(&url).await.unwrap();
-    sqlx::migrate!().run(&pool).await.unwrap();
-    pool.close().await;
+pub(crate) async fn migrated() -> String {
+    let url = test_servers::database_from_template("orders", async |url| {
+        orders_db::migrate(url).await.unwrap();
+    })
+    .await;
+    // Each shop has its own secret.
+    let mut sql = PgConnection::connect(&url).await.unwrap();
+    sqlx::raw_sql("update link_key set key = default")
+        .execute(&mut sql)
+        .await
+        .unwrap();
     url
 }
 
 /// Creates a database with orders of fourteen months.
-pub(crate) async fn filled(name: &'static str, orders: u32) -> String {
-    let url = migrated(name).await;
+pub(crate) async fn filled(orders: u32) -> String {
+    let url = migrated().await;
     let mut sql = PgConnection::connect(&url).await.unwrap();
     let script = include_str!("../fill.sql").replace("{orders}", &orders.to_string());
     sqlx::raw_sql(AssertSqlSafe(script))

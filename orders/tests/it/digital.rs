@@ -172,6 +172,7 @@ async fn digital_goods_leave_once_after_a_failure_of_postgresql() {
     let port = free_port().unwrap();
     let start = || Postgres::start(&place, port, "test", &place.with_extension("log")).unwrap();
     let mut server = start();
+    shop.running.timeout_scale = 1;
     shop.running.database_url = server.url("test", "postgres");
     let running = &shop.running;
     let orders = shop.orders(None).await;

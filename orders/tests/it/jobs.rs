@@ -1,18 +1,12 @@
 //! One bad item blocks no background job, and the job reports it.
 
-use serde_json::{Value, json};
+use serde_json::json;
 use sqlx::{AssertSqlSafe, Executor};
-use test_servers::ServiceProcess;
 
 use super::{
-    running::{Operator, Running, Shopper, TOKEN, answer, eventually},
+    running::{Operator, Running, Shopper, TOKEN, answer, eventually, run_job},
     till::key,
 };
-
-async fn run_now(running: &Running, orders: &ServiceProcess, job: &str) -> Value {
-    let url = format!("{}/jobs/{job}/run", orders.admin_url());
-    answer(running.http.post(url)).await.1
-}
 
 /// Runs a statement of PL/pgSQL before each write that meets the condition.
 async fn plant(running: &Running, write: &str, condition: &str, statement: &str) {
@@ -64,7 +58,7 @@ async fn a_cart_that_postgresql_refuses_keeps_no_other_cart_unsaved() {
         Shopper::guest(&running, &orders).fill(&[("LAMP", 1)]).await;
     }
     until_count(&running, "cart where record -> 'lines' <> '[]'", 5).await;
-    let job = run_now(&running, &orders, "carts").await;
+    let job = run_job(&orders, "carts").await;
     assert_eq!(job["state"], "failing");
     assert!(job["error"].as_str().unwrap().starts_with("cart:"), "{job}");
     assert!(running.log().await.contains("carts are not saved"));
@@ -88,10 +82,7 @@ async fn a_gift_card_that_fails_keeps_no_other_card_waiting() {
         answer(issue.json(&json!({"balance": {"amount": amount, "currency": "USD"}}))).await;
     }
     until_count(&running, "gift_card where is_active", 1).await;
-    assert_eq!(
-        run_now(&running, &orders, "gift-cards").await["state"],
-        "failing"
-    );
+    assert_eq!(run_job(&orders, "gift-cards").await["state"], "failing");
     heal(&running).await;
     until_count(&running, "gift_card where is_active", 2).await;
 }
@@ -115,7 +106,7 @@ async fn an_invoice_that_fails_keeps_no_other_invoice_waiting() {
             .await;
     }
     until_count(&running, "document", 1).await;
-    let job = run_now(&running, &orders, "documents").await;
+    let job = run_job(&orders, "documents").await;
     assert!(job["error"].as_str().unwrap().contains(&bad), "{job}");
 }
 

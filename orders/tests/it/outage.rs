@@ -32,6 +32,7 @@ async fn a_restart_while_postgresql_is_stopped_does_not_close_the_region() {
     let port = free_port().unwrap();
     let start = || Postgres::start(&place, port, PASSWORD, &place.with_extension("log")).unwrap();
     let mut server = start();
+    running.timeout_scale = 1;
     running.database_url = server.url(PASSWORD, "postgres");
     let orders = running.orders(None, &[]).await;
     Shopper::guest(&running, &orders).buy(&[("MUG", 1)]).await;

@@ -14,9 +14,7 @@ async fn count(sql: &mut PgConnection, text: &'static str) -> i64 {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_order_without_a_partition_is_stored_and_moves_when_its_partition_is_created() {
-    let mut sql = PgConnection::connect(&migrated("months").await)
-        .await
-        .unwrap();
+    let mut sql = PgConnection::connect(&migrated().await).await.unwrap();
     let order = "insert into shop_order (id, shopper_id, total_amount, currency, delivery_address, price, placed_at)
         values (first_id('2099-03-15'), md5('s')::uuid, 1, 'EUR', '{}', '{}', '2099-03-16')";
     sql.execute(order).await.unwrap();

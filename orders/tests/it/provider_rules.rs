@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::{
     payments::choose,
-    running::{Operator, Running, Shopper, TOKEN, answer, eventually},
+    running::{Operator, Running, Shopper, TOKEN, answer, eventually, run_job},
     sandbox::Sandbox,
     till::{LONG_MS, NEVER_MS, Shop, key, order_of, pay, problem},
 };
@@ -85,11 +85,12 @@ async fn two_shops_with_one_account_leave_each_others_payments_alone() {
     let flags: Vec<&str> = flags.iter().map(String::as_str).collect();
     let orders = shop.running.orders(None, &flags).await;
     let elsewhere = Running::start().await;
-    let _other = elsewhere.orders(None, &flags).await;
+    let other = elsewhere.orders(None, &flags).await;
     let ada = shop.shopper(&orders, 1).await;
     let bought = pay(&ada, &key(), "pm_card_visa").await.unwrap();
-    // The other shop looks for forgotten payments every 2 s.
-    tokio::time::sleep(Duration::from_secs(6)).await;
+    // The payment has to be older than --payment-reconcile-after-ms, in whole seconds.
+    tokio::time::sleep(Duration::from_secs(2)).await;
+    assert_eq!(run_job(&other, "payments").await["state"], "running");
     assert_eq!(shop.stage(order_of(&bought)).await, "authorised");
 }
 

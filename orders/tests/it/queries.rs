@@ -45,9 +45,7 @@ pub(crate) fn queries() -> Vec<Query> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_metadata_matches_the_schema() {
-    let mut sql = PgConnection::connect(&migrated("metadata").await)
-        .await
-        .unwrap();
+    let mut sql = PgConnection::connect(&migrated().await).await.unwrap();
     let queries = queries();
     assert!(queries.len() >= 12, "{} queries", queries.len());
     for Query {
@@ -171,9 +169,7 @@ async fn plans(sql: &mut PgConnection, query: &Query) -> [Vec<(String, String)>;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn no_query_scans_a_large_table_and_queries_by_id_read_one_partition() {
-    let mut sql = PgConnection::connect(&filled("plans", ORDERS).await)
-        .await
-        .unwrap();
+    let mut sql = PgConnection::connect(&filled(ORDERS).await).await.unwrap();
     let rows = sqlx::query("select relname::text, reltuples from pg_class where relkind = 'r'")
         .fetch_all(&mut sql)
         .await
@@ -223,7 +219,7 @@ async fn no_query_scans_a_large_table_and_queries_by_id_read_one_partition() {
 /// A new shop and the first day of a month have no statistics.
 #[tokio::test(flavor = "multi_thread")]
 async fn recording_reads_orders_only_by_their_ids_in_a_new_month() {
-    let url = migrated("new_month").await;
+    let url = migrated().await;
     let mut sql = PgConnection::connect(&url).await.unwrap();
     let is_recorder = |query: &Query| query.sql.contains("insert into shop_order");
     let recorder = queries().into_iter().find(is_recorder).unwrap();

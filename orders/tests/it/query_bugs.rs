@@ -11,7 +11,7 @@ async fn a_missing_column_is_an_internal_error_in_every_feature() {
     let order = format!("/admin/v1/orders/{}", shopper.buy(&[("LAMP", 1)]).await);
     let mut sql = running.sql().await;
     for (path, token, table, column) in [
-        ("/admin/v1/payouts", &*TOKEN, "payout", "seller"),
+        ("/admin/v1/payouts", &*TOKEN, "payout", "id"),
         ("/admin/v1/gift-cards", &*TOKEN, "gift_card", "currency"),
         ("/admin/v1/markets", &*TOKEN, "setting", "version"),
         (&order, &*TOKEN, "order_note", "order_id"),

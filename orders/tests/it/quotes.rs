@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use sqlx::Executor;
 use test_servers::ServiceProcess;
 
-use super::running::{Running, Shopper, TOKEN, answer, eventually};
+use super::running::{Running, Shopper, TOKEN, answer, eventually, run_job};
 
 const GERMANY: &str = "DE";
 
@@ -35,6 +35,8 @@ pub(crate) async fn staff(
 pub(crate) async fn winter(running: &Running, orders: &ServiceProcess, uses: u32) {
     let discount = json!({"id": "winter", "code": "WINTER10", "max_redemptions": uses, "effect": {"kind": "order", "off": {"ppm": 100_000}}});
     staff(running, orders, "discounts", &discount).await;
+    run_job(orders, "settings").await;
+    run_job(orders, "coupons").await;
 }
 
 pub(crate) async fn with_code(shopper: &Shopper, code: &str) -> Value {
@@ -141,6 +143,7 @@ async fn the_quote_is_the_price() {
     shopper.fill(&[("LAMP", 1)]).await;
     let express = json!({"id": "express", "currency": quote(&shopper, GERMANY).await["total"]["currency"], "rates": [{"price": 495}]});
     staff(&running, &orders, "shipping", &express).await;
+    run_job(&orders, "settings").await;
     let chosen = eventually("the new shipping method", async || {
         let choice =
             json!({"delivery_address": {"country": GERMANY}, "shipping_method": "express"});
@@ -176,6 +179,7 @@ async fn each_spelling_of_a_state_has_its_tax() {
         let place = json!({"delivery_address": {"country": "US", "region": region}});
         answer(shopper.post("/v1/checkout/quote", &place)).await
     };
+    run_job(&orders, "settings").await;
     let taxed = eventually("the new tax", async || {
         let (_, quote) = at("CA").await;
         (quote["tax"]["amount"] != 0).then_some(quote)
@@ -236,6 +240,7 @@ async fn staff_correct_a_state_if_the_price_stays_the_same() {
 
     let tax = json!({"id": "nv", "country": "US", "region": "NV", "rates": {"standard": 68_500}});
     staff(&running, &orders, "taxes", &tax).await;
+    run_job(&orders, "settings").await;
     eventually("the new tax", async || {
         (quoted("NV").await["tax"]["amount"] != 0).then_some(())
     })

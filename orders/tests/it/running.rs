@@ -12,10 +12,12 @@ use storefront_service::Listeners;
 pub(crate) use storefront_service::testing::eventually;
 use storefront_token::{Claims, Permission, testing::TestKeys};
 use storefront_types::{CallContext, CommandId, Quantity, ShopperId, Sku};
-use test_servers::{ServiceProcess, TestRedis, database, free_address, single_node};
+use test_servers::{ServiceProcess, TestRedis, database_from_template, free_address, single_node};
 use time::OffsetDateTime;
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
+
+use crate::database::migrated;
 
 /// A colleague with all permissions. The signature is valid for every shop of these tests.
 pub(crate) static TOKEN: LazyLock<String> = LazyLock::new(|| KEYS.staff_token(Permission::ALL));
@@ -47,6 +49,8 @@ pub(crate) struct Running {
     pub(crate) inventory_address: String,
     pub(crate) catalog: String,
     pub(crate) folder: tempfile::TempDir,
+    /// Multiplies the timeouts for PostgreSQL and Redis. Tests of these timeouts set it to 1.
+    pub(crate) timeout_scale: u8,
     /// Ends with this value.
     _redis: TestRedis,
     stop: CancellationToken,
@@ -74,11 +78,12 @@ impl Running {
         let running = Self {
             http: Client::new(),
             inventory: InventoryClient::new(vec![inventory_address.clone()]),
-            database_url: database("orders").await,
+            database_url: migrated().await,
             redis_url: redis.url(),
             inventory_address,
             catalog,
             folder,
+            timeout_scale: 4,
             _redis: redis,
             stop,
         };
@@ -191,6 +196,7 @@ impl Running {
             .arg("--token-keys-file")
             .arg(self.folder.path().join("token-keys"))
             .args(more)
+            .env("ORDERS_TIMEOUT_SCALE", self.timeout_scale.to_string())
             .env("DATABASE_URL", &self.database_url);
         // Only one test creates this file.
         let ca = self.folder.path().join("ca.pem");
@@ -318,6 +324,14 @@ impl Running {
     }
 }
 
+/// Runs one pass of a job instead of waiting for it, and returns the status of the job.
+pub(crate) async fn run_job(orders: &ServiceProcess, job: &str) -> Value {
+    let url = format!("{}/jobs/{job}/run", orders.admin_url());
+    let (status, job) = answer(Client::new().post(url)).await;
+    assert_eq!(status, 200, "{job}");
+    job
+}
+
 pub(crate) fn context() -> CallContext {
     CallContext::background(Uuid::new_v4())
 }
@@ -356,10 +370,10 @@ async fn start_catalog(csv: PathBuf, inventory: &str, stop: &CancellationToken) 
         #[command(flatten)]
         args: catalog::ServeArgs,
     }
-    let url = database("catalog").await;
+
     let keys = csv.with_file_name("token-keys");
     let data = csv.with_file_name("catalog");
-    import(csv, PRODUCTS, &url).await;
+    let url = database_from_template("catalog", async |url| import(csv, PRODUCTS, url).await).await;
     let listeners = Listeners::loopback().await.unwrap();
     let address = listeners.http_addr().unwrap().to_string();
     let keys = keys.to_str().unwrap();

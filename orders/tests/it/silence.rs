@@ -133,6 +133,7 @@ async fn after_a_network_failure_orders_are_recorded_and_the_pool_has_all_its_co
     let mut running = Running::start().await;
     let direct = running.database_url.clone();
     let proxy = Proxy::start(&direct).await;
+    running.timeout_scale = 1;
     running.database_url = proxy.url(&direct);
     running.receive("LAMP", "eu-1", 100).await;
     let orders = running.orders(None, &[]).await;
@@ -182,6 +183,7 @@ async fn after_a_network_failure_orders_are_recorded_and_the_pool_has_all_its_co
 async fn a_region_without_postgresql_and_the_inventory_starts_no_cart() {
     let mut running = Running::start().await;
     let proxy = Proxy::start(&running.database_url).await;
+    running.timeout_scale = 1;
     running.database_url = proxy.url(&running.database_url);
     // Nothing listens on this port.
     running.inventory_address = "127.0.0.1:1".to_owned();

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use test_servers::ServiceProcess;
 
 use super::{
-    running::{TOKEN, answer, eventually},
+    running::{TOKEN, answer, eventually, run_job},
     till::{LONG_MS, Shop, key, pay, problem},
 };
 
@@ -114,6 +114,7 @@ async fn the_merchant_sets_the_most_units_of_an_order() {
     assert_eq!(set(json!({"max_units": 5})).await.0, 200);
     // The cart shows the limit first. Polling with purchases would sell the units.
     let shopper = shop.shopper(&orders, 6).await;
+    run_job(&orders, "settings").await;
     eventually("the limit", async || {
         let cart = shopper.get("/v1/cart").await;
         (cart["changes"][0]["available"] == 5).then_some(())
@@ -133,6 +134,7 @@ async fn the_merchant_sets_the_most_units_of_an_order() {
     assert_eq!(status, 201, "{order}");
 
     assert_eq!(set(json!({"sku": "LAMP", "max_units": 7})).await.0, 200);
+    run_job(&orders, "settings").await;
     eventually("the limit of the product", async || {
         (buys(7).await.0 == 201).then_some(())
     })
@@ -149,5 +151,6 @@ async fn the_merchant_sets_the_most_units_of_an_order() {
     ] {
         assert_eq!(set(limit).await.0, 200);
     }
+    run_job(&orders, "settings").await;
     eventually("no limit", async || (buys(8).await.0 == 201).then_some(())).await;
 }

@@ -6,7 +6,7 @@ use uuid::Uuid;
 
 use super::{
     life::at_rest,
-    running::{Operator, Running, Shopper, TOKEN, answer, eventually},
+    running::{Operator, Running, Shopper, TOKEN, answer, eventually, run_job},
     schemas::validate,
     till::{LONG_MS, Shop},
 };
@@ -210,6 +210,7 @@ async fn without_money_in_time_the_units_return_and_late_money_goes_back() {
     .execute(&mut running.sql().await)
     .await
     .unwrap();
+    run_job(&orders, "unpaid").await;
     let told = eventually("the end of the time limit", async || {
         let told = operator.get(&format!("/{id}")).await;
         (told["order"]["status"] == "cancelled").then_some(told)

@@ -4,6 +4,7 @@
 //! directory and ports, so servers that already run on the machine stay untouched.
 
 mod chromium;
+mod databases;
 mod etcd;
 mod haproxy;
 mod install;
@@ -19,6 +20,7 @@ mod testing;
 pub mod tools;
 
 pub use chromium::Page;
+pub use databases::{database, database_from_template, new_database};
 pub use etcd::Etcd;
 pub use haproxy::{Haproxy, Upstream};
 pub use install::{
@@ -31,6 +33,6 @@ pub use postgres::{
 };
 pub use programs::is_reachable_for_all;
 pub use redis::Redis;
-pub use service::{ServiceProcess, TestRedis, TestServer, database, free_address};
+pub use service::{ServiceProcess, TestRedis, TestServer, free_address};
 pub use spawn::{ServerError, free_listener, free_port, guarded, serve, write_private};
-pub use testing::{new_database, postgres_url, redis_url};
+pub use testing::{postgres_url, redis_url};

@@ -1,4 +1,4 @@
-//! What the tests of a service need: its process, a database and a Redis of its own.
+//! What the tests of a service need: its process, and a Redis of its own.
 //!
 //! ```no_run
 //! # async fn start(folder: &std::path::Path) {
@@ -28,19 +28,10 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-use crate::{Redis, free_listener, free_port, new_database, readiness, serve};
+use crate::{Redis, free_listener, free_port, readiness, serve};
 
 /// How often a test looks whether a process has ended.
 const POLL: Duration = Duration::from_millis(20);
-
-/// Creates a database with a name that begins with `kind`, and returns its URL.
-///
-/// # Panics
-/// If PostgreSQL does not start, or refuses the database.
-pub async fn database(kind: &'static str) -> String {
-    let created = spawn_blocking(move || new_database(kind)).await;
-    created.unwrap_or_else(|error| panic!("{error}"))
-}
 
 /// A private Redis that ends with this value. Tests that stop their Redis, or count its keys, need
 /// one; the others can share the one of [`crate::redis_url`].

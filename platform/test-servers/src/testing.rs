@@ -4,14 +4,11 @@
 use std::{
     env, fs, io,
     path::{Path, PathBuf},
-    process::Command,
     sync::{OnceLock, mpsc},
     thread,
 };
 
-use ring::rand::{SystemRandom, generate};
-
-use crate::{Postgres, Redis, ensure_installed, free_port, postgres_client};
+use crate::{Postgres, Redis, ensure_installed, free_port};
 
 /// Password of the private PostgreSQL. It need not be secret: the server listens only on the
 /// loopback interface, and ends with the tests.
@@ -39,27 +36,6 @@ pub fn postgres_url() -> String {
     };
     URL.get_or_init(|| env::var("STOREFRONT_TEST_POSTGRES").unwrap_or_else(|_| start()))
         .clone()
-}
-
-/// Creates a database with a name that begins with `kind`, and returns its URL.
-///
-/// # Panics
-/// If the server does not start, or refuses the database.
-pub fn new_database(kind: &str) -> String {
-    let server = postgres_url();
-    let random = generate::<[u8; 8]>(&SystemRandom::new())
-        .map_or(0, |bytes| u64::from_ne_bytes(bytes.expose()));
-    let name = format!("{kind}_{random:x}");
-    let created = Command::new(postgres_client("psql"))
-        .args(["-qc", &format!("create database {name}"), &server])
-        .status();
-    assert!(
-        created.is_ok_and(|status| status.success()),
-        "cannot create the database {name}"
-    );
-    server
-        .rsplit_once('/')
-        .map_or_else(|| server.clone(), |(base, _)| format!("{base}/{name}"))
 }
 
 /// URL of a Redis, from `STOREFRONT_TEST_REDIS`. Without the variable, starts one private server

@@ -93,6 +93,7 @@ async fn carts_and_events_survive_a_planned_failover_and_a_crash() {
     let sentinel = free_port().unwrap();
     let _sentinel = start_sentinel(folders[0].path(), sentinel, first.port);
     let mut running = Running::start().await;
+    running.timeout_scale = 1;
     running.redis_url = address_of_primary(sentinel).await;
     for sku in ["LAMP", "MUG"] {
         running.receive(sku, "eu-1", 100).await;

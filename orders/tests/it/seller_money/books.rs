@@ -9,7 +9,7 @@ use test_servers::ServiceProcess;
 use time::OffsetDateTime;
 
 use crate::{
-    running::{Shopper, TOKEN, answer, eventually, seller_token},
+    running::{Shopper, TOKEN, answer, eventually, run_job, seller_token},
     till::{LONG_MS, Shop, key, order_of},
 };
 
@@ -95,6 +95,7 @@ impl Books {
         let post = json!({"id": "post", "currency": "EUR", "rates": [{"price": 500}]});
         books.done("oilmill", "shipping", post).await;
         let shopper = books.shopper(&[(OIL, 1)]).await;
+        run_job(&books.orders, "settings").await;
         eventually("the price of the delivery", async || {
             let wanted = json!({"delivery_address": {"country": "DE"}});
             let (_, quote) = answer(shopper.post("/v1/checkout/quote", &wanted)).await;

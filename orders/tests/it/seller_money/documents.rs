@@ -5,7 +5,7 @@ use time::{Duration, OffsetDateTime};
 use uuid::Uuid;
 
 use super::books::{Books, CUP, OIL, OWNER, VASE, each, euros, month_of};
-use crate::running::{answer, eventually};
+use crate::running::{answer, eventually, run_job};
 
 /// The numbers of the documents on a page, and those that they correct.
 fn numbers(page: &str) -> Vec<&str> {
@@ -75,6 +75,7 @@ async fn each_seller_invoices_its_part_and_the_shop_counts_only_its_own() {
             json!({"details": {"tax_number": "DE222222222"}}),
         )
         .await;
+    run_job(&books.orders, "seller-documents").await;
     let page = eventually("the potter's invoice", async || {
         let url = format!("{}/v1/orders/{second}/invoice", shopper.base);
         let page = shopper
@@ -142,6 +143,7 @@ async fn the_shop_invoices_its_commission_and_reports_the_income() {
     books.wait_days(40).await;
     let month = month_of(OffsetDateTime::now_utc() - Duration::days(40));
     let path = format!("balances/oilmill/statements/{month}");
+    run_job(&books.orders, "commissions").await;
     let sums = eventually("the invoice", async || {
         let sums = books.get("oilmill", &path).await["sums"][0].clone();
         sums["invoice"].is_string().then_some(sums)
