@@ -95,7 +95,7 @@ jobs:
     timeout-minutes: 120
     env:
       # Stock, checkout, payment, prices and the rules of the cache: a defect there costs money.
-      CRITICAL: /(inventory-raft/src/(ledger|storage|raft|server/batcher)|orders/(checkout/src/(checkout|payment_recovery)|payments|pricing|records/src/(payment|recovery))|storefront-edge/(http-cache/policy/src|src/checkout))
+      CRITICAL: /(inventory-raft/src/(ledger|storage|raft|server/batcher)|orders/(checkout/src/(checkout|payment_recovery)|payments|pricing|records/src/(payment|recovery))|storefront-edge/(http-cache/policy/src|gateway/src/checkout))
     steps:
       - uses: actions/checkout@v7
         with: {persist-credentials: false}
@@ -103,7 +103,7 @@ jobs:
       - run: apt-get update && apt-get install -y --no-install-recommends jq
       - uses: taiki-e/install-action@v2
         with: {tool: "cargo-nextest,cargo-llvm-cov"}
-      - run: "cargo llvm-cov nextest --no-report -p inventory-raft -p orders -p storefront-edge -p http-cache -p http-cache-policy -- --skip nightly::"
+      - run: "cargo llvm-cov nextest --no-report -p inventory-raft -p 'orders*' -p 'storefront-edge*' -p http-cache -p http-cache-policy -- --skip nightly::"
       - run: cargo llvm-cov report --json --summary-only --output-path coverage.json
       - name: Require 80 % of the lines of the critical paths
         run: |
