@@ -1,4 +1,4 @@
-//! The merchant's month: documents in a table and as one PDF, and the sales of any period.
+//! Monthly accounting exports, and sales reports.
 
 mod best_sellers;
 mod one_stop;

@@ -1,4 +1,4 @@
-//! Stores and does the work of staff that continues without them: on many orders, or after a delay.
+//! Queues and runs bulk actions and delayed actions of staff.
 
 use std::time::Duration;
 

@@ -1,5 +1,4 @@
-//! The sub-orders: which ones are late, what messages to their sellers say, and where their goods
-//! go back to.
+//! Late sub-orders for staff, and a seller's sub-order for notifications.
 
 use std::sync::Arc;
 

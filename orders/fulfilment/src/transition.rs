@@ -4,7 +4,6 @@ use orders_api::messages;
 use orders_http::{failed, no_such_order};
 use orders_records::{OrderAggregate, Refused, TransitionError, TransitionRequest, record_now};
 use serde_json::json;
-use sha2::Digest;
 use storefront_service::{ProblemResponse, invalid, invalid_field};
 use storefront_types::{CallContext, Message, OrderId, Problem, ProblemType};
 

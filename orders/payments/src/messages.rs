@@ -1,4 +1,4 @@
-//! What the shop asks a payment provider, and what the provider answers.
+//! The requests and responses of the payment provider's port.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Sends requests as fast as a server takes them. Pure.
+//! Adapts the request rate to the rate limit of the provider. Pure.
 //!
 //! Providers limit the requests of an account, and do not say how many are left. The first refusal
 //! shows the limit: from then on, requests keep the distance of those that the server took before.

@@ -1,4 +1,4 @@
-//! What the shop keeps of a seller's sub-order.
+//! The shop's commission on a sub-order.
 
 use serde::{Deserialize, Serialize};
 use storefront_types::{Currency, Money, SellerId};

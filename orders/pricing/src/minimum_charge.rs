@@ -1,4 +1,4 @@
-//! Leaves no rest to pay that the payment provider refuses because it is too small.
+//! Keeps the amount to pay above the minimum charge of the payment provider.
 
 use orders_api::{DiscountReason, Id};
 

@@ -1,4 +1,4 @@
-//! Ways to pay without the payment provider, and what they cost.
+//! Offline payment methods, such as bank transfer, and their fees.
 
 use orders_api::WayToPay;
 use serde::{Deserialize, Serialize};

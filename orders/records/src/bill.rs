@@ -1,4 +1,4 @@
-//! The money of an order that is paid without the payment provider. Pure.
+//! The balance of an order that is paid without the provider. Pure.
 
 #![cfg_attr(not(test), deny(clippy::disallowed_methods, clippy::disallowed_types))]
 

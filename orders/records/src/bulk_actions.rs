@@ -1,5 +1,4 @@
-//! Work of staff on many orders, or after a delay. PostgreSQL keeps it, so it continues without the
-//! browser, and after the restart of an instance.
+//! Stores bulk actions and delayed actions of staff, so that they outlive the request.
 //!
 //! An instance counts an attempt before it touches an order, and staff can stop only orders without
 //! one. Both change the same row, so an order is either stopped or worked on.

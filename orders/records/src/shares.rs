@@ -1,4 +1,4 @@
-//! What each account should have from an order now. Pure.
+//! The ledger entries that follow from the current state of an order. Pure.
 //!
 //! The result follows from the order's price and state alone. So a repeated booking books nothing,
 //! and the next one repairs one that was missed.

@@ -1,4 +1,4 @@
-//! Notes in PostgreSQL what orders wait for that are paid without the payment provider.
+//! Stores the amount due and the expiry of orders that are paid without the provider.
 
 use orders_api::WayToPay;
 use orders_db::{Connections, DatabaseError, within};

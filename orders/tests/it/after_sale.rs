@@ -5,11 +5,11 @@ use serde_json::{Value, json};
 use test_servers::ServiceProcess;
 
 use super::{
-    life::at_rest,
+    paying::{Shop, key, order_of, pay, problem},
     refunds::given_back,
     running::{Operator, Running, Shopper, TOKEN, answer, eventually},
     schemas::validate,
-    till::{Shop, key, order_of, pay, problem},
+    transitions::at_rest,
 };
 
 /// Sends a request of staff. Returns the status and the response.

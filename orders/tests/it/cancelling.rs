@@ -4,8 +4,8 @@ use serde_json::json;
 use sqlx::Executor;
 
 use super::{
-    life::at_rest,
     running::{Operator, Running, Shopper, eventually},
+    transitions::at_rest,
 };
 
 #[tokio::test(flavor = "multi_thread")]

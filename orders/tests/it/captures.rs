@@ -6,9 +6,9 @@ use sqlx::{AssertSqlSafe, Connection, Executor};
 use test_servers::ServiceProcess;
 
 use super::{
+    paying::{LONG_MS, Shop, books_balance, key, pay, recorded_payment},
     running::{TOKEN, eventually},
     sandbox::BOOK,
-    till::{LONG_MS, Shop, books_balance, key, pay, recorded_payment},
 };
 
 /// A recorded order whose instance crashed before it captured the payment. No other instance

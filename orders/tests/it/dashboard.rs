@@ -7,9 +7,9 @@ use test_servers::ServiceProcess;
 use uuid::Uuid;
 
 use super::{
+    paying::{LONG_MS, Shop},
     running::{Running, Shopper, eventually, staff_token},
     schemas::validate,
-    till::{LONG_MS, Shop},
 };
 
 struct Colleague<'a> {

@@ -6,8 +6,8 @@ use storefront_types::Sku;
 use test_servers::{Postgres, ServiceProcess, free_port};
 
 use super::{
+    paying::{LONG_MS, Shop, key, order_of, pay, problem},
     running::{Operator, Running, Shopper, TOKEN, answer, context, eventually},
-    till::{LONG_MS, Shop, key, order_of, pay, problem},
 };
 
 /// Sends a command of staff to `orders`.

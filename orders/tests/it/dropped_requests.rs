@@ -12,8 +12,8 @@ use storefront_service::{Readiness, jobs::Jobs};
 use tower::ServiceExt;
 
 use super::{
+    paying::{books_balance, key},
     running::{Running, TOKEN, eventually},
-    till::{books_balance, key},
 };
 
 const LAMPS: u32 = 1_000;

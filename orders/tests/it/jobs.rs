@@ -4,8 +4,8 @@ use serde_json::json;
 use sqlx::{AssertSqlSafe, Executor};
 
 use super::{
+    paying::key,
     running::{Operator, Running, Shopper, TOKEN, answer, eventually, run_job},
-    till::key,
 };
 
 /// Runs a statement of PL/pgSQL before each write that meets the condition.

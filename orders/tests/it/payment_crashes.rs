@@ -2,9 +2,9 @@
 //! also if the shopper does not repeat the request.
 
 use super::{
+    paying::{Shop, books_balance, pay, recorded_payment},
     running::{Running, eventually},
     sandbox::Sandbox,
-    till::{Shop, books_balance, pay, recorded_payment},
 };
 
 /// Waits until the inventory, PostgreSQL and the provider agree: either the order exists and is

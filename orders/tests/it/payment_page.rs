@@ -4,11 +4,11 @@ use serde_json::{Value, json};
 use test_servers::ServiceProcess;
 
 use super::{
+    paying::{LONG_MS, NEVER_MS, Shop, books_balance, key, order_of, problem},
     payments::choose,
     quotes::{buy, quote, staff, winter, with_code},
     running::{Operator, Running, Shopper, TOKEN, answer, eventually},
     sign_in::join,
-    till::{LONG_MS, NEVER_MS, Shop, books_balance, key, order_of, problem},
 };
 
 /// Only the shopper's return completes a purchase.

@@ -5,12 +5,12 @@ use std::time::Duration;
 use serde_json::json;
 
 use super::{
-    running::{Running, Shopper, answer, eventually},
-    sandbox::Sandbox,
-    till::{
+    paying::{
         HOLD_MS, LONG_MS, NEVER_MS, Shop, becomes, books_balance, key, order_of, pay, problem,
         state,
     },
+    running::{Running, Shopper, answer, eventually},
+    sandbox::Sandbox,
 };
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -5,10 +5,10 @@ use std::{collections::BTreeMap, time::Duration};
 use serde_json::{Value, json};
 
 use super::{
+    paying::{LONG_MS, NEVER_MS, Shop, key, order_of, pay, problem},
     payments::choose,
     running::{Operator, Running, Shopper, TOKEN, answer, eventually, run_job},
     sandbox::Sandbox,
-    till::{LONG_MS, NEVER_MS, Shop, key, order_of, pay, problem},
 };
 
 /// Sends a command about an order. Returns the status.

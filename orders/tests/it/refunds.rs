@@ -6,10 +6,10 @@ use test_servers::ServiceProcess;
 use uuid::Uuid;
 
 use super::{
-    life::at_rest,
+    paying::{LONG_MS, Shop, key, order_of, pay, recorded_payment},
     running::{Operator, Running, Shopper, eventually},
     sandbox::Sandbox,
-    till::{LONG_MS, Shop, key, order_of, pay, recorded_payment},
+    transitions::at_rest,
 };
 
 async fn bought(running: &Running, sandbox: &Sandbox, shopper: &Shopper, units: u32) -> String {

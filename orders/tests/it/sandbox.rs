@@ -6,7 +6,7 @@ use reqwest::Url;
 use serde_json::Value;
 use test_servers::ServiceProcess;
 
-use super::{running::Running, till::SECRET};
+use super::{paying::SECRET, running::Running};
 
 /// The file with the payments. A test that restarts the provider with another file loses them.
 pub(crate) const BOOK: &str = "payments.jsonl";

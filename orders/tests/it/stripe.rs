@@ -1,8 +1,8 @@
 //! Payments that the provider does not cancel, and a wrong API key.
 
 use super::{
+    paying::{NEVER_MS, Shop, books_balance, key, order_of, pay, problem},
     running::eventually,
-    till::{NEVER_MS, Shop, books_balance, key, order_of, pay, problem},
 };
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -5,8 +5,8 @@ use serde_json::{Value, json};
 use test_servers::ServiceProcess;
 
 use super::{
+    paying::{LONG_MS, Shop, key, pay, problem},
     running::{TOKEN, answer, eventually, run_job},
-    till::{LONG_MS, Shop, key, pay, problem},
 };
 
 /// The pseudonym of a network that many sessions share.

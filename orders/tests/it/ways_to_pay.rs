@@ -5,10 +5,10 @@ use test_servers::ServiceProcess;
 use uuid::Uuid;
 
 use super::{
-    life::at_rest,
+    paying::{LONG_MS, Shop},
     running::{Operator, Running, Shopper, TOKEN, answer, eventually, run_job},
     schemas::validate,
-    till::{LONG_MS, Shop},
+    transitions::at_rest,
 };
 
 /// Shoppers from Germany who pay in dollars. The fee has 19 % tax.

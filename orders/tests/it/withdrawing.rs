@@ -4,10 +4,10 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 use super::{
-    life::at_rest,
+    paying::problem,
     running::{Operator, Running, Shopper, TOKEN, answer, eventually},
     schemas::validate,
-    till::problem,
+    transitions::at_rest,
 };
 
 fn withdrawal(quantity: u32) -> Value {

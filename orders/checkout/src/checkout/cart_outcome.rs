@@ -1,4 +1,4 @@
-//! Finds out what became of a cart that an assistant handed to a shopper.
+//! The outcome of a cart that an assistant handed to a shopper.
 
 use futures_util::future::join_all;
 use inventory_api::ReservationState;

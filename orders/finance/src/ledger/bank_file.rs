@@ -1,4 +1,4 @@
-//! Files with which the owner's bank pays the sellers.
+//! SEPA credit transfer files for payouts.
 
 use askama::Template;
 use orders_api::messages;

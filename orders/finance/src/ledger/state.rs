@@ -1,4 +1,4 @@
-//! What the work on sellers' money needs, and why it can fail.
+//! The state and errors of the sellers' ledger.
 
 use catalog_api::{CatalogClient, ClientError, SellerRecord};
 use orders_api::messages;

@@ -1,4 +1,4 @@
-//! What the owner agreed with each seller, and the defaults for all of them.
+//! Commission and payout terms: the defaults, and those of each seller.
 
 use orders_api::messages;
 use orders_pricing::MAX_AMOUNT;

@@ -1,4 +1,4 @@
-//! The merchant's month, as figures, as a file for spreadsheets, and as one PDF.
+//! Monthly accounting: totals, a CSV export, and all invoices as one PDF.
 
 use std::{io, sync::Arc};
 

@@ -1,9 +1,8 @@
-//! What other services read after a sale. It gives way to checkouts.
+//! Orders and missed events for `notifications`, at a lower priority than checkouts.
 
 use std::{collections::HashSet, sync::Arc, time::Duration};
 
 use axum::extract::{Path, State};
-use futures_util::StreamExt;
 use http::StatusCode;
 use orders_api::{
     MAX_ORDERS_TO_TELL, NO_SHIPPING, OrderWithBrowsers, OrdersToTell, OrdersToTellRequest,

@@ -1,4 +1,4 @@
-//! Browsers that show messages about an order.
+//! Web Push subscriptions for an order.
 
 use std::sync::Arc;
 

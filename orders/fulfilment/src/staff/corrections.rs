@@ -11,7 +11,6 @@ use orders_pricing::{DeliveryPlace, Settings};
 use orders_records::{OrderAggregate, OrderCommand, TransitionRequest};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use sha2::Digest;
 use storefront_service::{
     Context, ProblemResponse, Staff, StrictJson, expected_version, invalid, invalid_field,
     merge_patch,

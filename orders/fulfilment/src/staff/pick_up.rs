@@ -1,4 +1,4 @@
-//! Staff tell a shopper that an order waits, and hand it over.
+//! Staff mark an order as ready for pick-up, and hand it over.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Staff see where the goods of an order are: `/admin/v1/orders/{id}/places`.
+//! The picking list of an order: `/admin/v1/orders/{id}/places`.
 
 use std::sync::Arc;
 

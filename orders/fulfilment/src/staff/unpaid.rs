@@ -1,5 +1,4 @@
-//! Staff see which orders wait for money without the payment provider, and record what they sent
-//! back. `life_routes` records what came.
+//! Staff list unpaid orders, and record offline refunds.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Finds an order by what a person says on the phone: a number in groups, a part of a name. Pure.
+//! Parses the search text of staff: an order number in groups, or part of a name. Pure.
 
 use texts::{PhoneNumber, clean, code};
 

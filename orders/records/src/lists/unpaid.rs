@@ -1,4 +1,4 @@
-//! Finds orders that wait for money without the payment provider.
+//! Lists unpaid orders, such as those by bank transfer or on invoice.
 
 use orders_api::{AwaitedPayment, WayToPay, order_number};
 use orders_db::{DatabaseError, within};

@@ -1,4 +1,4 @@
-//! Gives money back to the shopper.
+//! Refunds a payment at the provider.
 
 use orders_api::RefundState;
 use orders_payments::Refund;

@@ -1,4 +1,4 @@
-//! Cancels orders for which no money came in time, so that their units return to stock.
+//! Cancels expired unpaid orders, which restocks their units.
 
 use std::time::Duration;
 

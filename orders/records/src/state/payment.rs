@@ -1,4 +1,4 @@
-//! Money that comes without the payment provider. Pure.
+//! Offline payments, such as bank transfers. Pure.
 
 use orders_api::OrderPayment;
 use orders_pricing::Priced;

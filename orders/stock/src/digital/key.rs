@@ -1,4 +1,4 @@
-//! Texts from a list, such as licence keys. Each buyer gets another one.
+//! Licence keys. Each one is sold once.
 
 use inventory_api::{InventoryClient, OutcomeCode, ReceiveRequest};
 use orders_db::{Connections, DatabaseError, within};

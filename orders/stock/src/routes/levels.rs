@@ -11,7 +11,6 @@ use orders_http::{Answer, calling_seller, database_failed, inventory_refused};
 use orders_pricing::is_redemption;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use sha2::Digest;
 use storefront_service::{
     ProblemResponse, StrictJson, StrictQuery, background_context, invalid, page_limit, private,
 };

@@ -9,8 +9,8 @@ use test_servers::ServiceProcess;
 use time::OffsetDateTime;
 
 use crate::{
+    paying::{LONG_MS, Shop, key, order_of},
     running::{Shopper, TOKEN, answer, eventually, run_job, seller_token},
-    till::{LONG_MS, Shop, key, order_of},
 };
 
 /// 60.00, from the shop.

@@ -6,9 +6,9 @@ use serde_json::{Value, json};
 use test_servers::ServiceProcess;
 
 use super::{
+    paying::{LONG_MS, Shop, key, order_of},
     refunds::given_back,
     running::{Shopper, TOKEN, answer, eventually, seller_token},
-    till::{LONG_MS, Shop, key, order_of},
 };
 
 const OIL: &str = "seller:oilmill:OIL";
