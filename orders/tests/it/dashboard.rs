@@ -588,6 +588,7 @@ async fn work_on_many_orders_continues_without_the_browser() {
     assert_eq!(told["refused"], json!(1), "{told}");
     assert_eq!(told["items"][2]["id"], json!(unknown));
     assert!(told["items"][2]["problem"].is_string(), "{told}");
+    assert_eq!(told["messages"][0]["code"], "order_not_found");
     let latest = packer.get("order-batches").await;
     assert_eq!(latest["items"][0]["id"], json!(batch));
     let shipped = packer.get(&format!("orders/{}", ids[0])).await;
