@@ -20,4 +20,5 @@ storefront_types::declare_messages! {
     unknown_role() = "there is no such role; GET /admin/v1/roles lists them";
     export_incomplete(service) =
         "`{service}` does not answer, so the file would not be complete; try again in a few seconds";
+    too_many_seller_staff() = "a seller has at most 100 colleagues and API keys; remove one first";
 }

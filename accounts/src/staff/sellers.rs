@@ -1,7 +1,8 @@
 //! The rules for colleagues and API keys that work for a seller.
 
+use accounts_api::messages;
 use sqlx::PgConnection;
-use storefront_service::{ProblemResponse, Staff, invalid};
+use storefront_service::{ProblemResponse, Staff, invalid, invalid_field};
 use storefront_types::{ProblemType, SellerId};
 use texts::Email;
 use uuid::Uuid;
@@ -30,7 +31,7 @@ pub(super) fn employer(
     let scope = staff.scope();
     let employer = named.or_else(|| scope.seller().cloned());
     if !scope.covers(employer.as_ref()) {
-        return Err(invalid("seller", "the shop has no such seller"));
+        return Err(invalid_field("seller", messages::unknown_seller()));
     }
     if employer.is_some() && role != SELLER {
         return Err(one_role());
@@ -60,8 +61,8 @@ pub(super) async fn require_room(
     if count.map_err(|error| database_error(&error))? < MAX_OF_SELLER {
         return Ok(());
     }
-    let reason = "a seller has at most 100 colleagues and API keys; remove one first";
-    Err(invalid("name", reason))
+    let reason = messages::too_many_seller_staff();
+    Err(invalid_field("name", reason))
 }
 
 /// For a seller, the colleagues of others do not exist.

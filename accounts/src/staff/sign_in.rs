@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use accounts_api::{
     AccessOutcome, InvitationRequest, InvitationResponse, PasskeyChallenge, PasskeyResponse,
-    StaffSession, StaffToken,
+    StaffSession, StaffToken, messages,
 };
 use axum::{extract::State, response::IntoResponse};
 use http::{HeaderMap, StatusCode};
@@ -357,7 +357,7 @@ pub(crate) async fn token(
     let own_seller = own_seller.map_err(|_| ProblemType::Internal)?;
     if as_seller.is_some() && as_seller != own_seller {
         if own_seller.is_some() {
-            let detail = "sellers cannot do this; ask the shop's owner";
+            let detail = messages::not_for_sellers();
             return Err(Problem::new(ProblemType::Forbidden).detail(detail).into());
         }
         if !permissions.contains(&Permission::Sellers) {

@@ -349,3 +349,28 @@ problem-rate_out_of_range = verwenden Sie einen Prozentsatz von 0 bis 100 %
 problem-effect_out_of_range = verwenden Sie einen Prozentsatz von 0 bis 100 %, keinen negativen Betrag und mindestens 1 Stück
 problem-quote_outdated = { problem-invalid_idempotency_key }
 problem-usage_limit_fixed = { problem-invalid_value }
+
+## Sellers
+
+problem-not_for_sellers = Verkäufer können das nicht; fragen Sie den Inhaber des Shops
+problem-seller_outside_eu = der Shop nimmt nur Verkäufer auf, die in der EU niedergelassen sind und von dort versenden, weil er sonst deren Umsatzsteuer schuldet
+problem-seller_name_required = ein Verkäufer braucht den Namen seines Unternehmens
+problem-seller_country_required = wählen Sie das Land, in dem der Verkäufer niedergelassen ist
+problem-seller_id_taken = ein anderer Verkäufer hat diesen Kurznamen; wählen Sie einen anderen
+problem-too_many_sellers = ein Shop hat höchstens 1.000 Verkäufer
+problem-seller_prefix_in_use = das Produkt „{ $title }“ hat die SKU { $sku }, und SKUs, die mit seller: beginnen, würden einem Verkäufer gehören; geben Sie ihm zuerst eine andere SKU
+problem-unknown_seller = der Shop hat keinen solchen Verkäufer
+problem-existing_category_required = wählen Sie eine Kategorie des Shops; neue legt nur der Shop an
+problem-category_not_created = der Shop hat diese Kategorie nicht, deshalb bekommt das Produkt die übergeordnete oder behält seine bisherige
+problem-decision_reason_required = nennen Sie den Grund; der Verkäufer hat ein Recht darauf und erhält ihn per E-Mail
+problem-unexpected_end_date = nur das Ende eines Vertrags hat ein Datum
+problem-date_in_past = wählen Sie einen Tag, der nicht vergangen ist
+problem-notice_too_short = ein Verkäufer hat Anspruch auf 30 Tage Frist; um den Verkauf sofort zu stoppen, sperren Sie ihn
+problem-sku_reserved_for_sellers = nur Waren von Verkäufern haben SKUs, die mit seller: beginnen; wählen Sie eine andere
+problem-sku_of_other_seller = das ist keine SKU des Verkäufers dieses Produkts; wählen Sie eine andere
+problem-seller_sku_too_long = die SKU { $sku } ist zu lang; wählen Sie eine kürzere
+problem-seller_goods_not_physical = Verkäufer verkaufen nur Waren, die sie versenden
+problem-manufacturer_required = ein Produkt eines Verkäufers braucht für den Verkauf Namen und Adressen seines Herstellers
+problem-warnings_required = ein Produkt eines Verkäufers braucht für den Verkauf seine Warnhinweise oder die Angabe, dass es keine hat
+problem-imported_as_draft = das Produkt wird ein Entwurf; um es zu verkaufen, füllen Sie die Spalten „Herstellerangaben“ und „Warnhinweise“ aus
+problem-too_many_seller_staff = ein Verkäufer hat höchstens 100 Teammitglieder und API-Schlüssel; entfernen Sie zuerst einen Eintrag

@@ -98,28 +98,3 @@ field-manufacturer = Hersteller
 field-warnings = Warnhinweise
 
 ## Sentences of the services
-
-service-sellers-cannot = Verkäufer können das nicht; fragen Sie den Inhaber des Shops
-service-seller-outside-eu = der Shop nimmt nur Verkäufer auf, die in der EU niedergelassen sind und von dort versenden, weil er sonst deren Umsatzsteuer schuldet
-service-seller-needs-name = ein Verkäufer braucht den Namen seines Unternehmens
-service-seller-needs-country = wählen Sie das Land, in dem der Verkäufer niedergelassen ist
-service-seller-short-name = verwenden Sie 2 bis { $most } Kleinbuchstaben, Ziffern und Bindestriche, etwa oelmuehle
-service-seller-taken = ein anderer Verkäufer hat diesen Kurznamen; wählen Sie einen anderen
-service-seller-too-many = ein Shop hat höchstens 1.000 Verkäufer
-service-seller-reserved = das Produkt „{ $title }“ hat die SKU { $sku }, und SKUs, die mit seller: beginnen, würden einem Verkäufer gehören; geben Sie ihm zuerst eine andere SKU
-service-seller-category = wählen Sie eine Kategorie des Shops; neue legt nur der Shop an
-service-seller-other-category = der Shop hat diese Kategorie nicht, deshalb bekommt das Produkt die übergeordnete oder behält seine bisherige
-service-seller-unknown = der Shop hat keinen solchen Verkäufer
-service-seller-needs-reason = nennen Sie den Grund; der Verkäufer hat ein Recht darauf und erhält ihn per E-Mail
-service-seller-long-reason = verwenden Sie höchstens 2.000 Zeichen
-service-seller-no-date = nur das Ende eines Vertrags hat ein Datum
-service-seller-past-day = wählen Sie einen Tag, der nicht vergangen ist
-service-seller-notice = ein Verkäufer hat Anspruch auf 30 Tage Frist; um den Verkauf sofort zu stoppen, sperren Sie ihn
-service-seller-sku-reserved = nur Waren von Verkäufern haben SKUs, die mit seller: beginnen; wählen Sie eine andere
-service-seller-sku-foreign = das ist keine SKU des Verkäufers dieses Produkts; wählen Sie eine andere
-service-seller-sku-long = die SKU { $sku } ist zu lang; wählen Sie eine kürzere
-service-seller-ships = Verkäufer verkaufen nur Waren, die sie versenden
-service-seller-manufacturer = ein Produkt eines Verkäufers braucht für den Verkauf Namen und Adressen seines Herstellers
-service-seller-warnings = ein Produkt eines Verkäufers braucht für den Verkauf seine Warnhinweise oder die Angabe, dass es keine hat
-service-seller-becomes-draft = das Produkt wird ein Entwurf; um es zu verkaufen, füllen Sie die Spalten „Herstellerangaben“ und „Warnhinweise“ aus
-service-seller-full = ein Verkäufer hat höchstens 100 Teammitglieder und API-Schlüssel; entfernen Sie zuerst einen Eintrag

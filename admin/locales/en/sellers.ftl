@@ -98,28 +98,3 @@ field-manufacturer = Manufacturer
 field-warnings = Warnings
 
 ## Sentences of the services
-
-service-sellers-cannot = sellers cannot do this; ask the shop's owner
-service-seller-outside-eu = the shop accepts only sellers who are established in the EU and ship from there, because it would owe the VAT of others
-service-seller-needs-name = a seller needs the name of its company
-service-seller-needs-country = choose the country in which the seller is established
-service-seller-short-name = use 2 to { $most } small letters, digits and hyphens, such as oilmill
-service-seller-taken = another seller has this short name; choose another one
-service-seller-too-many = a shop has at most 1,000 sellers
-service-seller-reserved = the product "{ $title }" has the SKU { $sku }, and SKUs that begin with seller: would belong to a seller; give it another SKU first
-service-seller-unknown = the shop has no such seller
-service-seller-category = choose one of the shop's categories; only the shop adds new ones
-service-seller-other-category = the shop has no such category, so the product gets the one above it or keeps its own
-service-seller-needs-reason = give the reason; the seller has a right to it, and receives it by e-mail
-service-seller-long-reason = use at most 2,000 characters
-service-seller-no-date = only the end of a contract has a date
-service-seller-past-day = choose a day that has not passed
-service-seller-notice = a seller has a right to 30 days' notice; to stop its sales at once, block it
-service-seller-sku-reserved = only the goods of sellers have SKUs that begin with seller:; choose another one
-service-seller-sku-foreign = this is no SKU of the product's seller; choose another one
-service-seller-sku-long = the SKU { $sku } is too long; choose a shorter one
-service-seller-ships = sellers sell only goods that they ship
-service-seller-manufacturer = a seller's product on sale needs the name and addresses of its manufacturer
-service-seller-warnings = a seller's product on sale needs its warnings, or a statement that it has none
-service-seller-becomes-draft = the product becomes a draft; to sell it, fill in the columns "Manufacturer Address" and "Warnings"
-service-seller-full = a seller has at most 100 colleagues and API keys; remove one first

@@ -111,4 +111,33 @@ storefront_types::declare_messages! {
     invalid_product_cursor() as invalid_cursor =
         "use the `next_cursor` of the previous page, or begin without a cursor";
     invalid_text(max) = "use at most {max} characters, without NUL";
+    seller_outside_eu() =
+        "the shop accepts only sellers who are established in the EU and ship from there, because it would owe the VAT of others";
+    seller_name_required() = "a seller needs the name of its company";
+    seller_country_required() = "choose the country in which the seller is established";
+    seller_id_taken() = "another seller has this short name; choose another one";
+    too_many_sellers() = "a shop has at most 1,000 sellers";
+    seller_prefix_in_use(title, sku) =
+        "the product \"{title}\" has the SKU {sku}, and SKUs that begin with seller: would belong to a seller; give it another SKU first";
+    existing_category_required() =
+        "choose one of the shop's categories; only the shop adds new ones";
+    category_not_created() =
+        "the shop has no such category, so the product gets the one above it or keeps its own";
+    decision_reason_required() =
+        "give the reason; the seller has a right to it, and receives it by e-mail";
+    unexpected_end_date() = "only the end of a contract has a date";
+    date_in_past() = "choose a day that has not passed";
+    notice_too_short() =
+        "a seller has a right to 30 days' notice; to stop its sales at once, block it";
+    sku_reserved_for_sellers() =
+        "only the goods of sellers have SKUs that begin with seller:; choose another one";
+    sku_of_other_seller() = "this is no SKU of the product's seller; choose another one";
+    seller_sku_too_long(sku) = "the SKU {sku} is too long; choose a shorter one";
+    seller_goods_not_physical() = "sellers sell only goods that they ship";
+    manufacturer_required() =
+        "a seller's product on sale needs the name and addresses of its manufacturer";
+    warnings_required() =
+        "a seller's product on sale needs its warnings, or a statement that it has none";
+    imported_as_draft() =
+        "the product becomes a draft; to sell it, fill in the columns \"Manufacturer Address\" and \"Warnings\"";
 }

@@ -55,8 +55,8 @@ async fn categorize(
             .find(path)
             .is_none()
     {
-        let reason = "choose one of the shop's categories; only the shop adds new ones";
-        return Err(invalid("category", reason));
+        let reason = messages::existing_category_required();
+        return Err(invalid_field("category", reason));
     }
     Ok(())
 }
@@ -206,7 +206,7 @@ fn refuse_conflict(conflict: &Conflict) -> Result<(), ProblemResponse> {
 pub(crate) fn not_written(error: sqlx::Error) -> ProblemResponse {
     let refusal = error.as_database_error();
     if refusal.is_some_and(sqlx::error::DatabaseError::is_foreign_key_violation) {
-        return invalid("owner", "the shop has no such seller");
+        return invalid_field("owner", messages::unknown_seller());
     }
     if !refusal.is_some_and(sqlx::error::DatabaseError::is_unique_violation) {
         return database_error(error);

@@ -24,7 +24,7 @@ use sqlx::PgPool;
 use storefront_service::{
     Staff, StrictJson, StrictQuery, audit,
     audit::{AuditEntry, AuditQuery},
-    invalid, invalid_field, page_limit, private,
+    invalid_field, page_limit, private,
 };
 use storefront_types::{Page, Problem, ProductId, SellerId};
 use utoipa::IntoParams;
@@ -138,7 +138,7 @@ async fn create(
     if let (Some(seller), Some(fields)) = (staff.scope().seller(), body.as_object_mut()) {
         let owner = fields.insert("owner".to_owned(), json!(seller));
         if owner.is_some_and(|owner| !owner.is_null() && owner != seller.as_str()) {
-            return Err(invalid("owner", "the shop has no such seller"));
+            return Err(invalid_field("owner", messages::unknown_seller()));
         }
     }
     let product = parse_product(body, None)?;

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use catalog_api::messages;
 use catalog_products::{
     record::ProductRecord,
     seller::{Categories, goods},
@@ -62,8 +63,7 @@ pub(crate) fn categorize(
     let found = known.find(&path);
     record.category = found.or_else(|| known.above(&path)).or(former).cloned();
     if found.is_none() {
-        let remark =
-            "the shop has no such category, so the product gets the one above it or keeps its own";
+        let remark = messages::category_not_created();
         let first = listing.rows.first();
         merged.remarks.extend(first.map(|row| row.remark(remark)));
     }
@@ -109,7 +109,7 @@ pub(crate) fn merge_for(
         }
     }
     if let (Some(sku), Some(row)) = (too_long, listing.rows.first()) {
-        let reason = format!("the SKU {sku} is too long; choose a shorter one");
+        let reason = messages::seller_sku_too_long(sku.to_string());
         merged.refused.push(row.refuse("SKU", reason));
     }
     merged

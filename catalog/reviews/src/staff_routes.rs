@@ -97,7 +97,7 @@ async fn change(
             return Err(ProblemResponse::from(ProblemType::NotFound).into());
         }
         if decision.state.is_some() {
-            let detail = "sellers cannot do this; ask the shop's owner";
+            let detail = messages::not_for_sellers();
             let problem = Problem::new(ProblemType::Forbidden).detail(detail);
             return Err(ProblemResponse::from(problem).into());
         }

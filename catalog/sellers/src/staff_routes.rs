@@ -5,7 +5,8 @@ use axum::{
     response::Response,
 };
 use catalog_api::{
-    IdentityCheck, SellerDecision, SellerDetails, SellerRecord, SellerState, paths::admin as paths,
+    IdentityCheck, SellerDecision, SellerDetails, SellerRecord, SellerState, messages,
+    paths::admin as paths,
 };
 use catalog_products::{
     response::{Answer, OutdatedVersion, database_error, versioned},
@@ -23,8 +24,8 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use sqlx::{PgPool, PgTransaction};
 use storefront_service::{
-    ProblemResponse, Staff, StrictJson, StrictQuery, audit, expected_version, invalid,
-    invalid_field, merge_patch, private, with_etag,
+    ProblemResponse, Staff, StrictJson, StrictQuery, audit, expected_version, invalid_field,
+    merge_patch, private, with_etag,
 };
 use storefront_token::Scope;
 use storefront_types::{Page, Problem, ProblemType, SellerId};
@@ -125,7 +126,7 @@ async fn create(State(pool): State<PgPool>, StrictJson(new): StrictJson<NewSelle
     let mut sql = pool.begin().await.map_err(database_error)?;
     let count = store::count(&mut sql).await.map_err(database_error)?;
     if count >= MAX_SELLERS {
-        return Err(invalid("id", "a shop has at most 1,000 sellers"));
+        return Err(invalid_field("id", messages::too_many_sellers()));
     }
     let taken = Problem::new(ProblemType::AlreadyTaken);
     if count == 0
@@ -133,16 +134,14 @@ async fn create(State(pool): State<PgPool>, StrictJson(new): StrictJson<NewSelle
             .await
             .map_err(database_error)?
     {
-        let detail = format!(
-            "the product \"{title}\" has the SKU {sku}, and SKUs that begin with seller: would belong to a seller; give it another SKU first"
-        );
+        let detail = messages::seller_prefix_in_use(title, sku);
         return Err(taken.detail(detail).into());
     }
     let created = store::create(&mut sql, &new.id, &details).await;
-    let reason = "another seller has this short name; choose another one";
+    let reason = messages::seller_id_taken();
     let seller = created
         .map_err(database_error)?
-        .ok_or_else(|| taken.detail(reason).invalid_param("id", reason))?;
+        .ok_or_else(|| taken.detail(reason.clone()).invalid_param("id", reason))?;
     committed(sql, StatusCode::CREATED, &seller).await
 }
 
@@ -209,7 +208,7 @@ async fn decide(
         Ok(()) => replaced(sql, &before, after).await,
         Err(Refusal::Invalid(field, reason)) => Err(invalid_field(field, reason)),
         Err(Refusal::OfShop) => {
-            let detail = "sellers cannot do this; ask the shop's owner";
+            let detail = messages::not_for_sellers();
             Err(Problem::new(ProblemType::Forbidden).detail(detail).into())
         }
     }

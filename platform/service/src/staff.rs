@@ -169,7 +169,7 @@ impl StaffGuard {
         let staff = Staff(claims);
         tracing::info!(%staff, method = %request.method(), path = request.uri().path(), "staff request");
         if staff.scope() != Scope::Shop && !needed.is_open_to_sellers {
-            let detail = "sellers cannot do this; ask the shop's owner";
+            let detail = messages::not_for_sellers();
             return Err(Problem::new(ProblemType::Forbidden).detail(detail).into());
         }
         if let Some(permission) = needed.permission {

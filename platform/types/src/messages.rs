@@ -77,4 +77,6 @@ crate::declare_messages! {
     staff_token_required() =
         "send a staff token as Authorization: Bearer TOKEN; POST /admin/v1/token of `admin` returns one";
     service_unavailable() = "no instance of the service answers; try again in a few seconds";
+    not_for_sellers() = "sellers cannot do this; ask the shop's owner";
+    unknown_seller() = "the shop has no such seller";
 }

@@ -98,7 +98,7 @@ impl Merger<'_> {
             }
         } else if is_public && !goods::missing_for_sale(record).is_empty() {
             record.state = ProductState::Draft;
-            let remark = "the product becomes a draft; to sell it, fill in the columns \"Manufacturer Address\" and \"Warnings\"";
+            let remark = messages::imported_as_draft();
             let first = self.listing.rows.first();
             self.merged
                 .remarks

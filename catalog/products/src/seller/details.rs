@@ -6,8 +6,6 @@ use storefront_service::parse_object;
 use storefront_types::{FieldError, Message, Problem};
 use texts::{Email, PhoneNumber, clean};
 
-const OUTSIDE_EU: &str = "the shop accepts only sellers who are established in the EU and ship from there, because it would owe the VAT of others";
-
 /// Cleans and checks the details. The problem names every wrong field below `details`.
 pub fn parse(document: Value) -> Result<SellerDetails, Problem> {
     let (mut details, mut wrong) = parse_object::<SellerDetails>(document);
@@ -51,7 +49,7 @@ fn check(details: &mut SellerDetails, refuse: &mut impl FnMut(&str, Message)) {
         }
     }
     if details.name.is_empty() {
-        refuse("name", "a seller needs the name of its company".into());
+        refuse("name", messages::seller_name_required());
     }
     match Email::parse(&details.email) {
         Ok(email) => email.as_str().clone_into(&mut details.email),
@@ -71,17 +69,14 @@ fn check(details: &mut SellerDetails, refuse: &mut impl FnMut(&str, Message)) {
         );
     }
     if details.country.is_none() {
-        refuse(
-            "country",
-            "choose the country in which the seller is established".into(),
-        );
+        refuse("country", messages::seller_country_required());
     }
     for (name, country) in [
         ("country", details.country),
         ("ships_from", details.ships_from),
     ] {
         if country.is_some_and(|country| !country.is_in_eu()) {
-            refuse(name, OUTSIDE_EU.into());
+            refuse(name, messages::seller_outside_eu());
         }
     }
 }

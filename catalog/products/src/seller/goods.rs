@@ -1,6 +1,7 @@
 //! The rules for products of sellers. The form, the API and the import share them. Pure.
 
-use storefront_types::{SELLER_PREFIX, SellerId};
+use catalog_api::messages;
+use storefront_types::{Message, SELLER_PREFIX, SellerId};
 
 pub use crate::record::whole_sku;
 use crate::{
@@ -30,26 +31,22 @@ pub fn violations(product: &ProductRecord, before: Option<&ProductRecord>) -> Ve
             stored.any(|stored| stored.sku == *sku)
         };
         let (field, reason) = match &product.owner {
-            None if sku.as_str().starts_with(SELLER_PREFIX) && !is_stored() => (
-                "",
-                "only the goods of sellers have SKUs that begin with seller:; choose another one",
-            ),
+            None if sku.as_str().starts_with(SELLER_PREFIX) && !is_stored() => {
+                ("", messages::sku_reserved_for_sellers())
+            }
             Some(owner)
                 if sku.seller().as_ref() != Some(owner) || sku.without_seller().is_empty() =>
             {
-                (
-                    "",
-                    "this is no SKU of the product's seller; choose another one",
-                )
+                ("", messages::sku_of_other_seller())
             }
             Some(_) if variant.supply.is_digital() => {
-                ("supply", "sellers sell only goods that they ship")
+                ("supply", messages::seller_goods_not_physical())
             }
             _ => continue,
         };
         found.push(Violation {
             place: FieldPath::Variant(nth, sku.to_string(), field.to_owned()),
-            reason: reason.into(),
+            reason,
         });
     }
     found
@@ -57,15 +54,14 @@ pub fn violations(product: &ProductRecord, before: Option<&ProductRecord>) -> Ve
 
 /// The fields that a seller's product lacks before shoppers may see it, each with what to write
 /// there (Regulation (EU) 2023/988, Article 19).
-pub fn missing_for_sale(product: &ProductRecord) -> Vec<(&'static str, &'static str)> {
+pub fn missing_for_sale(product: &ProductRecord) -> Vec<(&'static str, Message)> {
     let mut missing = Vec::new();
     if product.owner.is_some() && product.manufacturer.is_none() {
-        let reason = "a seller's product on sale needs the name and addresses of its manufacturer";
+        let reason = messages::manufacturer_required();
         missing.push(("manufacturer", reason));
     }
     if product.owner.is_some() && product.warnings.is_none() {
-        let reason =
-            "a seller's product on sale needs its warnings, or a statement that it has none";
+        let reason = messages::warnings_required();
         missing.push(("warnings", reason));
     }
     missing

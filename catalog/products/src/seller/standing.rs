@@ -61,8 +61,8 @@ impl Standing {
             ));
         }
         if decision.reason.is_empty() && !decision.is_own && decision.state != SellerState::Active {
-            let reason = "give the reason; the seller has a right to it, and receives it by e-mail";
-            return Err(Refusal::Invalid("reason", reason.into()));
+            let reason = messages::decision_reason_required();
+            return Err(Refusal::Invalid("reason", reason));
         }
         if decision.state == SellerState::Closed {
             let mut last = last_day(&decision, today)?.to_string();
@@ -74,10 +74,7 @@ impl Standing {
             self.ends_on = Some(last);
         } else {
             if decision.ends_on.is_some() {
-                return Err(Refusal::Invalid(
-                    "ends_on",
-                    "only the end of a contract has a date".into(),
-                ));
+                return Err(Refusal::Invalid("ends_on", messages::unexpected_end_date()));
             }
             let is_blocking = decision.state == SellerState::Blocked;
             if decision.is_own && (is_blocking || !self.is_free_on(today)) {
@@ -101,9 +98,9 @@ impl Standing {
 /// notice.
 fn last_day(decision: &SellerDecision, today: Date) -> Result<Date, Refusal> {
     let (earliest, too_early) = if decision.is_own {
-        (today - Duration::DAY, "choose a day that has not passed")
+        (today - Duration::DAY, messages::date_in_past())
     } else {
-        let reason = "a seller has a right to 30 days' notice; to stop its sales at once, block it";
+        let reason = messages::notice_too_short();
         (today + NOTICE, reason)
     };
     let Some(day) = &decision.ends_on else {
@@ -111,7 +108,7 @@ fn last_day(decision: &SellerDecision, today: Date) -> Result<Date, Refusal> {
     };
     match Date::parse(day, format_description!("[year]-[month]-[day]")) {
         Ok(day) if day >= earliest => Ok(day),
-        Ok(_) => Err(Refusal::Invalid("ends_on", too_early.into())),
+        Ok(_) => Err(Refusal::Invalid("ends_on", too_early)),
         Err(_) => Err(Refusal::Invalid(
             "ends_on",
             "use a day such as 2027-01-31".into(),
