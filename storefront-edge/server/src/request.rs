@@ -158,6 +158,10 @@ fn check<B>(request: &Request<B>) -> Result<(), (StatusCode, &'static str)> {
             "This server does not support CONNECT.",
         ));
     }
+    // Only CONNECT has a target without a path (RFC 9112 section 3.2.3).
+    if request.uri().path_and_query().is_none() {
+        return Err((StatusCode::BAD_REQUEST, "Send a path that begins with /."));
+    }
     let authority = request
         .uri()
         .authority()

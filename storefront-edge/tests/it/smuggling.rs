@@ -168,7 +168,8 @@ async fn invalid_targets_are_refused() {
         let answer = raw(
             &stage,
             format!("GET {target} HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n").as_bytes(),
-            Open::NoMore,
+            // After a close, the edge usually drops the request before it forwards it.
+            Open::Still,
         )
         .await;
         for request in stage.origin.received() {
