@@ -86,7 +86,13 @@ fn source(folder: &Path) -> String {
 /// The compiler reports missing metadata, so this test only looks for obsolete files.
 #[test]
 fn every_query_in_the_metadata_is_used() {
-    let source = source(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src"));
+    let source = std::fs::read_dir(env!("CARGO_MANIFEST_DIR"))
+        .unwrap()
+        .map(|feature| feature.unwrap().path().join("src"))
+        .chain([Path::new(env!("CARGO_MANIFEST_DIR")).join("src")])
+        .filter(|folder| folder.is_dir())
+        .map(|folder| source(&folder))
+        .collect::<String>();
     for Query { file, sql, .. } in queries() {
         let is_used = source.contains(&sql) || source.contains(&sql.replace('"', "\\\""));
         assert!(

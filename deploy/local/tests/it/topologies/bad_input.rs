@@ -313,7 +313,7 @@ fn quantities(ada: &Shopper<'_>) -> Vec<Row> {
         "0",
         "-1",
         "1.5",
-        "1e3",
+        "1e-3",
         "\"1\"",
         "null",
         "true",

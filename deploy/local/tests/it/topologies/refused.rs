@@ -93,6 +93,8 @@ pub(crate) async fn all(running: &Running, rows: Vec<Row>) {
             "title",
             "status",
             "detail",
+            "code",
+            "params",
             "invalid_params",
             "lines",
             "reason",
