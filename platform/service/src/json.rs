@@ -1,6 +1,6 @@
 //! Parses JSON bodies with a size limit. Errors name the field.
 
-mod scan;
+mod integers;
 
 use axum::{
     body::Bytes,
@@ -80,24 +80,30 @@ pub fn parse_json<T: DeserializeOwned>(body: &[u8]) -> Result<T, ProblemResponse
             &serde::de::Error::custom("expected an object, not a list"),
         ));
     }
-    serde_json::from_slice(body).or_else(|error| {
-        let Some(body) = scan::with_plain_integers(body) else {
-            return Err(explain(body, &error, has_wrong_value::<T>));
-        };
-        serde_json::from_slice(&body).map_err(|error| explain(&body, &error, has_wrong_value::<T>))
+    // Tracking the path doubles the parsing time, so do it only for a refused body.
+    serde_json::from_slice(body).or_else(|_| {
+        explain(
+            integers::with_plain_integers(body)
+                .as_deref()
+                .unwrap_or(body),
+        )
     })
 }
 
-fn has_wrong_value<T: DeserializeOwned>(text: &[u8]) -> bool {
-    serde_json::from_slice::<T>(text).is_err_and(|error| !error.is_eof())
-}
-
-fn explain(
-    body: &[u8],
-    error: &serde_json::Error,
-    is_refused: fn(&[u8]) -> bool,
-) -> ProblemResponse {
-    invalid(&scan::error_path(body, error, is_refused), error)
+fn explain<T: DeserializeOwned>(body: &[u8]) -> Result<T, ProblemResponse> {
+    let mut deserializer = serde_json::Deserializer::from_slice(body);
+    let value = serde_path_to_error::deserialize(&mut deserializer).map_err(|error| {
+        // A body that is not an object has no fields to name.
+        let is_object = body.trim_ascii_start().starts_with(b"{");
+        let path = if is_object {
+            error.path().to_string()
+        } else {
+            ".".to_owned()
+        };
+        invalid(&path, &error.into_inner())
+    })?;
+    deserializer.end().map_err(|error| invalid(".", &error))?;
+    Ok(value)
 }
 
 fn invalid(path: &str, error: &serde_json::Error) -> ProblemResponse {
@@ -158,10 +164,10 @@ mod tests {
     use std::collections::BTreeMap;
 
     use serde::Deserialize;
-    use serde_json::{Value, json};
+    use serde_json::json;
     use storefront_types::{Quantity, Sku};
 
-    use super::{field_error, parse_json};
+    use super::parse_json;
     use crate::parse_object;
 
     #[derive(Debug, Deserialize)]
@@ -210,19 +216,6 @@ mod tests {
         assert_eq!(refused(r#"[[{"sku": "a", "quantity": 1}]]"#), "body");
     }
 
-    /// Fails after its value was read, so serde_json notes a later position.
-    #[derive(Debug, Deserialize)]
-    #[serde(try_from = "u8")]
-    struct One;
-
-    impl TryFrom<u8> for One {
-        type Error = &'static str;
-
-        fn try_from(number: u8) -> Result<Self, Self::Error> {
-            (number == 1).then_some(Self).ok_or("use 1")
-        }
-    }
-
     #[derive(Debug, Deserialize)]
     #[serde(tag = "kind")]
     enum Tagged {
@@ -237,9 +230,8 @@ mod tests {
         flag: bool,
         quantity: Option<Quantity>,
         tagged: Option<Tagged>,
-        choice: Option<Result<One, String>>,
-        ones: Vec<One>,
-        by_sku: BTreeMap<Sku, One>,
+
+        by_sku: BTreeMap<Sku, u8>,
         lines: Vec<Line>,
     }
 
@@ -304,35 +296,8 @@ mod tests {
     }
 
     #[test]
-    fn finds_the_same_field_as_a_deserializer_that_tracks_the_path() {
-        let line = json!({"sku": "],\"{", "quantity": 1});
-        let valid = json!({
-            "amount": 1, "tagged": {"kind": "Units", "count": 1}, "choice": {"Ok": 1},
-            "ones": [1, 1, 1], "by_sku": {"ä\"": 1, "b": 1}, "lines": [line, line], "text": "",
-        });
-        let places = "/amount /tagged /tagged/kind /tagged/count /choice /choice/Ok /ones /ones/0 \
-            /ones/1 /ones/2 /by_sku /by_sku/ä\" /by_sku/b /lines /lines/0 /lines/1 /lines/0/sku \
-            /lines/1/quantity /text";
-        let values =
-            json!([null, true, 2, -1, 0.5, "x", [], [[]], {}, {"/": 1}, {"Ok": 1, "x": 1}]);
-        let mut differences = Vec::new();
-        for place in places.split(' ') {
-            for value in values.as_array().unwrap() {
-                let mut body: Value = valid.clone();
-                *body.pointer_mut(place).unwrap() = value.clone();
-                for text in [format!("{body}"), format!("{body:#}")] {
-                    let mut reader = serde_json::Deserializer::from_str(&text);
-                    let tracked = serde_path_to_error::deserialize::<_, Mixed>(&mut reader).err();
-                    let expected =
-                        tracked.map(|error| field_error(&error.path().to_string(), error.inner()));
-                    let found = parse_json::<Mixed>(text.as_bytes()).err();
-                    let found = found.map(|problem| problem.0.field_errors().remove(0));
-                    if found != expected {
-                        differences.push(format!("{place} = {value}: {found:?}, not {expected:?}"));
-                    }
-                }
-            }
-        }
-        assert!(differences.is_empty(), "{differences:#?}");
+    fn a_list_instead_of_a_number_names_the_field() {
+        let problem = parse_json::<Mixed>(br#"{"quantity": [1]}"#).unwrap_err().0;
+        assert_eq!(problem.invalid_params[0].name, "quantity");
     }
 }
