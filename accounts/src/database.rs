@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use sqlx::{PgPool, migrate::MigrateError};
+use sqlx::migrate::MigrateError;
 use storefront_service::{
-    database::{self, PoolLimits},
+    database::{self, Pool, PoolLimits},
     jobs::{Job, Progress, skip_failed},
 };
 
@@ -21,16 +21,16 @@ const DELETE_AT_ONCE: i64 = 1_000;
 const SWEEP_EVERY: Duration = Duration::from_secs(300);
 
 /// Creates a pool that connects at its first use.
-pub(crate) fn pool(url: &str) -> Result<PgPool, sqlx::Error> {
-    database::pool(url, "accounts", LIMITS)
+pub(crate) fn pool(url: &str) -> Result<Pool, sqlx::Error> {
+    database::pool(url, "accounts", LIMITS).map(Pool::from)
 }
 
-pub(crate) async fn migrate(pool: &PgPool) -> Result<(), MigrateError> {
-    database::migrate(pool, sqlx::migrate!()).await
+pub(crate) async fn migrate(pool: &Pool) -> Result<(), MigrateError> {
+    database::migrate(pool.inner(), sqlx::migrate!()).await
 }
 
 /// Deletes what has expired. Never ends.
-pub(crate) async fn sweep(pool: PgPool, job: Job) {
+pub(crate) async fn sweep(pool: Pool, job: Job) {
     const EXPIRED: [&str; 8] = [
         "delete from sign_in_code where address in (select address from sign_in_code where expires_at < now() limit $1)",
         "delete from browser_code where (address, browser) in

@@ -6,7 +6,8 @@ use std::time::Duration;
 use http::StatusCode;
 use notifications_api::{Addresses, NotificationsClient, Recipient};
 use orders_api::{EraseRequest, paths};
-use sqlx::{PgConnection, PgPool};
+use sqlx::PgConnection;
+use storefront_service::database::Pool;
 use storefront_service::{
     background_context,
     jobs::{Job, Progress, skip_failed},
@@ -43,7 +44,7 @@ pub(crate) struct OtherServices {
 
 #[derive(Clone)]
 pub(crate) struct Erasures {
-    pub(crate) sql: PgPool,
+    pub(crate) sql: Pool,
     pub(crate) notifications: NotificationsClient,
     pub(crate) others: OtherServices,
 }

@@ -8,7 +8,8 @@ use accounts_api::{
 use axum::{extract::State, response::IntoResponse};
 use http::{HeaderMap, StatusCode};
 use orders_api::Address;
-use sqlx::{PgConnection, Postgres, Transaction, types::Json};
+use sqlx::{PgConnection, types::Json};
+use storefront_service::database::Transaction;
 use storefront_service::{ProblemResponse, StrictJson, invalid, invalid_field, private};
 use storefront_types::{Problem, ProblemType, ProductId, ShopperId};
 use texts::clean;
@@ -278,10 +279,7 @@ pub(crate) async fn export(State(accounts): State<Arc<Accounts>>, headers: Heade
     ))
 }
 
-pub(crate) async fn erase_account(
-    sql: &mut Transaction<'_, Postgres>,
-    id: ShopperId,
-) -> Result<(), sqlx::Error> {
+pub(crate) async fn erase_account(sql: &mut Transaction, id: ShopperId) -> Result<(), sqlx::Error> {
     session::end_all(sql, id).await?;
     erasure::plan(sql, id).await?;
     sqlx::query("delete from account where id = $1")

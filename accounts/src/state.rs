@@ -6,8 +6,10 @@ use accounts_api::messages;
 use axum::response::Response;
 use http::HeaderMap;
 use notifications_api::NotificationsClient;
-use sqlx::PgPool;
-use storefront_service::{ProblemResponse, database::error_response};
+use storefront_service::{
+    ProblemResponse,
+    database::{Pool, error_response},
+};
 use storefront_token::{Claims, Kind, SigningKeys, Verifier, bearer};
 use storefront_types::{Problem, ProblemType, Region};
 use time::OffsetDateTime;
@@ -19,7 +21,7 @@ use crate::{
 
 /// Everything that a request uses.
 pub(crate) struct Accounts {
-    pub(crate) sql: PgPool,
+    pub(crate) sql: Pool,
     pub(crate) keys: SigningKeys,
     pub(crate) verifier: Verifier,
     pub(crate) notifications: NotificationsClient,

@@ -11,7 +11,7 @@ use catalog_recommendations::Recommendations;
 use catalog_reviews::Reviews;
 use catalog_search::{Catalog, search::Sort};
 use catalog_sellers::SellersState;
-use sqlx::PgPool;
+use storefront_service::database::Pool;
 use storefront_service::{
     CompleteDocument, StaffGuard, audit::VersionConflict, require_permission,
 };
@@ -24,7 +24,7 @@ use utoipa_axum::router::OpenApiRouter;
 #[derive(Clone)]
 pub(crate) struct Resources {
     pub(crate) catalog: Catalog,
-    pub(crate) pool: PgPool,
+    pub(crate) pool: Pool,
     pub(crate) verifier: Verifier,
     pub(crate) images: ImageStore,
     pub(crate) orders: Peers,

@@ -8,7 +8,7 @@ use std::{
 
 use orders_api::{ContractText, OrderWithBrowsers, OrdersToTellRequest};
 use serde::Deserialize;
-use sqlx::PgPool;
+use storefront_service::database::Pool;
 use storefront_types::OrderId;
 use tokio::{sync::Mutex, time::timeout};
 
@@ -16,7 +16,7 @@ use crate::{orders::Orders, queue::Claimed, template, texts::Texts};
 
 /// Lives as long as its batch, so a change of a text counts from the next batch on.
 pub(crate) struct Batch<'a> {
-    sql: &'a PgPool,
+    sql: &'a Pool,
     service: &'a Orders,
     orders: HashMap<OrderId, OrderWithBrowsers>,
     without_browsers: HashSet<OrderId>,
@@ -29,7 +29,7 @@ pub(crate) struct Batch<'a> {
 impl<'a> Batch<'a> {
     /// Reads the orders with one request. If that fails, each message reads its own.
     pub(crate) async fn prepare(
-        sql: &'a PgPool,
+        sql: &'a Pool,
         service: &'a Orders,
         messages: &[Claimed],
         patience: Duration,

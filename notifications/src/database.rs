@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use sqlx::{PgPool, migrate::MigrateError};
-use storefront_service::database::{self, PoolLimits};
+use sqlx::migrate::MigrateError;
+use storefront_service::database::{self, Pool, PoolLimits};
 
 /// No connection is used while a message is sent, so a few serve all workers.
 const LIMITS: PoolLimits = PoolLimits {
@@ -13,10 +13,10 @@ const LIMITS: PoolLimits = PoolLimits {
 };
 
 /// Creates a pool that connects at its first use.
-pub(crate) fn pool(url: &str) -> Result<PgPool, sqlx::Error> {
-    database::pool(url, "notifications", LIMITS)
+pub(crate) fn pool(url: &str) -> Result<Pool, sqlx::Error> {
+    database::pool(url, "notifications", LIMITS).map(Pool::from)
 }
 
-pub(crate) async fn migrate(pool: &PgPool) -> Result<(), MigrateError> {
-    database::migrate(pool, sqlx::migrate!()).await
+pub(crate) async fn migrate(pool: &Pool) -> Result<(), MigrateError> {
+    database::migrate(pool.inner(), sqlx::migrate!()).await
 }

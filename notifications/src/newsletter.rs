@@ -8,7 +8,7 @@ use minijinja::context;
 use notifications_api::{NewsletterRequest, Subscriber, paths};
 use orders_api::CLIENT_HEADER;
 use serde::Deserialize;
-use sqlx::PgPool;
+use storefront_service::database::Pool;
 use storefront_service::{ProblemResponse, StrictJson, StrictQuery, invalid};
 use storefront_types::{Page, Problem, ProblemType};
 use time::OffsetDateTime;
@@ -163,7 +163,7 @@ fn confirmation_page(
 /// The state of the route for staff.
 #[derive(Clone)]
 pub(crate) struct Subscribers {
-    pub(crate) sql: PgPool,
+    pub(crate) sql: Pool,
     pub(crate) stop_list: StopList,
 }
 

@@ -9,7 +9,8 @@ use std::{
 };
 
 use serde::{Deserialize, Serialize};
-use sqlx::{PgConnection, PgPool, Row, types::Json};
+use sqlx::{PgConnection, Row, types::Json};
+use storefront_service::database::Pool;
 use storefront_service::events::{Events, Place, Position};
 use time::OffsetDateTime;
 use tokio::sync::Notify;
@@ -139,14 +140,14 @@ async fn insert_messages(
 /// Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Queue {
-    pub(crate) sql: PgPool,
+    pub(crate) sql: Pool,
     /// Wakes the workers of this process.
     pub(crate) bell: Arc<Notify>,
     waiting: Arc<AtomicI64>,
 }
 
 impl Queue {
-    pub(crate) fn new(sql: PgPool) -> Self {
+    pub(crate) fn new(sql: Pool) -> Self {
         Self {
             sql,
             bell: Arc::default(),

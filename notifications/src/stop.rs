@@ -7,7 +7,7 @@ use hmac::{Hmac, KeyInit, Mac};
 use notifications_api::paths;
 use serde::Deserialize;
 use sha2::Sha256;
-use sqlx::PgPool;
+use storefront_service::database::Pool;
 use storefront_types::enum_names;
 use url::Url;
 use utoipa::ToSchema;
@@ -56,7 +56,7 @@ enum_names!(
 /// Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct StopList {
-    sql: PgPool,
+    sql: Pool,
     public_url: Url,
     /// PostgreSQL has the key, so that all instances accept the same links. Empty until the first
     /// connection.
@@ -64,7 +64,7 @@ pub(crate) struct StopList {
 }
 
 impl StopList {
-    pub(crate) fn new(sql: PgPool, public_url: &str) -> Result<Self, url::ParseError> {
+    pub(crate) fn new(sql: Pool, public_url: &str) -> Result<Self, url::ParseError> {
         let public_url = Url::parse(public_url)?.join(paths::STOP)?;
         Ok(Self {
             sql,

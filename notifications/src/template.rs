@@ -9,10 +9,11 @@ use http::HeaderMap;
 use notifications_api::{EmailPreview, NoticeKind, messages};
 use serde::Serialize;
 use serde_json::{Value, json};
-use sqlx::{PgPool, types::Json as SqlJson};
+use sqlx::types::Json as SqlJson;
 use storefront_service::{ProblemResponse, StrictJson, expected_version, invalid_field};
 use storefront_service::{
     audit::{VersionConflict, record_change, version_conflict},
+    database::Pool,
     invalid,
 };
 use storefront_types::{Page, Problem, ProblemType};
@@ -32,7 +33,7 @@ type Parts = BTreeMap<String, String>;
 
 #[derive(Clone)]
 pub(crate) struct Templates {
-    pub(crate) sql: PgPool,
+    pub(crate) sql: Pool,
     /// The name of the shop.
     pub(crate) shop: String,
 }
@@ -131,7 +132,7 @@ fn with_own(mut texts: Texts, name: &str, own: Parts) -> Texts {
 }
 
 /// Returns the texts for a message. Without PostgreSQL, the message gets the default texts.
-pub(crate) async fn texts_of(sql: &PgPool, name: &str, tag: &str) -> Texts {
+pub(crate) async fn texts_of(sql: &Pool, name: &str, tag: &str) -> Texts {
     let texts = texts(tag);
     let read = sqlx::query_scalar::<_, SqlJson<Parts>>(
         "select texts from message_template where name = $1 and language = $2",

@@ -12,7 +12,7 @@ use futures_util::future::join_all;
 use http::Request;
 use notifications_api::messages;
 use ring::hmac;
-use sqlx::PgPool;
+use storefront_service::database::Pool;
 use storefront_service::jobs::{Job, skip_failed};
 use storefront_tls::{PublicClient, TlsError};
 use storefront_types::Message;
@@ -37,13 +37,13 @@ const TOO_MANY_REQUESTS: i32 = 429;
 /// Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Webhooks {
-    sql: PgPool,
+    sql: Pool,
     http: PublicClient,
     allows_private: bool,
 }
 
 impl Webhooks {
-    pub(crate) fn new(sql: PgPool, allows_private: bool) -> Result<Self, TlsError> {
+    pub(crate) fn new(sql: Pool, allows_private: bool) -> Result<Self, TlsError> {
         let http = if allows_private {
             PublicClient::new(TIMEOUT)?
         } else {

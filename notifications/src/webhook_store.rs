@@ -1,7 +1,8 @@
 //! The events that webhooks get, in PostgreSQL. Several instances share them.
 
 use notifications_api::messages;
-use sqlx::{FromRow, PgConnection, PgPool};
+use sqlx::{FromRow, PgConnection};
+use storefront_service::database::Pool;
 use storefront_service::events::Event;
 use uuid::Uuid;
 
@@ -46,7 +47,7 @@ pub(crate) async fn add(sql: &mut PgConnection, events: &[Event]) -> Result<(), 
 }
 
 /// Returns the webhooks with events that are due.
-pub(crate) async fn due(sql: &PgPool) -> Result<Vec<Uuid>, sqlx::Error> {
+pub(crate) async fn due(sql: &Pool) -> Result<Vec<Uuid>, sqlx::Error> {
     let due = "select id from webhook where not is_paused and exists (
                    select from webhook_delivery where webhook_id = webhook.id and done_at is null and next_at <= now())";
     sqlx::query_scalar(due).fetch_all(sql).await
@@ -54,7 +55,7 @@ pub(crate) async fn due(sql: &PgPool) -> Result<Vec<Uuid>, sqlx::Error> {
 
 /// Takes up to 8 events of a webhook that are due. If this process crashes, another one sends them
 /// after a minute.
-pub(crate) async fn claim(sql: &PgPool, webhook: Uuid) -> Result<Vec<Claimed>, sqlx::Error> {
+pub(crate) async fn claim(sql: &Pool, webhook: Uuid) -> Result<Vec<Claimed>, sqlx::Error> {
     let claim = sqlx::query_as(
         "with due as (select number from webhook_delivery where webhook_id = $1 and done_at is null and next_at <= now()
                       order by next_at limit 8 for update skip locked)
@@ -70,7 +71,7 @@ pub(crate) async fn claim(sql: &PgPool, webhook: Uuid) -> Result<Vec<Claimed>, s
 /// receiver has accepted no other event in the meantime, or after a response with 410, it pauses the
 /// webhook instead.
 pub(crate) async fn record(
-    sql: &PgPool,
+    sql: &Pool,
     event: i64,
     status: Option<i32>,
     response: &str,

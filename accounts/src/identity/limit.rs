@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use sqlx::PgPool;
 use storefront_service::ProblemResponse;
+use storefront_service::database::Pool;
 use storefront_types::{Problem, ProblemType};
 use time::OffsetDateTime;
 
@@ -67,7 +67,7 @@ impl Limit {
     }
 
     /// Counts an event. Returns how many there were in this hour.
-    pub(super) async fn count(&self, sql: &PgPool) -> Result<i32, ProblemResponse> {
+    pub(super) async fn count(&self, sql: &Pool) -> Result<i32, ProblemResponse> {
         let count = sqlx::query_scalar::<_, i32>(
             "insert into attempt (subject, hour, count) values ($1, date_trunc('hour', now()), 1)
              on conflict (subject, hour) do update set count = attempt.count + 1 returning count",
@@ -80,7 +80,7 @@ impl Limit {
     }
 
     /// Counts an event, and refuses it beyond the limit.
-    pub(super) async fn take(&self, sql: &PgPool) -> Result<(), ProblemResponse> {
+    pub(super) async fn take(&self, sql: &Pool) -> Result<(), ProblemResponse> {
         if self.count(sql).await? <= self.limit {
             Ok(())
         } else {
@@ -89,7 +89,7 @@ impl Limit {
     }
 
     /// Takes back an event that had no effect.
-    pub(super) async fn give_back(&self, sql: &PgPool) {
+    pub(super) async fn give_back(&self, sql: &Pool) {
         let change = sqlx::query(
             "update attempt set count = count - 1 where subject = $1 and hour = date_trunc('hour', now())",
         );

@@ -1,7 +1,8 @@
 //! Codes and proved addresses in PostgreSQL.
 
 use accounts_api::Profile;
-use sqlx::{PgConnection, PgPool};
+use sqlx::PgConnection;
+use storefront_service::database::Pool;
 use storefront_types::{Region, ShopperId};
 use subtle::ConstantTimeEq;
 use uuid::Uuid;
@@ -48,7 +49,7 @@ pub(super) enum Owner {
 
 /// Replaces the last code of the browser.
 pub(super) async fn save_code(
-    sql: &PgPool,
+    sql: &Pool,
     address: &str,
     asker: &Asker,
     code: &Code,
@@ -162,7 +163,7 @@ pub(super) async fn prove_address(
 
 /// Compares a code, and opens the account of the address or a new one. A code works once.
 pub(super) async fn prove(
-    sql: &PgPool,
+    sql: &Pool,
     contact: &Contact,
     asker: &Asker,
     hash: &[u8; 32],
@@ -188,7 +189,7 @@ pub(super) async fn prove(
 
 /// Opens the account of an address that the shopper has proved, or a new one.
 pub(super) async fn open(
-    sql: &PgPool,
+    sql: &Pool,
     contact: &Contact,
     home: &Region,
     language: &str,

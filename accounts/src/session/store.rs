@@ -1,7 +1,8 @@
 //! Sessions in PostgreSQL.
 
 use accounts_api::{EndedSession, Session};
-use sqlx::{PgPool, Postgres, Row, Transaction};
+use sqlx::Row;
+use storefront_service::database::{Pool, Transaction};
 use storefront_token::new_session_id;
 use storefront_types::{Region, ShopperId};
 use time::OffsetDateTime;
@@ -27,7 +28,7 @@ fn unreadable(error: impl std::error::Error + Send + Sync + 'static) -> sqlx::Er
 }
 
 pub(crate) async fn begin(
-    sql: &PgPool,
+    sql: &Pool,
     account: ShopperId,
     device: &str,
 ) -> Result<Begun, sqlx::Error> {
@@ -67,7 +68,7 @@ pub(crate) async fn begin(
 
 /// Notes that the session is in use. `None` if it has ended.
 pub(super) async fn touch(
-    sql: &PgPool,
+    sql: &Pool,
     account: ShopperId,
     session: Uuid,
 ) -> Result<Option<Region>, sqlx::Error> {
@@ -87,7 +88,7 @@ pub(super) async fn touch(
 
 /// The newest sessions first.
 pub(crate) async fn all(
-    sql: &PgPool,
+    sql: &Pool,
     account: ShopperId,
     current: Uuid,
 ) -> Result<Vec<Session>, sqlx::Error> {
@@ -112,7 +113,7 @@ pub(crate) async fn all(
 
 /// Edges ask for the numbers after the last one that they know, so the numbers must appear in
 /// order.
-async fn lock(transaction: &mut Transaction<'_, Postgres>) -> Result<(), sqlx::Error> {
+async fn lock(transaction: &mut Transaction) -> Result<(), sqlx::Error> {
     sqlx::query("select pg_advisory_xact_lock(hashtextextended('ended_session', 0))")
         .execute(&mut **transaction)
         .await
@@ -121,7 +122,7 @@ async fn lock(transaction: &mut Transaction<'_, Postgres>) -> Result<(), sqlx::E
 
 /// Returns false if the account has no session with this id.
 pub(super) async fn end(
-    sql: &PgPool,
+    sql: &Pool,
     account: ShopperId,
     session: Uuid,
 ) -> Result<bool, sqlx::Error> {
@@ -143,7 +144,7 @@ pub(super) async fn end(
 
 /// Ends every session of an account.
 pub(crate) async fn end_all(
-    transaction: &mut Transaction<'_, Postgres>,
+    transaction: &mut Transaction,
     account: ShopperId,
 ) -> Result<(), sqlx::Error> {
     end_others(transaction, account, Uuid::nil()).await
@@ -151,7 +152,7 @@ pub(crate) async fn end_all(
 
 /// Ends all sessions of an account except the `current` one.
 pub(crate) async fn end_others(
-    transaction: &mut Transaction<'_, Postgres>,
+    transaction: &mut Transaction,
     account: ShopperId,
     current: Uuid,
 ) -> Result<(), sqlx::Error> {
@@ -167,7 +168,7 @@ pub(crate) async fn end_others(
         .map(drop)
 }
 
-pub(super) async fn ended(sql: &PgPool, after: i64) -> Result<Vec<EndedSession>, sqlx::Error> {
+pub(super) async fn ended(sql: &Pool, after: i64) -> Result<Vec<EndedSession>, sqlx::Error> {
     let ended = sqlx::query(
         "select number, session_id from ended_session where number > $1 order by number limit $2",
     );

@@ -6,7 +6,7 @@ use accounts_api::{ADDRESS_HEADER, AccessEntry, AccessOutcome};
 use axum::extract::State;
 use http::{HeaderMap, StatusCode};
 use serde::Deserialize;
-use sqlx::PgPool;
+use storefront_service::database::Pool;
 use storefront_service::{StrictQuery, page_limit, private};
 use storefront_types::Page;
 use time::OffsetDateTime;
@@ -53,7 +53,7 @@ const fn name_of(outcome: AccessOutcome) -> &'static str {
 ///
 /// `subject` is the id and the name of the colleague or the API key.
 pub(super) async fn record(
-    sql: &PgPool,
+    sql: &Pool,
     outcome: AccessOutcome,
     subject: Option<(Uuid, &str)>,
     origin: &Origin,

@@ -6,7 +6,7 @@ use catalog_products::response::{Answer, database_error};
 use http::StatusCode;
 use serde::Deserialize;
 use serde_json::json;
-use sqlx::PgPool;
+use storefront_service::database::Pool;
 use storefront_service::{ProblemResponse, Staff, StrictJson, invalid, private};
 use storefront_token::Scope;
 use storefront_types::{MAX_PAGE_LIMIT, Problem, ProductId};
@@ -50,7 +50,7 @@ struct BatchValues {
 #[utoipa::path(post, path = paths::BATCH, request_body = Batch, extensions(("x-permission" = json!("products")), ("x-seller" = json!(true))),
     responses((status = 200, description = "All products are changed"), (status = 409, body = Problem, description = "Some products are not changed. The first refusal decides the status")))]
 pub(crate) async fn batch(
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
     staff: Staff,
     StrictJson(batch): StrictJson<Batch>,
 ) -> Answer {
@@ -80,7 +80,7 @@ pub(crate) async fn batch(
 }
 
 async fn one(
-    pool: &PgPool,
+    pool: &Pool,
     scope: &Scope,
     batch: &Batch,
     id: ProductId,

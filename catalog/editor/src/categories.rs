@@ -18,7 +18,8 @@ use catalog_products::{
 };
 use http::{HeaderMap, StatusCode};
 use serde::Deserialize;
-use sqlx::{PgConnection, PgPool};
+use sqlx::PgConnection;
+use storefront_service::database::Pool;
 use storefront_service::{ProblemResponse, StrictJson, invalid_field, private, with_etag};
 use storefront_types::{Page, ProblemType};
 use texts::{clean, code};
@@ -117,7 +118,7 @@ fn checked(path: &str) -> Result<String, ProblemResponse> {
 /// Returns all categories. The `ETag` is the version of the shop's profile, which has their names
 /// and positions.
 #[utoipa::path(get, path = paths::CATEGORIES, extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))), responses((status = 200, body = Page<AdminCategory>)))]
-pub(crate) async fn list(State(pool): State<PgPool>) -> Answer {
+pub(crate) async fn list(State(pool): State<Pool>) -> Answer {
     let mut sql = pool.acquire().await.map_err(database_error)?;
     let (version, shop) = read(&mut sql, SHOP).await.map_err(database_error)?;
     let page = Page {
@@ -131,7 +132,7 @@ pub(crate) async fn list(State(pool): State<PgPool>) -> Answer {
 #[utoipa::path(post, path = paths::CATEGORIES, request_body = NewCategory, extensions(("x-permission" = json!("products"))),
     responses((status = 201, body = AdminCategory)))]
 pub(crate) async fn create(
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
     StrictJson(new): StrictJson<NewCategory>,
 ) -> Answer {
     let mut path = Some(checked(&new.path)?);
@@ -153,7 +154,7 @@ pub(crate) async fn create(
 #[utoipa::path(patch, path = paths::CATEGORY, params(("id" = String, Path), ("If-Match" = String, Header, description = "The ETag of the list", pattern = r#"^"[0-9]{1,18}"$"#)),
     request_body = CategoryChange, extensions(("x-permission" = json!("products"))), responses((status = 200, body = AdminCategory), OutdatedVersion))]
 pub(crate) async fn change(
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
     Path(id): Path<String>,
     headers: HeaderMap,
     StrictJson(change): StrictJson<CategoryChange>,

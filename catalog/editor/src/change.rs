@@ -11,7 +11,8 @@ use catalog_products::{
 };
 use http::{HeaderMap, HeaderValue, StatusCode, header};
 use serde_json::Value;
-use sqlx::{PgConnection, PgTransaction};
+use sqlx::PgConnection;
+use storefront_service::database::Transaction;
 use storefront_service::{
     ProblemResponse, Staff, audit, audit::Version, expected_version, invalid, invalid_field,
     merge_patch, private, with_etag,
@@ -62,7 +63,7 @@ async fn categorize(
 }
 
 /// Stores a new product, and commits the SQL transaction.
-pub(crate) async fn created(mut sql: PgTransaction<'_>, mut product: ProductRecord) -> Answer {
+pub(crate) async fn created(mut sql: Transaction, mut product: ProductRecord) -> Answer {
     categorize(&mut sql, &mut product).await?;
     let (id, conflict) = store::create(&mut sql, &product)
         .await
@@ -86,7 +87,7 @@ fn complete_skus(patch: &mut Value, owner: &SellerId) {
 
 /// Applies a merge patch to a product that the SQL transaction has locked.
 pub(crate) async fn patched(
-    mut sql: PgTransaction<'_>,
+    mut sql: Transaction,
     id: ProductId,
     version: i64,
     current: ProductRecord,
@@ -129,7 +130,7 @@ pub(crate) async fn seen(
 /// its new version.
 pub(crate) async fn published(
     status: StatusCode,
-    mut sql: PgTransaction<'_>,
+    mut sql: Transaction,
     id: ProductId,
     before: Option<Version<'_>>,
 ) -> Answer {

@@ -5,7 +5,7 @@ use catalog_api::{AdminProduct, ProductState, paths::admin as paths};
 use catalog_products::response::{Answer, database_error};
 use serde::Deserialize;
 use serde_json::json;
-use sqlx::PgPool;
+use storefront_service::database::Pool;
 use storefront_service::{Staff, StrictJson};
 use storefront_token::Permission;
 use storefront_types::{Problem, ProductId, SellerId};
@@ -28,7 +28,7 @@ pub(crate) struct NewCopy {
 #[utoipa::path(post, path = paths::PRODUCT_COPIES, params(("id" = ProductId, Path)), request_body = NewCopy, extensions(("x-permission" = json!("products"))),
     responses((status = 201, body = AdminProduct), (status = 409, body = Problem, description = "The seller has a copy already")))]
 pub(crate) async fn copy(
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
     staff: Staff,
     Path(id): Path<String>,
     StrictJson(NewCopy { owner }): StrictJson<NewCopy>,

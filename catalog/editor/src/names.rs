@@ -11,7 +11,8 @@ use catalog_products::{
 };
 use http::StatusCode;
 use serde::Deserialize;
-use sqlx::{PgConnection, PgPool};
+use sqlx::PgConnection;
+use storefront_service::database::Pool;
 use storefront_service::{Staff, StrictJson, invalid, private};
 use storefront_token::Scope;
 use texts::{code, lookup, lookup::Found};
@@ -190,7 +191,7 @@ async fn tags_like(
 #[utoipa::path(post, path = paths::NAMES, request_body = Typed, extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))),
     responses((status = 200, body = Names)))]
 pub(crate) async fn find_names(
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
     staff: Staff,
     StrictJson(typed): StrictJson<Typed>,
 ) -> Answer {
@@ -232,7 +233,7 @@ pub(crate) async fn find_names(
 /// Returns the tags that most of the newest products have, by name.
 #[utoipa::path(get, path = paths::TAGS, extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))),
     responses((status = 200, body = Tags)))]
-pub(crate) async fn list_tags(State(pool): State<PgPool>, staff: Staff) -> Answer {
+pub(crate) async fn list_tags(State(pool): State<Pool>, staff: Staff) -> Answer {
     let scope = staff.scope();
     let find = "select tag from (select content from product where $3::text is null or owner = $3 order by number desc limit $1) newest,
             jsonb_array_elements_text(content -> 'tags') tag

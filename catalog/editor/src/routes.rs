@@ -20,7 +20,7 @@ use catalog_products::{
 use http::{HeaderMap, StatusCode};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use sqlx::PgPool;
+use storefront_service::database::Pool;
 use storefront_service::{
     Staff, StrictJson, StrictQuery, audit,
     audit::{AuditEntry, AuditQuery},
@@ -64,7 +64,7 @@ struct ListQuery {
 /// The state of the routes.
 #[derive(Clone, FromRef)]
 pub struct Editor {
-    pub pool: PgPool,
+    pub pool: Pool,
     pub images: ImageStore,
 }
 
@@ -90,7 +90,7 @@ pub fn staff_routes() -> OpenApiRouter<Editor> {
 #[utoipa::path(get, path = paths::PRODUCTS, params(ListQuery), extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))),
     responses((status = 200, body = Page<AdminListItem>)))]
 async fn list(
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
     staff: Staff,
     StrictQuery(query): StrictQuery<ListQuery>,
 ) -> Answer {
@@ -119,7 +119,7 @@ async fn list(
 /// One product, also if it is not on sale.
 #[utoipa::path(get, path = paths::PRODUCT, params(("id" = ProductId, Path)), extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))),
     responses((status = 200, body = AdminProduct)))]
-async fn show(State(pool): State<PgPool>, staff: Staff, Path(id): Path<String>) -> Answer {
+async fn show(State(pool): State<Pool>, staff: Staff, Path(id): Path<String>) -> Answer {
     let id = product_id(&id)?;
     let mut sql = pool.begin().await.map_err(database_error)?;
     let saved = find(&mut sql, &staff.scope(), id).await?;
@@ -130,7 +130,7 @@ async fn show(State(pool): State<PgPool>, staff: Staff, Path(id): Path<String>) 
 #[utoipa::path(post, path = paths::PRODUCTS, request_body = ProductFields, extensions(("x-permission" = json!("products")), ("x-seller" = json!(true))),
     responses((status = 201, body = AdminProduct), (status = 409, body = Problem, description = "Another product has the handle or sells a SKU. `invalid_params` names the field")))]
 async fn create(
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
     staff: Staff,
     StrictJson(mut body): StrictJson<Value, MAX_BODY_BYTES>,
 ) -> Answer {
@@ -153,7 +153,7 @@ async fn create(
     extensions(("x-permission" = json!("products")), ("x-seller" = json!(true))),
     responses((status = 200, body = AdminProduct), OutdatedVersion, (status = 409, body = Problem, description = "Another product has the handle or sells a SKU. `invalid_params` names the field")))]
 async fn change(
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
     Path(id): Path<String>,
     staff: Staff,
     headers: HeaderMap,
@@ -171,7 +171,7 @@ async fn change(
     extensions(("x-permission" = json!("products")), ("x-seller" = json!(true))),
     responses((status = 204), OutdatedVersion))]
 async fn delete(
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
     Path(id): Path<String>,
     staff: Staff,
     headers: HeaderMap,
@@ -235,7 +235,7 @@ async fn add_picture(
 #[utoipa::path(get, path = paths::AUDIT, params(AuditQuery), extensions(("x-permission" = json!("audit"))),
     responses((status = 200, body = Page<AuditEntry>)))]
 async fn audit_log(
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
     StrictQuery(query): StrictQuery<AuditQuery>,
 ) -> Answer {
     let query = query.check()?;

@@ -18,10 +18,10 @@ use catalog_products::{
 };
 use http::{HeaderMap, HeaderValue, StatusCode};
 use serde_json::Value;
-use sqlx::PgPool;
 use storefront_service::{
-    ProblemResponse, StrictJson, database::DatabaseArgs, invalid, merge_patch, parse_object,
-    private,
+    ProblemResponse, StrictJson,
+    database::{DatabaseArgs, Pool},
+    invalid, merge_patch, parse_object, private,
 };
 use storefront_types::{FieldError, Message, Problem};
 use texts::{clean, code};
@@ -54,7 +54,7 @@ pub struct SetShopArgs {
 /// Returns the shop's name, look, languages and own pages. A shop with sellers also sends the header
 /// `Has-Sellers: true`.
 #[utoipa::path(get, path = paths::SHOP, extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))), responses((status = 200, body = ShopProfile)))]
-pub(crate) async fn show(State(pool): State<PgPool>) -> Answer {
+pub(crate) async fn show(State(pool): State<Pool>) -> Answer {
     let mut sql = pool.acquire().await.map_err(database_error)?;
     let (version, shop) = read::<ShopProfile>(&mut sql, SHOP)
         .await
@@ -76,7 +76,7 @@ pub(crate) async fn show(State(pool): State<PgPool>) -> Answer {
     request_body(content = ShopProfile, content_type = "application/merge-patch+json"), extensions(("x-permission" = json!("content"))),
     responses((status = 200, body = ShopProfile), OutdatedVersion))]
 pub(crate) async fn change(
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
     headers: HeaderMap,
     StrictJson(patch): StrictJson<Value, MAX_BYTES>,
 ) -> axum::response::Result<Response> {

@@ -11,7 +11,8 @@ use catalog_products::{
 };
 use http::StatusCode;
 use serde::Deserialize;
-use sqlx::{PgPool, Row, postgres::PgRow, types::Json};
+use sqlx::{Row, postgres::PgRow, types::Json};
+use storefront_service::database::Pool;
 use storefront_service::{
     ProblemResponse, Staff, StrictQuery, invalid, invalid_field, page_limit, private,
 };
@@ -88,7 +89,7 @@ fn listed(row: &PgRow) -> Result<ListedVariant, sqlx::Error> {
 /// Returns the variants with these SKUs. If several products have one, the one on sale counts, and
 /// then the newest.
 async fn named(
-    pool: &PgPool,
+    pool: &Pool,
     scope: &Scope,
     skus: &[Sku],
 ) -> Result<Vec<ListedVariant>, sqlx::Error> {
@@ -114,7 +115,7 @@ async fn named(
 #[utoipa::path(get, path = paths::VARIANTS, params(VariantQuery), extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))),
     responses((status = 200, body = Page<ListedVariant>)))]
 pub(crate) async fn list_variants(
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
     staff: Staff,
     StrictQuery(query): StrictQuery<VariantQuery>,
 ) -> Answer {

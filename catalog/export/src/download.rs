@@ -14,7 +14,8 @@ use catalog_products::{
 use futures_util::stream;
 use http::header;
 use serde::Deserialize;
-use sqlx::{PgPool, types::Json};
+use sqlx::types::Json;
+use storefront_service::database::Pool;
 use storefront_service::{Staff, StrictQuery};
 use storefront_types::{Currency, ProblemType, SellerId};
 use texts::spreadsheet::Dialect;
@@ -36,7 +37,7 @@ struct FileQuery {
 }
 
 struct Download {
-    pool: PgPool,
+    pool: Pool,
     seller: SellerId,
     usual: Currency,
     dialect: Dialect,
@@ -65,7 +66,7 @@ impl Download {
 }
 
 /// The CSV download of the admin API.
-pub fn staff_routes() -> OpenApiRouter<PgPool> {
+pub fn staff_routes() -> OpenApiRouter<Pool> {
     OpenApiRouter::default().routes(routes!(download_products))
 }
 
@@ -75,7 +76,7 @@ pub fn staff_routes() -> OpenApiRouter<PgPool> {
     extensions(("x-permission" = json!("products")), ("x-seller" = json!(true))),
     responses((status = 200, content_type = "text/csv", body = String)))]
 async fn download_products(
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
     staff: Staff,
     Path(id): Path<String>,
     StrictQuery(query): StrictQuery<FileQuery>,

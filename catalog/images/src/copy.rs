@@ -8,7 +8,8 @@ use catalog_products::{leadership::Leadership, store, store::Saved};
 use futures_util::{StreamExt, stream};
 use http::{Request, header};
 use serde_json::json;
-use sqlx::{PgConnection, PgPool};
+use sqlx::PgConnection;
+use storefront_service::database::Pool;
 use storefront_service::{
     audit,
     jobs::{Job, Progress},
@@ -41,7 +42,7 @@ const MAX_REDIRECTS: usize = 5;
 /// Copies what is due. Cheap to clone.
 #[derive(Clone)]
 pub struct ImageCopier {
-    pool: PgPool,
+    pool: Pool,
     images: ImageStore,
     http: PublicClient,
 }
@@ -57,7 +58,7 @@ struct PendingCopy {
 
 impl ImageCopier {
     /// `allows_private`: also fetch from private addresses, for tests.
-    pub fn new(pool: PgPool, images: ImageStore, allows_private: bool) -> Result<Self, TlsError> {
+    pub fn new(pool: Pool, images: ImageStore, allows_private: bool) -> Result<Self, TlsError> {
         let http = match allows_private {
             true => PublicClient::new(LIMIT)?,
             false => PublicClient::of_strangers(LIMIT)?,
@@ -230,7 +231,7 @@ async fn show_copies(
 
 /// Makes the copies of all images due that products show from other shops. `owner`: only for
 /// the products of this seller.
-pub(crate) async fn copy_all(pool: &PgPool, owner: Option<&str>) -> Result<(), sqlx::Error> {
+pub(crate) async fn copy_all(pool: &Pool, owner: Option<&str>) -> Result<(), sqlx::Error> {
     let enqueue = "insert into picture_copy (product_id, source)
          select distinct id, source #>> '{}' from product,
              lateral (select jsonb_path_query(content, '$.images[*].src') union select jsonb_path_query(content, '$.variants[*].image.src')) as pictures (source)

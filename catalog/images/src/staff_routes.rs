@@ -5,7 +5,8 @@ use catalog_api::paths::admin as paths;
 use catalog_products::response::{Answer, database_error};
 use http::StatusCode;
 use serde::Serialize;
-use sqlx::{FromRow, PgPool};
+use sqlx::FromRow;
+use storefront_service::database::Pool;
 use storefront_service::{Staff, private};
 use storefront_token::Scope;
 use storefront_types::{Message, ProductId};
@@ -42,11 +43,11 @@ struct PictureCopies {
 }
 
 /// Image copying in the admin API.
-pub fn staff_routes() -> OpenApiRouter<PgPool> {
+pub fn staff_routes() -> OpenApiRouter<Pool> {
     OpenApiRouter::default().routes(routes!(show, start))
 }
 
-async fn progress(pool: &PgPool, scope: &Scope, status: StatusCode) -> Answer {
+async fn progress(pool: &Pool, scope: &Scope, status: StatusCode) -> Answer {
     let counts = "select count(src), count(*) filter (where src is null and due_at is not null), count(*) filter (where src is null and due_at is null)
          from picture_copy where $1::text is null or product_id in (select id from product where owner = $1)";
     let (copied, waiting, failed) = sqlx::query_as(counts)
@@ -75,14 +76,14 @@ async fn progress(pool: &PgPool, scope: &Scope, status: StatusCode) -> Answer {
 
 /// Returns how many pictures of other shops are copied, and which failed.
 #[utoipa::path(get, path = paths::PICTURE_COPIES, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 200, body = PictureCopies)))]
-async fn show(State(pool): State<PgPool>, staff: Staff) -> Answer {
+async fn show(State(pool): State<Pool>, staff: Staff) -> Answer {
     progress(&pool, &staff.scope(), StatusCode::OK).await
 }
 
 /// Copies all pictures that products show from other shops, in the background. Also tries those
 /// again that failed.
 #[utoipa::path(post, path = paths::PICTURE_COPIES, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 202, body = PictureCopies)))]
-async fn start(State(pool): State<PgPool>, staff: Staff) -> Answer {
+async fn start(State(pool): State<Pool>, staff: Staff) -> Answer {
     crate::copy::copy_all(&pool, staff.scope().as_argument())
         .await
         .map_err(database_error)?;

@@ -10,7 +10,8 @@ use std::{
 use anyhow::Context;
 use catalog_products::leadership::Leadership;
 use serde_json::json;
-use sqlx::{FromRow, PgPool, types::Json};
+use sqlx::{FromRow, types::Json};
+use storefront_service::database::Pool;
 use storefront_service::jobs::Job;
 use storefront_types::{Currency, SellerId, Sku};
 use tokio::time::timeout;
@@ -35,7 +36,7 @@ const MAX_WORK: Duration = Duration::from_secs(10 * 60);
 
 /// Works on imports while this catalog writes the search index. After a crash, another catalog
 /// continues. Never returns.
-pub async fn run_imports((pool, leadership): (PgPool, Leadership), job: Job) {
+pub async fn run_imports((pool, leadership): (Pool, Leadership), job: Job) {
     job.every(PAUSE, || leadership.if_leader(work(&pool))).await;
 }
 
@@ -53,7 +54,7 @@ struct PendingImport {
     may_uncount: bool,
 }
 
-async fn work(pool: &PgPool) -> anyhow::Result<()> {
+async fn work(pool: &Pool) -> anyhow::Result<()> {
     let begin =
         "update product_import set attempts = attempts + 1 where state in ('checking', 'applying')
              and seller = (select seller from product_import where state in ('checking', 'applying') order by upload limit 1)
@@ -118,10 +119,7 @@ async fn work(pool: &PgPool) -> anyhow::Result<()> {
 }
 
 /// Imports the file, or finds out what it would change.
-async fn read(
-    pool: PgPool,
-    waiting: PendingImport,
-) -> anyhow::Result<(Report, BTreeMap<Sku, u32>)> {
+async fn read(pool: Pool, waiting: PendingImport) -> anyhow::Result<(Report, BTreeMap<Sku, u32>)> {
     let currency = waiting.currency.parse()?;
     // The products need the processor for seconds, and requests must not wait for it.
     let import = move || {
@@ -146,7 +144,7 @@ async fn read(
 /// each SKU. `may_uncount`: the merchant agreed to sell variants without a limit that the shop
 /// counts. `owner`: the seller who uploaded the file.
 async fn upload(
-    pool: PgPool,
+    pool: Pool,
     owner: Option<SellerId>,
     file: impl Read + Seek,
     currency: Currency,

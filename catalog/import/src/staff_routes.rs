@@ -12,7 +12,8 @@ use catalog_products::{
 use http::{HeaderMap, StatusCode};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use sqlx::{FromRow, PgPool, types::Json};
+use sqlx::{FromRow, types::Json};
+use storefront_service::database::Pool;
 use storefront_service::{
     ProblemResponse, Staff, StrictJson, StrictQuery, audit, expected_version, invalid,
     invalid_field, private, with_etag,
@@ -92,7 +93,7 @@ struct Confirmation {
 }
 
 /// Product imports in the admin API.
-pub fn staff_routes() -> OpenApiRouter<PgPool> {
+pub fn staff_routes() -> OpenApiRouter<Pool> {
     OpenApiRouter::default()
         .routes(routes!(show_import, upload))
         .routes(routes!(imported_stock))
@@ -107,7 +108,7 @@ fn importer(staff: &Staff) -> String {
 
 /// Waits until the catalog that works on the import has a result. Fails if a colleague uploads
 /// another file than `upload` meanwhile.
-async fn result(pool: &PgPool, staff: &Staff, status: StatusCode, upload: Option<Uuid>) -> Answer {
+async fn result(pool: &Pool, staff: &Staff, status: StatusCode, upload: Option<Uuid>) -> Answer {
     let until = Instant::now() + PATIENCE;
     loop {
         let find = "select version, state, currency, report, file_name, uploaded_by, upload from product_import where seller = $1";
@@ -132,7 +133,7 @@ async fn result(pool: &PgPool, staff: &Staff, status: StatusCode, upload: Option
 
 /// Returns the current import.
 #[utoipa::path(get, path = paths::IMPORT, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 200, body = ProductImport)))]
-async fn show_import(State(pool): State<PgPool>, staff: Staff) -> Answer {
+async fn show_import(State(pool): State<Pool>, staff: Staff) -> Answer {
     result(&pool, &staff, StatusCode::OK, None).await
 }
 
@@ -141,7 +142,7 @@ async fn show_import(State(pool): State<PgPool>, staff: Staff) -> Answer {
 #[utoipa::path(post, path = paths::IMPORT, params(UploadQuery), request_body(content = String, content_type = "text/csv"), extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))),
     responses((status = 202, body = ProductImport), (status = 409, body = Problem, description = "The shop applies another file now")))]
 async fn upload(
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
     staff: Staff,
     StrictQuery(query): StrictQuery<UploadQuery>,
     file: Bytes,
@@ -190,7 +191,7 @@ async fn upload(
 #[utoipa::path(post, path = paths::IMPORT_COLUMNS, params(("If-Match" = String, Header, description = "The ETag of the import", pattern = r#"^"[0-9]{1,18}"$"#)),
     request_body = Assignment, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 202, body = ProductImport), OutdatedVersion))]
 async fn assign(
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
     staff: Staff,
     headers: HeaderMap,
     StrictJson(Assignment { columns }): StrictJson<Assignment>,
@@ -228,7 +229,7 @@ fn outdated() -> ProblemResponse {
 /// Returns the units on hand by SKU in the file of the last import. `/admin/v1/stock/counts`
 /// accepts 1,000 of them at once.
 #[utoipa::path(get, path = paths::IMPORTED_STOCK, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 200, body = Object)))]
-async fn imported_stock(State(pool): State<PgPool>, staff: Staff) -> Answer {
+async fn imported_stock(State(pool): State<Pool>, staff: Staff) -> Answer {
     let stock = sqlx::query_scalar(
         "select coalesce(stock, '{}') from product_import where state = 'done' and seller = $1",
     )
@@ -242,7 +243,7 @@ async fn imported_stock(State(pool): State<PgPool>, staff: Staff) -> Answer {
 #[utoipa::path(post, path = paths::APPLY_IMPORT, params(("If-Match" = String, Header, description = "The ETag of the import", pattern = r#"^"[0-9]{1,18}"$"#)),
     request_body = Confirmation, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 202, body = ProductImport), OutdatedVersion))]
 async fn apply(
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
     staff: Staff,
     headers: HeaderMap,
     StrictJson(with): StrictJson<Confirmation>,

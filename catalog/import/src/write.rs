@@ -16,7 +16,8 @@ use catalog_products::{
     store::{ProductBatch, Stored},
 };
 use futures_util::TryStreamExt;
-use sqlx::{PgConnection, PgPool, PgTransaction, Row as _};
+use sqlx::{PgConnection, Row as _};
+use storefront_service::database::{Pool, Transaction};
 use storefront_types::{Message, SellerId, Sku};
 use texts::code;
 use uuid::Uuid;
@@ -47,7 +48,7 @@ const MAX_CONFLICTING: usize = 10_000;
 const NUMBER_BYTES: usize = 12;
 
 pub(crate) struct Writer {
-    pool: PgPool,
+    pool: Pool,
     /// The seller who imports. It changes only its own products.
     owner: Option<SellerId>,
     dry_run: bool,
@@ -153,7 +154,7 @@ impl Product {
 
 impl Writer {
     pub(crate) fn new(
-        pool: PgPool,
+        pool: Pool,
         owner: Option<SellerId>,
         dry_run: bool,
         has_all: bool,
@@ -347,7 +348,7 @@ impl Writer {
     /// `moved`: SKUs that the files give to other products, with the handles that have them now.
     async fn write(
         &mut self,
-        mut sql: PgTransaction<'static>,
+        mut sql: Transaction,
         mut changes: Vec<(Option<Stored>, ProductRecord)>,
         moved: &[(String, Sku)],
     ) -> anyhow::Result<()> {

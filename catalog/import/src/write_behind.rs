@@ -7,7 +7,7 @@ use std::collections::HashSet;
 
 use anyhow::Context;
 use catalog_products::store::ProductBatch;
-use sqlx::PgTransaction;
+use storefront_service::database::Transaction;
 use tokio_util::task::AbortOnDropHandle;
 
 #[derive(Default)]
@@ -29,7 +29,7 @@ impl WriteBehind {
     /// Begins after the last products, so that all keep the order of their file.
     pub(crate) async fn begin(
         &mut self,
-        mut sql: PgTransaction<'static>,
+        mut sql: Transaction,
         batch: ProductBatch,
     ) -> anyhow::Result<()> {
         let handles = batch.handles().map(str::to_owned).collect();

@@ -10,7 +10,8 @@ use catalog_api::Supply;
 use inventory_api::{
     BatchRequest, CommandRequest, InAdvanceRequest, InventoryClient, MAX_IN_ADVANCE, OutcomeCode,
 };
-use sqlx::{PgConnection, PgPool};
+use sqlx::PgConnection;
+use storefront_service::database::Pool;
 use storefront_service::{
     background_context,
     jobs::{Job, skip_failed},
@@ -84,14 +85,14 @@ pub(crate) async fn store_limits(
 }
 
 /// Runs until the program stops. Several catalogs may do this at the same time.
-pub async fn follow((pool, inventory): (PgPool, InventoryClient), job: Job) {
+pub async fn follow((pool, inventory): (Pool, InventoryClient), job: Job) {
     job.every(EVERY, || pass(&pool, &inventory)).await;
 }
 
 /// A command for the inventory.
 type Due = (String, String, Uuid, i64);
 
-async fn pass(pool: &PgPool, inventory: &InventoryClient) -> anyhow::Result<()> {
+async fn pass(pool: &Pool, inventory: &InventoryClient) -> anyhow::Result<()> {
     loop {
         // An import keeps its rows locked until it ends. To wait for them could stop it with a deadlock.
         let plan = "with due as (

@@ -4,7 +4,8 @@
 //! The first released version left out all signs, so `R&D` had the address `r-d`.
 
 use serde_json::{Map, Value};
-use sqlx::{PgPool, types::Json};
+use sqlx::types::Json;
+use storefront_service::database::Pool;
 
 use crate::{
     record::{category_path, former_slug, slug},
@@ -15,7 +16,7 @@ use crate::{
 const LISTS: [&str; 2] = ["categories", "category_order"];
 
 /// Copies the settings once. The old entries stay for catalogs that are not updated yet.
-pub(crate) async fn keep_settings(pool: &PgPool) -> Result<(), sqlx::Error> {
+pub(crate) async fn keep_settings(pool: &Pool) -> Result<(), sqlx::Error> {
     let mut sql = pool.begin().await?;
     let find = "select name, content from search_setting
          where not has_current_addresses and name in ($1, $2) order by name for update";

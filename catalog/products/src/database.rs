@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use sqlx::{AssertSqlSafe, PgPool, SqlSafeStr, migrate::MigrateError};
-use storefront_service::{database, database::PoolLimits};
+use sqlx::{AssertSqlSafe, SqlSafeStr, migrate::MigrateError};
+use storefront_service::database::{self, Pool, PoolLimits};
 
 use crate::category_slugs;
 
@@ -15,17 +15,17 @@ const LIMITS: PoolLimits = PoolLimits {
 };
 
 /// Creates a pool that connects at its first use.
-pub fn pool(url: &str) -> Result<PgPool, sqlx::Error> {
+pub fn pool(url: &str) -> Result<Pool, sqlx::Error> {
     // PostgreSQL expects thousands of products for each SKU that it looks up. In a large shop, it
     // would compile such a query, which takes a hundred times as long as running it.
     let no_compiler = ("jit", "off");
     // A search notes which of a million products have a word. With less memory, it notes only their
     // pages, and reads all products there.
     let memory = ("work_mem", "32MB");
-    database::pool_with(url, "catalog", LIMITS, &[no_compiler, memory])
+    database::pool_with(url, "catalog", LIMITS, &[no_compiler, memory]).map(Pool::from)
 }
 
-pub async fn migrate(pool: &PgPool) -> Result<(), MigrateError> {
+pub async fn migrate(pool: &Pool) -> Result<(), MigrateError> {
     let mut migrations = sqlx::migrate!("../migrations");
     let has_lz4 = "select 'lz4' = any(enumvals) from pg_settings
         where name = 'default_toast_compression'";
@@ -38,6 +38,6 @@ pub async fn migrate(pool: &PgPool) -> Result<(), MigrateError> {
             migration.sql = AssertSqlSafe(sql).into_sql_str();
         }
     }
-    database::migrate(pool, migrations).await?;
+    database::migrate(pool.inner(), migrations).await?;
     Ok(category_slugs::keep_settings(pool).await?)
 }

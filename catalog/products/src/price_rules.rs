@@ -4,7 +4,8 @@
 use std::time::Duration;
 
 use orders_api::{PriceRules, paths};
-use sqlx::{PgConnection, PgPool, types::Json};
+use sqlx::{PgConnection, types::Json};
+use storefront_service::database::Pool;
 use storefront_service::{background_context, jobs::Job};
 use storefront_tls::Peers;
 
@@ -23,13 +24,13 @@ pub async fn read(sql: &mut PgConnection) -> Result<PriceRules, sqlx::Error> {
 }
 
 /// Keeps the copy current while this catalog is the leader. Never returns.
-pub async fn follow((pool, orders, leadership): (PgPool, Peers, Leadership), job: Job) {
+pub async fn follow((pool, orders, leadership): (Pool, Peers, Leadership), job: Job) {
     job.pause(INTERVAL).await;
     job.every(INTERVAL, || leadership.if_leader(update(&pool, &orders)))
         .await;
 }
 
-async fn update(pool: &PgPool, orders: &Peers) -> anyhow::Result<()> {
+async fn update(pool: &Pool, orders: &Peers) -> anyhow::Result<()> {
     let answer = orders
         .get(&background_context(), paths::PRICE_RULES)
         .await?;

@@ -9,7 +9,8 @@
 //! [`HEAD_START`] if the search is one of its SKUs.
 
 use catalog_api::ProductState;
-use sqlx::{PgPool, Postgres, QueryBuilder};
+use sqlx::{Postgres, QueryBuilder};
+use storefront_service::database::Pool;
 use storefront_types::SellerId;
 
 use crate::record::whole_sku;
@@ -81,7 +82,7 @@ enum Strategy {
 
 impl ProductFilter<'_> {
     /// Returns the ranks of the products, the highest first.
-    pub async fn ranks(&self, pool: &PgPool) -> Result<Vec<i64>, sqlx::Error> {
+    pub async fn ranks(&self, pool: &Pool) -> Result<Vec<i64>, sqlx::Error> {
         if self.search.is_none() {
             return self.find(pool, Strategy::Newest, &[]).await;
         }
@@ -98,7 +99,7 @@ impl ProductFilter<'_> {
     /// Returns the numbers of products, the newest first.
     async fn find(
         &self,
-        pool: &PgPool,
+        pool: &Pool,
         strategy: Strategy,
         except: &[i64],
     ) -> Result<Vec<i64>, sqlx::Error> {

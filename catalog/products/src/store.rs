@@ -7,8 +7,9 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 pub use batch::ProductBatch;
 use catalog_api::{AdminListItem, Image, ProductState, Revision, ShopProfile};
 use serde_json::json;
-use sqlx::{PgConnection, PgPool, Row, postgres::PgRow, types::Json};
+use sqlx::{PgConnection, Row, postgres::PgRow, types::Json};
 use storefront_service::audit;
+use storefront_service::database::Pool;
 use storefront_types::{Page, ProductId, SellerId, Sku};
 use uuid::Uuid;
 
@@ -67,7 +68,7 @@ impl Conflict {
 }
 
 /// The currency that the merchant chose for the shop's first language, or that of most products.
-pub async fn usual_currency(pool: &PgPool) -> Result<String, sqlx::Error> {
+pub async fn usual_currency(pool: &Pool) -> Result<String, sqlx::Error> {
     let find = "select coalesce(
              (select content -> 'currencies' ->> (content #>> '{languages,0}') from search_setting where name = $1),
              (select currency from (
@@ -78,7 +79,7 @@ pub async fn usual_currency(pool: &PgPool) -> Result<String, sqlx::Error> {
 }
 
 /// The number of products.
-pub async fn count(pool: &PgPool) -> Result<i64, sqlx::Error> {
+pub async fn count(pool: &Pool) -> Result<i64, sqlx::Error> {
     sqlx::query_scalar("select count(*) from product")
         .fetch_one(pool)
         .await
@@ -438,7 +439,7 @@ pub async fn read(sql: &mut PgConnection, id: ProductId) -> Result<Option<Saved>
 
 /// A page of products, by their rank. `wanted` asks for one more than `limit`.
 pub async fn list(
-    pool: &PgPool,
+    pool: &Pool,
     filter: &ProductFilter<'_>,
     limit: u32,
 ) -> Result<Page<AdminListItem>, sqlx::Error> {
@@ -522,7 +523,7 @@ pub async fn publish(sql: &mut PgConnection, changed: &[Uuid]) -> Result<(), sql
 }
 
 /// Publishes the products whose time has come.
-pub async fn publish_scheduled(pool: &PgPool) -> Result<(), sqlx::Error> {
+pub async fn publish_scheduled(pool: &Pool) -> Result<(), sqlx::Error> {
     let mut sql = pool.begin().await?;
     let due = "update product set content = (content - 'publish_at') || '{\"state\": \"published\"}', version = version + 1, updated_at = now()
          where state = 'scheduled' and (content ->> 'publish_at')::timestamptz <= now() returning id, version";
@@ -540,7 +541,7 @@ pub async fn publish_scheduled(pool: &PgPool) -> Result<(), sqlx::Error> {
 
 /// Deletes all but the last million changes. A catalog that was away for longer creates its index
 /// again.
-pub async fn delete_old_changes(pool: &PgPool) -> Result<(), sqlx::Error> {
+pub async fn delete_old_changes(pool: &Pool) -> Result<(), sqlx::Error> {
     let delete =
         "delete from product_change where sequence < (select last from change_counter) - 1000000";
     sqlx::query(delete).execute(pool).await.map(drop)

@@ -4,7 +4,8 @@ use std::{sync::Arc, time::Duration};
 
 use catalog_products::leadership::Leadership;
 use serde::Deserialize;
-use sqlx::{PgPool, Row};
+use sqlx::Row;
+use storefront_service::database::Pool;
 use storefront_service::{
     events::{Event, EventStream, Place, Position},
     jobs::Job,
@@ -81,7 +82,7 @@ impl Purchases {
 
 /// Stores the purchases of new events while this catalog is the leader. Never returns.
 pub async fn follow(
-    (pool, leadership): (PgPool, Leadership),
+    (pool, leadership): (Pool, Leadership),
     events: Arc<Mutex<EventStream>>,
     region: String,
     job: Job,
@@ -97,7 +98,7 @@ pub async fn follow(
     }
 }
 
-async fn step(pool: &PgPool, events: &mut EventStream, region: &str) -> anyhow::Result<()> {
+async fn step(pool: &Pool, events: &mut EventStream, region: &str) -> anyhow::Result<()> {
     let row = sqlx::query(
         "select millis, number, transaction_id, row_id from event_position where region = $1",
     )

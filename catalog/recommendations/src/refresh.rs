@@ -4,7 +4,8 @@ use std::{collections::HashMap, time::Duration};
 
 use catalog_products::{leadership::Leadership, store};
 use futures_util::TryStreamExt;
-use sqlx::{PgPool, Row};
+use sqlx::Row;
+use storefront_service::database::Pool;
 use storefront_service::jobs::Job;
 use uuid::Uuid;
 
@@ -23,7 +24,7 @@ const MAX_PURCHASES: i64 = 5_000_000;
 const DOUBLING: &str = "6";
 
 /// Computes everything again each hour while this catalog is the leader. Never returns.
-pub async fn refresh_regularly((pool, leadership): (PgPool, Leadership), job: Job) {
+pub async fn refresh_regularly((pool, leadership): (Pool, Leadership), job: Job) {
     loop {
         job.pause(REFRESH).await;
         job.note(leadership.if_leader(refresh(&pool)).await);
@@ -32,7 +33,7 @@ pub async fn refresh_regularly((pool, leadership): (PgPool, Leadership), job: Jo
 
 /// Computes the popularity of all products and what shoppers buy together. Returns the number of
 /// products with such neighbours.
-pub async fn refresh(pool: &PgPool) -> anyhow::Result<usize> {
+pub async fn refresh(pool: &Pool) -> anyhow::Result<usize> {
     let popularity = format!(
         "update product set popularity = new.popularity
          from (select product.id, (log(2, 1 + count(purchase.order_id)) * {DOUBLING})::smallint as popularity
@@ -99,7 +100,7 @@ pub async fn refresh(pool: &PgPool) -> anyhow::Result<usize> {
 const BATCH_SIZE: usize = 1_000;
 
 /// Stores which products shoppers buy together, and publishes the changes.
-async fn replace(pool: &PgPool, lists: &[(Uuid, Vec<Uuid>)]) -> Result<(), sqlx::Error> {
+async fn replace(pool: &Pool, lists: &[(Uuid, Vec<Uuid>)]) -> Result<(), sqlx::Error> {
     for some in lists.chunks(BATCH_SIZE) {
         // PostgreSQL has no arrays of arrays with different lengths, so each list is a text.
         let ids: Vec<Uuid> = some.iter().map(|(id, _)| *id).collect();

@@ -14,8 +14,10 @@ use catalog_search::{
     Catalog, documents::Snapshot, search::similar, stock::Stock, view, view::Reader,
 };
 use http::{HeaderMap, header};
-use sqlx::PgPool;
-use storefront_service::{ProblemResponse, StrictQuery, database::error_response};
+use storefront_service::{
+    ProblemResponse, StrictQuery,
+    database::{Pool, error_response},
+};
 use storefront_token::Verifier;
 use storefront_types::{Problem, ProblemType};
 use utoipa_axum::{router::OpenApiRouter, routes};
@@ -27,7 +29,7 @@ use crate::refresh::MAX_LIST;
 #[derive(Clone)]
 pub struct Recommendations {
     pub catalog: Catalog,
-    pub pool: PgPool,
+    pub pool: Pool,
     pub verifier: Verifier,
 }
 

@@ -8,7 +8,7 @@ use catalog_images::ImageStore;
 use catalog_products::response::database_error;
 use http::StatusCode;
 use orders_api::EraseRequest;
-use sqlx::PgPool;
+use storefront_service::database::Pool;
 use storefront_service::{ProblemResponse, StrictJson};
 use storefront_types::{ProblemType, ShopperId};
 
@@ -16,7 +16,7 @@ use crate::store;
 
 /// Returns the reviews of a shopper, and what else belongs to them. Internal.
 pub(crate) async fn customer_data(
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
     Path(shopper): Path<ShopperId>,
 ) -> Result<Json<serde_json::Value>, ProblemResponse> {
     Ok(Json(
@@ -28,7 +28,7 @@ pub(crate) async fn customer_data(
 
 /// Deletes what an erased account wrote. Internal.
 pub(crate) async fn erase(
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
     State(images): State<ImageStore>,
     StrictJson(EraseRequest { shopper_id, .. }): StrictJson<EraseRequest>,
 ) -> Result<StatusCode, ProblemResponse> {

@@ -20,10 +20,9 @@ use catalog_search::Catalog;
 use http::{HeaderMap, StatusCode};
 use orders_api::paths::CUSTOMER_DATA;
 use serde::Deserialize;
-use sqlx::PgPool;
 use storefront_service::{
     ProblemResponse, StrictJson, StrictQuery,
-    database::{error_response, is_transient},
+    database::{Pool, error_response, is_transient},
     invalid, invalid_field, page_limit, private,
 };
 use storefront_tls::Peers;
@@ -62,7 +61,7 @@ struct ReviewsQuery {
 #[derive(Clone, FromRef)]
 pub struct Reviews {
     pub catalog: Catalog,
-    pub pool: PgPool,
+    pub pool: Pool,
     pub verifier: Verifier,
     pub images: ImageStore,
     /// They know who bought what.
@@ -185,7 +184,7 @@ async fn list(
 /// Reads a page that this region lacks: one far behind the first, of a product with very many
 /// reviews. Without PostgreSQL, returns the part that the region has.
 async fn older(
-    sql: &PgPool,
+    sql: &Pool,
     product: ProductId,
     filter: &ReviewFilter,
     known: Option<KnownPage>,

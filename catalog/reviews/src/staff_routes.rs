@@ -5,7 +5,7 @@ use catalog_api::{AdminReview, ReviewDecision, ReviewState, messages, paths::adm
 use catalog_products::response::{Answer, OutdatedVersion, database_error};
 use http::{HeaderMap, StatusCode};
 use serde::Deserialize;
-use sqlx::PgPool;
+use storefront_service::database::Pool;
 use storefront_service::{
     ProblemResponse, Staff, StrictJson, StrictQuery, audit, expected_version, invalid_field,
     page_limit, private, with_etag,
@@ -36,7 +36,7 @@ struct AdminReviewsQuery {
 }
 
 /// Review moderation in the admin API.
-pub fn staff_routes() -> OpenApiRouter<PgPool> {
+pub fn staff_routes() -> OpenApiRouter<Pool> {
     OpenApiRouter::default()
         .routes(routes!(reviews))
         .routes(routes!(change))
@@ -46,7 +46,7 @@ pub fn staff_routes() -> OpenApiRouter<PgPool> {
 #[utoipa::path(get, path = paths::REVIEWS, params(AdminReviewsQuery), extensions(("x-permission" = json!("reviews")), ("x-seller" = json!(true))),
     responses((status = 200, body = Page<AdminReview>)))]
 async fn reviews(
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
     staff: Staff,
     StrictQuery(query): StrictQuery<AdminReviewsQuery>,
 ) -> Answer {
@@ -70,7 +70,7 @@ async fn reviews(
     request_body = ReviewDecision, extensions(("x-permission" = json!("reviews")), ("x-seller" = json!(true))),
     responses((status = 200, body = AdminReview), OutdatedVersion))]
 async fn change(
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
     staff: Staff,
     axum::extract::Path(id): axum::extract::Path<String>,
     headers: HeaderMap,

@@ -12,7 +12,8 @@ use catalog_products::{
     store::publish,
 };
 use orders_api::{PurchaseAnswer, PurchaseRequest, paths};
-use sqlx::{PgConnection, PgPool, Row, postgres::PgRow, types::Json};
+use sqlx::{PgConnection, Row, postgres::PgRow, types::Json};
+use storefront_service::database::Pool;
 use storefront_service::{
     background_context,
     jobs::{Job, skip_failed},
@@ -35,7 +36,7 @@ fn state(row: &PgRow) -> Result<ReviewState, sqlx::Error> {
 }
 
 pub(crate) async fn page(
-    sql: &PgPool,
+    sql: &Pool,
     product: ProductId,
     filter: &ReviewFilter,
 ) -> Result<ReviewPage, sqlx::Error> {
@@ -89,7 +90,7 @@ pub(crate) async fn page(
 }
 
 pub(crate) async fn own(
-    sql: &PgPool,
+    sql: &Pool,
     product: ProductId,
     shopper: ShopperId,
 ) -> Result<Option<OwnReview>, sqlx::Error> {
@@ -110,7 +111,7 @@ pub(crate) async fn own(
 
 /// Counts what a shopper does today, before the work begins.
 pub(crate) async fn count_activity(
-    sql: &PgPool,
+    sql: &Pool,
     shopper: ShopperId,
     kind: &str,
 ) -> Result<i32, sqlx::Error> {
@@ -126,7 +127,7 @@ pub(crate) async fn count_activity(
 /// Writes or replaces the shopper's review. A changed one loses its votes, because it may say
 /// something else now.
 pub(crate) async fn write(
-    sql: &PgPool,
+    sql: &Pool,
     product: ProductId,
     shopper: ShopperId,
     fields: &ReviewFields,
@@ -161,7 +162,7 @@ pub(crate) async fn write(
 }
 
 pub(crate) async fn delete(
-    sql: &PgPool,
+    sql: &Pool,
     product: ProductId,
     shopper: ShopperId,
 ) -> Result<(), sqlx::Error> {
@@ -217,7 +218,7 @@ pub(crate) enum Vote {
 
 /// Adds or removes a vote. `reason` makes it a report.
 pub(crate) async fn vote(
-    sql: &PgPool,
+    sql: &Pool,
     review: Uuid,
     shopper: ShopperId,
     reason: Option<&str>,
@@ -339,11 +340,11 @@ pub(crate) async fn has_bought(orders: &Peers, shopper: ShopperId, skus: &[Sku])
 }
 
 /// Asks again about reviews that were written while `orders` did not answer. Never returns.
-pub async fn verify_purchases((sql, orders): (PgPool, Peers), job: Job) {
+pub async fn verify_purchases((sql, orders): (Pool, Peers), job: Job) {
     job.every(VERIFY_EVERY, || verify(&sql, &orders)).await;
 }
 
-async fn verify(sql: &PgPool, orders: &Peers) -> Result<(), sqlx::Error> {
+async fn verify(sql: &Pool, orders: &Peers) -> Result<(), sqlx::Error> {
     let waiting = "select review.id, product_id, shopper_id, jsonb_path_query_array(content, '$.variants[*].sku') as skus
          from review join product on product.id = product_id where is_verified is null limit 100";
     for row in sqlx::query(waiting).fetch_all(sql).await? {
@@ -353,11 +354,7 @@ async fn verify(sql: &PgPool, orders: &Peers) -> Result<(), sqlx::Error> {
     Ok(())
 }
 
-async fn verify_one(
-    sql: &PgPool,
-    orders: &Peers,
-    row: &sqlx::postgres::PgRow,
-) -> anyhow::Result<()> {
+async fn verify_one(sql: &Pool, orders: &Peers, row: &sqlx::postgres::PgRow) -> anyhow::Result<()> {
     let Json(skus): Json<Vec<Sku>> = row.try_get("skus")?;
     let has_bought = has_bought(orders, ShopperId::new(row.try_get("shopper_id")?), &skus);
     let has_bought = has_bought.await.context("`orders` does not answer")?;
@@ -381,7 +378,7 @@ async fn verify_one(
 
 /// Returns what PostgreSQL has about a shopper, by table.
 pub(crate) async fn customer_data(
-    sql: &PgPool,
+    sql: &Pool,
     shopper: ShopperId,
 ) -> Result<serde_json::Value, sqlx::Error> {
     let read = sqlx::query_scalar(
@@ -397,7 +394,7 @@ pub(crate) async fn customer_data(
 /// Deletes what an erased account wrote and uploaded. Purchases stay without the shopper, because
 /// others benefit from the recommendations.
 pub(crate) async fn erase(
-    sql: &PgPool,
+    sql: &Pool,
     images: &ImageStore,
     shopper: ShopperId,
 ) -> anyhow::Result<()> {
@@ -437,7 +434,7 @@ pub(crate) async fn erase(
 }
 
 pub(crate) async fn add_picture(
-    sql: &PgPool,
+    sql: &Pool,
     shopper: ShopperId,
     src: &str,
 ) -> Result<(), sqlx::Error> {
@@ -453,7 +450,7 @@ pub(crate) async fn add_picture(
 
 /// Returns whether the shopper uploaded all of these pictures.
 pub(crate) async fn owns_pictures(
-    sql: &PgPool,
+    sql: &Pool,
     shopper: ShopperId,
     pictures: &[String],
 ) -> Result<bool, sqlx::Error> {

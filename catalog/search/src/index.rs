@@ -21,7 +21,8 @@ use copy::Follower;
 pub(crate) use copy::{Copies, FILE, LIST, file, list};
 use folder::OpenIndex;
 use lease::Lease;
-use sqlx::{PgPool, postgres::PgListener};
+use sqlx::postgres::PgListener;
+use storefront_service::database::Pool;
 use storefront_service::{Readiness, jobs::Job};
 use time::OffsetDateTime;
 use tokio::time::{Instant, sleep, timeout};
@@ -91,7 +92,7 @@ impl CurrentIndex {
 pub struct Indexer {
     /// Cancelled when the schema is current.
     pub is_migrated: CancellationToken,
-    pub pool: PgPool,
+    pub pool: Pool,
     pub folder: PathBuf,
     /// `host:port` at which the other catalogs reach this one.
     pub address: String,
@@ -267,7 +268,7 @@ impl Indexer {
 
     /// Writes the index until another catalog has the lease.
     async fn write(&self, lost: &CancellationToken, job: &Job) -> anyhow::Result<()> {
-        let mut listener = PgListener::connect_with(&self.pool).await?;
+        let mut listener = PgListener::connect_with(self.pool.inner()).await?;
         // Listen before the first read, so that no change falls between the two.
         listener.listen("catalog").await?;
         let log = load::log(&self.pool).await?;

@@ -14,7 +14,8 @@ use catalog_products::{
     store,
 };
 use http::HeaderMap;
-use sqlx::{PgConnection, PgPool};
+use sqlx::PgConnection;
+use storefront_service::database::Pool;
 use storefront_service::{StrictJson, invalid, invalid_field};
 use utoipa_axum::{router::OpenApiRouter, routes};
 use uuid::Uuid;
@@ -31,7 +32,7 @@ const MAX_BOOSTS: usize = 10_000;
 const MAX_STEPS: i8 = 5;
 
 /// The search settings of the admin API.
-pub fn staff_routes() -> OpenApiRouter<PgPool> {
+pub fn staff_routes() -> OpenApiRouter<Pool> {
     OpenApiRouter::default()
         .routes(routes!(synonyms, set_synonyms))
         .routes(routes!(boosts, set_boosts))
@@ -40,7 +41,7 @@ pub fn staff_routes() -> OpenApiRouter<PgPool> {
 /// Returns the synonyms of a language.
 #[utoipa::path(get, path = paths::SYNONYMS, params(("language" = String, Path)), extensions(("x-permission" = json!("search-settings"))),
     responses((status = 200, body = Synonyms)))]
-async fn synonyms(State(pool): State<PgPool>, Path(language): Path<String>) -> Answer {
+async fn synonyms(State(pool): State<Pool>, Path(language): Path<String>) -> Answer {
     let name = synonyms_of(&language)?;
     let mut sql = pool.acquire().await.map_err(database_error)?;
     let (version, synonyms) = read::<Synonyms>(&mut sql, &name)
@@ -54,7 +55,7 @@ async fn synonyms(State(pool): State<PgPool>, Path(language): Path<String>) -> A
     request_body = Synonyms, extensions(("x-permission" = json!("search-settings"))),
     responses((status = 200, body = Synonyms), OutdatedVersion))]
 async fn set_synonyms(
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
     Path(language): Path<String>,
     headers: HeaderMap,
     StrictJson(synonyms): StrictJson<Synonyms, { 1024 * 1024 }>,
@@ -83,7 +84,7 @@ async fn set_synonyms(
 
 /// Returns the boosts.
 #[utoipa::path(get, path = paths::BOOSTS, extensions(("x-permission" = json!("search-settings"))), responses((status = 200, body = Boosts)))]
-async fn boosts(State(pool): State<PgPool>) -> Answer {
+async fn boosts(State(pool): State<Pool>) -> Answer {
     let mut sql = pool.acquire().await.map_err(database_error)?;
     let (version, boosts) = read::<Boosts>(&mut sql, store::BOOSTS)
         .await
@@ -96,7 +97,7 @@ async fn boosts(State(pool): State<PgPool>) -> Answer {
     request_body = Boosts, extensions(("x-permission" = json!("search-settings"))),
     responses((status = 200, body = Boosts), OutdatedVersion))]
 async fn set_boosts(
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
     headers: HeaderMap,
     StrictJson(boosts): StrictJson<Boosts, { 1024 * 1024 }>,
 ) -> axum::response::Result<Response> {

@@ -14,7 +14,7 @@ use catalog_products::{
 };
 use catalog_search::Catalog;
 use http::{HeaderMap, StatusCode};
-use sqlx::PgPool;
+use storefront_service::database::Pool;
 use storefront_service::{ProblemResponse, StrictJson, invalid_field};
 use storefront_types::{Problem, ProblemType, SellerId};
 use time::{Duration, OffsetDateTime};
@@ -28,7 +28,7 @@ const NOTICES_KEPT: Duration = Duration::days(3);
 #[derive(Clone, FromRef)]
 pub struct SellersState {
     pub catalog: Catalog,
-    pub pool: PgPool,
+    pub pool: Pool,
 }
 
 /// The routes for shoppers and services.
@@ -75,7 +75,7 @@ async fn record(
 /// Returns the recent decisions of the shop, the oldest of each seller first. Internal.
 async fn notices(
     State(catalog): State<Catalog>,
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
 ) -> Result<Json<Vec<SellerNotice>>, ProblemResponse> {
     let mut notices = Vec::new();
     let index = catalog.index.get();
@@ -103,7 +103,7 @@ async fn notices(
 
 /// Pauses a seller in the name of the shop, unless the shop has stopped it already. Internal.
 async fn pause(
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
     Path(id): Path<SellerId>,
     StrictJson(SellerPause { reason }): StrictJson<SellerPause>,
 ) -> Result<StatusCode, ProblemResponse> {

@@ -22,7 +22,7 @@ use catalog_products::{
 use http::{HeaderMap, StatusCode};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use sqlx::{PgPool, PgTransaction};
+use storefront_service::database::{Pool, Transaction};
 use storefront_service::{
     ProblemResponse, Staff, StrictJson, StrictQuery, audit, expected_version, invalid_field,
     merge_patch, private, with_etag,
@@ -74,7 +74,7 @@ struct SellersQuery {
 }
 
 /// Seller management in the admin API.
-pub fn staff_routes() -> OpenApiRouter<PgPool> {
+pub fn staff_routes() -> OpenApiRouter<Pool> {
     OpenApiRouter::default()
         .routes(routes!(list, create))
         .routes(routes!(show, change))
@@ -83,14 +83,14 @@ pub fn staff_routes() -> OpenApiRouter<PgPool> {
         .routes(routes!(rules, set_rules))
 }
 
-async fn committed(mut sql: PgTransaction<'_>, status: StatusCode, seller: &Stored) -> Answer {
+async fn committed(mut sql: Transaction, status: StatusCode, seller: &Stored) -> Answer {
     let rules = store::rules(&mut sql).await.map_err(database_error)?;
     sql.commit().await.map_err(database_error)?;
     let record = seller.record(rules, OffsetDateTime::now_utc().date());
     Ok(with_etag(private(status, &record), record.version))
 }
 
-async fn replaced(mut sql: PgTransaction<'_>, before: &Stored, mut after: Stored) -> Answer {
+async fn replaced(mut sql: Transaction, before: &Stored, mut after: Stored) -> Answer {
     let replaced = store::replace(&mut sql, before, &mut after).await;
     replaced.map_err(database_error)?;
     committed(sql, StatusCode::OK, &after).await
@@ -100,7 +100,7 @@ async fn replaced(mut sql: PgTransaction<'_>, before: &Stored, mut after: Stored
 #[utoipa::path(get, path = paths::SELLERS, params(SellersQuery), extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))),
     responses((status = 200, body = Page<SellerRecord>)))]
 async fn list(
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
     staff: Staff,
     StrictQuery(query): StrictQuery<SellersQuery>,
 ) -> Answer {
@@ -121,7 +121,7 @@ async fn list(
 /// Adds a seller. It sells as soon as nothing is missing.
 #[utoipa::path(post, path = paths::SELLERS, request_body = NewSeller, extensions(("x-permission" = json!("sellers"))),
     responses((status = 201, body = SellerRecord), (status = 409, body = Problem, description = "The short name is taken, or goods of the shop have a SKU that begins with `seller:`")))]
-async fn create(State(pool): State<PgPool>, StrictJson(new): StrictJson<NewSeller>) -> Answer {
+async fn create(State(pool): State<Pool>, StrictJson(new): StrictJson<NewSeller>) -> Answer {
     let details = details::parse(new.details)?;
     let mut sql = pool.begin().await.map_err(database_error)?;
     let count = store::count(&mut sql).await.map_err(database_error)?;
@@ -148,7 +148,7 @@ async fn create(State(pool): State<PgPool>, StrictJson(new): StrictJson<NewSelle
 /// Returns a seller, with what it needs before selling.
 #[utoipa::path(get, path = paths::SELLER, params(("id" = SellerId, Path)), extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))),
     responses((status = 200, body = SellerRecord)))]
-async fn show(State(pool): State<PgPool>, staff: Staff, Path(id): Path<String>) -> Answer {
+async fn show(State(pool): State<Pool>, staff: Staff, Path(id): Path<String>) -> Answer {
     let mut sql = pool.begin().await.map_err(database_error)?;
     let seller = store::find_in_scope(&mut sql, &staff, &id).await?;
     committed(sql, StatusCode::OK, &seller).await
@@ -160,7 +160,7 @@ async fn show(State(pool): State<PgPool>, staff: Staff, Path(id): Path<String>) 
     request_body(content = SellerChange, content_type = "application/merge-patch+json"), extensions(("x-permission" = json!("sellers")), ("x-seller" = json!(true))),
     responses((status = 200, body = SellerRecord), OutdatedVersion))]
 async fn change(
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
     staff: Staff,
     Path(id): Path<String>,
     headers: HeaderMap,
@@ -188,7 +188,7 @@ async fn change(
 #[utoipa::path(post, path = paths::SELLER_DECISIONS, params(("id" = SellerId, Path)), request_body = NewDecision,
     extensions(("x-permission" = json!("sellers")), ("x-seller" = json!(true))), responses((status = 200, body = SellerRecord)))]
 async fn decide(
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
     staff: Staff,
     Path(id): Path<String>,
     StrictJson(new): StrictJson<NewDecision>,
@@ -218,7 +218,7 @@ async fn decide(
 #[utoipa::path(put, path = paths::SELLER_CHECK, params(("id" = SellerId, Path)), extensions(("x-permission" = json!("sellers"))),
     responses((status = 200, body = SellerRecord)))]
 async fn confirm_identity(
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
     staff: Staff,
     Path(id): Path<String>,
 ) -> Answer {
@@ -234,7 +234,7 @@ async fn confirm_identity(
 
 /// Returns what the shop asks of its sellers.
 #[utoipa::path(get, path = paths::SELLER_RULES, extensions(("x-permission" = json!("sellers"))), responses((status = 200, body = SellerRules)))]
-async fn rules(State(pool): State<PgPool>) -> Answer {
+async fn rules(State(pool): State<Pool>) -> Answer {
     let mut sql = pool.acquire().await.map_err(database_error)?;
     let found = settings::read::<SellerRules>(&mut sql, RULES).await;
     let (version, rules) = found.map_err(database_error)?;
@@ -245,7 +245,7 @@ async fn rules(State(pool): State<PgPool>) -> Answer {
 #[utoipa::path(patch, path = paths::SELLER_RULES, params(("If-Match" = String, Header, description = "The ETag of the rules", pattern = r#"^"[0-9]{1,18}"$"#)),
     request_body = SellerRules, extensions(("x-permission" = json!("sellers"))), responses((status = 200, body = SellerRules), OutdatedVersion))]
 async fn set_rules(
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
     headers: HeaderMap,
     StrictJson(rules): StrictJson<SellerRules>,
 ) -> axum::response::Result<Response> {

@@ -13,7 +13,7 @@ use ring::{
     signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair},
 };
 use serde_json::json;
-use sqlx::PgPool;
+use storefront_service::database::Pool;
 use storefront_tls::PublicClient;
 use time::OffsetDateTime;
 use tokio::sync::OnceCell;
@@ -28,7 +28,7 @@ const VALID: Duration = Duration::from_secs(3 * 24 * 3600);
 
 pub(crate) struct PushServices {
     http: PublicClient,
-    sql: PgPool,
+    sql: Pool,
     /// Domains of push services. Browsers choose the address, and it must not lead into the private
     /// network.
     domains: Vec<String>,
@@ -43,7 +43,7 @@ fn encoded(value: &serde_json::Value) -> String {
 
 impl PushServices {
     pub(crate) fn new(
-        sql: PgPool,
+        sql: Pool,
         domains: Vec<String>,
         contact: &str,
         timeout: Duration,

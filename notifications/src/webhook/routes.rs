@@ -7,13 +7,14 @@ use http::{HeaderMap, StatusCode};
 use notifications_api::messages;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use sqlx::{FromRow, PgExecutor, PgTransaction};
+use sqlx::{FromRow, PgExecutor};
 use storefront_service::{
     ProblemResponse, StrictJson, StrictQuery, expected_version, invalid_field, merge_patch,
     parse_json, with_etag,
 };
 use storefront_service::{
     audit::{AuditEntry, AuditQuery, VersionConflict, record_change, version_conflict},
+    database::Transaction,
     invalid,
 };
 use storefront_types::{Page, Problem, ProblemType};
@@ -130,7 +131,7 @@ async fn begin(
     webhooks: &Webhooks,
     id: &str,
     headers: &HeaderMap,
-) -> Result<(PgTransaction<'static>, Webhook)> {
+) -> Result<(Transaction, Webhook)> {
     let seen = expected_version(headers)?;
     let mut sql = webhooks.sql.begin().await.map_err(database_error)?;
     sqlx::query("select from webhook where id::text = $1 for update")
@@ -151,7 +152,7 @@ async fn begin(
 }
 
 /// Commits a change with its entry in the audit log. Returns the new state.
-async fn commit(mut sql: PgTransaction<'_>, id: Uuid, before: Option<&Webhook>) -> Result<Webhook> {
+async fn commit(mut sql: Transaction, id: Uuid, before: Option<&Webhook>) -> Result<Webhook> {
     let name = id.to_string();
     let after = find(&mut *sql, &name).await?;
     let old = json!(before.map(|before| &before.fields));

@@ -1,29 +1,17 @@
-//! The connection pool for PostgreSQL, with a time limit for returning connections.
-//!
-//! When a connection returns to the pool of sqlx, sqlx pings it, because a cancelled statement may
-//! still be running. This ping has no time limit, and the connection keeps its slot in the pool
-//! until PostgreSQL answers. If a network failure dropped all packets, dead connections would
-//! occupy every slot. So this module adds a limit.
-//!
-//! Callers set the deadline for their statements (`database::within`).
+//! The two connection pools of `orders`. Callers set the deadline for their statements
+//! (`database::within`).
 
-use std::{
-    ops::{Deref, DerefMut},
-    time::Duration,
-};
+use std::time::Duration;
 
-use futures_util::{
-    FutureExt, TryFutureExt, TryStreamExt,
-    future::BoxFuture,
-    stream::{self, BoxStream},
-};
+use futures_util::{future::BoxFuture, stream::BoxStream};
 use sqlx::{
-    Describe, Either, Error, Execute, Executor, PgConnection, PgPool, Postgres, SqlStr,
-    pool::{PoolConnection, PoolConnectionMetadata},
+    Describe, Either, Error, Execute, Executor, PgConnection, Postgres, SqlStr,
+    pool::PoolConnectionMetadata,
     postgres::{PgConnectOptions, PgQueryResult, PgRow, PgStatement, PgTypeInfo},
 };
-use storefront_service::database::{Session, pool_options, refuse_standby};
-use tokio::{runtime::Handle, time::timeout};
+pub use storefront_service::database::Held;
+use storefront_service::database::{Pool, ReturnLimit, Session, pool_options, refuse_standby};
+use tokio::time::timeout;
 
 use crate::{DEADLINE, priority::is_after_sale};
 
@@ -50,20 +38,18 @@ const PING_TIMEOUT: Duration = Duration::from_millis(500);
 /// second, because sqlx yields to other tasks 800 times.
 const ACQUIRE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Longest wait for a connection to return to the pool. PostgreSQL cancels an unfinished statement
-/// earlier.
-const RETURN_TIMEOUT: Duration = DEADLINE;
+/// PostgreSQL cancels an unfinished statement earlier.
+const RETURN: ReturnLimit = ReturnLimit {
+    timeout: DEADLINE,
+    metric: Some("orders_database_connections_silent_total"),
+};
 
 /// Cheap to clone. Clones share the connections.
 #[derive(Clone, Debug)]
 pub struct Connections {
-    sale: PgPool,
-    after_sale: PgPool,
+    sale: Pool,
+    after_sale: Pool,
 }
-
-/// A connection that returns to the pool when this value is dropped.
-#[derive(Debug)]
-pub struct Held(PoolConnection<Postgres>);
 
 impl Connections {
     /// Creates a pool that connects at its first use.
@@ -74,24 +60,22 @@ impl Connections {
         let sale = pool.clone().max_connections(MAX_CONNECTIONS);
         let after_sale = pool.max_connections(AFTER_SALE_CONNECTIONS);
         Self {
-            sale: sale.connect_lazy_with(options.clone()),
-            after_sale: after_sale.connect_lazy_with(options),
+            sale: Pool::new(sale.connect_lazy_with(options.clone()), RETURN),
+            after_sale: Pool::new(after_sale.connect_lazy_with(options), RETURN),
+        }
+    }
+
+    fn pool(&self) -> &Pool {
+        if is_after_sale() {
+            &self.after_sale
+        } else {
+            &self.sale
         }
     }
 
     /// Takes a connection for several statements, such as a transaction.
-    ///
-    /// A new connection is completed even if the caller gives up. Otherwise, a busy service could
-    /// never fill its pool again after an outage.
     pub async fn acquire(&self) -> Result<Held, Error> {
-        let pool = if is_after_sale() {
-            self.after_sale.clone()
-        } else {
-            self.sale.clone()
-        };
-        let held = tokio::spawn(async move { pool.acquire().await.map(Held) });
-        held.await
-            .map_err(|error| Error::Io(std::io::Error::other(error)))?
+        self.pool().acquire().await
     }
 
     /// Opens connections in the background. From another continent, a new one takes longer than a
@@ -99,16 +83,17 @@ impl Connections {
     pub fn warm_up(&self) {
         for pool in [&self.sale, &self.after_sale] {
             for _ in 0..WARM_CONNECTIONS {
-                tokio::spawn(pool.acquire().map_ok(Held));
+                let pool = pool.clone();
+                tokio::spawn(async move { pool.acquire().await });
             }
         }
     }
 
     /// Returns the number of the sale's connections that are in use or still returning to the pool.
     pub(crate) fn busy(&self) -> usize {
-        usize::try_from(self.sale.size())
+        usize::try_from(self.sale.inner().size())
             .unwrap_or(usize::MAX)
-            .saturating_sub(self.sale.num_idle())
+            .saturating_sub(self.sale.inner().num_idle())
     }
 }
 
@@ -125,43 +110,10 @@ async fn is_usable(
     }
 }
 
-impl Drop for Held {
-    fn drop(&mut self) {
-        let back = self.0.return_to_pool();
-        // Without a runtime, nothing can ping the connection. Dropping `back` closes it and frees
-        // its slot.
-        let Ok(runtime) = Handle::try_current() else {
-            return;
-        };
-        runtime.spawn(async move {
-            if timeout(RETURN_TIMEOUT, back).await.is_err() {
-                metrics::counter!("orders_database_connections_silent_total").increment(1);
-                tracing::info!("closing a connection to PostgreSQL that does not answer");
-            }
-        });
-    }
-}
-
-impl Deref for Held {
-    type Target = PgConnection;
-
-    fn deref(&self) -> &PgConnection {
-        &self.0
-    }
-}
-
-impl DerefMut for Held {
-    fn deref_mut(&mut self) -> &mut PgConnection {
-        &mut self.0
-    }
-}
-
 /// Runs each statement on its own connection.
 impl<'p> Executor<'p> for &'_ Connections {
     type Database = Postgres;
 
-    /// Collects all rows before it returns the first one. Every statement of this service limits
-    /// its number of rows.
     fn fetch_many<'e, 'q: 'e, E>(
         self,
         query: E,
@@ -169,21 +121,14 @@ impl<'p> Executor<'p> for &'_ Connections {
     where
         E: 'q + Execute<'q, Postgres>,
     {
-        let connections = self.clone();
-        let all = async move {
-            let mut held = connections.acquire().await?;
-            let rows: Vec<_> = held.fetch_many(query).try_collect().await?;
-            Ok(stream::iter(rows.into_iter().map(Ok)))
-        };
-        Box::pin(all.try_flatten_stream())
+        self.pool().fetch_many(query)
     }
 
     fn fetch_optional<'e, 'q: 'e, E>(self, query: E) -> BoxFuture<'e, Result<Option<PgRow>, Error>>
     where
         E: 'q + Execute<'q, Postgres>,
     {
-        let connections = self.clone();
-        async move { connections.acquire().await?.fetch_optional(query).await }.boxed()
+        self.pool().fetch_optional(query)
     }
 
     fn prepare_with<'e>(
@@ -194,23 +139,14 @@ impl<'p> Executor<'p> for &'_ Connections {
     where
         'p: 'e,
     {
-        let connections = self.clone();
-        async move {
-            connections
-                .acquire()
-                .await?
-                .prepare_with(sql, parameters)
-                .await
-        }
-        .boxed()
+        self.pool().prepare_with(sql, parameters)
     }
 
     fn describe<'e>(self, sql: SqlStr) -> BoxFuture<'e, Result<Describe<Postgres>, Error>>
     where
         'p: 'e,
     {
-        let connections = self.clone();
-        async move { connections.acquire().await?.describe(sql).await }.boxed()
+        self.pool().describe(sql)
     }
 }
 
@@ -250,7 +186,7 @@ mod tests {
         let of_others = storefront_service::database::pool(&url, "test", limits).unwrap();
         let Connections { sale, after_sale } =
             Connections::new(url.parse().unwrap(), Session::new([]));
-        for pool in [sale, after_sale, of_others] {
+        for pool in [sale.inner(), after_sale.inner(), &of_others] {
             // The driver does not count these transactions.
             for (statements, reused) in [
                 ("begin; commit", 1),

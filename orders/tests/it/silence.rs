@@ -1,10 +1,11 @@
 //! A network failure between `orders` and PostgreSQL that drops all packets, so no connection is
 //! closed and no call gets an answer.
 
-use std::{net::SocketAddr, time::Duration};
+use std::{net::SocketAddr, sync::Arc, time::Duration};
 
 use serde_json::json;
-use storefront_service::database::PoolLimits;
+use sqlx::postgres::PgPoolOptions;
+use storefront_service::database::{Pool, PoolLimits, ReturnLimit};
 use test_servers::ServiceProcess;
 use tokio::{
     io::copy,
@@ -74,6 +75,7 @@ async fn forward(client: TcpStream, server: String, mut drops: watch::Receiver<b
     let (mut client_in, mut client_out) = client.into_split();
     let (mut server_in, mut server_out) = server.into_split();
     tokio::select! {
+        biased;
         // Keeps both connections open, but never reads or writes again.
         () = async { drop(drops.wait_for(|drops_packets| *drops_packets).await) } => {
             std::future::pending::<()>().await;
@@ -231,6 +233,7 @@ async fn the_pool_of_the_other_services_replaces_connections_that_a_network_fail
         statement: None,
     };
     let pool = storefront_service::database::pool(&proxy.url(&direct), "test", limits).unwrap();
+    let pool = Pool::from(pool);
     let ask = async || sqlx::query("select 1").execute(&pool).await;
     ask().await.unwrap();
     // Without its probes, PostgreSQL would keep the locks of the abandoned session for two hours.
@@ -243,6 +246,32 @@ async fn the_pool_of_the_other_services_replaces_connections_that_a_network_fail
     assert!(given_up.is_err(), "{given_up:?}");
     proxy.heal();
     eventually("a new connection", async || ask().await.ok()).await;
+}
+
+/// sqlx pings a returning connection after the hooks of its pool. The network fails between them.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_connection_that_dies_while_it_returns_frees_its_slot() {
+    let direct = test_servers::database("returning").await;
+    let proxy = Arc::new(Proxy::start(&direct).await);
+    let failing = proxy.clone();
+    let pool = PgPoolOptions::new()
+        .max_connections(1)
+        .after_release(move |_, _| {
+            failing.drop_packets();
+            Box::pin(async { Ok(true) })
+        })
+        .connect_lazy(&proxy.url(&direct))
+        .unwrap();
+    let limit = ReturnLimit {
+        timeout: Duration::from_millis(100),
+        metric: None,
+    };
+    let pool = Pool::new(pool, limit);
+    pool.begin().await.unwrap().commit().await.unwrap();
+    eventually("a free slot", async || {
+        (pool.inner().size() == 0).then_some(())
+    })
+    .await;
 }
 
 /// On a starved machine, each handshake takes longer than a request may wait.

@@ -1,5 +1,7 @@
 //! The PostgreSQL of a service: connections, and the migrations of the schema.
 
+mod pool;
+
 use std::{fmt::Display, io, sync::Once, time::Duration};
 
 use sqlx::{
@@ -9,13 +11,12 @@ use sqlx::{
 };
 use storefront_types::{Problem, ProblemType};
 
+use self::pool::RETURN_TIMEOUT;
+pub use self::pool::{Held, Pool, ReturnLimit, Transaction};
 use crate::{ProblemResponse, Readiness};
 
 /// A connection that was idle for longer may be broken.
 const PING_AFTER: Duration = Duration::from_secs(1);
-
-/// Longest wait for a connection that returns to the pool. A service cancels its statements earlier.
-const RETURN_LIMIT: Duration = Duration::from_secs(5);
 
 /// Time limit for the connection of a migration. Nobody waits for it, and a starved machine needs
 /// longer for the handshake than a request may take.
@@ -92,7 +93,7 @@ impl Session {
 }
 
 /// Creates a pool that connects at its first use. PostgreSQL shows the name of the service beside
-/// its connections.
+/// its connections. Services wrap it in a [`Pool`].
 pub fn pool(url: &str, service: &str, limits: PoolLimits) -> Result<PgPool, sqlx::Error> {
     pool_with(url, service, limits, &[])
 }
@@ -131,9 +132,8 @@ pub fn pool_options(session: Session) -> PgPoolOptions {
         .after_connect(move |connection, _| Box::pin(session.clone().begin(connection)))
         .after_release(|connection, _| {
             Box::pin(async move {
-                // sqlx waits without a limit. If a machine vanished, its connections would fill the
-                // pool for 15 minutes.
-                let is_idle = tokio::time::timeout(RETURN_LIMIT, is_idle(connection)).await;
+                // For callers without a `Pool`: sqlx waits without a limit.
+                let is_idle = tokio::time::timeout(RETURN_TIMEOUT, is_idle(connection)).await;
                 is_idle.unwrap_or(Err(sqlx::Error::PoolTimedOut))
             })
         })

@@ -11,7 +11,8 @@ use catalog_search::Catalog;
 use http::HeaderValue;
 use orders_api::PriceRules;
 use serde::Deserialize;
-use sqlx::{AssertSqlSafe, PgPool, types::Json};
+use sqlx::{AssertSqlSafe, types::Json};
+use storefront_service::database::Pool;
 use storefront_service::{ProblemResponse, StrictQuery};
 use storefront_types::ProblemType;
 use utoipa_axum::router::OpenApiRouter;
@@ -37,7 +38,7 @@ type Products = Vec<(i64, Json<ProductRecord>)>;
 #[derive(Clone, FromRef)]
 pub struct FeedState {
     pub catalog: Catalog,
-    pub pool: PgPool,
+    pub pool: Pool,
 }
 
 /// The route from which edges read the feed.
@@ -45,7 +46,7 @@ pub fn routes() -> OpenApiRouter<FeedState> {
     OpenApiRouter::default().route(paths::GOOGLE_FEED, get(feed_chunk))
 }
 
-async fn read(pool: &PgPool, after: Option<i64>) -> sqlx::Result<(Products, PriceRules)> {
+async fn read(pool: &Pool, after: Option<i64>) -> sqlx::Result<(Products, PriceRules)> {
     let mut sql = pool.acquire().await?;
     let rules = price_rules::read(&mut sql).await?;
     let products = format!(
@@ -95,7 +96,7 @@ fn write(
 
 async fn feed_chunk(
     State(catalog): State<Catalog>,
-    State(pool): State<PgPool>,
+    State(pool): State<Pool>,
     StrictQuery(query): StrictQuery<ChunkQuery>,
 ) -> Result<Response, ProblemResponse> {
     let read = read(&pool, query.after).await.map_err(database_error)?;

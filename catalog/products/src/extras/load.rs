@@ -4,7 +4,8 @@ use std::collections::HashMap;
 
 use catalog_api::{Image, Review};
 use futures_util::TryStreamExt;
-use sqlx::{PgPool, Row, postgres::PgRow};
+use sqlx::{Row, postgres::PgRow};
+use storefront_service::database::Pool;
 use uuid::Uuid;
 
 use super::{
@@ -13,7 +14,7 @@ use super::{
 };
 
 /// Loads the extras of those products that have some.
-pub async fn load(pool: &PgPool, ids: &[Uuid]) -> Result<HashMap<Uuid, Extras>, sqlx::Error> {
+pub async fn load(pool: &Pool, ids: &[Uuid]) -> Result<HashMap<Uuid, Extras>, sqlx::Error> {
     let mut all: HashMap<Uuid, Extras> = HashMap::new();
     let related = "select product_id, together from related_product where product_id = any($1)";
     let related: Vec<(Uuid, Vec<Uuid>)> = sqlx::query_as(related).bind(ids).fetch_all(pool).await?;
@@ -34,7 +35,7 @@ const MAX_KNOWN_BYTES: usize = 512 * 1024;
 
 /// Loads the reviews that each region has.
 async fn reviews(
-    pool: &PgPool,
+    pool: &Pool,
     products: &[Uuid],
 ) -> Result<HashMap<Uuid, KnownReviews>, sqlx::Error> {
     let query = "select * from (

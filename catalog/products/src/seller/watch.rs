@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use sqlx::{PgConnection, PgPool};
+use sqlx::PgConnection;
+use storefront_service::database::Pool;
 use storefront_types::SellerId;
 use time::{Date, OffsetDateTime};
 use uuid::Uuid;
@@ -19,7 +20,7 @@ pub struct Watch {
 
 impl Watch {
     /// Returns the sellers as they are now. If one begins or stops to sell, its products change.
-    pub async fn current(&mut self, pool: &PgPool) -> Result<Arc<Sellers>, sqlx::Error> {
+    pub async fn current(&mut self, pool: &Pool) -> Result<Arc<Sellers>, sqlx::Error> {
         let versions = "select coalesce(sum(version), 0)::bigint + coalesce((select version from search_setting where name = $1), 0) from seller";
         let versions = sqlx::query_scalar(versions).bind(store::RULES);
         let versions: i64 = versions.fetch_one(pool).await?;

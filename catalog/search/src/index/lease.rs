@@ -3,7 +3,8 @@
 
 use std::time::Duration;
 
-use sqlx::{PgPool, Row};
+use sqlx::Row;
+use storefront_service::database::Pool;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
@@ -23,13 +24,13 @@ pub(super) enum Lease {
 }
 
 /// Takes or renews the lease for the catalog at `address`, if no other one has it.
-pub(super) async fn claim(pool: &PgPool, address: &str) -> Result<Lease, sqlx::Error> {
+pub(super) async fn claim(pool: &Pool, address: &str) -> Result<Lease, sqlx::Error> {
     timeout(PATIENCE, take(pool, address))
         .await
         .unwrap_or(Err(sqlx::Error::PoolTimedOut))
 }
 
-async fn take(pool: &PgPool, address: &str) -> Result<Lease, sqlx::Error> {
+async fn take(pool: &Pool, address: &str) -> Result<Lease, sqlx::Error> {
     let claim = "insert into index_writer (address, renewed_at) values ($1, now())
          on conflict (only_row) do update set address = $1, renewed_at = now()
              where index_writer.address = $1 or index_writer.renewed_at < now() - make_interval(secs => $2)
@@ -51,7 +52,7 @@ async fn take(pool: &PgPool, address: &str) -> Result<Lease, sqlx::Error> {
 
 /// Renews the lease until another catalog has it, or PostgreSQL was away for too long. Then cancels
 /// `lost`.
-pub(super) async fn renew(pool: PgPool, address: String, lost: CancellationToken) {
+pub(super) async fn renew(pool: Pool, address: String, lost: CancellationToken) {
     let mut renewed = Instant::now();
     while renewed.elapsed() < EXPIRY {
         sleep(RENEWAL).await;
@@ -68,7 +69,7 @@ pub(super) async fn renew(pool: PgPool, address: String, lost: CancellationToken
 }
 
 /// Gives the lease up, so that another catalog takes over at once.
-pub(super) async fn release(pool: &PgPool, address: &str) -> Result<(), sqlx::Error> {
+pub(super) async fn release(pool: &Pool, address: &str) -> Result<(), sqlx::Error> {
     sqlx::query("delete from index_writer where address = $1")
         .bind(address)
         .execute(pool)

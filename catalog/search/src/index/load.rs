@@ -11,7 +11,8 @@ use catalog_products::{
     store::{BOOSTS, PRICE_RULES, SHOP},
 };
 use orders_api::PriceRules;
-use sqlx::{PgPool, Row, postgres::PgRow, types::Json};
+use sqlx::{Row, postgres::PgRow, types::Json};
+use storefront_service::database::Pool;
 use storefront_types::ProductId;
 use uuid::Uuid;
 
@@ -43,7 +44,7 @@ impl Log {
     }
 }
 
-pub(super) async fn log(pool: &PgPool) -> Result<Log, sqlx::Error> {
+pub(super) async fn log(pool: &Pool) -> Result<Log, sqlx::Error> {
     let row = sqlx::query("select last, database from change_counter")
         .fetch_one(pool)
         .await?;
@@ -68,7 +69,7 @@ pub(super) struct Settings {
     boosts: Boosts,
 }
 
-pub(super) async fn settings(pool: &PgPool) -> Result<Settings, sqlx::Error> {
+pub(super) async fn settings(pool: &Pool) -> Result<Settings, sqlx::Error> {
     let mut settings = Settings::default();
     for row in sqlx::query("select name, content from search_setting")
         .fetch_all(pool)
@@ -119,7 +120,7 @@ fn boosted(settings: &Settings, id: Uuid, content: &ProductRecord, popularity: i
 
 /// Loads published products with a higher number, and returns the highest number.
 pub(super) async fn after_number(
-    pool: &PgPool,
+    pool: &Pool,
     settings: &Settings,
     number: i64,
     limit: i64,
@@ -136,7 +137,7 @@ pub(super) async fn after_number(
 
 /// The products on sale, with their extras.
 async fn on_sale(
-    pool: &PgPool,
+    pool: &Pool,
     rows: &[PgRow],
     settings: &Settings,
 ) -> Result<Vec<Loaded>, sqlx::Error> {
@@ -164,7 +165,7 @@ pub(super) struct Changes {
 }
 
 pub(super) async fn changes(
-    pool: &PgPool,
+    pool: &Pool,
     settings: &Settings,
     sequence: i64,
     limit: i64,
@@ -185,7 +186,7 @@ pub(super) async fn changes(
 }
 
 pub(super) async fn changed_ids(
-    pool: &PgPool,
+    pool: &Pool,
     after: i64,
     limit: i64,
 ) -> Result<(Vec<Uuid>, i64), sqlx::Error> {
