@@ -5,7 +5,10 @@
 
 pub mod cart;
 pub mod confirmed;
+pub mod limits;
+pub mod money;
 pub mod one_order;
+pub mod restocks;
 
 use std::{collections::BTreeMap, fmt};
 
