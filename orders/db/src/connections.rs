@@ -9,8 +9,9 @@ use sqlx::{
     pool::PoolConnectionMetadata,
     postgres::{PgConnectOptions, PgQueryResult, PgRow, PgStatement, PgTypeInfo},
 };
-pub use storefront_service::database::Held;
-use storefront_service::database::{Pool, ReturnLimit, Session, pool_options, refuse_standby};
+use storefront_service::database::{
+    Held, Pool, ReturnLimit, Session, pool_options, refuse_standby,
+};
 use tokio::time::timeout;
 
 use crate::{DEADLINE, priority::is_after_sale};
