@@ -272,6 +272,9 @@ pub const NEW_SESSION_HEADER: &str = "new-session";
 /// a mobile network can have the same one. Other services send none.
 pub const CLIENT_HEADER: &str = "client";
 
+/// On a checkout from an edge: an earlier attempt got no clear answer, and may still buy the cart.
+pub const EARLIER_ATTEMPT_HEADER: &str = "earlier-attempt";
+
 /// On a response: the token of the shopper's new session.
 pub const SESSION_TOKEN_HEADER: &str = "session-token";
 

@@ -1,18 +1,14 @@
 //! Forwards a checkout to `orders`, through the waiting room.
-//!
-//! The request names the cart that it buys, and `orders` buys a cart at most once. So the edge can
-//! send it again if there is no answer.
 
-use std::{
-    sync::Arc,
-    time::{Duration, Instant},
-};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
-use orders_api::paths;
+use orders_api::{EARLIER_ATTEMPT_HEADER, paths};
+pub use storefront_edge_traffic::checkout_retries::DEADLINE;
 use storefront_edge_traffic::{
-    upstream::{Answer, Repeat},
+    checkout_retries::{self, Attempt, Unanswered},
+    upstream::Answer,
     waiting_room::Deferred,
 };
 use storefront_service::in_current_context;
@@ -22,20 +18,6 @@ use crate::storefront::Storefront;
 
 /// The header in which a client returns the ticket of its slot in the queue.
 pub const WAITING_TICKET: HeaderName = HeaderName::from_static("waiting-ticket");
-
-/// Timeout of all attempts together. It does not include the wait in the queue.
-pub const DEADLINE: Duration = Duration::from_secs(15);
-
-/// Applies while no attempt may have bought the cart, so that the shopper soon learns what to do.
-const DEADLINE_IF_REFUSED: Duration = Duration::from_secs(4);
-
-/// Timeout of one attempt. `orders` waits several seconds for a new leader of the inventory. The
-/// rest of [`DEADLINE`] is enough for another region.
-const ATTEMPT: Duration = Duration::from_secs(9);
-
-/// With the pauses between them, six attempts take at least 1.5 s. An election is over by then.
-const ATTEMPTS: u32 = 6;
-const FIRST_PAUSE: Duration = Duration::from_millis(50);
 
 /// Waits in the queue, and then runs the checkout to its end, even if the client hangs up.
 pub async fn checkout(
@@ -49,6 +31,7 @@ pub async fn checkout(
             "Put something into a cart first, and send the session token of that response.";
         return Err(Problem::new(ProblemType::Unauthenticated).detail(detail));
     };
+    headers.remove(EARLIER_ATTEMPT_HEADER);
     let ticket = headers.remove(WAITING_TICKET);
     let turn = match shop
         .waiting_room
@@ -120,63 +103,36 @@ fn waiting_room_response(Deferred { estimate, ticket }: &Deferred) -> Answer {
     }
 }
 
-/// Repeats the request if no region answered, or if the answer was `503` or `504`.
 async fn send(
     shop: &Storefront,
     context: &CallContext,
     headers: &HeaderMap,
     body: Bytes,
 ) -> Result<Answer, Problem> {
-    let began = Instant::now();
     let instances = shop.orders_for(headers);
-    let ask = |instance| {
-        let left = DEADLINE.saturating_sub(began.elapsed()).min(ATTEMPT);
-        let target = (Method::POST, paths::CHECKOUT);
-        shop.upstream
-            .call(context, instance, target, headers, body.clone(), left)
+    let ask = |instance, attempt: Attempt| {
+        let body = body.clone();
+        async move {
+            let marked = attempt.follows_another.then(|| {
+                let mut headers = headers.clone();
+                headers.insert(EARLIER_ATTEMPT_HEADER, HeaderValue::from(1));
+                headers
+            });
+            let headers = marked.as_ref().unwrap_or(headers);
+            let target = (Method::POST, paths::CHECKOUT);
+            let call =
+                shop.upstream
+                    .call(context, instance, target, headers, body, attempt.timeout);
+            call.await
+        }
     };
-    let mut may_have_bought = false;
-    let mut refusal = None;
-    for attempt in 0..ATTEMPTS {
-        let pause = if attempt == 0 {
-            Duration::ZERO
-        } else {
-            FIRST_PAUSE * 2_u32.pow(attempt - 1)
-        };
-        let deadline = if may_have_bought {
-            DEADLINE
-        } else {
-            DEADLINE_IF_REFUSED
-        };
-        if began.elapsed() + pause >= deadline {
-            break;
-        }
-        // Even a pause of zero would last until the timer's next millisecond.
-        if !pause.is_zero() {
-            tokio::time::sleep(pause).await;
-        }
-        let answer = shop
-            .upstream
-            .first_answer(&instances, Repeat::IfUnanswered, ask)
-            .await;
-        match answer {
-            Ok(answer) if answer.status == StatusCode::GATEWAY_TIMEOUT => may_have_bought = true,
-            Ok(answer) if answer.status == StatusCode::SERVICE_UNAVAILABLE => {
-                refusal = Some(answer)
-            }
-            Ok(answer) => return Ok(answer),
-            Err(error) => may_have_bought |= !error.is_unsent(),
-        }
-    }
-    match refusal {
-        _ if may_have_bought => {
-            let detail = "The order may have been placed. Repeat the same request: it cannot create a second order.";
-            Err(Problem::new(ProblemType::UnknownOutcome).detail(detail))
-        }
-        Some(answer) => Ok(answer),
-        None => {
-            let detail = "No region can take the order right now. Nothing was bought. Repeat the same request in a moment.";
-            Err(Problem::new(ProblemType::Unavailable).detail(detail))
-        }
-    }
+    let answer = checkout_retries::send(|| shop.upstream.targets(&instances), ask).await;
+    answer.map_err(|unanswered| match unanswered {
+        Unanswered::Unknown => Problem::new(ProblemType::UnknownOutcome).detail(
+            "The order may have been placed. Repeat the same request: it cannot create a second order.",
+        ),
+        Unanswered::Unsent => Problem::new(ProblemType::Unavailable).detail(
+            "No region can take the order right now. Nothing was bought. Repeat the same request in a moment.",
+        ),
+    })
 }

@@ -2,6 +2,7 @@
 //! client for upstream services with its circuit breakers and failover.
 
 pub mod attempt_limiter;
+pub mod checkout_retries;
 pub mod limits;
 pub mod region_address;
 pub mod service;

@@ -23,8 +23,17 @@ impl Failure for UpstreamError {
 }
 
 impl Upstream {
-    /// Calls `ask` for each address until there is an answer. `addresses` have the preferred one
-    /// first, and those that failed recently come last. Repeated requests have a budget.
+    /// `addresses` have the preferred one first. Those that failed recently come last.
+    pub fn targets<'a>(&self, addresses: &[&'a str]) -> Vec<Target<'a>> {
+        let health = |address: &str| self.instances.get(address).health.clone();
+        let mut targets = Target::in_order(addresses.iter().copied(), health);
+        if Caller::current().is_optional {
+            targets.truncate(1);
+        }
+        targets
+    }
+
+    /// Calls `ask` for each address until there is an answer. Repeated requests have a budget.
     pub async fn first_answer<'a, T, F>(
         &self,
         addresses: &[&'a str],
@@ -35,13 +44,8 @@ impl Upstream {
         T: HasStatus,
         F: Future<Output = Result<T, UpstreamError>>,
     {
-        let health = |address: &str| self.instances.get(address).health.clone();
-        let mut targets = Target::in_order(addresses.iter().copied(), health);
-        if Caller::current().is_optional {
-            targets.truncate(1);
-        }
         let may_repeat = || self.may_repeat("other instance");
-        failover::first_answer(targets, repeat, ask, may_repeat)
+        failover::first_answer(self.targets(addresses), repeat, ask, may_repeat)
             .await
             .unwrap_or(Err(UpstreamError::NoInstance))
     }
