@@ -5,8 +5,8 @@ use std::{sync::Arc, time::Duration};
 use catalog_api::CatalogClient;
 use inventory_api::InventoryClient;
 use orders_checkout::{
-    Acknowledger, Carts, Catalog, Checkouts, Commands, HoldShares, Holds, LiveServices, OwnUnits,
-    PaymentRecovery, Quotes, Sessions,
+    Acknowledger, CartTable, Carts, Catalog, Checkouts, Commands, HoldShares, Holds, LiveOrders,
+    LiveServices, OwnUnits, PaymentRecovery, Quotes, RedisScripts, Sessions, SystemClock,
 };
 use orders_db::Connections;
 use orders_finance::{Documents, Ledger, Sales};
@@ -15,6 +15,7 @@ use orders_payments::References;
 use orders_records::{OrderLinks, OrderStore, PaymentStore, Settlement, StateStore};
 use orders_settings::{AssistantStore, BusinessStore, CurrentSettings, SettingStore};
 use orders_stock::{Deliveries, Digital, Receipts, StockHistory};
+use redis::aio::ConnectionManager;
 use storefront_service::{background_context, connect_redis, jobs::Jobs};
 
 use crate::{config::ServeArgs, routes::PerFeature, webhook};
@@ -41,8 +42,24 @@ impl Features {
     ) -> anyhow::Result<Self> {
         let states = StateStore::new(sql.clone());
         let links = OrderLinks::new(sql.clone(), &args.shop_url);
-        let checkouts = checkouts(args, &sql, &states, &links, jobs)?;
-        let inventory = checkouts.services.inventory.clone();
+        let inventory = InventoryClient::new(args.inventory.clone())
+            .with_tls(args.inventory_tls.clone().open()?.as_ref());
+        let redis = connect_redis(&args.redis_url, orders_db::scaled(REDIS_TIMEOUT))?;
+        let references = References::new(redis.clone());
+        let settlement = Settlement {
+            payments: args.payment.open(links.mark_source(), references)?,
+            store: PaymentStore::new(sql.clone()),
+            states: states.clone(),
+        };
+        let orders = OrderStore::new(sql.clone());
+        let current = CurrentSettings::new(SettingStore::new(sql.clone()), redis.clone());
+        let live_orders = LiveOrders {
+            sql: sql.clone(),
+            store: orders.clone(),
+            acknowledger: Acknowledger::start(orders.clone(), inventory.clone(), jobs),
+            settlement: settlement.clone(),
+        };
+        let checkouts = checkouts(args, live_orders, &current, &inventory, redis);
         let catalog = CatalogClient::new(&args.catalog);
         let business = BusinessStore::new(sql.clone(), &args.seller);
         let digital = Digital {
@@ -53,7 +70,7 @@ impl Features {
             sql: sql.clone(),
             states: states.clone(),
             business: business.clone(),
-            settings: checkouts.quotes.settings.clone(),
+            settings: current.clone(),
             catalog: catalog.clone(),
         };
         let ledger = Ledger {
@@ -63,22 +80,23 @@ impl Features {
         };
         let payments = PaymentRecovery {
             checkouts: checkouts.clone(),
+            settlement: settlement.clone(),
             older_than: args.payment.reconcile_after(),
         };
         Ok(Self {
             settings: orders_settings::App {
                 sql: sql.clone(),
                 settings: SettingStore::new(sql.clone()),
-                current: checkouts.quotes.settings.clone(),
+                current,
                 business: business.clone(),
                 assistants: AssistantStore::new(sql.clone(), &args.shop_url),
                 catalog: catalog.clone(),
             },
             records: orders_records::App {
-                orders: checkouts.orders.clone(),
+                orders: orders.clone(),
                 states: states.clone(),
                 inventory: inventory.clone(),
-                settlement: checkouts.settlement.clone(),
+                settlement: settlement.clone(),
             },
             stock: orders_stock::App {
                 sql: sql.clone(),
@@ -107,10 +125,11 @@ impl Features {
                 sql: sql.clone(),
                 sessions: sessions.clone(),
                 checkouts: checkouts.clone(),
+                orders: orders.clone(),
                 links: links.clone(),
             },
             fulfilment: orders_fulfilment::App {
-                orders: checkouts.orders.clone(),
+                orders: orders.clone(),
                 settings: SettingStore::new(sql.clone()),
                 sql,
                 inventory,
@@ -121,6 +140,7 @@ impl Features {
                 business,
                 documents,
                 digital,
+                settlement,
                 checkouts,
             },
             webhook: webhook::App { payments, ledger },
@@ -162,46 +182,39 @@ impl Features {
 
 fn checkouts(
     args: &ServeArgs,
-    sql: &Connections,
-    states: &StateStore,
-    links: &OrderLinks,
-    jobs: &mut Jobs,
-) -> anyhow::Result<Checkouts> {
-    let inventory = InventoryClient::new(args.inventory.clone())
-        .with_tls(args.inventory_tls.clone().open()?.as_ref());
-    let redis = connect_redis(&args.redis_url, orders_db::scaled(REDIS_TIMEOUT))?;
-    let payments = args
-        .payment
-        .open(links.mark_source(), References::new(redis.clone()))?;
-    let carts = Carts::new(sql.clone(), redis.clone(), args.region.clone());
+    orders: LiveOrders,
+    settings: &CurrentSettings,
+    inventory: &InventoryClient,
+    redis: ConnectionManager,
+) -> Checkouts {
+    let inventory = Arc::new(Commands::new(inventory.clone()));
+    let payments = orders.settlement.payments.clone();
+    let carts = Carts::new(
+        Arc::new(RedisScripts(redis)),
+        Arc::new(CartTable::new(orders.sql.clone())),
+        Arc::new(SystemClock),
+        args.region.clone(),
+    );
     let shares = HoldShares {
         session: args.payment.unpaid_session_percent,
         network: args.payment.unpaid_network_percent,
     };
     let holds = Holds::new(&carts, inventory.clone(), shares);
-    let orders = OrderStore::new(sql.clone());
-    Ok(Checkouts {
+    let orders = Arc::new(orders);
+    Checkouts {
         quotes: Quotes {
-            settings: CurrentSettings::new(SettingStore::new(sql.clone()), redis),
+            settings: Arc::new(settings.clone()),
             inventory: inventory.clone(),
             payments: payments.clone(),
             orders: orders.clone(),
+            clock: carts.clock.clone(),
             customer: None,
             own: OwnUnits::default(),
         },
-        gift_cards: sql.clone(),
         carts,
-        acknowledger: Acknowledger::start(orders.clone(), inventory.clone(), jobs),
         orders,
-        catalog: Catalog::new(CatalogClient::new(&args.catalog)),
-
-        settlement: Settlement {
-            payments: payments.clone(),
-            store: PaymentStore::new(sql.clone()),
-            states: states.clone(),
-        },
+        catalog: Arc::new(Catalog::new(CatalogClient::new(&args.catalog))),
         services: LiveServices {
-            commands: Commands::new(inventory.clone()),
             inventory,
             payments,
             hold: args.payment.hold(),
@@ -214,5 +227,6 @@ fn checkouts(
         has_order_limits: true,
         needs_payment_method: true,
         language: None,
-    })
+        follows_attempt: false,
+    }
 }

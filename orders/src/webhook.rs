@@ -64,7 +64,7 @@ pub(crate) async fn webhook(
     body: Bytes,
 ) -> Result<Response, ProblemResponse> {
     let now = OffsetDateTime::now_utc();
-    let settlement = &app.payments.checkouts.settlement;
+    let settlement = &app.payments.settlement;
     let event = settlement
         .payments
         .read_event(&headers, &body, now)

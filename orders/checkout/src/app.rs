@@ -1,7 +1,7 @@
 //! The state of this feature's routes and jobs.
 
 use orders_db::Connections;
-use orders_records::OrderLinks;
+use orders_records::{OrderLinks, OrderStore};
 
 use crate::{checkout::Checkouts, session::Sessions};
 
@@ -11,5 +11,6 @@ pub struct App {
     pub sql: Connections,
     pub sessions: Sessions,
     pub checkouts: Checkouts,
+    pub orders: OrderStore,
     pub links: OrderLinks,
 }

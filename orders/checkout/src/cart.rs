@@ -2,24 +2,32 @@
 //!
 //! The live cart is one value in the Redis of the shopper's home region. A worker writes it to
 //! PostgreSQL afterwards. Another region, or a home region without Redis, works on PostgreSQL's
-//! row. docs/develop/carts.md explains the rules that keep a cart from being bought twice.
+//! row. docs/develop/carts.md explains how the copies merge, and why no cart is bought twice.
 
 mod clock;
 mod error;
+mod failovers;
 mod fill;
 mod holds;
 mod id;
 mod line;
+mod merge;
+mod named;
 mod record;
+mod redis_scripts;
 mod redis_store;
+mod seen;
 mod sold;
 mod store;
 mod table;
 mod write_behind;
 mod written;
 
-pub(crate) use clock::now;
+#[cfg(test)]
+pub(crate) use clock::at;
+pub use clock::{Clock, Moment, SystemClock};
 pub use error::CartError;
+pub use failovers::{LEASE_MS, POLL_EVERY};
 pub use holds::{HoldShares, Holds};
 pub(crate) use holds::{Holder, TooMuchHeld};
 pub(crate) use id::MAX_SUCCESSORS;
@@ -27,11 +35,12 @@ pub use id::successor;
 pub(crate) use line::CartLine;
 #[cfg(test)]
 pub(crate) use line::tests;
-pub use record::CartRecord;
-#[cfg(test)]
-pub(crate) use record::ids_to_check;
-pub(crate) use record::{
-    CartQuote, Decision, Named, Registered, Shortage, ShownPrice, WantedCurrency,
-};
+pub(crate) use merge::Register;
+pub(crate) use named::{NO_CART, Named, Names, Running};
+pub(crate) use record::{CartQuote, Decision, Registered, Shortage, ShownPrice};
+pub use record::{CartRecord, Units, WantedCurrency};
+pub use redis_scripts::{CachedCart, CartCache, CartWrite, RedisScripts};
 pub use store::{Carts, Owner};
 pub(crate) use table::delete_idle;
+pub use table::{CartRows, CartTable, Save};
+pub use write_behind::SAVE_EVERY;

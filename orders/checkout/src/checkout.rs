@@ -1,6 +1,7 @@
 //! Turns a cart into one order. docs/develop/carts.md explains how.
 
 mod acknowledger;
+mod attempt;
 mod availability;
 mod cart_outcome;
 mod checkouts;
@@ -9,23 +10,24 @@ mod customers;
 mod estimate;
 mod hold;
 mod join;
+mod live_orders;
 mod own_units;
 mod price;
 mod purchase;
 mod quotes;
 mod run;
 mod services;
-#[cfg(test)]
-mod simulation;
+mod shopping;
 mod unpaid;
 
 pub use acknowledger::Acknowledger;
-pub(crate) use checkouts::NotBought;
-pub use checkouts::{Bought, Checkouts, Found};
+pub use checkouts::{Bought, Checkouts, Found, NotBought};
 pub use commands::Commands;
+pub use live_orders::LiveOrders;
 pub(crate) use own_units::LEADER_TIMEOUT;
 pub use own_units::OwnUnits;
-pub(crate) use price::Refused;
-pub(crate) use purchase::{Finished, Service, finish_paid};
+pub use price::Refused;
+pub use purchase::Finished;
+pub(crate) use purchase::Service;
 pub use quotes::{Quotes, lines};
 pub use services::{LiveServices, purchase_lines};

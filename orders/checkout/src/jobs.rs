@@ -8,7 +8,7 @@ use time::OffsetDateTime;
 
 use crate::{
     app::App,
-    cart::{self, Carts},
+    cart::{self, Carts, POLL_EVERY},
     payment_recovery::PaymentRecovery,
 };
 
@@ -20,6 +20,12 @@ pub fn start_early_jobs(jobs: &mut Jobs, app: &App) {
         &app.checkouts.carts,
         Carts::write_behind,
     );
+    jobs.start(
+        "cart-failovers",
+        "carts are compared with PostgreSQL at each request",
+        &app.checkouts.carts,
+        poll_failovers,
+    );
 }
 
 pub fn start_jobs(jobs: &mut Jobs, app: &App, payments: &PaymentRecovery) {
@@ -29,7 +35,7 @@ pub fn start_jobs(jobs: &mut Jobs, app: &App, payments: &PaymentRecovery) {
         &app.sql,
         low_priority(sweep),
     );
-    if app.checkouts.settlement.payments.are_taken() {
+    if payments.settlement.payments.are_taken() {
         start_payments(jobs, payments);
     }
 }
@@ -59,6 +65,17 @@ fn start_payments(jobs: &mut Jobs, payments: &PaymentRecovery) {
         payments,
         PaymentRecovery::forget_events,
     );
+}
+
+async fn poll_failovers(carts: Carts, job: Job) {
+    let poll = || async {
+        match carts.poll_failovers().await {
+            // The migration follows in a moment.
+            Err(error) if error.is_missing_table() => Ok(()),
+            polled => polled,
+        }
+    };
+    job.every(POLL_EVERY, poll).await;
 }
 
 /// Pause between two deletions of idle carts. 500 carts in 10 s are four million a day.

@@ -5,6 +5,7 @@ mod cart;
 mod checkout;
 mod jobs;
 mod payment_recovery;
+pub mod ports;
 mod prices;
 mod response;
 mod routes;
@@ -12,10 +13,14 @@ mod session;
 mod validation;
 
 pub use app::App;
-pub use cart::{CartError, CartRecord, Carts, HoldShares, Holds, Owner, successor};
+pub use cart::{
+    CachedCart, CartCache, CartError, CartRecord, CartRows, CartTable, CartWrite, Carts, Clock,
+    HoldShares, Holds, LEASE_MS, Moment, Owner, POLL_EVERY, RedisScripts, SAVE_EVERY, Save,
+    SystemClock, Units, WantedCurrency, successor,
+};
 pub use checkout::{
-    Acknowledger, Bought, Checkouts, Commands, Found, LiveServices, OwnUnits, Quotes, lines,
-    purchase_lines,
+    Acknowledger, Bought, Checkouts, Commands, Finished, Found, LiveOrders, LiveServices,
+    NotBought, OwnUnits, Quotes, Refused, lines, purchase_lines,
 };
 pub use jobs::{start_early_jobs, start_jobs};
 pub use payment_recovery::PaymentRecovery;

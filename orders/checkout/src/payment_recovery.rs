@@ -6,7 +6,7 @@ use std::time::Duration;
 use futures_util::{StreamExt, stream};
 use orders_db::DatabaseError;
 use orders_payments::{PaymentError, Subject};
-use orders_records::{Due, NewOrder, Recorded, Settlement, Taken, look_again};
+use orders_records::{Due, Recorded, Settlement, Taken, look_again};
 use storefront_service::{
     background_context,
     jobs::{Job, Progress, skip_failed},
@@ -14,7 +14,7 @@ use storefront_service::{
 use storefront_types::OrderId;
 use time::OffsetDateTime;
 
-use crate::checkout::{Checkouts, Finished, LiveServices, finish_paid};
+use crate::checkout::{Checkouts, Finished};
 
 /// Pause between two passes.
 const EVERY: Duration = Duration::from_secs(2);
@@ -41,6 +41,7 @@ const PAGES: usize = 4;
 pub struct PaymentRecovery {
     /// Records the orders of shoppers who paid and left.
     pub checkouts: Checkouts,
+    pub settlement: Settlement,
     /// A younger payment belongs to a running checkout.
     pub older_than: Duration,
 }
@@ -83,7 +84,7 @@ impl PaymentRecovery {
     }
 
     fn settlement(&self) -> &Settlement {
-        &self.checkouts.settlement
+        &self.settlement
     }
 
     async fn capture_due(&self) -> Result<(), DatabaseError> {
@@ -215,27 +216,8 @@ impl PaymentRecovery {
                 }
             }
             None => {
-                let services = LiveServices {
-                    context: background_context(),
-                    ..self.checkouts.services.clone()
-                };
-                match finish_paid(&services, order, reference).await {
-                    Finished::Bought {
-                        id,
-                        order,
-                        reference,
-                    } => {
-                        let new = NewOrder {
-                            id,
-                            content: *order,
-                            reference,
-                        };
-                        // Without PostgreSQL, the recovery of orders records it later.
-                        self.checkouts.record(new).await;
-                        Finished::Sold
-                    }
-                    finished => finished,
-                }
+                let checkouts = self.checkouts.with_context(background_context());
+                checkouts.finish_paid(order, reference).await
             }
         };
         match finished {

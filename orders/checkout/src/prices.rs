@@ -8,11 +8,13 @@ use std::{
     time::{Duration, Instant},
 };
 
+use async_trait::async_trait;
 use catalog_api::{CatalogClient, ClientError, MAX_PRICE_SKUS, PriceQuote};
 use orders_db::{Batcher, Timing};
 use storefront_types::{CallContext, Sku};
 
-use recent::RecentPrices;
+use self::recent::RecentPrices;
+use crate::ports::Prices;
 
 /// Calls that share a request. If they name more SKUs than one request may have, they need several
 /// requests.
@@ -70,10 +72,11 @@ impl Catalog {
     fn recent(&self) -> MutexGuard<'_, RecentPrices> {
         self.recent.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
 
-    /// The price for a new line of a cart, or `None` if the shop does not sell the SKU. During a
-    /// rush, it can be a second old.
-    pub(crate) async fn recent_price(
+#[async_trait]
+impl Prices for Catalog {
+    async fn recent_price(
         &self,
         context: &CallContext,
         sku: &Sku,
@@ -88,8 +91,7 @@ impl Catalog {
         Ok(quote.inspect(|quote| self.recent().keep(quote, asked)))
     }
 
-    /// The prices of these SKUs. The result lacks SKUs that the shop does not sell.
-    pub async fn prices(
+    async fn prices(
         &self,
         context: &CallContext,
         skus: &[Sku],

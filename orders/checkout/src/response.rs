@@ -29,7 +29,10 @@ pub(crate) fn outcome(result: &Result<Bought, NotBought>) -> &'static str {
         | NotBought::TooMuchHeld(_) => "refused",
         NotBought::PriceChanged { .. } => "price_changed",
         NotBought::Declined(_) => "declined",
-        NotBought::GivenUp | NotBought::CartMoved | NotBought::PaidTooLate => "given_up",
+        NotBought::GivenUp
+        | NotBought::Superseded
+        | NotBought::CartMoved
+        | NotBought::PaidTooLate => "given_up",
         NotBought::ActionNeeded(_) | NotBought::PaymentPending => "payment_pending",
         NotBought::Unnamed
         | NotBought::KeyReused
@@ -187,7 +190,7 @@ pub fn not_bought(reason: NotBought) -> ProblemResponse {
             "this key belongs to another cart; send a new key".into(),
         )
         .into(),
-        NotBought::GivenUp => {
+        NotBought::GivenUp | NotBought::Superseded => {
             let detail = "this cart was not bought, and the shopper has changed it since; show the current cart, and check out with a new key";
             problem(ProblemType::CheckoutGivenUp, detail.into()).into()
         }
@@ -197,7 +200,7 @@ pub fn not_bought(reason: NotBought) -> ProblemResponse {
         }
         NotBought::CartMoved => problem(
             ProblemType::CheckoutGivenUp,
-            "a sign-in changed the cart; show it, and check out again".into(),
+            "a sign-in or a failover changed the cart; show it, and check out again".into(),
         )
         .into(),
         NotBought::PaymentPending => problem(

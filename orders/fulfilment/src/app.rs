@@ -5,7 +5,7 @@ use inventory_api::InventoryClient;
 use orders_checkout::{Checkouts, Sessions};
 use orders_db::Connections;
 use orders_finance::Documents;
-use orders_records::{OrderLinks, OrderStore, StateStore};
+use orders_records::{OrderLinks, OrderStore, Settlement, StateStore};
 use orders_settings::{BusinessStore, SettingStore};
 use orders_stock::Digital;
 
@@ -23,5 +23,6 @@ pub struct App {
     pub business: BusinessStore,
     pub documents: Documents,
     pub digital: Digital,
+    pub settlement: Settlement,
     pub checkouts: Checkouts,
 }

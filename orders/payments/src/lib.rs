@@ -13,11 +13,11 @@ mod tests;
 
 pub use args::{PaymentArgs, ProviderName};
 pub use messages::{
-    Authorisation, CaptureTime, Captured, Charge, EventError, Found, PaymentError, PaymentState,
-    Refund, Refunded, Subject, Voided,
+    Authorisation, Begun, CaptureTime, Captured, Charge, Event, EventError, Found, PaymentError,
+    PaymentState, Refund, Refunded, Subject, Uncaptured, Voided,
 };
 
-pub use port::Payments;
+pub use port::{Payments, Provider};
 pub use references::References;
 pub use sandbox::{SandboxArgs, serve_sandbox};
 pub use stripe::{Connect, NewTransfer, ShopMark, Transfer, Transferred};

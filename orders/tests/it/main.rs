@@ -17,6 +17,7 @@ mod dropped_requests;
 mod durability;
 mod encrypted;
 mod events;
+mod failover;
 mod incoming;
 mod invoices;
 mod jobs;

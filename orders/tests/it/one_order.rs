@@ -3,7 +3,10 @@
 use serde_json::{Value, json};
 use test_servers::TestRedis;
 
-use super::running::{Running, Shopper, answer, eventually};
+use super::{
+    quotes::{buy, quote},
+    running::{Running, Shopper, answer, eventually},
+};
 
 async fn cart(shopper: &Shopper) -> Value {
     shopper.get("/v1/cart").await
@@ -200,17 +203,17 @@ async fn two_regions_sell_one_cart_once() {
         (cart(&away).await["id"] == id).then_some(())
     })
     .await;
-    let buy = |shopper: &Shopper| shopper.checkout(json!({"cart_id": id}));
-    let (one, two) = tokio::join!(answer(buy(&shopper)), answer(buy(&away)));
+    let quote = quote(&shopper, "DE").await;
+    let (one, two) = tokio::join!(buy(&shopper, &quote), buy(&away, &quote));
     assert!(
         [201, 202].contains(&one.0) && [201, 202].contains(&two.0),
         "{one:?} {two:?}"
     );
     assert_eq!(one.1["id"], two.1["id"]);
     assert_eq!(sold(&running, "LAMP").await, 1);
-    // The home region may have a newer cart that PostgreSQL lacks, and still sell it.
-    let newer = away.checkout(json!({"cart_id": "01910000-0000-7000-8000-000000000001"}));
-    assert_eq!(kind(&answer(newer).await), (504, "unknown-outcome"));
+    // The home region may have a newer cart that PostgreSQL lacks, and this closes its id.
+    let newer = away.checkout(json!({"cart_id": "01910000-0000-8000-8000-000000000001"}));
+    assert_eq!(kind(&answer(newer).await), (409, "checkout-given-up"));
 
     // The home region is lost for a while, and has an older copy of the cart afterwards.
     away.fill(&[("MUG", 2)]).await;

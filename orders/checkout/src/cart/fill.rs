@@ -6,12 +6,17 @@ use catalog_api::PriceQuote;
 use orders_api::{Draft, FillRequest, LeftOut, MAX_CART_CODES};
 use orders_pricing::same_code;
 
-use super::record::CartRecord;
+use super::{clock::Moment, record::CartRecord};
 
 impl CartRecord {
     /// Returns the lines that the cart did not take. `quotes` lacks the SKUs that the shop does not
     /// sell.
-    pub fn fill(&mut self, request: &FillRequest, quotes: &[PriceQuote], now: i64) -> Vec<LeftOut> {
+    pub fn fill(
+        &mut self,
+        request: &FillRequest,
+        quotes: &[PriceQuote],
+        now: Moment,
+    ) -> Vec<LeftOut> {
         let before = self.clone();
         let mut left_out = Vec::new();
         for (sku, wanted) in &request.lines {

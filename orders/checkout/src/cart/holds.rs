@@ -15,12 +15,13 @@ use std::{
 };
 
 use futures_util::{StreamExt, stream};
-use inventory_api::{Consistency, InventoryClient};
+use inventory_api::Consistency;
 use redis::Script;
 use storefront_types::{CallContext, OrderId, ShopperId, Sku};
 use time::OffsetDateTime;
 
 use super::{Carts, Shortage, redis_store::RedisStore};
+use crate::ports::Inventory;
 
 /// Most people buy one or two units of a product.
 const FEW: u32 = 2;
@@ -123,7 +124,7 @@ pub struct Holder {
 #[derive(Clone)]
 pub struct Holds {
     redis: RedisStore,
-    inventory: InventoryClient,
+    inventory: Arc<dyn Inventory>,
     shares: HoldShares,
 }
 
@@ -150,7 +151,7 @@ fn entries_of(order: OrderId) -> String {
 
 impl Holds {
     /// Counts in the Redis of the carts.
-    pub fn new(carts: &Carts, inventory: InventoryClient, shares: HoldShares) -> Self {
+    pub fn new(carts: &Carts, inventory: Arc<dyn Inventory>, shares: HoldShares) -> Self {
         Self {
             redis: carts.redis.clone(),
             inventory,
@@ -246,13 +247,14 @@ impl Holds {
         counts: &[Count<'_>],
         refused: &[&Refused],
     ) -> BTreeMap<usize, u64> {
-        let inventory = self.inventory.clone().with_deadline(PATIENCE);
         let limit = |refused: &&Refused| {
-            let inventory = inventory.clone();
+            let inventory = &self.inventory;
             let Refused { place, open, .. } = **refused;
             let Count { sku, percent, .. } = &counts[place];
             async move {
-                let stock = inventory.stock(context, sku, Consistency::Local).await;
+                let stock = inventory
+                    .stock(context, sku, Consistency::Local, PATIENCE)
+                    .await;
                 let limit = match stock {
                     Ok(Some(stock)) => {
                         // The node may not know the latest open units yet.

@@ -5,26 +5,19 @@
 
 use sha2::{Digest, Sha256};
 use storefront_types::OrderId;
-use uuid::{Builder, Uuid, Variant, Version};
+use uuid::{Builder, Variant, Version};
 
 /// Successors of an id that a checkout tries, or that `orders` looks for in PostgreSQL, before it
 /// gives up.
 pub(crate) const MAX_SUCCESSORS: usize = 8;
 
-fn version_8(bytes: [u8; 16]) -> OrderId {
+pub(super) fn version_8(bytes: [u8; 16]) -> OrderId {
     OrderId::new(
         Builder::from_bytes(bytes)
             .with_version(Version::Custom)
             .with_variant(Variant::RFC4122)
             .into_uuid(),
     )
-}
-
-/// The id of a new cart: a UUIDv7 with the version 8, because the inventory refuses UUIDv7 ids that
-/// are older than two days.
-#[allow(clippy::disallowed_methods, reason = "the only random id")]
-pub(super) fn new_id() -> OrderId {
-    version_8(Uuid::now_v7().into_bytes())
 }
 
 /// The id under which a cart continues after the inventory decided about `id`. Every region
@@ -37,13 +30,21 @@ pub fn successor(id: OrderId) -> OrderId {
     version_8(bytes)
 }
 
+/// Returns whether `later` is `earlier` or a successor of it, within more decisions than a region
+/// misses in an outage.
+pub(super) fn follows(later: OrderId, earlier: OrderId) -> bool {
+    let ids = std::iter::successors(Some(earlier), |id| Some(successor(*id)));
+    later.as_bytes()[..6] == earlier.as_bytes()[..6]
+        && ids.take(16 * MAX_SUCCESSORS).any(|id| id == later)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn a_successor_is_the_same_everywhere_and_keeps_the_time() {
-        let id = new_id();
+        let id = crate::cart::at(0).new_id;
         let next = successor(id);
         assert_eq!(next, successor(id));
         assert_ne!(next, successor(next));

@@ -35,7 +35,7 @@ impl CartLine {
     }
 }
 
-/// The account's older cart after a sign-in. Its lines join the live cart when the inventory can no
+/// The older cart after a sign-in or a merge. Its lines join the live cart when the inventory can no
 /// longer sell it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct ParkedCart {
@@ -136,7 +136,7 @@ pub(super) fn subtract(lines: &mut Vec<CartLine>, sold: &[(Sku, u32)]) {
     lines.retain(|line| line.quantity > 0);
 }
 
-/// Joins two copies of the same cart that were changed apart. Keeps what either of them has.
+/// Joins the lines of two carts. Keeps what either of them has.
 pub(super) fn join(lines: &mut Vec<CartLine>, others: &[CartLine]) {
     for other in others {
         match lines.iter().position(|line| line.sku == other.sku) {

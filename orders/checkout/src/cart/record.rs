@@ -12,22 +12,22 @@ use orders_api::{Cart, CartChange, CartLine as ShownLine, CartRefusal, Draft, Pa
 use orders_pricing::{DeliveryPlace, Place, Priced};
 use orders_records::EnteredCard;
 use serde::{Deserialize, Serialize};
-use storefront_types::{Currency, IdempotencyKey, Money, OrderId, Sku};
-use uuid::Uuid;
+use storefront_types::{Currency, Money, OrderId, Sku};
 
 use super::{
-    id::{MAX_SUCCESSORS, new_id, successor},
+    clock::Moment,
+    id::{MAX_SUCCESSORS, follows, successor},
     line::{self, CartLine, ParkedCart},
+    merge::{Register, Timestamps},
+    named::{NO_CART, NamedCheckout},
+    seen::Away,
 };
-
-/// Checkouts that a cart remembers. A client repeats a lost request within minutes.
-const MAX_CHECKOUTS: usize = 16;
 
 /// The record notes confirmed prices once a minute.
 const NOTE_PRICES_EVERY_S: i64 = 60;
 
 /// Units of an order.
-pub(super) type Units = Vec<(Sku, u32)>;
+pub type Units = Vec<(Sku, u32)>;
 
 /// The currency that the shopper's pages have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,19 +37,6 @@ pub enum WantedCurrency {
     /// The one in which the merchant keeps the prices.
     OfMerchant,
     Given(Currency),
-}
-
-/// A checkout that was sent to the inventory, or is about to be.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct NamedCheckout {
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    key: Option<IdempotencyKey>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    quote: Option<String>,
-    cart: OrderId,
-    /// The order that the cart became.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    order: Option<OrderId>,
 }
 
 /// The address of a guest who registered. Nobody has proved it, so it gives no rights.
@@ -103,17 +90,18 @@ pub struct CartRecord {
     /// Only the guests of assistants have one, and they have no lines.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub draft: Option<Box<Draft>>,
-}
-
-/// The cart that a checkout names.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Named {
-    Live,
-    /// Another cart than the live one. Look up its outcome, and never buy it.
-    Earlier(OrderId),
-    /// The key belongs to the checkout of another cart.
-    KeyReused,
-    Nothing,
+    /// Released versions ignore this field and the following ones, and drop them when they write.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) timestamps: Timestamps,
+    /// When the home region last compared its copy with the row, in milliseconds since the Unix
+    /// epoch.
+    #[serde(default)]
+    pub(super) synced_at_ms: i64,
+    /// See [`Self::seen_at`]. Most views leave it as it is, because nothing can have been lost.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) seen_at_ms: Option<i64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub away: Option<Away>,
 }
 
 /// Missing units of a line.
@@ -188,7 +176,7 @@ pub(crate) struct Decision {
 impl Default for CartRecord {
     fn default() -> Self {
         Self {
-            id: OrderId::new(Uuid::nil()),
+            id: NO_CART,
             version: 0,
             lines: Vec::new(),
             priced_at: 0,
@@ -204,24 +192,43 @@ impl Default for CartRecord {
             parked: Vec::new(),
             via: None,
             draft: None,
+            timestamps: Timestamps::new(),
+            synced_at_ms: 0,
+            seen_at_ms: None,
+            away: None,
         }
     }
 }
 
 impl CartRecord {
-    /// Replaces everything but the version, which guards the next write.
+    /// Replaces everything but what orders the versions and copies.
     pub fn replace(&mut self, content: Self) {
         *self = Self {
             version: self.version,
+            timestamps: std::mem::take(&mut self.timestamps),
+            synced_at_ms: self.synced_at_ms,
+            away: self.away.take(),
             ..content
         };
     }
 
-    /// Adds units. `now` is in seconds since the Unix epoch.
-    pub fn add(&mut self, quote: &PriceQuote, quantity: u32, now: i64) -> Result<(), CartRefusal> {
+    fn start(&mut self, now: Moment) {
+        self.id = now.new_id;
+        self.checked_at = now.ms / 1_000;
+        self.via = None;
+    }
+
+    /// Adds units.
+    pub fn add(
+        &mut self,
+        quote: &PriceQuote,
+        quantity: u32,
+        now: Moment,
+    ) -> Result<(), CartRefusal> {
         if self.lines.is_empty() {
-            (self.id, self.checked_at, self.priced_at) = (new_id(), now, now);
-            self.via = None;
+            self.start(now);
+            self.priced_at = self.checked_at;
+            self.seen_at_ms = Some(now.ms);
         }
         line::add(&mut self.lines, quote, quantity)?;
         self.changed();
@@ -230,7 +237,13 @@ impl CartRecord {
 
     pub(crate) fn update(&mut self, sku: &Sku, quantity: u32) -> Result<(), CartRefusal> {
         let was_undecided = self.is_undecided();
-        line::update(&mut self.lines, sku, quantity)?;
+        // The home region or a parked cart may have the line.
+        let may_be_hidden = self.is_away_unseen() || !self.parked.is_empty();
+        match line::update(&mut self.lines, sku, quantity) {
+            Err(CartRefusal::NotInCart) if quantity == 0 && may_be_hidden => {}
+            updated => updated?,
+        }
+        self.touch(Register::of_sku(sku));
         if was_undecided && self.lines.is_empty() {
             self.emptied = Some(self.id);
         }
@@ -358,84 +371,6 @@ impl CartRecord {
         has_changed
     }
 
-    /// Finds the cart that a checkout names, and remembers a new checkout of the live cart.
-    ///
-    /// An unknown quote names the live cart. The checkout buys it only if it has the same quote.
-    pub(crate) fn name_checkout(
-        &mut self,
-        cart: Option<OrderId>,
-        quote: Option<&str>,
-        key: Option<&IdempotencyKey>,
-    ) -> Named {
-        let quoted = || {
-            self.checkouts
-                .iter()
-                .find(|known| quote.is_some() && known.quote.as_deref() == quote)
-        };
-        let named = match (cart, key.and_then(|key| self.checkout_of(key))) {
-            (Some(cart), Some(known)) if cart != known => return Named::KeyReused,
-            (Some(cart), _) | (None, Some(cart)) => cart,
-            (None, None) if key.is_some() || quote.is_some() => {
-                quoted().map_or(self.id, |known| known.cart)
-            }
-            (None, None) => return Named::Nothing,
-        };
-        if named != self.id {
-            return Named::Earlier(named);
-        }
-        let checkout = NamedCheckout {
-            key: key.cloned(),
-            quote: quote.map(str::to_owned),
-            cart: named,
-            order: None,
-        };
-        if !self.lines.is_empty() && !self.checkouts.contains(&checkout) {
-            self.checkouts.push(checkout);
-            self.checkouts
-                .drain(..self.checkouts.len().saturating_sub(MAX_CHECKOUTS));
-        }
-        Named::Live
-    }
-
-    /// The cart that a checkout with this key named.
-    pub fn checkout_of(&self, key: &IdempotencyKey) -> Option<OrderId> {
-        self.checkouts
-            .iter()
-            .find(|known| known.key.as_ref() == Some(key))
-            .map(|known| known.cart)
-    }
-
-    /// Returns whether the shopper began the checkout with the key `later` after that with `key`.
-    pub(crate) fn is_superseded(
-        &self,
-        key: &IdempotencyKey,
-        later: Option<&IdempotencyKey>,
-    ) -> bool {
-        let last = |key| {
-            self.checkouts
-                .iter()
-                .rposition(|known| known.key.as_ref() == key)
-        };
-        last(Some(key)) < last(later)
-    }
-
-    /// The order that a cart became, if this record knows it.
-    pub(crate) fn order_of(&self, cart: OrderId) -> Option<OrderId> {
-        self.checkouts
-            .iter()
-            .filter(|checkout| checkout.cart == cart)
-            .find_map(|checkout| checkout.order)
-    }
-
-    /// Returns whether a checkout of this cart began and its outcome is not in the record yet.
-    pub fn is_undecided(&self) -> bool {
-        !self.lines.is_empty()
-            && self
-                .checkouts
-                .iter()
-                .any(|checkout| checkout.cart == self.id)
-    }
-
     /// Continues the cart under the next id, without the sold units. Changes nothing if the
     /// decision is about another cart.
     pub(crate) fn settle(&mut self, decision: &Decision) {
@@ -454,19 +389,16 @@ impl CartRecord {
             }
         }
         if decision.sold.is_some() {
-            let bought = self
-                .checkouts
-                .iter_mut()
-                .filter(|checkout| checkout.cart == decision.first);
-            bought.for_each(|checkout| checkout.order = Some(decision.last));
+            self.note_order(decision.first, decision.last);
         }
     }
 
     /// Continues with the cart of a guest who signed in. The guest's cart keeps its id, because a
-    /// checkout of it may be running.
-    pub(crate) fn take_over(&mut self, guest: &Self) {
-        if self.id == guest.id {
-            line::join(&mut self.lines, &guest.lines);
+    /// checkout of it may be running. `is_seen`: the guest has seen this copy.
+    pub(crate) fn take_over(&mut self, guest: &Self, is_seen: bool) {
+        if follows(self.id, guest.id) {
+            // A retry.
+            *self = self.merge_contents(guest);
         } else {
             if !self.lines.is_empty() {
                 self.parked.push(ParkedCart {
@@ -482,9 +414,12 @@ impl CartRecord {
             self.via.clone_from(&guest.via);
             self.shown_price = guest.shown_price;
         }
-        self.checkouts.extend(guest.checkouts.iter().cloned());
-        self.checkouts
-            .drain(..self.checkouts.len().saturating_sub(MAX_CHECKOUTS));
+        self.learn_checkouts(guest);
+        if is_seen && self.lines == guest.lines {
+            self.seen_at_ms = guest.seen_at_ms;
+        } else {
+            self.mark_unseen();
+        }
         self.quote = None;
     }
 
@@ -497,17 +432,20 @@ impl CartRecord {
     }
 
     /// Adds the lines of a parked cart, without the units that it bought.
-    pub(crate) fn join_parked(&mut self, id: OrderId, sold: &[(Sku, u32)]) {
-        let Some(at) = self.parked.iter().position(|parked| parked.id == id) else {
+    pub(crate) fn join_parked(&mut self, id: OrderId, sold: &[(Sku, u32)], now: Moment) {
+        let Some(mut parked) = self.unpark(id) else {
             return;
         };
-        let mut parked = self.parked.remove(at);
         line::subtract(&mut parked.lines, sold);
-        if self.lines.is_empty() && !parked.lines.is_empty() {
-            self.id = new_id();
+        if parked.lines.is_empty() {
+            return;
+        }
+        if self.lines.is_empty() {
+            self.start(now);
         }
         line::join(&mut self.lines, &parked.lines);
         self.quote = None;
+        self.mark_unseen();
     }
 
     /// Remembers why the inventory refused a cart.
@@ -520,47 +458,6 @@ impl CartRecord {
             .as_ref()
             .filter(|refusal| refusal.cart == cart)
             .map(|refusal| &refusal.lines[..])
-    }
-
-    /// Joins this copy with PostgreSQL's `row`, which another region has changed since.
-    ///
-    /// The copies of one cart keep the lines of both, because they still become one order. If the
-    /// ids differ, the row counts alone: the inventory may already have sold our lines under our
-    /// id. Only an empty row that does not follow our id leaves our cart as it is.
-    pub fn merge(&self, row: &Self) -> Self {
-        let keeps_ours =
-            row.lines.is_empty() && !ids_to_check(self.id, &BTreeMap::new()).contains(&row.id);
-        let mut merged = if keeps_ours {
-            self.clone()
-        } else {
-            row.clone()
-        };
-        if self.id == row.id {
-            line::join(&mut merged.lines, &self.lines);
-            merged.checked_at = self.checked_at.min(row.checked_at);
-            merged.priced_at = self.priced_at.min(row.priced_at);
-        }
-        for checkout in self.checkouts.iter().chain(&row.checkouts) {
-            if !merged.checkouts.contains(checkout) {
-                merged.checkouts.push(checkout.clone());
-            }
-        }
-        // The merge can bring the lines of an emptied cart back.
-        merged.emptied = self
-            .emptied
-            .or(row.emptied)
-            .filter(|id| *id != merged.id || merged.lines.is_empty());
-        merged.refusal = self.refusal.clone().or(merged.refusal);
-        merged.registered = self.registered.clone().or(merged.registered);
-        let drafts = [&self.draft, &row.draft].into_iter().flatten();
-        merged.draft = drafts.max_by_key(|draft| draft.version).cloned();
-        for parked in &self.parked {
-            if !merged.parked.contains(parked) {
-                merged.parked.push(parked.clone());
-            }
-        }
-        merged.version = self.version.max(row.version) + 1;
-        merged
     }
 
     /// Removes what was bought under this cart's id or a successor of it. `orders` has the orders

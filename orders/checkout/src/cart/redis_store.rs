@@ -1,33 +1,23 @@
-//! Live carts in the Redis of the region.
-//!
-//! A cart is a hash: `version`, `record` (JSON), `base`, the version that PostgreSQL has, the `stamp`
-//! of the last write, and the `earlier` stamps. Only scripts write it, so a change that does not know
-//! the last version is refused. The set [`UNSAVED`] names the carts that PostgreSQL does not have in
-//! their last version.
+//! Live carts in the Redis of the region, and whether that Redis works.
 
 use std::{
     sync::{
-        Arc, LazyLock,
+        Arc,
         atomic::{AtomicI64, AtomicU64, Ordering},
     },
-    time::{Duration, Instant},
+    time::Duration,
 };
 
-use redis::{FromRedisValue, RedisError, Script, ScriptInvocation, aio::ConnectionManager};
-use storefront_service::reconnect_redis;
+use redis::{FromRedisValue, RedisError, ScriptInvocation};
 use storefront_types::ShopperId;
-use uuid::Uuid;
+use tokio::time::Instant;
 
 use super::{
     CartRecord,
+    clock::Clock,
+    redis_scripts::{CachedCart, CartCache, CartWrite},
     written::{Written, WrittenCarts},
 };
-
-const UNSAVED: &str = "carts-unsaved";
-
-/// An idle cart ends after 30 days, like the token that opens it. Only carts that PostgreSQL has
-/// may expire, so Redis evicts no others.
-const IDLE_S: u64 = 30 * 24 * 60 * 60;
 
 /// Redis counts as lost if it fails for this time. Until then, the region's shoppers wait for their
 /// carts. Then carts come from PostgreSQL, which may lack the last changes.
@@ -36,50 +26,6 @@ const LOST_AFTER: Duration = Duration::from_secs(1);
 /// Pause between two attempts. While Redis is lost, callers do not wait for it in between.
 const PAUSE: Duration = Duration::from_millis(500);
 const SHORT_PAUSE: Duration = Duration::from_millis(50);
-
-/// A key without a meaning, to see whether Redis writes again.
-const PROBE: &str = "cart-probe";
-
-/// Arguments: expected version, new version, record, base (empty: unchanged), shopper, the time for
-/// which an idle cart stays, expected stamp (empty: any), new stamp.
-///
-/// A stamp has at most 20 digits, so `earlier` keeps at least eight.
-static WRITE: LazyLock<Script> = LazyLock::new(|| {
-    Script::new(
-        "local live = redis.call('hmget', KEYS[1], 'version', 'stamp', 'earlier')
-         if (live[1] or '0') ~= ARGV[1] or (ARGV[7] ~= '' and live[2] ~= ARGV[7]) then return 0 end
-         local earlier = string.sub((live[2] or '') .. ' ' .. (live[3] or ''), 1, 8 * 21)
-         redis.call('hset', KEYS[1], 'version', ARGV[2], 'record', ARGV[3], 'stamp', ARGV[8], 'earlier', earlier)
-         if ARGV[4] ~= '' then redis.call('hset', KEYS[1], 'base', ARGV[4]) end
-         if ARGV[2] == ARGV[4] then
-             redis.call('expire', KEYS[1], ARGV[6])
-             redis.call('srem', KEYS[2], ARGV[5])
-         else
-             redis.call('persist', KEYS[1])
-             redis.call('sadd', KEYS[2], ARGV[5])
-         end
-         return 1",
-    )
-});
-
-/// Notes that PostgreSQL has a version of each cart. The first key is [`UNSAVED`]. Arguments: the
-/// time for which an idle cart stays, and then the version and the shopper of each cart.
-///
-/// If Redis is full, it refuses `hset` unless the script has already changed something. So the
-/// commands that let it evict the cart come first.
-static SAVED: LazyLock<Script> = LazyLock::new(|| {
-    Script::new(
-        "local bases = {}
-         for n = 2, #KEYS do
-             local saved, live = ARGV[2 * n - 2], redis.call('hget', KEYS[n], 'version')
-             if live == saved then redis.call('expire', KEYS[n], ARGV[1]) end
-             if live == saved or not live then redis.call('srem', KEYS[1], ARGV[2 * n - 1]) end
-             if live then bases[KEYS[n]] = saved end
-         end
-         for cart, base in pairs(bases) do redis.call('hset', cart, 'base', base) end
-         return 1",
-    )
-});
 
 /// Redis does not answer, or refuses to write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -93,10 +39,17 @@ pub(super) struct LiveCart {
     pub(super) base: i64,
 }
 
+impl LiveCart {
+    pub(super) fn is_unsaved(&self) -> bool {
+        self.record.version != self.base
+    }
+}
+
 /// Cheap to clone.
 #[derive(Clone)]
 pub(super) struct RedisStore {
-    redis: ConnectionManager,
+    redis: Arc<dyn CartCache>,
+    clock: Arc<dyn Clock>,
     started: Instant,
     /// The first of the latest failures, in milliseconds after `started`. 0 while Redis answers.
     failing_since_ms: Arc<AtomicU64>,
@@ -105,30 +58,30 @@ pub(super) struct RedisStore {
     refusing_since_ms: Arc<AtomicU64>,
     /// The next attempt while Redis is lost, in milliseconds after `started`.
     next_attempt_ms: Arc<AtomicU64>,
-    /// The last failure, or the start of the process, in seconds since the Unix epoch. PostgreSQL
-    /// may have newer versions of carts that were checked before.
-    failed_at: Arc<AtomicI64>,
+    /// When the connection last broke or was refused, in milliseconds since the Unix epoch. Redis may
+    /// have restarted then, or a replica may have taken over. A timeout loses nothing.
+    broken_at_ms: Arc<AtomicI64>,
+    /// When Redis started, if it was before this process. Until Redis has said so, it is the negative
+    /// start of this process.
+    up_since_ms: Arc<AtomicI64>,
     pub(super) written: WrittenCarts,
     /// Begins at random, so that no two instances use the same stamp.
     next_stamp: Arc<AtomicU64>,
 }
 
-fn key(shopper: ShopperId) -> String {
-    format!("cart:{shopper}")
-}
-
 impl RedisStore {
-    pub(super) fn new(redis: ConnectionManager) -> Self {
-        let failed_at = Arc::new(AtomicI64::new(super::clock::now()));
+    pub(super) fn new(redis: Arc<dyn CartCache>, clock: Arc<dyn Clock>) -> Self {
         Self {
             redis,
             started: Instant::now(),
             failing_since_ms: Arc::default(),
             refusing_since_ms: Arc::default(),
             next_attempt_ms: Arc::default(),
-            failed_at,
+            broken_at_ms: Arc::default(),
+            up_since_ms: Arc::new(AtomicI64::new(-clock.now_ms())),
             written: WrittenCarts::new(),
-            next_stamp: Arc::new(AtomicU64::new(Uuid::new_v4().as_u64_pair().1)),
+            next_stamp: Arc::new(AtomicU64::new(clock.new_uuid().as_u64_pair().1)),
+            clock,
         }
     }
 
@@ -136,8 +89,10 @@ impl RedisStore {
         u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX)
     }
 
-    pub(super) fn failed_at(&self) -> i64 {
-        self.failed_at.load(Ordering::Relaxed)
+    /// Redis may lack changes from before this time, in milliseconds since the Unix epoch.
+    pub(super) fn lost_data_at(&self) -> i64 {
+        let up_since = self.up_since_ms.load(Ordering::Relaxed).abs();
+        up_since.max(self.broken_at_ms.load(Ordering::Relaxed))
     }
 
     /// Carts come from PostgreSQL now.
@@ -166,10 +121,13 @@ impl RedisStore {
     }
 
     /// Notes a failure that began now or earlier.
-    fn failed(&self, since_ms: &AtomicU64) {
+    fn failed(&self, since_ms: &AtomicU64, error: &RedisError) {
         let now_ms = self.now_ms().max(1);
         let _ = since_ms.compare_exchange(0, now_ms, Ordering::Relaxed, Ordering::Relaxed);
-        self.failed_at.store(super::clock::now(), Ordering::Relaxed);
+        if !error.is_timeout() {
+            self.broken_at_ms
+                .store(self.clock.now_ms(), Ordering::Relaxed);
+        }
     }
 
     async fn call<T>(
@@ -189,7 +147,7 @@ impl RedisStore {
                 let pause = u64::try_from(PAUSE.as_millis()).unwrap_or(u64::MAX);
                 self.next_attempt_ms
                     .store(self.now_ms() + pause, Ordering::Relaxed);
-                self.failed(&self.failing_since_ms);
+                self.failed(&self.failing_since_ms, &error);
                 Err(RedisUnavailable)
             }
         }
@@ -213,35 +171,24 @@ impl RedisStore {
             }
             Err(error) => {
                 tracing::debug!(%error, "Redis refuses to write");
-                self.failed(&self.refusing_since_ms);
+                self.failed(&self.refusing_since_ms, &error);
                 Err(RedisUnavailable)
             }
         }
     }
 
     /// Tries whether Redis writes again. Meanwhile nobody else does, because carts are in
-    /// PostgreSQL.
+    /// PostgreSQL. The first call also asks when Redis started.
     pub(super) async fn probe(&self) {
-        if !self.refuses_writes() {
-            return;
+        let up_since = self.up_since_ms.load(Ordering::Relaxed);
+        if up_since < 0
+            && let Ok(uptime_s) = self.call(self.redis.uptime_s()).await
+        {
+            let started = uptime_s.map_or(i64::MAX, |s| self.clock.now_ms() - s * 1_000);
+            self.up_since_ms
+                .store(started.min(-up_since), Ordering::Relaxed);
         }
-        let mut redis = self.redis.clone();
-        let probe = async move {
-            let written: Result<(), RedisError> = redis::cmd("SET")
-                .arg(PROBE)
-                .arg(1)
-                .arg("EX")
-                .arg(1)
-                .query_async(&mut redis)
-                .await;
-            if let Err(error) = &written
-                && error.code() == Some("READONLY")
-            {
-                reconnect_redis(&mut redis).await;
-            }
-            written
-        };
-        if self.change(probe).await.is_ok() {
+        if self.refuses_writes() && self.change(self.redis.probe()).await.is_ok() {
             tracing::info!("Redis writes carts again");
         }
     }
@@ -250,20 +197,14 @@ impl RedisStore {
         &self,
         script: &ScriptInvocation<'_>,
     ) -> Result<T, RedisUnavailable> {
-        let mut redis = self.redis.clone();
-        self.call(script.invoke_async(&mut redis)).await
+        let value = self.call(self.redis.run(script)).await?;
+        T::from_redis_value(value).map_err(|_| RedisUnavailable)
     }
 
-    /// Reads fields of a cart. Fails only if Redis is lost.
-    async fn fields<T: FromRedisValue>(
-        &self,
-        shopper: ShopperId,
-        names: &[&str],
-    ) -> Result<T, RedisUnavailable> {
-        let mut read = redis::cmd("HMGET");
-        read.arg(key(shopper)).arg(names);
+    /// Fails only if Redis is lost.
+    async fn cached(&self, shopper: ShopperId) -> Result<Option<CachedCart>, RedisUnavailable> {
         loop {
-            match self.call(read.query_async(&mut self.redis.clone())).await {
+            match self.call(self.redis.read(shopper)).await {
                 Err(RedisUnavailable) if !self.is_lost() => tokio::time::sleep(SHORT_PAUSE).await,
                 result => return result,
             }
@@ -275,19 +216,22 @@ impl RedisStore {
         &self,
         shopper: ShopperId,
     ) -> Result<Option<LiveCart>, RedisUnavailable> {
-        let (record, base): (Option<String>, Option<i64>) =
-            self.fields(shopper, &["record", "base"]).await?;
-        let record = record.and_then(|text| match serde_json::from_str(&text) {
-            Ok(record) => Some(record),
+        let live = |cached: CachedCart| match serde_json::from_str(&cached.json) {
+            Ok(record) => LiveCart {
+                record,
+                base: cached.base,
+            },
             Err(error) => {
                 tracing::error!(%error, %shopper, "a cart in Redis is unreadable; PostgreSQL's copy is used");
-                None
+                // An empty copy that is based on no row gets all that the row has.
+                let record = CartRecord {
+                    version: cached.version,
+                    ..CartRecord::default()
+                };
+                LiveCart { record, base: 0 }
             }
-        });
-        Ok(record.map(|record| LiveCart {
-            record,
-            base: base.unwrap_or(0),
-        }))
+        };
+        Ok(self.cached(shopper).await?.map(live))
     }
 
     /// Replaces the version `expected` (0: no cart). Returns `false` if the cart has another
@@ -314,10 +258,9 @@ impl RedisStore {
         shopper: ShopperId,
         expected: (i64, Option<u64>),
         record: &CartRecord,
-        base: Option<i64>,
     ) -> bool {
         let stamp = self.next_stamp.fetch_add(1, Ordering::Relaxed);
-        match self.try_write(shopper, expected, record, base, stamp).await {
+        match self.try_write(shopper, expected, record, None, stamp).await {
             Ok(is_stored) => is_stored,
             // Redis may have stored the cart, although its response was lost. Equal content would
             // not prove that: another request may have made the same change.
@@ -328,10 +271,8 @@ impl RedisStore {
     /// Returns whether one of the last writes of a cart had this stamp. Other requests may have
     /// changed the cart since.
     async fn has_written(&self, shopper: ShopperId, stamp: u64) -> bool {
-        let fields = self.fields::<Vec<Option<String>>>(shopper, &["stamp", "earlier"]);
-        let fields = fields.await.unwrap_or_default();
-        let mut stamps = fields.iter().flatten().flat_map(|field| field.split(' '));
-        stamps.any(|known| known.parse() == Ok(stamp))
+        let cached = self.cached(shopper).await.ok().flatten();
+        cached.is_some_and(|cached| cached.stamps.contains(&stamp))
     }
 
     async fn try_write(
@@ -342,34 +283,24 @@ impl RedisStore {
         base: Option<i64>,
         stamp: u64,
     ) -> Result<bool, RedisUnavailable> {
-        let mut redis = self.redis.clone();
         let json = serde_json::to_string(record).unwrap_or_default();
         let json_bytes = json.len();
-        let base = base.map(|base| base.to_string()).unwrap_or_default();
-        let expected_stamp = expected_stamp.map(|stamp| stamp.to_string());
-        let write = async move {
-            let mut script = WRITE.key(key(shopper));
-            script
-                .key(UNSAVED)
-                .arg(expected)
-                .arg(record.version)
-                .arg(json)
-                .arg(base);
-            script
-                .arg(shopper.to_string())
-                .arg(IDLE_S)
-                .arg(expected_stamp.unwrap_or_default())
-                .arg(stamp)
-                .invoke_async(&mut redis)
-                .await
+        let write = CartWrite {
+            shopper,
+            expected,
+            expected_stamp,
+            version: record.version,
+            json,
+            base,
+            stamp,
         };
-        let written = self.change(write).await;
+        let written = self.change(self.redis.write(write)).await;
         if written == Ok(true) {
             let written = Written {
                 record: record.clone(),
                 stamp,
                 json_bytes,
-                at: Instant::now(),
+                at: std::time::Instant::now(),
             };
             self.written.keep(shopper, written);
         }
@@ -383,16 +314,7 @@ impl RedisStore {
 
     /// Some of the carts that PostgreSQL does not have yet, at random.
     pub(super) async fn unsaved(&self, limit: usize) -> Result<Vec<ShopperId>, RedisUnavailable> {
-        let mut redis = self.redis.clone();
-        let names = async move {
-            redis::cmd("SRANDMEMBER")
-                .arg(UNSAVED)
-                .arg(limit)
-                .query_async(&mut redis)
-                .await
-        };
-        let names: Vec<String> = self.call(names).await?;
-        Ok(names.iter().filter_map(|name| name.parse().ok()).collect())
+        self.call(self.redis.unsaved(limit)).await
     }
 
     /// PostgreSQL has these versions now.
@@ -400,31 +322,36 @@ impl RedisStore {
         if carts.is_empty() {
             return Ok(());
         }
-        let mut redis = self.redis.clone();
-        let saved = async move {
-            let mut script = SAVED.key(UNSAVED);
-            script.arg(IDLE_S);
-            for (shopper, version) in carts {
-                script
-                    .key(key(*shopper))
-                    .arg(version)
-                    .arg(shopper.to_string());
-            }
-            script.invoke_async(&mut redis).await
-        };
-        self.change::<()>(saved).await
+        self.change(self.redis.saved(carts)).await
+    }
+
+    /// Deletes a cart, unless it has another version by now.
+    pub(super) async fn forget(
+        &self,
+        shopper: ShopperId,
+        version: i64,
+    ) -> Result<(), RedisUnavailable> {
+        self.change(self.redis.forget(shopper, version)).await
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use redis::aio::ConnectionManager;
+    use uuid::Uuid;
+
     use super::*;
+    use crate::cart::{RedisScripts, SystemClock};
+
+    fn store_of(redis: ConnectionManager) -> RedisStore {
+        RedisStore::new(Arc::new(RedisScripts(redis)), Arc::new(SystemClock))
+    }
 
     /// The drill `redis-loss` allows an outage of 2 s, and a checkout needs some of this time.
     #[tokio::test]
     async fn redis_counts_as_lost_before_shoppers_have_waited_for_two_seconds() {
         let redis = storefront_service::connect_redis("redis://127.0.0.1:1", PAUSE).unwrap();
-        let mut store = RedisStore::new(redis);
+        let mut store = store_of(redis);
         assert_eq!(store.unsaved(1).await, Err(RedisUnavailable));
         store.started -= Duration::from_millis(1_500);
         assert!(store.is_lost());
@@ -457,7 +384,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let server = start_redis(folder.path());
         let redis = storefront_service::connect_redis(&server.url(), PAUSE).unwrap();
-        let mut store = RedisStore::new(redis.clone());
+        let mut store = store_of(redis.clone());
         let shopper = ShopperId::new(Uuid::new_v4());
         assert!(store.write(shopper, 0, &cart(1), Some(0)).await.unwrap());
 
@@ -487,7 +414,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let server = start_redis(folder.path());
         let redis = storefront_service::connect_redis(&server.url(), PAUSE).unwrap();
-        let store = RedisStore::new(redis.clone());
+        let store = store_of(redis.clone());
         let shopper = ShopperId::new(Uuid::new_v4());
         assert!(store.write(shopper, 0, &cart(1), Some(0)).await.unwrap());
         let changed = ShopperId::new(Uuid::new_v4());
@@ -504,13 +431,11 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let server = start_redis(folder.path());
         let redis = storefront_service::connect_redis(&server.url(), PAUSE).unwrap();
-        let [one, other] = [(); 2].map(|()| RedisStore::new(redis.clone()));
+        let [one, other] = [(); 2].map(|()| store_of(redis.clone()));
         let shopper = ShopperId::new(Uuid::new_v4());
         let change = async |store: &RedisStore| {
             let stamp = store.written.get(shopper).unwrap().stamp;
-            store
-                .replace(shopper, (1, Some(stamp)), &cart(2), None)
-                .await
+            store.replace(shopper, (1, Some(stamp)), &cart(2)).await
         };
         assert!(one.write(shopper, 0, &cart(1), None).await.unwrap());
         ask::<()>(&redis, "FLUSHALL").await;
@@ -525,14 +450,16 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let server = start_redis(folder.path());
         let connect = || storefront_service::connect_redis(&server.url(), PAUSE).unwrap();
-        let [one, other] = [(); 2].map(|()| RedisStore::new(connect()));
+        let killer = connect();
+        let one = store_of(connect());
+        let other = store_of(killer.clone());
         let shopper = ShopperId::new(Uuid::new_v4());
         assert!(one.write(shopper, 0, &cart(1), None).await.unwrap());
-        assert!(other.replace(shopper, (1, None), &cart(2), None).await);
+        assert!(other.replace(shopper, (1, None), &cart(2)).await);
 
-        let killed: i64 = ask(&other.redis, "CLIENT KILL TYPE normal").await;
+        let killed: i64 = ask(&killer, "CLIENT KILL TYPE normal").await;
         assert!(killed > 0);
-        assert!(!one.replace(shopper, (1, None), &cart(2), None).await);
+        assert!(!one.replace(shopper, (1, None), &cart(2)).await);
     }
 
     #[tokio::test]
@@ -540,12 +467,12 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let server = start_redis(folder.path());
         let redis = storefront_service::connect_redis(&server.url(), PAUSE).unwrap();
-        let store = RedisStore::new(redis.clone());
+        let store = store_of(redis.clone());
         let shopper = ShopperId::new(Uuid::new_v4());
         assert!(store.write(shopper, 0, &cart(1), None).await.unwrap());
 
         ask::<()>(&redis, "CLIENT PAUSE 700").await;
-        assert!(store.replace(shopper, (1, None), &cart(2), None).await);
+        assert!(store.replace(shopper, (1, None), &cart(2)).await);
     }
 
     /// One tab waits in vain for its response, while another one goes on shopping.
@@ -554,13 +481,13 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let server = start_redis(folder.path());
         let redis = storefront_service::connect_redis(&server.url(), PAUSE).unwrap();
-        let [one, other] = [(); 2].map(|()| RedisStore::new(redis.clone()));
+        let [one, other] = [(); 2].map(|()| store_of(redis.clone()));
         let shopper = ShopperId::new(Uuid::new_v4());
         assert!(one.write(shopper, 0, &cart(1), None).await.unwrap());
         let stamp = one.written.get(shopper).unwrap().stamp;
         for version in 1..=20 {
             let next = cart(version + 1);
-            assert!(other.replace(shopper, (version, None), &next, None).await);
+            assert!(other.replace(shopper, (version, None), &next).await);
             assert!(version > 8 || one.has_written(shopper, stamp).await);
         }
         assert!(
@@ -579,7 +506,7 @@ mod tests {
             .get_connection_manager()
             .await
             .unwrap();
-        let store = RedisStore::new(redis);
+        let store = store_of(redis);
         let shopper = ShopperId::new(Uuid::new_v4());
         assert!(store.write(shopper, 0, &cart(1), Some(0)).await.unwrap());
         // PostgreSQL gets version 1 after a request read the cart, and before it changes the cart.

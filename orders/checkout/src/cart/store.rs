@@ -1,23 +1,22 @@
 //! Reads and changes carts.
 
-use std::time::Duration;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use orders_api::CartRefusal;
-use orders_db::Connections;
-use redis::aio::ConnectionManager;
-use storefront_service::jobs::Job;
+use orders_db::DatabaseError;
 use storefront_token::Claims;
 use storefront_types::{Region, ShopperId};
 
 use super::{
     CartRecord,
-    clock::now,
+    clock::Clock,
     error::CartError,
+    failovers::Failovers,
     record::ids_to_check,
-    redis_store::{LiveCart, RedisStore, RedisUnavailable},
+    redis_scripts::CartCache,
+    redis_store::{LiveCart, RedisStore},
     sold::sold_orders,
-    table::{CartTable, Save},
-    write_behind::{self, save},
+    table::{CartRows, Save},
 };
 
 /// Attempts to change a cart that other requests change at the same time. Each time, one of them
@@ -26,16 +25,18 @@ const ATTEMPTS: usize = 32;
 
 /// A guest's first request comes right after the edge created the guest. So new a guest has no
 /// cart, and `orders` need not ask PostgreSQL.
-const NEW_GUEST: Duration = Duration::from_secs(10);
-
-/// After a failure of Redis, `orders` may write carts to PostgreSQL for this time.
-const AFTER_FAILURE_S: i64 = 1;
+const NEW_GUEST_MS: i64 = 10_000;
 
 /// Assistants repeat a request that got no answer within this time.
-const REPEATED_WITHIN_S: i64 = 60;
+const REPEATED_WITHIN_MS: i64 = 60_000;
 
-/// After this time, a look at a cart compares it with PostgreSQL.
+/// After this time, a look at a cart compares it with PostgreSQL. Released versions note no
+/// failovers.
 const CHECK_AFTER_S: i64 = 60;
+
+/// The version with which Redis remembers that PostgreSQL has no row. No other writer creates a row
+/// with this version.
+const NO_ROW: i64 = 1;
 
 /// The shopper who owns a cart.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -56,16 +57,8 @@ impl From<&Claims> for Owner {
 /// The place of a cart, and the version that a change must find there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Place {
-    Redis {
-        version: i64,
-        /// The version that PostgreSQL has.
-        base: i64,
-        /// The version of PostgreSQL's copy, if that replaced the record.
-        copied: Option<i64>,
-    },
-    Database {
-        version: i64,
-    },
+    Redis(i64),
+    Database(i64),
 }
 
 /// A cart as it was read.
@@ -75,24 +68,45 @@ pub struct Loaded {
     place: Place,
 }
 
+impl Loaded {
+    fn in_redis(record: CartRecord) -> Self {
+        let place = Place::Redis(record.version);
+        Self { record, place }
+    }
+}
+
 /// Cheap to clone.
 #[derive(Clone)]
 pub struct Carts {
     pub(super) redis: RedisStore,
-    pub(super) table: CartTable,
-    sql: Connections,
+    pub(super) rows: Arc<dyn CartRows>,
+    failovers: Arc<Mutex<Failovers>>,
+    pub clock: Arc<dyn Clock>,
     pub region: Region,
     is_of_new_guest: bool,
+    /// The shopper sent the request, so it reaches another region only in a failover.
+    pub(crate) is_for_shopper: bool,
+}
+
+fn changes_all_the_time() -> CartError {
+    CartError::Unavailable("the cart changes all the time".to_owned())
 }
 
 impl Carts {
-    pub fn new(sql: Connections, redis: ConnectionManager, region: Region) -> Self {
+    pub fn new(
+        cache: Arc<dyn CartCache>,
+        rows: Arc<dyn CartRows>,
+        clock: Arc<dyn Clock>,
+        region: Region,
+    ) -> Self {
         Self {
-            redis: RedisStore::new(redis),
-            table: CartTable::new(sql.clone()),
-            sql,
+            redis: RedisStore::new(cache, clock.clone()),
+            rows,
+            failovers: Arc::new(Mutex::new(Failovers::new(clock.now_ms()))),
+            clock,
             region,
             is_of_new_guest: false,
+            is_for_shopper: false,
         }
     }
 
@@ -100,122 +114,196 @@ impl Carts {
     /// Redis knows about that, unless it has just failed.
     pub(crate) fn of_new_guest(&self) -> Self {
         Self {
-            is_of_new_guest: now() > self.redis.failed_at() + REPEATED_WITHIN_S,
+            is_of_new_guest: self.is_current(self.clock.now_ms() - REPEATED_WITHIN_MS),
             ..self.clone()
         }
     }
 
-    /// Writes carts to PostgreSQL after the response, and forgets old ones. Never ends.
-    pub(crate) async fn write_behind(self, job: Job) {
-        let written = self.redis.written.clone();
-        tokio::join!(
-            write_behind::run(self.redis, self.table, job),
-            written.keep_forgetting()
-        );
+    fn failovers(&self) -> MutexGuard<'_, Failovers> {
+        self.failovers
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Asks PostgreSQL whether carts of this region were changed elsewhere.
+    pub async fn poll_failovers(&self) -> Result<(), DatabaseError> {
+        let began = self.clock.now_ms();
+        let age = self.rows.failover_age_ms(&self.region).await;
+        let now = self.clock.now_ms();
+        let age = age.inspect_err(|_| self.failovers().note_outage(now))?;
+        self.failovers().note_poll(began, now, age);
+        Ok(())
+    }
+
+    /// A copy in Redis that was compared with its row before this time may lack changes.
+    fn doubts_until(&self) -> i64 {
+        let failover = self.failovers().doubts_until();
+        failover.max(self.redis.lost_data_at())
+    }
+
+    fn is_current(&self, synced_at_ms: i64) -> bool {
+        let has_lease = self.failovers().has_lease(self.clock.now_ms());
+        has_lease && synced_at_ms > self.doubts_until()
     }
 
     /// Reads a cart. Somebody without a cart has an empty one.
     pub async fn load(&self, owner: &Owner) -> Result<Loaded, CartError> {
-        let is_home = owner.home == self.region;
-        if is_home && let Some(loaded) = self.load_live(owner.shopper).await {
+        if owner.home != self.region {
+            // The box keeps this rare case out of the state that each request copies.
+            return Box::pin(self.load_away(owner)).await;
+        }
+        if let Some(loaded) = self.load_live(owner.shopper).await {
             return Ok(loaded);
         }
-        match self.table.read(owner.shopper).await {
-            Ok(row) => {
-                let record = row.unwrap_or_default();
-                let version = record.version;
-                Ok(Loaded {
-                    record,
-                    place: Place::Database { version },
-                })
-            }
-            Err(error) if is_home => {
+        match Box::pin(self.load_row(owner)).await {
+            Ok(loaded) => Ok(loaded),
+            Err(error) => {
                 // Redis may be back since the last attempt.
                 self.redis.try_again();
-                self.load_live(owner.shopper)
-                    .await
-                    .ok_or_else(|| error.into())
+                let loaded = self.load_live(owner.shopper).await;
+                loaded.ok_or_else(|| error.into())
             }
-            Err(error) => Err(error.into()),
+        }
+    }
+
+    async fn load_row(&self, owner: &Owner) -> Result<Loaded, DatabaseError> {
+        let mut record = self.rows.read(owner.shopper).await?.unwrap_or_default();
+        let place = Place::Database(record.version);
+        record.version = record.version.max(NO_ROW);
+        if self.is_for_shopper || owner.home == self.region {
+            record.go_away(&owner.home);
+        }
+        Ok(Loaded { record, place })
+    }
+
+    /// Reads the cart of another region. Without PostgreSQL, the shopper starts a second cart in this
+    /// region's Redis, which joins the row later.
+    async fn load_away(&self, owner: &Owner) -> Result<Loaded, CartError> {
+        let is_second = |live: &LiveCart| live.record.away.is_some();
+        let mut local = self.redis.read(owner.shopper).await;
+        if matches!(&local, Ok(Some(live)) if is_second(live)) {
+            // If this fails, the second cart stays.
+            let _ = self.save(&[owner.shopper]).await;
+            local = self.redis.read(owner.shopper).await;
+        }
+        let expected = match local {
+            Ok(Some(live)) if is_second(&live) => return Ok(Loaded::in_redis(live.record)),
+            Ok(live) => Some(live.map_or(0, |live| live.record.version)),
+            Err(_) => None,
+        };
+        match (self.load_row(owner).await, expected) {
+            (Err(error), Some(expected)) if self.is_for_shopper && error.is_temporary() => {
+                let mut record = CartRecord {
+                    // No earlier second cart had this version.
+                    version: self.clock.now_ms(),
+                    ..CartRecord::default()
+                };
+                record.go_away(&owner.home);
+                let place = Place::Redis(expected);
+                Ok(Loaded { record, place })
+            }
+            (loaded, _) => Ok(loaded?),
         }
     }
 
     /// Reads the cart in this region's Redis. `None` if Redis is lost.
     async fn load_live(&self, shopper: ShopperId) -> Option<Loaded> {
-        if self.redis.refuses_writes() {
-            return None;
-        }
-        match self.redis.read(shopper).await {
-            Ok(Some(LiveCart { record, base })) => {
-                let version = record.version;
-                Some(Loaded {
-                    record,
-                    place: Place::Redis {
-                        version,
-                        base,
-                        copied: None,
-                    },
-                })
+        for _ in 0..ATTEMPTS {
+            if self.redis.refuses_writes() {
+                return None;
             }
-            Ok(None) => Some(self.restore(shopper).await),
-            Err(RedisUnavailable) => None,
+            let live = match self.redis.read(shopper).await.ok()? {
+                Some(live) if self.is_current(live.record.synced_at_ms) => {
+                    return Some(Loaded::in_redis(live.record));
+                }
+                None if self.is_of_new_guest || self.is_new(shopper) => {
+                    return Some(Loaded::in_redis(CartRecord {
+                        synced_at_ms: self.clock.now_ms(),
+                        ..CartRecord::default()
+                    }));
+                }
+                live => live,
+            };
+            match Box::pin(self.sync(shopper, live.as_ref())).await {
+                Ok(Some(record)) => return Some(Loaded::in_redis(record)),
+                Ok(None) => {}
+                // The shopper goes on with what Redis has, and the copies merge later.
+                Err(_) => {
+                    self.failovers().note_outage(self.clock.now_ms());
+                    let record = live.map(|live| live.record).unwrap_or_default();
+                    return Some(Loaded::in_redis(record));
+                }
+            }
         }
+        None
     }
 
     /// Returns whether PostgreSQL cannot have a cart of this guest. Guests have UUIDv7 ids, which
     /// contain the time of their creation.
     fn is_new(&self, shopper: ShopperId) -> bool {
-        let created_at = shopper
-            .uuid()
-            .get_timestamp()
-            .map_or(0, |at| i64::try_from(at.to_unix().0).unwrap_or_default());
-        let age = now() - created_at;
-        age < i64::try_from(NEW_GUEST.as_secs()).unwrap_or_default()
-            && created_at > self.redis.failed_at() + AFTER_FAILURE_S
+        let created_at = shopper.uuid().get_timestamp().map_or(0, |at| {
+            i64::try_from(at.to_unix().0).unwrap_or_default() * 1_000
+        });
+        self.clock.now_ms() - created_at < NEW_GUEST_MS && self.is_current(created_at)
     }
 
-    /// Copies a cart from PostgreSQL to Redis, which lost or evicted it.
-    async fn restore(&self, shopper: ShopperId) -> Loaded {
-        let empty = Loaded {
-            record: CartRecord::default(),
-            place: Place::Redis {
-                version: 0,
-                base: 0,
-                copied: None,
-            },
+    /// Brings the changes of PostgreSQL's row into Redis. `None` if another write came in between.
+    async fn sync(
+        &self,
+        shopper: ShopperId,
+        live: Option<&LiveCart>,
+    ) -> Result<Option<CartRecord>, DatabaseError> {
+        let began = self.clock.now_ms();
+        let row = self.rows.read(shopper).await?;
+        let was_away = row.as_ref().is_some_and(|row| row.away.is_some());
+        let (mut record, base) = match (live, row) {
+            (None, None) => {
+                let empty = CartRecord {
+                    version: NO_ROW,
+                    ..CartRecord::default()
+                };
+                (empty, Some(NO_ROW))
+            }
+            (Some(live), None) => (live.record.clone(), None),
+            (Some(live), Some(row)) if row.version == live.base => (live.record.clone(), None),
+            // After a failover of PostgreSQL, the row can be the older one.
+            (Some(live), Some(row)) if live.is_unsaved() || row.version < live.base => {
+                (live.record.merge(&row), Some(row.version))
+            }
+            (_, Some(mut row)) => {
+                let base = row.version;
+                row.come_home(live.is_none(), self.seen_now());
+                row.version += i64::from(was_away);
+                (row, Some(base))
+            }
         };
-        if self.is_of_new_guest || self.is_new(shopper) {
-            return empty;
+        let doubts_until = self.doubts_until();
+        let ends_doubt = record.synced_at_ms <= doubts_until && began > doubts_until;
+        record.synced_at_ms = began;
+        if base.is_some() || ends_doubt {
+            let expected = live.map_or(0, |live| live.record.version);
+            if self.redis.write(shopper, expected, &record, base).await != Ok(true) {
+                return Ok(None);
+            }
         }
-        // While PostgreSQL is unavailable, the shopper starts with an empty cart.
-        let Ok(row) = self.table.read(shopper).await else {
-            return empty;
-        };
-        // An empty cart is stored too, so the next look needs no PostgreSQL.
-        let record = row.unwrap_or(CartRecord {
-            version: 1,
-            ..CartRecord::default()
-        });
-        let base = record.version;
-        let is_stored = self.redis.write(shopper, 0, &record, Some(base)).await;
-        let version = if matches!(is_stored, Ok(true)) {
-            base
-        } else {
-            0
-        };
-        Loaded {
-            record,
-            place: Place::Redis {
-                version,
-                base,
-                copied: None,
-            },
+        if was_away {
+            // Other regions take the row for the shopper's last view until it is replaced. If this
+            // fails, the worker does it.
+            let _ = self.save(&[shopper]).await;
         }
+        Ok(Some(record))
+    }
+
+    /// The next version of a changed cart.
+    fn next_version(&self, before: &CartRecord, mut record: CartRecord) -> CartRecord {
+        record.stamp_changes(before, self.clock.now_ms());
+        record.version = before.version + 1;
+        record
     }
 
     /// Writes a cart if it changed. Returns `None` if another request changed the cart since it was
     /// loaded.
-    pub async fn store(
+    async fn store(
         &self,
         owner: &Owner,
         loaded: &Loaded,
@@ -224,25 +312,23 @@ impl Carts {
         if record == loaded.record {
             return Ok(Some(record));
         }
-        let record = CartRecord {
-            version: record.version.max(loaded.record.version) + 1,
-            ..record
-        };
+        let record = self.next_version(&loaded.record, record);
         let is_stored = match loaded.place {
-            Place::Redis {
-                version, copied, ..
-            } => {
-                self.redis
-                    .replace(owner.shopper, (version, None), &record, copied)
-                    .await
+            Place::Redis(version) => {
+                let expected = (version, None);
+                self.redis.replace(owner.shopper, expected, &record).await
             }
-            Place::Database { version } => {
+            Place::Database(version) => {
                 let save = Save {
                     shopper: owner.shopper,
                     base: version,
                     record: record.clone(),
                 };
-                self.table.save(&[save]).await.pop().unwrap_or(Ok(false))?
+                let saved = self.rows.save(&[save]).await.pop();
+                if owner.home == self.region {
+                    self.failovers().changed_at = self.clock.now_ms();
+                }
+                saved.unwrap_or(Ok(false))?
             }
         };
         Ok(is_stored.then_some(record))
@@ -266,9 +352,7 @@ impl Carts {
                 return Ok((record, result));
             }
         }
-        Err(CartError::Unavailable(
-            "the cart changes all the time".to_owned(),
-        ))
+        Err(changes_all_the_time())
     }
 
     /// Changes the cart as this instance wrote it last, without reading it. Returns `None` if Redis
@@ -279,71 +363,78 @@ impl Carts {
         owner: &Owner,
         change: impl FnOnce(&mut CartRecord) -> Result<T, CartRefusal>,
     ) -> Option<(CartRecord, T)> {
-        if self.may_lack_changes(owner) {
+        let written = self.redis.written.get(owner.shopper)?;
+        if self.is_away(owner) || !self.is_current(written.record.synced_at_ms) {
             return None;
         }
-        let written = self.redis.written.get(owner.shopper)?;
         let mut record = written.record.clone();
         let result = change(&mut record).ok()?;
         if record == written.record {
             return None;
         }
-        record.version = record.version.max(written.record.version) + 1;
+        let record = self.next_version(&written.record, record);
         let expected = (written.record.version, Some(written.stamp));
-        let is_stored = self.redis.replace(owner.shopper, expected, &record, None);
+        let is_stored = self.redis.replace(owner.shopper, expected, &record);
         is_stored.await.then_some((record, result))
     }
 
     /// Returns whether this instance reads the cart from PostgreSQL, which gets changes half a
     /// second later.
-    pub(crate) fn may_lack_changes(&self, owner: &Owner) -> bool {
+    pub(crate) fn is_away(&self, owner: &Owner) -> bool {
         owner.home != self.region || self.redis.is_lost()
+    }
+
+    /// The time of a view, which follows every loss that this instance knows.
+    pub(crate) fn seen_now(&self) -> i64 {
+        let changed_at = self.failovers().changed_at;
+        let lost_at = changed_at.max(self.redis.lost_data_at());
+        self.clock.now_ms().max(lost_at + 1)
+    }
+
+    /// Returns whether the shopper has seen this copy since it may have missed a change.
+    pub(crate) fn has_seen(&self, owner: &Owner, cart: &CartRecord) -> bool {
+        if let Some(away) = &cart.away {
+            return away.is_seen;
+        }
+        let changed_at = self.failovers().changed_at;
+        !self.is_away(owner)
+            && cart.seen_at() > self.redis.lost_data_at()
+            && (cart.synced_at_ms >= changed_at || cart.seen_at() > changed_at)
+    }
+
+    /// Returns whether a view must be stored. Without PostgreSQL, each cart stores one, so that a
+    /// later merge knows that the shopper saw this copy too.
+    pub(crate) fn needs_view(&self, owner: &Owner, cart: &CartRecord) -> bool {
+        let failovers = *self.failovers();
+        let is_unchecked = cart.away.is_none()
+            && !failovers.has_lease(self.clock.now_ms())
+            && cart.synced_at_ms.max(cart.seen_at()) <= failovers.polled_at;
+        !cart.lines.is_empty() && (is_unchecked || !self.has_seen(owner, cart))
     }
 
     /// Returns whether PostgreSQL may know more about a cart.
     pub(crate) fn needs_check(&self, cart: &CartRecord) -> bool {
-        now() - cart.checked_at > CHECK_AFTER_S || cart.checked_at <= self.redis.failed_at()
+        let is_stored = cart.version > NO_ROW || !cart.lines.is_empty();
+        is_stored && self.clock.now_s() - cart.checked_at > CHECK_AFTER_S
     }
 
     /// Compares a cart with PostgreSQL: takes over what other regions changed, and removes what was
     /// bought. Fails if PostgreSQL is unavailable.
     pub(crate) async fn check(&self, owner: &Owner) -> Result<CartRecord, CartError> {
+        if !self.is_away(owner) {
+            let live = self.redis.read(owner.shopper).await?;
+            self.sync(owner.shopper, live.as_ref()).await?;
+        }
         for _ in 0..ATTEMPTS {
-            let mut loaded = self.load(owner).await?;
-            if let Place::Redis { version, base, .. } = loaded.place {
-                if version != base {
-                    // PostgreSQL must have this version before it can confirm the cart.
-                    let mut failed = save(&self.redis, &self.table, &[owner.shopper]).await?;
-                    if let Some((_, error)) = failed.pop() {
-                        return Err(error.into());
-                    }
-                    continue;
-                }
-                let row = self
-                    .table
-                    .read(owner.shopper)
-                    .await?
-                    .filter(|row| row.version != base);
-                if let Some(row) = row {
-                    loaded.place = Place::Redis {
-                        version,
-                        base,
-                        copied: Some(row.version),
-                    };
-                    loaded.record = row;
-                }
-            }
+            let loaded = self.load(owner).await?;
             let mut record = loaded.record.clone();
-            record.remove_sold(
-                &sold_orders(&self.sql, |orders| ids_to_check(loaded.record.id, orders)).await?,
-            );
-            record.checked_at = now();
+            let ids = |orders: &_| ids_to_check(loaded.record.id, orders);
+            record.remove_sold(&sold_orders(&*self.rows, ids).await?);
+            record.checked_at = self.clock.now_s();
             if let Some(record) = self.store(owner, &loaded, record).await? {
                 return Ok(record);
             }
         }
-        Err(CartError::Unavailable(
-            "the cart changes all the time".to_owned(),
-        ))
+        Err(changes_all_the_time())
     }
 }

@@ -5,13 +5,14 @@ use std::{
     sync::Arc,
 };
 
+use async_trait::async_trait;
 use orders_db::{Batched, Batcher, Connections, DatabaseError, bisecting, within};
 use sqlx::types::Json;
-use storefront_types::ShopperId;
+use storefront_types::{OrderId, Region, ShopperId, Sku};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-use super::CartRecord;
+use super::{CartRecord, Units};
 
 /// Carts in one statement. 256 carts of at most 12 KiB are 3 MiB; typical ones are 100 KiB.
 pub(super) const MAX_BATCH: usize = 256;
@@ -22,9 +23,29 @@ const IDLE_DAYS: i64 = 30;
 /// Carts that one statement deletes, so that it holds few locks.
 const DELETE_AT_ONCE: i64 = 500;
 
-/// Cheap to clone. Concurrent reads share statements.
-#[derive(Clone)]
-pub(super) struct CartTable {
+/// What carts need from PostgreSQL.
+#[async_trait]
+pub trait CartRows: Send + Sync {
+    async fn read(&self, shopper: ShopperId) -> Result<Option<CartRecord>, DatabaseError>;
+
+    async fn read_all(&self, shoppers: &[ShopperId]) -> Batched<Option<CartRecord>>;
+
+    /// Returns whether each cart was written. The others have another version in PostgreSQL. For a
+    /// cart that is away, also notes a failover of its home region, at most once a second.
+    async fn save(&self, carts: &[Save]) -> Batched<bool>;
+
+    /// The time since the last failover of a region.
+    async fn failover_age_ms(&self, region: &Region) -> Result<Option<i64>, DatabaseError>;
+
+    /// The units of the orders with these ids.
+    async fn ordered_units(
+        &self,
+        ids: &[OrderId],
+    ) -> Result<BTreeMap<OrderId, Units>, DatabaseError>;
+}
+
+/// Concurrent reads share statements.
+pub struct CartTable {
     sql: Connections,
     reads: Batcher<ShopperId, Option<CartRecord>>,
 }
@@ -32,14 +53,14 @@ pub(super) struct CartTable {
 /// A new version of a cart that has the version `base` in PostgreSQL. 0 means that PostgreSQL does
 /// not have the cart.
 #[derive(Clone, Debug)]
-pub(super) struct Save {
-    pub(super) shopper: ShopperId,
-    pub(super) base: i64,
-    pub(super) record: CartRecord,
+pub struct Save {
+    pub shopper: ShopperId,
+    pub base: i64,
+    pub record: CartRecord,
 }
 
 impl CartTable {
-    pub(super) fn new(sql: Connections) -> Self {
+    pub fn new(sql: Connections) -> Self {
         let reading = sql.clone();
         let read = move |shoppers: Arc<Vec<ShopperId>>| {
             let sql = reading.clone();
@@ -50,20 +71,25 @@ impl CartTable {
             reads: Batcher::start("cart-read", MAX_BATCH, 1, read),
         }
     }
+}
 
-    pub(super) async fn read(
-        &self,
-        shopper: ShopperId,
-    ) -> Result<Option<CartRecord>, DatabaseError> {
+#[async_trait]
+impl CartRows for CartTable {
+    async fn read(&self, shopper: ShopperId) -> Result<Option<CartRecord>, DatabaseError> {
         self.reads.load(shopper).await
     }
 
-    pub(super) async fn read_all(&self, shoppers: &[ShopperId]) -> Batched<Option<CartRecord>> {
+    async fn read_all(&self, shoppers: &[ShopperId]) -> Batched<Option<CartRecord>> {
+        if shoppers.is_empty() {
+            return Vec::new();
+        }
         read_each(&self.sql, shoppers).await
     }
 
-    /// Returns whether each cart was written. The others have another version in PostgreSQL.
-    pub(super) async fn save(&self, carts: &[Save]) -> Batched<bool> {
+    async fn save(&self, carts: &[Save]) -> Batched<bool> {
+        if carts.is_empty() {
+            return Vec::new();
+        }
         bisecting(carts, |carts| async move {
             let saved = save(&self.sql, carts).await?;
             Ok(carts
@@ -72,6 +98,34 @@ impl CartTable {
                 .collect())
         })
         .await
+    }
+
+    async fn failover_age_ms(&self, region: &Region) -> Result<Option<i64>, DatabaseError> {
+        let age = sqlx::query_scalar(
+            "select (extract(epoch from clock_timestamp() - at) * 1000)::bigint from cart_failover where region = $1",
+        );
+        within(age.bind(region.as_str()).fetch_optional(&self.sql)).await
+    }
+
+    async fn ordered_units(
+        &self,
+        ids: &[OrderId],
+    ) -> Result<BTreeMap<OrderId, Units>, DatabaseError> {
+        let ids: Vec<Uuid> = ids.iter().map(|id| id.uuid()).collect();
+        let items = sqlx::query!(
+            "select order_id, sku, quantity from order_item where order_id = any($1)",
+            &ids
+        );
+        let mut orders: BTreeMap<OrderId, Units> = BTreeMap::new();
+        for item in within(items.fetch_all(&self.sql)).await? {
+            let unreadable = |error| DatabaseError::from(sqlx::Error::Decode(error));
+            let sku = Sku::parse(&item.sku).map_err(|error| unreadable(error.into()))?;
+            let quantity =
+                u32::try_from(item.quantity).map_err(|error| unreadable(error.into()))?;
+            let units = orders.entry(OrderId::new(item.order_id)).or_default();
+            units.push((sku, quantity));
+        }
+        Ok(orders)
     }
 }
 
@@ -129,6 +183,13 @@ async fn save(sql: &Connections, carts: &[Save]) -> Result<BTreeSet<ShopperId>, 
                insert into cart (shopper_id, version, record) select id, version, record from line where base = 0
                on conflict do nothing
                returning shopper_id
+           ), failover as (
+               -- Most saves skip this, and so take no lock on the region's row.
+               insert into cart_failover (region, at)
+               select distinct record->'away'->>'home', now() from line
+               where record->'away' is not null and not exists (
+                   select from cart_failover where region = record->'away'->>'home' and at > now() - interval '1 second')
+               on conflict (region) do update set at = excluded.at
            )
            select shopper_id as "shopper_id!" from changed union all select shopper_id from added"#,
         &ids,

@@ -10,88 +10,120 @@ use storefront_types::ShopperId;
 use super::{
     CartRecord,
     error::CartError,
-    redis_store::{LiveCart, RedisStore},
-    table::{CartTable, MAX_BATCH, Save},
+    redis_store::LiveCart,
+    store::Carts,
+    table::{MAX_BATCH, Save},
 };
 
 /// Pause between two rounds. If a region is lost, its shoppers lose the changes of this time.
-const PAUSE: Duration = Duration::from_millis(500);
+pub const SAVE_EVERY: Duration = Duration::from_millis(500);
 
-/// Never ends. Several instances may save the same carts.
-pub(super) async fn run(redis: RedisStore, table: CartTable, job: Job) {
-    job.every(PAUSE, || round(&redis, &table)).await;
-}
+type Failed = Vec<(ShopperId, DatabaseError)>;
 
-async fn round(redis: &RedisStore, table: &CartTable) -> Result<Progress, CartError> {
-    redis.probe().await;
-    let shoppers = redis.unsaved(MAX_BATCH).await?;
-    let failed = save(redis, table, &shoppers).await?;
-    let has_more = shoppers.len() == MAX_BATCH && failed.len() < MAX_BATCH / 2;
-    for (shopper, error) in failed {
-        skip_failed::<()>(format_args!("cart:{shopper}"), Err(error));
+impl Carts {
+    /// Saves carts, and forgets those that this instance wrote long ago. Never ends.
+    pub(crate) async fn write_behind(self, job: Job) {
+        tokio::join!(
+            job.every(SAVE_EVERY, || self.save_round()),
+            self.redis.written.clone().keep_forgetting()
+        );
     }
-    Ok(Progress::more_if(has_more))
-}
 
-/// Saves the last versions of some carts. Carts that another region changed are merged, and saved
-/// by the next call. Returns the carts that PostgreSQL did not take, which stay unsaved.
-pub(super) async fn save(
-    redis: &RedisStore,
-    table: &CartTable,
-    shoppers: &[ShopperId],
-) -> Result<Vec<(ShopperId, DatabaseError)>, CartError> {
-    let live = join_all(shoppers.iter().map(|shopper| redis.read(*shopper))).await;
-    let mut saves = Vec::new();
-    for (shopper, live) in shoppers.iter().zip(live) {
-        // A cart that Redis lost has no unsaved changes any more.
-        let Some(LiveCart { record, base }) = live? else {
-            redis.saved(&[(*shopper, 0)]).await?;
-            continue;
-        };
-        saves.push(Save {
-            shopper: *shopper,
-            base,
-            record,
-        });
-    }
-    let results = table.save(&saves).await;
-    let mut saved = Vec::new();
-    let mut changed = Vec::new();
-    let mut failed = Vec::new();
-    for (save, result) in saves.into_iter().zip(results) {
-        match result {
-            Ok(true) => saved.push((save.shopper, save.record.version)),
-            Ok(false) => changed.push((save.shopper, save.record)),
-            Err(error) => failed.push((save.shopper, error)),
+    /// Several instances may save the same carts.
+    pub async fn save_round(&self) -> Result<Progress, CartError> {
+        self.redis.probe().await;
+        let shoppers = self.redis.unsaved(MAX_BATCH).await?;
+        let failed = self.save(&shoppers).await?;
+        let has_more = shoppers.len() == MAX_BATCH && failed.len() < MAX_BATCH / 2;
+        for (shopper, error) in failed {
+            skip_failed::<()>(format_args!("cart:{shopper}"), Err(error));
         }
+        Ok(Progress::more_if(has_more))
     }
-    redis.saved(&saved).await?;
-    let shoppers: Vec<ShopperId> = changed.iter().map(|(shopper, _)| *shopper).collect();
-    let rows = table.read_all(&shoppers).await;
-    for ((shopper, record), row) in changed.into_iter().zip(rows) {
-        match row {
-            Err(error) => failed.push((shopper, error)),
-            // Another instance saved it.
-            Ok(Some(row)) if row == record => redis.saved(&[(shopper, record.version)]).await?,
-            Ok(Some(row)) => {
-                redis
-                    .write(
-                        shopper,
-                        record.version,
-                        &record.merge(&row),
-                        Some(row.version),
-                    )
+
+    /// Saves the last versions of some carts. Returns the carts that PostgreSQL did not take, which
+    /// stay unsaved.
+    pub(super) async fn save(&self, shoppers: &[ShopperId]) -> Result<Failed, CartError> {
+        let live = join_all(shoppers.iter().map(|shopper| self.redis.read(*shopper))).await;
+        let mut saves = Vec::new();
+        let mut saved = Vec::new();
+        let mut to_merge = Vec::new();
+        for (shopper, live) in shoppers.iter().copied().zip(live) {
+            match live? {
+                // A cart that Redis lost has no unsaved changes any more.
+                None => saved.push((shopper, 0)),
+                Some(LiveCart { record, .. }) if record.away.is_some() => {
+                    to_merge.push((shopper, record));
+                }
+                Some(LiveCart { record, base }) => saves.push(Save {
+                    shopper,
+                    base,
+                    record,
+                }),
+            }
+        }
+        let mut failed = Vec::new();
+        let results = self.rows.save(&saves).await;
+        for (save, result) in saves.into_iter().zip(results) {
+            match result {
+                Ok(true) => saved.push((save.shopper, save.record.version)),
+                Ok(false) => to_merge.push((save.shopper, save.record)),
+                Err(error) => failed.push((save.shopper, error)),
+            }
+        }
+        self.redis.saved(&saved).await?;
+        failed.extend(self.merge_rows(to_merge).await?);
+        Ok(failed)
+    }
+
+    /// Merges carts with rows that they are not based on. The next call saves those of this region.
+    /// The second carts of other regions move into their rows.
+    async fn merge_rows(&self, carts: Vec<(ShopperId, CartRecord)>) -> Result<Failed, CartError> {
+        let shoppers: Vec<ShopperId> = carts.iter().map(|(shopper, _)| *shopper).collect();
+        let rows = self.rows.read_all(&shoppers).await;
+        let mut failed = Vec::new();
+        let mut moves = Vec::new();
+        let mut moved_versions = Vec::new();
+        for ((shopper, record), row) in carts.into_iter().zip(rows) {
+            let version = record.version;
+            let (merged, base) = match row {
+                Err(error) => {
+                    failed.push((shopper, error));
+                    continue;
+                }
+                // Another instance saved it.
+                Ok(Some(row)) if row == record && record.away.is_none() => {
+                    self.redis.saved(&[(shopper, version)]).await?;
+                    continue;
+                }
+                Ok(Some(row)) => (record.merge(&row), row.version),
+                // PostgreSQL deleted the idle cart, or never had one.
+                Ok(None) => {
+                    let version = version + 1;
+                    (CartRecord { version, ..record }, 0)
+                }
+            };
+            if merged.away.is_none() {
+                self.redis
+                    .write(shopper, version, &merged, Some(base))
                     .await?;
-            }
-            // PostgreSQL deleted the idle cart.
-            Ok(None) => {
-                let next = CartRecord {
-                    version: record.version + 1,
-                    ..record.clone()
-                };
-                redis.write(shopper, record.version, &next, Some(0)).await?;
+            } else {
+                moved_versions.push(version);
+                moves.push(Save {
+                    shopper,
+                    base,
+                    record: merged,
+                });
             }
         }
+        let results = self.rows.save(&moves).await;
+        for ((save, version), result) in moves.iter().zip(moved_versions).zip(results) {
+            match result {
+                Ok(true) => self.redis.forget(save.shopper, version).await?,
+                Ok(false) => {}
+                Err(error) => failed.push((save.shopper, error)),
+            }
+        }
+        Ok(failed)
     }
-    Ok(failed)
 }

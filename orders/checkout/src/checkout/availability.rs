@@ -15,7 +15,7 @@ impl Checkouts {
         let settings = self.quotes.settings.get().await;
         let settings = settings.as_deref();
         let available = |line: CartLine| async move {
-            let stock = own.stock(&self.services.inventory, &self.services.context, &line.sku);
+            let stock = own.stock(&*self.services.inventory, &self.services.context, &line.sku);
             let available = own.available(&stock.await.ok()?);
             let most = settings.and_then(|settings| settings.most_units(&line.sku));
             Some((

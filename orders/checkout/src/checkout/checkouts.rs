@@ -4,32 +4,27 @@ use std::{sync::Arc, time::Duration};
 
 use inventory_api::ReservationState;
 use orders_api::{CheckoutQuote, Order, OrderStatus, PartGoods};
-use orders_db::Connections;
-use orders_records::{AcceptedOrder, OrderStore, Settlement};
+use orders_records::AcceptedOrder;
 use storefront_token::{Claims, Kind};
 use storefront_types::{CallContext, OrderId};
 
-use super::{Acknowledger, LiveServices, purchase::Service, purchase::Services, quotes::Quotes};
+use super::{LiveServices, purchase::Service, purchase::Services, quotes::Quotes};
 use crate::{
     cart::{
         CartError, CartLine, CartRecord, Carts, Decision, MAX_SUCCESSORS, Owner, Shortage,
         TooMuchHeld, successor,
     },
-    prices::Catalog,
+    ports::{Orders, Prices},
 };
 
 /// Everything that a checkout uses. Cheap to clone.
 #[derive(Clone)]
 pub struct Checkouts {
     pub carts: Carts,
-    pub orders: OrderStore,
-    pub catalog: Catalog,
+    pub orders: Arc<dyn Orders>,
+    pub catalog: Arc<dyn Prices>,
     pub quotes: Quotes,
-    /// Has the gift cards.
-    pub gift_cards: Connections,
     pub services: LiveServices,
-    pub acknowledger: Acknowledger,
-    pub settlement: Settlement,
     /// The shop honours a price that the shopper saw for this time.
     pub price_valid: Duration,
     /// Staff sell as many units as they want.
@@ -38,6 +33,8 @@ pub struct Checkouts {
     pub needs_payment_method: bool,
     /// The language of the request.
     pub language: Option<Arc<str>>,
+    /// An earlier attempt at this request got no clear answer.
+    pub follows_attempt: bool,
 }
 
 /// The order that this checkout or an earlier one made.
@@ -84,7 +81,9 @@ pub enum NotBought {
     KeyReused,
     /// The named cart was not bought, and the shopper has another cart now.
     GivenUp,
-    /// A sign-in changed the cart.
+    /// The shopper has confirmed another order since, which waits for its payment.
+    Superseded,
+    /// A sign-in or a failover has closed the id of the cart.
     CartMoved,
     PaymentPending,
     Unavailable(Service),
@@ -92,6 +91,37 @@ pub enum NotBought {
     Busy(Duration),
     /// There may be an order.
     Unknown,
+}
+
+impl NotBought {
+    /// Returns whether the response says that nothing was bought, while another attempt at the same
+    /// request could still buy the cart.
+    pub(super) fn is_final(&self) -> bool {
+        match self {
+            Self::Refused(_)
+            | Self::OverLimit(_)
+            | Self::TooMuchHeld(_)
+            | Self::Declined(_)
+            | Self::PaidTooLate
+            | Self::PriceChanged { .. }
+            | Self::NotDelivered
+            | Self::NotDeliveredBy(_)
+            | Self::NotPayable
+            | Self::NotSold(_)
+            | Self::MixedCurrencies
+            | Self::TooLarge
+            | Self::EmptyCart
+            | Self::GivenUp
+            | Self::CartMoved => true,
+            // All attempts get the same refusal.
+            Self::Unnamed | Self::KeyReused | Self::Superseded => false,
+            Self::ActionNeeded(_)
+            | Self::PaymentPending
+            | Self::Unavailable(_)
+            | Self::Busy(_)
+            | Self::Unknown => false,
+        }
+    }
 }
 
 /// The order of a cart, if there is one.
@@ -126,9 +156,11 @@ impl Checkouts {
         checkouts
     }
 
-    /// For a signed-in shopper, prices contain the discounts for customers.
-    pub(crate) fn for_shopper(mut self, claims: &Claims) -> Self {
+    /// For a request that a shopper sent. For a signed-in one, prices contain the discounts for
+    /// customers.
+    pub fn for_shopper(mut self, claims: &Claims) -> Self {
         self.quotes.customer = (claims.kind == Kind::Shopper).then_some(claims.sub);
+        self.carts.is_for_shopper = true;
         self
     }
 

@@ -3,12 +3,15 @@
 
 use std::{sync::Arc, time::Duration};
 
+use async_trait::async_trait;
 use inventory_api::{
-    BatchRequest, ClientError, CommandRequest, InventoryClient, Outcome, OutcomeCode,
-    PurchaseRequest, ReservationCommand, ReserveRequest,
+    BatchRequest, ClientError, CommandRequest, Consistency, InventoryClient, Outcome, OutcomeCode,
+    Reservation, ReservationCommand, Stock,
 };
 use orders_db::{Batcher, DatabaseError, Timing};
-use storefront_types::{CallContext, ReservationId};
+use storefront_types::{CallContext, ReservationId, Sku};
+
+use crate::ports::{Command, Inventory};
 
 /// Commands of one request. With usual orders, that is far below the inventory's limit of 1 MiB.
 const MAX_BATCH: usize = 64;
@@ -25,13 +28,6 @@ const LANES: usize = 256;
 /// Longer than the client tries.
 const PATIENCE: Duration = Duration::from_secs(6);
 
-#[derive(Clone)]
-pub(super) enum Command {
-    Purchase(PurchaseRequest),
-    Reserve(ReserveRequest),
-    Confirm(ReservationId),
-}
-
 struct Call {
     context: CallContext,
     command: Command,
@@ -42,6 +38,7 @@ type Called = Result<Outcome, ClientError>;
 /// Cheap to clone.
 #[derive(Clone)]
 pub struct Commands {
+    client: InventoryClient,
     purchases: Batcher<Call, Called>,
     /// A full inventory refuses a whole batch with a purchase. It must still confirm what is paid.
     confirmations: Batcher<Call, Called>,
@@ -49,6 +46,7 @@ pub struct Commands {
 
 impl Commands {
     pub fn new(inventory: InventoryClient) -> Self {
+        let client = inventory.clone();
         let send = move |calls: Arc<Vec<Call>>| {
             let inventory = inventory.clone();
             async move {
@@ -58,12 +56,16 @@ impl Commands {
         };
         let start = |name| Batcher::timed(name, MAX_BATCH, LANES, TIMING, send.clone());
         Self {
+            client,
             purchases: start("purchase"),
             confirmations: start("confirm"),
         }
     }
+}
 
-    pub(super) async fn send(&self, context: &CallContext, command: Command) -> Called {
+#[async_trait]
+impl Inventory for Commands {
+    async fn send(&self, context: &CallContext, command: Command) -> Called {
         let context = context.clone();
         let batcher = match command {
             Command::Purchase(_) | Command::Reserve(_) => &self.purchases,
@@ -78,6 +80,37 @@ impl Commands {
                 _ => ClientError::OutcomeUnknown { waited: PATIENCE },
             })
         })
+    }
+
+    async fn release(&self, context: &CallContext, id: ReservationId) -> Called {
+        self.client.release(context, id).await
+    }
+
+    async fn batch(
+        &self,
+        context: &CallContext,
+        batch: &BatchRequest,
+    ) -> Result<Vec<Outcome>, ClientError> {
+        self.client.batch(context, batch).await
+    }
+
+    async fn reservation(
+        &self,
+        context: &CallContext,
+        id: ReservationId,
+    ) -> Result<Option<Reservation>, ClientError> {
+        self.client.reservation(context, id).await
+    }
+
+    async fn stock(
+        &self,
+        context: &CallContext,
+        sku: &Sku,
+        consistency: Consistency,
+        timeout: Duration,
+    ) -> Result<Option<Stock>, ClientError> {
+        let client = self.client.clone().with_deadline(timeout);
+        client.stock(context, sku, consistency).await
     }
 }
 

@@ -8,7 +8,6 @@ use orders_pricing::{
     Customer, Discount, Id, customer_sku, discount_of_customer_sku, virtual_location,
 };
 use storefront_types::{CallContext, CommandId, ShopperId, Sku};
-use uuid::Uuid;
 
 use super::{own_units::OwnUnits, quotes::Quotes};
 use crate::cart::Shortage;
@@ -76,7 +75,7 @@ impl Quotes {
             let used = match refused.iter().any(|refused| refused.sku == limit.sku) {
                 true => limit.uses,
                 false => {
-                    let stock = self.own.stock(&self.inventory, context, &limit.sku).await;
+                    let stock = self.own.stock(&*self.inventory, context, &limit.sku).await;
                     // Without an answer, the purchase decides.
                     let used = stock.map_or(0, |stock| used(&stock, &self.own));
                     u32::try_from(used).unwrap_or(u32::MAX)
@@ -90,7 +89,7 @@ impl Quotes {
         }
         if limits.iter().any(|limit| limit.is_first_order) && customer.orders == 0 {
             // Nobody gets this discount while PostgreSQL cannot say whether there are earlier orders.
-            let has_ordered = Box::pin(self.orders.has_ordered(shopper));
+            let has_ordered = self.orders.has_ordered(shopper);
             let has_ordered = has_ordered.await.unwrap_or(true);
             customer.orders = u32::from(has_ordered);
         }
@@ -121,11 +120,11 @@ impl Quotes {
             let (Some(uses), Some(location)) = (uses, virtual_location()) else {
                 continue;
             };
-            let known = self.own.stock(&self.inventory, context, sku).await.ok();
+            let known = self.own.stock(&*self.inventory, context, sku).await.ok();
             let known = known.and_then(|stock| stock.in_advance);
             if known.is_none_or(|known| known.units != u64::from(uses)) {
                 commands.push(CommandRequest::InAdvance(InAdvanceRequest {
-                    id: CommandId::new(Uuid::now_v7()),
+                    id: CommandId::new(self.clock.new_uuid()),
                     sku: sku.clone(),
                     location,
                     units: uses.into(),
@@ -143,6 +142,7 @@ impl Quotes {
 #[cfg(test)]
 mod tests {
     use serde_json::json;
+    use uuid::Uuid;
 
     use super::*;
 

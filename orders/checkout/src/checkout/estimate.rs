@@ -70,7 +70,7 @@ impl Checkouts {
         {
             priced = Some(delivered.clone());
             let offers = Offers::of(&mut delivered);
-            let quote = quotes::stored(cart, place, delivered);
+            let quote = quotes::stored(cart, place, delivered, self.carts.clock.now_s());
             estimate.quote = Some(quotes::shown(cart, &quote, &offers, self.price_valid));
         }
         if priced.is_none() {

@@ -6,7 +6,7 @@ use tokio::time::timeout;
 use super::{
     checkouts::{Checkouts, Found},
     own_units::LEADER_TIMEOUT,
-    purchase::{Closed, close_cart, release_hold},
+    purchase::{Closed, Holds, close_cart, release_hold},
 };
 use crate::cart::{CartError, CartRecord, Owner};
 
@@ -15,8 +15,11 @@ const MAX_PARKED: usize = 4;
 
 impl Checkouts {
     /// Gives the guest's cart to an account. Safe to repeat.
-    pub(crate) async fn take_over(&self, guest: &Owner, account: &Owner) -> Result<(), CartError> {
-        let mut new = self.carts.load(guest).await?.record;
+    pub async fn take_over(&self, guest: &Owner, account: &Owner) -> Result<(), CartError> {
+        let mut of_guest = self.carts.clone();
+        // The guest may have another home region than the account, which is no failover.
+        of_guest.is_for_shopper = false;
+        let mut new = of_guest.load(guest).await?.record;
         if new.is_undecided() {
             match self.release_foreign(account, &new).await {
                 Ok(()) => new = self.settle_undecided(guest, new).await,
@@ -29,7 +32,7 @@ impl Checkouts {
             let taken = self.carts.change(account, |cart| {
                 let has_room = cart.parked.len() < MAX_PARKED;
                 if has_room {
-                    cart.take_over(&new);
+                    cart.take_over(&new, of_guest.has_seen(guest, &new));
                 }
                 Ok(has_room)
             });
@@ -38,7 +41,7 @@ impl Checkouts {
             }
             // A crash before this leaves two copies with one id, and the inventory sells each id
             // once.
-            let given = self.carts.change(guest, |cart| {
+            let given = of_guest.change(guest, |cart| {
                 cart.give_away(&new);
                 Ok(())
             });
@@ -68,18 +71,18 @@ impl Checkouts {
     /// later look at the cart does it.
     pub(crate) async fn join_parked(&self, owner: &Owner, mut cart: CartRecord) -> CartRecord {
         for parked in cart.parked.clone() {
-            let closed = close_cart(&self.services, parked.id).await;
+            let closed = close_cart(&self.services, parked.id, Holds::Release).await;
             // PostgreSQL also knows sales that the inventory has forgotten.
             let sold: Vec<(Sku, u32)> = match (closed, self.find(owner, parked.id).await) {
                 (
-                    Ok(Closed::Unsold | Closed::Sold),
+                    Ok(Closed::Unsold { .. } | Closed::Sold),
                     Found::Recorded(order) | Found::Accepted(order),
                 ) => order
                     .lines
                     .into_iter()
                     .map(|line| (line.sku, line.quantity))
                     .collect(),
-                (Ok(Closed::Unsold), Found::Nothing) => Vec::new(),
+                (Ok(Closed::Unsold { .. }), Found::Nothing) => Vec::new(),
                 // A checkout may be running, or a service does not answer.
                 (closed, _) => {
                     tracing::info!(?closed, cart = %parked.id, "an older cart joins the live one later");
@@ -87,7 +90,7 @@ impl Checkouts {
                 }
             };
             let joined = self.carts.change(owner, |cart| {
-                cart.join_parked(parked.id, &sold);
+                cart.join_parked(parked.id, &sold, self.carts.clock.moment());
                 Ok(())
             });
             match joined.await {

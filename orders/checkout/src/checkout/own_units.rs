@@ -2,8 +2,10 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use inventory_api::{ClientError, Consistency, InventoryClient, Stock};
+use inventory_api::{ClientError, Consistency, Stock};
 use storefront_types::{CallContext, Sku};
+
+use crate::ports::Inventory;
 
 /// Longest wait for the nearest node. Without an answer, the purchase decides.
 const LOCAL_TIMEOUT: Duration = Duration::from_millis(300);
@@ -34,7 +36,7 @@ impl OwnUnits {
     /// or ended.
     pub async fn stock(
         &self,
-        inventory: &InventoryClient,
+        inventory: &dyn Inventory,
         context: &CallContext,
         sku: &Sku,
     ) -> Result<Stock, ClientError> {
@@ -42,9 +44,9 @@ impl OwnUnits {
             Some(_) => Consistency::Linearizable,
             None => Consistency::Local,
         };
-        let inventory = inventory.clone().with_deadline(self.timeout());
-        // Few carts need this, and the box keeps the state of the others small.
-        let stock = Box::pin(inventory.stock(context, sku, consistency)).await?;
+        let stock = inventory
+            .stock(context, sku, consistency, self.timeout())
+            .await?;
         Ok(stock.unwrap_or_else(|| Stock::none(sku.clone())))
     }
 

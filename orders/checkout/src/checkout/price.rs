@@ -20,13 +20,13 @@ use super::{
     quotes::{self, Choice, NoQuote, Offers},
 };
 use crate::{
-    cart::{CartQuote, CartRecord, Owner, Shortage, ShownPrice, WantedCurrency, now},
+    cart::{CartQuote, CartRecord, Owner, Register, Shortage, ShownPrice, WantedCurrency},
     prices::PRICES_VALID_WITHOUT_CATALOG,
 };
 
 /// Why a code does not lower the price.
 #[derive(Debug)]
-pub(crate) enum Refused {
+pub enum Refused {
     Unknown,
     TooMany,
     /// The discount's first condition that fails.
@@ -118,12 +118,6 @@ impl Checkouts {
         shown
     }
 
-    /// Like [`Self::show`], after a change of the shopper.
-    pub(crate) async fn show_changed(&mut self, owner: &Owner, cart: &CartRecord) -> Cart {
-        self.follow_hold(owner, cart).await;
-        self.show(owner, cart).await
-    }
-
     async fn price_of_goods(&self, cart: &CartRecord) -> Option<Priced> {
         cart.total()?;
         self.quotes
@@ -132,7 +126,8 @@ impl Checkouts {
             .ok()
     }
 
-    /// Stores the price that the shopper sees. A cart without deductions needs no write.
+    /// Stores that the shopper sees this copy, and at which price. A cart without deductions needs
+    /// no write, unless a fault may have changed it.
     pub(crate) async fn note_shown(
         &self,
         owner: &Owner,
@@ -142,12 +137,16 @@ impl Checkouts {
         let price = priced
             .map(ShownPrice::of)
             .filter(|price| Some(*price) != cart.list_price());
-        if price == cart.shown_price {
+        let needs_view = self.carts.needs_view(owner, cart);
+        if price == cart.shown_price && !needs_view {
             return;
         }
         let noted = self.carts.change(owner, |live| {
             if live.is_priced_like(cart) {
                 live.shown_price = price;
+                live.mark_seen(self.carts.seen_now());
+            } else if needs_view {
+                live.mark_unseen();
             }
             Ok(())
         });
@@ -210,7 +209,7 @@ impl Checkouts {
             .await?;
         let offers = Offers::of(&mut priced);
         let delivery = delivery.ok_or(NotBought::NotDelivered)?;
-        let quote = quotes::stored(cart, delivery, priced);
+        let quote = quotes::stored(cart, delivery, priced, self.carts.clock.now_s());
         let priced_cart = cart.clone();
         let stored = self.carts.change(owner, |cart| {
             // Another tab may have changed the cart. The checkout then makes a new quote.
@@ -234,7 +233,9 @@ impl Checkouts {
     ) -> Result<Accepted, NotBought> {
         let delivery = self.delivery(&request.delivery_address).await;
         let is_valid = |quote: &&CartQuote| {
-            let age = Duration::from_secs(u64::try_from(now() - quote.at).unwrap_or_default());
+            let age = Duration::from_secs(
+                u64::try_from(self.carts.clock.now_s() - quote.at).unwrap_or_default(),
+            );
             Some(&quote.id) == request.quote_id.as_ref()
                 && Some(quote.place()) == delivery
                 && request
@@ -260,12 +261,14 @@ impl Checkouts {
                     cart,
                     delivery.ok_or(NotBought::NotDelivered)?,
                     priced.clone(),
+                    self.carts.clock.now_s(),
                 )
                 .id == *id
             }
             // Without a quote, the shopper saw only the total of the cart.
             None => {
                 !has_changed
+                    && self.carts.has_seen(owner, cart)
                     && cart.has_shown(&priced)
                     && self.price_of_goods(cart).await.map(|now| now.goods())
                         == Some(priced.total())
@@ -302,7 +305,9 @@ impl Checkouts {
         owner: &Owner,
         cart: &mut CartRecord,
     ) -> Result<bool, NotBought> {
-        let age = Duration::from_secs(u64::try_from(now() - cart.priced_at).unwrap_or_default());
+        let age = Duration::from_secs(
+            u64::try_from(self.carts.clock.now_s() - cart.priced_at).unwrap_or_default(),
+        );
         if age < self.price_valid {
             return Ok(false);
         }
@@ -321,7 +326,7 @@ impl Checkouts {
         let (changed, has_changed) = self
             .carts
             .change(owner, |cart| {
-                Ok(cart.reprice(&quotes, WantedCurrency::AsItIs, now()))
+                Ok(cart.reprice(&quotes, WantedCurrency::AsItIs, self.carts.clock.now_s()))
             })
             .await?;
         *cart = changed;
@@ -388,11 +393,7 @@ impl Checkouts {
     }
 
     /// Adds the code of a discount or gift card, if it lowers what the shopper pays.
-    pub(crate) async fn add_code(
-        &mut self,
-        owner: &Owner,
-        code: &str,
-    ) -> Result<CartRecord, Refused> {
+    pub async fn add_code(&mut self, owner: &Owner, code: &str) -> Result<CartRecord, Refused> {
         let other = |reason: NotBought| Refused::Other(reason);
         let code = &self.quotes.spelled(code).await;
         let mut cart = self
@@ -421,7 +422,7 @@ impl Checkouts {
             .iter()
             .any(|why| matches!(&why.subject, Subject::Code(unknown) if same_code(unknown, code)))
         {
-            let found = gift_cards::find(&self.gift_cards, code).await;
+            let found = self.orders.gift_card(code).await;
             card = Some(
                 found
                     .map_err(|_| other(NotBought::Unavailable(Service::Database)))?
@@ -446,11 +447,7 @@ impl Checkouts {
     }
 
     /// Removes a code. `code` can also be the id of a gift card.
-    pub(crate) async fn remove_code(
-        &self,
-        owner: &Owner,
-        code: &str,
-    ) -> Result<CartRecord, NotBought> {
+    pub async fn remove_code(&self, owner: &Owner, code: &str) -> Result<CartRecord, NotBought> {
         let spelled = self.quotes.spelled(code).await;
         let change = self.carts.change(owner, |cart| {
             let is_meant = |known: &str| same_code(known, code) || same_code(known, &spelled);
@@ -458,6 +455,10 @@ impl Checkouts {
             cart.gift_cards.retain(|EnteredCard { id, .. }| {
                 id.as_str() != code && *id != gift_cards::id_of(code)
             });
+            // Another copy may have the code.
+            for name in [code, &spelled, gift_cards::id_of(code).as_str()] {
+                cart.touch(Register::of_code(name));
+            }
             cart.changed();
             Ok(())
         });

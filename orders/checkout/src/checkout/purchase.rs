@@ -3,9 +3,6 @@
 //! The id of the cart is the id of the reservation and of the payment. The inventory decides each
 //! id once, and its first decision is final. If it decided that an id will never buy anything, the
 //! purchase goes on with the successor of the id.
-//!
-//! The functions are generic over [`Services`], so the simulation in the tests runs them with the
-//! real ledger, lost responses and crashes.
 
 use std::time::Duration;
 
@@ -101,8 +98,8 @@ pub(super) enum Purchase {
     PaymentPending,
     /// The shopper has confirmed another order since.
     Superseded,
-    /// A sign-in moved the lines into another cart.
-    Moved,
+    /// A sign-in or a refusal in another region has closed `last`.
+    Moved { last: OrderId },
     /// The inventory decided all ids that this purchase tried. The next one goes on after `last`.
     OutOfIds { last: OrderId },
     /// Nothing was bought.
@@ -237,11 +234,11 @@ async fn look_up(
     order: &AcceptedOrder,
 ) -> Result<Step, Purchase> {
     let Some(found) = services.reservation(id).await? else {
-        // Either the inventory refused other lines under this id, or a sign-in closed it. A second
+        // Either the inventory refused other lines under this id, or somebody closed it. A second
         // closing command is refused only in the first case.
         let is_closed = services.close(id).await?.outcome != OutcomeCode::ConflictingDuplicate;
         return if is_closed {
-            Err(Purchase::Moved)
+            Err(Purchase::Moved { last: id })
         } else {
             Ok(Step::NextId)
         };
@@ -372,29 +369,42 @@ async fn confirm(
     }
 }
 
-/// The end of a cart whose lines another cart takes over.
+/// The end of a cart that no running checkout may buy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Closed {
-    /// No running checkout can buy the cart any more.
-    Unsold,
+    /// No running checkout can buy the cart any more. `last` is the id that is closed.
+    Unsold { last: OrderId },
     /// A checkout has bought it.
     Sold,
-    /// Checkouts have used up its ids, so a running one may still buy it.
+    /// It keeps its hold, or checkouts have used up its ids. So a running one may still buy it.
     Open,
 }
 
-/// Closes the id of a cart, and releases its hold. If this id has ended, a running checkout goes on
+/// What becomes of a hold when its cart is closed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Holds {
+    Release,
+    /// The client has named the id, so the hold may be somebody else's.
+    Keep,
+}
+
+/// Closes the id of a cart. If this id has ended, a running checkout goes on
 /// with the next one, so that one is closed too.
-pub(crate) async fn close_cart(services: &impl Services, first: OrderId) -> Called<Closed> {
+pub(super) async fn close_cart(
+    services: &impl Services,
+    first: OrderId,
+    holds: Holds,
+) -> Called<Closed> {
     let mut id = first;
     for _ in 0..=MAX_SUCCESSORS {
         if services.close(id).await?.outcome != OutcomeCode::ConflictingDuplicate {
-            return Ok(Closed::Unsold);
+            return Ok(Closed::Unsold { last: id });
         }
         match services.reservation(id).await?.map(|found| found.state) {
             Some(ReservationState::Confirmed | ReservationState::Acknowledged) => {
                 return Ok(Closed::Sold);
             }
+            Some(ReservationState::Reserved) if holds == Holds::Keep => break,
             Some(ReservationState::Reserved) => {
                 if !release_hold(services, id).await? {
                     return Ok(Closed::Sold);

@@ -6,21 +6,22 @@ use std::{
     time::Duration,
 };
 
-use inventory_api::InventoryClient;
 use orders_api::{CheckoutQuote, Deduction, PartGoods, PaymentOffer, QuotedLine, ShippingOffer};
 use orders_payments::Payments;
 use orders_pricing::{
     Cart, DeliveryPlace, DiscountReason, GiftCard, Id, Line, Offer, Priced, PricingError, Settings,
     Subject, Wanted, WayOffer, coupon_sku, gift_card_sku,
 };
-use orders_records::{EnteredCard, OrderStore};
-use orders_settings::CurrentSettings;
+use orders_records::EnteredCard;
 use sha2::{Digest, Sha256};
 use storefront_types::{CallContext, Money, OrderId, SellerId, ShopperId, Sku};
 use time::OffsetDateTime;
 
 use super::own_units::OwnUnits;
-use crate::cart::{CartLine, CartQuote, CartRecord, Shortage};
+use crate::{
+    cart::{CartLine, CartQuote, CartRecord, Clock, Shortage},
+    ports::{Inventory, Orders, PriceSettings},
+};
 
 /// Why a cart has no price.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -66,10 +67,11 @@ pub struct Choice {
 /// Cheap to clone.
 #[derive(Clone)]
 pub struct Quotes {
-    pub settings: CurrentSettings,
-    pub inventory: InventoryClient,
+    pub settings: Arc<dyn PriceSettings>,
+    pub inventory: Arc<dyn Inventory>,
     pub payments: Payments,
-    pub orders: OrderStore,
+    pub orders: Arc<dyn Orders>,
+    pub clock: Arc<dyn Clock>,
     /// The account of the shopper. Guests have no discounts for customers.
     pub customer: Option<ShopperId>,
     pub own: OwnUnits,
@@ -85,7 +87,7 @@ impl Quotes {
         choice: Choice,
     ) -> Result<Priced, NoQuote> {
         let settings = self.settings.get().await.ok_or(NoQuote::Unavailable)?;
-        let mut input = arrange(&settings, cart, choice.delivery)?;
+        let mut input = arrange(&settings, cart, choice.delivery, self.clock.date())?;
         input.shipping_method = choice.method;
         input.seller_methods = choice.seller_methods;
         input.payment = choice.payment;
@@ -202,7 +204,7 @@ impl Quotes {
         if let Some(refused) = refused.iter().find(|refused| refused.sku == *sku) {
             return Some(refused.available);
         }
-        let stock = self.own.stock(&self.inventory, context, sku).await.ok()?;
+        let stock = self.own.stock(&*self.inventory, context, sku).await.ok()?;
         Some(self.own.available(&stock))
     }
 }
@@ -251,6 +253,7 @@ fn arrange(
     settings: &Arc<Settings>,
     cart: &CartRecord,
     delivery: Option<DeliveryPlace>,
+    now: OffsetDateTime,
 ) -> Result<Cart, NoQuote> {
     let currency = cart
         .lines
@@ -259,13 +262,7 @@ fn arrange(
         .ok_or(NoQuote::EmptyCart)?
         .currency();
     let lines = lines(cart);
-    let input = settings.cart(
-        OffsetDateTime::now_utc(),
-        currency,
-        delivery,
-        lines,
-        cart.codes.clone(),
-    )?;
+    let input = settings.cart(now, currency, delivery, lines, cart.codes.clone())?;
     Ok(input)
 }
 
@@ -282,14 +279,19 @@ pub(super) fn id_of(cart: OrderId, priced: &Priced) -> String {
 }
 
 /// The quote as carts and orders keep it.
-pub(super) fn stored(cart: &CartRecord, delivery: DeliveryPlace, priced: Priced) -> CartQuote {
+pub(super) fn stored(
+    cart: &CartRecord,
+    delivery: DeliveryPlace,
+    priced: Priced,
+    now_s: i64,
+) -> CartQuote {
     let priced = Priced {
         quote: priced.quote.into_stored(),
         ..priced
     };
     CartQuote {
         id: id_of(cart.id, &priced),
-        at: OffsetDateTime::now_utc().unix_timestamp(),
+        at: now_s,
         delivery: delivery.taxes,
         address: delivery.address,
         priced,
@@ -396,9 +398,9 @@ mod tests {
         for (owner, parts) in [(old.sku.seller(), 1), (None, 0)] {
             old.attributes.owner = owner;
             let mut cart = CartRecord::default();
-            cart.add(&old, 1, 10).unwrap();
+            cart.add(&old, 1, crate::cart::at(0)).unwrap();
             assert_eq!(cart.shown().parts.len(), parts);
-            let input = arrange(&settings, &cart, None).unwrap();
+            let input = arrange(&settings, &cart, None, OffsetDateTime::now_utc()).unwrap();
             assert_eq!(orders_pricing::quote(&input).unwrap().parts.len(), parts);
         }
     }

@@ -1,25 +1,23 @@
-//! One checkout from the request to the response.
+//! Buys the live cart, or finds the outcome of an earlier one.
 
 use inventory_api::OutcomeLine;
 use orders_api::{CheckoutRequest, OrderStatus};
-use orders_db::fault;
 use orders_pricing::{Priced, is_redemption};
 use orders_records::{AcceptedOrder, NewOrder, PaymentChoice};
 use storefront_types::{IdempotencyKey, OrderId};
-use time::OffsetDateTime;
 
 use super::{
-    checkouts::{Bought, Checkouts, Found, NotBought, ids},
+    checkouts::{Bought, Checkouts, Found, NotBought},
     hold::is_retry,
     price::Accepted,
-    purchase::{Attempts, Purchase, Service, purchase},
+    purchase::{Attempts, Finished, Purchase, Service, finish_paid, purchase},
 };
-use crate::cart::{CartLine, CartRecord, Decision, Named, Owner, Shortage, now};
+use crate::cart::{CartLine, CartRecord, Decision, Owner, Shortage};
 
 /// PostgreSQL must confirm older carts, because the inventory forgets a sale after two days.
 const CHECK_AFTER_S: i64 = 24 * 60 * 60;
 
-type Outcome = Result<Bought, NotBought>;
+pub(super) type Outcome = Result<Bought, NotBought>;
 
 /// The inventory names no number for a SKU that never had stock. The cart knows it.
 fn shortage(line: OutcomeLine, wanted: &[CartLine]) -> Shortage {
@@ -35,31 +33,19 @@ fn shortage(line: OutcomeLine, wanted: &[CartLine]) -> Shortage {
 }
 
 impl Checkouts {
-    /// Buys the cart that the request names, at most once.
-    pub async fn run(
-        mut self,
+    /// `may_hold`: an earlier checkout of this cart may have reached the inventory.
+    pub(super) async fn buy(
+        &mut self,
         owner: &Owner,
-        key: Option<IdempotencyKey>,
-        request: CheckoutRequest,
+        (key, request): (Option<&IdempotencyKey>, &CheckoutRequest),
+        mut cart: CartRecord,
+        may_hold: bool,
     ) -> Outcome {
-        let named = self.carts.change(owner, |cart| {
-            let may_hold = cart.is_undecided();
-            let named =
-                cart.name_checkout(request.cart_id, request.quote_id.as_deref(), key.as_ref());
-            Ok((named, may_hold))
-        });
-        let (mut cart, (named, may_hold)) = named.await?;
-        match named {
-            Named::Live if cart.lines.is_empty() => {
-                return self.bought_with_key(owner, key.as_ref()).await;
-            }
-            Named::Live => {}
-            Named::Earlier(id) => return self.outcome(owner, id, &cart).await,
-            Named::KeyReused => return Err(NotBought::KeyReused),
-            Named::Nothing => return Err(NotBought::Unnamed),
+        if cart.lines.is_empty() {
+            return self.bought_with_key(owner, key).await;
         }
         let named = cart.id;
-        if now() - cart.checked_at > CHECK_AFTER_S {
+        if self.carts.clock.now_s() - cart.checked_at > CHECK_AFTER_S {
             cart = self.carts.check(owner).await?;
         }
         if cart.id != named {
@@ -73,13 +59,14 @@ impl Checkouts {
             self.credit(&earlier);
         }
         if let Some(held) = &earlier.held
-            && is_retry((owner, key.as_ref(), &request), &cart, held)
+            && is_retry((owner, key, request), &cart, held)
             && !self.quotes.has_blocked_card(&held.priced).await
         {
             let result = purchase(&self.services, &earlier, held).await;
-            return self.finish(owner, &request, &cart, result).await;
+            return self.finish(owner, request, &cart, result).await;
         }
-        self.confirm(owner, key, request, cart, earlier).await
+        self.confirm(owner, key.cloned(), request, cart, earlier)
+            .await
     }
 
     /// Prices a new confirmation of the shopper, and buys it in the place of an earlier one.
@@ -87,7 +74,7 @@ impl Checkouts {
         &self,
         owner: &Owner,
         key: Option<IdempotencyKey>,
-        request: CheckoutRequest,
+        request: &CheckoutRequest,
         mut cart: CartRecord,
         earlier: Attempts,
     ) -> Outcome {
@@ -97,7 +84,7 @@ impl Checkouts {
             return self.bought_before(owner, cart.id).await.ok_or(over_limit);
         }
         let priced = match self
-            .accepted_price(owner, &mut cart, &request, &earlier)
+            .accepted_price(owner, &mut cart, request, &earlier)
             .await?
         {
             Accepted::Price(priced) => *priced,
@@ -106,14 +93,14 @@ impl Checkouts {
         if cart.id != named {
             return self.outcome(owner, named, &cart).await;
         }
-        let mut order = self.order(owner, key, &request, &cart, priced)?;
+        let mut order = self.order(owner, key, request, &cart, priced)?;
         if let Some(held) = &earlier.held {
             let is_late = order
                 .key
                 .as_ref()
                 .is_some_and(|key| cart.is_superseded(key, held.key.as_ref()));
             if is_late && !held.is_confirmed_like(&order) {
-                return Err(NotBought::GivenUp);
+                return Err(NotBought::Superseded);
             }
             // The clock of the instance that made the hold may be ahead.
             order.placed_at_ms = order.placed_at_ms.max(held.placed_at_ms + 1);
@@ -132,7 +119,7 @@ impl Checkouts {
         }
         let result = purchase(&self.services, &earlier, &order).await;
         self.follow_unpaid(earlier.id(), &order, &result).await;
-        self.finish(owner, &request, &cart, result).await
+        self.finish(owner, request, &cart, result).await
     }
 
     async fn check_limits(&self, cart: &CartRecord) -> Result<(), NotBought> {
@@ -166,9 +153,7 @@ impl Checkouts {
         cart: &CartRecord,
         priced: Priced,
     ) -> Result<AcceptedOrder, NotBought> {
-        let placed_at_ms =
-            i64::try_from(OffsetDateTime::now_utc().unix_timestamp_nanos() / 1_000_000)
-                .unwrap_or_default();
+        let placed_at_ms = self.carts.clock.now_ms();
         let needs_payment = priced.to_pay().amount() > 0
             && priced.quote.pay_later.is_none()
             && self.services.payments.are_taken();
@@ -287,14 +272,38 @@ impl Checkouts {
                 NotBought::Unavailable(Service::Inventory)
             }
             Purchase::TooMuchHeld(held) => NotBought::TooMuchHeld(held),
-            Purchase::Superseded => NotBought::GivenUp,
-            Purchase::Moved => NotBought::CartMoved,
+            Purchase::Superseded => NotBought::Superseded,
+            Purchase::Moved { last } => {
+                settle(last, None).await;
+                NotBought::CartMoved
+            }
             Purchase::ActionNeeded { url } => NotBought::ActionNeeded(url),
             Purchase::PaymentPending => NotBought::PaymentPending,
             Purchase::Unavailable(service) => NotBought::Unavailable(service),
             Purchase::Busy { retry_after } => NotBought::Busy(retry_after),
             Purchase::Unknown => NotBought::Unknown,
         })
+    }
+
+    /// Finishes the checkout of a shopper who paid and left, whose order PostgreSQL lacks.
+    pub async fn finish_paid(&self, id: OrderId, reference: Option<&str>) -> Finished {
+        match finish_paid(&self.services, id, reference).await {
+            Finished::Bought {
+                id,
+                order,
+                reference,
+            } => {
+                let new = NewOrder {
+                    id,
+                    content: *order,
+                    reference,
+                };
+                // Without PostgreSQL, the recovery of orders records it later.
+                self.record(new).await;
+                Finished::Sold
+            }
+            finished => finished,
+        }
     }
 
     /// Writes an accepted order to PostgreSQL, and takes its payment.
@@ -304,42 +313,32 @@ impl Checkouts {
             tracing::debug!(%error, order = %order.id, "PostgreSQL gets an accepted order later");
             return Bought::Accepted(show(OrderStatus::Accepted));
         }
-        fault::after("record");
-        self.acknowledger.recorded(order.id.into());
-        fault::after("acknowledge");
-        if order
-            .content
-            .payment
-            .as_ref()
-            .is_some_and(|payment| !payment.waits_for_shipment)
-        {
-            let settlement = self.settlement.clone();
-            let id = order.id;
-            let reference = order.reference.clone();
-            // The shopper need not wait for it. The recovery captures what this does not.
-            tokio::spawn(async move {
-                if let Err(error) = settlement.capture(id, reference.as_deref()).await {
-                    tracing::info!(%error, order = %id, "a payment is not captured yet; the recovery will do it");
-                }
-            });
-        }
         Bought::Placed(show(OrderStatus::Placed))
     }
 
     /// The cart is empty: either this checkout bought it, or there is nothing to buy.
-    async fn bought_with_key(&self, owner: &Owner, key: Option<&IdempotencyKey>) -> Outcome {
+    pub(super) async fn bought_with_key(
+        &self,
+        owner: &Owner,
+        key: Option<&IdempotencyKey>,
+    ) -> Outcome {
         let key = key.ok_or(NotBought::EmptyCart)?;
         match self.orders.find_by_key(key, owner.shopper).await {
             Ok(Some(order)) => Ok(Bought::Placed(Box::new(order))),
             // The cart was filled, and perhaps bought, moments ago.
-            Ok(None) if self.carts.may_lack_changes(owner) => Err(NotBought::Unknown),
+            Ok(None) if self.carts.is_away(owner) => Err(NotBought::Unknown),
             Ok(None) => Err(NotBought::EmptyCart),
             Err(_) => Err(NotBought::Unavailable(Service::Database)),
         }
     }
 
     /// Finds out what a cart became that is no longer the shopper's `live` cart.
-    async fn outcome(&self, owner: &Owner, first: OrderId, live: &CartRecord) -> Outcome {
+    pub(super) async fn outcome(
+        &self,
+        owner: &Owner,
+        first: OrderId,
+        live: &CartRecord,
+    ) -> Outcome {
         if let Some(lines) = live.refusal_of(first) {
             return Err(NotBought::Refused(lines.to_vec()));
         }
@@ -351,12 +350,8 @@ impl Checkouts {
             Found::Recorded(order) => return Ok(Bought::Placed(order)),
             Found::Accepted(order) => return Ok(Bought::Accepted(order)),
             Found::Held => NotBought::PaymentPending,
-            Found::Nothing if ids(first).contains(&live.id) => NotBought::GivenUp,
-            Found::Nothing if live.version > 0 && !self.carts.may_lack_changes(owner) => {
-                NotBought::GivenUp
-            }
-            // The shopper's home region may have a cart that PostgreSQL lacks, and still sell it.
-            Found::Nothing | Found::Unknown => NotBought::Unknown,
+            Found::Nothing => NotBought::GivenUp,
+            Found::Unknown => NotBought::Unknown,
         })
     }
 }

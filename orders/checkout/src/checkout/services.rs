@@ -3,8 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use inventory_api::{
-    ClientError, InventoryClient, LineRequest, Outcome, OutcomeCode, PurchaseRequest, Reservation,
-    ReserveRequest,
+    ClientError, LineRequest, Outcome, OutcomeCode, PurchaseRequest, Reservation, ReserveRequest,
 };
 use orders_api::MAX_CART_LINES;
 use orders_payments::{Authorisation, Charge, Found, PaymentState, Payments};
@@ -12,11 +11,11 @@ use orders_records::AcceptedOrder;
 use storefront_types::{CallContext, OrderId, Quantity, Sku};
 use time::OffsetDateTime;
 
-use super::{
-    commands::{Command, Commands},
-    purchase::Services,
+use super::purchase::Services;
+use crate::{
+    cart::{Holder, Holds, TooMuchHeld},
+    ports::{Command, Inventory},
 };
-use crate::cart::{Holder, Holds, TooMuchHeld};
 
 /// Nobody sells this SKU. See [`Services::close`].
 const CLOSED: &str = "(closed)";
@@ -31,8 +30,7 @@ const LONGEST_PAGE: Duration = Duration::from_secs(24 * 60 * 60);
 /// Cheap to clone.
 #[derive(Clone)]
 pub struct LiveServices {
-    pub inventory: InventoryClient,
-    pub commands: Commands,
+    pub inventory: Arc<dyn Inventory>,
     pub payments: Payments,
     /// The inventory holds units for this time while the shopper pays.
     pub hold: Duration,
@@ -63,7 +61,7 @@ pub fn purchase_lines(units: impl IntoIterator<Item = (Sku, u32)>) -> Vec<LineRe
 
 impl LiveServices {
     async fn send(&self, command: Command) -> Result<Outcome, ClientError> {
-        self.commands.send(&self.context, command).await
+        self.inventory.send(&self.context, command).await
     }
 
     /// The page that finishes the checkout after the shopper paid.
@@ -156,7 +154,7 @@ impl Services for LiveServices {
             ttl_ms: self.hold_ms(),
             memo: None,
         };
-        self.inventory.reserve(&self.context, &request).await
+        self.send(Command::Reserve(request)).await
     }
 
     async fn reservation(&self, id: OrderId) -> Result<Option<Reservation>, ClientError> {

@@ -14,13 +14,12 @@ use serde::Deserialize;
 use storefront_service::{
     Context, ProblemResponse, StrictJson, StrictQuery, invalid_field, private,
 };
-use storefront_types::{CallContext, InvalidCurrency, Problem, ProblemType, Sku};
-use tokio::time::timeout;
+use storefront_types::{InvalidCurrency, Problem, ProblemType, Sku};
 use utoipa::IntoParams;
 
 use crate::{
     app::App,
-    cart::{CartError, CartRecord, Owner, WantedCurrency, now},
+    cart::{CartError, Owner, WantedCurrency},
     checkout::{Checkouts, LEADER_TIMEOUT},
 };
 
@@ -53,90 +52,29 @@ impl From<CartError> for ProblemResponse {
     }
 }
 
-impl App {
-    /// The cart at current prices, or at the last known ones if no catalog answers. Afterwards, `checkouts`
-    /// knows what the cart holds.
-    pub async fn current(
-        &self,
-        checkouts: &mut Checkouts,
-        owner: &Owner,
-        wanted: WantedCurrency,
-    ) -> Result<CartRecord, ProblemResponse> {
-        let carts = &self.checkouts.carts;
-        let mut cart = carts.load(owner).await?.record;
-        // A far region can need longer than the shopper waits. The next look then has the result.
-        let settling = cart.is_undecided().then(|| {
-            let checkouts = checkouts.clone();
-            let owner = owner.clone();
-            let cart = cart.clone();
-            tokio::spawn(async move { checkouts.settle_undecided(&owner, cart).await })
-        });
-        let settled = async { timeout(LEADER_TIMEOUT, settling?).await.ok()?.ok() };
-        let (settled, ()) = tokio::join!(settled, checkouts.follow_hold(owner, &cart));
-        cart = settled.unwrap_or(cart);
-        if !cart.parked.is_empty() {
-            cart = checkouts.join_parked(owner, cart).await;
-        }
-        if cart.version > 0 && carts.needs_check(&cart) {
-            let carts = carts.clone();
-            let owner = owner.clone();
-            tokio::spawn(async move {
-                if let Err(error) = carts.check(&owner).await {
-                    tracing::debug!(%error, "a cart is compared with PostgreSQL later");
-                }
-            });
-        }
-        if cart.lines.is_empty() {
-            return Ok(cart);
-        }
-        let skus: Vec<Sku> = cart.lines.iter().map(|line| line.sku.clone()).collect();
-        match checkouts
-            .catalog
-            .prices(&checkouts.services.context, &skus)
-            .await
-        {
-            Ok(prices) => Ok(carts
-                .change(owner, |cart| Ok(cart.reprice(&prices, wanted, now())))
-                .await?
-                .0),
-            Err(error) => {
-                tracing::warn!(%error, "a cart shows its last known prices");
-                Ok(cart)
-            }
-        }
-    }
-
+impl Checkouts {
     /// Refuses the first line of a cart if this region reaches neither PostgreSQL nor the
     /// inventory's leader. Nobody could buy the cart here, and no other region could read it. After
     /// the refusal, the client can start a cart in another region.
     pub(crate) async fn check_new_cart(
         &self,
-        context: &CallContext,
         owner: &Owner,
         sku: &Sku,
     ) -> Result<(), ProblemResponse> {
+        let clock = &self.carts.clock;
         if !orders_db::is_unavailable()
-            || LEADER_ANSWERED_AT.load(Ordering::Relaxed) == now()
-            || !self
-                .checkouts
-                .carts
-                .load(owner)
-                .await?
-                .record
-                .lines
-                .is_empty()
+            || LEADER_ANSWERED_AT.load(Ordering::Relaxed) == clock.now_s()
+            || !self.carts.load(owner).await?.record.lines.is_empty()
         {
             return Ok(());
         }
-        let inventory = self
-            .checkouts
-            .services
-            .inventory
-            .clone()
-            .with_deadline(LEADER_TIMEOUT);
-        let stock = Box::pin(inventory.stock(context, sku, Consistency::Linearizable)).await;
+        let inventory = &self.services.inventory;
+        let context = &self.services.context;
+        let stock = inventory
+            .stock(context, sku, Consistency::Linearizable, LEADER_TIMEOUT)
+            .await;
         if stock.is_ok() {
-            LEADER_ANSWERED_AT.store(now(), Ordering::Relaxed);
+            LEADER_ANSWERED_AT.store(clock.now_s(), Ordering::Relaxed);
         }
         stock.map(drop).map_err(|error| {
             tracing::warn!(%error, "refusing a new cart, because neither PostgreSQL nor the inventory answers");
@@ -185,7 +123,7 @@ pub(super) async fn show(
         Some(claims) => {
             let owner = Owner::from(&*claims);
             let mut checkouts = app.checkouts.with_context(context).for_shopper(&claims);
-            let cart = app.current(&mut checkouts, &owner, wanted).await?;
+            let cart = checkouts.current(&owner, wanted).await?;
             let shown = checkouts.show(&owner, &cart).await;
             checkouts.with_stock(shown).await
         }
@@ -229,31 +167,11 @@ pub(super) async fn add(
         Some(currency) => quote.in_currency(currency),
         None => quote,
     };
-    app.check_new_cart(&context, &owner, &sku).await?;
-    let add = async || {
-        let carts = &app.checkouts.carts;
-        let added = carts.change(&owner, |cart| cart.add(&quote, quantity.get(), now()));
-        added.await.map(|(cart, ())| cart)
-    };
     let mut checkouts = app.checkouts.with_context(context).for_shopper(&claims);
-    let mut added = add().await;
-    // The whole cart follows the page on which the shopper saw the price.
-    if let Some(currency) = currency
-        && match &added {
-            Ok(cart) => cart.currency() != Some(currency),
-            Err(error) => matches!(error, CartError::Change(CartRefusal::OtherCurrency)),
-        }
-    {
-        let wanted = WantedCurrency::Given(currency);
-        // The box keeps this rare case out of the state that each request copies.
-        let changed = Box::pin(app.current(&mut checkouts, &owner, wanted)).await;
-        added = match added {
-            // The units are in the cart, whatever its currency is.
-            Ok(cart) => Ok(changed.unwrap_or(cart)),
-            Err(_) => add().await,
-        };
-    }
-    let shown = checkouts.show_changed(&owner, &added?).await;
+    checkouts.check_new_cart(&owner, &sku).await?;
+    let shown = checkouts
+        .add(&owner, &quote, quantity.get(), currency)
+        .await?;
     Ok(private(StatusCode::OK, &shown))
 }
 
@@ -268,13 +186,8 @@ pub(crate) async fn update(
 ) -> Answer {
     let claims = app.sessions.needed(&headers)?;
     let owner = Owner::from(&*claims);
-    let (cart, ()) = app
-        .checkouts
-        .carts
-        .change(&owner, |cart| cart.update(&sku, quantity))
-        .await?;
     let mut checkouts = app.checkouts.with_context(context).for_shopper(&claims);
-    let shown = checkouts.show_changed(&owner, &cart).await;
+    let shown = checkouts.update(&owner, &sku, quantity).await?;
     Ok(private(StatusCode::OK, &checkouts.with_stock(shown).await))
 }
 
@@ -289,12 +202,7 @@ pub(super) async fn remove(
 ) -> Answer {
     let claims = app.sessions.needed(&headers)?;
     let owner = Owner::from(&*claims);
-    let (cart, ()) = app
-        .checkouts
-        .carts
-        .change(&owner, |cart| cart.update(&body.sku, 0))
-        .await?;
     let mut checkouts = app.checkouts.with_context(context).for_shopper(&claims);
-    let shown = checkouts.show_changed(&owner, &cart).await;
+    let shown = checkouts.update(&owner, &body.sku, 0).await?;
     Ok(private(StatusCode::OK, &shown))
 }

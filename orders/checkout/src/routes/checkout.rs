@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, header};
-use orders_api::{CheckoutRequest, Order};
+use orders_api::{CheckoutRequest, EARLIER_ATTEMPT_HEADER, Order};
 use orders_db::RunningCheckout;
 use orders_http::{client, idempotency_key};
 use storefront_service::{Context, ProblemResponse, StrictJson};
@@ -42,6 +42,7 @@ pub(super) async fn checkout(
     let mut checkouts = app.checkouts.with_context(context).for_shopper(&claims);
     checkouts.services.network = client(&headers);
     checkouts.language = language(&headers);
+    checkouts.follows_attempt = headers.contains_key(EARLIER_ATTEMPT_HEADER);
     let _running = RunningCheckout::begin();
     // The state of a checkout is large, and each wrapper would hold a copy.
     let mut result = Box::pin(checkouts.run(&owner, key, body)).await;

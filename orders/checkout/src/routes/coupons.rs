@@ -82,7 +82,7 @@ pub(super) async fn remove(
     match checkouts.remove_code(&owner, &code).await {
         Ok(cart) => Ok(private(
             StatusCode::OK,
-            &checkouts.show_changed(&owner, &cart).await,
+            &checkouts.show_changed(&owner, cart).await,
         )),
         Err(reason) => Err(not_bought(reason)),
     }
@@ -106,9 +106,7 @@ pub(super) async fn quote(
         place.region.as_deref(),
     )?;
     let mut checkouts = app.checkouts.with_context(context).for_shopper(&claims);
-    let cart = app
-        .current(&mut checkouts, &owner, WantedCurrency::AsItIs)
-        .await?;
+    let cart = checkouts.current(&owner, WantedCurrency::AsItIs).await?;
     match checkouts.quote(&owner, cart, request).await {
         Ok(quote) => Ok(private(StatusCode::OK, &quote)),
         Err(reason) => Err(not_bought(reason)),

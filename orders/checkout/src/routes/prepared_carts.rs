@@ -15,7 +15,7 @@ use storefront_types::{CallContext, OrderId, Problem, ProblemType, Sku};
 
 use crate::{
     app::App,
-    cart::{CartRecord, Carts, Owner, WantedCurrency, now},
+    cart::{CartRecord, Carts, Owner, WantedCurrency},
     response::not_bought,
 };
 
@@ -100,12 +100,13 @@ pub(crate) async fn estimate(
         codes: request.codes,
         ..FillRequest::default()
     };
+    let clock = &app.checkouts.carts.clock;
     let mut cart = CartRecord::default();
-    let left_out = cart.fill(&wanted, &quotes, now());
+    let left_out = cart.fill(&wanted, &quotes, clock.moment());
     let currency = request
         .currency
         .map_or(WantedCurrency::OfMerchant, WantedCurrency::Given);
-    cart.reprice(&quotes, currency, now());
+    cart.reprice(&quotes, currency, clock.now_s());
     cart.changed();
     let checkouts = app.checkouts.with_context(context.clone());
     let estimate = checkouts.estimate(&cart, request.delivery).await;
@@ -121,18 +122,22 @@ pub(super) async fn fill(
     headers: HeaderMap,
     StrictJson(request): StrictJson<FillRequest>,
 ) -> Answer {
-    let owner = Owner::from(&*app.sessions.needed(&headers)?);
-    let mut checkouts = app.checkouts.with_context(context.clone());
+    let claims = app.sessions.needed(&headers)?;
+    let owner = Owner::from(&*claims);
+    let mut checkouts = app
+        .checkouts
+        .with_context(context.clone())
+        .for_shopper(&claims);
     // It takes out what an unfinished checkout has bought.
-    let (quotes, _) = tokio::try_join!(
-        prices(&app, &context, &request.lines),
-        app.current(&mut checkouts, &owner, WantedCurrency::AsItIs),
-    )?;
+    let current = async { Ok(checkouts.current(&owner, WantedCurrency::AsItIs).await?) };
+    let (quotes, _) = tokio::try_join!(prices(&app, &context, &request.lines), current)?;
     if let Some(first) = quotes.first() {
-        app.check_new_cart(&context, &owner, &first.sku).await?;
+        checkouts.check_new_cart(&owner, &first.sku).await?;
     }
-    let carts = &app.checkouts.carts;
-    let change = carts.change(&owner, |cart| Ok(cart.fill(&request, &quotes, now())));
+    let carts = &checkouts.carts;
+    let change = carts.change(&owner, |cart| {
+        Ok(cart.fill(&request, &quotes, carts.clock.moment()))
+    });
     let (cart, left_out) = change.await?;
     checkouts.follow_hold(&owner, &cart).await;
     checkouts.note_shown(&owner, &cart, None).await;

@@ -35,8 +35,7 @@ pub(super) async fn join(
             .detail("a guest's cart can only move to an account")
             .into());
     }
-    app.checkouts
-        .orders
+    app.orders
         .link(guest.sub, account.sub, &address)
         .await
         .map_err(|error| {
@@ -47,6 +46,7 @@ pub(super) async fn join(
         })?;
     app.checkouts
         .with_context(context)
+        .for_shopper(&account)
         .take_over(&Owner::from(&*guest), &Owner::from(&*account))
         .await?;
     Ok(StatusCode::NO_CONTENT.into_response())

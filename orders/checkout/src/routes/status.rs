@@ -9,7 +9,11 @@ use orders_http::{Answer, failed, unavailable};
 use storefront_service::{Context, ProblemResponse, private};
 use storefront_types::{IdempotencyKey, InvalidIdempotencyKey, Problem, ProblemType};
 
-use crate::{app::App, cart::Owner, checkout::Found};
+use crate::{
+    app::App,
+    cart::{NO_CART, Owner},
+    checkout::Found,
+};
 
 pub const LOOKUP_FAILED: &str = "the shop cannot look up orders now; try again in a few seconds";
 
@@ -31,7 +35,8 @@ pub(crate) async fn checkout_state(
         )
     })?;
     let cart = checkouts.carts.load(&owner).await?.record;
-    let named = cart.checkout_of(&key).or_else(|| key.as_str().parse().ok());
+    let named = cart.checkout_of(&key).filter(|id| *id != NO_CART);
+    let named = named.or_else(|| key.as_str().parse().ok());
     let found = match named {
         Some(id) => checkouts.find(&owner, id).await,
         None => match checkouts.orders.find_by_key(&key, owner.shopper).await {

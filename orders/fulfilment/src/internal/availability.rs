@@ -41,7 +41,7 @@ pub(crate) async fn stock(
             unavailable("no catalog answers; try again in a few seconds")
         })?;
     let look = |quote: catalog_api::PriceQuote| {
-        let inventory = app.checkouts.services.inventory.clone();
+        let inventory = app.inventory.clone();
         let links = app.links.clone();
         let context = context.clone();
         async move {

@@ -21,7 +21,6 @@ pub(crate) async fn purchases(
     StrictJson(PurchaseRequest { shopper_id, skus }): StrictJson<PurchaseRequest>,
 ) -> Result<Response, ProblemResponse> {
     let has_bought = app
-        .checkouts
         .orders
         .has_bought(shopper_id, &skus)
         .await
@@ -35,7 +34,6 @@ pub(crate) async fn customer_data(
     Path(shopper): Path<ShopperId>,
 ) -> Result<Response, ProblemResponse> {
     let data = app
-        .checkouts
         .orders
         .customer_data(shopper)
         .await
@@ -65,7 +63,6 @@ pub(crate) async fn erase(
         .change(&Owner { shopper, home }, empty)
         .await?;
     let has_open_orders = app
-        .checkouts
         .orders
         .erase_contacts(shopper)
         .await

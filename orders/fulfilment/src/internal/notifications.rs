@@ -98,7 +98,7 @@ impl App {
             detail.order.digital = goods.map_err(database_failed)?;
         }
         self.add_return_addresses(&mut detail.order).await?;
-        let browsers = self.checkouts.orders.browsers(detail.order.id).await;
+        let browsers = self.orders.browsers(detail.order.id).await;
         let language = self.documents.language(&aggregate).await;
         let titles = self.documents.titles(&aggregate, &language).await;
         for (line, title) in detail.order.lines.iter_mut().zip(titles) {

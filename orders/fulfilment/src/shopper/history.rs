@@ -53,7 +53,7 @@ pub(crate) async fn history(
     let limit = page_limit(query.limit)?;
     let after = cursor(query.cursor.as_deref())?;
     let unreadable = |error| failed(&error, LOOKUP_FAILED);
-    let orders = &app.checkouts.orders;
+    let orders = &app.orders;
     let Page { items, next_cursor } = orders
         .history(claims.sub, after, limit)
         .await

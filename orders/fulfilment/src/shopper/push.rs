@@ -47,8 +47,7 @@ pub(crate) async fn add(
             "send the subscription as the browser returned it",
         ));
     }
-    app.checkouts
-        .orders
+    app.orders
         .add_browser(id, &browser, MAX_BROWSERS)
         .await
         .map_err(|error| {

@@ -47,7 +47,7 @@ impl App {
         if !is_open {
             return Ok(());
         }
-        let taken = self.checkouts.settlement.capture_authorised(order).await;
+        let taken = self.settlement.capture_authorised(order).await;
         let is_taken = taken.map_err(|error| failed(&error, messages::capture_unavailable()))?;
         if is_taken {
             let note = "The shop took the card payment that the customer had authorised. If the customer also paid in another way, refund one of the payments.";

@@ -18,7 +18,6 @@ use storefront_service::{Context, ProblemResponse, Staff, StrictJson, invalid_fi
 use storefront_types::{
     CallContext, Currency, IdempotencyKey, Problem, ProblemType, ShopperId, Sku,
 };
-use time::OffsetDateTime;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
@@ -113,7 +112,7 @@ impl App {
             cart.add(
                 &quote.ok_or_else(reason)?,
                 *quantity,
-                OffsetDateTime::now_utc().unix_timestamp(),
+                self.checkouts.carts.clock.moment(),
             )
             .map_err(CartError::from)?;
         }

@@ -1,17 +1,27 @@
 //! Tests of a cart's record.
 
+use storefront_types::IdempotencyKey;
+
 use super::*;
-use crate::cart::line::tests::quote;
+use crate::cart::{Named, Names, clock::at, line::tests::quote};
 
 const CUP: i64 = 500;
 
 fn cart(lines: &[(&str, u32)]) -> CartRecord {
     let mut cart = CartRecord::default();
     for (sku, units) in lines {
-        cart.add(&quote(sku, CUP, Currency::EUR), *units, 10)
+        cart.add(&quote(sku, CUP, Currency::EUR), *units, at(10_000))
             .unwrap();
     }
     cart
+}
+
+fn names<'a>(
+    cart: Option<OrderId>,
+    quote: Option<&'a str>,
+    key: Option<&'a IdempotencyKey>,
+) -> Names<'a> {
+    Names { cart, quote, key }
 }
 
 fn key(text: &str) -> IdempotencyKey {
@@ -25,8 +35,8 @@ fn a_cart_knows_what_nobody_can_withdraw_from() {
     file.attributes.supply = catalog_api::Supply::Download;
     let mut made_to_measure = quote("shirt", CUP, Currency::EUR);
     made_to_measure.attributes.no_withdrawal = true;
-    cart.add(&file, 1, 10).unwrap();
-    cart.add(&made_to_measure, 1, 10).unwrap();
+    cart.add(&file, 1, at(10_000)).unwrap();
+    cart.add(&made_to_measure, 1, at(10_000)).unwrap();
     let lines = cart.shown().lines;
     let found: Vec<bool> = lines.iter().map(|line| line.no_withdrawal).collect();
     assert_eq!(found, [false, true, true]);
@@ -37,19 +47,19 @@ fn a_checkout_names_its_cart() {
     let mut cart = cart(&[("cup", 1)]);
     let other = successor(cart.id);
     let id = cart.id;
-    assert_eq!(cart.name_checkout(None, None, None), Named::Nothing);
+    assert_eq!(cart.name_checkout(names(None, None, None)), Named::Nothing);
     assert!(!cart.is_undecided());
     assert_eq!(
-        cart.name_checkout(None, None, Some(&key("k1"))),
+        cart.name_checkout(names(None, None, Some(&key("k1")))),
         Named::Live
     );
     assert_eq!(
-        cart.name_checkout(Some(id), None, Some(&key("k1"))),
+        cart.name_checkout(names(Some(id), None, Some(&key("k1")))),
         Named::Live
     );
     assert!(cart.is_undecided() && cart.checkouts.len() == 1);
     assert_eq!(
-        cart.name_checkout(Some(other), None, Some(&key("k1"))),
+        cart.name_checkout(names(Some(other), None, Some(&key("k1")))),
         Named::KeyReused
     );
     cart.settle(&Decision {
@@ -59,14 +69,21 @@ fn a_checkout_names_its_cart() {
     });
     assert_eq!(cart.id, other);
     assert_eq!(cart.lines.len(), 0);
-    cart.add(&quote("sofa", CUP, Currency::EUR), 1, 20).unwrap();
+    cart.add(&quote("sofa", CUP, Currency::EUR), 1, at(20_000))
+        .unwrap();
     // A repeated request must not buy the sofa.
     assert_eq!(
-        cart.name_checkout(None, None, Some(&key("k1"))),
+        cart.name_checkout(names(None, None, Some(&key("k1")))),
         Named::Earlier(id)
     );
-    assert_eq!(cart.name_checkout(Some(id), None, None), Named::Earlier(id));
-    assert_eq!(cart.name_checkout(None, Some("q1"), None), Named::Live);
+    assert_eq!(
+        cart.name_checkout(names(Some(id), None, None)),
+        Named::Earlier(id)
+    );
+    assert_eq!(
+        cart.name_checkout(names(None, Some("q1"), None)),
+        Named::Live
+    );
     let sofa = cart.id;
     cart.settle(&Decision {
         first: sofa,
@@ -74,7 +91,7 @@ fn a_checkout_names_its_cart() {
         sold: Some(Vec::new()),
     });
     assert_eq!(
-        cart.name_checkout(None, Some("q1"), None),
+        cart.name_checkout(names(None, Some("q1"), None)),
         Named::Earlier(sofa)
     );
     assert!(!cart.is_undecided());
@@ -137,19 +154,6 @@ fn the_cart_shows_changed_prices_until_the_shopper_changes_it() {
     }
     cart.update(&Sku::parse("hat").unwrap(), 0).unwrap();
     assert!(cart.shown().changes.is_empty());
-}
-
-#[test]
-fn an_empty_copy_in_postgresql_removes_only_what_was_bought() {
-    let ours = cart(&[("cup", 1)]);
-    let mut registered = CartRecord {
-        version: 1,
-        ..CartRecord::default()
-    };
-    assert_eq!(ours.merge(&registered).units(), ours.units());
-    registered.id = successor(ours.id);
-    assert_eq!(ours.merge(&registered).id, registered.id);
-    assert_eq!(ours.merge(&registered).lines.len(), 0);
 }
 
 #[test]

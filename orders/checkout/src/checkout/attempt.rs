@@ -1,0 +1,164 @@
+//! One attempt at a checkout request.
+//!
+//! An earlier attempt may still run in an instance that is paused or cut off. So a refusal counts
+//! only after the inventory has closed the cart's id, and the outcome is unknown until then.
+
+use orders_api::CheckoutRequest;
+use storefront_types::{IdempotencyKey, OrderId};
+
+use super::{
+    checkouts::{Bought, Checkouts, Found, NotBought},
+    purchase::{Closed, Holds, close_cart},
+    quotes,
+    run::Outcome,
+};
+use crate::cart::{CartRecord, Decision, NO_CART, Named, Names, Owner, Running};
+
+impl Checkouts {
+    /// Buys the cart that the request names, at most once.
+    pub async fn run(
+        mut self,
+        owner: &Owner,
+        key: Option<IdempotencyKey>,
+        request: CheckoutRequest,
+    ) -> Outcome {
+        let names = Names {
+            cart: request.cart_id,
+            quote: request.quote_id.as_deref(),
+            key: key.as_ref(),
+        };
+        let may_mean_another = names.cart.is_none()
+            && self.carts.is_away(owner)
+            && Box::pin(self.may_mean_another_cart(owner, names)).await?;
+        let named = self.carts.change(owner, |cart| {
+            let before = (cart.is_undecided(), cart.running(names));
+            if may_mean_another {
+                cart.leave_to_home(names);
+            }
+            Ok((cart.name_checkout(names), before))
+        });
+        let (cart, (named, (is_undecided, running))) = named.await?;
+        // The first attempt at an unknown request may have gone to another copy.
+        let is_only_copy = cart.away.is_none() && self.carts.has_seen(owner, &cart);
+        let is_raced =
+            self.follows_attempt || running.map_or(!is_only_copy, |running| !running.is_none());
+        let (id, holds, result) = match named {
+            Named::Live => {
+                let id = cart.id;
+                let may_hold = is_undecided || !is_only_copy;
+                let result = self.buy(owner, (key.as_ref(), &request), cart, may_hold);
+                (id, Holds::Release, result.await)
+            }
+            Named::Earlier(id) => (id, Holds::Keep, self.outcome(owner, id, &cart).await),
+            Named::Uncertain => {
+                let order = self.bought_with_key(owner, key.as_ref()).await;
+                return order.map_err(|_| NotBought::Unknown);
+            }
+            Named::KeyReused => return Err(NotBought::KeyReused),
+            Named::Nothing => return Err(NotBought::Unnamed),
+        };
+        match result {
+            Ok(_) | Err(NotBought::Unknown) => result,
+            Err(refusal) if is_raced && refusal.is_final() && id != NO_CART => {
+                Box::pin(self.make_final(owner, names, (id, holds), refusal)).await
+            }
+            Err(reason) => {
+                if named == Named::Live && !self.follows_attempt {
+                    // Otherwise, a refusal of the next attempt closes the id.
+                    let ended = self.carts.change(owner, |cart| {
+                        cart.end_attempts(names, Running::One);
+                        Ok(())
+                    });
+                    let _ = Box::pin(ended).await;
+                }
+                Err(reason)
+            }
+        }
+    }
+
+    /// A request without `cart_id` means the cart that the home region has. Returns whether that may
+    /// be another one than the row has, and an attempt may have bought it.
+    async fn may_mean_another_cart(
+        &self,
+        owner: &Owner,
+        names: Names<'_>,
+    ) -> Result<bool, NotBought> {
+        let cart = self.carts.load(owner).await?.record;
+        let is_unnamed = names.key.is_none() && names.quote.is_none();
+        if is_unnamed || !cart.is_away_unseen() || cart.known_cart(names).is_some() {
+            return Ok(false);
+        }
+        if self.follows_attempt || cart.lines.is_empty() {
+            return Ok(true);
+        }
+        match self.find_and_settle(owner, cart.id).await.0 {
+            Found::Recorded(_) | Found::Accepted(_) => Ok(true),
+            Found::Held | Found::Nothing => Ok(false),
+            Found::Unknown => Err(NotBought::Unknown),
+        }
+    }
+
+    /// Keeps all attempts from buying the cart `first`, which goes on under the next id.
+    async fn make_final(
+        &self,
+        owner: &Owner,
+        names: Names<'_>,
+        (first, holds): (OrderId, Holds),
+        refusal: NotBought,
+    ) -> Outcome {
+        if names.cart.is_none()
+            && let Ok(bought @ Bought::Placed(_)) = self.bought_with_key(owner, names.key).await
+        {
+            return Ok(bought);
+        }
+        let last = match close_cart(&self.services, first, holds).await {
+            Ok(Closed::Unsold { last }) => last,
+            Ok(Closed::Sold) => {
+                let bought = self.bought_before(owner, first).await;
+                return bought.ok_or(NotBought::Unknown);
+            }
+            Ok(Closed::Open) | Err(_) => return Err(NotBought::Unknown),
+        };
+        let decision = Decision {
+            first,
+            last,
+            sold: None,
+        };
+        let settled = self.carts.change(owner, |cart| {
+            cart.end_attempts(names, Running::Several);
+            Ok(settle_with_quote(cart, &decision))
+        });
+        let settled = settled.await;
+        let NotBought::PriceChanged {
+            lines,
+            mut quote,
+            used_up,
+        } = refusal
+        else {
+            return Err(refusal);
+        };
+        match settled {
+            Ok((cart, Some((old, new)))) if old == quote.quote_id => {
+                quote.cart_id = cart.id;
+                quote.quote_id = new;
+                Err(NotBought::PriceChanged {
+                    lines,
+                    quote,
+                    used_up,
+                })
+            }
+            _ => Err(NotBought::GivenUp),
+        }
+    }
+}
+
+/// Moves the cart's quote to its next id. Returns the quote's old id and its new one.
+fn settle_with_quote(cart: &mut CartRecord, decision: &Decision) -> Option<(String, String)> {
+    let quote = cart.quote.take();
+    cart.settle(decision);
+    let mut quote = quote?;
+    let new = quotes::id_of(cart.id, &quote.priced);
+    let old = std::mem::replace(&mut quote.id, new.clone());
+    cart.quote = Some(quote);
+    Some((old, new))
+}

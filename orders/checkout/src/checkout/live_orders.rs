@@ -1,0 +1,74 @@
+//! The orders in PostgreSQL, as a checkout uses them.
+
+use async_trait::async_trait;
+use orders_api::{Contact, Order};
+use orders_db::{Connections, DatabaseError, fault};
+use orders_records::{EnteredCard, NewOrder, OrderStore, Settlement, gift_cards};
+use storefront_types::{IdempotencyKey, OrderId, ShopperId};
+
+use super::Acknowledger;
+use crate::ports::Orders;
+
+pub struct LiveOrders {
+    pub sql: Connections,
+    pub store: OrderStore,
+    pub acknowledger: Acknowledger,
+    pub settlement: Settlement,
+}
+
+#[async_trait]
+impl Orders for LiveOrders {
+    async fn record(&self, order: NewOrder) -> Result<(), DatabaseError> {
+        let id = order.id;
+        let reference = order.reference.clone();
+        let payment = order.content.payment.as_ref();
+        let captures_now = payment.is_some_and(|payment| !payment.waits_for_shipment);
+        self.store.record(order).await?;
+        fault::after("record");
+        self.acknowledger.recorded(id.into());
+        fault::after("acknowledge");
+        if captures_now {
+            let settlement = self.settlement.clone();
+            // The shopper need not wait for it. The recovery captures what this does not.
+            tokio::spawn(async move {
+                if let Err(error) = settlement.capture(id, reference.as_deref()).await {
+                    tracing::info!(%error, order = %id, "a payment is not captured yet; the recovery will do it");
+                }
+            });
+        }
+        Ok(())
+    }
+
+    async fn find(
+        &self,
+        ids: &[OrderId],
+        shopper: ShopperId,
+    ) -> Result<Option<Order>, DatabaseError> {
+        self.store.find(ids, shopper).await
+    }
+
+    async fn find_by_key(
+        &self,
+        key: &IdempotencyKey,
+        shopper: ShopperId,
+    ) -> Result<Option<Order>, DatabaseError> {
+        self.store.find_by_key(key, shopper).await
+    }
+
+    async fn owns(
+        &self,
+        shopper: ShopperId,
+        placed_by: ShopperId,
+        contact: Option<&Contact>,
+    ) -> Result<bool, DatabaseError> {
+        self.store.owns(shopper, placed_by, contact).await
+    }
+
+    async fn has_ordered(&self, shopper: ShopperId) -> Result<bool, DatabaseError> {
+        self.store.has_ordered(shopper).await
+    }
+
+    async fn gift_card(&self, code: &str) -> Result<Option<EnteredCard>, DatabaseError> {
+        gift_cards::find(&self.sql, code).await
+    }
+}

@@ -1,0 +1,124 @@
+//! What a checkout needs from other stores and services, beside the stores of carts. The simulation
+//! replaces them.
+
+use std::{sync::Arc, time::Duration};
+
+use async_trait::async_trait;
+use catalog_api::PriceQuote;
+use inventory_api::{
+    BatchRequest, ClientError, Consistency, Outcome, PurchaseRequest, Reservation, ReserveRequest,
+    Stock,
+};
+use orders_api::{Contact, Order};
+use orders_db::DatabaseError;
+use orders_pricing::Settings;
+use orders_records::{EnteredCard, NewOrder};
+use orders_settings::CurrentSettings;
+use storefront_types::{CallContext, IdempotencyKey, OrderId, ReservationId, ShopperId, Sku};
+
+#[derive(Clone, Debug)]
+pub enum Command {
+    Purchase(PurchaseRequest),
+    Reserve(ReserveRequest),
+    Confirm(ReservationId),
+}
+
+/// Each call is safe to repeat.
+#[async_trait]
+pub trait Inventory: Send + Sync {
+    /// Only a success says whether it is a replay.
+    async fn send(&self, context: &CallContext, command: Command) -> Result<Outcome, ClientError>;
+
+    async fn release(
+        &self,
+        context: &CallContext,
+        id: ReservationId,
+    ) -> Result<Outcome, ClientError>;
+
+    async fn batch(
+        &self,
+        context: &CallContext,
+        batch: &BatchRequest,
+    ) -> Result<Vec<Outcome>, ClientError>;
+
+    async fn reservation(
+        &self,
+        context: &CallContext,
+        id: ReservationId,
+    ) -> Result<Option<Reservation>, ClientError>;
+
+    async fn stock(
+        &self,
+        context: &CallContext,
+        sku: &Sku,
+        consistency: Consistency,
+        timeout: Duration,
+    ) -> Result<Option<Stock>, ClientError>;
+}
+
+/// The orders in PostgreSQL.
+#[async_trait]
+pub trait Orders: Send + Sync {
+    /// Writes an accepted order. Afterwards, acknowledges it and captures its payment in the
+    /// background.
+    async fn record(&self, order: NewOrder) -> Result<(), DatabaseError>;
+
+    /// The first of these orders that belongs to the shopper.
+    async fn find(
+        &self,
+        ids: &[OrderId],
+        shopper: ShopperId,
+    ) -> Result<Option<Order>, DatabaseError>;
+
+    async fn find_by_key(
+        &self,
+        key: &IdempotencyKey,
+        shopper: ShopperId,
+    ) -> Result<Option<Order>, DatabaseError>;
+
+    /// Returns whether an order with this contact belongs to the shopper, who may have signed in
+    /// since.
+    async fn owns(
+        &self,
+        shopper: ShopperId,
+        placed_by: ShopperId,
+        contact: Option<&Contact>,
+    ) -> Result<bool, DatabaseError>;
+
+    async fn has_ordered(&self, shopper: ShopperId) -> Result<bool, DatabaseError>;
+
+    async fn gift_card(&self, code: &str) -> Result<Option<EnteredCard>, DatabaseError>;
+}
+
+/// The catalog.
+#[async_trait]
+pub trait Prices: Send + Sync {
+    /// The prices of these SKUs. The result lacks SKUs that the shop does not sell.
+    async fn prices(
+        &self,
+        context: &CallContext,
+        skus: &[Sku],
+    ) -> Result<Vec<PriceQuote>, catalog_api::ClientError>;
+
+    /// The price for a new line of a cart, or `None` if the shop does not sell the SKU. During a
+    /// rush, it can be a second old.
+    async fn recent_price(
+        &self,
+        context: &CallContext,
+        sku: &Sku,
+    ) -> Result<Option<PriceQuote>, catalog_api::ClientError>;
+}
+
+/// The merchant's markets, taxes, shipping and discounts.
+#[async_trait]
+pub trait PriceSettings: Send + Sync {
+    /// `None` if no store has answered since the start of the process.
+    async fn get(&self) -> Option<Arc<Settings>>;
+}
+
+#[async_trait]
+impl PriceSettings for CurrentSettings {
+    async fn get(&self) -> Option<Arc<Settings>> {
+        Self::get(self).await
+    }
+}

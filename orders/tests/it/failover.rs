@@ -1,0 +1,164 @@
+//! A cart that two regions serve, one after the other.
+
+use serde_json::{Value, json};
+use test_servers::{ServiceProcess, TestRedis};
+
+use super::{
+    quotes::{buy, quote},
+    running::{Running, Shopper, answer, eventually},
+    silence::Proxy,
+};
+
+/// A shopper of `eu` whose saved cart has a lamp and two mugs.
+struct Regions {
+    running: Running,
+    home: ServiceProcess,
+    at_home: Shopper,
+    away: Shopper,
+    /// Between the other region and PostgreSQL.
+    line: Proxy,
+    _other: (ServiceProcess, TestRedis),
+}
+
+impl Regions {
+    async fn start() -> Self {
+        let (mut running, home) = Running::with_stock().await;
+        let folder = tempfile::tempdir_in(running.folder.path()).unwrap().keep();
+        let redis = TestRedis::start(&folder);
+        let line = Proxy::start(&running.database_url).await;
+        let url = line.url(&running.database_url);
+        let direct = std::mem::replace(&mut running.database_url, url);
+        let other = running.orders_in("us", &redis.url(), None, &[]).await;
+        running.database_url = direct;
+        let at_home = Shopper::guest(&running, &home);
+        at_home.fill(&[("LAMP", 1), ("MUG", 2)]).await;
+        let mut sql = running.sql().await;
+        eventually("the saved cart", async || {
+            let saved =
+                sqlx::query("select from cart where jsonb_array_length(record->'lines') = 2");
+            saved.fetch_optional(&mut sql).await.unwrap()
+        })
+        .await;
+        let away = Shopper {
+            base: other.url(),
+            ..at_home.clone()
+        };
+        Self {
+            running,
+            home,
+            at_home,
+            away,
+            line,
+            _other: (other, redis),
+        }
+    }
+
+    async fn restart_home(&mut self) {
+        self.home = self.running.orders(None, &[]).await;
+        self.at_home.base = self.home.url();
+    }
+}
+
+fn units(cart: &Value) -> String {
+    let lines = cart["lines"].as_array().unwrap_or_else(|| panic!("{cart}"));
+    let line = |line: &Value| format!("{} {}", line["quantity"], line["sku"].as_str().unwrap());
+    let mut lines: Vec<String> = lines.iter().map(line).collect();
+    lines.sort();
+    lines.join(", ")
+}
+
+async fn change(shopper: &Shopper, how: &str, sku: &str, quantity: u32) -> Value {
+    let body = json!({"sku": sku, "quantity": quantity});
+    let (status, cart) = answer(shopper.post(&format!("/v1/cart/{how}"), &body)).await;
+    assert_eq!(status, 200, "{cart}");
+    cart
+}
+
+fn is(problem: &Value, kind: &str) -> bool {
+    problem["type"]
+        .as_str()
+        .is_some_and(|url| url.ends_with(kind))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_returning_home_region_sells_what_the_shopper_saw_last() {
+    let mut regions = Regions::start().await;
+    regions.home.kill();
+    change(&regions.away, "update", "LAMP", 0).await;
+    change(&regions.away, "update", "MUG", 1).await;
+    regions.restart_home().await;
+    let (status, order) = regions.at_home.check_out().await;
+    assert_eq!(status, 201, "{order}");
+    assert_eq!(units(&order), "1 MUG");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_purchase_in_another_region_leaves_later_lines_in_the_cart() {
+    let mut regions = Regions::start().await;
+    regions.home.kill();
+    let (status, first) = buy(&regions.away, &quote(&regions.away, "DE").await).await;
+    assert_eq!(status, 201, "{first}");
+    regions.restart_home().await;
+    let cart = change(&regions.at_home, "add", "MUG", 1).await;
+    assert_eq!(units(&cart), "1 MUG");
+    let (status, second) = regions.at_home.check_out().await;
+    assert_eq!(status, 201, "{second}");
+    assert_eq!(units(&second), "1 MUG");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn another_region_asks_for_a_confirmation_and_its_refusal_is_final() {
+    let regions = Regions::start().await;
+    let id = regions.at_home.get("/v1/cart").await["id"].clone();
+    let request = json!({"cart_id": id});
+    let (status, refusal) = answer(regions.away.checkout(request.clone())).await;
+    assert_eq!(status, 409, "{refusal}");
+    assert!(is(&refusal, "price-changed"), "{refusal}");
+
+    // The first attempt has waited in the home region.
+    let (status, late) = answer(regions.at_home.checkout(request)).await;
+    assert_eq!(status, 409, "{late}");
+    assert_eq!(regions.running.stock("LAMP").await.on_hand(), 100);
+
+    let (status, order) = buy(&regions.away, &refusal["quote"]).await;
+    assert_eq!(status, 201, "{order}");
+    assert_eq!(units(&order), "1 LAMP, 2 MUG");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_key_that_the_home_region_may_have_used_buys_nothing_elsewhere() {
+    let regions = Regions::start().await;
+    let with_key = |shopper: &Shopper| shopper.checkout(json!({})).header("idempotency-key", "k");
+    let second = with_key(&regions.away).header("earlier-attempt", "1");
+    assert_eq!(answer(second).await.0, 504);
+    regions.away.get("/v1/cart").await;
+    assert_eq!(answer(with_key(&regions.away)).await.0, 504);
+
+    let (status, order) = answer(with_key(&regions.at_home)).await;
+    assert_eq!(status, 201, "{order}");
+    assert_eq!(answer(with_key(&regions.away)).await.1["id"], order["id"]);
+    assert_eq!(regions.running.stock("LAMP").await.on_hand(), 99);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn without_the_home_region_and_postgresql_a_shopper_starts_a_cart_and_buys() {
+    let mut regions = Regions::start().await;
+    regions.home.kill();
+    regions.line.drop_packets();
+    let away = regions.away.clone();
+    assert_eq!(units(&away.get("/v1/cart").await), "");
+    change(&away, "add", "LAMP", 3).await;
+    let (status, order) = away.check_out().await;
+    assert_eq!(status, 202, "{order}");
+    assert_eq!(units(&order), "3 LAMP");
+    change(&away, "add", "LAMP", 1).await;
+    change(&away, "update", "LAMP", 5).await;
+
+    regions.line.heal();
+    regions.restart_home().await;
+    eventually("both carts in one", async || {
+        let cart = regions.at_home.get("/v1/cart").await;
+        (units(&cart) == "2 MUG, 5 LAMP").then_some(())
+    })
+    .await;
+}
