@@ -1,0 +1,143 @@
+//! The real ledger, without Raft: `inventory-raft/simulation` shows that a cluster acts like one.
+
+use std::time::Duration;
+
+use async_trait::async_trait;
+use inventory_api::{
+    BatchRequest, ClientError, Consistency, LineRequest, Memo, Outcome, OutcomeCode, OutcomeLine,
+    Reservation, Stock, StockAt,
+};
+use inventory_raft::ledger::{self, Inventory as Ledger, Line, LogTime};
+use orders_checkout::ports::{Command, Inventory};
+use storefront_types::{CallContext, ReservationId, Sku};
+
+use crate::{
+    process::{Connection, Lost},
+    world::World,
+};
+
+pub(crate) fn apply(
+    ledger: &mut Ledger,
+    world: &World,
+    command: ledger::Command,
+) -> ledger::Outcome {
+    let now = LogTime(world.unix_ms());
+    let mut commands = ledger.expire_due(now);
+    commands.push(command);
+    ledger.apply_entry(now, &commands).pop().unwrap()
+}
+
+pub(crate) fn reservation(ledger: &Ledger, id: ReservationId) -> Option<Reservation> {
+    ledger.reservation(id).map(|found| Reservation {
+        id,
+        state: found.state,
+        lines: Vec::new(),
+        changes: Vec::new(),
+        expires_at: None,
+        memo: found.memo.as_deref().cloned().map(Memo),
+    })
+}
+
+fn lines(lines: Vec<LineRequest>) -> Vec<Line> {
+    let line = |line: LineRequest| Line {
+        sku: line.sku,
+        quantity: line.quantity,
+        locations: line.locations,
+        may_split: line.may_split,
+    };
+    lines.into_iter().map(line).collect()
+}
+
+fn error(lost: Lost) -> ClientError {
+    let waited = Duration::ZERO;
+    match lost {
+        Lost::Refused => ClientError::NotExecuted { waited },
+        Lost::NoAnswer => ClientError::OutcomeUnknown { waited },
+    }
+}
+
+impl Connection<Ledger> {
+    async fn command(&self, command: ledger::Command) -> Result<Outcome, ClientError> {
+        let id = command.id().unwrap_or_default();
+        let done = self.call(|ledger, world| apply(ledger, world, command));
+        let done = done.await.map_err(error)?;
+        let lines = done.lines.iter().map(|line| OutcomeLine {
+            sku: line.sku.clone(),
+            version: line.version,
+            allocations: line.allocations.to_vec(),
+            requested: line.shortage.as_ref().map(|shortage| shortage.0),
+            available: line.shortage.as_ref().map(|shortage| shortage.1),
+        });
+        Ok(Outcome {
+            outcome: done.code,
+            id,
+            lines: lines.collect(),
+            expires_at: None,
+            replayed: done.replayed && done.code == OutcomeCode::Ok,
+        })
+    }
+}
+
+#[async_trait]
+impl Inventory for Connection<Ledger> {
+    async fn send(&self, _: &CallContext, command: Command) -> Result<Outcome, ClientError> {
+        self.command(match command {
+            Command::Purchase(request) => ledger::Command::Purchase {
+                id: request.id,
+                lines: lines(request.lines),
+                memo: request.memo.map(|memo| memo.0),
+            },
+            Command::Reserve(request) => ledger::Command::Reserve {
+                id: request.id,
+                lines: lines(request.lines),
+                ttl_ms: request.ttl_ms,
+                memo: request.memo.map(|memo| memo.0),
+            },
+            Command::Confirm(id) => ledger::Command::Confirm { id },
+        })
+        .await
+    }
+
+    async fn release(&self, _: &CallContext, id: ReservationId) -> Result<Outcome, ClientError> {
+        self.command(ledger::Command::Release { id }).await
+    }
+
+    async fn batch(&self, _: &CallContext, _: &BatchRequest) -> Result<Vec<Outcome>, ClientError> {
+        unreachable!("the merchant has no discounts for customers")
+    }
+
+    async fn reservation(
+        &self,
+        _: &CallContext,
+        id: ReservationId,
+    ) -> Result<Option<Reservation>, ClientError> {
+        let found = self.call(move |ledger, _| reservation(ledger, id));
+        found.await.map_err(error)
+    }
+
+    async fn stock(
+        &self,
+        _: &CallContext,
+        sku: &Sku,
+        _: Consistency,
+        timeout: Duration,
+    ) -> Result<Option<Stock>, ClientError> {
+        let sku = sku.clone();
+        let read = self.call(move |ledger, _| {
+            let levels = ledger.stock(&sku)?.at.iter();
+            let locations = levels.map(|(location, level)| StockAt {
+                location: location.clone(),
+                on_hand: level.present(),
+                reserved: level.reserved,
+                available: level.available(),
+                missing: level.missing(),
+            });
+            Some(Stock {
+                locations: locations.collect(),
+                ..Stock::none(sku.clone())
+            })
+        });
+        let read = tokio::time::timeout(timeout, read).await;
+        read.unwrap_or(Err(Lost::NoAnswer)).map_err(error)
+    }
+}

@@ -1,0 +1,99 @@
+//! Runs the real carts, pricing, checkout, write-behind and the edge's failover under seeded faults,
+//! in simulated time. docs/develop/simulation.md says what is real and what is not.
+
+#![allow(
+    clippy::unwrap_used,
+    reason = "a failed simulation ends with a panic, like a test"
+)]
+
+#[cfg(test)]
+mod contract;
+mod edge;
+mod faults;
+mod inventory;
+mod merchant;
+mod postgres;
+mod process;
+mod provider;
+mod redis;
+mod run;
+mod shop;
+mod shopper;
+mod verdict;
+mod world;
+
+use std::process::ExitCode;
+
+use clap::Parser;
+
+/// Checks the guarantees of a sale under seeded faults
+#[derive(Parser)]
+struct Args {
+    /// The first seed
+    #[arg(long, default_value_t = 0)]
+    seed: u64,
+    /// The number of seeds. With one, the command prints each step
+    #[arg(long, default_value_t = 1)]
+    seeds: u64,
+}
+
+fn main() -> ExitCode {
+    let Args { seed, seeds } = Args::parse();
+    let mut failed = 0;
+    let mut orders = 0;
+    for seed in seed..seed + seeds {
+        let report = run::run(seed);
+        if seeds == 1 {
+            println!("{}", report.trace.join("\n"));
+        }
+        for violation in &report.violations {
+            println!("seed {seed}: {violation}");
+        }
+        failed += u64::from(!report.violations.is_empty());
+        orders += report.orders;
+    }
+    println!("{failed} of {seeds} seeds failed; {orders} orders");
+    ExitCode::from(u8::from(failed > 0))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::run::run;
+
+    fn holds(seeds: std::ops::Range<u64>) {
+        let mut trace = String::new();
+        for seed in seeds {
+            let report = run(seed);
+            let violations = report.violations;
+            assert!(violations.is_empty(), "seed {seed}: {violations:#?}");
+            trace.extend(report.trace);
+        }
+        let cases = [
+            "201",
+            "202",
+            "402",
+            "504",
+            "PriceChanged",
+            "Declined",
+            "at Other",
+        ];
+        for case in cases {
+            assert!(trace.contains(case), "no seed has {case}");
+        }
+    }
+
+    #[test]
+    fn every_guarantee_holds_under_the_first_seeds() {
+        holds(0..150);
+    }
+
+    #[test]
+    fn every_guarantee_holds_under_further_seeds() {
+        holds(150..300);
+    }
+
+    #[test]
+    fn a_seed_repeats_its_run() {
+        assert_eq!(run(7).trace, run(7).trace);
+    }
+}

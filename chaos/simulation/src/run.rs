@@ -1,0 +1,67 @@
+//! One run: shoppers under faults, the recovery, and a last purchase after hours or days.
+
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use guarantees::Violation;
+use tokio::{runtime::Builder, time::sleep};
+
+use crate::{shop::Shop, shopper::Shopper, verdict, world::World};
+
+const SHOPPERS: usize = 2;
+
+/// Longer than an edge repeats a checkout.
+const QUIET: Duration = Duration::from_secs(16);
+
+const RECOVER_EVERY: Duration = Duration::from_secs(3);
+
+pub(crate) struct Report {
+    pub(crate) violations: Vec<Violation>,
+    pub(crate) orders: usize,
+    pub(crate) trace: Vec<String>,
+}
+
+pub(crate) fn run(seed: u64) -> Report {
+    let mut runtime = Builder::new_current_thread();
+    let runtime = runtime.enable_time().start_paused(true).build().unwrap();
+    runtime.block_on(simulate(seed))
+}
+
+async fn simulate(seed: u64) -> Report {
+    let world = World::new(seed);
+    let shop = Shop::open(&world);
+    let recovering = shop.clone();
+    tokio::spawn(async move {
+        loop {
+            sleep(RECOVER_EVERY).await;
+            recovering.recover().await;
+        }
+    });
+    let mut shoppers: Vec<Shopper> = (0..SHOPPERS)
+        .map(|number| Shopper::new(&shop, number))
+        .collect();
+    join_all(shoppers.iter_mut().map(Shopper::shop)).await;
+    world.wait_until(world.faults.end()).await;
+    sleep(QUIET).await;
+
+    // Holds expire, and after two days the inventory forgets its sales.
+    world.skip(Duration::from_secs(world.choose(&[0, 1, 50]) * 60 * 60));
+    let mut violations = Vec::new();
+    for shopper in &mut shoppers {
+        if !shopper.buy_the_rest().await {
+            let what = "a healthy shop does not sell the cart";
+            violations.push(Violation::new("cart_stuck", &shopper.name, what));
+        }
+    }
+    // The second pass captures what the first one has sold.
+    shop.recover().await;
+    shop.recover().await;
+    violations.extend(verdict::judge(&shop, &shoppers));
+    let orders = shop.tables.lock().unwrap().orders.len();
+    let trace = std::mem::take(&mut *world.trace());
+    Report {
+        violations,
+        orders,
+        trace,
+    }
+}

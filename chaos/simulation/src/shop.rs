@@ -1,0 +1,207 @@
+//! Wires the real checkout to the simulated stores, and runs the background jobs.
+
+use std::{
+    sync::{Arc, Mutex},
+    time::Duration,
+};
+
+use inventory_api::ReservationState;
+use inventory_raft::ledger::{Command, Inventory};
+use orders_checkout::{
+    Carts, Checkouts, HoldShares, Holds, LiveServices, OwnUnits, POLL_EVERY, Quotes, SAVE_EVERY,
+};
+use orders_payments::{PaymentState, Payments, Provider};
+use orders_records::AcceptedOrder;
+use storefront_service::background_context;
+use storefront_types::OrderId;
+use tokio::time::sleep;
+
+use crate::{
+    faults::{INSTANCES, Kind, Region, Store},
+    inventory::{apply, reservation},
+    merchant,
+    postgres::Tables,
+    process::Process,
+    provider::{Accounts, advance},
+    redis::{Data, Redis, RedisClient},
+    world::World,
+};
+
+const QUARTER_HOUR: Duration = Duration::from_secs(15 * 60);
+
+pub(crate) struct Shop {
+    pub(crate) world: Arc<World>,
+    pub(crate) takes_payments: bool,
+    redis: [Arc<Mutex<Redis>>; 2],
+    pub(crate) tables: Arc<Mutex<Tables>>,
+    ledger: Arc<Mutex<Inventory>>,
+    pub(crate) accounts: Arc<Mutex<Accounts>>,
+    instances: Mutex<[Option<(Process, Checkouts)>; INSTANCES.len()]>,
+}
+
+pub(crate) fn name_of(region: Region) -> storefront_types::Region {
+    let name = match region {
+        Region::Home => "us",
+        Region::Other => "eu",
+    };
+    name.parse().unwrap()
+}
+
+impl Shop {
+    pub(crate) fn open(world: &Arc<World>) -> Arc<Self> {
+        let shop = Arc::new(Self {
+            world: world.clone(),
+            takes_payments: world.percent(65),
+            redis: Default::default(),
+            tables: Arc::default(),
+            ledger: Arc::new(Mutex::new(merchant::stocked(world))),
+            accounts: Arc::default(),
+            instances: Mutex::default(),
+        });
+        (0..INSTANCES.len()).for_each(|instance| shop.start(instance));
+        for fault in world.faults.0.iter().copied() {
+            let shop = shop.clone();
+            tokio::spawn(async move {
+                let world = &shop.world;
+                // Redis writes its file once a second.
+                world.wait_until(fault.from - world.random(0..1_000)).await;
+                let on_disk = shop.redis[Region::Home as usize]
+                    .lock()
+                    .unwrap()
+                    .data
+                    .clone();
+                world.wait_until(fault.from).await;
+                world.note(format_args!("FAULT {:?} until {}", fault.kind, fault.to));
+                world.wait_until(fault.to).await;
+                match fault.kind {
+                    _ if world.has(fault.kind) => {}
+                    Kind::Killed(instance) => shop.start(instance),
+                    Kind::Down(Store::Redis(region)) => {
+                        let data = if world.percent(50) {
+                            on_disk
+                        } else {
+                            Data::default()
+                        };
+                        let mut redis = shop.redis[region as usize].lock().unwrap();
+                        redis.restart(data, world.elapsed());
+                    }
+                    _ => {}
+                }
+            });
+        }
+        shop
+    }
+
+    /// The last process of an instance.
+    pub(crate) fn instance(&self, instance: usize) -> (Process, Checkouts) {
+        self.instances.lock().unwrap()[instance].clone().unwrap()
+    }
+
+    fn start(&self, instance: usize) {
+        let process = Process::start(&self.world, instance);
+        let checkouts = self.checkouts(&process);
+        let carts = checkouts.carts.clone();
+        tokio::spawn(async move {
+            loop {
+                // The next round repeats a failed one.
+                let _ = carts.save_round().await;
+                sleep(SAVE_EVERY).await;
+            }
+        });
+        let carts = checkouts.carts.clone();
+        tokio::spawn(async move {
+            loop {
+                let _ = carts.poll_failovers().await;
+                sleep(POLL_EVERY).await;
+            }
+        });
+        self.instances.lock().unwrap()[instance] = Some((process, checkouts));
+    }
+
+    fn checkouts(&self, process: &Process) -> Checkouts {
+        let region = process.region();
+        let redis = process.connect(Store::Redis(region), &self.redis[region as usize]);
+        let postgres = Arc::new(process.connect(Store::Postgres(region), &self.tables));
+        let inventory = Arc::new(process.connect(Store::Inventory, &self.ledger));
+        let provider: Arc<dyn Provider> =
+            Arc::new(process.connect(Store::Provider, &self.accounts));
+        let payments = Payments::new(self.takes_payments.then_some(provider));
+        let redis = Arc::new(RedisClient::new(redis));
+        let carts = Carts::new(redis, postgres.clone(), self.world.clone(), name_of(region));
+        let shares = HoldShares {
+            session: 100,
+            network: 100,
+        };
+        Checkouts {
+            orders: postgres.clone(),
+            catalog: Arc::new(process.clone()),
+            quotes: Quotes {
+                settings: Arc::new(process.clone()),
+                inventory: inventory.clone(),
+                payments: payments.clone(),
+                orders: postgres,
+                clock: self.world.clone(),
+                customer: None,
+                own: OwnUnits::default(),
+            },
+            services: LiveServices {
+                holds: Holds::new(&carts, inventory.clone(), shares),
+                inventory,
+                payments,
+                hold: QUARTER_HOUR,
+                shop_url: "https://shop.example".into(),
+                context: background_context(),
+                network: None,
+            },
+            carts,
+            price_valid: QUARTER_HOUR,
+            has_order_limits: true,
+            needs_payment_method: true,
+            language: None,
+            follows_attempt: false,
+        }
+    }
+
+    /// One pass of the recovery. Finishes the payments without an order. Then records and
+    /// acknowledges what the inventory has sold, and captures its payments.
+    pub(crate) async fn recover(&self) {
+        let is_open = |id: &OrderId| {
+            self.accounts.lock().unwrap()[id].state == PaymentState::Authorised
+                && !self.tables.lock().unwrap().orders.contains_key(id)
+        };
+        let payments: Vec<OrderId> = self.accounts.lock().unwrap().keys().copied().collect();
+        let (_, checkouts) = self.instance(INSTANCES.len() - 1);
+        for id in payments.into_iter().filter(is_open) {
+            checkouts.finish_paid(id, None).await;
+        }
+        if self.world.has(Kind::Down(Store::Postgres(Region::Other))) {
+            return;
+        }
+        let mut ledger = self.ledger.lock().unwrap();
+        let confirmed = Some(ReservationState::Confirmed);
+        let ids: Vec<_> = ledger
+            .reservations(confirmed, None, 1_000)
+            .0
+            .into_iter()
+            .map(|(id, _)| id)
+            .collect();
+        for id in &ids {
+            let order = AcceptedOrder::of(&reservation(&ledger, *id).unwrap()).unwrap();
+            let id = OrderId::new(id.uuid());
+            self.tables
+                .lock()
+                .unwrap()
+                .orders
+                .entry(id)
+                .or_insert(order);
+            let mut accounts = self.accounts.lock().unwrap();
+            advance(
+                &mut accounts,
+                id,
+                &PaymentState::Authorised,
+                PaymentState::Captured,
+            );
+        }
+        apply(&mut ledger, &self.world, Command::Acknowledge { ids });
+    }
+}

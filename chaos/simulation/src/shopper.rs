@@ -1,0 +1,350 @@
+//! A shopper who sends one request at a time, and notes what the checks need.
+
+mod buying;
+
+use std::{sync::Arc, time::Duration};
+
+use futures_util::FutureExt;
+use guarantees::{
+    Units,
+    cart::{Durability, Edit, Step},
+    confirmed::Confirmation,
+};
+use http::StatusCode;
+use orders_api::Cart;
+use orders_checkout::{CartError, Checkouts, Clock, LEASE_MS, Owner, WantedCurrency};
+use storefront_edge_traffic::checkout_retries::Unanswered;
+use storefront_tls::failover::Repeat;
+use storefront_token::Claims;
+use storefront_types::{ShopperId, Sku};
+use tokio::time::sleep;
+
+use crate::{
+    edge::{self, BREAKER_MS, Handler, Response},
+    faults::{BUSY_MS, Kind, Region, Store},
+    merchant::{self, COUPON, GIFT_CARD, OLDER, PRODUCTS, SCARCE},
+    shop::{Shop, name_of},
+};
+
+/// Write-behind has saved a change after this time, also if it had to merge first.
+const SAVED_AFTER_MS: u64 = 2_000;
+
+pub(crate) struct Shopper {
+    pub(crate) name: String,
+    shop: Arc<Shop>,
+    claims: Claims,
+    /// The account, until the shopper signs in.
+    account: Option<Claims>,
+    /// The cart as the shop showed it last, unless a checkout followed.
+    seen: Option<Cart>,
+    /// A limit of the guarantees applies to checkouts without a quote.
+    needs_quote: bool,
+    pub(crate) steps: Vec<Step>,
+    pub(crate) confirmations: Vec<Confirmation>,
+}
+
+fn units(cart: &Cart) -> Units {
+    let lines = cart.lines.iter();
+    lines
+        .map(|line| (line.sku.to_string(), line.quantity.into()))
+        .collect()
+}
+
+fn with_status<T>(result: Result<T, CartError>) -> (StatusCode, Option<T>) {
+    match result {
+        Ok(body) => (StatusCode::OK, Some(body)),
+        Err(CartError::Change(_)) => (StatusCode::BAD_REQUEST, None),
+        Err(_) => (StatusCode::SERVICE_UNAVAILABLE, None),
+    }
+}
+
+fn new_claims(shop: &Shop) -> Claims {
+    let guest = Claims::new_guest(&name_of(Region::Home), shop.world.date());
+    Claims {
+        sub: ShopperId::new(shop.world.new_uuid()),
+        ..guest.unwrap()
+    }
+}
+
+impl Shopper {
+    pub(crate) fn new(shop: &Arc<Shop>, number: usize) -> Self {
+        Self {
+            name: format!("s{number}"),
+            shop: shop.clone(),
+            claims: new_claims(shop),
+            account: None,
+            seen: None,
+            needs_quote: false,
+            steps: Vec::new(),
+            confirmations: Vec::new(),
+        }
+    }
+
+    pub(crate) async fn shop(&mut self) {
+        let world = self.shop.world.clone();
+        if world.percent(25) {
+            self.change(OLDER, Edit::Add(1)).await;
+            self.account = Some(std::mem::replace(&mut self.claims, new_claims(&self.shop)));
+            self.steps.clear();
+            self.seen = None;
+        }
+        let pace = world.choose(&[600, 2_500]);
+        while world.elapsed() < BUSY_MS {
+            sleep(Duration::from_millis(world.random(0..pace))).await;
+            let sku = world.choose(&PRODUCTS);
+            match world.random(0..100) {
+                0..30 => self.change(sku, Edit::Add(world.random(1..3))).await,
+                30..55 => {
+                    let seen = self.seen.as_ref().map(units).unwrap_or_default();
+                    let skus: Vec<&str> = seen.keys().map(String::as_str).chain([sku]).collect();
+                    let quantity = world.choose(&[0, 0, 1, 3]);
+                    self.change(world.choose(&skus), Edit::Set(quantity)).await;
+                }
+                55..68 => self.look().await,
+                68..76 => {
+                    self.code(world.choose(&[COUPON, GIFT_CARD]), world.percent(75))
+                        .await
+                }
+                76..80 => self.sign_in().await,
+                _ => self.check_out().await,
+            }
+        }
+    }
+
+    /// In a healthy shop, a few checkouts empty the cart. Returns whether they did.
+    pub(crate) async fn buy_the_rest(&mut self) -> bool {
+        self.change(SCARCE, Edit::Set(0)).await;
+        for _ in 0..4 {
+            self.look().await;
+            if self.seen.as_ref().is_some_and(|cart| cart.lines.is_empty()) {
+                return true;
+            }
+            self.buy_with_card().await;
+        }
+        false
+    }
+
+    fn handler<T, F>(
+        &self,
+        handle: impl Fn(Checkouts, Owner) -> F + Send + Sync + 'static,
+    ) -> Handler<T>
+    where
+        F: Future<Output = (StatusCode, T)> + Send + 'static,
+    {
+        let claims = self.claims.clone();
+        Arc::new(move |checkouts| {
+            handle(checkouts.for_shopper(&claims), Owner::from(&claims)).boxed()
+        })
+    }
+
+    /// Sends a request about the cart.
+    async fn request<T: Send + 'static>(
+        &mut self,
+        repeat: Repeat,
+        handler: Handler<T>,
+    ) -> Result<Response<T>, Unanswered> {
+        let began = self.shop.world.elapsed();
+        let response = edge::request(&self.shop, repeat, handler).await;
+        self.allow_for_limits(began).await;
+        response
+    }
+
+    /// Returns whether a region may have served a request without its row.
+    fn was_without_postgres(&self, began: u64) -> bool {
+        let world = &self.shop.world;
+        let mut faults = world
+            .faults
+            .during(began.saturating_sub(SAVED_AFTER_MS), world.elapsed());
+        faults.any(|fault| {
+            matches!(
+                fault.kind,
+                Kind::Down(Store::Postgres(_)) | Kind::Stalled(Store::Postgres(_))
+            )
+        })
+    }
+
+    /// Keeps the shopper within the limits that docs/guarantees.md states.
+    async fn allow_for_limits(&mut self, began: u64) {
+        if self.was_without_postgres(began) {
+            self.needs_quote = true;
+            for sku in PRODUCTS.into_iter().chain([OLDER]) {
+                self.note_change(sku, Edit::Set(0), Durability::MayBeLost);
+            }
+        }
+        let since = self.shop.tables.lock().unwrap().failover_since;
+        self.shop
+            .world
+            .wait_until(since + LEASE_MS.unsigned_abs())
+            .await;
+    }
+
+    /// Returns whether a fault may hit what the home region has just stored.
+    fn is_at_risk(&self, began: u64) -> bool {
+        let world = &self.shop.world;
+        let from = began.saturating_sub(BREAKER_MS);
+        let mut faults = world.faults.during(from, world.elapsed() + SAVED_AFTER_MS);
+        faults.any(|fault| {
+            !matches!(
+                fault.kind,
+                Kind::Down(Store::Inventory) | Kind::Stalled(Store::Inventory | Store::Provider)
+            )
+        })
+    }
+
+    fn note_change(&mut self, sku: &str, edit: Edit, durability: Durability) {
+        self.steps.push(Step::Changed {
+            sku: sku.to_owned(),
+            edit,
+            durability,
+        });
+    }
+
+    fn note_view(
+        &mut self,
+        what: &str,
+        began: u64,
+        response: Result<Response<Option<Cart>>, Unanswered>,
+    ) {
+        let said = match &response {
+            Ok(response) => {
+                let cart = response
+                    .body
+                    .as_ref()
+                    .map(|cart| (cart.id, units(cart), cart.total.map(|total| total.amount())));
+                format!("{} at {:?}: {cart:?}", response.status, response.region)
+            }
+            Err(error) => format!("{error:?}"),
+        };
+        let step = self.steps.len();
+        self.shop.world.note(format_args!(
+            "{} step {step}, {what} at {began}: {said}",
+            self.name
+        ));
+        match response {
+            Ok(Response {
+                body: Some(cart), ..
+            }) => {
+                if !self.was_without_postgres(began) {
+                    self.steps.push(Step::Saw(units(&cart)));
+                }
+                self.seen = Some(cart);
+            }
+            Ok(response) if response.status.is_client_error() => {}
+            // The shop takes a view for seen, whether or not its response arrives.
+            _ => self.needs_quote = true,
+        }
+    }
+
+    async fn look(&mut self) {
+        let began = self.shop.world.elapsed();
+        let handler = self.handler(|mut checkouts, owner| async move {
+            with_status(
+                match checkouts.current(&owner, WantedCurrency::AsItIs).await {
+                    Ok(cart) => Ok(checkouts.show(&owner, &cart).await),
+                    Err(error) => Err(error),
+                },
+            )
+        });
+        let response = self.request(Repeat::UntilSuccess, handler).await;
+        self.note_view("look", began, response);
+    }
+
+    async fn change(&mut self, name: &str, edit: Edit) {
+        let began = self.shop.world.elapsed();
+        let quote = merchant::price(&self.shop.world, &Sku::parse(name).unwrap());
+        let handler = self.handler(move |mut checkouts, owner| {
+            let quote = quote.clone();
+            async move {
+                let number = |units| u32::try_from(units).unwrap();
+                with_status(match edit {
+                    Edit::Add(units) => checkouts.add(&owner, &quote, number(units), None).await,
+                    Edit::Set(units) => checkouts.update(&owner, &quote.sku, number(units)).await,
+                    Edit::Buy(_) => unreachable!("only a checkout buys"),
+                })
+            }
+        });
+        let response = self.request(Repeat::IfUnsent, handler).await;
+        match &response {
+            Ok(Response {
+                body: Some(cart),
+                region,
+                ..
+            }) => {
+                if self.was_without_postgres(began) {
+                    let shown = units(cart).get(name).copied().unwrap_or(0);
+                    self.note_change(name, Edit::Set(shown), Durability::MayBeLost);
+                    self.note_change(name, edit, Durability::MayBeLost);
+                } else if *region == Region::Home && self.is_at_risk(began) {
+                    self.note_change(name, edit, Durability::MayBeLost);
+                } else {
+                    self.note_change(name, edit, Durability::Saved);
+                }
+            }
+            Ok(response) if response.status.is_client_error() => {}
+            Err(Unanswered::Unsent) => {}
+            Ok(_) | Err(Unanswered::Unknown) => {
+                self.note_change(name, edit, Durability::Unanswered)
+            }
+        }
+        self.note_view(&format!("{edit:?} {name}"), began, response);
+    }
+
+    async fn code(&mut self, code: &'static str, enters: bool) {
+        let began = self.shop.world.elapsed();
+        let handler = self.handler(move |mut checkouts, owner| async move {
+            let cart = match enters {
+                true => checkouts.add_code(&owner, code).await.ok(),
+                false => checkouts.remove_code(&owner, code).await.ok(),
+            };
+            match cart {
+                Some(cart) => (
+                    StatusCode::OK,
+                    Some(checkouts.show_changed(&owner, cart).await),
+                ),
+                None => (StatusCode::CONFLICT, None),
+            }
+        });
+        let response = self.request(Repeat::IfUnsent, handler).await;
+        self.note_view(&format!("code {code} {enters}"), began, response);
+    }
+
+    /// Tries until it works. A sign-in needs PostgreSQL.
+    async fn sign_in(&mut self) {
+        let began = self.shop.world.elapsed();
+        if self.was_without_postgres(began) {
+            return;
+        }
+        let Some(account) = self.account.take() else {
+            return;
+        };
+        let guest = Owner::from(&std::mem::replace(&mut self.claims, account));
+        let accounts = &self.shop.tables;
+        accounts
+            .lock()
+            .unwrap()
+            .accounts
+            .insert(guest.shopper, self.claims.sub);
+        let handler = self.handler(move |checkouts, account| {
+            let guest = guest.clone();
+            async move { with_status(checkouts.take_over(&guest, &account).await) }
+        });
+        loop {
+            let response = self.request(Repeat::IfUnsent, handler.clone()).await;
+            if response.is_ok_and(|response| response.body.is_some()) {
+                break;
+            }
+            sleep(Duration::from_secs(1)).await;
+        }
+        self.shop
+            .world
+            .note(format_args!("{} signed in at {began}", self.name));
+        self.note_change(OLDER, Edit::Set(1), Durability::Unanswered);
+        if self.is_at_risk(began) {
+            // The move of the lines is a change like any other.
+            for sku in PRODUCTS {
+                self.note_change(sku, Edit::Set(0), Durability::Unanswered);
+            }
+        }
+        self.seen = None;
+    }
+}
