@@ -20,4 +20,6 @@ pub use messages::{
 pub use port::{Payments, Provider};
 pub use references::References;
 pub use sandbox::{SandboxArgs, serve_sandbox};
-pub use stripe::{Connect, NewTransfer, ShopMark, Transfer, Transferred};
+pub use stripe::{
+    Connect, ListedPayment, ListedRefund, NewTransfer, ShopMark, Statement, Transfer, Transferred,
+};

@@ -16,6 +16,7 @@ mod reply;
 mod search;
 mod settle;
 pub(crate) mod signature;
+mod statement;
 mod units;
 
 use std::sync::Arc;
@@ -39,6 +40,7 @@ use crate::{
 
 pub use self::connect::{Connect, NewTransfer, Transfer, Transferred};
 pub(crate) use self::event::Webhooks;
+pub use self::statement::{ListedPayment, ListedRefund, Statement};
 
 /// The default for `--payment-url`.
 pub(crate) const BASE: &str = "https://api.stripe.com";

@@ -376,14 +376,13 @@ fn has_failed_before(store: &Store, intent: &Value) -> bool {
 }
 
 async fn refunds(State(store): State<Shared>, Query(query): Query<Form>) -> Response {
-    let intent = query.get("payment_intent").map_or("", String::as_str);
-    Json(
-        store
-            .lock()
-            .await
-            .page("re_", &query, |refund| refund["payment_intent"] == intent),
-    )
-    .into_response()
+    let intent = query.get("payment_intent");
+    let since = query.get("created[gte]").and_then(|time| time.parse().ok());
+    let is_wanted = |refund: &Value| {
+        intent.is_none_or(|intent| refund["payment_intent"] == *intent)
+            && refund["created"].as_i64() >= since
+    };
+    Json(store.lock().await.page("re_", &query, is_wanted)).into_response()
 }
 
 async fn create_session(

@@ -19,6 +19,8 @@ pub(super) struct Intent {
     status: String,
     /// In the units of Stripe.
     pub(super) amount: i64,
+    #[serde(default)]
+    pub(super) amount_received: i64,
     currency: String,
     #[serde(default)]
     metadata: Metadata,
@@ -56,6 +58,8 @@ pub(super) struct Session {
 #[derive(Clone, Debug, Deserialize)]
 pub(super) struct GivenBack {
     status: String,
+    #[serde(default)]
+    pub(super) payment_intent: Option<String>,
     #[serde(default)]
     amount: i64,
     #[serde(default)]
