@@ -5,14 +5,16 @@ pub mod money;
 mod orders;
 mod reservations;
 mod restocks;
+mod sale;
 
 use std::{collections::BTreeMap, path::PathBuf, pin::pin, time::Duration};
 
 use anyhow::Context;
-use deploy_api::Topology;
+use deploy_api::{ProcessKind, Topology};
 use futures_util::{TryStreamExt, future::ready};
 use indicatif::ProgressBar;
 use inventory_api::{Consistency, InventoryClient};
+use orders_payments::Statement;
 use sqlx::{Connection, PgConnection, Row};
 use storefront_types::{CallContext, MAX_PAGE_LIMIT};
 use uuid::Uuid;
@@ -20,6 +22,8 @@ use uuid::Uuid;
 use crate::check::{
     Difference, OrderRecord, ReservationSummary, SkuTotals, StoreTotals, compare, merge,
 };
+
+pub use sale::{DEFAULT_WINDOW, Guarantee, Provider, SaleReport};
 
 /// Time limit for a call to the inventory, including all retries.
 const DEADLINE: Duration = Duration::from_secs(15);
@@ -59,6 +63,55 @@ pub async fn read(topology: &Topology) -> anyhow::Result<StoreTotals> {
         &ProgressBar::hidden(),
     )
     .await
+}
+
+/// Compares each order with its price, payment, refunds, restocks, documents, keys and gift cards, and
+/// with the sandbox if the topology has one. Background work that is younger than `grace` may be open.
+///
+/// [`read`] has the differences in units, the late restocks and the ledger of sellers.
+pub async fn read_sale(topology: &Topology, grace: Duration) -> anyhow::Result<SaleReport> {
+    let provider = sandbox(topology, DEFAULT_WINDOW)?;
+    let url = orders_database(topology)?;
+    let progress = ProgressBar::hidden();
+    read_sale_of(
+        inventory(topology)?,
+        url,
+        provider.as_ref(),
+        grace,
+        &progress,
+    )
+    .await
+}
+
+/// Like [`read_sale`], but for any deployment.
+pub async fn read_sale_of(
+    client: InventoryClient,
+    url: &str,
+    provider: Option<&Provider>,
+    grace: Duration,
+    progress: &ProgressBar,
+) -> anyhow::Result<SaleReport> {
+    let client = client.with_deadline(DEADLINE);
+    let context = CallContext::background(Uuid::new_v4());
+    let stock = stock(&client, &context).await?.into_iter();
+    let stock = stock.map(|(sku, (_, totals))| (sku, totals)).collect();
+    sale::check(
+        ((&client, &context), &stock),
+        url,
+        provider,
+        grace,
+        progress,
+    )
+    .await
+}
+
+/// The test payment provider of a topology. It accepts every test key.
+pub fn sandbox(topology: &Topology, window: Duration) -> anyhow::Result<Option<Provider>> {
+    let Some(address) = topology.http_of(ProcessKind::Payments).pop() else {
+        return Ok(None);
+    };
+    let statement = Statement::open(Some(&format!("http://{address}")), "sk_test_audit")?;
+    Ok(Some(Provider { statement, window }))
 }
 
 /// The URL of the database with the orders.

@@ -16,8 +16,8 @@ const UNBALANCED: &str = "
     select id, total from (select id, payment + gift_cards + shop + commission + commission_tax + open + due + paid_out as total from booking) sums
     where total <> 0 order by id limit $1";
 
-/// The orders with goods of sellers. An order that gift cards have paid is booked a moment after it is
-/// recorded, so it has the time `$1`.
+/// The orders with goods of sellers. An order that gift cards have paid is booked with its invoice or its
+/// first change, so it has the time `$1`, and as long as its invoice is in the queue.
 const SOLD: &str = "
     with sold as (
         select id, currency, price -> 'quote' as quote, paid.version as paid_version,
@@ -25,7 +25,8 @@ const SOLD: &str = "
         from shop_order left join lateral (select min(version) as version from order_transition
                                            where order_id = shop_order.id and change ->> 'kind' = 'paid') paid on true
         where id in (select order_id from order_item where sku like 'seller:%') and price -> 'quote' ? 'parts'
-            and not (price -> 'quote' ->> 'to_pay' = '0' and recorded_at > now() - $1 * interval '1 millisecond'))";
+            and not (price -> 'quote' ->> 'to_pay' = '0' and (recorded_at > now() - $1 * interval '1 millisecond'
+                     or (version = 1 and exists (select from document_due where order_id = shop_order.id)))))";
 
 /// Effects of version 0 undo a second sale under the order's id. Staff record the money of an order
 /// with `pay_later`, and what came too much is not the shop's. They also record that of a shop without
@@ -52,14 +53,18 @@ const NOT_SHARED: &str = ",
     select id, currency::text, coalesce(kept, 0), coalesce(booked, 0) from kept full join booked using (id, currency)
     where coalesce(kept, 0) <> coalesce(booked, 0) order by id limit $2";
 
-/// A part has no money if it is free, or if its goods were cancelled before the payment.
+/// A part has no money if it is free, or if its money went back before the first booking. That comes with
+/// the payment, or with the first change of an order that gift cards have paid.
 const NOT_BOOKED: &str = "
     select id, part ->> 'seller' from sold, jsonb_array_elements(quote -> 'parts') part
     where is_paid and part ? 'seller' and (part ->> 'total')::bigint > 0
         and not exists (select from booking where order_id = sold.id and seller = part ->> 'seller')
-        and not exists (select from order_transition, jsonb_array_elements(change -> 'lines') line
-                        where order_id = sold.id and version < paid_version and (change ->> 'refund')::bigint > 0
-                            and starts_with(line ->> 'sku', 'seller:' || (part ->> 'seller') || ':'))
+        and not exists (select from order_transition
+                        where order_id = sold.id and (change ->> 'refund')::bigint > 0
+                            and version <= coalesce(paid_version, (select min(version) from booking where order_id = sold.id), version)
+                            and (change ->> 'kind' = 'cancelled' or change ->> 'seller' = part ->> 'seller'
+                                 or exists (select from jsonb_array_elements(change -> 'lines') line
+                                            where starts_with(line ->> 'sku', 'seller:' || (part ->> 'seller') || ':'))))
     order by id limit $2";
 
 /// A booking for another seller or currency than its payout's has a row of its own.

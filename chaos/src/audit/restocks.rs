@@ -8,12 +8,16 @@ use crate::check::Difference;
 /// Limit for the differences of each kind.
 const MOST: i64 = 1_000;
 
-/// Finds units that should be back in stock by now.
+/// Finds units that should be back in stock by now. Each failure moves the next attempt ahead, so a
+/// failing restock is as old as its change. One of version 0 has no change, and its sixth attempt comes
+/// after a minute.
 const PENDING: &str = "
     select order_id, coalesce(body->>'sku', '') as sku, coalesce((body->>'quantity')::bigint, 0) as units,
-           (extract(epoch from now() - next_attempt_at) * 1000)::bigint as waits_ms
-    from order_effect
-    where kind = 'restock' and done_at is null and next_attempt_at < now() - $1 * interval '1 millisecond'
+           greatest(0, extract(epoch from now() - least(at, next_attempt_at)) * 1000)::bigint as waits_ms
+    from order_effect left join order_transition using (order_id, version),
+        lateral (select now() - $1 * interval '1 millisecond' as late) grace
+    where kind = 'restock' and done_at is null
+        and (next_attempt_at < late or (last_error is not null and coalesce(at < late, attempts > 5)))
     order by order_id, id limit $2";
 
 /// Finds SKUs of which more units came back than the order has. Effects of version 0 undo a second

@@ -1,18 +1,27 @@
-//! `chaos audit`: compare the inventory's state with PostgreSQL.
+//! `chaos audit`: compare the inventory, PostgreSQL and the payment provider.
 
-use std::{collections::BTreeMap, process::ExitCode, time::Duration, time::Instant};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::PathBuf,
+    process::ExitCode,
+    time::{Duration, Instant},
+};
 
 use anyhow::Context;
 use clap::Args;
 use comfy_table::Table;
-use deploy_api::ProcessKind;
+use deploy_api::{ProcessKind, Topology};
+use guarantees::Violation;
 use indicatif::{ProgressBar, ProgressStyle};
 use inventory_api::InventoryClient;
+use orders_payments::{ProviderName, Statement};
+use serde_json::{Value, json};
 use storefront_tls::InventoryTlsArgs;
+use uuid::Uuid;
 
 use super::{Output, VIOLATION, Where};
 use crate::{
-    audit,
+    audit::{self, Provider, SaleReport},
     check::{Difference, StoreTotals},
     experiment::time,
 };
@@ -31,40 +40,133 @@ pub(crate) struct AuditArgs {
     /// By default, the certificate of the topology
     #[command(flatten)]
     inventory_tls: InventoryTlsArgs,
-    /// Time limit to record an accepted order, and to expire a reservation; default: 30s
+    #[command(flatten)]
+    provider: ProviderArgs,
+    /// Time limit for background work, such as recording an order, a restock or a refund; default: 30s
     #[arg(long, value_parser = time)]
     grace: Option<Duration>,
     #[arg(long, value_enum, default_value_t = Output::Table)]
     output: Output,
 }
 
+/// The first three are those of `orders serve`.
+#[derive(Args)]
+struct ProviderArgs {
+    /// Payment provider to compare with; default: the sandbox of the topology, if it has one
+    #[arg(long, env = "PAYMENTS", value_enum)]
+    payments: Option<ProviderName>,
+    /// Base URL of the provider; default: Stripe
+    #[arg(long, env = "PAYMENT_URL")]
+    payment_url: Option<String>,
+    /// File with an API key that may read payments and refunds
+    #[arg(long, env = "PAYMENT_KEY_FILE")]
+    payment_key_file: Option<PathBuf>,
+    /// Age of the oldest payments to compare with the provider; default: 30d
+    #[arg(long, value_parser = humantime::parse_duration)]
+    payments_within: Option<Duration>,
+}
+
+impl ProviderArgs {
+    fn open(self, topology: Option<&Topology>) -> anyhow::Result<Option<Provider>> {
+        let window = self.payments_within.unwrap_or(audit::DEFAULT_WINDOW);
+        let sandbox = topology.map(|topology| audit::sandbox(topology, window));
+        match (self.payments, sandbox.transpose()?.flatten()) {
+            (Some(ProviderName::None), _) | (None, None) => Ok(None),
+            (_, Some(sandbox)) => Ok(Some(sandbox)),
+            (Some(ProviderName::Stripe), None) => {
+                let file = self.payment_key_file;
+                let file = file.context("--payments stripe needs --payment-key-file")?;
+                let key = std::fs::read_to_string(&file)
+                    .with_context(|| format!("cannot read {}", file.display()))?;
+                let statement = Statement::open(self.payment_url.as_deref(), key.trim())?;
+                Ok(Some(Provider { statement, window }))
+            }
+        }
+    }
+}
+
+/// A difference as people and programs read it.
+struct Finding {
+    kind: String,
+    text: String,
+    json: Value,
+}
+
+impl From<&Difference> for Finding {
+    fn from(difference: &Difference) -> Self {
+        Self {
+            kind: difference.kind(),
+            text: difference.to_string(),
+            json: json!(difference),
+        }
+    }
+}
+
+impl From<&Violation> for Finding {
+    fn from(violation: &Violation) -> Self {
+        let Violation {
+            kind,
+            subject,
+            what,
+        } = violation;
+        let mut json = json!({"kind": kind, "subject": subject, "detail": what});
+        let mut text = format!("{subject}: {what}");
+        if subject.parse::<Uuid>().is_ok() {
+            json["order"] = json!(subject);
+            text.insert_str(0, "order ");
+        }
+        Self {
+            kind: (*kind).to_owned(),
+            text,
+            json,
+        }
+    }
+}
+
+/// Lists a fault once, although both comparisons may see it.
+fn findings(totals: &StoreTotals, sale: &SaleReport) -> Vec<Finding> {
+    let differences = crate::check::conservation(totals);
+    let repeated = differences.iter().filter_map(|found| match found {
+        Difference::DifferentUnits { order, .. } | Difference::OrderWithoutItems { order } => {
+            Some(("wrong_lines", order.to_string()))
+        }
+        Difference::RestockedTooMuch { order, .. } => {
+            Some(("restock_in_excess", order.to_string()))
+        }
+        _ => None,
+    });
+    let repeated: BTreeSet<_> = repeated.collect();
+    let violations = sale.violations.iter().map(|(_, violation)| violation);
+    let new = violations.filter(|found| !repeated.contains(&(found.kind, found.subject.clone())));
+    let differences = differences.iter().map(Finding::from);
+    differences.chain(new.map(Finding::from)).collect()
+}
+
 /// Limit for the differences in the table. The JSON output has all of them.
 const SHOWN: usize = 100;
 
 pub(crate) async fn run(args: AuditArgs) -> anyhow::Result<ExitCode> {
-    let (client, url) = stores(
+    let (client, url, topology) = stores(
         args.at,
         args.inventory,
         args.database_url,
         args.inventory_tls,
     )?;
+    let provider = args.provider.open(topology.as_ref())?;
     let progress = ProgressBar::new(0);
     progress.set_style(ProgressStyle::with_template(
         "{spinner} {msg:24} {pos}/{len} {bar:30} {eta}",
     )?);
     let began = Instant::now();
-    let totals = audit::read_stores(
-        client,
-        &url,
-        args.grace.unwrap_or(audit::DEFAULT_GRACE),
-        &progress,
-    )
-    .await?;
+    let grace = args.grace.unwrap_or(audit::DEFAULT_GRACE);
+    let mut totals = audit::read_stores(client.clone(), &url, grace, &progress).await?;
+    let sale = audit::read_sale_of(client, &url, provider.as_ref(), grace, &progress).await?;
     progress.finish_and_clear();
-    let differences = crate::check::conservation(&totals);
+    totals.more += sale.more;
+    let differences = findings(&totals, &sale);
     match args.output {
-        Output::Json => print_json(&totals, &differences, began.elapsed()),
-        Output::Table => print_table(&totals, &differences, began.elapsed()),
+        Output::Json => print_json(&totals, sale.payments, &differences, began.elapsed()),
+        Output::Table => print_table(&totals, sale.payments, &differences, began.elapsed()),
     }
     Ok(if differences.is_empty() && totals.more == 0 {
         ExitCode::SUCCESS
@@ -79,7 +181,7 @@ fn stores(
     nodes: Vec<String>,
     database_url: Option<String>,
     tls: InventoryTlsArgs,
-) -> anyhow::Result<(InventoryClient, String)> {
+) -> anyhow::Result<(InventoryClient, String, Option<Topology>)> {
     if !at.is_given() && !nodes.is_empty() {
         let url = database_url.or_else(|| std::env::var("DATABASE_URL").ok());
         let url =
@@ -87,6 +189,7 @@ fn stores(
         return Ok((
             InventoryClient::new(nodes).with_tls(tls.open()?.as_ref()),
             url,
+            None,
         ));
     }
     let topology = at.topology()?;
@@ -95,7 +198,8 @@ fn stores(
             .with_tls(tls.open()?.as_ref()),
         false => audit::inventory(&topology)?,
     };
-    Ok((client, audit::orders_database(&topology)?.to_owned()))
+    let url = audit::orders_database(&topology)?.to_owned();
+    Ok((client, url, Some(topology)))
 }
 
 /// The peak memory of this process, in KiB.
@@ -105,12 +209,19 @@ fn peak_memory_kib() -> Option<u64> {
     line.split_whitespace().nth(1)?.parse().ok()
 }
 
-fn print_json(totals: &StoreTotals, differences: &[Difference], took: Duration) {
-    let report = serde_json::json!({
+fn print_json(
+    totals: &StoreTotals,
+    payments: Option<u64>,
+    differences: &[Finding],
+    took: Duration,
+) {
+    let differences: Vec<&Value> = differences.iter().map(|found| &found.json).collect();
+    let report = json!({
         "skus": totals.stock.len(),
         "skus_changed_during_audit": totals.moved.len(),
         "orders": totals.orders,
         "reservations": totals.reservations,
+        "payments": payments,
         "differences": differences,
         "more_differences": totals.more,
         "took_ms": u64::try_from(took.as_millis()).unwrap_or(u64::MAX),
@@ -119,7 +230,12 @@ fn print_json(totals: &StoreTotals, differences: &[Difference], took: Duration) 
     println!("{report}");
 }
 
-fn print_table(totals: &StoreTotals, differences: &[Difference], took: Duration) {
+fn print_table(
+    totals: &StoreTotals,
+    payments: Option<u64>,
+    differences: &[Finding],
+    took: Duration,
+) {
     let skus = totals.stock.len();
     let moved = totals.moved.len();
     println!(
@@ -128,6 +244,9 @@ fn print_table(totals: &StoreTotals, differences: &[Difference], took: Duration)
         totals.reservations,
         took.as_secs_f64()
     );
+    if let Some(payments) = payments {
+        println!("{payments} payments were compared with the provider");
+    }
     if moved > 0 {
         println!(
             "the stock of {moved} SKUs changed during the audit, so their totals were not compared"
@@ -139,7 +258,7 @@ fn print_table(totals: &StoreTotals, differences: &[Difference], took: Duration)
     let mut counts: BTreeMap<String, u64> = BTreeMap::new();
     differences
         .iter()
-        .for_each(|difference| *counts.entry(difference.kind()).or_default() += 1);
+        .for_each(|difference| *counts.entry(difference.kind.clone()).or_default() += 1);
     let mut table = Table::new();
     table.set_header(["difference", "count"]);
     for (kind, count) in counts {
@@ -149,7 +268,7 @@ fn print_table(totals: &StoreTotals, differences: &[Difference], took: Duration)
     differences
         .iter()
         .take(SHOWN)
-        .for_each(|difference| println!("{difference}"));
+        .for_each(|difference| println!("{}", difference.text));
     let hidden = (differences.len().saturating_sub(SHOWN)) as u64 + totals.more;
     if hidden > 0 {
         println!("and {hidden} more; `--output json` has up to 10,000");

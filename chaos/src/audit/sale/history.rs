@@ -1,0 +1,110 @@
+//! Replays the history of an order: its status, and what became of its units.
+
+use std::collections::BTreeMap;
+
+use guarantees::{
+    Violation,
+    restocks::{self, Restock},
+};
+use storefront_types::{COUPON_PREFIX, GIFT_CARD_PREFIX};
+
+use super::record::{ChangeKind, Line, Record, Supply};
+
+/// The units of one line.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct LineState {
+    pub(super) provided: i64,
+    pub(super) cancelled: i64,
+    returned: i64,
+    /// Units whose money went back.
+    pub(super) refunded: i64,
+    to_restock: i64,
+}
+
+/// In the order of the lines.
+pub(super) struct History(Vec<LineState>);
+
+impl History {
+    pub(super) fn of(record: &Record) -> Self {
+        let lines = record.quote.lines.iter();
+        Self(lines.map(|line| replay(record, line)).collect())
+    }
+
+    pub(super) fn lines<'a>(
+        &self,
+        record: &'a Record,
+    ) -> impl Iterator<Item = (&'a Line, LineState)> {
+        record.quote.lines.iter().zip(self.0.iter().copied())
+    }
+
+    /// A change and its restocks are written together. The amounts of gift cards count as refunds.
+    pub(super) fn check_restocks(&self, record: &Record) -> Vec<Violation> {
+        let mut all: BTreeMap<&str, Restock> = BTreeMap::new();
+        for (line, state) in self.lines(record).filter(|(_, state)| state.to_restock > 0) {
+            all.entry(&line.sku).or_default().due += state.to_restock.unsigned_abs();
+        }
+        if record.first(ChangeKind::Cancelled).is_some() {
+            let redeemed = record.redeemed.iter();
+            for (sku, uses) in redeemed.filter(|(sku, _)| sku.starts_with(COUPON_PREFIX)) {
+                all.entry(sku).or_default().due += uses.unsigned_abs();
+            }
+        }
+        for (_, body) in record.effects_of("restock") {
+            if !body.sku.starts_with(GIFT_CARD_PREFIX) {
+                all.entry(&body.sku).or_default().restocked += body.quantity.unsigned_abs();
+            }
+        }
+        let check = |(sku, units)| restocks::check(&record.order.id.to_string(), sku, units);
+        all.into_iter().filter_map(check).collect()
+    }
+}
+
+fn replay(record: &Record, line: &Line) -> LineState {
+    let mut state = LineState::default();
+    for (_, change) in &record.transitions {
+        let named = change.lines.iter().find(|units| units.sku == line.sku);
+        let units = named.map_or(0, |units| units.quantity);
+        match change.kind {
+            ChangeKind::Provided => state.provided += units,
+            // Only an order without parcels ends this way.
+            ChangeKind::Cancelled => {
+                state.to_restock += line.quantity - state.cancelled;
+                state.cancelled = line.quantity;
+            }
+            ChangeKind::CancelledInPart => {
+                state.to_restock += units;
+                state.cancelled += units;
+            }
+            ChangeKind::Returned => {
+                state.returned += units;
+                // Nobody else can use a licence key that was sold.
+                if named.is_some_and(|units| units.restock) && line.supply != Supply::LicenceKey {
+                    state.to_restock += units;
+                }
+            }
+            ChangeKind::Refunded => state.refunded += units,
+            _ => {}
+        }
+        state.refunded = state.refunded.max(state.cancelled + state.returned);
+    }
+    state
+}
+
+pub(super) fn check_status(record: &Record) -> Option<Violation> {
+    let Record { order, .. } = record;
+    let steps = record.transitions.iter().map(|(transition, _)| transition);
+    let status = steps.clone().next_back();
+    let status = status.map_or("placed", |last| last.status.as_str());
+    let is_complete = steps.map(|step| step.version).eq(2..=order.version);
+    let is_cancelled = record.first(ChangeKind::Cancelled).is_some();
+    let agrees = is_complete && status == order.status && is_cancelled == (status == "cancelled");
+    (!agrees).then(|| {
+        let what = format!(
+            "it is {} at version {}, but its history has {} changes and ends with {status}",
+            order.status,
+            order.version,
+            record.transitions.len()
+        );
+        record.violation("wrong_status", what)
+    })
+}

@@ -1,0 +1,134 @@
+//! Each restock that `orders` calls done is in the inventory's ledger exactly once.
+
+use std::collections::BTreeMap;
+
+use anyhow::Context;
+use futures_util::TryStreamExt;
+use guarantees::restocks::{self, Restock};
+use inventory_api::MovementKind;
+use sqlx::{FromRow, PgConnection};
+use storefront_types::{MAX_PAGE_LIMIT, Sku};
+use uuid::Uuid;
+
+use super::{
+    ids,
+    report::{Guarantee, SaleReport},
+};
+use crate::audit::Inventory;
+
+/// The inventory shows at most this many movements of a SKU, so more restocks cannot be compared at once.
+const MAX_MOVEMENTS: usize = 100_000;
+
+/// How far the clock of `orders` may be ahead of the inventory's.
+const SKEW_MS: i64 = 60 * 60 * 1_000;
+
+/// The inventory keeps movements for 48 hours.
+const DONE: &str = "
+    select id, order_id, body ->> 'sku' as sku, coalesce((body ->> 'quantity')::bigint, 0) as quantity,
+        coalesce(jsonb_array_length(body #> '{plan,parts}'), 1) as receipts,
+        coalesce((body #>> '{plan,made_at_ms}')::bigint, (extract(epoch from done_at) * 1000)::bigint) as planned_at_ms
+    from order_effect where kind = 'restock' and done_at > now() - interval '48 hours' and body ->> 'sku' is not null
+    order by body ->> 'sku'";
+
+#[derive(FromRow)]
+struct Done {
+    id: Uuid,
+    order_id: Uuid,
+    sku: String,
+    quantity: i64,
+    /// One for each location.
+    receipts: i32,
+    planned_at_ms: i64,
+}
+
+/// A restock is done after its receipts, so the ledger that is read later has them.
+pub(super) async fn check(
+    sql: &mut PgConnection,
+    inventory: Inventory<'_>,
+    report: &mut SaleReport,
+) -> anyhow::Result<()> {
+    let mut rows = sqlx::query_as::<_, Done>(DONE).fetch(sql);
+    let mut of_sku: Vec<Done> = Vec::new();
+    while let Some(done) = rows.try_next().await.context("cannot read the restocks")? {
+        let is_other = of_sku.first().is_some_and(|first| first.sku != done.sku);
+        if is_other || of_sku.len() == MAX_MOVEMENTS {
+            compare(inventory, &std::mem::take(&mut of_sku), report).await?;
+        }
+        of_sku.push(done);
+    }
+    compare(inventory, &of_sku, report).await
+}
+
+async fn compare(
+    inventory: Inventory<'_>,
+    of_sku: &[Done],
+    report: &mut SaleReport,
+) -> anyhow::Result<()> {
+    let Some(first) = of_sku.first() else {
+        return Ok(());
+    };
+    let receipts = |done: &Done| {
+        let id = done.id;
+        (0..done.receipts.max(1).unsigned_abs()).map(move |nth| ids::receipt(id, nth.into()))
+    };
+    let wanted = of_sku.iter().flat_map(receipts);
+    let mut received: BTreeMap<Uuid, u64> = wanted.map(|id| (id, 0)).collect();
+    let complete_from_ms = match Sku::parse(&first.sku) {
+        Ok(sku) => count(inventory, &sku, &mut received).await?,
+        Err(_) => i64::MIN,
+    };
+    for done in of_sku {
+        let restock = Restock {
+            due: done.quantity.unsigned_abs(),
+            restocked: receipts(done).filter_map(|id| received.get(&id)).sum(),
+        };
+        if restock.restocked > restock.due || done.planned_at_ms >= complete_from_ms {
+            let found = restocks::check(&done.order_id.to_string(), &done.sku, restock);
+            report.add(Guarantee::Restocks, found);
+        }
+    }
+    Ok(())
+}
+
+/// Adds up the units of these receipts. Returns the time from which no movement is missing.
+async fn count(
+    (client, context): Inventory<'_>,
+    sku: &Sku,
+    received: &mut BTreeMap<Uuid, u64>,
+) -> anyhow::Result<i64> {
+    let mut complete_from_ms = i64::MIN;
+    let mut cursor: Option<String> = None;
+    loop {
+        let last = MAX_MOVEMENTS as u64;
+        let page = client.ledger(context, sku, last, MAX_PAGE_LIMIT, cursor.as_deref());
+        let page = match page.await {
+            // The inventory has just forgotten the movements of the next page.
+            Err(inventory_api::ClientError::Refused(_)) if cursor.is_some() => return Ok(i64::MAX),
+            page => page.context("cannot reach the inventory")?,
+        };
+        let Some(page) = page else {
+            return Ok(complete_from_ms);
+        };
+        if page.opening.is_some_and(|opening| opening.version > 0) {
+            let oldest = page.items.first();
+            complete_from_ms = oldest.map_or(i64::MAX, |oldest| {
+                oldest.at.unix_timestamp() * 1_000 + SKEW_MS
+            });
+        }
+        for movement in page.items {
+            if movement.kind == MovementKind::Received
+                && let Some(units) = received.get_mut(&ids::without_time(movement.id))
+            {
+                let changes = movement.changes.iter();
+                *units += changes
+                    .map(|change| change.on_hand)
+                    .sum::<i64>()
+                    .unsigned_abs();
+            }
+        }
+        cursor = page.next_cursor;
+        if cursor.is_none() {
+            return Ok(complete_from_ms);
+        }
+    }
+}

@@ -1,0 +1,361 @@
+//! Reads orders with all of their rows, one batch at a time.
+//!
+//! The types are the audit's own, so it does not inherit a mistake from those of `orders`. Amounts are
+//! in minor units.
+
+use std::collections::BTreeMap;
+
+use guarantees::Violation;
+use serde::Deserialize;
+use sqlx::{FromRow, PgConnection, Row, postgres::PgRow};
+use uuid::Uuid;
+
+/// Orders of one snapshot. They take a few megabytes.
+const BATCH: i64 = 1_000;
+
+const ORDERS: &str = "
+    select id, total_amount, currency::text, price::text, status, version, recorded_at < now() - make_interval(secs => $2) as is_old
+    from shop_order where $1::uuid is null or id > $1 order by id limit $3";
+
+// In these statements, `$1` has the ids of the batch and `$2` the grace period in seconds.
+const ITEMS: &str = "select order_id, sku, quantity, unit_amount from order_item where order_id = any($1) order by order_id, position";
+
+const TRANSITIONS: &str = "
+    select order_id, version, change::text, status, actor, at < now() - make_interval(secs => $2) as is_old
+    from order_transition where order_id = any($1) order by order_id, version";
+
+/// Effects of version 0 undo a second sale under the order's id. A refund that the provider has accepted
+/// may take days, and has a note in `last_error` meanwhile.
+const EFFECTS: &str = "
+    select order_id, version, kind, body::text, result #>> '{}' as result,
+        done_at is null and next_attempt_at < now() - make_interval(secs => $2) as is_overdue,
+        case when done_at is null and last_error not like 'the payment provider has accepted%' then last_error end as error
+    from order_effect where order_id = any($1) and version > 0";
+
+const PAYMENTS: &str =
+    "select order_id, state, amount, currency::text from payment where order_id = any($1)";
+
+const AWAITED: &str = "select order_id, missing from awaited_payment where order_id = any($1)";
+
+const DOCUMENTS: &str = "
+    select order_id, kind, version, content ->> 'currency' as currency, (content ->> 'total')::bigint as total,
+        content is null or (total, currency::text) is not distinct from
+            ((content ->> 'total')::bigint - coalesce((content ->> 'for_gift_cards')::bigint, 0), content ->> 'currency') as is_reported
+    from document where order_id = any($1)
+    union all
+    select order_id, kind, version, content ->> 'currency', (content ->> 'total')::bigint, true
+    from seller_document where order_id = any($1)";
+
+const QUEUED: &str =
+    "select order_id, try_after > now() from document_due where order_id = any($1)";
+
+const KEYS: &str =
+    "select order_id, sku, count(*) from licence_key where order_id = any($1) group by 1, 2";
+
+const PROVIDING: &str =
+    "select order_id from provision where order_id = any($1) and done_at is null";
+
+/// The tables that the first release lacks. The audit also reads a shop that is not upgraded yet.
+#[derive(Clone, Copy, Debug, FromRow)]
+pub(super) struct Schema {
+    pub(super) has_bills: bool,
+    pub(super) has_keys: bool,
+    pub(super) has_documents: bool,
+}
+
+impl Schema {
+    pub(super) async fn read(sql: &mut PgConnection) -> sqlx::Result<Self> {
+        let tables = sqlx::query_as(
+            "select to_regclass('awaited_payment') is not null as has_bills, to_regclass('licence_key') is not null as has_keys,
+                 to_regclass('seller_document') is not null as has_documents",
+        );
+        tables.fetch_one(sql).await
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct Record {
+    pub(super) order: Order,
+    pub(super) quote: Quote,
+    /// Uses of coupons and amounts of gift cards, by SKU.
+    pub(super) redeemed: Vec<(String, i64)>,
+    pub(super) items: Vec<Item>,
+    pub(super) transitions: Vec<(Transition, Change)>,
+    pub(super) effects: Vec<(Effect, Body)>,
+    pub(super) payment: Option<Payment>,
+    /// What the order is listed with among those that are paid without the provider.
+    pub(super) awaited: Option<i64>,
+    pub(super) documents: Vec<Document>,
+    /// For each document that waits for its number: whether an attempt has failed.
+    pub(super) queued: Vec<bool>,
+    /// Number of licence keys by SKU.
+    pub(super) keys: Vec<(String, i64)>,
+    /// The shop still works on the digital goods.
+    pub(super) is_providing: bool,
+}
+
+#[derive(Debug, FromRow)]
+pub(super) struct Order {
+    pub(super) id: Uuid,
+    pub(super) total_amount: i64,
+    pub(super) currency: String,
+    price: String,
+    pub(super) status: String,
+    pub(super) version: i32,
+    /// Older than the grace period.
+    pub(super) is_old: bool,
+}
+
+#[derive(Deserialize)]
+struct Price {
+    quote: Quote,
+    #[serde(default)]
+    redeemed: Vec<(String, i64)>,
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct Quote {
+    pub(super) currency: String,
+    pub(super) lines: Vec<Line>,
+    pub(super) shipping: Total,
+    pub(super) pay_later: Option<Total>,
+    pub(super) total: i64,
+    pub(super) gift_cards: Vec<CardPayment>,
+    pub(super) to_pay: i64,
+    #[serde(default)]
+    pub(super) parts: Vec<Total>,
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct Total {
+    pub(super) total: i64,
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct Line {
+    pub(super) sku: String,
+    pub(super) quantity: i64,
+    pub(super) unit_price: i64,
+    pub(super) total: i64,
+    #[serde(default)]
+    pub(super) supply: Supply,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Supply {
+    LicenceKey,
+    GiftCard,
+    #[default]
+    #[serde(other)]
+    Other,
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct CardPayment {
+    pub(super) id: String,
+    pub(super) amount: i64,
+}
+
+#[derive(Debug, FromRow)]
+pub(super) struct Item {
+    pub(super) sku: String,
+    pub(super) quantity: i64,
+    pub(super) unit_amount: i64,
+}
+
+#[derive(Debug, FromRow)]
+pub(super) struct Transition {
+    pub(super) version: i32,
+    change: String,
+    pub(super) status: String,
+    pub(super) actor: String,
+    pub(super) is_old: bool,
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct Change {
+    pub(super) kind: ChangeKind,
+    #[serde(default)]
+    pub(super) lines: Vec<Units>,
+    #[serde(default)]
+    pub(super) refund: i64,
+    /// Money that staff recorded.
+    pub(super) amount: Option<i64>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum ChangeKind {
+    Paid,
+    Received,
+    PaidBack,
+    Shipped,
+    HandedOver,
+    Provided,
+    Cancelled,
+    CancelledInPart,
+    Returned,
+    Refunded,
+    #[serde(other)]
+    Other,
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct Units {
+    pub(super) sku: String,
+    pub(super) quantity: i64,
+    #[serde(default)]
+    pub(super) restock: bool,
+}
+
+#[derive(Debug, FromRow)]
+pub(super) struct Effect {
+    pub(super) version: i32,
+    pub(super) kind: String,
+    body: String,
+    pub(super) result: Option<String>,
+    /// Nobody has tried it during the grace period.
+    pub(super) is_overdue: bool,
+    /// Why the last attempt failed, if the effect is not done.
+    pub(super) error: Option<String>,
+}
+
+/// A restock has the first two members, and a refund the last one.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub(super) struct Body {
+    pub(super) sku: String,
+    pub(super) quantity: i64,
+    pub(super) amount: Amount,
+}
+
+#[derive(Debug, Default, Deserialize)]
+pub(super) struct Amount {
+    pub(super) amount: i64,
+}
+
+#[derive(Debug, FromRow)]
+pub(super) struct Payment {
+    pub(super) state: String,
+    pub(super) amount: i64,
+    pub(super) currency: String,
+}
+
+#[derive(Debug, FromRow)]
+pub(super) struct Document {
+    pub(super) kind: String,
+    pub(super) version: i32,
+    /// `None` while a document of the first release has no content.
+    pub(super) total: Option<i64>,
+    pub(super) currency: Option<String>,
+    /// The columns that sales reports add up agree with the content.
+    pub(super) is_reported: bool,
+}
+
+impl Record {
+    pub(super) fn violation(&self, kind: &'static str, what: impl Into<String>) -> Violation {
+        Violation::new(kind, self.order.id, what)
+    }
+
+    pub(super) fn first(&self, kind: ChangeKind) -> Option<&Transition> {
+        let mut all = self.transitions.iter();
+        all.find_map(|(transition, change)| (change.kind == kind).then_some(transition))
+    }
+
+    pub(super) fn effects_of(&self, kind: &str) -> impl Iterator<Item = &(Effect, Body)> {
+        let all = self.effects.iter();
+        all.filter(move |(effect, _)| effect.kind == kind)
+    }
+}
+
+type ByOrder<T> = BTreeMap<Uuid, Vec<T>>;
+
+struct Rows<'a> {
+    sql: &'a mut PgConnection,
+    ids: Vec<Uuid>,
+    grace_s: f64,
+}
+
+impl Rows<'_> {
+    async fn of<T>(
+        &mut self,
+        statement: Option<&'static str>,
+        parse: fn(&PgRow) -> sqlx::Result<T>,
+    ) -> sqlx::Result<ByOrder<T>> {
+        let mut found = ByOrder::new();
+        let Some(statement) = statement else {
+            return Ok(found);
+        };
+        // A cached plan would not know which partitions have the ids.
+        let query = sqlx::query(statement).persistent(false);
+        let query = query.bind(&self.ids).bind(self.grace_s);
+        for row in query.fetch_all(&mut *self.sql).await? {
+            found.entry(row.try_get(0)?).or_default().push(parse(&row)?);
+        }
+        Ok(found)
+    }
+}
+
+fn whole<T: for<'r> FromRow<'r, PgRow>>(row: &PgRow) -> sqlx::Result<T> {
+    T::from_row(row)
+}
+
+fn take<T>(rows: &mut ByOrder<T>, id: Uuid) -> Vec<T> {
+    rows.remove(&id).unwrap_or_default()
+}
+
+/// The next orders by id. `sql` must have a snapshot.
+pub(super) async fn batch(
+    sql: &mut PgConnection,
+    schema: Schema,
+    after: Option<Uuid>,
+    grace_s: f64,
+) -> sqlx::Result<Vec<(Uuid, serde_json::Result<Record>)>> {
+    let orders = sqlx::query_as::<_, Order>(ORDERS).persistent(false);
+    let orders = orders.bind(after).bind(grace_s).bind(BATCH);
+    let orders = orders.fetch_all(&mut *sql).await?;
+    let ids = orders.iter().map(|order| order.id).collect();
+    let mut rows = Rows { sql, ids, grace_s };
+    let mut items = rows.of(Some(ITEMS), whole).await?;
+    let mut transitions = rows.of(Some(TRANSITIONS), whole::<Transition>).await?;
+    let mut effects = rows.of(Some(EFFECTS), whole::<Effect>).await?;
+    let mut payments = rows.of(Some(PAYMENTS), whole).await?;
+    let awaited = schema.has_bills.then_some(AWAITED);
+    let mut awaited = rows.of(awaited, |row| row.try_get(1)).await?;
+    let documents = schema.has_documents.then_some(DOCUMENTS);
+    let mut documents = rows.of(documents, whole).await?;
+    let queued = schema.has_documents.then_some(QUEUED);
+    let mut queued = rows.of(queued, |row| row.try_get(1)).await?;
+    let keys = schema.has_keys.then_some(KEYS);
+    let mut keys = rows
+        .of(keys, |row| Ok((row.try_get(1)?, row.try_get(2)?)))
+        .await?;
+    let providing = schema.has_keys.then_some(PROVIDING);
+    let providing = rows.of(providing, |_| Ok(())).await?;
+    let mut record = |order: Order| -> serde_json::Result<Record> {
+        let id = order.id;
+        let Price { quote, redeemed } = serde_json::from_str(&order.price)?;
+        let transitions = take(&mut transitions, id).into_iter();
+        let transitions =
+            transitions.map(|row| serde_json::from_str(&row.change).map(|change| (row, change)));
+        let effects = take(&mut effects, id).into_iter();
+        let effects = effects.map(|row| serde_json::from_str(&row.body).map(|body| (row, body)));
+        Ok(Record {
+            order,
+            quote,
+            redeemed,
+            items: take(&mut items, id),
+            transitions: transitions.collect::<Result<_, _>>()?,
+            effects: effects.collect::<Result<_, _>>()?,
+            payment: take(&mut payments, id).pop(),
+            awaited: take(&mut awaited, id).pop(),
+            documents: take(&mut documents, id),
+            queued: take(&mut queued, id),
+            keys: take(&mut keys, id),
+            is_providing: providing.contains_key(&id),
+        })
+    };
+    let orders = orders.into_iter();
+    Ok(orders.map(|order| (order.id, record(order))).collect())
+}

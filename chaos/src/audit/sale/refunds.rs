@@ -1,0 +1,78 @@
+//! Each refund in an order's history goes back once: to its gift cards first, and then to the payment.
+
+use std::collections::BTreeMap;
+
+use guarantees::Violation;
+use storefront_types::GIFT_CARD_PREFIX;
+
+use super::record::{ChangeKind, Record};
+
+pub(super) fn check(record: &Record) -> impl Iterator<Item = Violation> {
+    let changes = record.transitions.iter();
+    let refunded: i64 = changes.map(|(_, change)| change.refund).sum();
+    let amounts = sum(record, refunded)
+        .or_else(|| to_cards(record, refunded))
+        .or_else(|| to_payment(record, refunded));
+    let amounts = amounts.map(|what| record.violation("wrong_refund", what));
+    amounts.into_iter().chain(pending(record))
+}
+
+fn sum(record: &Record, refunded: i64) -> Option<String> {
+    let total = record.quote.total;
+    if refunded > total {
+        return Some(format!("its history refunds {refunded} of {total}"));
+    }
+    (refunded < total && record.first(ChangeKind::Cancelled).is_some())
+        .then(|| format!("it is cancelled, but its history refunds {refunded} of {total}"))
+}
+
+fn to_cards(record: &Record, refunded: i64) -> Option<String> {
+    let mut cards: BTreeMap<&str, (i64, i64)> = BTreeMap::new();
+    let mut left = refunded;
+    for card in &record.quote.gift_cards {
+        let due = card.amount.min(left);
+        cards.entry(&card.id).or_default().0 += due;
+        left -= due;
+    }
+    for (_, body) in record.effects_of("restock") {
+        if let Some(card) = body.sku.strip_prefix(GIFT_CARD_PREFIX) {
+            cards.entry(card).or_default().1 += body.quantity;
+        }
+    }
+    let (card, (due, sent)) = cards.into_iter().find(|(_, (due, sent))| due != sent)?;
+    Some(format!(
+        "gift card {card} has to get {due} back, but gets {sent}"
+    ))
+}
+
+fn to_payment(record: &Record, refunded: i64) -> Option<String> {
+    let quote = &record.quote;
+    let due = (refunded - (quote.total - quote.to_pay)).max(0);
+    let payment = record.payment.as_ref();
+    let is_captured = payment.is_some_and(|payment| payment.state == "captured");
+    let refunds = record.effects_of("refund").filter(|(effect, _)| {
+        // The shop would keep this money.
+        !is_captured || effect.result.as_deref() != Some("nothing_taken")
+    });
+    let sent: i64 = refunds.map(|(_, body)| body.amount.amount).sum();
+    // Without the provider, no more goes back than staff have recorded.
+    let agrees = match quote.pay_later {
+        Some(_) => sent <= due && (sent > 0) == (due > 0),
+        None => sent == due,
+    };
+    (!agrees).then(|| format!("its payment has to get {due} back, but gets {sent}"))
+}
+
+/// Each failure moves the next attempt ahead, so a failing refund is as old as its change.
+fn pending(record: &Record) -> Option<Violation> {
+    let is_old = |version| {
+        let mut all = record.transitions.iter();
+        all.any(|(transition, _)| transition.version == version && transition.is_old)
+    };
+    let (effect, body) = record.effects_of("refund").find(|(effect, _)| {
+        effect.is_overdue || (effect.error.is_some() && is_old(effect.version))
+    })?;
+    let why = effect.error.as_deref().unwrap_or("nobody tries it");
+    let what = format!("a refund of {} is late: {why}", body.amount.amount);
+    Some(record.violation("refund_pending", what))
+}

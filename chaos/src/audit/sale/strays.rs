@@ -1,0 +1,69 @@
+//! Rows that belong to no order, and gaps in the numbers of documents. Each check is one statement.
+
+use anyhow::Context;
+use guarantees::Violation;
+use sqlx::{AssertSqlSafe, PgConnection};
+
+use super::{
+    record::Schema,
+    report::{Guarantee, MOST, SaleReport},
+};
+
+const PAYMENTS: &str = "
+    select order_id::text, format('a payment of %s %s is %s, but PostgreSQL has no such order', amount, currency, state)
+    from payment where not exists (select from shop_order where id = order_id)";
+
+const EFFECTS: &str = "
+    select order_id::text, format('it has a %s, but PostgreSQL has no such order', kind)
+    from order_effect where not exists (select from shop_order where id = order_id)";
+
+/// Keys stay when their orders are archived.
+const KEYS: &str = "
+    select order_id::text, format('it has a key of %s, but PostgreSQL has no such order', sku)
+    from licence_key where order_id is not null and not exists (select from shop_order where id = order_id)
+        and not exists (select from archive where order_id < first_id(before))";
+
+const NUMBERS: &str = "
+    select kind, format('the last number is %s, but %s documents exist, up to number %s', last, issued, highest)
+    from document_number, lateral (select count(*) as issued, coalesce(max(number), 0) as highest
+                                   from document where kind = document_number.kind) sums
+    where last <> issued or last <> highest";
+
+const NUMBERS_OF_SELLERS: &str = "
+    select seller || ' ' || kind, format('the last number is %s, but %s documents exist, up to number %s', last, issued, highest)
+    from seller_document_number counter, lateral (values ('invoice', last_invoice), ('credit_note', last_credit_note)) series (kind, last),
+        lateral (select count(number) as issued, coalesce(max(number), 0) as highest
+                 from seller_document where seller = counter.seller and kind = series.kind) sums
+    where last <> issued or last <> highest";
+
+pub(super) async fn check(
+    sql: &mut PgConnection,
+    schema: Schema,
+    report: &mut SaleReport,
+) -> anyhow::Result<()> {
+    let money = Guarantee::Money;
+    let mut checks = vec![
+        (money, "payment_without_order", PAYMENTS),
+        (money, "effect_without_order", EFFECTS),
+        (money, "document_gap", NUMBERS),
+    ];
+    if schema.has_documents {
+        checks.push((money, "document_gap", NUMBERS_OF_SELLERS));
+    }
+    if schema.has_keys {
+        checks.push((Guarantee::Limits, "licence_key_not_bought", KEYS));
+    }
+    for (guarantee, kind, statement) in checks {
+        let statement = AssertSqlSafe(format!("{statement} limit {MOST}"));
+        let rows = sqlx::query_as::<_, (String, String)>(statement).fetch_all(&mut *sql);
+        let rows = rows
+            .await
+            .with_context(|| format!("cannot check for {kind}"))?;
+        let found = rows.into_iter();
+        report.add(
+            guarantee,
+            found.map(|(subject, what)| Violation::new(kind, subject, what)),
+        );
+    }
+    Ok(())
+}
