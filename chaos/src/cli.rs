@@ -43,7 +43,7 @@ enum Command {
     Inject(inject::InjectArgs),
     /// Stop the current run, and heal all faults
     Heal(Where),
-    /// Compare the inventory with PostgreSQL, for every SKU and every order
+    /// Compare the inventory, PostgreSQL and the payment provider, for every SKU and every order
     ///
     /// It works while the shop sells. It reads orders again that look wrong, and skips SKUs whose
     /// stock changes during the audit.

@@ -8,7 +8,7 @@ use test_servers::database;
 
 const MIGRATIONS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../orders/migrations");
 
-const ERRORS: [(&str, &[&str]); 11] = [
+const ERRORS: [(&str, &[&str]); 12] = [
     ("select", &[]),
     (
         "alter table booking drop constraint booking_sums_to_zero; update booking set payment = payment + 1 where id = 2",
@@ -20,7 +20,7 @@ const ERRORS: [(&str, &[&str]); 11] = [
         &["money_not_shared"],
     ),
     (
-        "delete from order_effect where kind = 'restock'",
+        "delete from order_effect where body ->> 'sku' = 'giftcard:a'",
         &["money_not_shared"],
     ),
     (
@@ -34,6 +34,11 @@ const ERRORS: [(&str, &[&str]); 11] = [
     (
         "delete from booking where kind = 'payout'",
         &["payout_not_booked"],
+    ),
+    // The seller had a booking before this cancellation.
+    (
+        "update booking set version = 1 where version = 2",
+        &["part_not_booked"],
     ),
     ("delete from payout", &["payout_not_booked"]),
     ("update payout set state = 'failed'", &["payout_not_booked"]),

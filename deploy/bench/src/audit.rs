@@ -59,7 +59,12 @@ fn sql(orders: u64) -> String {
              select n, (lpad(to_hex((n * {SPREAD}) % 4294967296), 8, '0') || '-0000-8000-8000-' || lpad(to_hex(n), 12, '0'))::uuid as id
              from generate_series(0::bigint, {orders} - 1) n;
          insert into shop_order (id, shopper_id, total_amount, currency, delivery_address, price, placed_at)
-             select id, id, 300, 'EUR', '{{}}', '{{}}', now() from made;
+             select id, id, 300, 'EUR', '{{}}', jsonb_build_object('quote', jsonb_build_object(
+                 'currency', 'EUR', 'total', 300, 'to_pay', 300, 'gift_cards', '[]'::jsonb, 'shipping', jsonb_build_object('total', 0),
+                 'lines', jsonb_build_array(
+                     jsonb_build_object('sku', 'bench-' || n % {SKUS}, 'quantity', 1, 'unit_price', 100, 'total', 100),
+                     jsonb_build_object('sku', 'other-' || n % {SKUS}, 'quantity', 1, 'unit_price', 200, 'total', 200)))), now()
+             from made;
          insert into order_item (order_id, position, sku, title, quantity, unit_amount)
              select id, 1, 'bench-' || n % {SKUS}, '', 1, 100 from made
              union all select id, 2, 'other-' || n % {SKUS}, '', 1, 200 from made;

@@ -24,7 +24,8 @@ pub(crate) async fn receive(running: &Running, sku: &str, units: u32) {
         .unwrap();
 }
 
-/// Waits until both stores agree, and no order or reservation is open.
+/// Waits until both stores agree, and no order or reservation is open. Then the money and the goods of
+/// each order must be right.
 pub(crate) async fn stores_agree(running: &Running) {
     eventually("both stores to agree", async || {
         let totals = audit::read(&running.topology()).await.ok()?;
@@ -32,4 +33,6 @@ pub(crate) async fn stores_agree(running: &Running) {
         (rest && conservation(&totals).is_empty()).then_some(())
     })
     .await;
+    let sale = audit::read_sale(&running.topology(), audit::DEFAULT_GRACE).await;
+    assert_eq!(sale.unwrap().violations, []);
 }

@@ -2,6 +2,7 @@
 //! others.
 
 mod assistants;
+mod audit;
 mod bad_input;
 mod carts;
 mod catalogs;

@@ -1,0 +1,95 @@
+//! `chaos audit` passes a sound shop, and then names each error that is planted in it.
+
+mod errors;
+mod sales;
+
+use std::{convert::Infallible, time::Duration};
+
+use chaos::audit::{DEFAULT_GRACE, read_sale};
+use deploy::{Payments, Spec};
+use futures_util::{StreamExt, stream};
+use serde_json::Value;
+
+use self::{
+    errors::{IN_ORDERS, plant_outside_of_orders},
+    sales::{Sale, Shop},
+};
+use super::sql;
+use crate::running::{Running, eventually, text};
+
+/// Concurrent shoppers.
+const AT_ONCE: usize = 4;
+
+/// Audits without a pause would take a processor away from the shop.
+const BETWEEN_AUDITS: Duration = Duration::from_millis(500);
+
+/// Returns the exit code and the report.
+fn audit(running: &Running, flags: &[&str]) -> (i32, Value) {
+    let mut audit = running.chaos(&["audit", "--output", "json"]);
+    let done = audit.args(flags).output().unwrap();
+    let report = serde_json::from_slice(&done.stdout);
+    let report = report.unwrap_or_else(|_| panic!("{}", text(&done)));
+    (done.status.code().unwrap(), report)
+}
+
+async fn keeps_passing(running: &Running) -> Infallible {
+    let topology = running.topology();
+    loop {
+        let report = read_sale(&topology, DEFAULT_GRACE).await.unwrap();
+        assert_eq!(report.violations, [], "while the shop sells");
+        tokio::time::sleep(BETWEEN_AUDITS).await;
+    }
+}
+
+/// Returns one order for each error of `IN_ORDERS`.
+async fn sell(shop: &Shop<'_>) -> Vec<String> {
+    let sales = IN_ORDERS.iter().map(|(sale, ..)| *sale).chain(Sale::SOUND);
+    let orders = stream::iter(sales).map(|sale| shop.sell(sale));
+    orders.buffered(AT_ONCE).collect().await
+}
+
+async fn settled(running: &Running) {
+    let open = "select (select count(*) from order_effect where done_at is null) + (select count(*) from document_due)
+        + (select count(*) from provision where done_at is null) + (select count(*) from payment where state = 'authorised')";
+    eventually("the background work", async || {
+        (sql(running, "orders", open) == "0").then_some(())
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_audit_passes_a_sound_shop_and_names_each_planted_error() {
+    let spec = Spec::one_region().unwrap().with_payments(Payments::Sandbox);
+    let running = Running::start(spec).await;
+    let shop = Shop::open(&running).await;
+    let (orders, others) = tokio::select! {
+        sold = async { tokio::join!(sell(&shop), errors::sell(&shop)) } => sold,
+        never = keeps_passing(&running) => match never {},
+    };
+    settled(&running).await;
+    let (code, sound) = audit(&running, &["--grace", "0s"]);
+    assert_eq!(code, 0, "{sound}");
+    let payments = sql(&running, "orders", "select count(*) from payment");
+    assert_eq!(sound["payments"].to_string(), payments);
+
+    let mut expected = plant_outside_of_orders(&shop, others).await;
+    for ((_, kind, statement), order) in IN_ORDERS.iter().zip(orders) {
+        let statement = statement.replace("$1", &format!("'{order}'"));
+        // A statement returns what the audit has to name, unless that is its order.
+        let subject = Some(sql(&running, "orders", &statement)).filter(|told| !told.is_empty());
+        expected.push((kind, subject.unwrap_or(order)));
+    }
+
+    let (code, report) = audit(&running, &[]);
+    assert_eq!(code, 4, "{report}");
+    let found = report["differences"].as_array().unwrap();
+    expected.retain(|(kind, subject)| {
+        let names = |one: &Value| one["order"] == *subject || one["subject"] == *subject;
+        !found.iter().any(|one| one["kind"] == *kind && names(one))
+    });
+    assert_eq!(expected, [], "not in {report:#}");
+
+    let (code, report) = audit(&running, &["--payments", "none"]);
+    assert_eq!(code, 4, "{report}");
+    assert_eq!(report["payments"], Value::Null);
+}

@@ -1,0 +1,283 @@
+//! Orders of each kind, as shoppers and staff make them.
+
+use deploy_api::ProcessKind::{self, Catalog, Orders};
+use reqwest::{Client, Method, RequestBuilder};
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use crate::{
+    running::{Running, eventually},
+    shop::{Api, BETWEEN_GUESSES, address},
+    stores::receive,
+};
+
+const JAR: &str = "seller:potter:JAR";
+
+/// More than the test sells of anything.
+const UNITS: u32 = 200;
+
+const CARD: &str = "pm_card_visa";
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Sale {
+    /// Two lamps of 20.00, by card.
+    Paid,
+    Cancelled,
+    /// Both lamps were shipped, and one came back.
+    Returned,
+    /// By bank transfer.
+    Unpaid,
+    /// A lamp was cancelled before the transfer, too much money came, and the other lamp came back.
+    Transferred,
+    /// The shopper paid less than the price, which staff accepted. Then they cancelled.
+    Underpaid,
+    /// A gift card of 15.00 and a card paid. The refund of one lamp went to both.
+    PartlyByGiftCard,
+    /// A gift card paid a lamp and a seller's jar, and the jar was cancelled at once.
+    WhollyByGiftCard,
+    /// With a coupon of three uses that belongs to this order.
+    WithCoupon,
+    CancelledWithCoupon,
+    Key,
+    ReturnedKey,
+    /// Two gift cards.
+    Cards,
+    /// Staff refunded one of two gift cards.
+    RefundedCard,
+    /// A gift card that has paid for another order.
+    SpentCard,
+    /// A lamp and a seller's jar, which was shipped and refunded in part.
+    WithSeller,
+    /// The provider accepted the refund, and then failed to pay it.
+    FailedRefund,
+}
+
+impl Sale {
+    /// Kinds that no error needs.
+    pub(super) const SOUND: [Self; 7] = [
+        Self::Transferred,
+        Self::Underpaid,
+        Self::WhollyByGiftCard,
+        Self::CancelledWithCoupon,
+        Self::ReturnedKey,
+        Self::RefundedCard,
+        Self::FailedRefund,
+    ];
+}
+
+fn euros(amount: i64) -> Value {
+    json!({"amount": amount, "currency": "EUR"})
+}
+
+fn one(sku: &str) -> Value {
+    json!({"lines": [{"sku": sku, "quantity": 1}]})
+}
+
+pub(super) fn member(object: &Value, name: &str) -> String {
+    let text = object[name].as_str();
+    text.unwrap_or_else(|| panic!("no {name}: {object}"))
+        .to_owned()
+}
+
+/// Retries until the request succeeds, because services learn of each other's changes with a delay.
+async fn accepted(request: RequestBuilder) -> Value {
+    let request = request.header("idempotency-key", Uuid::new_v4().to_string());
+    eventually("the shop to accept a request", async || {
+        let answer = request.try_clone().unwrap().send().await.unwrap();
+        if answer.status().is_success() {
+            return Some(answer.json().await.unwrap_or_default());
+        }
+        let path = answer.url().path().to_owned();
+        eprintln!("{path}: {}", answer.text().await.unwrap());
+        tokio::time::sleep(BETWEEN_GUESSES).await;
+        None
+    })
+    .await
+}
+
+pub(super) struct Shop<'a> {
+    pub(super) running: &'a Running,
+    api: Api,
+}
+
+impl<'a> Shop<'a> {
+    pub(super) async fn open(running: &'a Running) -> Self {
+        let api = Api::new(running);
+        let shop = Self { running, api };
+        let ways = json!({"bank_transfer": {"is_on": true, "text": "IBAN DE89 3704", "days": 7, "fee": 100}});
+        let market = json!({"id": "germany", "currency": "EUR", "countries": ["DE"], "default_country": "DE",
+            "language": "en", "tax_included": true, "ways_to_pay": ways});
+        shop.post(Orders, "markets", market).await;
+        let details = json!({"name": "Potter", "address": "Lane 1", "country": "DE", "email": "potter@example.org",
+            "phone": "030 123456", "tax_number": "DE123456789", "register_number": "HRB 1", "promises_lawful_goods": true});
+        let seller = json!({"id": "potter", "details": details});
+        shop.post(Catalog, "sellers", seller).await;
+        accepted(shop.admin(Catalog, Method::PUT, "sellers/potter/identity-check")).await;
+        for mut product in [
+            json!({"title": "Lamp", "variants": {"LAMP": {"price": euros(2_000)}}}),
+            json!({"title": "Jar", "owner": "potter", "manufacturer": "Potter", "warnings": "None",
+                "variants": {JAR: {"price": euros(1_000)}}}),
+            json!({"title": "Editor", "variants": {"EDITOR": {"price": euros(3_000), "supply": "licence_key"}}}),
+            json!({"title": "Voucher", "variants": {"VOUCHER": {"price": euros(2_500), "supply": "gift_card"}}}),
+        ] {
+            product["state"] = "published".into();
+            shop.post(Catalog, "products", product).await;
+        }
+        receive(running, "LAMP", UNITS).await;
+        receive(running, JAR, UNITS).await;
+        let keys: Vec<String> = (0..UNITS).map(|nth| format!("KEY-{nth}")).collect();
+        shop.post(Orders, "stock/EDITOR/keys", json!({"keys": keys}))
+            .await;
+        shop
+    }
+
+    fn admin(&self, service: ProcessKind, method: Method, path: &str) -> RequestBuilder {
+        let address = &self.running.topology().http_of(service)[0];
+        let request = Client::new().request(method, format!("http://{address}/admin/v1/{path}"));
+        request.bearer_auth(self.running.staff_token())
+    }
+
+    async fn post(&self, service: ProcessKind, path: &str, body: Value) -> Value {
+        accepted(self.admin(service, Method::POST, path).json(&body)).await
+    }
+
+    async fn command(&self, order: &str, name: &str, body: Value) {
+        self.post(Orders, &format!("orders/{order}/{name}"), body)
+            .await;
+    }
+
+    async fn ship_and_return(&self, order: &str) {
+        self.command(order, "ship", json!({"carrier": "DHL"})).await;
+        let back = json!({"lines": [{"sku": "LAMP", "quantity": 1, "restock": true}]});
+        self.command(order, "return", back).await;
+    }
+
+    /// Returns the card with its id and code.
+    pub(super) async fn gift_card(&self, amount: i64) -> Value {
+        let card = json!({"balance": euros(amount)});
+        self.post(Orders, "gift-cards", card).await
+    }
+
+    /// Returns its id, which is also its code.
+    pub(super) async fn coupon(&self) -> String {
+        let id = format!("off-{}", &Uuid::new_v4().simple().to_string()[..8]);
+        let discount = json!({"id": id, "code": id, "max_redemptions": 3, "effect": {"kind": "order", "off": {"ppm": 100_000}}});
+        self.post(Orders, "discounts", discount).await;
+        id
+    }
+
+    /// Pays by card, or else by bank transfer. Returns the shopper and the order.
+    pub(super) async fn buy(
+        &self,
+        lines: &[(&str, u32)],
+        code: Option<&str>,
+        card: Option<&str>,
+    ) -> (String, String) {
+        let shopper = self.api.register().await;
+        let send = |path, body: &Value| accepted(self.api.post(0, path, &shopper, body));
+        for (sku, quantity) in lines {
+            send("/v1/cart/add", &json!({"sku": sku, "quantity": quantity})).await;
+        }
+        if let Some(code) = code {
+            send("/v1/cart/coupons", &json!({"code": code})).await;
+        }
+        let way = card.map_or("bank_transfer", |_| "online");
+        let wanted = json!({"delivery_address": {"country": "DE"}, "way_to_pay": way});
+        let quote = eventually("a price with the code", async || {
+            let quote = send("/v1/checkout/quote", &wanted).await;
+            let has = |name: &str| quote[name].as_array().is_some_and(|all| !all.is_empty());
+            (code.is_none() || has("discounts") || has("gift_cards")).then_some(quote)
+        })
+        .await;
+        let checkout = json!({"delivery_address": address("Berlin"), "cart_id": quote["cart_id"], "quote_id": quote["quote_id"],
+            "way_to_pay": way, "payment_method": card});
+        let order = member(&send("/v1/orders/checkout", &checkout).await, "id");
+        let path = format!("orders/{order}");
+        eventually("the payment", async || {
+            let order = accepted(self.admin(Orders, Method::GET, &path)).await;
+            (card.is_none() || order["is_paid"] == true).then_some(())
+        })
+        .await;
+        (shopper, order)
+    }
+
+    /// Returns the order and its first key or gift card.
+    async fn buy_digital(&self, sku: &str, units: u32) -> (String, String) {
+        let (shopper, order) = self.buy(&[(sku, units)], None, Some(CARD)).await;
+        let path = format!("/v1/orders/{order}");
+        let code = eventually("the digital goods", async || {
+            let order: Value = self.api.get(0, &path, &shopper).await.json().await.ok()?;
+            order["digital"][0]["codes"][0].as_str().map(str::to_owned)
+        })
+        .await;
+        (order, code)
+    }
+
+    /// Returns the id of the order.
+    pub(super) async fn sell(&self, sale: Sale) -> String {
+        let order = self.place(sale).await;
+        let command = |name, body| self.command(&order, name, body);
+        match sale {
+            Sale::Cancelled | Sale::CancelledWithCoupon | Sale::FailedRefund => {
+                command("cancel", json!({})).await;
+            }
+            Sale::Returned => self.ship_and_return(&order).await,
+            Sale::Transferred => {
+                command("cancel", one("LAMP")).await;
+                command("pay", json!({"amount": euros(9_000)})).await;
+                self.ship_and_return(&order).await;
+                command("pay-back", json!({"amount": euros(500)})).await;
+            }
+            Sale::Underpaid => {
+                command("pay", json!({"amount": euros(3_000), "is_enough": true})).await;
+                command("cancel", json!({})).await;
+            }
+            Sale::PartlyByGiftCard => command("refund", one("LAMP")).await,
+            Sale::WhollyByGiftCard => command("cancel", one(JAR)).await,
+            Sale::ReturnedKey => {
+                let back = json!({"lines": [{"sku": "EDITOR", "quantity": 1, "restock": true}]});
+                command("return", back).await;
+            }
+            Sale::RefundedCard => command("refund", one("VOUCHER")).await,
+            Sale::WithSeller => {
+                let mut parcel = one(JAR);
+                parcel["carrier"] = "DHL".into();
+                command("ship", parcel).await;
+                command("refund", json!({"amount": euros(333), "seller": "potter"})).await;
+            }
+            Sale::Paid | Sale::Unpaid | Sale::WithCoupon | Sale::Key => {}
+            Sale::Cards | Sale::SpentCard => {}
+        }
+        order
+    }
+
+    async fn place(&self, sale: Sale) -> String {
+        let lamps = [("LAMP", 2)];
+        let with_jar = [("LAMP", 1), (JAR, 1)];
+        let (lines, code, card): (&[_], _, _) = match sale {
+            Sale::Paid | Sale::Cancelled | Sale::Returned => (&lamps, None, Some(CARD)),
+            Sale::Unpaid | Sale::Transferred | Sale::Underpaid => (&lamps, None, None),
+            Sale::FailedRefund => (&lamps, None, Some("pm_card_refundFail")),
+            Sale::WithSeller => (&with_jar, None, Some(CARD)),
+            Sale::WithCoupon | Sale::CancelledWithCoupon => {
+                (&lamps, Some(self.coupon().await), Some(CARD))
+            }
+            Sale::PartlyByGiftCard => {
+                let code = member(&self.gift_card(1_500).await, "code");
+                (&lamps, Some(code), Some(CARD))
+            }
+            Sale::WhollyByGiftCard => {
+                let code = member(&self.gift_card(10_000).await, "code");
+                (&with_jar, Some(code), Some(CARD))
+            }
+            Sale::Key | Sale::ReturnedKey => return self.buy_digital("EDITOR", 2).await.0,
+            Sale::Cards | Sale::RefundedCard => return self.buy_digital("VOUCHER", 2).await.0,
+            Sale::SpentCard => {
+                let (order, code) = self.buy_digital("VOUCHER", 1).await;
+                self.buy(&lamps, Some(&code), Some(CARD)).await;
+                return order;
+            }
+        };
+        self.buy(lines, code.as_deref(), card).await.1
+    }
+}
