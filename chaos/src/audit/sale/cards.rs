@@ -36,6 +36,8 @@ struct Card {
     currency: String,
     /// The inventory must have got its value by now.
     is_due: bool,
+    /// What its buyer got back. Releases did not store it.
+    refunded: i64,
     taken: i64,
     given_back: i64,
     arrived: i64,
@@ -46,6 +48,7 @@ struct Card {
 async fn read(sql: &mut PgConnection, ids: &[String], grace_s: f64) -> sqlx::Result<Vec<Card>> {
     let cards = format!(
         "select id, counted.sku, amount, currency::text, is_active or created_at < now() - make_interval(secs => $2) as is_due, uses.*,
+             coalesce((to_jsonb(gift_card) ->> 'refunded')::bigint, 0) as refunded,
              coalesce((select units from archived_units where sku = counted.sku), 0) as archived
          from gift_card, lateral (select '{GIFT_CARD_PREFIX}' || id as sku, null::timestamptz as since) counted, {USES}
          where id = any($1)"
@@ -59,23 +62,29 @@ impl Card {
         let card = GiftCard {
             value: self.amount,
             spent: self.taken - self.given_back,
-            refunded,
+            refunded: refunded.max(self.refunded),
         };
         check_gift_card(&self.sku, card)
     }
 
-    /// Only a refund of the card takes its balance away, so nothing may add to it by an adjustment.
+    /// The shop withholds the balance of a blocked or refunded card with adjustments.
     fn check_credit(&self, received: u64, adjusted: i64, unlisted: i64) -> Option<Violation> {
         let least = if self.is_due { self.amount } else { 0 } + self.arrived;
         let most = self.amount + self.given_back + self.archived + unlisted;
-        let credited = received.cast_signed() + adjusted.max(0);
-        (!(least..=most).contains(&credited)).then(|| {
-            let what = format!(
-                "its value is {} and refunds gave it {}, but the inventory credited {credited}",
+        let what = if !(least..=most).contains(&received.cast_signed()) {
+            format!(
+                "its value is {} and refunds gave it {}, but the inventory received {received}",
                 self.amount, self.given_back
-            );
-            Violation::new("wrong_gift_card_balance", &self.sku, what)
-        })
+            )
+        } else if adjusted > -self.refunded {
+            format!(
+                "its buyer got {} back, but the inventory adjusted its balance by {adjusted}",
+                self.refunded
+            )
+        } else {
+            return None;
+        };
+        Some(Violation::new("wrong_gift_card_balance", &self.sku, what))
     }
 }
 

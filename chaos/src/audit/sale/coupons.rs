@@ -24,8 +24,8 @@ struct Coupon {
     given_back: i64,
 }
 
-/// A discount that is deleted and created again begins with all of its uses. The audit log has its
-/// creation and its former limits for two years. The shop bounds the number of discounts.
+/// Uses count from when the discount last got a limit, also by being created again. The audit log has
+/// that time and the former limits for two years. The shop bounds the number of discounts.
 async fn read(sql: &mut PgConnection, sku: Option<&str>) -> anyhow::Result<Vec<Coupon>> {
     let coupons = format!(
         "select counted.sku, version, taken, given_back,
@@ -37,7 +37,8 @@ async fn read(sql: &mut PgConnection, sku: Option<&str>) -> anyhow::Result<Vec<C
                          and units = (value ->> 'max_redemptions')::integer) as is_stocked
          from setting, lateral (
              select '{COUPON_PREFIX}' || setting.id as sku, coalesce(max((entry ->> 'at')::timestamptz), now() - interval '730 days') as since
-             from audit_entry where object = 'discount:' || setting.id collate \"default\" and entry ->> 'action' = 'create') counted, {USES}
+             from audit_entry where object = 'discount:' || setting.id collate \"default\"
+                 and entry -> 'changes' @> '[{{\"field\": \"max_redemptions\", \"from\": null}}]') counted, {USES}
          where kind = 'discount' and value ->> 'max_redemptions' is not null and ($1::text is null or '{COUPON_PREFIX}' || setting.id = $1)"
     );
     let coupons = sqlx::query_as(AssertSqlSafe(coupons)).bind(sku);

@@ -123,7 +123,7 @@ pub(super) async fn plant_outside_of_orders(
     ] {
         let restock = format!("order_id = '{order}' and kind = 'restock'");
         query(format!(
-            "update order_transition set at = at - interval '1 hour' where order_id = '{order}';
+            "update order_transition set at = at - interval '1 day' where order_id = '{order}';
              update order_effect set done_at = null, next_attempt_at = now(), body = jsonb_set(body, '{{{path}}}', '{value}') where {restock}"
         ));
         eventually("the next attempt", async || {

@@ -218,8 +218,15 @@ impl<'a> Shop<'a> {
         let order = self.place(sale).await;
         let command = |name, body| self.command(&order, name, body);
         match sale {
-            Sale::Cancelled | Sale::CancelledWithCoupon | Sale::FailedRefund => {
+            Sale::Cancelled | Sale::CancelledWithCoupon => command("cancel", json!({})).await,
+            Sale::FailedRefund => {
                 command("cancel", json!({})).await;
+                let path = format!("orders/{order}");
+                eventually("the news of the failed refund", async || {
+                    let order = accepted(self.admin(Orders, Method::GET, &path)).await;
+                    (order["refunds"][0]["state"] == "by_hand").then_some(())
+                })
+                .await;
             }
             Sale::Returned => self.ship_and_return(&order).await,
             Sale::Transferred => {
