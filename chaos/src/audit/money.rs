@@ -26,7 +26,7 @@ const SOLD: &str = "
                                            where order_id = shop_order.id and change ->> 'kind' = 'paid') paid on true
         where id in (select order_id from order_item where sku like 'seller:%') and price -> 'quote' ? 'parts'
             and not (price -> 'quote' ->> 'to_pay' = '0' and (recorded_at > now() - $1 * interval '1 millisecond'
-                     or (version = 1 and exists (select from document_due where order_id = shop_order.id)))))";
+                     or (shop_order.version = 1 and exists (select from document_due where order_id = shop_order.id)))))";
 
 /// Effects of version 0 undo a second sale under the order's id. Staff record the money of an order
 /// with `pay_later`, and what came too much is not the shop's. They also record that of a shop without
