@@ -40,7 +40,7 @@ const IS_WAITING: &str =
 const RECORD: &str = "with placed as (insert into shop_order select id, now() from unnest($1::uuid[]) as new (id) returning id)
     insert into order_item select id, 0, 'CUP', 1 from placed";
 
-async fn start_inventory(data: &Path, stop: &CancellationToken) -> InventoryClient {
+pub(crate) async fn start_inventory(data: &Path, stop: &CancellationToken) -> InventoryClient {
     let [client, raft] = [(); 2].map(|()| free_address());
     let line = single_node("test", data, client, raft);
     let config = inventory_raft::Config::parse_from(line);
@@ -60,7 +60,7 @@ async fn start_inventory(data: &Path, stop: &CancellationToken) -> InventoryClie
     inventory
 }
 
-fn context() -> CallContext {
+pub(crate) fn context() -> CallContext {
     CallContext::background(Uuid::new_v4())
 }
 

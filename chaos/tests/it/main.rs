@@ -4,3 +4,4 @@
 
 mod audit;
 mod money;
+mod old_shops;

@@ -48,18 +48,23 @@ const ERRORS: [(&str, &[&str]); 12] = [
     ),
 ];
 
+/// Runs the first `count` migrations of `orders`.
+pub(crate) async fn migrate(sql: &mut PgConnection, count: usize) {
+    let files = fs::read_dir(MIGRATIONS).unwrap();
+    let mut files: Vec<_> = files.map(|file| file.unwrap().path()).collect();
+    files.sort();
+    for file in files.into_iter().take(count) {
+        let migration = AssertSqlSafe(fs::read_to_string(file).unwrap());
+        sqlx::raw_sql(migration).execute(&mut *sql).await.unwrap();
+    }
+}
+
 #[tokio::test]
 async fn each_check_of_the_money_finds_a_planted_error() {
     let mut sql = PgConnection::connect(&database("money").await)
         .await
         .unwrap();
-    let files = fs::read_dir(MIGRATIONS).unwrap();
-    let mut files: Vec<_> = files.map(|file| file.unwrap().path()).collect();
-    files.sort();
-    for file in files {
-        let migration = AssertSqlSafe(fs::read_to_string(file).unwrap());
-        sqlx::raw_sql(migration).execute(&mut sql).await.unwrap();
-    }
+    migrate(&mut sql, usize::MAX).await;
     sqlx::raw_sql(include_str!("money.sql"))
         .execute(&mut sql)
         .await

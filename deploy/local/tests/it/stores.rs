@@ -33,6 +33,13 @@ pub(crate) async fn stores_agree(running: &Running) {
         (rest && conservation(&totals).is_empty()).then_some(())
     })
     .await;
-    let sale = audit::read_sale(&running.topology(), audit::DEFAULT_GRACE).await;
-    assert_eq!(sale.unwrap().violations, []);
+    eventually("the money and the goods to agree", async || {
+        let sale = audit::read_sale(&running.topology(), audit::DEFAULT_GRACE).await;
+        let sale = sale.inspect_err(|error| eprintln!("{error:#}")).ok()?;
+        for (_, violation) in &sale.violations {
+            eprintln!("{violation}");
+        }
+        sale.violations.is_empty().then_some(())
+    })
+    .await;
 }

@@ -3,10 +3,11 @@
 mod errors;
 mod sales;
 
-use std::{convert::Infallible, time::Duration};
+use std::{convert::Infallible, process::Command, time::Duration};
 
 use chaos::audit::{DEFAULT_GRACE, read_sale};
 use deploy::{Payments, Spec};
+use deploy_api::ProcessKind;
 use futures_util::{StreamExt, stream};
 use serde_json::Value;
 
@@ -15,7 +16,7 @@ use self::{
     sales::{Sale, Shop},
 };
 use super::sql;
-use crate::running::{Running, eventually, text};
+use crate::running::{Running, eventually, program, text};
 
 /// Concurrent shoppers.
 const AT_ONCE: usize = 4;
@@ -24,12 +25,34 @@ const AT_ONCE: usize = 4;
 const BETWEEN_AUDITS: Duration = Duration::from_millis(500);
 
 /// Returns the exit code and the report.
-fn audit(running: &Running, flags: &[&str]) -> (i32, Value) {
-    let mut audit = running.chaos(&["audit", "--output", "json"]);
-    let done = audit.args(flags).output().unwrap();
+fn audit(command: &mut Command) -> (i32, Value) {
+    let done = command.args(["--output", "json"]).output().unwrap();
     let report = serde_json::from_slice(&done.stdout);
     let report = report.unwrap_or_else(|_| panic!("{}", text(&done)));
     (done.status.code().unwrap(), report)
+}
+
+/// The audit of a shop that the launcher did not start.
+fn with_variables_of_orders(running: &Running) -> Command {
+    let topology = running.topology();
+    let tls = topology.inventory_tls.as_ref().unwrap();
+    let provider = format!("http://{}", topology.http_of(ProcessKind::Payments)[0]);
+    let key = running.file.with_file_name("data").join("payment.key");
+    let mut command = program("chaos");
+    command
+        .arg("audit")
+        .env(
+            "INVENTORY",
+            topology.http_of(ProcessKind::Inventory).join(","),
+        )
+        .env("INVENTORY_TLS_CA", &tls.ca)
+        .env("INVENTORY_TLS_CERT", &tls.cert)
+        .env("INVENTORY_TLS_KEY", &tls.key)
+        .env("DATABASE_URL", &topology.databases["orders"])
+        .env("PAYMENTS", "stripe")
+        .env("PAYMENT_URL", provider)
+        .env("PAYMENT_KEY_FILE", key);
+    command
 }
 
 async fn keeps_passing(running: &Running) -> Infallible {
@@ -67,7 +90,7 @@ async fn the_audit_passes_a_sound_shop_and_names_each_planted_error() {
         never = keeps_passing(&running) => match never {},
     };
     settled(&running).await;
-    let (code, sound) = audit(&running, &["--grace", "0s"]);
+    let (code, sound) = audit(&mut running.chaos(&["audit", "--grace", "0s"]));
     assert_eq!(code, 0, "{sound}");
     let payments = sql(&running, "orders", "select count(*) from payment");
     assert_eq!(sound["payments"].to_string(), payments);
@@ -80,7 +103,7 @@ async fn the_audit_passes_a_sound_shop_and_names_each_planted_error() {
         expected.push((kind, subject.unwrap_or(order)));
     }
 
-    let (code, report) = audit(&running, &[]);
+    let (code, report) = audit(&mut with_variables_of_orders(&running));
     assert_eq!(code, 4, "{report}");
     let found = report["differences"].as_array().unwrap();
     expected.retain(|(kind, subject)| {
@@ -89,7 +112,7 @@ async fn the_audit_passes_a_sound_shop_and_names_each_planted_error() {
     });
     assert_eq!(expected, [], "not in {report:#}");
 
-    let (code, report) = audit(&running, &["--payments", "none"]);
+    let (code, report) = audit(&mut running.chaos(&["audit", "--payments", "none"]));
     assert_eq!(code, 4, "{report}");
     assert_eq!(report["payments"], Value::Null);
 }

@@ -1,7 +1,7 @@
 //! The errors to plant, each with the `kind` that the audit has to report.
 
 use deploy_api::ProcessKind;
-use reqwest::Client;
+use reqwest::{Client, Method, RequestBuilder};
 use serde_json::Value;
 use uuid::Uuid;
 
@@ -86,6 +86,8 @@ pub(super) struct Others {
 }
 
 pub(super) async fn sell(shop: &Shop<'_>) -> Others {
+    // This is no error.
+    charge(shop, "another-shop").await;
     Others {
         gift_card: format!("giftcard:{}", member(&shop.gift_card(700).await, "id")),
         coupon: format!("coupon:{}", shop.coupon().await),
@@ -95,14 +97,30 @@ pub(super) async fn sell(shop: &Shop<'_>) -> Others {
     }
 }
 
-async fn at_provider(shop: &Shop<'_>, path: &str, form: String) -> Value {
+fn provider(shop: &Shop<'_>, method: Method, path: &str) -> RequestBuilder {
     let provider = &shop.running.topology().http_of(ProcessKind::Payments)[0];
-    let request = Client::new().post(format!("http://{provider}/v1/{path}"));
-    let request = request
-        .bearer_auth("sk_test_by_hand")
-        .header("content-type", "application/x-www-form-urlencoded");
+    let request = Client::new().request(method, format!("http://{provider}/v1/{path}"));
+    request.bearer_auth("sk_test_by_hand")
+}
+
+async fn at_provider(shop: &Shop<'_>, path: &str, form: String) -> Value {
+    let request = provider(shop, Method::POST, path);
+    let request = request.header("content-type", "application/x-www-form-urlencoded");
     let answer = request.body(form).send().await.unwrap();
     answer.error_for_status().unwrap().json().await.unwrap()
+}
+
+/// Captures a payment for the shop with this mark. Returns the id of its order, which nobody has.
+async fn charge(shop: &Shop<'_>, mark: &str) -> String {
+    let order = Uuid::now_v7().to_string();
+    let charge = format!(
+        "amount=500&currency=eur&payment_method=pm_card_visa&capture_method=manual&confirm=true\
+         &metadata[order_id]={order}&metadata[shop]={mark}"
+    );
+    let payment = member(&at_provider(shop, "payment_intents", charge).await, "id");
+    let capture = format!("payment_intents/{payment}/capture");
+    at_provider(shop, &capture, String::new()).await;
+    order
 }
 
 /// Plants errors in the inventory and at the provider, and stops `orders`. Returns their kinds and subjects.
@@ -146,14 +164,12 @@ pub(super) async fn plant_outside_of_orders(
         "select reference from payment where order_id = '{order}'"
     ));
     let refund = format!("payment_intent={payment}&amount=100");
-    at_provider(shop, "refunds", refund).await;
-    let no_order = Uuid::now_v7().to_string();
-    let charge = format!(
-        "amount=500&currency=eur&payment_method=pm_card_visa&capture_method=manual&confirm=true&metadata[order_id]={no_order}"
-    );
-    let payment = member(&at_provider(shop, "payment_intents", charge).await, "id");
-    let capture = format!("payment_intents/{payment}/capture");
-    at_provider(shop, &capture, String::new()).await;
+    let refund = at_provider(shop, "refunds", refund).await;
+    assert_eq!(refund["status"], "succeeded");
+    let payment = format!("payment_intents/{payment}");
+    let payment = provider(shop, Method::GET, &payment).send().await.unwrap();
+    let mark = member(&payment.json::<Value>().await.unwrap()["metadata"], "shop");
+    let no_order = charge(shop, &mark).await;
 
     vec![
         ("restock_in_excess", others.restocked_twice),

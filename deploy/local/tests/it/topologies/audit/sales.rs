@@ -224,7 +224,7 @@ impl<'a> Shop<'a> {
                 let path = format!("orders/{order}");
                 eventually("the news of the failed refund", async || {
                     let order = accepted(self.admin(Orders, Method::GET, &path)).await;
-                    (order["refunds"][0]["state"] == "by_hand").then_some(())
+                    (order["order"]["refunds"][0]["state"] == "by_hand").then_some(())
                 })
                 .await;
             }
