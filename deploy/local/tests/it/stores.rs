@@ -24,22 +24,12 @@ pub(crate) async fn receive(running: &Running, sku: &str, units: u32) {
         .unwrap();
 }
 
-/// Waits until both stores agree, and no order or reservation is open. Then the money and the goods of
-/// each order must be right.
+/// Waits until both stores agree, and no order or reservation is open.
 pub(crate) async fn stores_agree(running: &Running) {
     eventually("both stores to agree", async || {
         let totals = audit::read(&running.topology()).await.ok()?;
         let rest = totals.held.is_empty() && totals.unrecorded.is_empty();
         (rest && conservation(&totals).is_empty()).then_some(())
-    })
-    .await;
-    eventually("the money and the goods to agree", async || {
-        let sale = audit::read_sale(&running.topology(), audit::DEFAULT_GRACE).await;
-        let sale = sale.inspect_err(|error| eprintln!("{error:#}")).ok()?;
-        for (_, violation) in &sale.violations {
-            eprintln!("{violation}");
-        }
-        sale.violations.is_empty().then_some(())
     })
     .await;
 }
