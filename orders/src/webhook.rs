@@ -79,6 +79,8 @@ pub(crate) async fn webhook(
                 .increment(1);
             return Ok(StatusCode::OK.into_response());
         }
+        // A paid order needs only the provider and the inventory, and is safe to finish twice.
+        Err(_) if matches!(event.subject, Some(Subject::Payment { .. })) => {}
         Err(error) => {
             tracing::info!(%error, "a webhook cannot be taken");
             return Err(again());

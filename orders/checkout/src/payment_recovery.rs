@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use futures_util::{StreamExt, stream};
+use inventory_api::ReservationState;
 use orders_db::DatabaseError;
 use orders_payments::{PaymentError, Subject};
 use orders_records::{Due, Recorded, Settlement, Taken, look_again};
@@ -198,6 +199,19 @@ impl PaymentRecovery {
         }
     }
 
+    /// Returns whether the inventory holds or has sold the units of an order.
+    async fn has_units(&self, order: OrderId) -> bool {
+        let inventory = &self.checkouts.services.inventory;
+        let context = background_context();
+        let found = inventory.reservation(&context, order.into()).await;
+        found.ok().flatten().is_some_and(|found| match found.state {
+            ReservationState::Reserved
+            | ReservationState::Confirmed
+            | ReservationState::Acknowledged => true,
+            ReservationState::Released | ReservationState::Expired => false,
+        })
+    }
+
     /// Finishes the checkout of an authorised payment. Safe to repeat, also while the checkout
     /// runs.
     pub async fn finish(
@@ -205,7 +219,14 @@ impl PaymentRecovery {
         order: OrderId,
         reference: Option<&str>,
     ) -> Result<Finished, DatabaseError> {
-        let finished = match self.settlement().store.order(order, reference).await? {
+        let recorded = match self.settlement().store.order(order, reference).await {
+            Ok(recorded) => recorded,
+            // The hold may end before PostgreSQL is back. Any other payment waits: only PostgreSQL
+            // knows whether it belongs to an old order.
+            Err(_) if self.has_units(order).await => None,
+            Err(error) => return Err(error),
+        };
+        let finished = match recorded {
             // The inventory may have forgotten a recorded order.
             Some(Recorded::Stands | Recorded::Cancelled) => return Ok(Finished::Sold),
             Some(Recorded::OtherPayment) => {
