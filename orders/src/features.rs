@@ -44,6 +44,7 @@ impl Features {
         let links = OrderLinks::new(sql.clone(), &args.shop_url);
         let inventory = InventoryClient::new(args.inventory.clone())
             .with_tls(args.inventory_tls.clone().open()?.as_ref());
+        let states = states.with_inventory(inventory.clone());
         let redis = connect_redis(&args.redis_url, orders_db::scaled(REDIS_TIMEOUT))?;
         let references = References::new(redis.clone());
         let settlement = Settlement {

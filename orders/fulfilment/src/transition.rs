@@ -1,7 +1,7 @@
 //! Applies a transition to an order, and turns its refusal into a problem.
 
 use orders_api::messages;
-use orders_http::{failed, no_such_order};
+use orders_http::{failed, no_such_order, unavailable};
 use orders_records::{OrderAggregate, Refused, TransitionError, TransitionRequest, record_now};
 use serde_json::json;
 use storefront_service::{ProblemResponse, invalid, invalid_field};
@@ -59,6 +59,7 @@ pub(crate) fn refusal(order: OrderId, error: TransitionError) -> ProblemResponse
                 .member("version", version)
                 .into()
         }
+        TransitionError::NotWithheld(_) => unavailable(messages::transition_unavailable()),
         TransitionError::Database(error) => {
             let _order = tracing::warn_span!("transition", %order).entered();
             failed(&error, messages::transition_unavailable())

@@ -257,11 +257,6 @@ impl OrderAggregate {
         })
     }
 
-    /// The time of the last change.
-    pub fn changed_at(&self) -> OffsetDateTime {
-        self.history.last().map_or(self.placed_at, |entry| entry.at)
-    }
-
     /// Refunds without the payment provider are done when staff have recorded them.
     fn refunds(&self) -> Vec<Refund> {
         let is_paid_back = self.state.bill.is_some() && self.state.balance() >= 0;

@@ -1,6 +1,9 @@
 //! Gift cards. A card's balance is stock in the inventory, so two orders never spend the same
 //! money.
 
+mod balance;
+mod refund;
+
 use hmac::{Hmac, KeyInit, Mac};
 use orders_db::{Connections, DatabaseError, within};
 use orders_pricing::Id;
@@ -14,6 +17,10 @@ use texts::code::fold;
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 use uuid::Uuid;
+
+pub use balance::{Balances, withheld};
+pub use refund::Claim;
+pub(crate) use refund::book_refund;
 
 /// Letters and digits that people do not mix up. [`symbol`] understands those that are missing.
 const SYMBOLS: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
@@ -71,7 +78,7 @@ pub fn sale(order: OrderId, sku: &Sku, nth: u32) -> String {
 }
 
 /// The inventory counts the balance of a sold card as the stock of this SKU.
-pub fn sold_balance(sale: &str, secret: &[u8]) -> String {
+fn sold_balance(sale: &str, secret: &[u8]) -> String {
     let id = id_of(&code_of(sale, secret));
     format!("{GIFT_CARD_PREFIX}{}", id.as_str())
 }
@@ -122,6 +129,9 @@ pub struct Card {
     #[schema(value_type = String, format = DateTime)]
     pub created_at: OffsetDateTime,
     is_blocked: bool,
+    /// The part of the first balance whose price went back to the buyer.
+    #[serde(skip)]
+    pub refunded: i64,
 }
 
 /// Returns a page of cards, the newest first, or a single card.
@@ -138,7 +148,7 @@ pub async fn list(
     let (at, last) =
         before.unwrap_or((OffsetDateTime::now_utc() + time::Duration::DAY, Uuid::max()));
     let cards = format!(
-        "select id, currency, amount, created_at,
+        "select id, currency, amount, created_at, refunded,
              exists (select from setting where kind = 'blocked_card' and setting.id = gift_card.id) as is_blocked
          from gift_card where {which} and (created_at, id) < ($2, $3) order by created_at desc, id desc limit $4"
     );
@@ -149,7 +159,7 @@ pub async fn list(
     within(cards.bind(i64::from(DEFAULT_PAGE_LIMIT)).fetch_all(sql)).await
 }
 
-/// Blocks a card, or allows it again. All instances know it after two seconds.
+/// Blocks a card, or allows it again. The inventory follows with [`Balances::reconcile`].
 pub async fn set_blocked(
     sql: &Connections,
     id: &Id,

@@ -2,6 +2,7 @@
 //! idempotent.
 
 pub(crate) mod claims;
+mod coupon_use;
 pub(crate) mod effects;
 pub(crate) mod orders;
 pub(crate) mod refund;

@@ -7,6 +7,7 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use catalog_api::Supply;
+use inventory_api::InventoryClient;
 use orders_api::{Contact, UnitsOf, Withdrawal};
 use orders_db::{Connections, DatabaseError, within};
 use orders_outbox::{OutboxRow, Units};
@@ -22,6 +23,7 @@ use crate::{
     booking,
     command::{Change, Command, Refused},
     effect::{Effect, effects},
+    gift_cards::{Balances, Claim, book_refund},
     provision,
     publish::event_of,
     state::may_confirm_to,
@@ -63,6 +65,9 @@ pub enum TransitionError {
     KeyReused,
     #[error("the order has the version {0} now")]
     Changed(i32),
+    /// Repeat the command.
+    #[error("the inventory has not withheld the balance of the refunded gift cards")]
+    NotWithheld(Claim),
     #[error(transparent)]
     Database(#[from] DatabaseError),
 }
@@ -73,6 +78,8 @@ pub struct StateStore {
     pub sql: Connections,
     /// Wakes the recovery after a change, because there may be new effects.
     pub wanted: Arc<Notify>,
+    /// Without it, the store refunds no gift card that has a balance.
+    inventory: Option<InventoryClient>,
 }
 
 type Decided<T> = Result<T, TransitionError>;
@@ -82,6 +89,14 @@ impl StateStore {
         Self {
             sql,
             wanted: Arc::new(Notify::new()),
+            inventory: None,
+        }
+    }
+
+    pub fn with_inventory(self, inventory: InventoryClient) -> Self {
+        Self {
+            inventory: Some(inventory),
+            ..self
         }
     }
 
@@ -95,6 +110,44 @@ impl StateStore {
 
     /// Executes a command, unless it was executed before. Returns the order afterwards.
     pub async fn transition(&self, request: &TransitionRequest) -> Decided<OrderAggregate> {
+        let claim = match self.try_transition(request).await {
+            Err(TransitionError::NotWithheld(claim)) => claim,
+            decided => return decided,
+        };
+        // Few commands need this, and the box keeps the state of the others small.
+        Box::pin(self.transition_with(claim, request)).await
+    }
+
+    /// Takes the balance of gift cards out of the inventory, and then refunds them.
+    async fn transition_with(
+        &self,
+        claim: Claim,
+        request: &TransitionRequest,
+    ) -> Decided<OrderAggregate> {
+        let Some(inventory) = &self.inventory else {
+            return Err(TransitionError::NotWithheld(claim));
+        };
+        let sql = &self.sql;
+        let balances = Balances { sql, inventory };
+        let order = request.order;
+        if let Err(error) = claim.withhold(balances).await {
+            tracing::warn!(%error, %order, "the balance of a gift card is not withheld");
+            return Err(TransitionError::NotWithheld(claim));
+        }
+        let decided = self.try_transition(request).await;
+        if let Err(error) = claim.end(balances).await {
+            tracing::info!(%error, %order, "a gift card gets back later what was not refunded");
+        }
+        match decided {
+            Err(TransitionError::NotWithheld(again)) if again.asks_the_same(&claim) => {
+                let sku = again.sku;
+                Err(TransitionError::Refused(Refused::CardIsUsed { sku }))
+            }
+            decided => decided,
+        }
+    }
+
+    async fn try_transition(&self, request: &TransitionRequest) -> Decided<OrderAggregate> {
         let decided = within(async {
             let mut sql = self.sql.acquire().await?;
             let mut transaction = sql.begin().await?;
@@ -236,6 +289,9 @@ async fn decide(
         Err(refused) => Ok(Err(refused)),
         Ok(None) => Ok(Ok(aggregate)),
         Ok(Some(change)) => {
+            if let Err(claim) = book_refund(sql, &aggregate, &change).await? {
+                return Ok(Err(TransitionError::NotWithheld(claim)));
+            }
             let fingerprint = fingerprint(request);
             let after = record_by_sub_order(sql, request, aggregate, change, &fingerprint, None);
             Ok(after.await?.ok_or(TransitionError::NotFound))
@@ -362,6 +418,7 @@ async fn withdraw(
         Ok(commands) => commands,
         Err(refused) => return Ok(Err(TransitionError::Refused(refused))),
     };
+    // These commands refund only what has not left, so they need no balance of a gift card.
     let last = commands.len() - 1;
     for (nth, command) in commands.into_iter().enumerate() {
         let change = match aggregate.state.decide(&command) {

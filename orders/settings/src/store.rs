@@ -226,15 +226,13 @@ impl SettingStore {
         let deleted = within(async {
             let mut sql = self.sql.acquire().await?;
             let mut transaction = sql.begin().await?;
-            // A discount with the same id begins with all of its uses.
-            let deleted = sqlx::query_scalar!(
+            // The inventory loses the uses that are left. A discount with the same id begins anew.
+            let deleted = sqlx::query_scalar::<_, i64>(
                 "with gone as (delete from setting where kind = $1 and id = $2 and version = $3 returning kind, id, version),
-                      uses as (delete from coupon_stock using gone where kind = 'discount' and discount_id = id)
+                      uses as (update coupon_stock set is_deleted = true from gone where kind = 'discount' and discount_id = id)
                  select version from gone",
-                kind.as_str(),
-                id,
-                version
             );
+            let deleted = deleted.bind(kind.as_str()).bind(id).bind(version);
             let Some(version) = deleted.fetch_optional(&mut *transaction).await? else {
                 return Ok(None);
             };

@@ -71,6 +71,10 @@ pub(crate) async fn repeat_since(
         total.sold_again += done.sold_again;
         total.short += done.short;
     }
+    drop(batches);
+    // Only now, because the orders have spent from these cards before they were blocked.
+    let withhold = sqlx::query("update gift_card set due_at = now() where adjusted_at >= $1");
+    withhold.bind(since).execute(&mut sql).await?;
     Ok(total)
 }
 

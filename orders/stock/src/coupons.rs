@@ -1,4 +1,8 @@
-//! Gives the inventory the uses of limited discounts and the balances of gift cards.
+//! Keeps the stock of a limited discount at its limit minus its uses.
+//!
+//! The inventory cannot take back a use that an order or a hold has. If the merchant lowers the
+//! limit below these, PostgreSQL keeps the difference as a surplus. Later raises, cancelled orders
+//! and released holds first count against it.
 //!
 //! PostgreSQL has each change of the stock before the inventory does it. After a crash, any
 //! instance repeats the same command, and the inventory does it once.
@@ -6,25 +10,29 @@
 use std::time::Duration;
 
 use anyhow::{Context, ensure};
-use inventory_api::{AdjustRequest, Consistency, InventoryClient, OutcomeCode, ReceiveRequest};
+use inventory_api::{
+    AdjustRequest, Consistency, InventoryClient, OutcomeCode, ReceiveRequest, Stock,
+};
 use orders_db::{Connections, within};
-use orders_pricing::{Id, coupon_sku, gift_card_sku, virtual_location};
+use orders_pricing::{Discount, Id, coupon_sku, virtual_location};
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 use sqlx::types::Json;
 use storefront_service::{
     background_context,
     jobs::{Job, skip_failed},
 };
 use storefront_types::{CommandId, Quantity, Sku};
+use time::OffsetDateTime;
 use uuid::Uuid;
 
-/// A new coupon or gift card works after this time.
+/// A new, changed or deleted coupon counts after this time.
 const EVERY: Duration = Duration::from_secs(1);
 
-/// Changes of one pass.
+/// Coupons of one pass.
 const AT_ONCE: i64 = 50;
 
-/// The next change of a coupon's stock.
+/// The next change of a coupon's stock. Older versions of `orders` also carry it out.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct ChangePlan {
     command: Uuid,
@@ -33,33 +41,40 @@ struct ChangePlan {
     units: i64,
 }
 
+#[derive(sqlx::FromRow)]
+struct Coupon {
+    id: String,
+    /// `None` if no limited discount has this id any more.
+    discount: Option<Value>,
+    version: Option<i64>,
+    /// Changes with each write, so a decision from an outdated row is never stored. `None` for a new
+    /// coupon.
+    row_version: Option<String>,
+    plan: Option<Json<ChangePlan>>,
+    /// The uses that the inventory has got, if it had taken back all that it was asked to. `None`
+    /// for a new coupon, also one with the id of a deleted one.
+    granted: Option<i64>,
+    short: i64,
+}
+
 /// Never ends.
 pub(crate) async fn run_coupon_stock((sql, inventory): (Connections, InventoryClient), job: Job) {
     job.every(EVERY, || stock_coupons(&sql, &inventory)).await;
 }
 
-/// Never ends.
-pub(crate) async fn run_gift_cards((sql, inventory): (Connections, InventoryClient), job: Job) {
-    job.every(EVERY, || activate_gift_cards(&sql, &inventory))
-        .await;
-}
-
 async fn stock_coupons(sql: &Connections, inventory: &InventoryClient) -> anyhow::Result<()> {
-    let changed = within(async {
-        let changed = sqlx::query!(
-            r#"select id, (value ->> 'max_redemptions')::integer as "limit!", units as "units?", plan as "plan?: Json<ChangePlan>"
-               from setting left join coupon_stock on discount_id = id
-               where kind = 'discount' and value ? 'max_redemptions'
-                 and (plan is not null or units is distinct from (value ->> 'max_redemptions')::integer)
-               limit $1"#,
-            AT_ONCE,
-        );
-        changed.fetch_all(sql).await
-    });
-    for row in changed.await? {
-        let planned = row.plan.map(|plan| plan.0);
-        let stocked = stock_coupon(sql, inventory, &row.id, planned, (row.limit, row.units));
-        skip_failed(&row.id, stocked.await);
+    // A coupon stays due while shoppers hold too many of its uses, so changed ones come first.
+    let due = sqlx::query_as::<_, Coupon>(
+        "select coalesce(limited.id, discount_id) as id, value as discount, version, coupon_stock.xmin::text as row_version, plan,
+             case when not is_deleted then units + surplus end as granted, coalesce(short, 0) as short
+         from (select id, version, value from setting where kind = 'discount' and value ? 'max_redemptions') limited
+             full join coupon_stock on discount_id = limited.id
+         where plan is not null or is_deleted
+             or (limited.id is not null and (setting_version is distinct from version or due_at <= now()))
+         order by setting_version is not distinct from version, due_at limit $1",
+    );
+    for coupon in within(due.bind(AT_ONCE).fetch_all(sql)).await? {
+        skip_failed(&coupon.id, stock_coupon(sql, inventory, &coupon).await);
     }
     Ok(())
 }
@@ -67,24 +82,25 @@ async fn stock_coupons(sql: &Connections, inventory: &InventoryClient) -> anyhow
 async fn stock_coupon(
     sql: &Connections,
     inventory: &InventoryClient,
-    discount: &str,
-    planned: Option<ChangePlan>,
-    limits: (i32, Option<i32>),
+    coupon: &Coupon,
 ) -> anyhow::Result<()> {
-    let id = Id::try_from(discount.to_owned()).ok();
-    let sku = id.as_ref().and_then(coupon_sku).context("no SKU")?;
-    let plan = match planned {
-        Some(plan) => plan,
-        None => match plan(sql, inventory, discount, &sku, limits).await? {
-            Some(plan) => plan,
-            // Another instance was faster.
-            None => return Ok(()),
-        },
+    let sku = coupon_sku(&Id::try_from(coupon.id.clone())?).context("no SKU")?;
+    let plan = match &coupon.plan {
+        Some(Json(plan)) => Some(plan.clone()),
+        None => {
+            let context = background_context();
+            let stock = inventory.stock(&context, &sku, Consistency::Linearizable);
+            let stock = stock.await?.unwrap_or_else(|| Stock::none(sku.clone()));
+            plan(sql, coupon, &stock).await?
+        }
+    };
+    let Some(plan) = plan else {
+        return Ok(());
     };
     change(inventory, &sku, plan.command, plan.units).await?;
     let done = sqlx::query!(
         "update coupon_stock set units = $2, plan = null where discount_id = $1 and plan ->> 'command' = $3",
-        discount,
+        coupon.id,
         plan.limit,
         plan.command.to_string(),
     );
@@ -92,42 +108,66 @@ async fn stock_coupon(
     Ok(())
 }
 
-/// Stores the next change in PostgreSQL.
+/// Stores the next change in PostgreSQL. `None`: none is due, or another instance was faster.
 async fn plan(
     sql: &Connections,
-    inventory: &InventoryClient,
-    discount: &str,
-    sku: &Sku,
-    (limit, units): (i32, Option<i32>),
+    coupon: &Coupon,
+    stock: &Stock,
 ) -> anyhow::Result<Option<ChangePlan>> {
-    let before = match units {
-        Some(units) => i64::from(units),
-        // An earlier discount with this id may have left some.
-        None => {
-            let stock = inventory
-                .stock(&background_context(), sku, Consistency::Linearizable)
-                .await?;
-            stock.map_or(0, |stock| {
-                i64::try_from(stock.available()).unwrap_or(i64::MAX)
-            })
-        }
+    let discount = coupon.discount.clone();
+    let discount: Option<Discount> = discount.map(serde_json::from_value).transpose()?;
+    if discount.is_none() && stock.on_hand() == 0 {
+        let forget =
+            sqlx::query("delete from coupon_stock where discount_id = $1 and xmin::text = $2");
+        let forget = forget.bind(&coupon.id).bind(&coupon.row_version);
+        within(forget.execute(sql)).await?;
+        return Ok(None);
+    }
+    let now = OffsetDateTime::now_utc();
+    let limit = discount.as_ref().and_then(|known| known.max_redemptions);
+    let limit = i32::try_from(limit.unwrap_or(0))?;
+    let until = discount.as_ref().and_then(|known| known.conditions.until);
+    // A region without PostgreSQL does not hear that a discount was ended or deleted.
+    let wanted = match until {
+        Some(until) if until <= now => 0,
+        _ => i64::from(limit),
     };
-    let plan = ChangePlan {
+    let granted = match coupon.granted {
+        Some(granted) => granted + (stock.totals.short.cast_signed() - coupon.short).max(0),
+        // A former discount with this id may have left some. Its holds count as uses.
+        None => stock.on_hand().cast_signed(),
+    };
+    let units = (wanted - granted).max(-stock.available().cast_signed());
+    let plan = (units != 0).then(|| ChangePlan {
         command: Uuid::new_v4(),
         limit,
-        units: i64::from(limit) - before,
-    };
-    let planned = within(async {
-        let planned = sqlx::query!(
-            "insert into coupon_stock (discount_id, plan) values ($1, $2)
-             on conflict (discount_id) do update set plan = excluded.plan where coupon_stock.plan is null and coupon_stock.units = $3",
-            discount,
-            serde_json::to_value(&plan).unwrap_or_default(),
-            units,
-        );
-        planned.execute(sql).await
+        units,
     });
-    Ok((planned.await?.rows_affected() == 1).then_some(plan))
+    // A checkout may take a use before the change does, and a hold may give one back.
+    let due_at = match units != 0 || (granted > wanted && stock.reserved() > 0) {
+        true => Some(now),
+        false => until.filter(|until| *until > now),
+    };
+    let is_reused_id = coupon.granted.is_none() && stock.totals.sold > 0;
+    let store = sqlx::query(
+        "insert into coupon_stock as known (discount_id, units, surplus, short, plan, setting_version, due_at, began_at, is_deleted)
+         values ($1, $3, $4, $5, $6, $7::bigint, $8, case when $9 then now() end, $7 is null)
+         on conflict (discount_id) do update set units = $3, surplus = $4, short = $5, plan = $6, setting_version = $7, due_at = $8,
+             began_at = coalesce(excluded.began_at, known.began_at), is_deleted = excluded.is_deleted
+         where known.xmin::text = $2",
+    );
+    let store = store
+        .bind(&coupon.id)
+        .bind(&coupon.row_version)
+        .bind(limit)
+        .bind(granted + units - i64::from(limit))
+        .bind(stock.totals.short.cast_signed())
+        .bind(plan.as_ref().map(Json))
+        .bind(coupon.version)
+        .bind(due_at)
+        .bind(is_reused_id);
+    let is_stored = within(store.execute(sql)).await?.rows_affected() == 1;
+    Ok(plan.filter(|_| is_stored))
 }
 
 /// Adds units to the stock of a SKU, or removes some.
@@ -178,32 +218,5 @@ async fn change(
         "the inventory refused: {:?}",
         done.outcome
     );
-    Ok(())
-}
-
-async fn activate_gift_cards(sql: &Connections, inventory: &InventoryClient) -> anyhow::Result<()> {
-    let issued = within(async {
-        let issued = sqlx::query!(
-            "select id, command, amount from gift_card where not is_active order by created_at limit $1",
-            AT_ONCE
-        );
-        issued.fetch_all(sql).await
-    });
-    for card in issued.await? {
-        let activated = async {
-            let sku = Id::try_from(card.id.clone())
-                .ok()
-                .as_ref()
-                .and_then(gift_card_sku)
-                .context("no SKU")?;
-            change(inventory, &sku, card.command, card.amount).await?;
-            let done = sqlx::query!(
-                "update gift_card set is_active = true where id = $1",
-                card.id
-            );
-            anyhow::Ok(within(done.execute(sql)).await?)
-        };
-        skip_failed(&card.id, activated.await);
-    }
     Ok(())
 }

@@ -4,11 +4,8 @@ use orders_db::low_priority;
 use storefront_service::jobs::Jobs;
 
 use crate::{
-    app::App,
-    coupons::{run_coupon_stock, run_gift_cards},
-    digital::Provider,
-    history::StockHistory,
-    incoming::Receipts,
+    app::App, coupons::run_coupon_stock, digital::Provider, gift_cards::run_gift_cards,
+    history::StockHistory, incoming::Receipts,
 };
 
 pub fn start_jobs(jobs: &mut Jobs, app: &App) {
@@ -26,7 +23,7 @@ pub fn start_jobs(jobs: &mut Jobs, app: &App) {
     );
     jobs.start(
         "gift-cards",
-        "new gift cards have no balance",
+        "new gift cards have no balance, or blocked ones keep it",
         &stores,
         run_gift_cards,
     );

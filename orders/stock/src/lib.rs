@@ -4,6 +4,7 @@
 mod app;
 mod coupons;
 mod digital;
+mod gift_cards;
 mod history;
 mod incoming;
 mod jobs;

@@ -16,7 +16,10 @@ use storefront_types::{CallContext, LocationId, Money, OrderId, Quantity, Sku};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-use super::refund::{self, RefundDue, Refunds};
+use super::{
+    coupon_use,
+    refund::{self, RefundDue, Refunds},
+};
 use crate::{
     Allocation, EffectBody, Plan, SECOND_SALE, StateStore, allocation_id, receipt_id, spread,
 };
@@ -40,6 +43,10 @@ const MAX_REFUND_WAIT_S: i64 = 3_600;
 
 /// Pause between two looks at a refund that the provider has accepted. Its webhook comes earlier.
 const ACCEPTED_S: i64 = 6 * 3_600;
+
+/// A plan has the time of the order's change for this long, and then the time of now. The inventory
+/// accepts the receipts of a plan for 47 hours after its time.
+const SAME_PLAN_TIME: Duration = Duration::from_secs(60 * 60);
 
 #[derive(Clone)]
 pub(crate) struct Effects {
@@ -139,6 +146,8 @@ impl Effects {
                 location,
                 plan: None,
             } => {
+                let ids = (effect.id, effect.order);
+                coupon_use::keep_if_not_free(&self.states.sql, ids, (sku, *quantity)).await?;
                 let plan = self
                     .plan(&context, effect, (sku, *quantity), location.as_ref())
                     .await?;
@@ -185,8 +194,7 @@ impl Effects {
         (sku, quantity): (&Sku, u32),
         said: Option<&LocationId>,
     ) -> Result<Plan, NotDone> {
-        let now_ms = OffsetDateTime::now_utc().unix_timestamp_nanos() / 1_000_000;
-        let made_at_ms = u64::try_from(now_ms).unwrap_or_default();
+        let made_at_ms = plan_time_ms(&self.states.sql, effect).await?;
         if let Some(location) = said {
             return Ok(Plan {
                 parts: vec![(location.clone(), quantity)],
@@ -326,6 +334,20 @@ async fn claim(sql: &Connections) -> Result<Vec<Claimed>, DatabaseError> {
             .collect())
     })
     .await
+}
+
+/// The ids of a plan's receipts contain its time. If a failover of PostgreSQL loses a plan, the next
+/// one has the same time, so the inventory receives the units once.
+async fn plan_time_ms(sql: &Connections, effect: &Claimed) -> Result<u64, DatabaseError> {
+    let changed_at = sqlx::query_scalar::<_, OffsetDateTime>(
+        "select at from order_transition where order_id = $1 and version = $2",
+    );
+    let changed_at = changed_at.bind(effect.order.uuid()).bind(effect.version);
+    let changed_at = within(changed_at.fetch_optional(sql)).await?;
+    let now = OffsetDateTime::now_utc();
+    let time = changed_at.filter(|at| (now - *at).abs() < SAME_PLAN_TIME);
+    let ms = time.unwrap_or(now).unix_timestamp_nanos() / 1_000_000;
+    Ok(u64::try_from(ms).unwrap_or_default())
 }
 
 /// Stores the plan unless there is one already. Returns the stored plan.

@@ -7,16 +7,13 @@ use inventory_api::InventoryClient;
 use orders_db::DatabaseError;
 use orders_outbox::Units;
 use orders_records::{
-    OrderAggregate, OrderCommand, StateStore, TransitionError, TransitionRequest, gift_cards,
-    provision,
+    OrderAggregate, OrderCommand, Refused, StateStore, TransitionError, TransitionRequest,
+    gift_cards, provision,
 };
 use storefront_service::jobs::{Job, skip_failed};
 use storefront_types::{Money, OrderId, Sku};
 
-use super::{
-    Digital, file, key,
-    take_back::{self, NotYet},
-};
+use super::{Digital, file, key, take_back};
 
 /// Shoppers look at the page of their order right after they have paid.
 const EVERY: Duration = Duration::from_millis(300);
@@ -36,8 +33,6 @@ enum NotProvided {
     Missing(Sku),
     #[error("PostgreSQL does not have the order yet")]
     NotRecorded,
-    #[error(transparent)]
-    NotTakenBack(#[from] NotYet),
     #[error("cannot change the order: {0}")]
     Changed(#[from] TransitionError),
     #[error(transparent)]
@@ -106,11 +101,25 @@ impl Provider {
             self.change(&order, OrderCommand::Provide { lines: ready })
                 .await?;
         }
-        let lines = take_back::unused(&self.digital, &self.inventory, &order).await?;
-        if !lines.is_empty() {
-            self.change(&order, OrderCommand::Return { lines }).await?;
-        }
+        self.take_back(&order).await?;
         missing.map_or(Ok(()), |sku| Err(NotProvided::Missing(sku)))
+    }
+
+    /// Refunds withdrawn goods, except for the lines whose gift cards were used.
+    async fn take_back(&self, order: &OrderAggregate) -> Result<(), TransitionError> {
+        let mut unused = take_back::withdrawn(order);
+        while !unused.is_empty() {
+            let lines = unused.clone();
+            match self.change(order, OrderCommand::Return { lines }).await {
+                Err(TransitionError::Refused(Refused::CardIsUsed { sku }))
+                    if unused.iter().any(|line| line.sku == sku) =>
+                {
+                    unused.retain(|line| line.sku != sku);
+                }
+                done => return done,
+            }
+        }
+        Ok(())
     }
 
     /// Fails if somebody has changed the order since it was read.

@@ -6,9 +6,12 @@ use axum::extract::{Path, State};
 use http::{HeaderMap, StatusCode};
 use inventory_api::Consistency;
 use orders_api::messages;
-use orders_http::{Answer, cursor, database_failed, required_key, unavailable};
+use orders_http::{Answer, cursor, database_failed, failed, required_key, unavailable};
 use orders_pricing::{Id, MAX_BALANCE, gift_card_sku};
-use orders_records::{Card, gift_cards};
+use orders_records::{
+    Card,
+    gift_cards::{self, Balances},
+};
 use serde::{Deserialize, Serialize};
 use storefront_service::{
     ProblemResponse, Staff, StrictJson, StrictQuery, background_context, invalid_field, private,
@@ -128,9 +131,10 @@ pub(super) async fn show(State(app): State<Arc<App>>, Path(id): Path<String>) ->
         .stock(&background_context(), &sku, Consistency::Linearizable)
         .await;
     let stock = stock.map_err(|_| unavailable(messages::inventory_unavailable()))?;
-    let balance = stock
-        .as_ref()
-        .map_or(0, |stock| stock.on_hand().cast_signed());
+    // A blocked card gets back what is withheld of it, except for the refunded part.
+    let balance = stock.as_ref().map_or(0, |stock| {
+        (stock.on_hand().cast_signed() + gift_cards::withheld(stock) - card.refunded).max(0)
+    });
     let balance = Money::new(
         balance,
         card.currency.parse().map_err(|_| ProblemType::Internal)?,
@@ -161,6 +165,12 @@ pub(super) async fn change(
     gift_cards::set_blocked(&app.sql, &card, patch.is_blocked)
         .await
         .map_err(database_failed)?;
+    let balances = Balances {
+        sql: &app.sql,
+        inventory: &app.inventory,
+    };
+    let reconciled = balances.reconcile(&id).await;
+    reconciled.map_err(|error| failed(error.as_ref(), messages::inventory_unavailable()))?;
     show(State(app), Path(id)).await
 }
 

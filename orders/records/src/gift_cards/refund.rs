@@ -1,0 +1,216 @@
+//! Refunds the price of a sold card only as far as the inventory has withheld its balance.
+//!
+//! 1. The transaction of the refund finds too little withheld, and returns a [`Claim`].
+//! 2. The shop stores the claim, and the inventory withholds what it can.
+//! 3. The transaction runs again, and books the refund on the card if enough is withheld.
+//! 4. The claim ends, or expires after a crash. The card gets back what was not refunded.
+
+use std::{collections::HashMap, time::Duration};
+
+use catalog_api::Supply;
+use futures_util::{StreamExt, TryStreamExt, stream};
+use orders_db::within;
+use sqlx::PgConnection;
+use storefront_types::{Money, Sku};
+
+use super::{Balances, code_of, id_of, issue, sale};
+use crate::{aggregate::OrderAggregate, command::Change, state::LineState};
+
+/// After a crash, a card lacks its balance for this time. A refund that takes longer is refused.
+const CLAIM_LASTS: Duration = Duration::from_secs(15);
+
+/// Each card takes some round trips to both stores, which may be on other continents.
+const CLAIM_LASTS_PER_CARD: Duration = Duration::from_millis(500);
+
+/// Cards at a time.
+const PARALLEL: usize = 4;
+
+/// A card that an order has bought.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct SoldCard {
+    sku: Sku,
+    /// See [`sale`].
+    sale: String,
+    balance: Money,
+}
+
+/// What a change asks of the cards of its order.
+enum Owed {
+    /// Each of these cards ends.
+    Whole(Vec<SoldCard>),
+    /// The cards together lose value until they are worth `kept`, but at most `refund`.
+    Amount {
+        cards: Vec<SoldCard>,
+        kept: i64,
+        refund: i64,
+    },
+}
+
+/// The balances that a refund needs.
+#[derive(Clone, Debug)]
+pub struct Claim {
+    /// A line whose cards lack them.
+    pub(crate) sku: Sku,
+    /// Each card with its id, and how much of it may be refunded afterwards.
+    cards: Vec<(SoldCard, String, i64)>,
+}
+
+/// The shop takes cards back from the end of their line.
+fn unrefunded(line: &LineState) -> u32 {
+    line.ordered - line.refunded
+}
+
+fn cards_of(
+    order: &OrderAggregate,
+    which: impl Fn(usize, &LineState) -> std::ops::Range<u32>,
+) -> Vec<SoldCard> {
+    let quote = &order.priced.quote;
+    let mut cards = Vec::new();
+    for (at, (line, state)) in quote.lines.iter().zip(&order.state.lines).enumerate() {
+        if line.supply == Supply::GiftCard && line.unit_price > 0 {
+            cards.extend(which(at, state).map(|nth| SoldCard {
+                sku: line.sku.clone(),
+                sale: sale(order.id, &line.sku, nth),
+                balance: Money::new(line.unit_price, quote.currency),
+            }));
+        }
+    }
+    cards
+}
+
+fn owed(order: &OrderAggregate, change: &Change) -> Option<Owed> {
+    if !order.priced.has_digital_goods() {
+        return None;
+    }
+    if let Change::Refunded {
+        lines,
+        refund,
+        seller,
+    } = change
+        && lines.is_empty()
+    {
+        // An amount counts against the other goods of its sub-order first.
+        let sub_order = order.of_part(seller.as_ref());
+        let order = sub_order.as_ref().unwrap_or(order);
+        let cards = cards_of(order, |_, line| 0..unrefunded(line));
+        let kept = order.priced.total().amount() - order.state.refunded - refund;
+        let value: i64 = cards.iter().map(|card| card.balance.amount()).sum();
+        return (value > kept).then_some(Owed::Amount {
+            cards,
+            kept,
+            refund: *refund,
+        });
+    }
+    let mut after = order.state.clone();
+    after.apply(change, order.placed_at);
+    // Nobody gets the code of a card that is refunded before it leaves.
+    let cards = cards_of(order, |at, line| {
+        unrefunded(&after.lines[at])..unrefunded(line).min(line.shipped)
+    });
+    (!cards.is_empty()).then_some(Owed::Whole(cards))
+}
+
+/// Books on the order's cards what `change` refunds of them. Writes nothing if it returns a claim.
+pub(crate) async fn book_refund(
+    sql: &mut PgConnection,
+    order: &OrderAggregate,
+    change: &Change,
+) -> Result<Result<(), Claim>, sqlx::Error> {
+    let Some(owed) = owed(order, change) else {
+        return Ok(Ok(()));
+    };
+    let (Owed::Whole(cards) | Owed::Amount { cards, .. }) = &owed;
+    let secret = sqlx::query_scalar::<_, Vec<u8>>("select key from link_key");
+    let secret = secret.fetch_one(&mut *sql).await?;
+    let id = |card: &SoldCard| id_of(&code_of(&card.sale, &secret)).as_str().to_owned();
+    let ids: Vec<String> = cards.iter().map(id).collect();
+    let rows = sqlx::query_as::<_, (String, i64, i64)>(
+        "select id, refunded, withheld from gift_card where id = any($1) order by id for update",
+    );
+    let rows = rows.bind(&ids).fetch_all(&mut *sql).await?.into_iter();
+    let known: HashMap<String, (i64, i64)> = rows
+        .map(|(id, refunded, withheld)| (id, (refunded, withheld)))
+        .collect();
+    let state = |id: &String| known.get(id).copied().unwrap_or_default();
+    let value = |(card, id): (&SoldCard, &String)| card.balance.amount() - state(id).0;
+    let value: i64 = cards.iter().zip(&ids).map(value).sum();
+    let due = match &owed {
+        Owed::Whole(_) => value,
+        Owed::Amount { kept, refund, .. } => (value - kept).clamp(0, *refund),
+    };
+    let mut missing = due;
+    let mut booked = vec![0; cards.len()];
+    let mut claimed = Vec::new();
+    let mut lacking = None;
+    for (at, (card, id)) in cards.iter().zip(&ids).enumerate().rev() {
+        let (refunded, withheld) = state(id);
+        let most = card.balance.amount().min(refunded + due);
+        booked[at] = (withheld.min(most) - refunded).clamp(0, missing);
+        missing -= booked[at];
+        if withheld < most {
+            lacking = Some(card.sku.clone());
+        }
+        claimed.push((card.clone(), id.clone(), most));
+    }
+    if let Some(sku) = lacking.filter(|_| missing > 0) {
+        return Ok(Err(Claim {
+            sku,
+            cards: claimed,
+        }));
+    }
+    let book = sqlx::query(
+        "update gift_card set refunded = refunded + booked.amount
+         from unnest($1::text[], $2::bigint[]) as booked (id, amount) where gift_card.id = booked.id",
+    );
+    book.bind(&ids).bind(booked).execute(sql).await?;
+    Ok(Ok(()))
+}
+
+impl Claim {
+    /// `false` if another change of the order came between the two claims.
+    pub(crate) fn asks_the_same(&self, other: &Self) -> bool {
+        self.cards == other.cards
+    }
+
+    fn ids(&self) -> Vec<String> {
+        self.cards.iter().map(|(_, id, _)| id.clone()).collect()
+    }
+
+    /// Lets the inventory withhold as much of the claim as the cards have.
+    pub(crate) async fn withhold(&self, balances: Balances<'_>) -> anyhow::Result<()> {
+        let ids = self.ids();
+        let known = sqlx::query_scalar::<_, String>("select id from gift_card where id = any($1)");
+        let known = within(known.bind(&ids).fetch_all(balances.sql)).await?;
+        for (card, id, _) in &self.cards {
+            // Staff can refund an amount a moment before the cards leave.
+            if !known.contains(id) {
+                issue(balances.sql, &card.sale, card.balance).await?;
+            }
+        }
+        let amounts: Vec<i64> = self.cards.iter().map(|(.., amount)| *amount).collect();
+        let lasts = CLAIM_LASTS + CLAIM_LASTS_PER_CARD * u32::try_from(ids.len())?;
+        let claim = sqlx::query(
+            "update gift_card set claimed = claim.amount, claimed_until = now() + make_interval(secs => $3)
+             from unnest($1::text[], $2::bigint[]) as claim (id, amount) where gift_card.id = claim.id",
+        );
+        let claim = claim.bind(&ids).bind(amounts).bind(lasts.as_secs_f64());
+        within(claim.execute(balances.sql)).await?;
+        self.reconcile(balances).await
+    }
+
+    /// Gives the cards back what was withheld and not refunded.
+    pub(crate) async fn end(&self, balances: Balances<'_>) -> anyhow::Result<()> {
+        let end = sqlx::query(
+            "update gift_card set claimed = 0, claimed_until = null, due_at = now() where id = any($1)",
+        );
+        within(end.bind(self.ids()).execute(balances.sql)).await?;
+        self.reconcile(balances).await
+    }
+
+    async fn reconcile(&self, balances: Balances<'_>) -> anyhow::Result<()> {
+        stream::iter(self.ids())
+            .map(Ok)
+            .try_for_each_concurrent(PARALLEL, |id| async move { balances.reconcile(&id).await })
+            .await
+    }
+}
