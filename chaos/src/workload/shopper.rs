@@ -1,11 +1,14 @@
 //! One shopper, who registers or is a guest, fills a cart, and retries the checkout until the
 //! result is known.
 
-use std::time::Duration;
+use std::{
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
 
-use orders_api::{Order, RegisterResponse, paths};
+use orders_api::{Cart, Order, RegisterResponse, paths};
 use serde_json::{Value, json};
-use storefront_types::{Problem, ProblemType};
+use storefront_types::{OrderId, Problem, ProblemType};
 use tokio::time::Instant;
 use uuid::Uuid;
 
@@ -109,6 +112,8 @@ pub struct Shopper {
     token: String,
     /// The shop takes payments.
     pays: bool,
+    /// The cart that the shop showed last, until it is bought or sold out.
+    cart: Arc<Mutex<Option<OrderId>>>,
 }
 
 impl Shopper {
@@ -118,6 +123,7 @@ impl Shopper {
             http,
             token: String::new(),
             pays: false,
+            cart: Arc::default(),
         };
         let email = format!("{}@shopper.example", Uuid::new_v4().simple());
         let body = json!({"email": email, "phone_number": "+4930123456"});
@@ -144,6 +150,7 @@ impl Shopper {
             http,
             token: String::new(),
             pays: false,
+            cart: Arc::default(),
         };
         let answer = shopper
             .post(
@@ -167,15 +174,17 @@ impl Shopper {
                 body,
             })?
             .to_owned();
+        shopper.see(answer).await;
         Ok(shopper)
     }
 
     /// The shopper whose session has begun with a link.
-    pub(super) const fn of_session(http: reqwest::Client, token: String) -> Self {
+    pub(super) fn of_session(http: reqwest::Client, token: String) -> Self {
         Self {
             http,
             token,
             pays: false,
+            cart: Arc::default(),
         }
     }
 
@@ -189,13 +198,29 @@ impl Shopper {
     }
 
     pub async fn add(&self, edge: &str, sku: &str, quantity: u32) -> Result<(), ShopperError> {
-        self.post(
-            edge,
-            paths::CART_ADD,
-            &json!({"sku": sku, "quantity": quantity}),
-        )
-        .await
-        .map(drop)
+        let line = json!({"sku": sku, "quantity": quantity});
+        let answer = self.post(edge, paths::CART_ADD, &line).await?;
+        self.see(answer).await;
+        Ok(())
+    }
+
+    /// Reads the cart again, as the shop asks for after a failover.
+    pub(super) async fn look(&self, edge: &str) {
+        let request = self.http.get(format!("http://{edge}{}", paths::CART));
+        let request = request.bearer_auth(&self.token).timeout(TIMEOUT);
+        // Without a response, the next checkout is refused too.
+        if let Ok(answer) = request.send().await {
+            self.see(answer).await;
+        }
+    }
+
+    async fn see(&self, answer: reqwest::Response) {
+        let cart = answer.json::<Cart>().await;
+        *self.cart() = cart.ok().and_then(|cart| cart.id);
+    }
+
+    fn cart(&self) -> MutexGuard<'_, Option<OrderId>> {
+        self.cart.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     async fn post(
@@ -244,7 +269,12 @@ impl Shopper {
         let mut ticket = None;
         loop {
             match self.ask_to_check_out(edge, key, ticket.as_deref()).await {
-                Ok(response) => return response,
+                Ok(response) => {
+                    if response.heard != CheckoutResult::Unknown {
+                        *self.cart() = None;
+                    }
+                    return response;
+                }
                 Err(place) if began.elapsed() + place.retry_after < LONGEST_LINE => {
                     tokio::time::sleep(place.retry_after).await;
                     ticket = Some(place.ticket);
@@ -273,6 +303,9 @@ impl Shopper {
             .post(format!("http://{edge}{}", paths::CHECKOUT))
             .bearer_auth(&self.token);
         let mut order = json!({"delivery_address": address});
+        if let Some(cart) = *self.cart() {
+            order["cart_id"] = json!(cart);
+        }
         if self.pays {
             order["payment_method"] = json!(CARD);
         }
@@ -312,7 +345,6 @@ impl Shopper {
                         lines: lines.collect(),
                     }
                 }),
-            // Other conflicts, such as a changed price, do not use up the key.
             409 => answer
                 .json::<Problem>()
                 .await
@@ -383,6 +415,7 @@ mod tests {
             http: reqwest::Client::new(),
             token: "token".to_owned(),
             pays: false,
+            cart: Arc::default(),
         };
         let edge_work = async {
             let first = respond(

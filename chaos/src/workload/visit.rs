@@ -312,7 +312,7 @@ impl Shop {
         intended: Instant,
         impatient: Option<bool>,
     ) -> Option<Uuid> {
-        let key = Uuid::new_v4().to_string();
+        let mut key = Uuid::new_v4().to_string();
         self.meter.awaits(intended, home, "checkout");
         for attempt in 0..ATTEMPTS {
             let (edge, region) = &self.edges[(at + attempt as usize) % self.edges.len()];
@@ -347,14 +347,19 @@ impl Shop {
             };
             let edge = edge.clone();
             let region = region.clone();
-            let key = key.clone();
+            let used_key = key.clone();
+            let confirms_again = out == Out::Fail && status == Some(409);
+            if confirms_again {
+                shopper.look(&edge).await;
+                key = Uuid::new_v4().to_string();
+            }
             let ret = ret.filter(|_| out != Out::Unknown || status.is_some());
             let shopper = nth;
             let home_name = home.to_owned();
             let cart = cart.clone();
             let line = Checkout {
                 shopper,
-                key,
+                key: used_key,
                 edge,
                 region,
                 home: home_name,
@@ -379,6 +384,7 @@ impl Shop {
                     self.meter.left(intended, home, "checkout");
                     return None;
                 }
+                _ if confirms_again => continue,
                 _ => {}
             }
             tokio::time::sleep(PAUSE * (attempt + 1)).await;
