@@ -360,7 +360,7 @@ impl Shopper {
     }
 
     /// Tries one edge after the other with the same key, until the result is known. Gives up after
-    /// `attempts`.
+    /// `attempts`. If the shop asks for it after a failover, confirms the cart again with a new key.
     pub async fn check_out_until_known(
         &self,
         edges: &[String],
@@ -368,12 +368,16 @@ impl Shopper {
         key: &str,
         attempts: usize,
     ) -> CheckoutResult {
+        let mut key = key.to_owned();
         for attempt in 0..attempts {
-            let heard = self
-                .check_out(&edges[(first + attempt) % edges.len()], key)
-                .await;
-            if heard != CheckoutResult::Unknown {
-                return heard;
+            let edge = &edges[(first + attempt) % edges.len()];
+            let response = self.check_out_fully(edge, &key).await;
+            if response.heard != CheckoutResult::Unknown {
+                return response.heard;
+            }
+            if response.status == Some(409) {
+                self.look(edge).await;
+                key.push('-');
             }
         }
         CheckoutResult::Unknown
