@@ -2,7 +2,6 @@
 //! money.
 
 mod balance;
-mod refund;
 
 use hmac::{Hmac, KeyInit, Mac};
 use orders_db::{Connections, DatabaseError, within};
@@ -19,8 +18,6 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 pub use balance::{Balances, withheld};
-pub use refund::Claim;
-pub(crate) use refund::book_refund;
 
 /// Letters and digits that people do not mix up. [`symbol`] understands those that are missing.
 const SYMBOLS: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";

@@ -9,6 +9,7 @@ mod bulk_actions;
 mod columns;
 mod command;
 mod effect;
+pub mod gift_card_refunds;
 pub mod gift_cards;
 mod jobs;
 mod link;

@@ -13,8 +13,12 @@ use orders_db::within;
 use sqlx::PgConnection;
 use storefront_types::{Money, Sku};
 
-use super::{Balances, code_of, id_of, issue, sale};
-use crate::{aggregate::OrderAggregate, command::Change, state::LineState};
+use crate::{
+    aggregate::OrderAggregate,
+    command::Change,
+    gift_cards::{Balances, code_of, id_of, issue, sale},
+    state::LineState,
+};
 
 /// After a crash, a card lacks its balance for this time. A refund that takes longer is refused.
 const CLAIM_LASTS: Duration = Duration::from_secs(15);
