@@ -1,5 +1,6 @@
 //! A cart that two regions serve, one after the other.
 
+use redis::AsyncCommands;
 use serde_json::{Value, json};
 use test_servers::{ServiceProcess, TestRedis};
 
@@ -32,11 +33,12 @@ impl Regions {
         running.database_url = direct;
         let at_home = Shopper::guest(&running, &home);
         at_home.fill(&[("LAMP", 1), ("MUG", 2)]).await;
-        let mut sql = running.sql().await;
+        // Until Redis knows of the save, a failback merges, and asks for a new confirmation.
+        let home_redis = redis::Client::open(running.redis_url.as_str()).unwrap();
+        let mut home_redis = home_redis.get_multiplexed_async_connection().await.unwrap();
         eventually("the saved cart", async || {
-            let saved =
-                sqlx::query("select from cart where jsonb_array_length(record->'lines') = 2");
-            saved.fetch_optional(&mut sql).await.unwrap()
+            let unsaved: u32 = home_redis.scard("carts-unsaved").await.unwrap();
+            (unsaved == 0).then_some(())
         })
         .await;
         let away = Shopper {
