@@ -2,6 +2,7 @@
 
 use std::{
     env, fs,
+    io::{self, IsTerminal},
     path::Path,
     process::Stdio,
     thread,
@@ -15,6 +16,7 @@ use crate::{
     build::Programs,
     cargo::{WORKSPACE, cargo},
     supervisor::Supervisor,
+    tail,
     topology::Spec,
     topology_dir::TopologyDir,
 };
@@ -55,6 +57,8 @@ struct Check {
     /// Variables for the tests, such as the addresses of servers.
     environment: Vec<(&'static str, String)>,
     failed: Vec<&'static str>,
+    /// The end of each failed step's output. Thousands of lines follow it in a log.
+    tails: Vec<String>,
     /// Steps that cannot run on this machine, each with its reason.
     skipped: Vec<&'static str>,
     /// The duration of each step.
@@ -76,7 +80,17 @@ impl Check {
         command.env("CARGO_TARGET_DIR", installation::home());
         // Backtraces of async code have a hundred lines and hide the error message.
         command.env("RUST_BACKTRACE", "0");
-        let passed = command.status()?.success();
+        // In a terminal, cargo keeps its colors and progress bars.
+        let passed = if io::stderr().is_terminal() {
+            command.status()?.success()
+        } else {
+            let tail = tail::of_failure(command)?;
+            let repeated = tail
+                .as_ref()
+                .map(|tail| format!("── {name} ended with\n{tail}"));
+            self.tails.extend(repeated);
+            tail.is_none()
+        };
         eprintln!(
             "── {name} {} after {} s",
             if passed { "passed" } else { "FAILED" },
@@ -182,6 +196,7 @@ pub(crate) fn run(nightly: bool) -> anyhow::Result<u8> {
     let mut check = Check {
         environment,
         failed: Vec::new(),
+        tails: Vec::new(),
         skipped: Vec::new(),
         times: Vec::new(),
     };
@@ -214,6 +229,9 @@ pub(crate) fn run(nightly: bool) -> anyhow::Result<u8> {
         server.wait()?;
     }
     remove(Some(&folder));
+    for tail in &check.tails {
+        eprintln!("{tail}");
+    }
     for (name, time) in &check.times {
         eprintln!("{:>6} s  {name}", time.as_secs());
     }

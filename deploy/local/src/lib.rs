@@ -27,6 +27,7 @@ mod seed;
 mod show;
 mod sqlx_prepare;
 mod supervisor;
+mod tail;
 mod topology;
 mod topology_dir;
 

@@ -1,0 +1,57 @@
+//! Runs a command, and keeps the end of its error output.
+
+use std::{
+    collections::VecDeque,
+    io::{self, BufRead, BufReader},
+    process::{Command, Stdio},
+    sync::mpsc,
+    thread,
+    time::Duration,
+};
+
+/// Room for the names and messages of a few failed tests.
+const MAX_LINES: usize = 60;
+
+/// A process that the command left behind can keep the output open.
+const MAX_WAIT: Duration = Duration::from_secs(5);
+
+/// Passes the error output on. Returns its last lines if the command failed.
+pub(crate) fn of_failure(mut command: Command) -> io::Result<Option<String>> {
+    let mut child = command.stderr(Stdio::piped()).spawn()?;
+    let output = child.stderr.take().expect("the output is piped");
+    let (sender, receiver) = mpsc::channel();
+    thread::spawn(move || {
+        let mut lines = VecDeque::new();
+        for line in BufReader::new(output).split(b'\n').map_while(Result::ok) {
+            let line = String::from_utf8_lossy(&line).into_owned();
+            eprintln!("{line}");
+            if lines.len() == MAX_LINES {
+                lines.pop_front();
+            }
+            lines.push_back(line);
+        }
+        sender.send(Vec::from(lines).join("\n"))
+    });
+    let status = child.wait()?;
+    let tail = receiver.recv_timeout(MAX_WAIT).unwrap_or_default();
+    Ok((!status.success()).then_some(tail))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn run(script: &str) -> Option<String> {
+        let mut command = Command::new("sh");
+        command.args(["-c", script]);
+        of_failure(command).unwrap()
+    }
+
+    #[test]
+    fn only_a_failure_keeps_its_last_lines() {
+        assert_eq!(run("echo fine >&2"), None);
+        let tail = run("seq 100 >&2; exit 1").unwrap();
+        assert_eq!(tail.lines().next(), Some("41"));
+        assert_eq!(tail.lines().last(), Some("100"));
+    }
+}
