@@ -20,6 +20,8 @@ const MAX_SHIFT: f64 = 0.01;
 const MEASURE: &str = "(() => {
     const root = document.documentElement, shifts = new PerformanceObserver(() => {});
     shifts.observe({type: 'layout-shift', buffered: true});
+    const moves = shifts.takeRecords();
+    const place = ({x, y}) => [x, y].map(Math.round).join();
     const files = performance.getEntriesByType('resource').filter(({name}) => name.includes('/assets/'));
     const sum = (numbers) => numbers.reduce((a, b) => a + b, 0);
     const isCut = (element) => element.checkVisibility() && element.scrollWidth > element.clientWidth + 1;
@@ -29,7 +31,9 @@ const MEASURE: &str = "(() => {
         cut: [...document.querySelectorAll('.cats a, .button, h1')].filter(isCut).map((element) => element.innerText),
         unhidden: [...document.querySelectorAll('[hidden]:not(:target)')].filter((element) => element.checkVisibility({visibilityProperty: true})).length,
         bytes: sum([...performance.getEntriesByType('navigation'), ...files].map((file) => file.encodedBodySize)),
-        shift: sum(shifts.takeRecords().map((shift) => shift.value)),
+        shift: sum(moves.map((move) => move.value)),
+        moved: moves.flatMap((move) => move.sources).map(({node, previousRect, currentRect}) =>
+            `${node?.nodeName}.${node?.classList} from ${place(previousRect)} to ${place(currentRect)}`),
     };
 })()";
 
