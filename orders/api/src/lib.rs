@@ -21,22 +21,22 @@ pub mod discount_rule;
 mod found_order;
 mod incoming;
 mod internal;
-mod life;
 pub mod messages;
 mod order_batch;
+mod order_state;
 mod order_status;
-mod part;
-mod part_work;
 mod payment;
+mod payment_method;
 mod pick_up;
 mod prepared_cart;
 mod price_rules;
 mod quote;
 mod quote_preview;
 pub mod redacted;
+mod seller_fulfilment;
 mod shipping_offer;
+mod sub_order;
 mod visits;
-mod way_to_pay;
 mod withdrawal;
 
 pub use account::{JoinRequest, RegisterRequest, RegisterResponse, User};
@@ -72,16 +72,17 @@ pub use internal::{
     OrdersToTell, OrdersToTellRequest, PurchaseAnswer, PurchaseRequest, PushSubscription,
     SkuOnSale, SkusOnSale, StockRequest,
 };
-pub use life::{
+pub use order_batch::{BatchOutcome, BatchOutcomes, BatchedOrder, OrderBatch, OrderBatchReport};
+pub use order_state::{
     AllocateCommand, CancelRequest, EffectState, HistoryEntry, OrderDetail, PayCommand,
     PlainCommand, RefundCommand, RefundedGoods, ReturnCommand, ReturnLine, ReturnRequestBody,
     ShipCommand, TIME_LIMIT, TrackCommand, TrackedOrder, UnitsFrom,
 };
-pub use order_batch::{BatchOutcome, BatchOutcomes, BatchedOrder, OrderBatch, OrderBatchReport};
 pub use order_status::OrderStatus;
-pub use part::{MAX_CART_SELLERS, OrderPart, PartGoods};
-pub use part_work::{CancelCommand, LatePart, PartForSeller};
 pub use payment::{PaymentPhase, PaymentSummary};
+pub use payment_method::{
+    AwaitedPayment, OrderPayment, PayBackCommand, PaymentFee, PaymentOffer, WayToPay,
+};
 pub use pick_up::{PickUp, PickUpPlace};
 pub use prepared_cart::{
     BoughtCart, BoughtLine, CartFate, Draft, Estimate, EstimateRequest, FillRequest, Filled,
@@ -93,12 +94,11 @@ pub use quote::{
     NO_SHIPPING, QuoteRequest, QuotedLine,
 };
 pub use quote_preview::{QuotePreview, QuoteTotals, QuotedShipping};
+pub use seller_fulfilment::{CancelCommand, LatePart, PartForSeller};
 pub use shipping_offer::{DeliveryDays, ShippingOffer};
+pub use sub_order::{MAX_CART_SELLERS, OrderPart, PartGoods};
 pub use visits::{
     MAX_REPORTED_QUARTERS, QUARTER_SECONDS, VisitCounts, VisitReport, VisitsOfQuarter,
-};
-pub use way_to_pay::{
-    AwaitedPayment, OrderPayment, PayBackCommand, PaymentFee, PaymentOffer, WayToPay,
 };
 pub use withdrawal::{Withdrawal, WithdrawalPeriod, WithdrawalRequest, WithdrawalRight};
 

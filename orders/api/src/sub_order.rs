@@ -1,4 +1,4 @@
-//! What one seller, or the shop itself, delivers of a cart or an order.
+//! Sub-orders: the lines of a cart or an order that one seller, or the shop, delivers.
 
 use serde::{Deserialize, Serialize};
 use storefront_types::{Money, SellerId, Sku};

@@ -1,4 +1,4 @@
-//! The work on the parts of orders: late ones, cancellations, and messages to sellers.
+//! Fulfilment by sellers: late sub-orders, cancellations, and the data of their notifications.
 
 use serde::{Deserialize, Serialize};
 use storefront_types::{OrderId, SellerId};
@@ -34,7 +34,7 @@ pub struct CancelCommand {
     pub seller: Option<SellerId>,
     /// At most 500 characters.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<crate::life::CommandReason>)]
+    #[schema(value_type = Option<crate::order_state::CommandReason>)]
     pub reason: Option<String>,
 }
 

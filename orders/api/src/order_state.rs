@@ -1,4 +1,4 @@
-//! The life of an order: its history, and the commands of shoppers and operators.
+//! The state and history of an order, and the commands that change it.
 
 use serde::{Deserialize, Serialize};
 use storefront_types::{LocationId, Money, Quantity, SellerId, ShopperId, Sku};

@@ -1,4 +1,4 @@
-//! Ways to pay, and the money of an order that is paid without the payment provider.
+//! Payment methods, and offline payments, which bypass the payment provider.
 
 use serde::{Deserialize, Serialize};
 use storefront_types::{Money, OrderId, enum_names};
