@@ -26,12 +26,12 @@ pub struct Block {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum BlockKind {
-    /// Each picture stands beside its text.
+    /// Each image stands beside its text.
     ImageWithText,
     Columns,
-    /// A large picture beside smaller ones.
+    /// A large image beside smaller ones.
     Collage,
-    /// The link of each part leads to a video. The picture shows before it plays.
+    /// The link of each part leads to a video. The image shows before it plays.
     Video,
     /// A form for an e-mail address.
     Newsletter,

@@ -68,11 +68,11 @@ pub mod paths {
     pub const SITEMAP: &str = "/internal/v1/sitemaps/{number}";
     /// `?shop_url=&after=`: a part of the feed for Google Merchant Center. Internal.
     pub const GOOGLE_FEED: &str = "/internal/v1/google-feed";
-    /// Pictures of products and reviews.
+    /// Images of products and reviews.
     pub const IMAGE: &str = "/images/{name}";
     /// `POST {"skus": [...]}` -> [`crate::PriceQuotes`]. Internal.
     pub const PRICES: &str = "/v1/prices";
-    /// `POST` [`crate::GoodsRequest`] -> [`crate::Goods`]: titles, links and pictures of a whole
+    /// `POST` [`crate::GoodsRequest`] -> [`crate::Goods`]: titles, links and images of a whole
     /// cart in one request. Internal.
     pub const GOODS: &str = "/internal/v1/goods";
     /// `POST` [`crate::ProductNames`] -> those that no product on sale has. Internal.

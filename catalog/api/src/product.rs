@@ -207,8 +207,8 @@ pub struct VariantOption {
     pub value: String,
 }
 
-/// Returns the place of the option that decides which picture a variant has, mostly the color. Each
-/// variant comes with its options and the address of its picture.
+/// Returns the place of the option that decides which image a variant has, mostly the color. Each
+/// variant comes with its options and the URL of its image.
 pub fn pictured_option(variants: &[(&[VariantOption], Option<&str>)]) -> Option<usize> {
     let most = variants.iter().map(|(options, _)| options.len()).max()?;
     (0..most).find(|option| {
@@ -456,7 +456,7 @@ pub struct Good {
     pub options: Vec<String>,
     /// Handle of the product in this language, for a link.
     pub handle: String,
-    /// The variant's own picture, or the first one of the product.
+    /// The variant's own image, or the first one of the product.
     pub image: Option<Image>,
     /// Shoppers have no right to withdraw from the purchase.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]

@@ -207,7 +207,7 @@ async fn add_picture(
     body: Bytes,
 ) -> Answer {
     let id = product_id(&id)?;
-    // Nobody may store a picture under the id of another's product.
+    // Nobody may store an image under the id of another's product.
     let mut sql = state.pool.acquire().await.map_err(database_error)?;
     find(&mut sql, &staff.scope(), id).await?;
     drop(sql);

@@ -37,7 +37,7 @@ const MAX_OPTION_WORDS: usize = 1_000;
 
 const MAX_PAGES: usize = 50;
 
-/// Every visitor loads the home page, and blocks come with pictures.
+/// Every visitor loads the home page, and blocks come with images.
 const MAX_BLOCKS: usize = 20;
 const MAX_PARTS: usize = 6;
 /// Characters of a text in a block. Longer ones have a page of their own.

@@ -89,7 +89,7 @@ impl<W: Write> Writer<W> {
         })
     }
 
-    /// The complete address of a path of the shop, or of a picture elsewhere.
+    /// The complete URL of a path of the shop, or of an image elsewhere.
     fn address(&self, path: &str) -> Option<String> {
         let address = match path.strip_prefix('/') {
             // Without the dot, a colon in the path would end the name of a scheme.

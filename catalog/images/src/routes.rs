@@ -15,7 +15,7 @@ use crate::store::ImageStore;
 const DRAWINGS: &str = include_str!("../../assets/goods.svg");
 const PALETTES: &str = include_str!("../../assets/palettes.css");
 
-/// Pictures change only with a new version of this program.
+/// Images change only with a new version of this program.
 const CACHEABLE: HeaderValue = HeaderValue::from_static("public, max-age=86400");
 
 /// The route that serves images.
@@ -23,7 +23,7 @@ pub fn routes() -> OpenApiRouter<ImageStore> {
     OpenApiRouter::default().route(paths::IMAGE, get(serve))
 }
 
-/// `/images/<drawing>-<palette>.svg`, or the name of an uploaded picture.
+/// `/images/<drawing>-<palette>.svg`, or the name of an uploaded image.
 async fn serve(
     State(images): State<ImageStore>,
     headers: HeaderMap,

@@ -18,7 +18,8 @@ use uuid::Uuid;
 const MAX_LISTED: i64 = 200;
 
 #[derive(Debug, FromRow, Serialize, ToSchema)]
-struct FailedPicture {
+#[schema(as = FailedPicture)]
+struct FailedImage {
     #[schema(value_type = ProductId)]
     product_id: Uuid,
     title: String,
@@ -33,13 +34,14 @@ struct FailedPicture {
 
 /// How far the work is.
 #[derive(Debug, Serialize, ToSchema)]
-struct PictureCopies {
+#[schema(as = PictureCopies)]
+struct ImageCopies {
     copied: i64,
     /// Pictures that the shop still wants to copy.
     waiting: i64,
     failed: i64,
     /// Some of those that failed.
-    failures: Vec<FailedPicture>,
+    failures: Vec<FailedImage>,
 }
 
 /// Image copying in the admin API.
@@ -65,7 +67,7 @@ async fn progress(pool: &Pool, scope: &Scope, status: StatusCode) -> Answer {
         .fetch_all(pool)
         .await
         .map_err(database_error)?;
-    let progress = PictureCopies {
+    let progress = ImageCopies {
         copied,
         waiting,
         failed,
@@ -75,14 +77,14 @@ async fn progress(pool: &Pool, scope: &Scope, status: StatusCode) -> Answer {
 }
 
 /// Returns how many pictures of other shops are copied, and which failed.
-#[utoipa::path(get, path = paths::PICTURE_COPIES, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 200, body = PictureCopies)))]
+#[utoipa::path(get, path = paths::PICTURE_COPIES, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 200, body = ImageCopies)))]
 async fn show(State(pool): State<Pool>, staff: Staff) -> Answer {
     progress(&pool, &staff.scope(), StatusCode::OK).await
 }
 
 /// Copies all pictures that products show from other shops, in the background. Also tries those
 /// again that failed.
-#[utoipa::path(post, path = paths::PICTURE_COPIES, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 202, body = PictureCopies)))]
+#[utoipa::path(post, path = paths::PICTURE_COPIES, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 202, body = ImageCopies)))]
 async fn start(State(pool): State<Pool>, staff: Staff) -> Answer {
     crate::copy::copy_all(&pool, staff.scope().as_argument())
         .await

@@ -25,7 +25,7 @@ use crate::{
     source::{ABOVE, Source},
 };
 
-/// Limit of rows for one product. It allows several pictures for every variant.
+/// Limit of rows for one product. It allows several images for every variant.
 const MAX_ROWS: usize = 10_000;
 
 /// Size limit of the rows of one product. Some files repeat the description for every variant.

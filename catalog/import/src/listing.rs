@@ -95,7 +95,7 @@ pub(crate) struct Listing {
     pub(crate) tags: Option<Vec<String>>,
     pub(crate) tax_category: Option<String>,
     pub(crate) state: Option<ProductState>,
-    /// Each picture once, with the position of its row.
+    /// Each image once, with the position of its row.
     pub(crate) pictures: Vec<(usize, Image)>,
     /// Names of the options. The file can lack them.
     pub(crate) options: Vec<Option<String>>,
@@ -203,7 +203,7 @@ impl Listing {
         listing.options = options(&rows);
         listing.read_pictures(&rows);
         for (at, row) in rows.iter().enumerate() {
-            // The others only add a picture, or texts of the product.
+            // The others only add an image, or texts of the product.
             if row.kind != RowKind::Product && row.has_variant() {
                 let variant = listing.read_variant(at, row, numbers);
                 listing.variants.push(variant);
@@ -224,7 +224,7 @@ impl Listing {
         self.rows.iter().any(|row| row.is_count)
     }
 
-    /// Addresses of all pictures in the file.
+    /// URLs of all images in the file.
     pub(crate) fn picture_sources(&self) -> impl Iterator<Item = &str> {
         let of_product = self.pictures.iter().map(|(_, image)| image);
         let of_variants = self

@@ -84,7 +84,7 @@ pub(crate) struct Report {
     /// Why `--archive-missing` archived nothing.
     pub(crate) not_archived: Option<String>,
     pub(crate) variants: u64,
-    /// Variants and pictures that the import deletes.
+    /// Variants and images that the import deletes.
     pub(crate) deleted: u64,
     /// Products that go off sale.
     pub(crate) hidden: u64,
@@ -104,7 +104,7 @@ pub(crate) struct Report {
     pub(crate) unknown_columns: Vec<String>,
     /// Some products that a dry run would create or change.
     pub(crate) examples: Vec<Example>,
-    /// A remark already says that pictures come from another shop.
+    /// A remark already says that images come from another shop.
     #[serde(skip)]
     pub(crate) names_foreign_pictures: bool,
 }
@@ -279,7 +279,7 @@ impl Report {
         }
     }
 
-    /// Merchants close the old shop after they have moved, and its pictures vanish.
+    /// Merchants close the old shop after they have moved, and its images vanish.
     fn note_pictures(&mut self, product: &ProductRecord) {
         let mut sources = product.images.iter().map(|image| &image.src);
         if self.names_foreign_pictures || !sources.any(|src| src.starts_with("http")) {

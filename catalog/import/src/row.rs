@@ -30,7 +30,7 @@ pub(crate) struct Damage {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Picture {
+pub(crate) struct ImageCells {
     pub(crate) src: Cell,
     pub(crate) alt: Option<Cell>,
 }
@@ -113,7 +113,7 @@ pub(crate) struct Row {
     pub(crate) barcode: Option<Cell>,
     pub(crate) contents: Option<Cell>,
     pub(crate) contents_unit: Option<Cell>,
-    pub(crate) pictures: Vec<Picture>,
+    pub(crate) pictures: Vec<ImageCells>,
     pub(crate) variant_picture: Option<Cell>,
 }
 

@@ -413,7 +413,7 @@ pub(crate) fn with_lines(text: &str) -> String {
     paragraphs(text)
 }
 
-/// Reads one or several addresses of pictures. An address itself can have commas and spaces.
+/// Reads one or several URLs of images. A URL itself can have commas and spaces.
 pub(crate) fn addresses(text: &str) -> Vec<&str> {
     let is_between = |c: char| matches!(c, ',' | ';' | '|' | ' ');
     let starts = text.match_indices("http").map(|(at, _)| at).filter(|at| {

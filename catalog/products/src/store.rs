@@ -306,7 +306,7 @@ pub async fn handles_by_short_sku(
     Ok(found.into_iter().collect())
 }
 
-/// Returns the paths of the pictures that the shop has copied, by their old addresses.
+/// Returns the paths of the images that the shop has copied, by their old URLs.
 pub async fn copied_pictures(
     sql: &mut PgConnection,
     sources: &[&str],

@@ -12,7 +12,7 @@ const MAX_PICTURES: usize = 5;
 /// Reviews that a shopper may write or change in a day.
 pub(crate) const MAX_DAILY: i32 = 20;
 
-/// Pictures that a shopper may upload in a day.
+/// Images that a shopper may upload in a day.
 pub(crate) const MAX_DAILY_PICTURES: i32 = 50;
 
 /// Votes and reports of a shopper in a day.

@@ -448,7 +448,7 @@ pub(crate) async fn add_picture(
         .map(drop)
 }
 
-/// Returns whether the shopper uploaded all of these pictures.
+/// Returns whether the shopper uploaded all of these images.
 pub(crate) async fn owns_pictures(
     sql: &Pool,
     shopper: ShopperId,

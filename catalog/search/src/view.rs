@@ -72,7 +72,7 @@ fn translation<'a>(
     content.translations.get(language?)
 }
 
-/// The colors of a product, if each has its own picture.
+/// The colors of a product, if each has its own image.
 fn looks(variants: &[VariantRecord], reader: Reader<'_>) -> Vec<String> {
     let pictures = variants.iter().map(|variant| {
         let picture = variant.image.as_ref().map(|image| image.src.as_str());

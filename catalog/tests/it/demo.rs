@@ -1,4 +1,4 @@
-//! The demo catalog: `catalog generate`, and the pictures of its products.
+//! The demo catalog: `catalog generate`, and the images of its products.
 
 use std::{
     collections::HashSet,

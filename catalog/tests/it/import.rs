@@ -500,7 +500,7 @@ async fn former_addresses_lead_to_the_product() {
     assert_eq!(report["new"], json!(0), "{report}");
 }
 
-/// A shop on this machine that has one picture, a redirect to it, and a page. Also returns the
+/// A shop on this machine that has one image, a redirect to it, and a page. Also returns the
 /// number of its requests.
 async fn old_shop() -> (String, Arc<AtomicUsize>) {
     let mut picture = std::io::Cursor::new(Vec::new());
@@ -509,7 +509,7 @@ async fn old_shop() -> (String, Arc<AtomicUsize>) {
         .write_to(&mut picture, image::ImageFormat::Png)
         .unwrap();
     let mut picture = picture.into_inner();
-    // Cameras add more data after the picture. An upload may be as large.
+    // Cameras add more data after the image. An upload may be as large.
     picture.resize(10 * 1024 * 1024, 0);
     let picture = axum::body::Bytes::from(picture);
     let app = axum::Router::new()

@@ -64,7 +64,7 @@ pub struct Saving {
     pub is_for_order: bool,
 }
 
-/// Puts goods into the shopper's cart in one change. A repetition changes nothing.
+/// Puts goods into the shopper's cart in one change. A retry changes nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FillRequest {
     /// The cart gets the units that it lacks.

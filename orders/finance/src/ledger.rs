@@ -1,7 +1,7 @@
-//! The money of sellers: their terms, balances and statements, and the payouts.
+//! The ledger of sellers: their terms, balances, statements and payouts.
 //!
-//! An order books its own changes (`order/booking.rs`). Everything here reads these bookings, or adds
-//! those that belong to no change of an order.
+//! An order books its own changes (`orders/records/src/booking.rs`). Everything here reads these
+//! bookings, or adds those that belong to no change of an order.
 
 mod adjustment;
 mod balance;

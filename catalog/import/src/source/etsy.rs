@@ -6,7 +6,7 @@ use catalog_products::rules::{MAX_TEXT, MAX_VARIANTS};
 use super::Source;
 use crate::{
     header::{Cell, Cells, Dictionary},
-    row::{OptionCells, Picture, Row, RowKind},
+    row::{ImageCells, OptionCells, Row, RowKind},
     values,
 };
 
@@ -130,7 +130,7 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
         let own = each.get(nth).filter(|_| each.len() == variations.len());
         Some(cell.with(own.map(String::as_str).unwrap_or_default()))
     };
-    let picture = |src: Cell| Picture { src, alt: None };
+    let picture = |src: Cell| ImageCells { src, alt: None };
     let is_single = variations.len() == 1;
     let price = cells.get("price").map(capped);
     let currency = cells.get("currency code").map(capped);

@@ -5,7 +5,7 @@ use catalog_api::messages;
 use super::Source;
 use crate::{
     header::{Cell, Cells, Dictionary},
-    row::{OptionCells, Picture, Row},
+    row::{ImageCells, OptionCells, Row},
     sale, values,
 };
 
@@ -100,7 +100,7 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
         let each = values::list(&cell.text).into_iter();
         each.map(|src| cell.with(src))
     });
-    let picture = |src: Cell| Picture { src, alt: None };
+    let picture = |src: Cell| ImageCells { src, alt: None };
     // Google's own categories can be numbers.
     let is_name = |cell: &Cell| !cell.text.bytes().all(|byte| byte.is_ascii_digit());
     vec![Row {

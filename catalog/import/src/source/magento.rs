@@ -6,7 +6,7 @@ use catalog_api::{ProductState, messages};
 use super::{ABOVE, Source, woocommerce};
 use crate::{
     header::{Cell, Cells, Dictionary, filled},
-    row::{Goods, OptionCells, Picture, Row, RowKind},
+    row::{Goods, ImageCells, OptionCells, Row, RowKind},
     sale, values,
     values::Status,
 };
@@ -239,14 +239,14 @@ fn category(cell: Cell) -> Cell {
     deepest.with(path)
 }
 
-/// Pictures with a whole address. The others are in a folder of the old shop.
-fn pictures(cells: &[Option<Cell>]) -> Vec<Picture> {
+/// Images with a whole URL. The others are in a folder of the old shop.
+fn pictures(cells: &[Option<Cell>]) -> Vec<ImageCells> {
     let each = cells.iter().flatten().flat_map(|cell| {
         let sources = values::list(&cell.text).into_iter();
         sources.map(|src| cell.with(src))
     });
     let has_address = |src: &Cell| src.text.starts_with("http");
-    let picture = |src: Cell| Picture { src, alt: None };
+    let picture = |src: Cell| ImageCells { src, alt: None };
     each.filter(has_address).map(picture).collect()
 }
 

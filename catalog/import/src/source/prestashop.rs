@@ -5,7 +5,7 @@ use catalog_api::messages;
 use super::Source;
 use crate::{
     header::{Cell, Cells, Dictionary},
-    row::{Picture, Row},
+    row::{ImageCells, Row},
     values,
 };
 
@@ -91,7 +91,7 @@ fn category(cells: &Cells<'_>) -> Option<Cell> {
 fn rows(cells: &Cells<'_>) -> Vec<Row> {
     let pictures = cells.filled("image urls x y z").map(|urls| {
         let each = values::list(&urls.text).into_iter();
-        each.map(|src| Picture {
+        each.map(|src| ImageCells {
             src: urls.with(src),
             alt: None,
         })

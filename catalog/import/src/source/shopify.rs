@@ -6,7 +6,7 @@ use catalog_api::messages;
 use super::{Source, woocommerce};
 use crate::{
     header::{Cell, Cells, Dictionary, filled},
-    row::{Goods, OptionCells, Picture, Row},
+    row::{Goods, ImageCells, OptionCells, Row},
     sale, values,
 };
 
@@ -271,7 +271,7 @@ fn description(cells: &Cells<'_>) -> Option<Cell> {
     })
 }
 
-/// The addresses in a column for pictures.
+/// The URLs in a column for images.
 fn addresses(cell: Cell) -> Vec<Cell> {
     let each = values::addresses(&cell.text).into_iter();
     each.map(|address| cell.with(address)).collect()
@@ -298,7 +298,7 @@ fn goods(cells: &Cells<'_>) -> Goods {
 
 fn rows(cells: &Cells<'_>) -> Vec<Row> {
     let alt = filled(cells.get("image alt text"));
-    let picture = |src: Cell| Picture {
+    let picture = |src: Cell| ImageCells {
         src,
         alt: alt.clone(),
     };

@@ -10,7 +10,7 @@ use texts::{clean, number, number::Separators};
 use super::Source;
 use crate::{
     header::{Cell, Cells, Dictionary, filled},
-    row::{Goods, OptionCells, Picture, Row, RowKind},
+    row::{Goods, ImageCells, OptionCells, Row, RowKind},
     sale, values,
 };
 
@@ -271,12 +271,12 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
     let images = cells.filled("images");
     let pictures = images.iter().flat_map(|images| {
         let each = values::list(&images.text).into_iter();
-        each.map(|src| Picture {
+        each.map(|src| ImageCells {
             src: images.with(src),
             alt: None,
         })
     });
-    let pictures: Vec<Picture> = pictures.collect();
+    let pictures: Vec<ImageCells> = pictures.collect();
     // The class of a variation can be `parent`.
     let has_rate = |class: &Cell| !["parent", "standard"].contains(&class.text.as_str());
     let taxable = cells.filled("tax status").map(|status| {

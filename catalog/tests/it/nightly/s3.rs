@@ -1,4 +1,4 @@
-//! Pictures in SeaweedFS, which checks the signatures of S3.
+//! Images in SeaweedFS, which checks the signatures of S3.
 
 use std::{fs, io::Cursor, path::Path, process::Command};
 
@@ -72,7 +72,7 @@ async fn pictures_are_in_the_folder_of_the_bucket_and_an_outage_is_no_missing_pi
     let folder = tempfile::tempdir().unwrap();
     let store = seaweedfs(&programs.path().join("env/bin/weed"), folder.path());
     let http = Client::new();
-    // The first release stored its pictures at the top of the bucket.
+    // The first release stored its images at the top of the bucket.
     eventually("the bucket", async || {
         let old = http.put(format!("{}/old-1600.jpg", store.files));
         old.body("old").send().await.ok()?.error_for_status().ok()
@@ -107,7 +107,7 @@ async fn pictures_are_in_the_folder_of_the_bucket_and_an_outage_is_no_missing_pi
     let stranger = catalog(&folder.path().join("b"), &database, &store.s3, "wrong").await;
     assert_eq!(upload(&stranger).await.status(), 503);
 
-    // Caches would keep a 404 in place of the picture.
+    // Caches would keep a 404 in place of the image.
     drop(store.server);
     assert_eq!(status(shown(&name)).await, 503);
     assert_eq!(upload(&shop).await.status(), 503);

@@ -128,7 +128,7 @@ pub(crate) enum What {
         title: String,
     },
     Shipping,
-    /// For the way to pay.
+    /// For the payment method.
     Fee,
     /// The merchant gave money back without goods.
     Reduction,

@@ -10,7 +10,7 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::{
-    payout::{self, NewPayout, PayoutWay},
+    payout::{self, NewPayout, PayoutMethod},
     state::{Ledger, LedgerError, Outcome, in_time, invalid},
 };
 
@@ -103,7 +103,7 @@ impl Adjustment {
                 id: Uuid::now_v7(),
                 seller: &self.seller,
                 amount: self.amount,
-                way: PayoutWay::ByHand,
+                way: PayoutMethod::ByHand,
                 destination: "",
                 bank_file: None,
                 reason: Some(&self.reason),

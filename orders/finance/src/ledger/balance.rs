@@ -10,7 +10,7 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::{
-    payout::PayoutWay,
+    payout::PayoutMethod,
     state::{Ledger, Outcome, currency_of, in_time, money_of, named, seller_of},
 };
 
@@ -25,7 +25,7 @@ pub(crate) struct SellerBalance {
     /// The part of `due` whose return window has ended.
     payable: Money,
     paid_out: Money,
-    way: PayoutWay,
+    way: PayoutMethod,
     /// Why the seller cannot get a payout in this way: `no_iban`, `new_iban`, `not_euro`, or
     /// `no_stripe_account`.
     obstacle: Option<String>,
@@ -49,7 +49,7 @@ impl SellerBalance {
             due: money_of(row, "due")?,
             payable: Money::new(payable.max(0), currency_of(row)?),
             paid_out: money_of(row, "paid_out")?,
-            way: named(row, "way", PayoutWay::parse)?,
+            way: named(row, "way", PayoutMethod::parse)?,
             obstacle: row.try_get("obstacle")?,
         })
     }

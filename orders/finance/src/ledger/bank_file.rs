@@ -11,7 +11,7 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::{
-    payout::{self, NewPayout, Payout, PayoutState, PayoutWay},
+    payout::{self, NewPayout, Payout, PayoutMethod, PayoutState},
     sepa::{CreditTransfer, MAX_TRANSFER, Party, TransferOrder},
     state::{Ledger, LedgerError, Outcome, in_time, named, seller_of},
 };
@@ -75,7 +75,7 @@ async fn plan(sql: &mut PgConnection, file: Uuid) -> Outcome<Vec<CreditTransfer>
             id: transfer.id,
             seller: &seller,
             amount: Money::new(transfer.cents, Currency::EUR),
-            way: PayoutWay::BankFile,
+            way: PayoutMethod::BankFile,
             destination: &transfer.to.iban,
             bank_file: Some(file),
             reason: None,

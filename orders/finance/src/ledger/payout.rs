@@ -18,7 +18,8 @@ const LOCK: &str = "select checked_table is distinct from 'payout'::regclass::oi
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum PayoutWay {
+#[schema(as = PayoutWay)]
+pub(super) enum PayoutMethod {
     /// The owner gives a file with transfers in euros to the bank.
     BankFile,
     /// The shop transfers the money to the seller's account at Stripe, once a day.
@@ -28,7 +29,7 @@ pub(super) enum PayoutWay {
 }
 
 enum_names!(
-    PayoutWay,
+    PayoutMethod,
     BankFile = "bank_file",
     Stripe = "stripe",
     ByHand = "by_hand"
@@ -61,7 +62,7 @@ pub(crate) struct Payout {
     pub(super) amount: Money,
     /// The part that came back.
     pub(super) returned: Money,
-    pub(super) way: PayoutWay,
+    pub(super) way: PayoutMethod,
     pub(super) state: PayoutState,
     /// An IBAN, or the id of an account at Stripe.
     pub(super) destination: String,
@@ -81,7 +82,7 @@ impl Payout {
             seller: seller_of(row)?,
             amount: money_of(row, "amount")?,
             returned: money_of(row, "returned")?,
-            way: named(row, "way", PayoutWay::parse)?,
+            way: named(row, "way", PayoutMethod::parse)?,
             state: named(row, "state", PayoutState::parse)?,
             destination: row.try_get("destination")?,
             reference: row.try_get("reference")?,
@@ -95,7 +96,7 @@ pub(super) struct NewPayout<'a> {
     pub(super) id: Uuid,
     pub(super) seller: &'a SellerId,
     pub(super) amount: Money,
-    pub(super) way: PayoutWay,
+    pub(super) way: PayoutMethod,
     pub(super) destination: &'a str,
     pub(super) bank_file: Option<Uuid>,
     pub(super) reason: Option<&'a str>,
@@ -233,7 +234,7 @@ impl Ledger {
             let mut sql = self.sql.acquire().await?;
             let mut transaction = sql.begin().await?;
             let payout = locked(&mut transaction, id).await?;
-            if payout.way == PayoutWay::Stripe {
+            if payout.way == PayoutMethod::Stripe {
                 return Err(LedgerError::NotNow(messages::payout_managed_by_stripe()));
             }
             if state < payout.state {

@@ -10,7 +10,7 @@ use storefront_types::{FieldError, Money, SellerId};
 use utoipa::ToSchema;
 
 use super::{
-    payout::PayoutWay,
+    payout::PayoutMethod,
     state::{Ledger, Outcome, in_time, key_of},
 };
 
@@ -43,7 +43,7 @@ pub(crate) struct PayoutTerms {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) debt_limit: Option<Money>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) way: Option<PayoutWay>,
+    pub(super) way: Option<PayoutMethod>,
 }
 
 #[derive(Clone, Debug, Serialize, ToSchema)]
@@ -93,7 +93,7 @@ impl PayoutTerms {
             ),
             (
                 "way",
-                self.way == Some(PayoutWay::Stripe) && !has_stripe,
+                self.way == Some(PayoutMethod::Stripe) && !has_stripe,
                 messages::stripe_not_configured(),
             ),
         ];

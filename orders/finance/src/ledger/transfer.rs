@@ -13,7 +13,7 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::{
-    payout::{self, NewPayout, Payout, PayoutState, PayoutWay},
+    payout::{self, NewPayout, Payout, PayoutMethod, PayoutState},
     state::{Ledger, LedgerError, Outcome, currency_of, in_time, seller_of},
 };
 
@@ -203,7 +203,7 @@ impl Ledger {
                     id: Uuid::now_v7(),
                     seller: &seller,
                     amount,
-                    way: PayoutWay::Stripe,
+                    way: PayoutMethod::Stripe,
                     destination: &account,
                     bank_file: None,
                     reason: None,

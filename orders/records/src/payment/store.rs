@@ -1,5 +1,5 @@
 //! The payments of recorded orders in PostgreSQL, and the webhook events that were handled.
-//! `order/recorder.rs` writes a payment with its order.
+//! `recorder.rs` writes a payment with its order.
 
 use std::time::Duration;
 
