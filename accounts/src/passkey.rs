@@ -47,7 +47,7 @@ pub(crate) fn open(shop_url: &str, shop_name: &str) -> anyhow::Result<Webauthn> 
 }
 
 pub(crate) fn refused() -> ProblemResponse {
-    let detail = "the passkey does not open an account here; try again, or sign in with a code";
+    let detail = messages::passkey_refused();
     Problem::new(ProblemType::Forbidden).detail(detail).into()
 }
 
@@ -237,7 +237,7 @@ pub(crate) async fn finish_adding(
         .map_err(|error| database_error(&error))?;
     if saved.rows_affected() == 0 {
         return Err(Problem::new(ProblemType::Forbidden)
-            .detail("an account has at most 20 passkeys; remove one first")
+            .detail(messages::too_many_passkeys())
             .into());
     }
     Ok(private(

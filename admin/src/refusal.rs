@@ -57,10 +57,21 @@ fn told(problem: &Value) -> Option<String> {
         let name = name.unwrap_or_else(|| permission.to_owned());
         return Some(t!("refused-permission", permission = name));
     }
-    match reason::of_field(problem, "detail") {
+    let mut problem = problem.clone();
+    // The detail of a bulk action quotes its first refusal in English.
+    if let Some(reason) = first_refusal(&problem) {
+        problem["params"]["reason"] = capitalized(&reason).into();
+    }
+    match reason::of_field(&problem, "detail") {
         Some(detail) => Some(capitalized(&detail)),
         None => (problem["status"] == 404).then(|| t!("refused-not-found")),
     }
+}
+
+fn first_refusal(problem: &Value) -> Option<String> {
+    let mut outcomes = problem["outcomes"].as_array()?.iter();
+    let refused = outcomes.find(|outcome| outcome["problem"].is_object())?;
+    reason::of_field(&refused["problem"], "detail")
 }
 
 /// Adds to the problem of a service what staff need: the names of the fields on the page, and the
@@ -152,7 +163,11 @@ fn choices(fields: &[Value], members: &Map<String, Value>) -> Vec<Value> {
 
 #[cfg(test)]
 mod tests {
+    use catalog_api::messages;
+    use storefront_types::Problem;
+
     use super::*;
+    use crate::language::Language;
 
     #[test]
     fn the_title_follows_the_type() {
@@ -163,6 +178,20 @@ mod tests {
             "Somebody else changed this"
         );
         assert_eq!(title("https://storefront.example/problems/newer"), "Other");
+    }
+
+    #[test]
+    fn a_bulk_action_translates_its_first_refusal() {
+        let first = Problem::new(ProblemType::VersionConflict).detail(messages::handle_taken());
+        let detail = messages::products_not_changed(1, 2, messages::handle_taken().text);
+        let outcomes = json!([{"problem": null}, {"problem": first}]);
+        let problem = json!(first.detail(detail.clone()).member("outcomes", outcomes));
+        assert_eq!(told(&problem), Some(detail.text));
+        Language::German.scope(|| {
+            let reason = capitalized(&reason::translated(&messages::handle_taken()));
+            let expected = format!("Nicht geändert: 1 von 2 Produkten. {reason}");
+            assert_eq!(told(&problem), Some(expected));
+        });
     }
 
     #[test]

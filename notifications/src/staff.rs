@@ -10,8 +10,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use sqlx::FromRow;
 use storefront_service::{
-    CompleteDocument, ProblemResponse, Staff, StaffGuard, StrictJson, StrictQuery, invalid,
-    invalid_field, require_permission,
+    CompleteDocument, ProblemResponse, Staff, StaffGuard, StrictJson, StrictQuery, invalid_field,
+    require_permission,
 };
 use storefront_token::Verifier;
 use storefront_types::{OrderId, Page, ProblemType};
@@ -207,11 +207,7 @@ async fn write(
         .and_then(Target::stored)
         .filter(|_| new.order_id.is_none());
     if new.order_id.is_none() && to.is_none() {
-        return Err(invalid(
-            "to",
-            "send an e-mail address or a phone number such as +4930123456",
-        )
-        .into());
+        return Err(invalid_field("to", messages::invalid_recipient()).into());
     }
     let add = sqlx::query(
         "insert into message (event_id, kind, channel, recipient, language, data, expires_at, is_requested)

@@ -35,7 +35,7 @@ impl Api {
     /// Refuses a message while too many others wait.
     pub(crate) fn require_room(&self) -> Result<(), ProblemResponse> {
         if self.queue.is_full() {
-            let detail = "too many messages wait; check the mail server and the SMS gateway";
+            let detail = messages::message_queue_full();
             return Err(Problem::new(ProblemType::Unavailable).detail(detail).into());
         }
         Ok(())

@@ -174,7 +174,7 @@ fn checked(name: &str, texts: &Texts, given: Parts) -> Result<Parts, ProblemResp
         if text.chars().count() > MAX_CHARS {
             return Err(invalid_field(&part, messages::template_too_long(MAX_CHARS)));
         }
-        let filled = fill(&text, examples).map_err(|reason| invalid(&part, &reason))?;
+        let filled = fill(&text, examples).map_err(|reason| invalid_field(&part, reason))?;
         if part == "subject" && filled.contains('\n') {
             return Err(invalid_field(&part, messages::multiline_subject()));
         }
@@ -352,7 +352,7 @@ mod tests {
                 assert!(text.contains("[Lamps]"), "{name} {part}: {text}");
             }
         }
-        let mistake = |text: &str| fill(text, &[("number", "7")]).unwrap_err();
+        let mistake = |text: &str| fill(text, &[("number", "7")]).unwrap_err().text;
         assert_eq!(
             mistake("Hello\n\n{ $nummer }"),
             "line 3: Unknown variable: $nummer"

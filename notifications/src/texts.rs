@@ -4,7 +4,8 @@ use std::{collections::BTreeMap, sync::LazyLock};
 
 use ::texts::{Formats, zone::Zone};
 use fluent_bundle::{FluentArgs, FluentResource, concurrent::FluentBundle};
-use storefront_types::Money;
+use notifications_api::messages;
+use storefront_types::{Message, Money};
 use time::OffsetDateTime;
 
 /// The first language is the default.
@@ -72,10 +73,10 @@ fn arguments(values: &[(&'static str, &str)]) -> FluentArgs<'static> {
 
 /// Fills in a text of the merchant, or says which line has which mistake. Each line is a Fluent
 /// message of its own.
-pub(crate) fn fill(text: &str, values: &[(&'static str, &str)]) -> Result<String, String> {
+pub(crate) fn fill(text: &str, values: &[(&'static str, &str)]) -> Result<String, Message> {
     let args = arguments(values);
     let fill_line = |(nth, line): (usize, &str)| {
-        let mistake = |reason: &str| Err(format!("line {}: {reason}", nth + 1));
+        let mistake = |reason: &str| Err(messages::invalid_template_line(nth + 1, reason));
         if line.trim().is_empty() {
             return Ok(String::new());
         }
@@ -92,7 +93,9 @@ pub(crate) fn fill(text: &str, values: &[(&'static str, &str)]) -> Result<String
             .into_owned();
         match errors.first() {
             Some(error) => mistake(error.to_string().trim_start_matches("Resolver error: ")),
-            None if filled.contains(char::is_control) => mistake("remove the control character"),
+            None if filled.contains(char::is_control) => {
+                Err(messages::template_control_character(nth + 1))
+            }
             None => Ok(filled),
         }
     };
@@ -109,7 +112,7 @@ impl Texts {
         match self.own.get(key).map(|own| fill(own, values)) {
             Some(Ok(text)) => return text,
             Some(Err(error)) => tracing::error!(
-                error,
+                %error,
                 key,
                 "a text of the merchant has a mistake; the default replaces it"
             ),

@@ -21,4 +21,10 @@ storefront_types::declare_messages! {
     export_incomplete(service) =
         "`{service}` does not answer, so the file would not be complete; try again in a few seconds";
     too_many_seller_staff() = "a seller has at most 100 colleagues and API keys; remove one first";
+    seller_role_required() = "the colleagues of a seller have the role seller";
+    invitation_expired() = "the invitation was used or has expired; ask for a new one";
+    invalid_view_query() = "use a query string with at most 1,000 characters";
+    passkey_refused() =
+        "the passkey does not open an account here; try again, or sign in with a code";
+    too_many_passkeys() = "an account has at most 20 passkeys; remove one first";
 }

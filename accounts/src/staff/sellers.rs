@@ -2,7 +2,7 @@
 
 use accounts_api::messages;
 use sqlx::PgConnection;
-use storefront_service::{ProblemResponse, Staff, invalid, invalid_field};
+use storefront_service::{ProblemResponse, Staff, invalid_field};
 use storefront_types::{ProblemType, SellerId};
 use texts::Email;
 use uuid::Uuid;
@@ -19,7 +19,7 @@ pub(super) fn parsed(seller: Option<String>) -> Option<SellerId> {
 }
 
 pub(super) fn one_role() -> ProblemResponse {
-    invalid("role", "the colleagues of a seller have the role seller")
+    invalid_field("role", messages::seller_role_required())
 }
 
 /// The seller for whom an invited colleague works. A seller invites only its own colleagues.

@@ -55,7 +55,7 @@ async fn invited(
         .fetch_optional(sql)
         .await
         .map_err(|error| database_error(&error))?;
-    let detail = "the invitation was used or has expired; ask for a new one";
+    let detail = messages::invitation_expired();
     found.ok_or_else(|| Problem::new(ProblemType::Forbidden).detail(detail).into())
 }
 

@@ -9,7 +9,7 @@ use axum::{
 };
 use http::StatusCode;
 use serde::Deserialize;
-use storefront_service::{Staff, StrictJson, StrictQuery, invalid, private};
+use storefront_service::{Staff, StrictJson, StrictQuery, invalid, invalid_field, private};
 use storefront_token::Permission;
 use storefront_types::{Page, Problem, ProblemType};
 use utoipa::IntoParams;
@@ -97,10 +97,7 @@ pub(crate) async fn save(
         return Err(invalid("page", "use the name of a page, such as orders"));
     }
     if query.len() > MAX_QUERY_BYTES || !query.bytes().all(|byte| byte.is_ascii_graphic()) {
-        return Err(invalid(
-            "query",
-            "use a query string with at most 1,000 characters",
-        ));
+        return Err(invalid_field("query", messages::invalid_view_query()));
     }
     let save = sqlx::query_scalar::<_, Uuid>(
         "insert into saved_view (id, owner_id, page, name, query, is_shared) select $1, id, $3, $4, $5, $6 from staff

@@ -129,6 +129,11 @@ problem-role_in_use = Teammitglieder haben diese Rolle; geben Sie ihnen zuerst e
 problem-view_limit_reached = pro Seite lassen sich höchstens { $max } Ansichten speichern; entfernen Sie zuerst eine
 problem-unknown_role = { problem-invalid_choice }
 problem-export_incomplete = { problem-service_unavailable }
+problem-seller_role_required = die Teammitglieder eines Verkäufers haben die Rolle Verkäufer
+problem-invitation_expired = die Einladung wurde schon verwendet oder ist abgelaufen; bitten Sie um eine neue
+problem-invalid_view_query = diese Ansicht hat zu viele Filter; entfernen Sie einige
+problem-passkey_refused = dieser Passkey öffnet hier kein Konto; versuchen Sie es noch einmal, oder melden Sie sich mit einem Code an
+problem-too_many_passkeys = ein Konto hat höchstens 20 Passkeys; entfernen Sie zuerst einen
 
 ## catalog
 
@@ -215,6 +220,43 @@ problem-variation_disabled = die Variante ist deaktiviert, daher übernimmt der 
 problem-shared_stock = die Varianten teilen sich { $count } Stück, dieser Shop zählt aber jede einzeln. Tragen Sie ihren Bestand nach dem Import ein
 problem-failed_formula = { $error } ist eine Formel, die in der Tabelle fehlgeschlagen ist; tragen Sie den Wert ein
 problem-invalid_text = dieser Text ist zu lang
+problem-invalid_product_count = wählen Sie 1 bis { $max } Produkte
+problem-products_not_changed = Nicht geändert: { $count } von { $total } Produkten. { $reason }
+problem-variant_currencies_differ = alle Varianten eines Produkts brauchen Preise in derselben Währung
+problem-priced_variant_required = ein veröffentlichtes Produkt braucht eine Variante mit Preis
+problem-publication_time_required = ein geplantes Produkt braucht den Zeitpunkt seiner Veröffentlichung
+problem-variant_sku_repeated = jede Variante braucht eine eigene SKU
+problem-invalid_translated_text = verwenden Sie Sprachen wie de und Texte mit 1 bis 2.000 Zeichen
+problem-invalid_translated_line = verwenden Sie Sprachen wie de und Texte mit 1 bis 500 Zeichen in einer Zeile
+problem-too_many_redirects = der andere Shop leitet endlos weiter
+problem-image_too_large = das Bild hat zu viele Pixel; verkleinern Sie es auf höchstens { $max_megapixels } Megapixel und { $max_side } Pixel je Seite
+problem-too_many_cells = die Zeile hat mehr Zellen als die { $columns } Spalten; setzen Sie Texte und Zahlen, die „{ $separator }“ enthalten, in Anführungszeichen
+problem-not_a_product_export = diese Datei enthält keine Produkte; exportieren Sie die Produkte des anderen Shops
+problem-product_rows_too_large = die Zeilen dieses Produkts haben mehr als { $max } MB; kürzen Sie ihre Texte
+problem-too_many_product_rows = ein Produkt hat höchstens { $max } Zeilen, dieses hat { $count }
+problem-duplicate_handle_replaced = ein anderes Produkt hat die Adresse { $old }, deshalb bekommt dieses { $new }
+problem-import_preview_failed = der Shop konnte die Datei nicht bis zum Ende lesen. Korrigieren Sie sie, und laden Sie sie noch einmal hoch ({ $error })
+problem-import_incomplete = der Import endete vorzeitig, und es können Produkte fehlen. Korrigieren Sie die Datei, und importieren Sie sie noch einmal ({ $error })
+problem-variant_values_differ = „{ $text }“ weicht vom ersten Wert des Produkts ab; verwenden Sie einen Wert für alle Varianten, oder legen Sie zwei Produkte an
+problem-invalid_price = „{ $text }“ ist kein Preis wie EUR 95.95
+problem-invalid_package_size = „{ $text }“ ist keine Packungsgröße
+problem-option_taken_for_date = „{ $value }“ sieht aus wie eine Größe, etwa 1-2, die eine Tabellenkalkulation für ein Datum gehalten hat; formatieren Sie die Spalte als Text, und tragen Sie den Wert neu ein. Ein echtes Datum braucht sein Jahr
+problem-option_is_date = die Option { $value } ist ein Datum. Falls sie eine Größe wie 1-2 war, formatieren Sie die Spalte als Text, und tragen Sie den Wert neu ein
+problem-mixed_price_currencies = das Produkt hat Preise in { $first } und { $other }; verwenden Sie eine Währung, und schreiben Sie die anderen in die Spalte „Variant Prices In Other Currencies“, etwa { $other } 9.50
+problem-variant_sku_required = der Shop kann für diese Variante keine SKU bilden; geben Sie ihr eine
+problem-images_not_copied = Die Bilder kommen noch aus dem alten Shop. Kopieren Sie sie nach dem Import auf der Seite Import
+problem-unknown_supply = „{ $text }“ ist unbekannt; verwenden Sie counted, on_order, download, licence_key oder gift_card
+problem-ambiguous_currency = „{ $text }“ ist keine eindeutige Währung; schreiben Sie ihren Code, etwa { $currency }
+problem-weight_unit_required = { $text } braucht eine Einheit; schreiben Sie { $text } kg oder { $text } g
+problem-option_without_values = die Varianten gelten für jeden Wert von „{ $option }“, deshalb können Kunden ihn hier nicht wählen. Fügen Sie dem Produkt diese Option hinzu
+problem-html_too_long = der Text ist zu lang; kürzen Sie ihn
+problem-html_too_deep = das HTML ist mehr als { $max } Ebenen tief verschachtelt; schließen Sie seine Tags, oder fügen Sie den Text ohne Formatierung ein
+problem-html_too_complex = das HTML hat zu viele Tags, Attribute oder falsch verschachtelte Tags; vereinfachen Sie es, oder fügen Sie den Text ohne Formatierung ein
+problem-invalid_image_url = verwenden Sie https://..., http://... oder einen Pfad, der mit / beginnt
+problem-invalid_language_code = verwenden Sie einen Sprachcode mit zwei Buchstaben, etwa de
+problem-option_name_repeated = jede Option braucht einen eigenen Namen
+problem-former_price_too_low = verwenden Sie einen früheren Preis, der höher als der Preis ist und dieselbe Währung hat
+problem-synonym_rule_too_long = verwenden Sie höchstens 500 Bytes
 
 ## notifications
 
@@ -225,6 +267,10 @@ problem-https_required = verwenden Sie eine Adresse, die mit https:// beginnt
 problem-too_many_webhooks = ein Shop hat höchstens { $max } Webhooks; löschen Sie zuerst einen
 problem-webhook_gone = Der Empfänger möchte keine Ereignisse mehr (Status 410).
 problem-webhook_failing = Der Empfänger hat drei Tage lang kein Ereignis angenommen.
+problem-invalid_recipient = geben Sie eine E-Mail-Adresse oder eine Telefonnummer wie +4930123456 an
+problem-message_queue_full = zu viele Nachrichten warten; prüfen Sie den Mailserver und das SMS-Gateway
+problem-invalid_template_line = Zeile { $line } enthält einen Fehler ({ $error })
+problem-template_control_character = Zeile { $line }: Entfernen Sie das Steuerzeichen
 
 ## orders
 
@@ -349,6 +395,34 @@ problem-rate_out_of_range = verwenden Sie einen Prozentsatz von 0 bis 100 %
 problem-effect_out_of_range = verwenden Sie einen Prozentsatz von 0 bis 100 %, keinen negativen Betrag und mindestens 1 Stück
 problem-quote_outdated = { problem-invalid_idempotency_key }
 problem-usage_limit_fixed = { problem-invalid_value }
+problem-returned_lines_required = geben Sie die Waren an, oder wählen Sie, dass der Kunde sie behält
+problem-lines_or_amount_required = geben Sie entweder Waren oder einen Betrag an
+problem-duplicate_order = geben Sie jede Bestellung nur einmal an
+problem-too_many_order_changes = die Bestellung wurde zu oft geändert
+problem-partial_payment_refused = diese Bestellung wird nur im Ganzen bezahlt; lassen Sie den Betrag weg
+problem-order_currency_differs = die Währung der Bestellung ist { $currency }
+problem-address_changes_price = Steuern oder Versand kosten dort etwas anderes; stornieren Sie die Bestellung, und nehmen Sie eine neue auf
+problem-prices_unavailable = der Shop kennt seine Preise gerade nicht; versuchen Sie es in ein paar Sekunden noch einmal
+problem-seller_address_unavailable = der Shop kann die Adresse eines Verkäufers gerade nicht lesen; versuchen Sie es noch einmal
+problem-invalid_cart = der Warenkorb oder eine Einstellung überschreitet eine Grenze, oder ein Kurzname kommt doppelt vor; prüfen Sie den Warenkorb und dann die Einstellungen des Shops
+problem-shipping_unavailable = keine Versandart, oder nicht die gewählte, liefert diesen Warenkorb an diese Adresse; wählen Sie eine andere Versandart oder Adresse
+problem-payment_method_unavailable = der Shop bietet diese Zahlungsart für diese Lieferung nicht an; wählen Sie eine andere Zahlungsart oder Versandart
+problem-seller_pickup_refused = Verkäufer versenden Pakete; entfernen Sie den Abholort
+problem-payout_country_required = tragen Sie zuerst das Land des Verkäufers ein
+problem-too_many_documents = es sind mehr als { $max } Belege; drucken Sie einzelne Tage, etwa 2026-12-24
+problem-invalid_year = verwenden Sie ein Jahr wie 2026
+problem-nothing_to_capture = bei dieser Zahlung ist nichts mehr einzuziehen
+problem-invalid_platform_name = ein Name hat 1 bis 32 Kleinbuchstaben, Ziffern und Bindestriche, etwa google
+problem-platform_profile_required = eine Plattform mit API-Schlüssel braucht ihr Profil
+problem-platform_profile_taken = eine andere Plattform hat dieses Profil
+problem-settings_unavailable = der Shop kann seine Einstellungen gerade nicht lesen; versuchen Sie es in ein paar Sekunden noch einmal
+problem-platform_not_found = keine Plattform hat diesen Namen; legen Sie sie zuerst an
+problem-settings_changed = jemand hat die Einstellungen im selben Moment geändert; versuchen Sie es noch einmal
+problem-shop_limit_reached = ein Shop hat höchstens 10.000 Einträge einer Art; löschen Sie zuerst einen
+problem-stock_author_not_saved = der Bestand wurde geändert, aber im Verlauf fehlt Ihr Name; senden Sie das Formular noch einmal, der Bestand ändert sich dabei kein zweites Mal
+problem-invalid_count_skus = geben Sie höchstens { $max } SKUs an; Rabattcodes und Gutscheine haben eigene Seiten
+problem-counts_refused = die Bestandsführung hat { $count } von { $total } Zählungen abgelehnt; laden Sie die Seite neu, und tragen Sie sie noch einmal ein
+problem-upload_incomplete = ein Teil fehlt; laden Sie die ganze Datei noch einmal hoch
 
 ## Sellers
 

@@ -140,4 +140,67 @@ storefront_types::declare_messages! {
         "a seller's product on sale needs its warnings, or a statement that it has none";
     imported_as_draft() =
         "the product becomes a draft; to sell it, fill in the columns \"Manufacturer Address\" and \"Warnings\"";
+    invalid_product_count(max) = "select 1 to {max} products";
+    products_not_changed(count, total, reason) =
+        "{count} of {total} products were not changed. {reason}";
+    variant_currencies_differ() = "all variants of a product need prices in the same currency";
+    priced_variant_required() = "a published product needs a variant with a price";
+    publication_time_required() = "a scheduled product needs the time of its publication";
+    variant_sku_repeated() = "each variant needs its own SKU";
+    too_many_option_names(max) as too_many = "use at most {max} names";
+    invalid_translated_text() = "use languages such as en, and texts of 1 to 2,000 characters";
+    invalid_page_language() as invalid_language_tag = "use languages such as en";
+    invalid_translated_line() =
+        "use languages such as en, and texts of 1 to 500 characters on one line";
+    too_many_redirects() = "the other shop redirects without end";
+    image_too_large(max_megapixels, max_side) =
+        "the picture has too many pixels; make it smaller, to at most {max_megapixels} megapixels and {max_side} pixels a side";
+    too_many_cells(columns, separator) =
+        "the row has more cells than the {columns} columns; put texts and numbers with {separator:?} between quotation marks";
+    not_a_product_export(kind) =
+        "this is no product export but {kind}; export the products of the other shop";
+    product_rows_too_large(max) =
+        "the rows of this product have more than {max} MB; shorten their texts";
+    too_many_product_rows(max, count) =
+        "a product has at most {max} rows, and this one has {count}";
+    duplicate_handle_replaced(old, new) =
+        "another product has the address {old}, so this one gets {new}";
+    import_preview_failed(error) =
+        "the shop could not read the file to its end. Correct it, and upload it again ({error})";
+    import_incomplete(error) =
+        "the import ended early, and some products can be missing. Correct the file, and import it again ({error})";
+    variant_values_differ(text) =
+        "{text:?} differs from the product's first value; use one value for all variants, or make two products";
+    invalid_tax_code(max) as invalid_tax_category = "use 1 to {max} bytes on one line";
+    invalid_price(text) = "{text:?} is no price such as EUR 95.95";
+    invalid_package_size(text) = "{text:?} is no size of a package";
+    option_taken_for_date(value) =
+        "{value:?} looks like a size such as 1-2 that a spreadsheet took for a date; format the column as text, and write it again. A real date needs its year";
+    option_is_date(value) =
+        "the option {value} is a date. If it was a size such as 1-2, format the column as text, and write it again";
+    mixed_price_currencies(first, other) =
+        "the product has prices in {first} and {other}; use one currency, and write the others into the column \"Variant Prices In Other Currencies\", such as {other} 9.50";
+    variant_sku_required() = "the shop cannot make a SKU for this variant; give it one";
+    images_not_copied() =
+        "The pictures still come from the old shop. After the import, copy them on the page Import of the dashboard";
+    unknown_supply(text) =
+        "{text:?} is unknown; use counted, on_order, download, licence_key or gift_card";
+    ambiguous_currency(text, currency) =
+        "{text:?} is no clear currency; write its code, such as {currency}";
+    weight_unit_required(text) = "{text} needs its unit; write {text} kg or {text} g";
+    option_without_values(option) =
+        "the variations are for any {option}, so shoppers cannot choose it here. Add this option to the product";
+    html_too_long() = "the text is too long; shorten it";
+    html_too_deep(max) =
+        "the HTML is nested more than {max} levels deep; close its tags, or paste the text without formatting";
+    html_too_complex() =
+        "the HTML has too many tags, attributes or misnested tags; simplify it, or paste the text without formatting";
+    invalid_image_url() = "use https://..., http://..., or a path that begins with /";
+    invalid_language_code() = "use a language code with two letters, such as de";
+    option_name_repeated() = "each option needs its own name";
+    former_price_too_low() =
+        "use a former price that is higher than the price, in the same currency";
+    invalid_end_date() as invalid_date = "use a day such as 2027-01-31";
+    synonym_rule_too_long() = "use at most 500 bytes";
+    too_many_synonym_rules(max) as too_many = "use at most {max} rules";
 }

@@ -1,13 +1,13 @@
 //! Bulk actions on the products that staff select.
 
 use axum::extract::State;
-use catalog_api::paths::admin as paths;
+use catalog_api::{messages, paths::admin as paths};
 use catalog_products::response::{Answer, database_error};
 use http::StatusCode;
 use serde::Deserialize;
 use serde_json::json;
 use storefront_service::database::Pool;
-use storefront_service::{ProblemResponse, Staff, StrictJson, invalid, private};
+use storefront_service::{ProblemResponse, Staff, StrictJson, invalid_field, private};
 use storefront_token::Scope;
 use storefront_types::{MAX_PAGE_LIMIT, Problem, ProductId};
 use utoipa::ToSchema;
@@ -55,7 +55,10 @@ pub(crate) async fn batch(
     StrictJson(batch): StrictJson<Batch>,
 ) -> Answer {
     if batch.items.is_empty() || batch.items.len() > MAX_PAGE_LIMIT as usize {
-        return Err(invalid("items", "select 1 to 200 products"));
+        return Err(invalid_field(
+            "items",
+            messages::invalid_product_count(MAX_PAGE_LIMIT),
+        ));
     }
     let mut outcomes = Vec::new();
     let mut refused = Vec::new();
@@ -72,10 +75,7 @@ pub(crate) async fn batch(
         return Ok(private(StatusCode::OK, &json!({"outcomes": outcomes})));
     };
     let reason = first.detail.as_ref().unwrap_or(&first.title);
-    let detail = format!(
-        "{count} of {} products were not changed. {reason}",
-        outcomes.len()
-    );
+    let detail = messages::products_not_changed(count, outcomes.len(), reason);
     Err(first.detail(detail).member("outcomes", outcomes).into())
 }
 

@@ -64,7 +64,7 @@ pub(crate) fn parse_product(
 fn check_state(product: &ProductRecord, before: Option<&ProductRecord>, wrong: &mut FieldErrors) {
     let is_new = !before.is_some_and(rules::mixes_currencies);
     if is_new && rules::mixes_currencies(product) {
-        let reason = "all variants of a product need prices in the same currency";
+        let reason = messages::variant_currencies_differ();
         wrong.refuse("variants".to_owned(), reason);
     }
     let is_public = matches!(
@@ -77,7 +77,7 @@ fn check_state(product: &ProductRecord, before: Option<&ProductRecord>, wrong: &
             .iter()
             .all(|variant| variant.price.is_none())
     {
-        let reason = "a published product needs a variant with a price";
+        let reason = messages::priced_variant_required();
         wrong.refuse("state".to_owned(), reason);
     }
     if is_public {
@@ -86,7 +86,7 @@ fn check_state(product: &ProductRecord, before: Option<&ProductRecord>, wrong: &
         }
     }
     if product.state == ProductState::Scheduled && product.publish_at.is_none() {
-        let reason = "a scheduled product needs the time of its publication";
+        let reason = messages::publication_time_required();
         wrong.refuse("publish_at".to_owned(), reason);
     }
 }
@@ -140,7 +140,7 @@ fn clean_codes(
             wrong.refuse(format!("variants.{sku}"), reason);
         }
         if fields.variants.insert(sku.clone(), variant).is_some() {
-            wrong.refuse(format!("variants.{sku}"), "each variant needs its own SKU");
+            wrong.refuse(format!("variants.{sku}"), messages::variant_sku_repeated());
         }
     }
 }
@@ -155,7 +155,7 @@ fn clean_descriptions(
         |name: String, text: &mut String, stored: Option<&String>| match html::clean(text) {
             Ok(clean) => *text = clean,
             Err(_) if stored == Some(text) => {}
-            Err(error) => wrong.refuse(name, error.to_string()),
+            Err(error) => wrong.refuse(name, error.message()),
         };
     let stored = before.map(|before| &before.description);
     clean("description".to_owned(), &mut fields.description, stored);

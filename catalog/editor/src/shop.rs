@@ -177,7 +177,7 @@ fn clean_pages(shop: &mut ShopProfile, wrong: &mut Vec<FieldError>) {
                 Ok(clean) => *text = clean,
                 Err(error) => wrong.push(FieldError {
                     name: format!("pages.{name}.text.{language}"),
-                    reason: error.to_string().into(),
+                    reason: error.message(),
                 }),
             }
         }
@@ -274,7 +274,7 @@ fn check(shop: &ShopProfile, wrong: &mut Vec<FieldError>) {
     is(
         shop.options.len() <= MAX_OPTION_WORDS,
         "options",
-        "use at most 1,000 names".into(),
+        messages::too_many_option_names(messages::Grouped(MAX_OPTION_WORDS)),
     );
     is(
         shop.pages.len() <= MAX_PAGES,
@@ -343,11 +343,7 @@ fn check(shop: &ShopProfile, wrong: &mut Vec<FieldError>) {
         let is_valid = texts.iter().all(|(language, text)| {
             is_language(language) && !text.is_empty() && clean::length(text) <= MAX_BLOCK_TEXT
         });
-        is(
-            is_valid,
-            &name,
-            "use languages such as en, and texts of 1 to 2,000 characters".into(),
-        );
+        is(is_valid, &name, messages::invalid_translated_text());
     }
     for (name, OwnPage { title, text }) in &shop.pages {
         let is_name = !name.is_empty()
@@ -368,7 +364,7 @@ fn check(shop: &ShopProfile, wrong: &mut Vec<FieldError>) {
         is(
             text.keys().all(|language| is_language(language)),
             &format!("pages.{name}.text"),
-            "use languages such as en".into(),
+            messages::invalid_page_language(),
         );
         lines.push((format!("pages.{name}.title"), title));
     }
@@ -381,11 +377,7 @@ fn check(shop: &ShopProfile, wrong: &mut Vec<FieldError>) {
         let is_valid = texts
             .iter()
             .all(|(language, text)| is_language(language) && is_line(text));
-        is(
-            is_valid,
-            &name,
-            "use languages such as en, and texts of 1 to 500 characters on one line".into(),
-        );
+        is(is_valid, &name, messages::invalid_translated_line());
     }
 }
 

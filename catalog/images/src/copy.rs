@@ -148,7 +148,7 @@ impl ImageCopier {
                 None => return Err(messages::image_download_failed(status.to_string())),
             };
         }
-        Err("the other shop redirects without end".into())
+        Err(messages::too_many_redirects())
     }
 
     async fn note(

@@ -241,12 +241,8 @@ fn unavailable(error: object_store::Error) -> ProblemResponse {
 /// Says what to do about an image that cannot be stored.
 fn reason(error: &ImageError) -> Message {
     match error {
-        ImageError::Limits(_) => format!(
-            "the picture has too many pixels; make it smaller, to at most {MAX_MEGAPIXELS} megapixels and {MAX_SIDE} pixels a side"
-        ).into(),
-        ImageError::Unsupported(_) => {
-            messages::unsupported_image()
-        }
+        ImageError::Limits(_) => messages::image_too_large(MAX_MEGAPIXELS, MAX_SIDE),
+        ImageError::Unsupported(_) => messages::unsupported_image(),
         _ => messages::damaged_image(error.to_string()),
     }
 }

@@ -60,12 +60,8 @@ fn other_rows(cells: &Cells<'_>, separator: char) -> Found {
 fn more_cells(cells: &Cells<'_>, separator: char) -> Found {
     let columns = cells.header.columns().len();
     let mut more = cells.row.cells.iter().skip(columns);
-    more.any(|cell| !cell.trim().is_empty()).then(|| {
-        let reason = format!(
-            "the row has more cells than the {columns} columns; put texts and numbers with {separator:?} between quotation marks"
-        );
-        (columns, reason.into())
-    })
+    more.any(|cell| !cell.trim().is_empty())
+        .then(|| (columns, messages::too_many_cells(columns, separator)))
 }
 
 fn failed_formula(cells: &Cells<'_>) -> Found {

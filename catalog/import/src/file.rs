@@ -131,10 +131,7 @@ impl FileError {
 
 fn unknown(columns: &[Column], looks_like: Option<&str>) -> Message {
     if let Some(kind) = looks_like {
-        return format!(
-            "this is no product export but {kind}; export the products of the other shop"
-        )
-        .into();
+        return messages::not_a_product_export(kind);
     }
     let names = columns.iter().map(|column| column.name.as_str());
     let names = names.take(MAX_NAMED).collect::<Vec<_>>().join(", ");
@@ -360,11 +357,10 @@ impl Products {
         };
         if bytes > MAX_PRODUCT_BYTES {
             let limit = MAX_PRODUCT_BYTES / 1024 / 1024;
-            let reason =
-                format!("the rows of this product have more than {limit} MB; shorten their texts");
+            let reason = messages::product_rows_too_large(limit);
             listing.refused.push(row.refuse("Handle", reason));
         } else if count > MAX_ROWS {
-            let reason = format!("a product has at most {MAX_ROWS} rows, and this one has {count}");
+            let reason = messages::too_many_product_rows(MAX_ROWS, count);
             listing.refused.push(row.refuse("Handle", reason));
         }
         self.keep_apart(&mut listing);
@@ -380,12 +376,11 @@ impl Products {
         let count = self.handles.entry(key(handle)).or_default();
         *count += 1;
         if *count > 1 {
-            let text = format!(
-                "another product has the address {handle}, so this one gets {handle}-{count}"
-            );
+            let unique = format!("{handle}-{count}");
+            let text = messages::duplicate_handle_replaced(&*handle, &unique);
             let remark = listing.rows.first().map(|row| row.remark(text));
             listing.remarks.extend(remark);
-            *handle = format!("{handle}-{count}");
+            *handle = unique;
         }
     }
 

@@ -8,6 +8,7 @@ use std::{
 };
 
 use anyhow::Context;
+use catalog_api::messages;
 use catalog_products::leadership::Leadership;
 use serde_json::json;
 use sqlx::{FromRow, types::Json};
@@ -84,19 +85,13 @@ async fn work(pool: &Pool) -> anyhow::Result<()> {
         }
         Err(error) if attempts < MAX_ATTEMPTS => return Err(error),
         Err(error) => {
-            tracing::error!(error = format!("{error:#}"), "an import of products failed");
+            let error = format!("{error:#}");
+            tracing::error!(error, "an import of products failed");
             let reason = match is_preview {
-                true => format!(
-                    "the shop could not read the file to its end. Correct it, and upload it again ({error:#})"
-                ),
-                false => format!(
-                    "the import ended early, and some products can be missing. Correct the file, and import it again ({error:#})"
-                ),
+                true => messages::import_preview_failed(error),
+                false => messages::import_incomplete(error),
             };
-            (
-                Report::of_failure(reason.into(), is_preview),
-                BTreeMap::new(),
-            )
+            (Report::of_failure(reason, is_preview), BTreeMap::new())
         }
     };
     // There is nothing to apply after a failed preview, but staff can assign the columns.

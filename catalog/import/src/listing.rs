@@ -246,9 +246,7 @@ impl Listing {
         if let Some((row, cell)) = filled.or_else(|| cells().next()) {
             match catalog_products::html::clean(&cell.text) {
                 Ok(clean) => self.description = Some(clean),
-                Err(error) => self
-                    .refused
-                    .push(row.refuse(&cell.column, error.to_string())),
+                Err(error) => self.refused.push(row.refuse(&cell.column, error.message())),
             }
         }
     }
@@ -291,11 +289,7 @@ impl Listing {
     /// All variants of a product share its tax. Refuses a row that differs, because the shop would
     /// sell the variant with the wrong tax.
     fn read_tax(&mut self, rows: &[Row]) {
-        let differs = |text: &str| {
-            format!(
-                "{text:?} differs from the product's first value; use one value for all variants, or make two products"
-            )
-        };
+        let differs = |text: &str| messages::variant_values_differ(text);
         let mut taxable = None;
         let mut code: Option<&str> = None;
         for row in rows {
@@ -314,7 +308,7 @@ impl Listing {
             }
             if let Some(cell) = row.tax_code.as_ref().filter(|cell| !cell.is_empty()) {
                 if !is_tax_category(&cell.text) {
-                    let reason = format!("use 1 to {MAX_TAX_CATEGORY_BYTES} bytes on one line");
+                    let reason = messages::invalid_tax_code(MAX_TAX_CATEGORY_BYTES);
                     self.refused.push(row.refuse(&cell.column, reason));
                 } else if code.is_some_and(|first| first != cell.text) {
                     self.refused
@@ -534,8 +528,8 @@ fn other_prices(text: &str, separators: Separators) -> Result<BTreeMap<Currency,
     let price = |price: &str| {
         let (code, amount) = price
             .split_once(' ')
-            .ok_or_else(|| format!("{price:?} is no price such as EUR 95.95"))?;
-        let currency: Currency = code.parse().map_err(|error| format!("{error}"))?;
+            .ok_or_else(|| messages::invalid_price(price))?;
+        let currency = code.parse::<Currency>().map_err(|error| error.message())?;
         let price = values::amount(amount.trim(), currency, separators)?;
         Ok((currency, price.amount()))
     };
@@ -563,7 +557,7 @@ fn contents(size: &str, unit: &str, separators: Separators) -> Result<Option<Con
         .map(|amount| (amount * factor).round());
     let amount = amount
         .filter(|amount| (0.0..=1e9).contains(amount))
-        .ok_or_else(|| format!("{size:?} is no size of a package"))?;
+        .ok_or_else(|| messages::invalid_package_size(size))?;
     #[expect(
         clippy::cast_possible_truncation,
         clippy::cast_sign_loss,

@@ -287,11 +287,10 @@ impl Report {
         }
         self.names_foreign_pictures = true;
         self.remarks_total += 1;
-        let text = "The pictures still come from the old shop. After the import, copy them on the page Import of the dashboard";
         let remark = Remark {
             line: 0,
             sku: None,
-            message: text.into(),
+            message: messages::images_not_copied(),
         };
         // It must be seen, also among many others.
         self.remarks.insert(0, remark);

@@ -97,10 +97,7 @@ pub(crate) fn supply(text: &str) -> Result<(Supply, Option<u32>), Message> {
     let limit = (!limit.is_empty()).then(|| limit.parse()).transpose();
     match (kind, limit) {
         (Ok(kind), Ok(limit)) => Ok((kind, limit)),
-        _ => Err(format!(
-            "{text:?} is unknown; use counted, on_order, download, licence_key or gift_card"
-        )
-        .into()),
+        _ => Err(messages::unknown_supply(text)),
     }
 }
 
@@ -225,9 +222,7 @@ pub(crate) fn currency(unit: &str, usual: Currency) -> Result<Currency, Message>
         return Ok(usual);
     }
     let named = currency::named(unit);
-    named.ok_or_else(|| {
-        format!("{unit:?} is no clear currency; write its code, such as {usual}").into()
-    })
+    named.ok_or_else(|| messages::ambiguous_currency(unit, usual))
 }
 
 /// The currency in the name of a column such as `Price (EUR)` or `Preis in €`.
@@ -310,7 +305,7 @@ pub(crate) fn grams(text: &str, separators: Separators) -> Result<u32, Message> 
     };
     let amount = number::decimal(amount, "", separators).map_err(|error| error.message())?;
     if unit.is_empty() && amount.contains('.') {
-        return Err(format!("{text} needs its unit; write {text} kg or {text} g").into());
+        return Err(messages::weight_unit_required(text));
     }
     let grams = amount
         .parse::<f64>()

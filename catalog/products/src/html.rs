@@ -8,12 +8,14 @@ mod attributes;
 
 use std::{borrow::Cow, cell::Cell, rc::Rc};
 
+use catalog_api::messages;
 use html5ever::{
     Attribute, ParseOpts, QualName,
     interface::{ElementFlags, NodeOrText, QuirksMode, TreeSink},
     local_name, ns, parse_fragment,
     tendril::{StrTendril, TendrilSink},
 };
+use storefront_types::Message;
 
 /// Elements that are open at once. Page builders nest a few dozen.
 const MAX_DEPTH: usize = 512;
@@ -42,17 +44,21 @@ const SMALL_BYTES: usize = 4_096;
 const SMALL_TAGS: usize = 64;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", self.message())]
 pub enum HtmlError {
-    #[error("the text is too long; shorten it")]
     Long,
-    #[error(
-        "the HTML is nested more than {MAX_DEPTH} levels deep; close its tags, or paste the text without formatting"
-    )]
     Deep,
-    #[error(
-        "the HTML has too many tags, attributes or misnested tags; simplify it, or paste the text without formatting"
-    )]
     Complex,
+}
+
+impl HtmlError {
+    pub fn message(self) -> Message {
+        match self {
+            Self::Long => messages::html_too_long(),
+            Self::Deep => messages::html_too_deep(MAX_DEPTH),
+            Self::Complex => messages::html_too_complex(),
+        }
+    }
 }
 
 /// Removes scripts and other active content.

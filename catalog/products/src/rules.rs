@@ -123,7 +123,7 @@ impl Found {
 
     fn image(&mut self, src: FieldPath, alt: FieldPath, image: &Image) {
         self.line(src.clone(), &image.src);
-        let reason = || "use https://..., http://..., or a path that begins with /".into();
+        let reason = messages::invalid_image_url;
         self.check(is_address(&image.src), src, reason);
         if let Some(text) = &image.alt {
             self.line(alt, text);
@@ -211,7 +211,7 @@ pub fn violations(product: &ProductRecord) -> Vec<Violation> {
     for (language, texts) in &product.translations {
         let place = |field| FieldPath::Translation(language.clone(), field);
         let is_code = language.len() == 2 && language.bytes().all(|byte| byte.is_ascii_lowercase());
-        let reason = || "use a language code with two letters, such as de".into();
+        let reason = messages::invalid_language_code;
         found.check(is_code, place(""), reason);
         found.paragraphs(place("warnings"), texts.warnings.as_deref(), MAX_WARNINGS);
         if let Some(title) = &texts.title {
@@ -248,7 +248,7 @@ pub fn violations(product: &ProductRecord) -> Vec<Violation> {
     }
     let names: BTreeSet<&String> = product.options.iter().collect();
     let is_good = names.len() == product.options.len();
-    let reason = || "each option needs its own name".into();
+    let reason = messages::option_name_repeated;
     found.check(is_good, FieldPath::Field("options"), reason);
     for (nth, variant) in product.variants.iter().enumerate() {
         for Violation { place, reason } in variant_violations(variant) {
@@ -296,8 +296,7 @@ fn variant_violations(variant: &VariantRecord) -> Vec<Violation> {
         let is_higher = variant.price.is_some_and(|now| {
             now.currency() == before.currency() && now.amount() < before.amount()
         });
-        let reason =
-            || "use a former price that is higher than the price, in the same currency".into();
+        let reason = messages::former_price_too_low;
         found.check(is_higher, place("compare_at_price"), reason);
     }
     found.0

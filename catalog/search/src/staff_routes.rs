@@ -62,7 +62,11 @@ async fn set_synonyms(
 ) -> axum::response::Result<Response> {
     let name = synonyms_of(&language)?;
     if synonyms.rules.len() > MAX_RULES {
-        return Err(invalid("rules", "use at most 5,000 rules").into());
+        return Err(invalid_field(
+            "rules",
+            messages::too_many_synonym_rules(messages::Grouped(MAX_RULES)),
+        )
+        .into());
     }
     let mut wrong = synonyms
         .rules

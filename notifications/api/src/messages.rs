@@ -15,6 +15,10 @@ storefront_types::declare_messages! {
     webhook_failing() = "The receiver has accepted no event for three days.";
     queue_unavailable() as database_unavailable =
         "PostgreSQL does not respond; send the request again";
+    invalid_recipient() = "send an e-mail address or a phone number such as +4930123456";
+    message_queue_full() = "too many messages wait; check the mail server and the SMS gateway";
+    invalid_template_line(line, error) = "line {line}: {error}";
+    template_control_character(line) = "line {line}: remove the control character";
 }
 
 /// Decodes the `pause_reason` of a webhook, which is stored and sent as one of these texts.

@@ -373,7 +373,12 @@ async fn the_merchant_changes_a_text_and_a_mistake_never_stops_a_message() {
     let refused = staff(Method::PUT, path, json!({"lead": "Hello\n{ $nummer }"})).await;
     assert_eq!(
         refused["invalid_params"][0],
-        json!({"name": "lead", "reason": "line 2: Unknown variable: $nummer"})
+        json!({
+            "name": "lead",
+            "reason": "line 2: Unknown variable: $nummer",
+            "code": "invalid_template_line",
+            "params": {"line": 2, "error": "Unknown variable: $nummer"},
+        })
     );
     let german = staff(
         Method::POST,

@@ -181,6 +181,47 @@ storefront_types::declare_messages! {
     invalid_sort() as invalid_choice = "use `placed_at` or `-placed_at`";
     incomplete_comparison() as required = "send `before_from` and `before_to`";
     usage_limit_fixed() = "the shop counts the uses; to end the discount, set `conditions.until`";
+    returned_lines_required() = "name the goods in lines, or use keep";
+    lines_or_amount_required() = "send either lines or an amount";
+    invalid_item_count(max) as invalid_batch_size = "name 1 to {max} orders";
+    duplicate_order() = "name each order once";
+    too_many_order_changes() = "the order was changed more often than any order is";
+    partial_payment_refused() = "this order is paid as a whole; leave the amount out";
+    order_currency_differs(currency) = "the order is in {currency}";
+    address_changes_price() =
+        "taxes or shipping cost something else there; cancel the order, and take a new one";
+    prices_unavailable() = "the shop does not know its prices now; try again in a few seconds";
+    seller_address_unavailable() = "the shop cannot read the address of a seller now; try again";
+    invalid_cart() =
+        "the cart or a setting is outside its bounds, or an id is repeated; check the cart, then the shop's settings";
+    shipping_unavailable() =
+        "no shipping method, or not the chosen one, delivers this cart to this address; choose another method or address";
+    payment_method_unavailable() =
+        "the shop does not offer this way to pay for this delivery; choose another one, or another delivery";
+    seller_pickup_refused() = "sellers send parcels; remove the place";
+    payout_country_required() = "enter the seller's country first";
+    too_many_documents(max) =
+        "more than {max} documents fit; print one day at a time, such as 2026-12-24";
+    invalid_year() = "use a year such as 2026";
+    nothing_to_capture(state) = "the payment is {state}: there is nothing to capture";
+    too_many_hidden_tags(max) as too_many = "use at most {max} tags";
+    too_many_platforms(max) as too_many = "use at most {max} platforms";
+    invalid_platform_name() =
+        "a name has 1 to 32 small letters, digits and hyphens, such as google";
+    platform_profile_required() = "a platform with an API key needs its profile";
+    invalid_profile_url() as https_required = "enter an address that begins with https://";
+    platform_profile_taken() = "another platform has this profile";
+    settings_unavailable() = "the shop cannot read its settings now; try again in a few seconds";
+    platform_not_found() = "no platform has this name; add it first";
+    settings_changed() = "somebody changed the settings at the same moment; try again";
+    shop_limit_reached() = "a shop has at most 10,000 objects of a kind; delete one first";
+    stock_author_not_saved() =
+        "the stock has changed, but the log lacks your name; repeat the same request, which changes the stock only once";
+    invalid_count_skus(max) =
+        "name at most {max} SKUs; coupons and gift cards have their own pages";
+    counts_refused(count, total) =
+        "the inventory refused {count} of {total} counts; send them again with a fresh key";
+    upload_incomplete() = "a piece is missing; upload the whole file again";
 }
 
 /// Decodes the reason of a payout, a booking or a failed capture. These records are permanent and

@@ -139,8 +139,15 @@ fn refund_of_any_sub_order(said: &RefundCommand) -> Result<OrderCommand, Problem
             return Ok(OrderCommand::Refund(WantedRefund::Amount(amount)));
         }
         (lines @ [_, ..], None, goods) => (units(lines)?, goods == RefundedGoods::Restock),
-        ([], Some(_), _) => return Err(invalid("goods", "name the goods in lines, or use keep")),
-        _ => return Err(invalid("amount", "send either lines or an amount")),
+        ([], Some(_), _) => {
+            return Err(invalid_field("goods", messages::returned_lines_required()));
+        }
+        _ => {
+            return Err(invalid_field(
+                "amount",
+                messages::lines_or_amount_required(),
+            ));
+        }
     };
     // A return also refunds its units, unless they were refunded before.
     let returned = |Units { sku, quantity }: Units| ReturnedUnits {

@@ -114,7 +114,7 @@ fn problem(refused: &Refused) -> Problem {
             let detail = messages::payment_failed();
             conflict(detail.to_owned())
         }
-        Refused::TooOften => conflict("the order was changed more often than any order is".into()),
+        Refused::TooOften => conflict(messages::too_many_order_changes()),
         Refused::UnknownParcel { parcel } => {
             Problem::new(ProblemType::NotFound).detail(messages::parcel_not_found(parcel))
         }
@@ -126,12 +126,16 @@ fn problem(refused: &Refused) -> Problem {
             conflict(messages::refund_too_high(possible)).member("possible", possible)
         }
         Refused::PaidAsAWhole => {
-            let reason = "this order is paid as a whole; leave the amount out";
-            invalid("amount", reason).0
+            let reason = messages::partial_payment_refused();
+            invalid_field("amount", reason).0
         }
         Refused::NoMoney => invalid_field("amount", messages::amount_required()).0,
         Refused::OtherCurrency { currency } => {
-            invalid("amount.currency", &format!("the order is in {currency}")).0
+            invalid_field(
+                "amount.currency",
+                messages::order_currency_differs(currency),
+            )
+            .0
         }
         Refused::UnknownLine { sku } => invalid_field("lines", messages::line_not_found(sku)).0,
         Refused::TwiceNamed { sku } => invalid_field("lines", messages::duplicate_sku(sku)).0,

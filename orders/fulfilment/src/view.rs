@@ -106,7 +106,7 @@ impl App {
         let found = self.catalog.seller(&context, seller).await;
         let found = found.map_err(|error| {
             tracing::warn!(%error, %seller, "no catalog says who a seller is");
-            unavailable("the shop cannot read the address of a seller now; try again")
+            unavailable(messages::seller_address_unavailable())
         })?;
         Ok(found.map(|record| record.details).unwrap_or_default())
     }

@@ -1,7 +1,7 @@
 //! Computes a quote: shipping, discounts, tax, payment fee, then gift cards.
 
 use catalog_api::Supply;
-use orders_api::{PickUpPlace, WayToPay};
+use orders_api::{PickUpPlace, WayToPay, messages};
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -20,17 +20,11 @@ use crate::{
 )]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum PricingError {
-    #[error(
-        "the cart or a setting is outside its bounds, or an id is repeated; check the cart, then the shop's settings"
-    )]
+    #[error("{}", messages::invalid_cart())]
     InvalidCart,
-    #[error(
-        "no shipping method, or not the chosen one, delivers this cart to this address; choose another method or address"
-    )]
+    #[error("{}", messages::shipping_unavailable())]
     ShippingUnavailable,
-    #[error(
-        "the shop does not offer this way to pay for this delivery; choose another one, or another delivery"
-    )]
+    #[error("{}", messages::payment_method_unavailable())]
     WayToPayUnavailable,
 }
 

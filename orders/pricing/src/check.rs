@@ -155,7 +155,7 @@ impl Check {
             self.is(
                 method.seller.is_none(),
                 "pick_up",
-                "sellers send parcels; remove the place",
+                messages::seller_pickup_refused(),
             );
             self.is(
                 method.zones.is_empty(),

@@ -5,7 +5,7 @@ use std::{
     time::Duration,
 };
 
-use orders_api::{Assistants, StoredAssistants, paths};
+use orders_api::{Assistants, StoredAssistants, messages, paths};
 use orders_db::{Connections, DatabaseError, within};
 use sqlx::{Connection, types::Json};
 use storefront_service::{
@@ -147,39 +147,42 @@ fn is_hash(hash: &str) -> bool {
 /// Removes what nobody sees, and names each wrong field.
 pub(crate) fn check(settings: &mut Assistants) -> Vec<FieldError> {
     let mut mistakes = Vec::new();
-    let mut wrong = |name: String, reason: &str| {
-        let reason = reason.into();
-        mistakes.push(FieldError { name, reason });
-    };
+    let mut wrong = |name: String, reason| mistakes.push(FieldError { name, reason });
     let tags = settings.hidden_tags.iter().map(|tag| clean::line(tag));
     settings.hidden_tags = tags.filter(|tag| !tag.is_empty()).collect();
     if settings.hidden_tags.len() > MAX_HIDDEN_TAGS {
-        wrong("hidden_tags".to_owned(), "use at most 50 tags");
+        wrong(
+            "hidden_tags".to_owned(),
+            messages::too_many_hidden_tags(MAX_HIDDEN_TAGS),
+        );
     }
     if settings.platforms.len() > MAX_PLATFORMS {
-        wrong("platforms".to_owned(), "use at most 50 platforms");
+        wrong(
+            "platforms".to_owned(),
+            messages::too_many_platforms(MAX_PLATFORMS),
+        );
     }
     let mut profiles = Vec::new();
     for (name, platform) in &mut settings.platforms {
         platform.profile = clean::line(&platform.profile);
         if !is_name(name) {
-            let reason = "a name has 1 to 32 small letters, digits and hyphens, such as google";
+            let reason = messages::invalid_platform_name();
             wrong(format!("platforms.{name}"), reason);
         }
         let field = format!("platforms.{name}.profile");
         if platform.profile.is_empty() {
             if !platform.key_hash.is_empty() {
-                wrong(field, "a platform with an API key needs its profile");
+                wrong(field, messages::platform_profile_required());
             }
         } else if !is_profile(&platform.profile) {
-            wrong(field, "enter an address that begins with https://");
+            wrong(field, messages::invalid_profile_url());
         } else if profiles.contains(&platform.profile) {
-            wrong(field, "another platform has this profile");
+            wrong(field, messages::platform_profile_taken());
         }
         profiles.push(platform.profile.clone());
         if !platform.key_hash.is_empty() && !is_hash(&platform.key_hash) {
             let reason = "send the SHA-256 of the key in hexadecimal";
-            wrong(format!("platforms.{name}.key_hash"), reason);
+            wrong(format!("platforms.{name}.key_hash"), reason.into());
         }
     }
     mistakes

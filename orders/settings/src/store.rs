@@ -292,10 +292,7 @@ impl SettingStore {
         let others = others.await?;
         let is_automatic = kind == Kind::Discount && value.get("code").is_none();
         Ok(if others.all >= MAX_OBJECTS {
-            Some(Changed::Full(
-                "id",
-                "a shop has at most 10,000 objects of a kind; delete one first".into(),
-            ))
+            Some(Changed::Full("id", messages::shop_limit_reached()))
         } else if others.of_seller >= MAX_OF_SELLER {
             Some(Changed::Full("id", messages::seller_limit_reached()))
         } else if is_automatic && others.automatic >= MAX_AUTOMATIC {

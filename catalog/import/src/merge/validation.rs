@@ -100,14 +100,10 @@ impl Merger<'_> {
                     continue;
                 }
                 if spreadsheet::is_date(value) {
-                    let reason = format!(
-                        "{value:?} looks like a size such as 1-2 that a spreadsheet took for a date; format the column as text, and write it again. A real date needs its year"
-                    );
+                    let reason = messages::option_taken_for_date(value);
                     self.refuse_option(listed.row, at, "Option", reason);
                 } else if spreadsheet::is_whole_date(value) {
-                    let text = format!(
-                        "the option {value} is a date. If it was a size such as 1-2, format the column as text, and write it again"
-                    );
+                    let text = messages::option_is_date(value);
                     let row = &self.listing.rows[listed.row];
                     self.merged.remarks.push(row.remark(text));
                 }
@@ -147,9 +143,7 @@ impl Merger<'_> {
         let Some((nth, other)) = prices.find(|(_, currency)| *currency != first) else {
             return;
         };
-        let reason = format!(
-            "the product has prices in {first} and {other}; use one currency, and write the others into the column \"Variant Prices In Other Currencies\", such as {other} 9.50"
-        );
+        let reason = messages::mixed_price_currencies(first, other);
         let row = self.rows.get(nth).copied().flatten().unwrap_or_default();
         self.refuse(row, |row| row.price.as_ref(), "Price", reason);
     }

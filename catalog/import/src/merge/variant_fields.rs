@@ -97,7 +97,7 @@ impl Merger<'_> {
         let handle = &self.merged.record.handle;
         let made = || stable_sku(handle, &values, |sku| taken.contains(sku));
         let Some(sku) = own.or_else(made) else {
-            let reason = "the shop cannot make a SKU for this variant; give it one";
+            let reason = messages::variant_sku_required();
             self.refuse(listed.row, |row| row.sku.as_ref(), "SKU", reason);
             return None;
         };

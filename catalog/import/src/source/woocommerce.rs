@@ -387,9 +387,8 @@ fn align_options(rows: &mut [Row]) {
         .zip(has_value)
         .filter(|(_, has_value)| !has_value)
     {
-        first.remarks.push(format!(
-            "the variations are for any {}, so shoppers cannot choose it here. Add this option to the product",
-            name.text
-        ).into());
+        first
+            .remarks
+            .push(messages::option_without_values(&name.text));
     }
 }

@@ -63,10 +63,7 @@ fn check(details: &mut SellerDetails, refuse: &mut impl FnMut(&str, Message)) {
     }
     let is_of_tag = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-';
     if !details.language.bytes().all(is_of_tag) {
-        refuse(
-            "language",
-            "use a language code with two letters, such as de".into(),
-        );
+        refuse("language", messages::invalid_language_code());
     }
     if details.country.is_none() {
         refuse("country", messages::seller_country_required());

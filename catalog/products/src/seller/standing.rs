@@ -109,10 +109,7 @@ fn last_day(decision: &SellerDecision, today: Date) -> Result<Date, Refusal> {
     match Date::parse(day, format_description!("[year]-[month]-[day]")) {
         Ok(day) if day >= earliest => Ok(day),
         Ok(_) => Err(Refusal::Invalid("ends_on", too_early)),
-        Err(_) => Err(Refusal::Invalid(
-            "ends_on",
-            "use a day such as 2027-01-31".into(),
-        )),
+        Err(_) => Err(Refusal::Invalid("ends_on", messages::invalid_end_date())),
     }
 }
 

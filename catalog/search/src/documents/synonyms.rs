@@ -81,7 +81,7 @@ pub(crate) fn check(rule: &str) -> Result<(), Message> {
     let is_list = |list: &str| list.split(',').all(|text| !text.trim().is_empty());
     let is_one_way = rule.contains("=>");
     match () {
-        () if rule.len() > 500 => Err("use at most 500 bytes".into()),
+        () if rule.len() > 500 => Err(messages::synonym_rule_too_long()),
         () if !is_list(from) || (is_one_way && !is_list(to)) => {
             Err(messages::invalid_synonym_rule())
         }

@@ -98,9 +98,9 @@ impl Ledger {
         };
         if !is_usable {
             let details = self.seller(seller).await?.details;
-            let country = details.country.ok_or(LedgerError::NotNow(
-                "enter the seller's country first".into(),
-            ))?;
+            let country = details
+                .country
+                .ok_or(LedgerError::NotNow(messages::payout_country_required()))?;
             let id = connect.create_account(seller, country).await?;
             let save = sqlx::query(
                 "insert into stripe_account (seller, id) values ($1, $2)

@@ -15,7 +15,7 @@ use orders_db::DatabaseError;
 use orders_http::{Answer, database_failed, unavailable};
 use paper::Paper;
 use serde::Deserialize;
-use storefront_service::{ProblemResponse, StrictQuery, invalid, invalid_field, private};
+use storefront_service::{ProblemResponse, StrictQuery, invalid_field, private};
 use storefront_types::SellerId;
 use time::OffsetDateTime;
 use tokio::sync::{Semaphore, mpsc};
@@ -169,8 +169,9 @@ pub(crate) async fn invoices(
     let sums = app.sums(month).await?;
     let count: u64 = sums.iter().map(|sum| sum.invoices + sum.credit_notes).sum();
     if count > MAX_PRINTED_DOCUMENTS {
-        let reason = "more than 5,000 documents fit; print one day at a time, such as 2026-12-24";
-        return Err(invalid("month", reason));
+        let max = usize::try_from(MAX_PRINTED_DOCUMENTS).unwrap_or(usize::MAX);
+        let reason = messages::too_many_documents(messages::Grouped(max));
+        return Err(invalid_field("month", reason));
     }
     let turn = PRINTER
         .try_acquire()

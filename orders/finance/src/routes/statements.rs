@@ -10,9 +10,10 @@ use axum::{
 use bytes::Bytes;
 use futures_util::{StreamExt, stream};
 use http::StatusCode;
+use orders_api::messages;
 use orders_http::{Answer, database_failed};
 use serde::{Deserialize, Serialize};
-use storefront_service::{Staff, StrictQuery, invalid, private};
+use storefront_service::{Staff, StrictQuery, invalid_field, private};
 use storefront_types::{Currency, MAX_PAGE_LIMIT, Problem, ProblemType, SellerId};
 use texts::spreadsheet::Dialect;
 use utoipa::{IntoParams, ToSchema};
@@ -206,7 +207,7 @@ pub(crate) async fn income(
     let language = query.language.as_deref().unwrap_or("en");
     let year = Some(query.year).filter(|year| (2000..3000).contains(year));
     let table = year.and_then(|year| IncomeTable::new(year, language, &app.business.zone()));
-    let table = table.ok_or_else(|| invalid("year", "use a year such as 2026"))?;
+    let table = table.ok_or_else(|| invalid_field("year", messages::invalid_year()))?;
     let head = table.head();
     Ok(paged(head, move |after: Option<SellerId>| {
         let app = Arc::clone(&app);

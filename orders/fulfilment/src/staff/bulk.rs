@@ -17,8 +17,7 @@ use orders_records::{Claim, TransitionRequest};
 use serde::Deserialize;
 use serde_json::json;
 use storefront_service::{
-    ProblemResponse, Staff, StrictJson, StrictQuery, invalid, invalid_field, jobs::skip_failed,
-    private,
+    ProblemResponse, Staff, StrictJson, StrictQuery, invalid_field, jobs::skip_failed, private,
 };
 use storefront_token::Permission;
 use storefront_types::{IdempotencyKey, MAX_PAGE_LIMIT, OrderId, Problem, ProblemType};
@@ -102,7 +101,10 @@ pub(crate) async fn change(
 ) -> Result<Response, ProblemResponse> {
     staff.require(permission(action.name()))?;
     if !(1..=MAX_PAGE_LIMIT as usize).contains(&items.len()) {
-        return Err(invalid("items", "name 1 to 200 orders"));
+        return Err(invalid_field(
+            "items",
+            messages::invalid_item_count(MAX_PAGE_LIMIT),
+        ));
     }
     let requests = items
         .iter()
@@ -137,7 +139,7 @@ pub(crate) async fn begin(
     }
     let named: BTreeSet<_> = items.iter().map(|item| (item.id, item.parcel)).collect();
     if named.len() < items.len() {
-        return Err(invalid("items", "name each order once"));
+        return Err(invalid_field("items", messages::duplicate_order()));
     }
     let delay_s = delay_s.filter(|_| !matches!(action, Action::Tag { .. }));
     let batch = new_batch(&headers, &action, &items, delay_s.unwrap_or_default())?;

@@ -139,8 +139,8 @@ pub(crate) async fn change(
                 false => "delivery_address.country",
             };
             if !app.costs_the_same(&context, &found, from, to).await? {
-                let reason = "taxes or shipping cost something else there; cancel the order, and take a new one";
-                return Err(invalid(field, reason));
+                let reason = messages::address_changes_price();
+                return Err(invalid_field(field, reason));
             }
             (request.contact, request.delivery_address)
         };

@@ -92,7 +92,7 @@ impl App {
             .await
             .map_err(|error| {
                 tracing::warn!(%error, "staff get no prices");
-                unavailable("the shop does not know its prices now; try again in a few seconds")
+                unavailable(messages::prices_unavailable())
             })?;
         let mut cart = CartRecord::default();
         for (at, (sku, quantity)) in lines.iter().enumerate() {

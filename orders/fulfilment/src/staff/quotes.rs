@@ -11,7 +11,7 @@ use orders_pricing::{
     DeliveryPlace, Discount, Id, Line, Place, PricingError, Quote, Setting, Settings, Wanted,
 };
 use serde::{Deserialize, Serialize};
-use storefront_service::{Context, ProblemResponse, StrictJson, invalid, invalid_field, private};
+use storefront_service::{Context, ProblemResponse, StrictJson, invalid_field, private};
 use storefront_types::{CallContext, Currency, Problem};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
@@ -128,10 +128,10 @@ pub(crate) async fn quote(
 }
 
 fn refused(error: PricingError) -> ProblemResponse {
-    let field = match error {
-        PricingError::InvalidCart => "lines",
-        PricingError::ShippingUnavailable => "delivery",
-        PricingError::WayToPayUnavailable => "way_to_pay",
+    let (field, reason) = match error {
+        PricingError::InvalidCart => ("lines", messages::invalid_cart()),
+        PricingError::ShippingUnavailable => ("delivery", messages::shipping_unavailable()),
+        PricingError::WayToPayUnavailable => ("way_to_pay", messages::payment_method_unavailable()),
     };
-    invalid(field, &error.to_string())
+    invalid_field(field, reason)
 }

@@ -63,10 +63,7 @@ pub(crate) async fn retry_payment(State(app): State<Arc<App>>, Path(id): Path<St
     {
         Retried::Due(summary) => Ok(private(StatusCode::OK, &summary)),
         Retried::Settled(phase) => {
-            let detail = format!(
-                "the payment is {}: there is nothing to capture",
-                phase.as_str()
-            );
+            let detail = messages::nothing_to_capture(phase.as_str());
             Err(Problem::new(ProblemType::OrderConflict)
                 .detail(detail)
                 .into())

@@ -7,7 +7,7 @@ use axum::{
     response::Response,
 };
 use http::{HeaderMap, StatusCode};
-use orders_api::{Assistants, PlatformKey, StoredAssistants, paths::admin};
+use orders_api::{Assistants, PlatformKey, StoredAssistants, messages, paths::admin};
 use orders_http::{Answer, database_failed, unavailable};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
@@ -45,9 +45,7 @@ pub(crate) async fn for_edge(State(app): State<Arc<App>>) -> Answer {
         Some(stored) => Some(stored),
         None => store.read().await.ok(),
     };
-    let stored = stored.ok_or_else(|| {
-        unavailable("the shop cannot read its settings now; try again in a few seconds")
-    })?;
+    let stored = stored.ok_or_else(|| unavailable(messages::settings_unavailable()))?;
     Ok(body(&stored))
 }
 
@@ -112,16 +110,14 @@ pub(crate) async fn new_key(State(app): State<Arc<App>>, Path(name): Path<String
     let before = app.assistants.read().await.map_err(database_failed)?;
     let mut settings = before.settings.clone();
     let platform = settings.platforms.get_mut(&name).ok_or_else(|| {
-        Problem::new(ProblemType::NotFound).detail("no platform has this name; add it first")
+        Problem::new(ProblemType::NotFound).detail(messages::platform_not_found())
     })?;
     let secret = format!("ucp_{}{}", random()?, random()?);
     platform.key_hash = hex::encode(Sha256::digest(secret.as_bytes()));
     refuse(check(&mut settings))?;
     let saved = app.assistants.save(&before, settings).await;
     if saved.map_err(database_failed)?.is_none() {
-        return Err(unavailable(
-            "somebody changed the settings at the same moment; try again",
-        ));
+        return Err(unavailable(messages::settings_changed()));
     }
     let key = PlatformKey {
         platform: name,

@@ -35,9 +35,11 @@ pub(super) async fn show(
     State(app): State<Arc<App>>,
     StrictQuery(query): StrictQuery<DeliveryQuery>,
 ) -> Result<Response, ProblemResponse> {
-    let settings = app.current.get().await.ok_or_else(|| {
-        unavailable("the shop cannot read its settings now; try again in a few seconds")
-    })?;
+    let settings = app
+        .current
+        .get()
+        .await
+        .ok_or_else(|| unavailable(messages::settings_unavailable()))?;
     let delivery = settings.delivery_by(query.seller.as_ref(), query.currency, query.country);
     let delivery = delivery
         .ok_or_else(|| Problem::new(ProblemType::NotFound).detail(messages::market_not_found()))?;

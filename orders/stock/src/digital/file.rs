@@ -1,6 +1,7 @@
 //! Files that shoppers download. PostgreSQL has them, so every region and every backup has them, too.
 
 use bytes::Bytes;
+use orders_api::messages;
 use orders_db::{Connections, DatabaseError, within};
 use serde::Serialize;
 use sqlx::{AssertSqlSafe, Connection};
@@ -43,7 +44,7 @@ pub(crate) struct NewChunk {
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum NotStored {
-    #[error("a piece is missing; upload the whole file again")]
+    #[error("{}", messages::upload_incomplete())]
     Incomplete,
     #[error(transparent)]
     Database(#[from] DatabaseError),

@@ -21,8 +21,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use storefront_service::{
-    ProblemResponse, StrictJson, audit::record_change, background_context, invalid, invalid_field,
-    private,
+    ProblemResponse, StrictJson, audit::record_change, background_context, invalid_field, private,
 };
 use storefront_types::{
     CommandId, IdempotencyKey, LocationId, Message, Problem, ProblemType, Quantity, SellerId, Sku,
@@ -123,10 +122,7 @@ pub(super) struct Transfer {
     reason = "map_err passes the error by value"
 )]
 fn unrecorded(error: DatabaseError) -> ProblemResponse {
-    failed(
-        &error,
-        "the stock has changed, but the log lacks your name; repeat the same request, which changes the stock only once",
-    )
+    failed(&error, messages::stock_author_not_saved())
 }
 
 fn check_scope(sku: &Sku) -> Result<(), ProblemResponse> {
@@ -334,9 +330,9 @@ pub(crate) async fn count_many(
     let key = required_key(&headers)?;
     check_reason(reason.as_deref())?;
     if on_hand.len() > MAX_COUNTS || on_hand.keys().any(is_redemption) {
-        return Err(invalid(
+        return Err(invalid_field(
             "on_hand",
-            "name at most 1,000 SKUs; coupons and gift cards have their own pages",
+            messages::invalid_count_skus(messages::Grouped(MAX_COUNTS)),
         ));
     }
     on_hand.keys().try_for_each(check_scope)?;
@@ -399,11 +395,7 @@ pub(crate) async fn count_many(
         .map(|outcome| (outcome.id, outcome.outcome))
         .collect();
     if !refused.is_empty() {
-        let detail = format!(
-            "the inventory refused {} of {} counts; send them again with a fresh key",
-            refused.len(),
-            on_hand.len()
-        );
+        let detail = messages::counts_refused(refused.len(), on_hand.len());
         let problem = Problem::new(ProblemType::CommandRefused).detail(detail);
         let problem = ids
             .iter()

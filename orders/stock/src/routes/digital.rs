@@ -180,8 +180,8 @@ pub(crate) async fn upload(
     match app.digital.add_chunk(&sku, &chunk).await {
         Ok(()) => shown(&app, &sku).await,
         Err(NotStored::Database(error)) => Err(database_failed(error)),
-        Err(error @ NotStored::Incomplete) => Err(Problem::new(ProblemType::CommandRefused)
-            .detail(error.to_string())
+        Err(NotStored::Incomplete) => Err(Problem::new(ProblemType::CommandRefused)
+            .detail(messages::upload_incomplete())
             .into()),
     }
 }
