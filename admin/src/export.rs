@@ -162,6 +162,7 @@ mod tests {
 
     fn order() -> OrderSummary {
         let order = json!({
+            "id": uuid::Uuid::now_v7(),
             "number": "7KQ2M-4XD9R", "status": "paid", "name": "=HYPERLINK(1)", "city": "", "title": "",
             "units": 2, "placed_at": "2026-12-22T20:11:29.946Z", "total": {"amount": 1990, "currency": "EUR"},
         });

@@ -23,6 +23,7 @@ mod sales_export;
 mod stock_counts;
 mod strict;
 
+mod availability;
 mod bulk_edit;
 mod client_ip;
 mod i18n;

@@ -3,6 +3,7 @@
 use std::cell::RefCell;
 
 use catalog_api::Supply;
+use inventory_api::Stock;
 use minijinja::{
     AutoEscape, Environment, UndefinedBehavior, Value, escape_formatter,
     value::{Kwargs, Serde},
@@ -13,10 +14,10 @@ use texts::zone::{self, Zone};
 use time::{OffsetDateTime, format_description::well_known::Rfc3339, macros::format_description};
 
 use crate::{
-    i18n,
+    availability, i18n,
     label::label,
     language::{Language, formats, with_decimal_sign},
-    reason,
+    reason, strict,
 };
 
 /// `€1,204.95`.
@@ -191,6 +192,22 @@ pub(crate) fn environment() -> Environment<'static> {
         WayToPay::offline().map(WayToPay::as_str).collect::<Value>(),
     );
     pages.add_global("all_supplies", Serde(Supply::ALL));
+    pages.add_global(
+        "dashboard_languages",
+        Serde(Language::ALL.map(Language::tag)),
+    );
+    // An array would become a tuple, which a template cannot join with a list.
+    pages.add_global(
+        "message_languages",
+        Serde(notifications_api::LANGUAGES.as_slice()),
+    );
+    pages.add_filter("availability", |stock: Option<Serde<Stock>>| {
+        strict::model(&availability::of(stock.as_ref().map(|stock| &stock.0)))
+    });
+    pages.add_test("low_stock", availability::is_low);
+    pages.add_test("unlimited", |limit: Option<u64>| {
+        limit.is_some_and(availability::is_unlimited)
+    });
     pages.add_test("prepayment", |way: &str| {
         WayToPay::parse(way).is_some_and(WayToPay::is_prepayment)
     });

@@ -4,14 +4,13 @@ use std::{collections::BTreeMap, sync::LazyLock};
 
 use ::texts::{Formats, zone::Zone};
 use fluent_bundle::{FluentArgs, FluentResource, concurrent::FluentBundle};
-use notifications_api::messages;
+use notifications_api::{LANGUAGES, messages};
 use storefront_types::{Message, Money};
 use time::OffsetDateTime;
 
-/// The first language is the default.
-pub(crate) const LOCALES: [(&str, &str); 2] = [
-    ("en", include_str!("../locales/en.ftl")),
-    ("de", include_str!("../locales/de.ftl")),
+pub(crate) const LOCALES: [(&str, &str); LANGUAGES.len()] = [
+    (LANGUAGES[0], include_str!("../locales/en.ftl")),
+    (LANGUAGES[1], include_str!("../locales/de.ftl")),
 ];
 
 type Bundle = FluentBundle<FluentResource>;
@@ -24,7 +23,7 @@ pub(crate) struct Texts {
     pub(crate) own: BTreeMap<String, String>,
 }
 
-static BUNDLES: LazyLock<[Bundle; 2]> = LazyLock::new(|| {
+static BUNDLES: LazyLock<[Bundle; LANGUAGES.len()]> = LazyLock::new(|| {
     LOCALES.map(|(language, source)| {
         let (bundle, mistakes) = parse(language, source.to_owned());
         if !mistakes.is_empty() {

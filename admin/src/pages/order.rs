@@ -1,11 +1,13 @@
 //! View models of the order page and the packing slip. Pure.
 
+use std::collections::HashMap;
+
 use orders_api::{
     ReturnRequest,
-    redacted::{OrderDetail, OrderLine},
+    redacted::{OrderDetail, OrderLine, OrderSummary},
 };
-use serde::Serialize;
-use storefront_types::Sku;
+use serde::{Deserialize, Serialize};
+use storefront_types::{OrderId, Sku};
 use time::OffsetDateTime;
 
 /// `lines` and `returns` are in the same sequence as in the order.
@@ -48,6 +50,22 @@ pub(super) fn progress(detail: &OrderDetail) -> Progress {
         returns: detail.order.returns.iter().map(withdrawal).collect(),
         credit_notes: detail.credit_notes(),
     }
+}
+
+/// The response of `GET waiting-orders`: the delayed command of each order that has one.
+#[derive(Default, Deserialize)]
+pub(super) struct WaitingOrders {
+    actions: HashMap<OrderId, String>,
+}
+
+/// The first of the unshipped orders that the shop can ship now.
+pub(super) fn next_to_ship(unshipped: &[OrderSummary], waiting: &WaitingOrders) -> Option<OrderId> {
+    let is_ready = |order: &&OrderSummary| {
+        !order.waits_for_transfer
+            && !order.waits_for_sellers
+            && !waiting.actions.contains_key(&order.id)
+    };
+    unshipped.iter().find(is_ready).map(|order| order.id)
 }
 
 #[derive(Serialize)]

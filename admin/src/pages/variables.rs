@@ -82,7 +82,14 @@ impl Sources<'_> {
                     .and_then(|days| chart::draw(&now, &before, &days, by, zone));
                 vec![("chart", model(&chart))]
             }
-            routes::ORDER => vec![("progress", model(&order::progress(&main.parse()?)))],
+            routes::ORDER => {
+                let waiting = optional.parse("busy").unwrap_or_default();
+                let next = order::next_to_ship(&optional.items("next"), &waiting);
+                vec![
+                    ("progress", model(&order::progress(&main.parse()?))),
+                    ("next_to_ship", model(&next)),
+                ]
+            }
             routes::TRACKING => {
                 let orders = selection::orders(reader, &query.pairs).await?;
                 vec![("main", orders.iter().map(Resource::to_value).collect())]

@@ -78,7 +78,9 @@ async fn the_goods_of_all_orders_are_fetched_once_and_then_packed() {
 async fn a_packer_goes_from_order_to_order() {
     let mut unpaid = row("3");
     unpaid["waits_for_transfer"] = json!(true);
-    let next = json!({"items": [unpaid, row("4"), row("2")]});
+    let mut of_seller = row("5");
+    of_seller["waits_for_sellers"] = json!(true);
+    let next = json!({"items": [unpaid, of_seller, row("4"), row("2")]});
     let answers = [
         ("GET orders/1", 200, order("1")),
         ("GET orders", 200, next),

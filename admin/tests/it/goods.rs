@@ -58,6 +58,43 @@ async fn stock_is_found_by_words_changed_in_the_list_and_undone() {
 }
 
 #[tokio::test]
+async fn low_stock_is_highlighted_unless_backorders_are_allowed() {
+    let mut spread = stock("SPREAD", 6);
+    let oversold = json!({"location": "us-1", "on_hand": 0, "reserved": 2, "available": 0});
+    spread["locations"].as_array_mut().unwrap().push(oversold);
+    let mut backordered = stock("BACKORDERED", 1);
+    backordered["in_advance"] = json!({"units": 9, "available": 9});
+    let levels = json!({"items": [stock("ENOUGH", 5), spread, backordered]});
+    let names = json!({"items": [listed("NEW", "Without stock")]});
+    let shop = Shop::start(&[
+        ("GET stock", 200, levels),
+        ("GET products/variants", 200, names),
+    ])
+    .await;
+    for (path, part) in [
+        ("/stock", "<b>5</b>"),
+        ("/stock", "<b class=\"warn\">4</b>"),
+        ("/stock", "<b>1</b>"),
+        ("/stock?q=without", "<b class=\"warn\">0</b>"),
+    ] {
+        let html = shop.open(path).await.html;
+        assert!(html.contains(part), "{part}: {html}");
+    }
+}
+
+#[tokio::test]
+async fn only_a_backorder_limit_of_the_merchant_is_shown_as_a_number() {
+    for (units, is_shown) in [(987, true), (inventory_api::MAX_IN_ADVANCE, false)] {
+        let mut lamp = stock("LAMP", 4);
+        lamp["in_advance"] = json!({"units": units, "available": units});
+        let shop = Shop::start(&[("GET stock/LAMP", 200, lamp)]).await;
+        let html = shop.open("/stock/LAMP").await.html;
+        assert!(html.contains("<b class=\"warn\">4</b>"), "{html}");
+        assert_eq!(!html.contains("any number"), is_shown, "{html}");
+    }
+}
+
+#[tokio::test]
 async fn each_variant_has_its_number_and_a_refused_one_is_not_lost() {
     let skus: Vec<String> = (0..250).map(|nth| format!("SHIRT-{nth}")).collect();
     let variants: BTreeMap<&String, Value> = skus

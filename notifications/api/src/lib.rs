@@ -12,6 +12,9 @@ use utoipa::ToSchema;
 
 pub use client::{ClientError, NotificationsClient};
 
+/// The languages of messages. The first one is the default.
+pub const LANGUAGES: [&str; 2] = ["en", "de"];
+
 /// Paths, in the notation of the router.
 pub mod paths {
     /// `POST` [`crate::CodeRequest`]. Internal.

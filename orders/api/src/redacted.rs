@@ -14,6 +14,7 @@ use crate::{
 
 #[derive(Clone, Debug, Deserialize)]
 pub struct OrderSummary {
+    pub id: OrderId,
     pub number: String,
     pub status: OrderStatus,
     pub name: String,
@@ -23,6 +24,10 @@ pub struct OrderSummary {
     pub total: Option<Money>,
     #[serde(with = "time::serde::rfc3339")]
     pub placed_at: OffsetDateTime,
+    #[serde(default)]
+    pub waits_for_transfer: bool,
+    #[serde(default)]
+    pub waits_for_sellers: bool,
 }
 
 #[derive(Clone, Debug, Deserialize)]
