@@ -227,9 +227,7 @@ pub async fn archive(args: ArchiveArgs) -> anyhow::Result<ExitCode> {
     };
     let mut orders = file("orders");
     let movements = file("stock");
-    orders_db::migrate(&args.database.url)
-        .await
-        .context("PostgreSQL does not answer, so nothing changed")?;
+    crate::schema::migrate_for_command(&args.database.url).await?;
     let mut sql = PgConnection::connect(&args.database.url).await?;
     let mut after = Uuid::nil();
     let mut archived = 0;

@@ -16,9 +16,7 @@ pub async fn run_once(args: ReconcileArgs) -> anyhow::Result<ExitCode> {
     let inventory =
         InventoryClient::new(args.inventory).with_tls(args.inventory_tls.open()?.as_ref());
     let sql = orders_db::pool(&args.database.url)?;
-    orders_db::migrate(&args.database.url)
-        .await
-        .context("PostgreSQL does not answer, so nothing changed")?;
+    crate::schema::migrate_for_command(&args.database.url).await?;
     let sold_again = match args.since {
         Some(since) => Some(restored::repeat_since(&args.database.url, &inventory, since).await?),
         None => None,

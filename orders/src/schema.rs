@@ -12,6 +12,17 @@ use tokio_util::sync::CancellationToken;
 /// Pause between two attempts to migrate the schema.
 const RETRY: Duration = Duration::from_millis(500);
 
+/// Migrates the schema before a command does its work.
+pub(crate) async fn migrate_for_command(url: &str) -> anyhow::Result<()> {
+    orders_db::migrate(url).await.map_err(|error| {
+        let context = match error.is_outage() {
+            true => "PostgreSQL does not answer, so nothing changed",
+            false => "cannot migrate the schema, so nothing changed",
+        };
+        anyhow::Error::new(error).context(context)
+    })
+}
+
 /// Migrates the schema, and decides when this instance may sell.
 #[derive(Clone)]
 pub(crate) struct SchemaKeeper {

@@ -121,7 +121,7 @@ pub async fn run(args: ExportArgs) -> anyhow::Result<u8> {
     let mut writer: Box<dyn ProductWriter> = match args.format {
         ExportFormat::Shopify => {
             let usual = store::usual_currency(&pool).await;
-            let usual = usual.context("PostgreSQL does not answer")?.parse()?;
+            let usual = usual.map_err(database::query_failed)?.parse()?;
             let dialect = args.excel.then(|| Dialect::of("en"));
             let mut writer = shopify::Writer::new(out, usual, dialect, args.seller.is_some());
             writer.add_header()?;
@@ -132,11 +132,7 @@ pub async fn run(args: ExportArgs) -> anyhow::Result<u8> {
             Box::new(google::Writer::new(out, &args.shop_url, rules)?)
         }
     };
-    while let Some(row) = products
-        .try_next()
-        .await
-        .context("PostgreSQL does not answer")?
-    {
+    while let Some(row) = products.try_next().await.map_err(database::query_failed)? {
         let Json(product): Json<ProductRecord> = row.try_get("content")?;
         writer.add(&product, stock.as_ref())?;
     }

@@ -70,7 +70,7 @@ pub async fn run(args: ImportArgs) -> anyhow::Result<u8> {
         Some(currency) => currency,
         None => store::usual_currency(&pool)
             .await
-            .context("PostgreSQL does not answer")?
+            .map_err(database::query_failed)?
             .parse()?,
     };
     let mut stock = Stock::in_file(args.stock_out.as_deref())?;

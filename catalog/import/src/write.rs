@@ -9,6 +9,7 @@ use std::{
 use anyhow::Context;
 use catalog_api::{ProductState, messages};
 use catalog_products::{
+    database::query_failed,
     record::{ProductRecord, slug},
     rules::MAX_HANDLE_BYTES,
     seller::{Categories, goods},
@@ -219,7 +220,7 @@ impl Writer {
             sqlx::query("update change_counter set last = last")
                 .execute(&self.pool)
                 .await
-                .context("PostgreSQL does not answer")?;
+                .map_err(query_failed)?;
         }
         Ok(())
     }
@@ -243,11 +244,7 @@ impl Writer {
         if self.owner.is_some() || listings.iter().any(may_be_unstored) {
             self.behind.finish().await?;
         }
-        let mut sql = self
-            .pool
-            .begin()
-            .await
-            .context("PostgreSQL does not answer")?;
+        let mut sql = self.pool.begin().await.map_err(query_failed)?;
         // The import waits for the disk once, at its end.
         sqlx::query("set local synchronous_commit = off")
             .execute(&mut *sql)
@@ -381,7 +378,7 @@ impl Writer {
         let batch = ProductBatch::of_changes(&mut sql, changes).await?;
         let written = batch.write(&mut sql).await;
         written.context("cannot write products")?;
-        sql.commit().await.context("PostgreSQL does not answer")
+        sql.commit().await.map_err(query_failed)
     }
 
     /// Reads the stored products, and puts listings of the same one together.
@@ -402,7 +399,7 @@ impl Writer {
         self.behind.finish().await?;
         let known = store::by_handles(sql, &handles, !self.dry_run)
             .await
-            .context("PostgreSQL does not answer")?;
+            .map_err(query_failed)?;
         Ok(group(listings, known))
     }
 

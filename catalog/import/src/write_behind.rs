@@ -6,7 +6,7 @@
 use std::collections::HashSet;
 
 use anyhow::Context;
-use catalog_products::store::ProductBatch;
+use catalog_products::{database::query_failed, store::ProductBatch};
 use storefront_service::database::Transaction;
 use tokio_util::task::AbortOnDropHandle;
 
@@ -38,7 +38,7 @@ impl WriteBehind {
         self.task = Some(AbortOnDropHandle::new(tokio::spawn(async move {
             let written = batch.write(&mut sql).await;
             written.context("cannot write products")?;
-            sql.commit().await.context("PostgreSQL does not answer")
+            sql.commit().await.map_err(query_failed)
         })));
         Ok(())
     }

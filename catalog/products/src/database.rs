@@ -41,3 +41,12 @@ pub async fn migrate(pool: &Pool) -> Result<(), MigrateError> {
     database::migrate(pool.inner(), migrations).await?;
     Ok(category_slugs::keep_settings(pool).await?)
 }
+
+/// The error of a command or an import for a failed query. Only a transient error is an outage.
+pub fn query_failed(error: sqlx::Error) -> anyhow::Error {
+    let context = match database::is_transient(&error) {
+        true => "PostgreSQL does not answer",
+        false => "a database query failed",
+    };
+    anyhow::Error::new(error).context(context)
+}

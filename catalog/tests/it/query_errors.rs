@@ -1,9 +1,9 @@
-//! A bug in a query is a `500`, and an outage of PostgreSQL a `503`.
+//! A bug in a query is a `500`, and an outage of PostgreSQL a `503`. Commands also tell them apart.
 
 use reqwest::Method;
 use sqlx::{Connection, Executor, PgConnection};
 
-use super::setup::{Database, Server, colleague_token};
+use super::setup::{Database, Server, colleague_token, fixture};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_wrong_column_is_not_reported_as_an_outage() {
@@ -30,4 +30,17 @@ async fn a_wrong_column_is_not_reported_as_an_outage() {
         create view audit_entry as select * from fail()";
     sql.execute(shutting_down).await.unwrap();
     assert_eq!(status().await, 503);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_import_does_not_report_a_wrong_column_as_an_outage() {
+    let database = Database::create().await;
+    let mut sql = PgConnection::connect(&database.url).await.unwrap();
+    sql.execute("alter table product rename column content to renamed")
+        .await
+        .unwrap();
+    let output = database.import(fixture(), &[]);
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert!(stderr.contains("a database query failed"), "{stderr}");
+    assert!(!stderr.contains("does not answer"), "{stderr}");
 }

@@ -209,7 +209,7 @@ pub async fn compare_ledger(args: LedgerArgs) -> anyhow::Result<ExitCode> {
     let url = &args.database.url;
     let mut sql = PgConnection::connect(url)
         .await
-        .context("PostgreSQL does not answer")?;
+        .context("cannot connect to PostgreSQL")?;
     let pool = orders_db::pool(url)?;
     let mut report = Report::default();
     compare_orders(&mut sql, &mut report).await?;
