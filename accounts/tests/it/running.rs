@@ -6,11 +6,11 @@ use clap::Parser;
 use mailbox::Message;
 use reqwest::{Client, Method, RequestBuilder};
 use serde_json::{Value, json};
-use sqlx::{Connection, PgConnection};
+use sqlx::{Connection, PgConnection, migrate::Migrator};
 use storefront_service::Listeners;
 pub(crate) use storefront_service::testing::eventually;
 use storefront_token::{Claims, Kind, Permission, testing::TestKeys};
-use test_servers::{ServiceProcess, TestRedis, database};
+use test_servers::{ServiceProcess, TestRedis, database_from_template};
 use time::OffsetDateTime;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
@@ -104,7 +104,11 @@ impl Running {
 
         let listeners = Listeners::loopback().await.unwrap();
         let notifications = listeners.http_addr().unwrap().to_string();
-        let url = database("notifications").await;
+        let url = migrated(
+            "notifications",
+            sqlx::migrate!("../notifications/migrations"),
+        )
+        .await;
         let redis_url = redis.url();
         // No order is placed here.
         let line = [
@@ -132,7 +136,7 @@ impl Running {
             notifications::Config::parse_from(line.into_iter().chain(more).chain(sms)).command;
         tokio::spawn(notifications::serve(*args, listeners, stop.clone()));
 
-        let database_url = database("accounts").await;
+        let database_url = migrated("accounts", sqlx::migrate!()).await;
         let more = [&["--notifications", &notifications], flags].concat();
         let eu = start(folder.path(), "eu", &database_url, &more).await;
         let us = start(folder.path(), "us", &database_url, &more).await;
@@ -278,4 +282,12 @@ impl Running {
             answer["session_token"].as_str().unwrap().to_owned(),
         )
     }
+}
+
+async fn migrated(service: &'static str, migrations: Migrator) -> String {
+    database_from_template(service, async |url| {
+        let mut sql = PgConnection::connect(url).await.unwrap();
+        migrations.run(&mut sql).await.unwrap();
+    })
+    .await
 }

@@ -2,8 +2,6 @@
 
 use sqlx::{AssertSqlSafe, Connection, Executor, PgConnection};
 
-use super::setup::Database;
-
 /// The keys of some odd products in the indexes for staff, sorted.
 const KEYS: &str = r#"select array(select distinct key from unnest(product_skus(content)) key order by key),
         with_initials(to_tsvector('simple', content ->> 'title'))::text
@@ -16,8 +14,8 @@ const KEYS: &str = r#"select array(select distinct key from unnest(product_skus(
 /// Otherwise, the indexes that exist would lack products.
 #[tokio::test]
 async fn faster_functions_return_the_same_keys() {
-    let database = Database::create().await;
-    let mut sql = PgConnection::connect(&database.url).await.unwrap();
+    let url = test_servers::database("catalog").await;
+    let mut sql = PgConnection::connect(&url).await.unwrap();
     let mut versions: Vec<Vec<(Vec<String>, String)>> = Vec::new();
     for migration in sqlx::migrate!().iter() {
         let text = migration.sql.as_str().replace(" compression lz4", "");

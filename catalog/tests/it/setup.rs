@@ -7,14 +7,16 @@ use std::{
 };
 
 use catalog::{ServeArgs, serve};
+use catalog_products::database;
 use clap::Parser;
 use serde_json::Value;
+use sqlx::{Connection, Executor, PgConnection};
 use storefront_service::Listeners;
 pub(crate) use storefront_service::testing::eventually;
 use storefront_token::{Claims, Kind, Permission, testing::TestKeys};
 use storefront_types::ShopperId;
 use tempfile::TempDir;
-use test_servers::database;
+use test_servers::database_from_template;
 use time::OffsetDateTime;
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
@@ -33,9 +35,16 @@ pub(crate) struct Database {
 
 impl Database {
     pub(crate) async fn create() -> Self {
-        Self {
-            url: database("catalog").await,
-        }
+        let url = database_from_template("catalog", async |url| {
+            let pool = database::pool(url).unwrap();
+            database::migrate(&pool).await.unwrap();
+        })
+        .await;
+        // A search index recognises its database by this id.
+        let mut sql = PgConnection::connect(&url).await.unwrap();
+        let own_id = "update change_counter set database = default";
+        sql.execute(own_id).await.unwrap();
+        Self { url }
     }
 
     pub(crate) fn import(&self, file: &Path, more: &[&str]) -> Output {

@@ -28,7 +28,7 @@ use storefront_service::{
     events::{MISSED_EVENTS, MissedEvents, MissedRequest, Place},
 };
 use storefront_token::{Permission, testing::TestKeys};
-use test_servers::{ServiceProcess, TestRedis, database, free_address};
+use test_servers::{ServiceProcess, TestRedis, database_from_template, free_address};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
@@ -186,6 +186,14 @@ impl Running {
     }
 
     pub(crate) async fn start() -> Self {
+        let url = database_from_template("notifications", async |url| {
+            let mut sql = PgConnection::connect(url).await.unwrap();
+            sqlx::migrate!().run(&mut sql).await.unwrap();
+        });
+        Self::start_on(url.await).await
+    }
+
+    pub(crate) async fn start_on(database_url: String) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let redis = TestRedis::start(folder.path());
         let orders = Orders::default();
@@ -222,7 +230,7 @@ impl Running {
         tokio::spawn(async move { axum::serve(listener, app).await });
         let running = Self {
             http: Client::new(),
-            database_url: database("notifications").await,
+            database_url,
             redis,
             orders,
             orders_address,
