@@ -119,8 +119,21 @@ impl Cluster {
         for at in 0..3 {
             cluster.start_node(at);
         }
-        cluster.leader().await;
+        cluster.first_election_ends().await;
         cluster
+    }
+
+    /// All nodes start as candidates of one term. In openraft, a higher id then replaces a leader
+    /// that has just won, so only a leader that every node follows stays.
+    async fn first_election_ends(&self) {
+        eventually("all nodes to follow one leader", async || {
+            let mut leaders = Vec::new();
+            for at in 0..self.nodes.len() {
+                leaders.push(self.view(at).await?.leader?.id);
+            }
+            leaders.iter().all(|id| *id == leaders[0]).then_some(())
+        })
+        .await;
     }
 
     pub(crate) fn start_node(&mut self, at: usize) {
