@@ -16,8 +16,8 @@ const RETRY: Duration = Duration::from_millis(500);
 pub(crate) async fn migrate_for_command(url: &str) -> anyhow::Result<()> {
     orders_db::migrate(url).await.map_err(|error| {
         let context = match error.is_outage() {
-            true => "PostgreSQL does not answer, so nothing changed",
-            false => "cannot migrate the schema, so nothing changed",
+            true => "PostgreSQL does not answer, so the command did not run",
+            false => "cannot migrate the schema, so the command did not run",
         };
         anyhow::Error::new(error).context(context)
     })
