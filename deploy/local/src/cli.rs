@@ -18,7 +18,7 @@ use crate::{
     show::{self, Output, say},
     sqlx_prepare,
     supervisor::{self, Supervisor},
-    topology::{Payments, Spec},
+    topology::{MAX_ORDERS_INSTANCES, Payments, Spec},
     topology_dir::{TopologyDir, without_other_shop},
 };
 
@@ -180,6 +180,9 @@ pub(crate) struct Up {
     /// ms
     #[arg(long)]
     wan: bool,
+    /// Instances of `orders` in each region; default: the number in the topology file, or 1
+    #[arg(long, value_parser = clap::value_parser!(u8).range(1..=i64::from(MAX_ORDERS_INSTANCES)))]
+    orders_instances: Option<u8>,
     /// Build with optimizations, in a checkout
     #[arg(long)]
     release: bool,
@@ -194,6 +197,9 @@ impl Up {
         }
         if let Some(payments) = self.payments {
             spec = spec.with_payments(payments);
+        }
+        if let Some(instances) = self.orders_instances {
+            spec = spec.with_orders_instances(instances);
         }
         if self.wan {
             spec = spec.with_wan();

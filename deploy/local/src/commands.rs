@@ -34,6 +34,16 @@ pub(crate) struct Plan {
     pub(crate) links: Vec<Link>,
 }
 
+/// An instance of `orders`.
+struct OrdersInstance {
+    /// `orders-eu` for the first one of a region, then `orders-eu-2`.
+    name: String,
+    /// The position of its region.
+    region: usize,
+    /// HTTP and admin port.
+    ports: (u16, u16),
+}
+
 struct Nodes<'a> {
     links: &'a Links<'a>,
     spec: &'a Spec,
@@ -45,7 +55,7 @@ struct Nodes<'a> {
     catalogs: Vec<(u16, u16)>,
     /// For each region: client, Raft and admin port.
     inventory: Vec<(u16, u16, u16)>,
-    orders: Vec<(u16, u16)>,
+    orders: Vec<OrdersInstance>,
     edges: Vec<(u16, u16)>,
     accounts: Vec<(u16, u16)>,
     /// HTTP and admin port of the dashboard.
@@ -107,11 +117,25 @@ pub(crate) fn plan(
             of("inventory-admin")?,
         ));
         if nth < stores {
-            orders.push((of("orders")?, of("orders-admin")?));
             catalogs.push((of("catalog")?, of("catalog-admin")?));
             accounts.push((of("accounts")?, of("accounts-admin")?));
             notifications.push((of("notifications")?, of("notifications-admin")?));
             redis.push(((*name).to_owned(), of("redis")?));
+            for instance in 1..=spec.orders_instances {
+                let suffix = match instance {
+                    1 => (*name).to_owned(),
+                    _ => format!("{name}-{instance}"),
+                };
+                let name = format!("orders-{suffix}");
+                orders.push(OrdersInstance {
+                    ports: (
+                        ports.take(&name)?,
+                        ports.take(&format!("orders-admin-{suffix}"))?,
+                    ),
+                    name,
+                    region: nth,
+                });
+            }
         }
     }
     let mut database = Database::plan(spec, &mut ports)?;
@@ -147,12 +171,11 @@ pub(crate) fn plan(
     for nth in 0..names.len() {
         services.push(nodes.inventory(nth)?);
         if nth < stores {
-            services.extend([
-                nodes.catalog(nth)?,
-                nodes.orders(nth)?,
-                nodes.accounts(nth)?,
-                nodes.edge(nth)?,
-            ]);
+            services.push(nodes.catalog(nth)?);
+            for instance in nodes.orders.iter().filter(|of| of.region == nth) {
+                services.push(nodes.orders(instance)?);
+            }
+            services.extend([nodes.accounts(nth)?, nodes.edge(nth)?]);
             services.push(nodes.notifications(nth)?);
         }
     }
@@ -247,6 +270,36 @@ impl Nodes<'_> {
             .map(reach)
             .collect::<anyhow::Result<Vec<_>>>()?
             .join(","))
+    }
+
+    fn reach_instance(&self, from: &Service, to: &OrdersInstance) -> anyhow::Result<String> {
+        self.reach(from, (&to.name, self.region(to.region)), to.ports.0)
+    }
+
+    /// The addresses of `orders` for a process, its own region first.
+    fn reach_orders(&self, from: &Service) -> anyhow::Result<String> {
+        let mut instances: Vec<&OrdersInstance> = self.orders.iter().collect();
+        instances.sort_by_key(|to| self.region(to.region) != from.region);
+        let addresses = instances.iter().map(|to| self.reach_instance(from, to));
+        Ok(addresses.collect::<anyhow::Result<Vec<_>>>()?.join(","))
+    }
+
+    /// `REGION=HOST:PORT` of each instance of `orders`. An edge prefers the first one of a region, so
+    /// the edges of other regions get them in reverse order. Then all instances serve the same carts,
+    /// as they do behind a load balancer.
+    fn orders_list(&self, edge: &Service) -> anyhow::Result<String> {
+        let mut list = Vec::new();
+        for of_region in self.orders.chunk_by(|a, b| a.region == b.region) {
+            let region = self.region(of_region[0].region);
+            let mut instances: Vec<&OrdersInstance> = of_region.iter().collect();
+            if region != edge.region {
+                instances.reverse();
+            }
+            for instance in instances {
+                list.push(format!("{region}={}", self.reach_instance(edge, instance)?));
+            }
+        }
+        Ok(list.join(","))
     }
 
     fn reach_redis(&self, from: &Service, nth: usize) -> anyhow::Result<String> {
@@ -421,10 +474,9 @@ impl Nodes<'_> {
         service
             .arguments
             .extend(texts(["--redis-url", &self.reach_redis(&service, nth)?]));
-        service.arguments.extend(texts([
-            "--orders",
-            &self.reach_each(&service, "orders", &self.orders)?,
-        ]));
+        service
+            .arguments
+            .extend(texts(["--orders", &self.reach_orders(&service)?]));
         let data = self.dir.data_of(&service.name);
         let pictures = self.dir.data_of("pictures");
         service.arguments.extend(texts([
@@ -439,14 +491,15 @@ impl Nodes<'_> {
         })
     }
 
-    fn orders(&self, nth: usize) -> anyhow::Result<Service> {
+    fn orders(&self, instance: &OrdersInstance) -> anyhow::Result<Service> {
+        let nth = instance.region;
         let region = self.region(nth);
         let mut service = self.service(
-            format!("orders-{region}"),
+            instance.name.clone(),
             ProcessKind::Orders,
             region,
             "orders",
-            self.orders[nth],
+            instance.ports,
         );
         service.arguments.insert(0, "serve".to_owned());
         let redis = self.reach_redis(&service, nth)?;
@@ -555,21 +608,11 @@ impl Nodes<'_> {
             "storefront-edge",
             self.edges[nth],
         );
-        let mut orders = Vec::new();
-        for (nth, (http, _)) in self.orders.iter().enumerate() {
-            let region = self.region(nth);
-            orders.push(format!(
-                "{region}={}",
-                self.reach(&service, (&format!("orders-{region}"), region), *http)?
-            ));
-        }
+        let orders = self.orders_list(&service)?;
         let catalogs = self.reach_catalogs(&service)?;
-        service.arguments.extend(texts([
-            "--catalog",
-            &catalogs,
-            "--orders",
-            &orders.join(","),
-        ]));
+        service
+            .arguments
+            .extend(texts(["--catalog", &catalogs, "--orders", &orders]));
         // No flag, because `bench --compare` also starts edges that do not know it.
         service
             .environment

@@ -43,6 +43,9 @@ const MAX_ROUND_TRIP_MS: u64 = 1_000;
 const HEARTBEAT_ROUND_TRIPS: u64 = 2;
 const ELECTION_ROUND_TRIPS: u64 = 10;
 
+/// Limit for the instances of `orders` in a region. All of them share one PostgreSQL's connections.
+pub(crate) const MAX_ORDERS_INSTANCES: u8 = 2;
+
 /// A time in milliseconds. In the file, it is a text with a unit, such as "100ms".
 #[derive(Clone, Copy, Debug, Deserialize)]
 pub(crate) struct Ms(#[serde(deserialize_with = "ms")] pub(crate) u64);
@@ -59,6 +62,9 @@ pub struct Spec {
     /// The payment provider.
     #[serde(default)]
     pub(crate) payments: Payments,
+    /// Instances of `orders` in each region with a storefront.
+    #[serde(default = "one")]
+    pub(crate) orders_instances: u8,
     /// The regions of PostgreSQL. `None`: one server in the first region.
     pub(crate) postgres: Option<Replicated>,
     /// The services talk to each other over TLS too. Then only they can use each other's ports.
@@ -119,6 +125,10 @@ pub(crate) struct RegionSpec {
     pub(crate) storefront: bool,
 }
 
+fn one() -> u8 {
+    1
+}
+
 fn yes() -> bool {
     true
 }
@@ -148,6 +158,15 @@ impl Spec {
     #[must_use]
     pub fn with_payments(self, payments: Payments) -> Self {
         Self { payments, ..self }
+    }
+
+    /// Runs several instances of `orders` in each region, as the Helm chart does.
+    #[must_use]
+    pub fn with_orders_instances(self, orders_instances: u8) -> Self {
+        Self {
+            orders_instances,
+            ..self
+        }
     }
 
     /// Enables TLS between the services.
@@ -333,6 +352,11 @@ impl Spec {
                 "election must be at least three times heartbeat".to_owned(),
             ));
         }
+        if !(1..=MAX_ORDERS_INSTANCES).contains(&spec.orders_instances) {
+            return Err(malformed(format!(
+                "orders_instances must be 1 to {MAX_ORDERS_INSTANCES}"
+            )));
+        }
         spec.check_places().map_err(malformed)?;
         spec.check_wan().map_err(malformed)?;
         Ok(spec.with_time_for_round_trips())
@@ -443,6 +467,7 @@ mod tests {
             refused_wan("wan = { eu-us = \"9ms\", us-eu = \"9ms\" }").contains("opposite order")
         );
         assert!(refused_wan("wan = { eu-us = \"1001ms\" }").contains("at most 1000ms"));
+        assert!(refused_wan("orders_instances = 0").contains("must be 1 to 2"));
         let far = wan("wan = { us-eu = \"90ms\" }").unwrap();
         assert!(
             far.has_links()

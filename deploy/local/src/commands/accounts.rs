@@ -24,10 +24,9 @@ impl Nodes<'_> {
             "--shop-url",
             &shop,
         ]));
-        service.arguments.extend(texts([
-            "--orders",
-            &self.reach_each(&service, "orders", &self.orders)?,
-        ]));
+        service
+            .arguments
+            .extend(texts(["--orders", &self.reach_orders(&service)?]));
         service
             .arguments
             .extend(texts(["--catalog", &self.reach_catalogs(&service)?]));
@@ -65,7 +64,7 @@ impl Nodes<'_> {
             self.admin,
         );
         let reach = |name, ports| self.reach_each(&service, name, ports);
-        let orders = reach("orders", &self.orders)?;
+        let orders = self.reach_orders(&service)?;
         let catalogs = reach("catalog", &self.catalogs)?;
         let notifications = reach("notifications", &self.notifications)?;
         let edge = |(nth, (_, admin)): (usize, &(u16, u16))| {

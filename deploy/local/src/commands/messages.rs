@@ -27,7 +27,7 @@ impl Nodes<'_> {
                 )
                 .map(at)
         };
-        let orders = self.reach_each(&service, "orders", &self.orders)?;
+        let orders = self.reach_orders(&service)?;
         let catalogs = self.reach_catalogs(&service)?;
         let (http, _, smtp) = self.mailbox;
         let smtp = format!("smtp://{}", reach("mailbox", self.region(0), "smtp", smtp)?);
