@@ -1,7 +1,9 @@
 //! The checks: pure functions from recorded histories to verdicts.
 
 mod balance;
+mod cart_changes;
 mod checkout_success;
+mod confirmations;
 mod conservation;
 mod difference;
 mod exactly_once;
@@ -17,7 +19,9 @@ mod stale;
 
 pub use crate::verdict::{MOST_VIOLATIONS, Outcome, Verdict, Violation};
 pub use balance::{CONSERVATION, balance};
+pub use cart_changes::{CART_CHANGES, cart_changes};
 pub use checkout_success::{CHECKOUT_SUCCESS, checkout_success};
+pub use confirmations::{AS_CONFIRMED, ONE_ORDER, as_confirmed, one_order};
 pub use conservation::{SkuTotals, StoreTotals, conservation};
 pub use difference::{Difference, Lines};
 pub use exactly_once::{EXACTLY_ONCE, exactly_once};

@@ -7,10 +7,12 @@
 
 mod operation;
 mod reader;
+mod sale;
 mod shop;
 mod writer;
 
 pub use operation::{FinalState, Op, Operation, Out};
 pub use reader::{HistoryError, MAX_LINES, parse, read_operations, read_shop, read_so_far};
+pub use sale::{Change, Confirmed, Heard, Request};
 pub use shop::{Checkout, Found, Level, Line, Look, ShopLine};
 pub use writer::{Writer, WriterError, Written};

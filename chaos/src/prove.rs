@@ -2,8 +2,9 @@
 
 use crate::{
     check::{
-        Observed, RecoveryLimits, StoreTotals, Verdict, balance, bounded_staleness, exactly_once,
-        linearizable, no_lost_ack, no_oversell, recovered, with_later_leaders,
+        Observed, RecoveryLimits, StoreTotals, Verdict, as_confirmed, balance, bounded_staleness,
+        cart_changes, exactly_once, linearizable, no_lost_ack, no_oversell, one_order, recovered,
+        with_later_leaders,
     },
     experiment::{Experiment, Invariant},
     history::{Operation, ShopLine},
@@ -95,6 +96,9 @@ pub fn prove(evidence: &Evidence<'_>, run: &Run, expected: &Expected) -> Proof {
         no_oversell(history),
         no_lost_ack,
         exactly_once(history, shop, faults),
+        as_confirmed(shop),
+        one_order(shop),
+        cart_changes(shop, faults),
         balance(history, totals),
         linearizable(history),
         bounded_staleness(
@@ -148,7 +152,7 @@ mod tests {
 
     #[test]
     fn checks_without_data_are_skipped() {
-        assert_eq!(skipped(&[], &[]).len(), 7, "all of them");
+        assert_eq!(skipped(&[], &[]).len(), 10, "all of them");
         let asked = |op, out, ret| {
             let sku = "cup".to_owned();
             let id = "a".to_owned();

@@ -2,8 +2,10 @@
 
 mod arrivals;
 mod assistant;
+mod back_office;
 mod catalogue;
 mod client_pool;
+mod codes;
 mod drive;
 mod inventory_task;
 mod latencies;
@@ -11,6 +13,8 @@ mod lookup;
 mod meter;
 mod node_reads;
 mod sale;
+mod seller;
+mod shop;
 mod shopper;
 mod staff;
 pub(crate) mod test_products;

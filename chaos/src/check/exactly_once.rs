@@ -13,10 +13,11 @@ use crate::{
 
 pub const EXACTLY_ONCE: &str = "exactly_once";
 
-pub fn exactly_once(history: &[Operation], shop: &[ShopLine], faults: &[Fault]) -> Verdict {
+/// No fault excuses a violation.
+pub fn exactly_once(history: &[Operation], shop: &[ShopLine], _faults: &[Fault]) -> Verdict {
     let mut violations = Vec::new();
     let commands = of_commands(history, &mut violations);
-    let keys = of_keys(shop, faults, &mut violations);
+    let keys = of_keys(shop, &mut violations);
     if commands + keys == 0 {
         return Verdict::skipped(EXACTLY_ONCE, "no command and no checkout has a result");
     }
@@ -95,7 +96,7 @@ fn check_sold_units(
 }
 
 /// Returns the number of keys with a result.
-fn of_keys(shop: &[ShopLine], faults: &[Fault], into: &mut Vec<Violation>) -> u64 {
+fn of_keys(shop: &[ShopLine], into: &mut Vec<Violation>) -> u64 {
     let mut keys: BTreeMap<(u64, &str), Vec<&Checkout>> = BTreeMap::new();
     let mut found: BTreeMap<Uuid, &Found> = BTreeMap::new();
     let mut recorded: BTreeMap<&str, Vec<Uuid>> = BTreeMap::new();
@@ -111,7 +112,7 @@ fn of_keys(shop: &[ShopLine], faults: &[Fault], into: &mut Vec<Violation>) -> u6
                     recorded.entry(key).or_default().push(of.order);
                 }
             }
-            ShopLine::Look(_) | ShopLine::Level(_) => {}
+            ShopLine::Look(_) | ShopLine::Level(_) | ShopLine::Request(_) => {}
         }
     }
     let mut known = 0;
@@ -150,7 +151,7 @@ fn of_keys(shop: &[ShopLine], faults: &[Fault], into: &mut Vec<Violation>) -> u6
                 operations: vec![other.to_string(), first.to_string()],
             });
         }
-        of_cart(attempts[0], first, faults, into);
+        of_cart(first, into);
         of_units(first, found.get(&order).copied(), into);
     }
     known
@@ -164,20 +165,11 @@ fn units(lines: &[Line]) -> BTreeMap<&str, u64> {
     units
 }
 
-/// An order must have the units of the cart. It may have fewer only after a fault that takes
-/// changes of carts.
-fn of_cart(first: &Checkout, accepted: &Checkout, faults: &[Fault], into: &mut Vec<Violation>) {
+/// An order must have the units of the cart.
+fn of_cart(accepted: &Checkout, into: &mut Vec<Violation>) {
     let cart = units(&accepted.cart);
     let ordered = units(&accepted.lines);
-    let has_more = ordered
-        .iter()
-        .any(|(sku, qty)| *qty > cart.get(sku).copied().unwrap_or_default());
-    if has_more
-        || (cart != ordered
-            && !faults
-                .iter()
-                .any(|fault| takes_changes(fault, first, accepted)))
-    {
+    if cart != ordered {
         let what = format!(
             "shopper {} put {cart:?} into the cart, but the order has {ordered:?}",
             accepted.shopper
@@ -187,26 +179,6 @@ fn of_cart(first: &Checkout, accepted: &Checkout, faults: &[Fault], into: &mut V
             operations: vec![accepted.to_string()],
         });
     }
-}
-
-/// After a fault heals, edges may use the `orders` of another region for this long.
-const OTHER_REGION_MS: u64 = 10_000;
-
-/// Returns whether the cart's region may have lost its Redis, its `orders` or its network before
-/// the order. Then the order can lack the last changes of the cart (docs/develop/carts.md). A
-/// shopper sends the first attempt to the region of the cart.
-fn takes_changes(fault: &Fault, first: &Checkout, accepted: &Checkout) -> bool {
-    let has_cart = |name: &str| matches!(name.split_once('-'), Some(("redis" | "orders", region)) if region == first.region);
-    let separates_regions =
-        ["partition.halves", "partition.bridge", "partition.ring"].contains(&fault.name.as_str());
-    let until_ms = fault
-        .to_ms
-        .map_or(u64::MAX, |to_ms| to_ms + OTHER_REGION_MS);
-    let is_near = first.call / 1_000_000 <= until_ms
-        && accepted
-            .ret
-            .is_some_and(|ret| fault.from_ms <= ret / 1_000_000);
-    is_near && (separates_regions || fault.target.split(", ").any(has_cart))
 }
 
 /// Both stores must have the units that the shop confirmed to the shopper.
@@ -268,6 +240,7 @@ mod tests {
                 recorded,
                 recorded_at: None,
                 key: Some("k".to_owned()),
+                terms: None,
             })
         });
         let shop: Vec<ShopLine> = attempts
@@ -329,54 +302,16 @@ mod tests {
     }
 
     #[test]
-    fn an_order_may_lack_units_only_after_a_fault_of_its_region() {
-        let outcome = |name: &str, target: &str, from_ms| {
-            let name = name.to_owned();
-            let target = target.to_owned();
-            let to_ms = Some(from_ms + 1_000);
-            let cart = vec![Line {
-                sku: "cup".to_owned(),
-                qty: 3,
-            }];
-            let order = Checkout {
-                cart,
-                call: 20_000_000_000,
-                ret: Some(21_000_000_000),
-                ..attempt("k", Out::Ok, Some(7))
-            };
-            exactly_once(
-                &[],
-                &[ShopLine::Checkout(order)],
-                &[Fault {
-                    name,
-                    target,
-                    from_ms,
-                    to_ms,
-                    ..Fault::default()
-                }],
-            )
-            .outcome
+    fn no_fault_excuses_an_order_that_lacks_units() {
+        let mut order = attempt("k", Out::Ok, Some(7));
+        order.cart[0].qty = 3;
+        let fault = Fault {
+            name: "process.kill".to_owned(),
+            target: "redis-eu".to_owned(),
+            ..Fault::default()
         };
-        assert_eq!(
-            outcome("process.kill", "edge-eu, redis-eu", 10_000),
-            Outcome::Pass
-        );
-        assert_eq!(
-            outcome("partition.halves", "inventory-us", 10_000),
-            Outcome::Pass
-        );
-        for (target, from_ms) in [
-            ("inventory-eu", 10_000),
-            ("redis-us", 10_000),
-            ("redis-eu", 8_000),
-            ("redis-eu", 22_000),
-        ] {
-            assert_eq!(
-                outcome("process.kill", target, from_ms),
-                Outcome::Fail,
-                "{target} at {from_ms} ms"
-            );
-        }
+        let verdict = exactly_once(&[], &[ShopLine::Checkout(order)], &[fault]);
+        assert_eq!(verdict.outcome, Outcome::Fail);
     }
 
     #[test]

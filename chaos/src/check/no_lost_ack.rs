@@ -171,6 +171,7 @@ mod tests {
             recorded,
             recorded_at: None,
             key: None,
+            terms: None,
         };
         vec![ShopLine::Checkout(checkout), ShopLine::Found(found)]
     }

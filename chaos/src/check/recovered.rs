@@ -196,24 +196,28 @@ fn times<'a>(
 ) -> BTreeMap<String, Times> {
     let since = seen.steady_ms.unwrap_or_default();
     let mut times: BTreeMap<String, Times> = BTreeMap::new();
-    let mut checkouts: BTreeMap<&str, (&str, bool, u64, Option<u64>, u64)> = BTreeMap::new();
+    let mut checkouts: BTreeMap<_, (&str, bool, u64, Option<u64>, u64)> = BTreeMap::new();
     for line in seen.shop {
         let ShopLine::Checkout(checkout) = line else {
             continue;
         };
         let of = times.entry(group(checkout).to_owned()).or_default();
+        let round = match checkout.round {
+            Some(round) => ("", checkout.shopper, round),
+            None => (checkout.key.as_str(), 0, 0),
+        };
         let (_, stayed, asked, answer, last) =
             checkouts
-                .entry(&checkout.key)
+                .entry(round)
                 .or_insert((group(checkout), false, u64::MAX, None, 0));
         let ret = checkout
             .ret
-            .filter(|_| matches!(checkout.out, Out::Ok | Out::Insufficient))
+            .filter(|_| checkout.ends_wait())
             .map(|ns| ns / 1_000_000);
         of.answered.extend(ret.filter(|ms| *ms >= since));
         // Shoppers retry if they get no response. A single attempt with an unknown result means
         // that the shopper left early.
-        *stayed |= *asked < u64::MAX || checkout.out != Out::Unknown;
+        *stayed |= *asked < u64::MAX || checkout.out != Out::Unknown || ret.is_some();
         let call = checkout.call / 1_000_000;
         (*asked, *last) = (call.min(*asked), call.max(*last));
         *answer = ret.or(*answer);

@@ -144,6 +144,7 @@ mod tests {
                 recorded,
                 recorded_at,
                 key: None,
+                terms: None,
             })
         };
         let waits_of = |found: ShopLine| waits(&[checkout(700), checkout(500), found]);

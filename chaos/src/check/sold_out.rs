@@ -91,6 +91,7 @@ mod tests {
                 recorded: lines(),
                 recorded_at: None,
                 key: None,
+                terms: None,
             };
             [checkout(0, Out::Ok, Some(order)), ShopLine::Found(found)]
         });

@@ -62,7 +62,7 @@ pub fn bounded_staleness(shop: &[ShopLine], bound_ns: u64, faults: &[Fault]) -> 
         match line {
             ShopLine::Level(level) => levels.entry(&level.sku).or_default().push(level),
             ShopLine::Look(look) => looks.push(look),
-            ShopLine::Checkout(_) | ShopLine::Found(_) => {}
+            ShopLine::Checkout(_) | ShopLine::Found(_) | ShopLine::Request(_) => {}
         }
     }
     if looks.is_empty() {

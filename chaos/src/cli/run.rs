@@ -10,7 +10,7 @@ use std::{
 use anyhow::{Context, bail, ensure};
 use clap::Args;
 use comfy_table::{ContentArrangement, Table};
-use deploy_api::installation;
+use deploy_api::{ProcessKind, installation};
 use serde::Serialize;
 use serde_json::json;
 use tokio::process::Command;
@@ -35,6 +35,9 @@ const OWN_TOPOLOGY: &str = "drill";
 
 const SIDE_EFFECTS: &str = "A run buys only its own test products, which are on sale until it ends. \
     Its orders stay in the shop and use up invoice numbers.";
+
+const SELLER_STAYS: &str =
+    "This one also adds the seller chaos-drill, which stays in the shop, paused.";
 
 #[derive(Args)]
 pub(crate) struct RunArgs {
@@ -125,7 +128,10 @@ pub(crate) async fn run(args: RunArgs) -> anyhow::Result<ExitCode> {
         eprintln!("The runbook is {}", drill.runbook());
     }
     eprintln!("{SIDE_EFFECTS}");
-    let running = open(&args).await?;
+    if experiment.load.seller {
+        eprintln!("{SELLER_STAYS}");
+    }
+    let running = open(&args, &experiment).await?;
     let below = folder_of_runs(args.out.as_ref());
     let runs = if args.dry_run {
         dry_run(&experiment, &running, args.output)
@@ -204,12 +210,21 @@ fn experiment(
     Ok(read(path, given))
 }
 
-async fn open(args: &RunArgs) -> anyhow::Result<RunningTopology> {
+async fn open(args: &RunArgs, experiment: &Experiment) -> anyhow::Result<RunningTopology> {
     let is_file = |path: &&PathBuf| path.extension().is_some_and(|ending| ending == "json");
     let Some(topology) = args.topology.as_ref().filter(|path| !is_file(path)) else {
         let default = || topology_file(args.name.as_deref().unwrap_or("default"));
         let topology_file = args.topology.clone().unwrap_or_else(default);
-        Injector::open(&topology_file).await?;
+        let running = Injector::open(&topology_file).await?.topology().await?;
+        let regions = running.http_of(ProcessKind::Edge).len();
+        if let Some(wanted) = experiment.orders_instances
+            && running.http_of(ProcessKind::Orders).len() < regions * usize::from(wanted)
+        {
+            eprintln!(
+                "This experiment finds more in a shop of `{} up --orders-instances {wanted}`.",
+                installation::launcher()
+            );
+        }
         return Ok(RunningTopology {
             topology_file,
             started: None,
@@ -231,6 +246,9 @@ async fn open(args: &RunArgs) -> anyhow::Result<RunningTopology> {
         .arg(topology)
         .stdin(Stdio::null())
         .stdout(Stdio::null());
+    if let Some(instances) = experiment.orders_instances {
+        up.args(["--orders-instances", &instances.to_string()]);
+    }
     eprintln!(
         "Starting {} as {name:?}. If this command is killed, run `{launcher} down --name {name}`",
         topology.display()

@@ -16,7 +16,7 @@ macro_rules! drills {
 }
 
 /// From small failures to large ones.
-pub const DRILLS: [Drill; 15] = drills![
+pub const DRILLS: [Drill; 16] = drills![
     "leader-loss",
     "leader-pause",
     "adversity-ladder",
@@ -25,6 +25,7 @@ pub const DRILLS: [Drill; 15] = drills![
     "rolling-restart",
     "postgres-loss",
     "redis-loss",
+    "stalls",
     "slow-region",
     "disk-full",
     "clock-skew",
@@ -119,7 +120,7 @@ mod tests {
                 .unwrap_or_else(|error| panic!("{error}"));
             assert_eq!(read.name, drill.name);
             assert!(
-                !read.schedule().is_empty() && read.expect.invariants.len() == 6,
+                !read.schedule().is_empty() && read.expect.invariants.len() == 9,
                 "{}",
                 drill.name
             );

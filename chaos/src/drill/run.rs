@@ -62,7 +62,7 @@ async fn run_locked(
     tell: &(dyn Fn(&Event) + Sync),
 ) -> anyhow::Result<Run> {
     // Before the clock starts, so that indexing does not shorten the wait for the steady state.
-    let offers = test_products::assortment(topology).await?;
+    let offers = test_products::assortment(topology, experiment.load.seller).await?;
     let sale = match &experiment.load.sale {
         Some(sale) => Some(Arc::new(Sale::of(topology, u64::from(sale.units)).await?)),
         None => None,

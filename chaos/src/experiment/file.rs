@@ -1,6 +1,6 @@
 //! Reads experiment files. Unknown fields are errors.
 
-use std::{collections::BTreeMap, path::Path, time::Duration};
+use std::{collections::BTreeMap, num::NonZeroU8, path::Path, time::Duration};
 
 use serde::Deserialize;
 use toml::Spanned;
@@ -39,6 +39,8 @@ struct File {
     #[serde(default)]
     parameters: BTreeMap<String, String>,
     #[serde(default)]
+    topology: TopologyPart,
+    #[serde(default)]
     load: LoadPart,
     steady: SteadyPart,
     #[serde(default, rename = "step")]
@@ -60,11 +62,19 @@ struct Head {
 
 #[derive(Default, Deserialize)]
 #[serde(deny_unknown_fields)]
+struct TopologyPart {
+    orders_instances: Option<NonZeroU8>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(deny_unknown_fields)]
 struct LoadPart {
     rate: Option<Spanned<f64>>,
     inventory_rate: Option<Spanned<f64>>,
     node_reads: Option<Spanned<f64>>,
     sale: Option<Spanned<SalePart>>,
+    #[serde(default)]
+    seller: bool,
 }
 
 #[derive(Deserialize)]
@@ -195,6 +205,18 @@ struct Reader<'a> {
 
 type Read<T> = Result<T, ExperimentError>;
 
+/// Parses `4s`, or a range such as `500ms..4s`.
+fn durations(text: &str) -> Result<(Duration, Option<Duration>), String> {
+    let one = |text: &str| length(text.trim()).map_err(|error| error.to_string());
+    let Some((shortest, longest)) = text.split_once("..") else {
+        return Ok((one(text)?, None));
+    };
+    match (one(shortest)?, one(longest)?) {
+        (shortest, longest) if shortest <= longest => Ok((shortest, Some(longest))),
+        _ => Err("a range begins with the shorter time, such as \"500ms..4s\"".to_owned()),
+    }
+}
+
 impl Reader<'_> {
     fn wrong(&self, span: std::ops::Range<usize>, what: impl ToString) -> ExperimentError {
         ExperimentError::at(self.name, self.text, &span, what)
@@ -250,6 +272,7 @@ impl Reader<'_> {
             name,
             hypothesis: file.experiment.hypothesis.clone(),
             seed: file.experiment.seed,
+            orders_instances: file.topology.orders_instances.map(NonZeroU8::get),
             load,
             steady,
             steps,
@@ -324,6 +347,7 @@ impl Reader<'_> {
             inventory_rate: rate(of.inventory_rate.as_ref(), DEFAULT_INVENTORY_RATE, 0.1)?,
             node_reads: rate(of.node_reads.as_ref(), 0.0, 0.0)?,
             sale: sale.transpose()?,
+            seller: of.seller,
         })
     }
 
@@ -350,10 +374,15 @@ impl Reader<'_> {
         let Some(at) = &part.at else {
             return Err(self.wrong(of.span(), "a step needs a begin, such as at = \"10s\""));
         };
-        Ok(Step {
-            at: self.of(at, time)?,
-            pick: self.pick(of)?,
-        })
+        let at = self.of(at, time)?;
+        let pick = self.pick(of)?;
+        match (&part.time, pick.longest) {
+            (Some(range), Some(_)) => Err(self.wrong(
+                range.span(),
+                "a step has one duration; only [[random.pick]] takes a range",
+            )),
+            _ => Ok(Step { at, pick }),
+        }
     }
 
     fn pick(&self, of: &Spanned<StepPart>) -> Read<Pick> {
@@ -380,8 +409,8 @@ impl Reader<'_> {
             .collect();
         let fault = Fault::parse(entry.name, &set).map_err(|error| self.wrong(of.span(), error))?;
         let target = self.of(target, |text| text.parse::<Target>())?;
-        let length = match (time, entry.lasts()) {
-            (Some(time), true) => self.of(time, length)?,
+        let (length, longest) = match (time, entry.lasts()) {
+            (Some(time), true) => self.of(time, durations)?,
             (Some(time), false) => {
                 return Err(self.wrong(
                     time.span(),
@@ -394,13 +423,14 @@ impl Reader<'_> {
                     format!("{} needs a duration, such as for = \"10s\"", entry.name),
                 ));
             }
-            (None, false) => Duration::ZERO,
+            (None, false) => (Duration::ZERO, None),
         };
         Ok(Pick {
             entry,
             fault,
             target,
             time: length,
+            longest,
         })
     }
 

@@ -279,3 +279,19 @@ fn rejects_runs_that_are_too_long() {
     let random = error("[abort]", drawn);
     assert!(random.contains(": a run takes at most 3h"), "{random}");
 }
+
+#[test]
+fn the_seed_draws_the_duration_of_a_stall() {
+    let random = "[random]\nfor = \"10m\"\nevery = \"8s\"\n[[random.pick]]\nfault = \"process.pause\"\ntarget = \"postgres\"\nfor = \"500ms..4s\"\n[abort]";
+    let text = WHOLE.replacen("[abort]", random, 1);
+    let steps = read_it(&text).unwrap().schedule();
+    let stalls = steps
+        .iter()
+        .filter(|step| step.pick.entry.name == "process.pause");
+    let ms = stalls.map(|step| step.pick.time.as_millis());
+    assert!((500..1_000).contains(&ms.clone().min().unwrap()));
+    assert!((3_500..=4_000).contains(&ms.max().unwrap()));
+    let error = |text: String| read_it(&text).unwrap_err().to_string();
+    assert!(error(text.replace("500ms..4s", "4s..1s")).contains("begins with the shorter"));
+    assert!(error(WHOLE.replace("60s", "1s..4s")).contains("a step has one duration"));
+}

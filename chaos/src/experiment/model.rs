@@ -7,7 +7,8 @@ use rand_chacha::ChaCha8Rng;
 
 use crate::{
     check::{
-        BOUNDED_STALENESS, CONSERVATION, EXACTLY_ONCE, LINEARIZABLE, NO_LOST_ACK, NO_OVERSELL,
+        AS_CONFIRMED, BOUNDED_STALENESS, CART_CHANGES, CONSERVATION, EXACTLY_ONCE, LINEARIZABLE,
+        NO_LOST_ACK, NO_OVERSELL, ONE_ORDER,
     },
     fault::{Entry, Fault, Target},
 };
@@ -25,6 +26,8 @@ pub struct Experiment {
     /// The expected result, for people.
     pub hypothesis: String,
     pub seed: u64,
+    /// The instances of `orders` in each region, if the run starts its own topology.
+    pub orders_instances: Option<u8>,
     pub load: Load,
     pub steady: Steady,
     /// Sorted by begin.
@@ -46,6 +49,8 @@ pub struct Load {
     /// Linearizable reads a second that ask each node separately.
     pub node_reads: f64,
     pub sale: Option<Sale>,
+    /// Some products belong to a seller. A shop cannot delete a seller, so a run must ask for it.
+    pub seller: bool,
 }
 
 /// All shoppers want one unit of the same product.
@@ -107,6 +112,8 @@ pub struct Pick {
     pub target: Target,
     /// Zero for faults that end by themselves.
     pub time: Duration,
+    /// In `[random]`, the seed draws a duration from `time` to this one.
+    pub longest: Option<Duration>,
 }
 
 /// Faults that the seed selects.
@@ -153,15 +160,21 @@ pub enum Invariant {
     ExactlyOnce,
     Linearizable,
     Stale(Duration),
+    AsConfirmed,
+    OneOrder,
+    CartChanges,
 }
 
 impl Invariant {
-    pub(super) const NAMES: [(&'static str, Self); 5] = [
+    pub(super) const NAMES: [(&'static str, Self); 8] = [
         (NO_OVERSELL, Self::NoOversell),
         (NO_LOST_ACK, Self::NoLostAck),
         (CONSERVATION, Self::Conservation),
         (EXACTLY_ONCE, Self::ExactlyOnce),
         (LINEARIZABLE, Self::Linearizable),
+        (AS_CONFIRMED, Self::AsConfirmed),
+        (ONE_ORDER, Self::OneOrder),
+        (CART_CHANGES, Self::CartChanges),
     ];
 
     /// The check that decides about this invariant.
@@ -200,7 +213,11 @@ fn draw(of: &Random, seed: u64) -> Vec<Step> {
     while begins < of.time {
         let late_ms = u64::try_from((of.every / 2).as_millis()).unwrap_or(u64::MAX);
         let at = begins + Duration::from_millis(random.random_range(0..=late_ms));
-        let pick = of.picks[random.random_range(0..of.picks.len())].clone();
+        let mut pick = of.picks[random.random_range(0..of.picks.len())].clone();
+        if let Some(longest) = pick.longest.take() {
+            let more_ms = u64::try_from((longest - pick.time).as_millis()).unwrap_or(u64::MAX);
+            pick.time += Duration::from_millis(random.random_range(0..=more_ms));
+        }
         if at + pick.time <= of.time {
             steps.push(Step { at, pick });
         }

@@ -1,9 +1,10 @@
 //! The history of the shoppers, and the contents of both stores after the run.
 
+use guarantees::{Units, confirmed::Terms};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::{FinalState, Out};
+use super::{Confirmed, FinalState, Heard, Out, Request};
 
 /// Units of one SKU.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -11,6 +12,16 @@ use super::{FinalState, Out};
 pub struct Line {
     pub sku: String,
     pub qty: u64,
+}
+
+impl Line {
+    pub(crate) fn all_of(units: &Units) -> Vec<Self> {
+        let line = |(sku, qty): (&String, &u64)| Self {
+            sku: sku.clone(),
+            qty: *qty,
+        };
+        units.iter().map(line).collect()
+    }
 }
 
 /// One attempt at a checkout.
@@ -26,7 +37,7 @@ pub struct Checkout {
     /// The region of the shopper, who tries its edges first. Empty if unknown.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub home: String,
-    /// The lines that the shopper put into the cart.
+    /// The lines that the shopper confirmed.
     pub cart: Vec<Line>,
     /// The lines of the order in the shop's response. Without an order, those of the cart.
     pub lines: Vec<Line>,
@@ -37,6 +48,23 @@ pub struct Checkout {
     pub out: Out,
     pub order: Option<Uuid>,
     pub status: Option<u16>,
+    /// The attempts of one round are one wait of the shopper, also if their keys differ. `None`: each
+    /// key is a round.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub round: Option<u32>,
+    /// `None` if the shopper did not get as far as confirming, and in histories of older versions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub confirmed: Option<Box<Confirmed>>,
+}
+
+impl Checkout {
+    /// Returns whether the shop did all that it can do for this shopper. A payment page and a declined
+    /// card need the same services as an order.
+    pub fn ends_wait(&self) -> bool {
+        let heard = self.confirmed.as_ref().map(|confirmed| confirmed.heard);
+        matches!(self.out, Out::Ok | Out::Insufficient)
+            || matches!(heard, Some(Heard::PaymentPage | Heard::Declined))
+    }
 }
 
 #[cfg(test)]
@@ -64,6 +92,8 @@ impl Checkout {
             out,
             order,
             status,
+            round: None,
+            confirmed: None,
         }
     }
 }
@@ -85,6 +115,9 @@ pub struct Found {
     /// The idempotency key of the order in PostgreSQL.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key: Option<String>,
+    /// The order in PostgreSQL.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub terms: Option<Terms>,
 }
 
 /// The available units that an edge showed.
@@ -122,6 +155,7 @@ pub enum ShopLine {
     Found(Found),
     Look(Look),
     Level(Level),
+    Request(Request),
 }
 
 impl ShopLine {
@@ -135,6 +169,7 @@ impl ShopLine {
                 Some("`order` must be set exactly if `out` is \"ok\"")
             }
             Self::Look(look) if look.ret < look.call => Some("`ret` is before `call`"),
+            Self::Request(request) if request.ret < request.call => Some("`ret` is before `call`"),
             _ => None,
         }
     }
@@ -160,6 +195,10 @@ impl std::fmt::Display for Checkout {
             (Some(order), _) => write!(to, "accepted as order {order}")?,
             (None, Some(status)) => write!(to, "{:?}, status {status}", self.out)?,
             (None, None) => write!(to, "{:?}", self.out)?,
+        }
+        let confirmed = self.confirmed.as_ref();
+        if let Some(problem) = confirmed.and_then(|confirmed| confirmed.problem.as_ref()) {
+            write!(to, " {problem}")?;
         }
         match self.ret {
             Some(ret) => write!(to, " [{}..{} ms]", self.call / 1_000_000, ret / 1_000_000),

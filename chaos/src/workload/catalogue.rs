@@ -9,6 +9,10 @@ use super::shopper::{ShopperError, TIMEOUT};
 pub(crate) struct Offer {
     pub(super) handle: String,
     pub(super) sku: Sku,
+    /// The product's path in the admin API.
+    pub(super) admin_path: String,
+    /// It sells out during the run.
+    pub(super) is_scarce: bool,
 }
 
 pub(super) async fn product(

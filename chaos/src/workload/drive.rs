@@ -8,7 +8,7 @@ use std::{
 
 use anyhow::{Context, ensure};
 use deploy_api::{Process, ProcessKind, Topology};
-use futures_util::future::{join, join3};
+use futures_util::future::{join, join4};
 use indicatif::ProgressBar;
 use inventory_api::InventoryClient;
 use storefront_types::Sku;
@@ -24,13 +24,16 @@ use super::{
     Meter,
     arrivals::{offer, stopped},
     assistant::Assistant,
+    back_office::BackOffice,
     catalogue::Offer,
     client_pool::ClientPool,
+    codes::Codes,
     inventory_task::{InventoryTask, receive},
     lookup, node_reads,
     sale::Sale,
+    shop::Shop,
     test_products,
-    visit::Shop,
+    visit::visit,
     watch,
 };
 use crate::{
@@ -115,7 +118,7 @@ pub async fn drive(
     progress: &ProgressBar,
 ) -> anyhow::Result<LoadResult> {
     let result = async {
-        let offers = test_products::assortment(topology).await?;
+        let offers = test_products::assortment(topology, false).await?;
         drive_with(topology, offers, plan, extra, meter, progress).await
     }
     .await;
@@ -138,10 +141,12 @@ pub(crate) async fn drive_with(
     let shop = Arc::new(shop);
     let (end, ended) = signal::channel(false);
     let nodes = nodes(topology)?;
+    let back_office = BackOffice::open(topology).await?;
     progress.set_length(plan.time.as_secs());
     let clients = async {
         let mut stops = extra.stop.clone();
-        let arrivals = join3(
+        let arrivals = join4(
+            back_office.work(&shop, plan.time, plan.seed, extra.stop.clone()),
             visits(&shop, plan, extra.stop.clone(), progress),
             inventory_tasks(&pool, meter, plan, extra.stop.clone()),
             node_reads::read_nodes(
@@ -153,7 +158,7 @@ pub(crate) async fn drive_with(
                 plan.time,
             ),
         );
-        let (visits, tasks, ()) = arrivals.await;
+        let ((), visits, tasks, ()) = arrivals.await;
         // Open requests have their own timeouts.
         join(visits.join_all(), tasks.join_all()).await;
         let _ = end.send(true);
@@ -167,6 +172,11 @@ pub(crate) async fn drive_with(
         && let Err(error) = assistant.leave().await
     {
         eprintln!("Assistants are still switched on in the settings of the shop: {error:#}");
+    }
+    if let Err(error) = shop.codes.block_gift_cards(topology).await {
+        eprintln!(
+            "The gift cards of this run still have a balance, but nobody knows their codes: {error:#}"
+        );
     }
     let began_at = shop.began_at;
     drop(shop);
@@ -259,11 +269,16 @@ async fn open_shop(
     );
     let http = reqwest::Client::builder()
         .pool_max_idle_per_host(MOST_VISITS)
+        .redirect(reqwest::redirect::Policy::none())
         .build()?;
     // A shop of an older version knows neither links nor assistants.
     let assistant = Assistant::admit(topology).await.inspect_err(|error| {
         eprintln!("No shopper comes through a link or an assistant: {error:#}");
     });
+    let codes = Codes::default();
+    if let Err(error) = codes.create_coupons(topology, &offers).await {
+        eprintln!("No shopper uses a coupon: {error:#}");
+    }
     let (writer, written) = Writer::create(&plan.shop)?;
     let began_at = OffsetDateTime::now_utc() - Duration::from_nanos(meter.now());
     Ok((
@@ -273,7 +288,10 @@ async fn open_shop(
             offers,
             sale,
             assistant: assistant.ok(),
-            takes_payments: !topology.http_of(ProcessKind::Payments).is_empty(),
+            provider: topology.http_of(ProcessKind::Payments).pop(),
+            mailbox: topology.http_of(ProcessKind::Mailbox).pop(),
+            codes,
+            to_ship: Default::default(),
             writer,
             meter: meter.clone(),
             began_at,
@@ -317,9 +335,9 @@ async fn visits(
             return shop.meter.shed(due, &shop.edges[at].1, "checkout");
         };
         let shop = shop.clone();
-        let seed = plan.seed ^ nth;
+        let seed = plan.seed;
         all.spawn(async move {
-            shop.visit(nth, due, seed).await;
+            visit(&shop, nth, due, seed).await;
             drop(place);
         });
     });

@@ -9,11 +9,14 @@ use std::{
 use anyhow::Context;
 use deploy_api::Topology;
 use futures_util::{StreamExt, TryStreamExt, stream};
+use guarantees::{Units, confirmed::Terms};
 use inventory_api::{
     ChangeKind, InventoryClient, MAX_BATCH_COMMANDS, Reservation, ReservationState,
 };
 use sqlx::{Connection, PgConnection};
-use storefront_types::{CallContext, MAX_PAGE_LIMIT, ReservationId, Sku};
+use storefront_types::{
+    COUPON_PREFIX, CallContext, GIFT_CARD_PREFIX, MAX_PAGE_LIMIT, ReservationId, Sku,
+};
 use time::OffsetDateTime;
 use tokio::time::Instant;
 use uuid::Uuid;
@@ -178,7 +181,7 @@ struct Recorded {
     key: Option<String>,
     /// Microseconds since 1970.
     at_us: i64,
-    lines: Vec<Line>,
+    terms: Terms,
 }
 
 /// Records all orders of the shoppers as both stores have them, and the movements of all SKUs that
@@ -192,20 +195,26 @@ pub(super) async fn shop(
 ) -> anyhow::Result<()> {
     let mut orders = BTreeSet::new();
     let mut keys = BTreeSet::new();
+    let mut contacts = BTreeSet::new();
     let mut skus = BTreeSet::new();
     for line in lines {
         match line {
             ShopLine::Checkout(checkout) => {
                 orders.extend(checkout.order);
                 keys.insert(checkout.key.clone());
+                let form = checkout
+                    .confirmed
+                    .iter()
+                    .filter(|confirmed| confirmed.by_form);
+                contacts.extend(form.map(|confirmed| confirmed.terms.contact.clone()));
             }
             ShopLine::Look(look) => {
                 skus.insert(look.sku.clone());
             }
-            ShopLine::Found(_) | ShopLine::Level(_) => {}
+            ShopLine::Found(_) | ShopLine::Level(_) | ShopLine::Request(_) => {}
         }
     }
-    let recorded = recorded(topology, &orders, keys).await?;
+    let recorded = recorded(topology, &orders, keys, contacts).await?;
     // If a response was lost, only PostgreSQL knows the order.
     orders.extend(recorded.keys().copied());
     let found: Vec<Found> = stream::iter(&orders)
@@ -241,6 +250,7 @@ fn of_order(
     let lines = reservation.map(|found| found.lines).unwrap_or_default();
     let mut reserved: Vec<Line> = lines
         .into_iter()
+        .filter(|line| is_goods(line.sku.as_str()))
         .map(|line| Line {
             sku: line.sku.to_string(),
             qty: line.quantity,
@@ -256,25 +266,76 @@ fn of_order(
         inventory,
         reserved,
         recorded: recorded
-            .map(|recorded| recorded.lines.clone())
+            .map(|recorded| Line::all_of(&recorded.terms.lines))
             .unwrap_or_default(),
         recorded_at: recorded.map(|recorded| since_began(recorded.at_us)),
         key: recorded.and_then(|recorded| recorded.key.clone()),
+        terms: recorded.map(|recorded| recorded.terms.clone()),
     }
 }
 
+/// The texts are written like those of a shopper's `Confirmation`.
 const RECORDED: &str = "
-    select id, idempotency_key, (extract(epoch from recorded_at) * 1000000)::bigint, sku, sum(quantity)::bigint
-    from shop_order join order_item on order_id = id
-    where id = any($1) or idempotency_key = any($2)
-    group by 1, 2, 3, 4";
+    select id, idempotency_key, (extract(epoch from recorded_at) * 1000000)::bigint, total_amount,
+        concat_ws(', ', delivery_address ->> 'name', delivery_address ->> 'line1', delivery_address ->> 'line2',
+            delivery_address ->> 'postal_code', delivery_address ->> 'city', delivery_address ->> 'region',
+            delivery_address ->> 'country'),
+        coalesce(contact ->> 'email', contact ->> 'phone_number', ''),
+        concat_ws(' ', price #>> '{quote,shipping,method}',
+            (select string_agg((part ->> 'seller') || ':' || (part #>> '{shipping,method}'), ' ')
+             from jsonb_array_elements(price #> '{quote,parts}') part)),
+        array(select sku from order_item where order_id = id order by position),
+        array(select quantity from order_item where order_id = id order by position)
+    from shop_order
+    where id = any($1) or idempotency_key = any($2) or contact ->> 'email' = any($3)";
 
-/// Reads the orders with these ids or idempotency keys from PostgreSQL. Polls until all ids are
-/// there, or until the time is over.
+type Row = (
+    Uuid,
+    Option<String>,
+    i64,
+    i64,
+    String,
+    String,
+    String,
+    Vec<String>,
+    Vec<i64>,
+);
+
+/// Cancellations and refunds whose units or money are still on their way.
+const UNSETTLED: &str = "
+    select exists (select from order_effect
+                   where order_id = any($1) and kind in ('restock', 'refund') and done_at is null)";
+
+/// Both stores also count the uses of coupons and the money of gift cards as units.
+fn is_goods(sku: &str) -> bool {
+    !sku.starts_with(COUPON_PREFIX) && !sku.starts_with(GIFT_CARD_PREFIX)
+}
+
+fn read_order(row: Row) -> anyhow::Result<(Uuid, Recorded)> {
+    let (id, key, at_us, total, address, contact, shipping, skus, quantities) = row;
+    let mut lines = Units::new();
+    for (sku, quantity) in skus.into_iter().zip(quantities) {
+        if is_goods(&sku) {
+            *lines.entry(sku).or_default() += u64::try_from(quantity)?;
+        }
+    }
+    let terms = Terms {
+        lines,
+        address,
+        contact,
+        shipping: Some(shipping),
+        total,
+    };
+    Ok((id, Recorded { key, at_us, terms }))
+}
+
+/// Reads the orders with these ids, idempotency keys or contacts from PostgreSQL. Polls until all ids
+/// are there and settled, or until the time is over.
 async fn recorded(
     topology: &Topology,
     ids: &BTreeSet<Uuid>,
     keys: BTreeSet<String>,
+    contacts: BTreeSet<String>,
 ) -> anyhow::Result<BTreeMap<Uuid, Recorded>> {
     let url = topology
         .databases
@@ -285,29 +346,23 @@ async fn recorded(
         .context("cannot reach PostgreSQL")?;
     let ids: Vec<Uuid> = ids.iter().copied().collect();
     let keys: Vec<String> = keys.into_iter().collect();
+    let contacts: Vec<String> = contacts.into_iter().collect();
     let until = Instant::now() + SETTLES_WITHIN;
     loop {
-        let rows = sqlx::query_as::<_, (Uuid, Option<String>, i64, String, i64)>(RECORDED)
+        let rows = sqlx::query_as::<_, Row>(RECORDED)
             .bind(&ids)
-            .bind(&keys);
-        let mut found: BTreeMap<Uuid, Recorded> = BTreeMap::new();
-        for (id, key, at_us, sku, units) in rows
-            .fetch_all(&mut sql)
+            .bind(&keys)
+            .bind(&contacts)
+            .fetch_all(&mut sql);
+        let rows = rows.await.context("cannot read the orders in PostgreSQL")?;
+        let found: BTreeMap<Uuid, Recorded> =
+            rows.into_iter().map(read_order).collect::<Result<_, _>>()?;
+        let is_unsettled = sqlx::query_scalar(UNSETTLED).bind(&ids).fetch_one(&mut sql);
+        let is_unsettled: bool = is_unsettled
             .await
-            .context("cannot reach PostgreSQL")?
-        {
-            let order = found.entry(id).or_insert(Recorded {
-                key,
-                at_us,
-                lines: Vec::new(),
-            });
-            order.lines.push(Line {
-                sku,
-                qty: u64::try_from(units)?,
-            });
-        }
-        if ids.iter().all(|id| found.contains_key(id)) || Instant::now() > until {
-            found.values_mut().for_each(|order| order.lines.sort());
+            .context("cannot read the refunds in PostgreSQL")?;
+        let is_complete = !is_unsettled && ids.iter().all(|id| found.contains_key(id));
+        if is_complete || Instant::now() > until {
             return Ok(found);
         }
         tokio::time::sleep(PAUSE).await;

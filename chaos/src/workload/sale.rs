@@ -10,7 +10,7 @@ use uuid::Uuid;
 
 use super::{
     catalogue::Offer,
-    test_products::{self, PLENTY},
+    test_products::{self, Kind},
 };
 use crate::audit;
 
@@ -30,7 +30,7 @@ fn context() -> CallContext {
 impl Sale {
     /// Creates a test product for the sale.
     pub async fn of(topology: &Topology, units: u64) -> anyhow::Result<Self> {
-        let offer = test_products::create(topology, &[PLENTY])
+        let offer = test_products::create(topology, &[Kind::Sale])
             .await
             .context("cannot create the test product of the sale")?
             .remove(0);

@@ -12,17 +12,15 @@ use storefront_types::{OrderId, Problem, ProblemType};
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use crate::history::Line;
-
 /// Request timeout. An edge gives up earlier.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Request timeout of a checkout. An edge keeps it in the waiting line for up to 15 s, and then
 /// processes it for up to 15 s.
-const CHECKOUT_TIMEOUT: Duration = Duration::from_secs(35);
+pub(super) const CHECKOUT_TIMEOUT: Duration = Duration::from_secs(35);
 
 /// After this time in the waiting line of an edge, a shopper tries another edge.
-const LONGEST_LINE: Duration = Duration::from_secs(60);
+pub(super) const LONGEST_LINE: Duration = Duration::from_secs(60);
 
 /// The header in which a client without cookies receives its session.
 pub(super) const SESSION_TOKEN: &str = "session-token";
@@ -36,14 +34,6 @@ pub enum CheckoutResult {
     SoldOut,
     /// No response, or one that leaves the result open.
     Unknown,
-}
-
-/// The response to a checkout.
-pub(super) struct CheckoutResponse {
-    pub(super) heard: CheckoutResult,
-    pub(super) status: Option<u16>,
-    /// The lines of the order.
-    pub(super) lines: Vec<Line>,
 }
 
 /// A step before the checkout failed.
@@ -103,15 +93,10 @@ impl Place {
     }
 }
 
-/// The test provider approves this card.
-const CARD: &str = "pm_card_visa";
-
 #[derive(Clone, Debug)]
 pub struct Shopper {
     http: reqwest::Client,
     token: String,
-    /// The shop takes payments.
-    pays: bool,
     /// The cart that the shop showed last, until it is bought or sold out.
     cart: Arc<Mutex<Option<OrderId>>>,
 }
@@ -122,7 +107,6 @@ impl Shopper {
         let mut shopper = Self {
             http,
             token: String::new(),
-            pays: false,
             cart: Arc::default(),
         };
         let email = format!("{}@shopper.example", Uuid::new_v4().simple());
@@ -149,7 +133,6 @@ impl Shopper {
         let mut shopper = Self {
             http,
             token: String::new(),
-            pays: false,
             cart: Arc::default(),
         };
         let answer = shopper
@@ -178,21 +161,6 @@ impl Shopper {
         Ok(shopper)
     }
 
-    /// The shopper whose session has begun with a link.
-    pub(super) fn of_session(http: reqwest::Client, token: String) -> Self {
-        Self {
-            http,
-            token,
-            pays: false,
-            cart: Arc::default(),
-        }
-    }
-
-    /// Pays by card, if the shop takes payments.
-    pub(super) fn paying(self, pays: bool) -> Self {
-        Self { pays, ..self }
-    }
-
     pub fn token(&self) -> &str {
         &self.token
     }
@@ -205,7 +173,7 @@ impl Shopper {
     }
 
     /// Reads the cart again, as the shop asks for after a failover.
-    pub(super) async fn look(&self, edge: &str) {
+    async fn look(&self, edge: &str) {
         let request = self.http.get(format!("http://{edge}{}", paths::CART));
         let request = request.bearer_auth(&self.token).timeout(TIMEOUT);
         // Without a response, the next checkout is refused too.
@@ -257,35 +225,29 @@ impl Shopper {
         })
     }
 
-    /// Sends one checkout with this idempotency key.
+    /// Sends one checkout with this idempotency key. While the edge answers `429 waiting-line`, it
+    /// repeats the request with the ticket.
     pub async fn check_out(&self, edge: &str, key: &str) -> CheckoutResult {
-        self.check_out_fully(edge, key).await.heard
+        let result = self.confirm(edge, key).await;
+        result.unwrap_or(CheckoutResult::Unknown)
     }
 
-    /// Like [`Self::check_out`], but returns the whole response. While the edge answers `429
-    /// waiting-line`, it repeats the request with the ticket.
-    pub(super) async fn check_out_fully(&self, edge: &str, key: &str) -> CheckoutResponse {
+    /// `None` if the shop asks for another confirmation.
+    async fn confirm(&self, edge: &str, key: &str) -> Option<CheckoutResult> {
         let began = Instant::now();
         let mut ticket = None;
         loop {
             match self.ask_to_check_out(edge, key, ticket.as_deref()).await {
-                Ok(response) => {
-                    if response.heard != CheckoutResult::Unknown {
-                        *self.cart() = None;
-                    }
-                    return response;
+                Ok(result @ (None | Some(CheckoutResult::Unknown))) => return result,
+                Ok(result) => {
+                    *self.cart() = None;
+                    return result;
                 }
                 Err(place) if began.elapsed() + place.retry_after < LONGEST_LINE => {
                     tokio::time::sleep(place.retry_after).await;
                     ticket = Some(place.ticket);
                 }
-                Err(_) => {
-                    return CheckoutResponse {
-                        heard: CheckoutResult::Unknown,
-                        status: Some(429),
-                        lines: Vec::new(),
-                    };
-                }
+                Err(_) => return Some(CheckoutResult::Unknown),
             }
         }
     }
@@ -296,67 +258,37 @@ impl Shopper {
         edge: &str,
         key: &str,
         ticket: Option<&str>,
-    ) -> Result<CheckoutResponse, Place> {
+    ) -> Result<Option<CheckoutResult>, Place> {
+        const UNKNOWN: Option<CheckoutResult> = Some(CheckoutResult::Unknown);
         let address = json!({"name": "Ada", "line1": "1 Main St", "city": "Berlin", "postal_code": "10115", "country": "DE"});
-        let request = self
-            .http
-            .post(format!("http://{edge}{}", paths::CHECKOUT))
-            .bearer_auth(&self.token);
         let mut order = json!({"delivery_address": address});
         if let Some(cart) = *self.cart() {
             order["cart_id"] = json!(cart);
         }
-        if self.pays {
-            order["payment_method"] = json!(CARD);
-        }
-        let mut request = request
+        let mut request = self
+            .http
+            .post(format!("http://{edge}{}", paths::CHECKOUT))
+            .bearer_auth(&self.token)
             .header("idempotency-key", key)
             .json(&order)
             .timeout(CHECKOUT_TIMEOUT);
         if let Some(ticket) = ticket {
             request = request.header("waiting-ticket", ticket);
         }
-        let nothing = |status| CheckoutResponse {
-            heard: CheckoutResult::Unknown,
-            status,
-            lines: Vec::new(),
-        };
         let Ok(answer) = request.send().await else {
-            return Ok(nothing(None));
+            return Ok(UNKNOWN);
         };
-        let status = answer.status().as_u16();
-        Ok(match status {
-            429 => {
-                return Place::of(answer)
-                    .await
-                    .map_or(Ok(nothing(Some(status))), Err);
-            }
-            201 | 202 => answer
-                .json::<Order>()
-                .await
-                .map_or(nothing(Some(status)), |order| {
-                    let lines = order.lines.iter().map(|line| Line {
-                        sku: line.sku.to_string(),
-                        qty: u64::from(line.quantity),
-                    });
-                    CheckoutResponse {
-                        heard: CheckoutResult::Accepted(order.id.uuid()),
-                        status: Some(status),
-                        lines: lines.collect(),
-                    }
-                }),
-            409 => answer
-                .json::<Problem>()
-                .await
-                .map_or(nothing(Some(status)), |problem| match problem.kind() {
-                    Some(ProblemType::InsufficientStock) => CheckoutResponse {
-                        heard: CheckoutResult::SoldOut,
-                        ..nothing(Some(status))
-                    },
-                    _ => nothing(Some(status)),
-                }),
-            _ => nothing(Some(status)),
-        })
+        match answer.status().as_u16() {
+            429 => Place::of(answer).await.map_or(Ok(UNKNOWN), Err),
+            201 | 202 => Ok(answer.json::<Order>().await.map_or(UNKNOWN, |order| {
+                Some(CheckoutResult::Accepted(order.id.uuid()))
+            })),
+            409 => Ok(answer.json::<Problem>().await.map_or(UNKNOWN, |problem| {
+                let is_sold_out = problem.kind() == Some(ProblemType::InsufficientStock);
+                is_sold_out.then_some(CheckoutResult::SoldOut)
+            })),
+            _ => Ok(UNKNOWN),
+        }
     }
 
     /// Tries one edge after the other with the same key, until the result is known. Gives up after
@@ -371,13 +303,13 @@ impl Shopper {
         let mut key = key.to_owned();
         for attempt in 0..attempts {
             let edge = &edges[(first + attempt) % edges.len()];
-            let response = self.check_out_fully(edge, &key).await;
-            if response.heard != CheckoutResult::Unknown {
-                return response.heard;
-            }
-            if response.status == Some(409) {
-                self.look(edge).await;
-                key.push('-');
+            match self.confirm(edge, &key).await {
+                Some(CheckoutResult::Unknown) => {}
+                Some(known) => return known,
+                None => {
+                    self.look(edge).await;
+                    key.push('-');
+                }
             }
         }
         CheckoutResult::Unknown
@@ -418,7 +350,6 @@ mod tests {
         let shopper = Shopper {
             http: reqwest::Client::new(),
             token: "token".to_owned(),
-            pays: false,
             cart: Arc::default(),
         };
         let edge_work = async {

@@ -2,22 +2,30 @@
 
 use std::path::PathBuf;
 
-use anyhow::Context;
+use anyhow::{Context, bail};
 use deploy_api::{ProcessKind, Topology};
-use reqwest::{Client, Method, RequestBuilder};
+use reqwest::{Client, Method, RequestBuilder, Response};
+use serde_json::Value;
 use storefront_token::{Claims, Kind, Permission, SigningKeys};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
 use super::shopper::TIMEOUT;
 
-const PERMISSIONS: [Permission; 3] = [
+const PERMISSIONS: [Permission; 10] = [
     Permission::Settings,
     Permission::Products,
     Permission::Prices,
+    Permission::Stock,
+    Permission::Orders,
+    Permission::Ship,
+    Permission::Refunds,
+    Permission::Discounts,
+    Permission::GiftCards,
+    Permission::Sellers,
 ];
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Staff {
     http: Client,
     /// `host:port`.
@@ -31,6 +39,17 @@ pub(super) fn instances(topology: &Topology, kind: ProcessKind) -> impl Iterator
     processes
         .filter(move |process| process.kind == kind && process.pid.is_some())
         .map(|process| process.http.as_str())
+}
+
+/// Sends a request that must succeed.
+pub(super) async fn send(request: RequestBuilder) -> anyhow::Result<Response> {
+    let response = request.send().await?;
+    let status = response.status();
+    if !status.is_success() {
+        let path = response.url().path().to_owned();
+        bail!("{path} answers {status}: {}", response.text().await?);
+    }
+    Ok(response)
 }
 
 impl Staff {
@@ -48,6 +67,34 @@ impl Staff {
             service: service.to_owned(),
             keys: data.with_file_name("staff-keys.json"),
         })
+    }
+
+    /// One client for each running instance.
+    pub(super) fn of_each(topology: &Topology, kind: ProcessKind) -> anyhow::Result<Vec<Self>> {
+        let first = Self::of(topology, kind)?;
+        let at = |service: &str| Self {
+            service: service.to_owned(),
+            ..first.clone()
+        };
+        Ok(instances(topology, kind).map(at).collect())
+    }
+
+    /// A `POST` with a new idempotency key.
+    pub(super) fn post(&self, path: &str, body: &Value) -> anyhow::Result<RequestBuilder> {
+        let request = self.request(Method::POST, path)?.json(body);
+        Ok(request.header("idempotency-key", Uuid::new_v4().to_string()))
+    }
+
+    /// A request that changes or deletes the current version of an object.
+    pub(super) async fn change(
+        &self,
+        method: Method,
+        path: &str,
+    ) -> anyhow::Result<RequestBuilder> {
+        let current = send(self.request(Method::GET, path)?).await?;
+        let version = current.headers().get("etag");
+        let version = version.with_context(|| format!("{path} has no ETag"))?;
+        Ok(self.request(method, path)?.header("if-match", version))
     }
 
     pub(super) fn request(&self, method: Method, path: &str) -> anyhow::Result<RequestBuilder> {

@@ -3,21 +3,22 @@
 
 use std::time::Duration;
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, ensure};
 use catalog_api::{AdminListItem, ProductPage, ShopProfile, paths};
 use deploy_api::{ProcessKind, Topology};
 use inventory_api::{AdjustRequest, Consistency, InventoryClient, OutcomeCode, ReceiveRequest};
-use reqwest::{Client, Method, RequestBuilder, Response};
-use serde_json::json;
+use reqwest::{Client, Method};
+use serde_json::{Value, json};
 use storefront_types::{
-    CallContext, CommandId, Currency, MAX_PAGE_LIMIT, Money, Page, Quantity, Sku,
+    CallContext, CommandId, Currency, MAX_PAGE_LIMIT, Money, Page, Quantity, SELLER_PREFIX, Sku,
 };
 use tokio::time::{sleep, timeout};
 use uuid::Uuid;
 
 use super::{
     catalogue::{Offer, product},
-    staff::{Staff, instances},
+    codes, seller,
+    staff::{Staff, instances, send},
 };
 use crate::audit;
 
@@ -27,13 +28,13 @@ const PREFIX: &str = "chaos-drill-";
 const TITLE: &str = "Chaos drill test product (do not order)";
 
 /// In minor units.
-const PRICE: i64 = 2_000;
+pub(super) const PRICE: i64 = 2_000;
 
 const PRODUCTS: usize = 16;
 
 /// More than shoppers buy in the longest run: 10 a second for 3 hours, with 6 units each, buy
 /// 648,000.
-pub(super) const PLENTY: u32 = 1_000_000;
+const PLENTY: u32 = 1_000_000;
 
 /// The stock of the products that sell out, so that shoppers compete for the last unit.
 const SCARCE: [u32; 2] = [20, 100];
@@ -46,26 +47,49 @@ fn context() -> CallContext {
     CallContext::background(Uuid::new_v4())
 }
 
-async fn send(request: RequestBuilder) -> anyhow::Result<Response> {
-    let response = request.send().await?;
-    let status = response.status();
-    if !status.is_success() {
-        bail!("the catalog answers {status}: {}", response.text().await?);
-    }
-    Ok(response)
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Kind {
+    Plenty,
+    /// With this many units.
+    Scarce(u32),
+    OfSeller,
+    /// Its stock is set when the sale opens.
+    Sale,
 }
 
 /// Creates the products that shoppers buy outside of a flash sale.
-pub(crate) async fn assortment(topology: &Topology) -> anyhow::Result<Vec<Offer>> {
-    let mut stock = SCARCE.to_vec();
-    stock.resize(PRODUCTS, PLENTY);
-    create(topology, &stock)
+pub(crate) async fn assortment(
+    topology: &Topology,
+    has_seller: bool,
+) -> anyhow::Result<Vec<Offer>> {
+    let mut kinds = SCARCE.map(Kind::Scarce).to_vec();
+    kinds.resize(PRODUCTS, Kind::Plenty);
+    if has_seller {
+        let admitted = seller::admit(topology).await;
+        admitted.context("cannot add the test seller")?;
+        let currency = currency(&Staff::of(topology, ProcessKind::Catalog)?).await?;
+        let offered = seller::offer_shipping(topology, currency).await;
+        offered.context("cannot add the shipping method of the test seller")?;
+        // Shoppers buy neighbouring products, so many carts have goods of both.
+        kinds[SCARCE.len()..]
+            .iter_mut()
+            .step_by(4)
+            .for_each(|kind| *kind = Kind::OfSeller);
+    }
+    create(topology, &kinds)
         .await
         .context("cannot create the test products")
 }
 
-/// Creates a product for each number of units, and waits until every catalog sells them.
-pub(super) async fn create(topology: &Topology, stock: &[u32]) -> anyhow::Result<Vec<Offer>> {
+fn sku_of(handle: &str, is_sellers: bool) -> anyhow::Result<Sku> {
+    Ok(match is_sellers {
+        true => Sku::parse(&format!("{SELLER_PREFIX}{}:{handle}", seller::ID))?,
+        false => Sku::parse(handle)?,
+    })
+}
+
+/// Creates a product of each kind, and waits until every catalog sells them.
+pub(super) async fn create(topology: &Topology, kinds: &[Kind]) -> anyhow::Result<Vec<Offer>> {
     let staff = Staff::of(topology, ProcessKind::Catalog)?;
     let inventory = audit::inventory(topology)?;
     let mut processes = topology.processes.iter();
@@ -74,31 +98,48 @@ pub(super) async fn create(topology: &Topology, stock: &[u32]) -> anyhow::Result
     let price = Money::new(PRICE, currency(&staff).await?);
     let run = &Uuid::new_v4().simple().to_string()[..8];
     let mut offers = Vec::new();
-    for (nth, units) in stock.iter().enumerate() {
-        let handle = format!("{PREFIX}{run}-{nth}");
-        let sku = Sku::parse(&handle)?;
-        let fields = json!({
-            "state": "published", "handle": handle, "title": TITLE, "discountable": false,
+    let is_discountable = codes::spares_the_merchant(topology).await;
+    for (nth, kind) in kinds.iter().enumerate() {
+        let is_sellers = *kind == Kind::OfSeller;
+        let handle = match is_sellers {
+            true => format!("{PREFIX}{run}-{nth}-{}", seller::ID),
+            false => format!("{PREFIX}{run}-{nth}"),
+        };
+        let sku = sku_of(&handle, is_sellers)?;
+        let mut fields = json!({
+            "state": "published", "handle": handle, "title": TITLE,
+            "discountable": is_discountable && *kind != Kind::Sale,
             "variants": {sku.as_str(): {"price": price}},
         });
-        send(
-            staff
-                .request(Method::POST, paths::admin::PRODUCTS)?
-                .json(&fields),
-        )
-        .await?;
+        if is_sellers {
+            fields["owner"] = seller::ID.into();
+            fields["manufacturer"] = "Nobody".into();
+            fields["warnings"] = "This product does not exist.".into();
+        }
+        let request = staff.request(Method::POST, paths::admin::PRODUCTS)?;
+        let created: Value = send(request.json(&fields)).await?.json().await?;
+        let id = created["id"].as_str().context("a new product has no id")?;
+        let units = match kind {
+            Kind::Scarce(units) => *units,
+            Kind::Plenty | Kind::OfSeller | Kind::Sale => PLENTY,
+        };
         let receipt = ReceiveRequest {
             id: CommandId::new(Uuid::now_v7()),
             sku: sku.clone(),
             location: format!("{region}-1").parse()?,
-            quantity: Quantity::new(*units)?,
+            quantity: Quantity::new(units)?,
         };
         let outcome = inventory.receive(&context(), &receipt).await?.outcome;
         ensure!(
             outcome == OutcomeCode::Ok,
             "cannot add units of {sku}: {outcome:?}"
         );
-        offers.push(Offer { handle, sku });
+        offers.push(Offer {
+            handle,
+            sku,
+            admin_path: paths::admin::PRODUCT.replace("{id}", id),
+            is_scarce: matches!(kind, Kind::Scarce(_) | Kind::Sale),
+        });
     }
     let http = Client::new();
     for catalog in instances(topology, ProcessKind::Catalog) {
@@ -116,7 +157,7 @@ pub(super) async fn create(topology: &Topology, stock: &[u32]) -> anyhow::Result
 }
 
 /// A currency in which the shop sells, so that its shipping rates apply.
-async fn currency(staff: &Staff) -> anyhow::Result<Currency> {
+pub(super) async fn currency(staff: &Staff) -> anyhow::Result<Currency> {
     let shop: ShopProfile = send(staff.request(Method::GET, paths::SHOP)?)
         .await?
         .json()
@@ -135,12 +176,21 @@ async fn currency(staff: &Staff) -> anyhow::Result<Currency> {
         .map_or(Currency::USD, |item| item.price.currency()))
 }
 
-/// Deletes all test products, including those of a killed run. A failure is only a warning, because
+/// Deletes all test products and coupons, and pauses the test seller. This includes those of a killed run. A failure is only a warning, because
 /// it must not hide the verdict.
 pub(crate) async fn clean_up(topology: &Topology) {
     if let Err(error) = delete_all(topology).await {
         eprintln!(
             "Products named {TITLE:?} may still be on sale. Delete them in the dashboard, or run a drill again: {error:#}"
+        );
+    }
+    if let Err(error) = codes::delete_coupons(topology).await {
+        eprintln!("The shop may still have the coupons of a drill. Run a drill again: {error:#}");
+    }
+    if let Err(error) = seller::pause(topology).await {
+        eprintln!(
+            "The seller {} may still be active. Pause it in the dashboard: {error:#}",
+            seller::ID
         );
     }
 }
@@ -162,7 +212,11 @@ async fn delete_all(topology: &Topology) -> anyhow::Result<()> {
             .next_cursor
             .map(|cursor| format!("{search}&cursor={cursor}"));
         let is_test = |item: &&AdminListItem| {
-            item.title == TITLE && item.handle.starts_with(PREFIX) && item.owner.is_none()
+            let is_ours = item
+                .owner
+                .as_ref()
+                .is_none_or(|owner| owner.as_str() == seller::ID);
+            item.title == TITLE && item.handle.starts_with(PREFIX) && is_ours
         };
         for item in page.items.iter().filter(is_test) {
             let path = paths::admin::PRODUCT.replace("{id}", &item.revision.id.to_string());
@@ -173,7 +227,7 @@ async fn delete_all(topology: &Topology) -> anyhow::Result<()> {
                     .header("if-match", version),
             )
             .await?;
-            skus.extend(Sku::parse(&item.handle).ok());
+            skus.extend(sku_of(&item.handle, item.owner.is_some()).ok());
         }
     }
     let inventory = audit::inventory(topology)?;
