@@ -248,7 +248,8 @@ impl Running {
         serde_json::from_value(list["items"].clone()).unwrap()
     }
 
-    /// The newest code for an address, after `count` codes came.
+    /// The newest code for an address, after `count` codes came. Messages that are under way at the
+    /// same time arrive in any order, so wait for each code before you ask for the next one.
     pub(crate) async fn code(&self, to: &str, count: usize) -> String {
         eventually(&format!("code {count} for {to}"), async || {
             let messages = self.messages(to).await;

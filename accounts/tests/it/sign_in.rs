@@ -135,8 +135,9 @@ async fn strangers_cannot_lock_an_owner_out() {
     assert_eq!(verify(&owner, &code).await.0, 200);
 
     // The stranger gets all messages of the hour. The owner uses the last one.
-    for digits in [6, 6, 12, 12, 12] {
+    for (digits, messages) in [(6, 3), (6, 4), (12, 5), (12, 5), (12, 5)] {
         assert_eq!(start(&stranger).await, (202, json!({"digits": digits})));
+        running.code("ada@example.org", messages).await;
     }
     let code = running.code("ada@example.org", 5).await;
     assert_eq!(code.len(), 12);
