@@ -11,7 +11,7 @@ use crate::{
     spawn::{ServerError, guarded, serve},
 };
 
-/// Limit of open connections. PostgreSQL accepts 200 of them (`max_connections`).
+/// Limit of open connections. PostgreSQL accepts 300 of them (`max_connections`).
 const MAX_CONNECTIONS: u32 = 2_000;
 
 /// A PostgreSQL server. The REST API of its Patroni reports whether it is the primary.

@@ -144,7 +144,7 @@ impl Patroni {
             "postgresql": {
                 "use_pg_rewind": true,
                 "use_slots": true,
-                "parameters": {"max_connections": 200, "wal_log_hints": "on", "wal_keep_size": KEPT_LOG},
+                "parameters": {"max_connections": 300, "wal_log_hints": "on", "wal_keep_size": KEPT_LOG},
             },
         })
     }

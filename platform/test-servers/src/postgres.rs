@@ -114,7 +114,8 @@ impl Postgres {
         let settings = [
             "listen_addresses=127.0.0.1",
             "unix_socket_directories=",
-            "max_connections=200",
+            // Three regions with two instances of `orders` each need more than 200 under load.
+            "max_connections=300",
             "shared_buffers=128MB",
             "synchronous_commit=on",
             "log_line_prefix=%m [%p] %q%u@%d/%a ",
