@@ -1,5 +1,6 @@
 //! The checks: pure functions from recorded histories to verdicts.
 
+mod audited;
 mod balance;
 mod cart_changes;
 mod checkout_success;
@@ -18,6 +19,8 @@ mod sold_out;
 mod stale;
 
 pub use crate::verdict::{MOST_VIOLATIONS, Outcome, Verdict, Violation};
+pub(crate) use audited::audited;
+pub use audited::{LIMITS, MONEY, RESTOCKS};
 pub use balance::{CONSERVATION, balance};
 pub use cart_changes::{CART_CHANGES, cart_changes};
 pub use checkout_success::{CHECKOUT_SUCCESS, checkout_success};

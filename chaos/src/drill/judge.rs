@@ -2,9 +2,10 @@
 
 use super::orchestrator::Orchestrated;
 use crate::{
+    audit::SaleReport,
     check::{
         BOUNDED_STALENESS, CONSERVATION, Outcome, RECOVERED, SOLD_OUT, StoreTotals, Verdict,
-        Violation, checkout_success, sold_out,
+        Violation, audited, checkout_success, sold_out,
     },
     experiment::{Experiment, Invariant},
     prove::{Evidence, Expected, prove},
@@ -18,7 +19,8 @@ const HEALED: &str = "healed";
 /// Data that the run read after the load.
 pub(super) struct FinalReads {
     pub(super) totals: Result<StoreTotals, String>,
-    /// For a sale.
+    pub(super) sale: Result<SaleReport, String>,
+    /// For a flash sale.
     pub(super) unsold: Option<Unsold>,
 }
 
@@ -50,6 +52,7 @@ pub(super) fn judge(
         &expected,
     );
     run.proved(proof);
+    run.checks.extend(audited(reads.sale.as_ref()));
     if let Err(why) = totals {
         // Without the stores, the history can prove a leak, but never that all units are there.
         let of_books = |verdict: &&mut Verdict| {
@@ -216,6 +219,7 @@ mod tests {
     fn totals() -> FinalReads {
         FinalReads {
             totals: Ok(StoreTotals::default()),
+            sale: Ok(SaleReport::default()),
             unsold: None,
         }
     }
@@ -228,7 +232,7 @@ mod tests {
         );
         let unread = || FinalReads {
             totals: Err("cannot read both stores: no route".to_owned()),
-            unsold: None,
+            ..totals()
         };
         let run = judged(&load_result(10), None, unread());
         assert_eq!(run.grade(), Grade::Invalid);

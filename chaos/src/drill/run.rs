@@ -94,6 +94,9 @@ async fn run_locked(
     let totals = audit::read(topology)
         .await
         .map_err(|error| format!("cannot read both stores: {error:#}"));
+    let audited = audit::read_sale(topology, audit::DEFAULT_GRACE)
+        .await
+        .map_err(|error| format!("cannot audit the orders: {error:#}"));
     let unsold = match &sale {
         Some(sale) => Some(Unsold {
             sku: sale.sku().to_string(),
@@ -128,7 +131,11 @@ async fn run_locked(
         experiment,
         &load_result,
         orchestrated,
-        FinalReads { totals, unsold },
+        FinalReads {
+            totals,
+            sale: audited,
+            unsold,
+        },
     );
     setting.folder.write(&run)?;
     Ok(run)

@@ -7,8 +7,8 @@ use rand_chacha::ChaCha8Rng;
 
 use crate::{
     check::{
-        AS_CONFIRMED, BOUNDED_STALENESS, CART_CHANGES, CONSERVATION, EXACTLY_ONCE, LINEARIZABLE,
-        NO_LOST_ACK, NO_OVERSELL, ONE_ORDER,
+        AS_CONFIRMED, BOUNDED_STALENESS, CART_CHANGES, CONSERVATION, EXACTLY_ONCE, LIMITS,
+        LINEARIZABLE, MONEY, NO_LOST_ACK, NO_OVERSELL, ONE_ORDER, RESTOCKS,
     },
     fault::{Entry, Fault, Target},
 };
@@ -163,10 +163,13 @@ pub enum Invariant {
     AsConfirmed,
     OneOrder,
     CartChanges,
+    Money,
+    Limits,
+    Restocks,
 }
 
 impl Invariant {
-    pub(super) const NAMES: [(&'static str, Self); 8] = [
+    pub(super) const NAMES: [(&'static str, Self); 11] = [
         (NO_OVERSELL, Self::NoOversell),
         (NO_LOST_ACK, Self::NoLostAck),
         (CONSERVATION, Self::Conservation),
@@ -175,6 +178,9 @@ impl Invariant {
         (AS_CONFIRMED, Self::AsConfirmed),
         (ONE_ORDER, Self::OneOrder),
         (CART_CHANGES, Self::CartChanges),
+        (MONEY, Self::Money),
+        (LIMITS, Self::Limits),
+        (RESTOCKS, Self::Restocks),
     ];
 
     /// The check that decides about this invariant.

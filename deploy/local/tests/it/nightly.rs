@@ -18,3 +18,4 @@ mod postgres_versions;
 mod purchase;
 mod reconcile;
 mod seller_money;
+mod shoppers;
