@@ -17,6 +17,8 @@ mod process;
 mod provider;
 mod redis;
 mod run;
+#[cfg(test)]
+mod scenarios;
 mod shop;
 mod shopper;
 mod verdict;

@@ -44,6 +44,22 @@ impl Carts {
     /// Saves the last versions of some carts. Returns the carts that PostgreSQL did not take, which
     /// stay unsaved.
     pub(super) async fn save(&self, shoppers: &[ShopperId]) -> Result<Failed, CartError> {
+        let mut failed = Vec::new();
+        let conflicts = self.save_as_they_are(shoppers, &mut failed).await?;
+        let merged = self.merge_rows(conflicts, &mut failed).await?;
+        if !merged.is_empty() {
+            // After another conflict, the cart waits for the next round.
+            self.save_as_they_are(&merged, &mut failed).await?;
+        }
+        Ok(failed)
+    }
+
+    /// Returns the carts that are not based on their rows, each with the version that it is based on.
+    async fn save_as_they_are(
+        &self,
+        shoppers: &[ShopperId],
+        failed: &mut Failed,
+    ) -> Result<Vec<(ShopperId, i64)>, CartError> {
         let live = join_all(shoppers.iter().map(|shopper| self.redis.read(*shopper))).await;
         let mut saves = Vec::new();
         let mut saved = Vec::new();
@@ -52,8 +68,8 @@ impl Carts {
             match live? {
                 // A cart that Redis lost has no unsaved changes any more.
                 None => saved.push((shopper, 0)),
-                Some(LiveCart { record, .. }) if record.away.is_some() => {
-                    to_merge.push((shopper, record));
+                Some(LiveCart { record, base }) if record.away.is_some() => {
+                    to_merge.push((shopper, base));
                 }
                 Some(LiveCart { record, base }) => saves.push(Save {
                     shopper,
@@ -62,29 +78,37 @@ impl Carts {
                 }),
             }
         }
-        let mut failed = Vec::new();
         let results = self.rows.save(&saves).await;
         for (save, result) in saves.into_iter().zip(results) {
             match result {
                 Ok(true) => saved.push((save.shopper, save.record.version)),
-                Ok(false) => to_merge.push((save.shopper, save.record)),
+                Ok(false) => to_merge.push((save.shopper, save.base)),
                 Err(error) => failed.push((save.shopper, error)),
             }
         }
         self.redis.saved(&saved).await?;
-        failed.extend(self.merge_rows(to_merge).await?);
-        Ok(failed)
+        Ok(to_merge)
     }
 
-    /// Merges carts with rows that they are not based on. The next call saves those of this region.
-    /// The second carts of other regions move into their rows.
-    async fn merge_rows(&self, carts: Vec<(ShopperId, CartRecord)>) -> Result<Failed, CartError> {
+    /// Merges carts with rows that they are not based on. Returns those of this region, which
+    /// can be saved now. The second carts of other regions move into their rows.
+    async fn merge_rows(
+        &self,
+        carts: Vec<(ShopperId, i64)>,
+        failed: &mut Failed,
+    ) -> Result<Vec<ShopperId>, CartError> {
         let shoppers: Vec<ShopperId> = carts.iter().map(|(shopper, _)| *shopper).collect();
         let rows = self.rows.read_all(&shoppers).await;
-        let mut failed = Vec::new();
+        let mut rebased = Vec::new();
         let mut moves = Vec::new();
         let mut moved_versions = Vec::new();
-        for ((shopper, record), row) in carts.into_iter().zip(rows) {
+        for ((shopper, old_base), row) in carts.into_iter().zip(rows) {
+            // An active shopper has changed the cart while PostgreSQL answered. With another base,
+            // another instance has saved or merged it.
+            let live = self.redis.read(shopper).await?;
+            let Some(LiveCart { record, .. }) = live.filter(|live| live.base == old_base) else {
+                continue;
+            };
             let version = record.version;
             let (merged, base) = match row {
                 Err(error) => {
@@ -104,9 +128,8 @@ impl Carts {
                 }
             };
             if merged.away.is_none() {
-                self.redis
-                    .write(shopper, version, &merged, Some(base))
-                    .await?;
+                let written = self.redis.write(shopper, version, &merged, Some(base));
+                rebased.extend(written.await?.then_some(shopper));
             } else {
                 moved_versions.push(version);
                 moves.push(Save {
@@ -124,6 +147,6 @@ impl Carts {
                 Err(error) => failed.push((save.shopper, error)),
             }
         }
-        Ok(failed)
+        Ok(rebased)
     }
 }
