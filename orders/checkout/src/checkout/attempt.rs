@@ -106,10 +106,17 @@ impl Checkouts {
         (first, holds): (OrderId, Holds),
         refusal: NotBought,
     ) -> Outcome {
-        if names.cart.is_none()
-            && let Ok(bought @ Bought::Placed(_)) = self.bought_with_key(owner, names.key).await
-        {
-            return Ok(bought);
+        if names.cart.is_none() {
+            let may_be_other_cart =
+                names.quote.is_none() && matches!(refusal, NotBought::PriceChanged { .. });
+            match self.bought_with_key(owner, names.key).await {
+                Ok(bought @ Bought::Placed(_)) => return Ok(bought),
+                // Only PostgreSQL knows whether the key has named a cart that this copy lacks.
+                Err(NotBought::Unavailable(_)) if may_be_other_cart => {
+                    return Err(NotBought::Unknown);
+                }
+                _ => {}
+            }
         }
         let last = match close_cart(&self.services, first, holds).await {
             Ok(Closed::Unsold { last }) => last,
