@@ -52,12 +52,15 @@ impl Schedule {
         let redis = Store::Redis(Region::Home);
         let home = Store::Postgres(Region::Home);
         let other = Store::Postgres(Region::Other);
-        let incidents: [&[Kind]; 17] = [
+        let incidents: [&[Kind]; 20] = [
             &[Killed(0)],
             &[Paused(0)],
             &[Killed(0), Killed(1)],
             &[Paused(0), Paused(1)],
             &[Paused(0), Paused(1)],
+            &[Unreachable(0), Unreachable(1)],
+            &[Paused(0), Killed(1)],
+            &[Paused(0), Killed(1)],
             &[Unreachable(0), Unreachable(1)],
             &[Paused(2)],
             &[Down(redis)],
@@ -90,6 +93,12 @@ impl Schedule {
 
     pub(crate) fn active(&self, kind: Kind, now: u64) -> Option<&Fault> {
         self.during(now, now).find(|fault| fault.kind == kind)
+    }
+
+    /// When the next fault begins.
+    pub(crate) fn next_after(&self, now: u64) -> Option<u64> {
+        let begins = self.0.iter().map(|fault| fault.from);
+        begins.filter(|from| *from > now).min()
     }
 
     pub(crate) fn end(&self) -> u64 {

@@ -16,7 +16,7 @@ use orders_checkout::{CartError, Checkouts, Clock, LEASE_MS, Owner, WantedCurren
 use storefront_edge_traffic::checkout_retries::Unanswered;
 use storefront_tls::failover::Repeat;
 use storefront_token::Claims;
-use storefront_types::{ShopperId, Sku};
+use storefront_types::{OrderId, ShopperId, Sku};
 use tokio::time::sleep;
 
 use crate::{
@@ -29,6 +29,9 @@ use crate::{
 /// Write-behind has saved a change after this time, also if it had to merge first.
 const SAVED_AFTER_MS: u64 = 2_000;
 
+/// A shopper may aim a checkout at a fault that begins within this time after the next step.
+const RUSH_MS: u64 = 1_000;
+
 pub(crate) struct Shopper {
     pub(crate) name: String,
     shop: Arc<Shop>,
@@ -39,8 +42,12 @@ pub(crate) struct Shopper {
     seen: Option<Cart>,
     /// A limit of the guarantees applies to checkouts without a quote.
     needs_quote: bool,
+    /// When the shopper will press "Buy now".
+    buys_at: Option<u64>,
     pub(crate) steps: Vec<Step>,
     pub(crate) confirmations: Vec<Confirmation>,
+    /// Each payment on the provider's page, with the key of the confirmation that led there.
+    pub(crate) paid: Vec<(OrderId, String)>,
 }
 
 fn units(cart: &Cart) -> Units {
@@ -75,8 +82,10 @@ impl Shopper {
             account: None,
             seen: None,
             needs_quote: false,
+            buys_at: None,
             steps: Vec::new(),
             confirmations: Vec::new(),
+            paid: Vec::new(),
         }
     }
 
@@ -90,7 +99,15 @@ impl Shopper {
         }
         let pace = world.choose(&[600, 2_500]);
         while world.elapsed() < BUSY_MS {
-            sleep(Duration::from_millis(world.random(0..pace))).await;
+            let next_step = world.elapsed() + world.random(0..pace);
+            let next_fault = world.faults.next_after(world.elapsed());
+            if let Some(fault) = next_fault.filter(|fault| *fault < next_step + RUSH_MS)
+                && world.percent(60)
+            {
+                self.buy_as_fault_begins(fault).await;
+                continue;
+            }
+            world.wait_until(next_step).await;
             let sku = world.choose(&PRODUCTS);
             match world.random(0..100) {
                 0..30 => self.change(sku, Edit::Add(world.random(1..3))).await,
@@ -109,6 +126,26 @@ impl Shopper {
                 _ => self.check_out().await,
             }
         }
+    }
+
+    /// By chance, a fault would rarely hit a running checkout whose cart has unsaved changes.
+    async fn buy_as_fault_begins(&mut self, fault: u64) {
+        let world = self.shop.world.clone();
+        let steps = 2 + world.distance_ms * world.choose(&[1, 8]) + world.choose(&[0, 0, 200]);
+        let buys_at = fault.saturating_sub(world.random(0..steps));
+        let preparation = world.random(20..300) + world.random(0..1 + 8 * world.distance_ms);
+        world.wait_until(buys_at.saturating_sub(preparation)).await;
+        self.buys_at = Some(buys_at);
+        // An emptied cart gets a new id, which only the home region knows.
+        if world.percent(50) {
+            for sku in self.seen.as_ref().map(units).unwrap_or_default().keys() {
+                self.change(sku, Edit::Set(0)).await;
+            }
+        }
+        self.change(world.choose(&PRODUCTS), Edit::Add(1)).await;
+        self.check_out().await;
+        self.buys_at = None;
+        world.wait_until(fault).await;
     }
 
     /// In a healthy shop, a few checkouts empty the cart. Returns whether they did.

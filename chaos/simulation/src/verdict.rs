@@ -45,6 +45,14 @@ pub(crate) fn judge(shop: &Shop, shoppers: &[Shopper]) -> Vec<Violation> {
         .flat_map(|shopper| shopper.confirmations.clone());
     let confirmations: Vec<_> = confirmations.collect();
     let mut found = confirmed::check(&confirmations, &orders);
+    // An order must also be the one that its shopper meant to pay.
+    let paid = shoppers.iter().flat_map(|shopper| &shopper.paid);
+    let paid = paid.filter_map(|(id, key)| {
+        let key = Some(key.clone());
+        let stored = order(stored.get_key_value(id)?);
+        (stored.key != key).then_some(Order { key, ..stored })
+    });
+    found.extend(confirmed::check(&confirmations, &paid.collect::<Vec<_>>()));
     found.extend(one_order::check(&confirmations, &orders));
     found.extend(
         shoppers

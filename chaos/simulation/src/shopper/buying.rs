@@ -90,8 +90,9 @@ impl Shopper {
         self.seen = None;
         self.needs_quote |= response.is_err();
         let mut next = response.ok().and_then(|response| response.body);
-        sleep(Duration::from_millis(world.random(0..500))).await;
-        // The shopper accepts one new price.
+        if self.buys_at.is_none() {
+            sleep(Duration::from_millis(world.random(0..500))).await;
+        }
         for _ in 0..2 {
             let Some(quote) = next else { return };
             let request = CheckoutRequest {
@@ -99,7 +100,12 @@ impl Shopper {
                 quote_id: Some(quote.quote_id.clone()),
                 ..self.form(card)
             };
-            next = self.confirm(request, terms_of(&quote)).await;
+            let new_price = self.confirm(request, terms_of(&quote)).await;
+            let last = self.confirmations.last().and_then(|of| of.answers.last());
+            let has_left = last == Some(&Answer::Unknown);
+            // The shopper may accept a new price, or correct the address of an open checkout.
+            next = new_price.or(has_left.then_some(quote));
+            next = next.filter(|_| world.percent(60));
         }
     }
 
@@ -125,6 +131,8 @@ impl Shopper {
 
     /// Presses "Buy now". Returns the new quote if the price changed.
     async fn confirm(&mut self, request: CheckoutRequest, terms: Terms) -> Option<CheckoutQuote> {
+        let buys_at = self.buys_at.take().unwrap_or_default();
+        self.shop.world.wait_until(buys_at).await;
         let began = self.shop.world.elapsed();
         let mut confirmation = Confirmation {
             shopper: self.name.clone(),
@@ -239,6 +247,7 @@ impl Shopper {
                 if world.percent(70) {
                     let mut accounts = self.shop.accounts.lock().unwrap();
                     let order = page.parse().unwrap();
+                    self.paid.push((order, confirmation.key.clone()));
                     advance(
                         &mut accounts,
                         order,
