@@ -4,8 +4,9 @@ use std::time::Duration;
 
 use catalog_api::SellerNotice;
 use notifications_api::{NoticeDetails, NoticeKind, Recipient};
-use orders_api::{BankAccountNotice, ConsumerRules, Contact, OrderWithBrowsers, PushSubscription};
+use orders_api::{BankAccountNotice, ConsumerRules, OrderWithBrowsers, PushSubscription};
 use serde::Deserialize;
+use storefront_types::Money;
 
 use crate::{
     alert::ProductData,
@@ -20,6 +21,7 @@ use crate::{
     seller_notice::SELLER_NOTICE,
     seller_part::{PartFacts, PartNews},
     stop::{StopList, Topic},
+    voided_payment::PAYMENT_VOIDED,
 };
 
 /// Delivers messages. All workers share it.
@@ -92,6 +94,11 @@ impl Delivery {
             NEW_IBAN => {
                 let notice = BankAccountNotice::deserialize(&message.data)?;
                 (Letter::new_iban(texts, &self.shop, &notice), None)
+            }
+            PAYMENT_VOIDED => {
+                let amount = Money::deserialize(&message.data["amount"])?;
+                let letter = Letter::payment_voided(texts, &self.shop, amount);
+                (letter, Some(Topic::Orders))
             }
             SELLER_NOTICE => {
                 let notice = SellerNotice::deserialize(&message.data)?;
@@ -179,11 +186,7 @@ impl Delivery {
         let withdrawal = withdrawal_of(&detail, &facts);
         let said = withdrawal.and_then(|withdrawal| withdrawal.contact.as_ref());
         let contact = said.or(detail.contact.as_ref());
-        let contact = contact.map(|contact| match contact {
-            Contact::Email(address) => Recipient::Email(address.clone()),
-            Contact::PhoneNumber(number) => Recipient::PhoneNumber(number.clone()),
-        });
-        let Some(to) = contact.and_then(|contact| Target::parse(&contact).ok()) else {
+        let Some(to) = contact.and_then(Target::of_contact) else {
             return Ok("no-contact");
         };
         // The law wants this confirmation, and its recipient has just asked for it.

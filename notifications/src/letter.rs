@@ -471,6 +471,11 @@ impl Letter {
         Self::email(texts, shop, "new-iban", &values)
     }
 
+    pub(crate) fn payment_voided(texts: &Texts, shop: &str, amount: Money) -> Self {
+        let amount = texts.money(amount);
+        Self::account(texts, shop, "payment-voided", &[("amount", &amount)])
+    }
+
     pub(crate) fn back_in_stock(
         texts: &Texts,
         shop: &str,

@@ -29,6 +29,7 @@ mod state;
 mod stop;
 mod template;
 mod texts;
+mod voided_payment;
 mod webhook;
 mod webhook_store;
 mod worker;

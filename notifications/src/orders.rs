@@ -5,7 +5,7 @@ use std::time::Duration;
 use http::StatusCode;
 use orders_api::{
     BankAccountNotice, ContractText, ContractTexts, OrderWithBrowsers, OrdersToTell,
-    OrdersToTellRequest, PartForSeller, SkuOnSale, SkusOnSale, StockRequest, paths,
+    OrdersToTellRequest, PartForSeller, SkuOnSale, SkusOnSale, StockRequest, VoidedPayment, paths,
 };
 use storefront_service::background_context;
 use storefront_tls::Peers;
@@ -58,6 +58,11 @@ impl Orders {
             .find(paths::BANK_ACCOUNT_NOTICES)
             .await?
             .unwrap_or_default())
+    }
+
+    /// An older version knows none.
+    pub(crate) async fn voided_payments(&self) -> Result<Vec<VoidedPayment>, String> {
+        Ok(self.find(paths::VOIDED_PAYMENTS).await?.unwrap_or_default())
     }
 
     pub(crate) async fn bank_account_told(&self, notice: Uuid) -> Result<(), String> {

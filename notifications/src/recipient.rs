@@ -3,6 +3,7 @@
 use ::texts::{Email, PhoneNumber, is_email};
 use lettre::Address;
 use notifications_api::{Recipient, messages};
+use orders_api::Contact;
 use storefront_types::Message;
 
 /// A recipient that a provider accepts, in the form that all services share. So its limits hold for
@@ -14,6 +15,15 @@ pub(crate) enum Target {
 }
 
 impl Target {
+    /// `None` if the contact is no valid address.
+    pub(crate) fn of_contact(contact: &Contact) -> Option<Self> {
+        let recipient = match contact {
+            Contact::Email(address) => Recipient::Email(address.clone()),
+            Contact::PhoneNumber(number) => Recipient::PhoneNumber(number.clone()),
+        };
+        Self::parse(&recipient).ok()
+    }
+
     /// An error has the name of the wrong field and the reason.
     pub(crate) fn parse(recipient: &Recipient) -> Result<Self, (&'static str, Message)> {
         match recipient {

@@ -31,6 +31,7 @@ use crate::{
     state::Api,
     stop::StopList,
     template::Templates,
+    voided_payment::watch_payments,
     webhook::Webhooks,
     worker::run_workers,
 };
@@ -135,6 +136,7 @@ fn start_jobs(
     readiness: &Readiness,
 ) -> Jobs {
     let mut jobs = Jobs::new(readiness);
+    let language = events.language.clone();
     let readiness = readiness.clone();
     let prepared = delivery.clone();
     jobs.wait_for(async move { until_prepared(&readiness, || prepare(&prepared)).await });
@@ -168,7 +170,22 @@ fn start_jobs(
         delivery,
         |delivery, job| async move { watch_stock(&delivery.queue, &delivery.orders, job).await },
     );
-    jobs.start("bank-accounts", "sellers hear of a new IBAN later", delivery, |delivery, job| async move { watch_bank_accounts(&delivery.queue, &delivery.orders, job).await });
+    jobs.start(
+        "bank-accounts",
+        "sellers hear of a new IBAN later",
+        delivery,
+        |delivery, job| async move {
+            watch_bank_accounts(&delivery.queue, &delivery.orders, job).await;
+        },
+    );
+    jobs.start(
+        "voided-payments",
+        "shoppers who paid too late get their messages later",
+        &(delivery.clone(), language),
+        |(delivery, language), job| async move {
+            watch_payments(&delivery.queue, &delivery.orders, &language, job).await;
+        },
+    );
     if !catalogs.is_empty() {
         jobs.start(
             "seller-notices",

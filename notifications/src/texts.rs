@@ -9,8 +9,8 @@ use storefront_types::{Message, Money};
 use time::OffsetDateTime;
 
 pub(crate) const LOCALES: [(&str, &str); LANGUAGES.len()] = [
-    (LANGUAGES[0], include_str!("../locales/en.ftl")),
-    (LANGUAGES[1], include_str!("../locales/de.ftl")),
+    ("en", include_str!("../locales/en.ftl")),
+    ("de", include_str!("../locales/de.ftl")),
 ];
 
 type Bundle = FluentBundle<FluentResource>;
@@ -198,6 +198,7 @@ mod tests {
                 .collect::<Vec<_>>()
         });
         assert_eq!(keys[0], keys[1]);
+        assert_eq!(LOCALES.map(|(language, _)| language), LANGUAGES);
     }
 
     #[test]

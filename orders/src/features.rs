@@ -5,8 +5,9 @@ use std::{sync::Arc, time::Duration};
 use catalog_api::CatalogClient;
 use inventory_api::InventoryClient;
 use orders_checkout::{
-    Acknowledger, CartTable, Carts, Catalog, Checkouts, Commands, HoldShares, Holds, LiveOrders,
-    LiveServices, OwnUnits, PaymentRecovery, Quotes, RedisScripts, Sessions, SystemClock,
+    Acknowledger, CartTable, Carts, Catalog, Checkouts, Commands, HoldContacts, HoldShares, Holds,
+    LiveOrders, LiveServices, OwnUnits, PaymentRecovery, Quotes, RedisScripts, Sessions,
+    SystemClock,
 };
 use orders_db::Connections;
 use orders_finance::{Documents, Ledger, Sales};
@@ -82,6 +83,11 @@ impl Features {
         let payments = PaymentRecovery {
             checkouts: checkouts.clone(),
             settlement: settlement.clone(),
+            contacts: HoldContacts {
+                sql: sql.clone(),
+                inventory: inventory.clone(),
+                hold: checkouts.services.hold,
+            },
             older_than: args.payment.reconcile_after(),
         };
         Ok(Self {

@@ -15,4 +15,5 @@ mod receipts;
 mod requests;
 mod running;
 mod seller_notices;
+mod voided_payments;
 mod webhooks;

@@ -40,7 +40,8 @@ type Orders = Arc<Mutex<BTreeMap<String, Value>>>;
 type Outbox = Arc<Mutex<Vec<String>>>;
 
 pub(crate) struct Running {
-    pub(crate) new_ibans: NewIbans,
+    pub(crate) new_ibans: Notices,
+    pub(crate) voided_payments: Notices,
     pub(crate) http: Client,
     database_url: String,
     redis: TestRedis,
@@ -150,14 +151,14 @@ fn envelope(kind: &str, order: &str, sequence: u32, data: &Value) -> String {
     json!({"id": format!("{order}:{sequence}"), "type": format!("orders.{kind}.v1"), "time": now, "data": data}).to_string()
 }
 
-/// The messages about IBANs that `orders` waits for.
-type NewIbans = Arc<Mutex<Vec<Value>>>;
+/// The messages that `orders` asks for.
+type Notices = Arc<Mutex<Vec<Value>>>;
 
-async fn untold(State(notices): State<NewIbans>) -> Json<Vec<Value>> {
+async fn untold(State(notices): State<Notices>) -> Json<Vec<Value>> {
     Json(notices.lock().unwrap().clone())
 }
 
-async fn told(State(notices): State<NewIbans>, Path(id): Path<String>) {
+async fn told(State(notices): State<Notices>, Path(id): Path<String>) {
     notices.lock().unwrap().retain(|notice| notice["id"] != id);
 }
 
@@ -206,7 +207,8 @@ impl Running {
             requests.fetch_add(1, Ordering::Relaxed);
             std::future::ready(request)
         };
-        let new_ibans = NewIbans::default();
+        let new_ibans = Notices::default();
+        let voided_payments = Notices::default();
         let app = Router::new()
             .route("/internal/v1/orders/{id}", get(order))
             .route(paths::INTERNAL_PART, get(part))
@@ -224,6 +226,10 @@ impl Running {
                 paths::BANK_ACCOUNT_TOLD,
                 post(told).with_state(new_ibans.clone()),
             )
+            .route(
+                paths::VOIDED_PAYMENTS,
+                get(untold).with_state(voided_payments.clone()),
+            )
             .route("/internal/v1/stock", post(stock))
             .route("/internal/v1/contract-texts/{language}", get(texts))
             .with_state(orders.clone());
@@ -236,6 +242,7 @@ impl Running {
             orders_address,
             outbox,
             new_ibans,
+            voided_payments,
             requests_for_orders,
             mailbox_http: free_address(),
             smtp: free_address(),

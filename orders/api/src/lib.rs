@@ -37,6 +37,7 @@ mod seller_fulfilment;
 mod shipping_offer;
 mod sub_order;
 mod visits;
+mod voided_payment;
 mod withdrawal;
 
 pub use account::{JoinRequest, RegisterRequest, RegisterResponse, User};
@@ -100,6 +101,7 @@ pub use sub_order::{MAX_CART_SELLERS, OrderPart, PartGoods};
 pub use visits::{
     MAX_REPORTED_QUARTERS, QUARTER_SECONDS, VisitCounts, VisitReport, VisitsOfQuarter,
 };
+pub use voided_payment::VoidedPayment;
 pub use withdrawal::{Withdrawal, WithdrawalPeriod, WithdrawalRequest, WithdrawalRight};
 
 /// Paths, in the notation of the router. Public at an edge unless they start with `/internal/`.
@@ -117,6 +119,8 @@ pub mod paths {
     pub const BANK_ACCOUNT_NOTICES: &str = "/internal/v1/bank-account-notices";
     /// `POST`: the message is on its way, so the wait for the IBAN begins.
     pub const BANK_ACCOUNT_TOLD: &str = "/internal/v1/bank-account-notices/{id}";
+    /// `GET`: a list of [`crate::VoidedPayment`], for `notifications`.
+    pub const VOIDED_PAYMENTS: &str = "/internal/v1/voided-payments";
     /// `POST` [`crate::StockRequest`].
     pub const STOCK: &str = "/internal/v1/stock";
     /// `POST` [`crate::PurchaseRequest`].

@@ -9,6 +9,7 @@ use time::OffsetDateTime;
 use crate::{
     app::App,
     cart::{self, Carts, POLL_EVERY},
+    hold_contacts::HoldContacts,
     payment_recovery::PaymentRecovery,
 };
 
@@ -52,6 +53,12 @@ fn start_payments(jobs: &mut Jobs, payments: &PaymentRecovery) {
         "shoppers who paid and left have no order",
         payments,
         PaymentRecovery::run,
+    );
+    jobs.start(
+        "hold-contacts",
+        "shoppers who pay too late get no message",
+        &payments.contacts,
+        HoldContacts::run,
     );
     jobs.start(
         "authorisations",

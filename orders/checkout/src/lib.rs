@@ -3,6 +3,7 @@
 mod app;
 mod cart;
 mod checkout;
+mod hold_contacts;
 mod jobs;
 mod payment_recovery;
 pub mod ports;
@@ -22,6 +23,7 @@ pub use checkout::{
     Acknowledger, Bought, Checkouts, Commands, Finished, Found, LiveOrders, LiveServices,
     NotBought, OwnUnits, Quotes, Refused, lines, purchase_lines,
 };
+pub use hold_contacts::{HoldContacts, erase_hold_contacts};
 pub use jobs::{start_early_jobs, start_jobs};
 pub use payment_recovery::PaymentRecovery;
 pub use prices::Catalog;

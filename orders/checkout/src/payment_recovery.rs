@@ -6,7 +6,7 @@ use std::time::Duration;
 use futures_util::{StreamExt, stream};
 use inventory_api::ReservationState;
 use orders_db::DatabaseError;
-use orders_payments::{PaymentError, Subject};
+use orders_payments::{PaymentError, PaymentState, Subject};
 use orders_records::{Due, Recorded, Settlement, Taken, look_again};
 use storefront_service::{
     background_context,
@@ -15,7 +15,10 @@ use storefront_service::{
 use storefront_types::OrderId;
 use time::OffsetDateTime;
 
-use crate::checkout::{Checkouts, Finished};
+use crate::{
+    checkout::{Checkouts, Finished},
+    hold_contacts::HoldContacts,
+};
 
 /// Pause between two passes.
 const EVERY: Duration = Duration::from_secs(2);
@@ -43,6 +46,7 @@ pub struct PaymentRecovery {
     /// Records the orders of shoppers who paid and left.
     pub checkouts: Checkouts,
     pub settlement: Settlement,
+    pub contacts: HoldContacts,
     /// A younger payment belongs to a running checkout.
     pub older_than: Duration,
 }
@@ -212,6 +216,28 @@ impl PaymentRecovery {
         })
     }
 
+    /// A shopper whose authorised payment is voided gets a message. Events also name payments that
+    /// were declined or never made, and the void hides the difference.
+    async fn finish_or_tell(
+        &self,
+        checkouts: &Checkouts,
+        order: OrderId,
+        reference: Option<&str>,
+    ) -> Result<Finished, DatabaseError> {
+        let mut paid = None;
+        if self.contacts.has(order).await? {
+            let Ok(found) = self.settlement().payments.find(order, reference).await else {
+                return Ok(Finished::Later);
+            };
+            paid = found.filter(|found| found.state == PaymentState::Authorised);
+        }
+        let finished = checkouts.finish_paid(order, reference).await;
+        if let Some(paid) = paid.filter(|_| finished == Finished::Voided) {
+            self.contacts.note_void(order, paid.amount).await?;
+        }
+        Ok(finished)
+    }
+
     /// Finishes the checkout of an authorised payment. Safe to repeat, also while the checkout
     /// runs.
     pub async fn finish(
@@ -219,27 +245,22 @@ impl PaymentRecovery {
         order: OrderId,
         reference: Option<&str>,
     ) -> Result<Finished, DatabaseError> {
-        let recorded = match self.settlement().store.order(order, reference).await {
-            Ok(recorded) => recorded,
-            // The hold may end before PostgreSQL is back. Any other payment waits: only PostgreSQL
-            // knows whether it belongs to an old order.
-            Err(_) if self.has_units(order).await => None,
-            Err(error) => return Err(error),
-        };
-        let finished = match recorded {
+        let checkouts = self.checkouts.with_context(background_context());
+        let finished = match self.settlement().store.order(order, reference).await {
             // The inventory may have forgotten a recorded order.
-            Some(Recorded::Stands | Recorded::Cancelled) => return Ok(Finished::Sold),
-            Some(Recorded::OtherPayment) => {
+            Ok(Some(Recorded::Stands | Recorded::Cancelled)) => return Ok(Finished::Sold),
+            Ok(Some(Recorded::OtherPayment)) => {
                 match self.settlement().void_other(order, reference).await {
                     Ok(Taken::Voided) => Finished::Voided,
                     Ok(Taken::Captured | Taken::Never) => return Ok(Finished::Sold),
                     Err(_) => Finished::Later,
                 }
             }
-            None => {
-                let checkouts = self.checkouts.with_context(background_context());
-                checkouts.finish_paid(order, reference).await
-            }
+            Ok(None) => self.finish_or_tell(&checkouts, order, reference).await?,
+            // The hold may end before PostgreSQL is back. Any other payment waits: only PostgreSQL
+            // knows whether it belongs to an old order.
+            Err(_) if self.has_units(order).await => checkouts.finish_paid(order, reference).await,
+            Err(error) => return Err(error),
         };
         match finished {
             Finished::Sold | Finished::Bought { .. } => {

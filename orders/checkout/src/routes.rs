@@ -7,6 +7,7 @@ mod prepared_carts;
 mod registration;
 mod sign_in;
 pub(crate) mod status;
+mod voided_payments;
 
 use std::sync::Arc;
 
@@ -42,6 +43,7 @@ pub fn routes() -> Routes<Arc<App>> {
         .route(paths::CHECK_CODE, post(prepared_carts::check_code))
         .route(paths::ESTIMATE, post(prepared_carts::estimate))
         .route(paths::FILL_CART, post(prepared_carts::fill))
+        .route(paths::VOIDED_PAYMENTS, get(voided_payments::list))
         .route(paths::CART_FATE, get(prepared_carts::cart_outcome));
     Routes {
         public,

@@ -9,7 +9,7 @@ use super::{
         HOLD_MS, LONG_MS, NEVER_MS, Shop, becomes, books_balance, key, order_of, pay, problem,
         state,
     },
-    running::{Running, Shopper, answer, eventually},
+    running::{Running, Shopper, answer, eventually, run_job},
     sandbox::Sandbox,
 };
 
@@ -247,24 +247,37 @@ async fn what_was_lost_on_the_way_is_found_and_never_doubled() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_payment_that_comes_too_late_is_voided() {
-    let (shop, orders) = Shop::open(1, HOLD_MS).await;
-    let ada = shop.shopper(&orders, 1).await;
-    let cart = ada.get("/v1/cart").await["id"].as_str().unwrap().to_owned();
-    let page = answer(ada.checkout(json!({"cart_id": cart}))).await.1["next_action"]["url"]
-        .as_str()
-        .unwrap()
-        .to_owned();
-    eventually("the end of the hold", async || {
+async fn a_payment_that_comes_too_late_is_voided_and_its_shopper_is_told() {
+    let (shop, orders) = Shop::open(2, "6000").await;
+    let leave_at_the_page = async |email: &str| {
+        let shopper = shop.shopper(&orders, 1).await;
+        let cart = shopper.get("/v1/cart").await["id"].take();
+        let checkout = shopper.checkout(json!({"cart_id": cart, "contact": {"email": email}}));
+        let page = answer(checkout).await.1["next_action"]["url"].take();
+        run_job(&orders, "hold-contacts").await;
+        (shopper, cart, page)
+    };
+    let (ada, cart, page) = leave_at_the_page("ada@example.org").await;
+    leave_at_the_page("never-pays@example.org").await;
+    eventually("the end of the holds", async || {
         (shop.running.stock("LAMP").await.reserved() == 0).then_some(())
     })
     .await;
-    choose(&page, "pm_card_visa").await;
-    eventually("the void", async || {
-        (shop.stage(&cart).await == "voided").then_some(())
+    choose(page.as_str().unwrap(), "pm_card_visa").await;
+    let url = format!("{}/internal/v1/voided-payments", orders.url());
+    let told = eventually("the notice", async || {
+        let told = answer(reqwest::Client::new().get(&url)).await.1;
+        told.as_array().filter(|told| !told.is_empty()).cloned()
     })
     .await;
-    assert!(books_balance(&shop.running, "LAMP", 1).await.is_empty());
+    assert_eq!(told.len(), 1);
+    assert_eq!(told[0]["id"], cart);
+    assert_eq!(told[0]["contact"]["email"], "ada@example.org");
+    eventually("the void", async || {
+        (shop.stage(cart.as_str().unwrap()).await == "voided").then_some(())
+    })
+    .await;
+    assert!(books_balance(&shop.running, "LAMP", 2).await.is_empty());
     let bought = pay(&ada, &key(), "pm_card_visa").await.unwrap();
     shop.comes_to(order_of(&bought), "captured").await;
 }

@@ -48,7 +48,7 @@ impl Checkouts {
             let owner = owner.clone();
             tokio::spawn(async move {
                 if let Err(error) = carts.check(&owner).await {
-                    tracing::debug!(%error, "a cart is compared with PostgreSQL later");
+                    tracing::info!(%error, "a cart is compared with PostgreSQL later");
                 }
             });
         }

@@ -8,7 +8,7 @@ use axum::{
 };
 use http::StatusCode;
 use orders_api::{EraseRequest, PurchaseAnswer, PurchaseRequest, messages};
-use orders_checkout::{CartRecord, Owner};
+use orders_checkout::{CartRecord, Owner, erase_hold_contacts};
 use orders_http::{database_failed, failed};
 use storefront_service::{ProblemResponse, StrictJson, private};
 use storefront_types::ShopperId;
@@ -62,6 +62,9 @@ pub(crate) async fn erase(
         .carts
         .change(&Owner { shopper, home }, empty)
         .await?;
+    erase_hold_contacts(&app.sql, shopper)
+        .await
+        .map_err(|error| failed(&error, messages::retry_later()))?;
     let has_open_orders = app
         .orders
         .erase_contacts(shopper)
