@@ -6,6 +6,7 @@ mod orders;
 mod reservations;
 mod restocks;
 mod sale;
+mod verdicts;
 
 use std::{collections::BTreeMap, path::PathBuf, pin::pin, time::Duration};
 
@@ -24,6 +25,7 @@ use crate::check::{
 };
 
 pub use sale::{DEFAULT_WINDOW, Guarantee, Provider, SaleReport};
+pub(crate) use verdicts::audited;
 
 /// Time limit for a call to the inventory, including all retries.
 const DEADLINE: Duration = Duration::from_secs(15);

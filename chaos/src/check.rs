@@ -1,6 +1,5 @@
 //! The checks: pure functions from recorded histories to verdicts.
 
-mod audited;
 mod balance;
 mod cart_changes;
 mod checkout_success;
@@ -19,8 +18,6 @@ mod sold_out;
 mod stale;
 
 pub use crate::verdict::{MOST_VIOLATIONS, Outcome, Verdict, Violation};
-pub(crate) use audited::audited;
-pub use audited::{LIMITS, MONEY, RESTOCKS};
 pub use balance::{CONSERVATION, balance};
 pub use cart_changes::{CART_CHANGES, cart_changes};
 pub use checkout_success::{CHECKOUT_SUCCESS, checkout_success};
@@ -37,3 +34,8 @@ pub use recovered::{Observed, RECOVERED, RecoveryLimits, recovered};
 pub use sold_out::{SOLD_OUT, sold_out};
 pub(crate) use stale::with_later_leaders;
 pub use stale::{BOUNDED_STALENESS, bounded_staleness};
+
+/// The audit decides these three, because they need the stored orders.
+pub const MONEY: &str = "money";
+pub const LIMITS: &str = "limits";
+pub const RESTOCKS: &str = "restocks";

@@ -2,10 +2,10 @@
 
 use super::orchestrator::Orchestrated;
 use crate::{
-    audit::SaleReport,
+    audit::{SaleReport, audited},
     check::{
         BOUNDED_STALENESS, CONSERVATION, Outcome, RECOVERED, SOLD_OUT, StoreTotals, Verdict,
-        Violation, audited, checkout_success, sold_out,
+        Violation, checkout_success, sold_out,
     },
     experiment::{Experiment, Invariant},
     prove::{Evidence, Expected, prove},

@@ -1,13 +1,7 @@
 //! The verdicts on what the audit found in the stored orders and at the payment provider.
 
-use crate::{
-    audit::{Guarantee, SaleReport},
-    verdict::{Outcome, Verdict, Violation},
-};
-
-pub const MONEY: &str = "money";
-pub const LIMITS: &str = "limits";
-pub const RESTOCKS: &str = "restocks";
+use super::sale::{Guarantee, SaleReport};
+use crate::check::{LIMITS, MONEY, Outcome, RESTOCKS, Verdict, Violation};
 
 /// The error of `sale` says why the audit could not read the shop.
 pub(crate) fn audited(sale: Result<&SaleReport, &String>) -> [Verdict; 3] {
