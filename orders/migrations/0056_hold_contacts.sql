@@ -4,7 +4,7 @@ create table hold_contact (
     shopper_id uuid not null,
     contact jsonb not null,
     language text not null,
-    created_at timestamptz not null default now(),
+    created_at timestamptz not null,
     -- The amount of the payment that the shop voided. Null until then.
     voided jsonb
 );

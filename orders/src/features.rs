@@ -7,7 +7,7 @@ use inventory_api::InventoryClient;
 use orders_checkout::{
     Acknowledger, CartTable, Carts, Catalog, Checkouts, Commands, HoldContacts, HoldShares, Holds,
     LiveOrders, LiveServices, OwnUnits, PaymentRecovery, Quotes, RedisScripts, Sessions,
-    SystemClock,
+    SystemClock, UnsavedContacts,
 };
 use orders_db::Connections;
 use orders_finance::{Documents, Ledger, Sales};
@@ -85,8 +85,7 @@ impl Features {
             settlement: settlement.clone(),
             contacts: HoldContacts {
                 sql: sql.clone(),
-                inventory: inventory.clone(),
-                hold: checkouts.services.hold,
+                unsaved: checkouts.services.contacts.clone(),
             },
             older_than: args.payment.reconcile_after(),
         };
@@ -222,6 +221,7 @@ fn checkouts(
         orders,
         catalog: Arc::new(Catalog::new(CatalogClient::new(&args.catalog))),
         services: LiveServices {
+            contacts: UnsavedContacts::default(),
             inventory,
             payments,
             hold: args.payment.hold(),

@@ -9,6 +9,7 @@ use inventory_api::ReservationState;
 use inventory_raft::ledger::{Command, Inventory};
 use orders_checkout::{
     Carts, Checkouts, HoldShares, Holds, LiveServices, OwnUnits, POLL_EVERY, Quotes, SAVE_EVERY,
+    UnsavedContacts,
 };
 use orders_payments::{PaymentState, Payments, Provider};
 use orders_records::AcceptedOrder;
@@ -145,6 +146,7 @@ impl Shop {
                 own: OwnUnits::default(),
             },
             services: LiveServices {
+                contacts: UnsavedContacts::default(),
                 holds: Holds::new(&carts, inventory.clone(), shares),
                 inventory,
                 payments,

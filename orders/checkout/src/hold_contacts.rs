@@ -1,21 +1,30 @@
 //! Remembers whom to tell if a payment comes after its hold has ended.
 //!
-//! Only the memo of a hold has the contact, and the inventory deletes it with the hold. A job copies
-//! the contacts of open holds, so a checkout does no work for this.
+//! Only the memo of a hold has the contact, and the inventory deletes it with the hold. A checkout
+//! that leaves its payment open queues the contact, and a job saves it.
 
-use std::time::Duration;
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
 
-use inventory_api::{InventoryClient, Reservation, ReservationState};
 use orders_api::{Contact, VoidedPayment};
-use orders_db::{Connections, DatabaseError, within};
+use orders_db::{Connections, DatabaseError, bisecting, within};
 use orders_records::AcceptedOrder;
 use sqlx::types::Json;
-use storefront_service::{background_context, jobs::Job};
-use storefront_types::{MAX_PAGE_LIMIT, Money, OrderId, ShopperId};
+use storefront_service::jobs::{Job, Progress, skip_failed};
+use storefront_types::{Money, OrderId, ShopperId};
+use time::OffsetDateTime;
 use uuid::Uuid;
 
-/// A hold lasts for this many passes at least, so it outlasts a short outage of PostgreSQL.
-const PASSES_PER_HOLD: u32 = 5;
+const SAVE_EVERY: Duration = Duration::from_secs(1);
+
+/// Limit for the contacts that wait for PostgreSQL. They take about 20 MB.
+const MAX_UNSAVED: usize = 100_000;
+
+/// Contacts that one statement saves.
+const BATCH: usize = 500;
 
 /// A payment page is open for a day at most, and `notifications` has the rest of this time.
 const KEPT_DAYS: i32 = 3;
@@ -23,85 +32,111 @@ const KEPT_DAYS: i32 = 3;
 /// Limit for the rows that one statement deletes, and for the list of voided payments.
 const AT_ONCE: i64 = 10_000;
 
+#[derive(Clone)]
+struct HoldContact {
+    order: OrderId,
+    shopper: ShopperId,
+    contact: Contact,
+    language: String,
+    created_at: OffsetDateTime,
+}
+
+/// The contacts that PostgreSQL does not have yet. Clones share them.
+#[derive(Clone, Default)]
+pub struct UnsavedContacts(Arc<Mutex<BTreeMap<OrderId, HoldContact>>>);
+
+impl UnsavedContacts {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<OrderId, HoldContact>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn add(&self, id: OrderId, order: &AcceptedOrder) {
+        let Some(contact) = order.contact.clone() else {
+            return;
+        };
+        let mut unsaved = self.lock();
+        if unsaved.len() >= MAX_UNSAVED {
+            return tracing::warn!(order = %id, "too many contacts wait for PostgreSQL, so a late payment gets no message");
+        }
+        let contact = HoldContact {
+            order: id,
+            shopper: order.shopper,
+            contact,
+            language: order.priced.language.clone().unwrap_or_default(),
+            created_at: order.placed_at(),
+        };
+        unsaved.insert(id, contact);
+    }
+}
+
 /// Cheap to clone.
 #[derive(Clone)]
 pub struct HoldContacts {
     pub sql: Connections,
-    pub inventory: InventoryClient,
-    /// The duration of a hold.
-    pub hold: Duration,
+    pub unsaved: UnsavedContacts,
 }
 
 impl HoldContacts {
     /// Never ends.
     pub(crate) async fn run(self, job: Job) {
-        job.every(self.hold / PASSES_PER_HOLD, || self.pass()).await;
+        job.every(SAVE_EVERY, || self.save()).await;
     }
 
-    async fn pass(&self) -> anyhow::Result<()> {
-        let context = background_context();
-        let mut cursor = None;
-        loop {
-            let state = ReservationState::Reserved;
-            let page = self
-                .inventory
-                .reservations(&context, state, MAX_PAGE_LIMIT, cursor.as_deref())
-                .await?;
-            self.remember(&page.items).await?;
-            self.delete_old().await?;
-            cursor = page.next_cursor;
-            if cursor.is_none() {
-                return Ok(());
-            }
+    async fn save(&self) -> Result<Progress, DatabaseError> {
+        let batch: Vec<HoldContact> = self.unsaved.lock().values().take(BATCH).cloned().collect();
+        if batch.is_empty() {
+            return Ok(Progress::Done);
         }
+        let results = bisecting(&batch, |part| self.insert(part)).await;
+        for (contact, result) in batch.iter().zip(results) {
+            match result {
+                Err(error) if error.is_temporary() => return Err(error),
+                result => drop(skip_failed(contact.order, result)),
+            }
+            self.unsaved.lock().remove(&contact.order);
+        }
+        Ok(Progress::more_if(batch.len() == BATCH))
     }
 
-    async fn remember(&self, holds: &[Reservation]) -> Result<(), DatabaseError> {
-        let mut ids = Vec::new();
-        let mut shoppers = Vec::new();
-        let mut contacts = Vec::new();
-        let mut languages = Vec::new();
-        for hold in holds {
-            if let Some(order) = AcceptedOrder::of(hold)
-                && let Some(contact) = order.contact
-            {
-                ids.push(hold.id.uuid());
-                shoppers.push(order.shopper.uuid());
-                contacts.push(Json(contact));
-                languages.push(order.priced.language.unwrap_or_default());
-            }
-        }
-        if ids.is_empty() {
-            return Ok(());
+    async fn insert(&self, batch: &[HoldContact]) -> Result<Vec<()>, sqlx::Error> {
+        fn column<T>(batch: &[HoldContact], value: impl Fn(&HoldContact) -> T) -> Vec<T> {
+            batch.iter().map(value).collect()
         }
         let insert = sqlx::query(
-            "insert into hold_contact (order_id, shopper_id, contact, language)
-             select * from unnest($1::uuid[], $2::uuid[], $3::jsonb[], $4::text[]) order by 1
+            "insert into hold_contact (order_id, shopper_id, contact, language, created_at)
+             select * from unnest($1::uuid[], $2::uuid[], $3::jsonb[], $4::text[], $5::timestamptz[])
              on conflict (order_id) do nothing",
         );
         let insert = insert
-            .bind(ids)
-            .bind(shoppers)
-            .bind(contacts)
-            .bind(languages);
-        within(insert.execute(&self.sql)).await.map(drop)
+            .bind(column(batch, |of| of.order.uuid()))
+            .bind(column(batch, |of| of.shopper.uuid()))
+            .bind(column(batch, |of| Json(of.contact.clone())))
+            .bind(column(batch, |of| of.language.clone()))
+            .bind(column(batch, |of| of.created_at));
+        insert.execute(&self.sql).await?;
+        Ok(vec![(); batch.len()])
     }
 
-    async fn delete_old(&self) -> Result<(), DatabaseError> {
+    /// Returns the number of deleted rows.
+    pub(crate) async fn delete_old(&self) -> Result<u64, DatabaseError> {
         let delete = sqlx::query(
             "delete from hold_contact where order_id in (
                  select order_id from hold_contact where created_at < now() - make_interval(days => $1)
                  limit $2 for update skip locked)",
         );
         let delete = delete.bind(KEPT_DAYS).bind(AT_ONCE);
-        within(delete.execute(&self.sql)).await.map(drop)
+        Ok(within(delete.execute(&self.sql)).await?.rows_affected())
     }
 
-    /// Returns whether the shop knows whom to tell about this payment.
-    pub(crate) async fn has(&self, order: OrderId) -> Result<bool, DatabaseError> {
-        let exists =
-            sqlx::query_scalar("select exists (select from hold_contact where order_id = $1)");
-        within(exists.bind(order.uuid()).fetch_one(&self.sql)).await
+    /// Returns whether this hold has a contact, and began at least `age` ago.
+    pub(crate) async fn has(&self, order: OrderId, age: Duration) -> Result<bool, DatabaseError> {
+        let exists = sqlx::query_scalar(
+            "select exists (select from hold_contact where order_id = $1 and created_at <= $2)",
+        );
+        let exists = exists
+            .bind(order.uuid())
+            .bind(OffsetDateTime::now_utc() - age);
+        within(exists.fetch_one(&self.sql)).await
     }
 
     pub(crate) async fn note_void(

@@ -58,7 +58,7 @@ fn start_payments(jobs: &mut Jobs, payments: &PaymentRecovery) {
         "hold-contacts",
         "shoppers who pay too late get no message",
         &payments.contacts,
-        HoldContacts::run,
+        low_priority(HoldContacts::run),
     );
     jobs.start(
         "authorisations",

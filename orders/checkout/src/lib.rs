@@ -23,7 +23,7 @@ pub use checkout::{
     Acknowledger, Bought, Checkouts, Commands, Finished, Found, LiveOrders, LiveServices,
     NotBought, OwnUnits, Quotes, Refused, lines, purchase_lines,
 };
-pub use hold_contacts::{HoldContacts, erase_hold_contacts};
+pub use hold_contacts::{HoldContacts, UnsavedContacts, erase_hold_contacts};
 pub use jobs::{start_early_jobs, start_jobs};
 pub use payment_recovery::PaymentRecovery;
 pub use prices::Catalog;

@@ -66,11 +66,12 @@ impl PaymentRecovery {
         job.every(CHECK_EVERY, || self.check_waiting()).await;
     }
 
-    /// Deletes old events of the provider. Never ends.
+    /// Deletes old events of the provider, and the contacts of old holds. Never ends.
     pub(crate) async fn forget_events(self, job: Job) {
         job.every(CHECK_EVERY, || async {
-            let deleted = self.settlement().store.forget_events().await;
-            deleted.map(|deleted| Progress::more_if(deleted > 0))
+            let events = self.settlement().store.forget_events().await?;
+            let contacts = self.contacts.delete_old().await?;
+            Ok::<_, DatabaseError>(Progress::more_if(events > 0 || contacts > 0))
         })
         .await;
     }
@@ -225,7 +226,12 @@ impl PaymentRecovery {
         reference: Option<&str>,
     ) -> Result<Finished, DatabaseError> {
         let mut paid = None;
-        if self.contacts.has(order).await? {
+        // A young hold has not ended, so its payment needs no further request to the provider.
+        if self
+            .contacts
+            .has(order, checkouts.services.hold / 2)
+            .await?
+        {
             let Ok(found) = self.settlement().payments.find(order, reference).await else {
                 return Ok(Finished::Later);
             };

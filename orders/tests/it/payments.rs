@@ -248,7 +248,7 @@ async fn what_was_lost_on_the_way_is_found_and_never_doubled() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_payment_that_comes_too_late_is_voided_and_its_shopper_is_told() {
-    let (shop, orders) = Shop::open(2, "6000").await;
+    let (shop, orders) = Shop::open(2, HOLD_MS).await;
     let leave_at_the_page = async |email: &str| {
         let shopper = shop.shopper(&orders, 1).await;
         let cart = shopper.get("/v1/cart").await["id"].take();

@@ -14,6 +14,7 @@ use time::OffsetDateTime;
 use super::purchase::Services;
 use crate::{
     cart::{Holder, Holds, TooMuchHeld},
+    hold_contacts::UnsavedContacts,
     ports::{Command, Inventory},
 };
 
@@ -38,6 +39,7 @@ pub struct LiveServices {
     pub shop_url: Arc<str>,
     pub context: CallContext,
     pub holds: Holds,
+    pub contacts: UnsavedContacts,
     /// A pseudonym of the shopper's network address, if the edge sent one.
     pub network: Option<Arc<str>>,
 }
@@ -180,6 +182,12 @@ impl Services for LiveServices {
         };
         let authorisation = self.payments.authorise(&charge, is_first).await;
         orders_db::fault::after("authorise");
+        if !matches!(
+            authorisation,
+            Authorisation::Authorised { .. } | Authorisation::Declined { .. }
+        ) {
+            self.contacts.add(id, order);
+        }
         authorisation
     }
 
