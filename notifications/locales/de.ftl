@@ -163,11 +163,13 @@ seller-closed-subject = Ihr Vertrag mit { $shop } endet am { $day }
 seller-closed-lead = Wir kündigen den Vertrag mit { $seller }. Sein letzter Tag ist der { $day }.
 seller-closed-note = Bitte erledigen Sie Ihre offenen Bestellungen. Wenn Sie nicht einverstanden sind, schreiben Sie uns, und wir prüfen es erneut.
 
-# A message to a seller about its bank account
+# A message to a shopper who paid after the hold had ended
 payment-voided-subject = Ihre Zahlung an { $shop } wurde storniert
 payment-voided-lead = Ihre Zahlung von { $amount } kam erst nach Ablauf Ihrer Reservierung an und hat keine Bestellung ausgelöst. Wir haben die Zahlung storniert und buchen nichts ab.
 payment-voided-note = Ihre Bank zeigt den Betrag vielleicht noch einige Tage als vorgemerkt an. Wenn Sie die Artikel noch möchten und sie nicht schon neu bestellt haben, gehen Sie bitte erneut zur Kasse.
 payment-voided-sms = { $shop }: Ihre Zahlung von { $amount } kam erst nach Ablauf Ihrer Reservierung an und hat keine Bestellung ausgelöst. Wir buchen nichts ab.
+
+# A message to a seller about its bank account
 new-iban-subject = Eine neue IBAN für Ihre Auszahlungen von { $shop }
 new-iban-lead = Jemand hat für { $seller } die IBAN mit der Endung { $ending } eingetragen. Sie erhält Ihre Auszahlungen nach { $days } Tagen.
 new-iban-note = Falls Sie das nicht waren, korrigieren Sie die IBAN sofort im Dashboard, prüfen Sie dort Ihr Team und Ihre API-Schlüssel, und schreiben Sie uns.

@@ -163,11 +163,13 @@ seller-closed-subject = Your contract with { $shop } ends on { $day }
 seller-closed-lead = We end the contract with { $seller }. Its last day is { $day }.
 seller-closed-note = Please finish your open orders. If you disagree, write to us, and we will look at it again.
 
-# A message to a seller about its bank account
+# A message to a shopper who paid after the hold had ended
 payment-voided-subject = Your payment to { $shop } was canceled
 payment-voided-lead = Your payment of { $amount } arrived after your checkout had expired, so it did not place an order. We have canceled the payment, and you will not be charged.
 payment-voided-note = Your bank may show the amount as pending for a few days. If you still want the items and have not ordered them again, please check out again.
 payment-voided-sms = { $shop }: your payment of { $amount } arrived after your checkout had expired, so it did not place an order. You will not be charged.
+
+# A message to a seller about its bank account
 new-iban-subject = A new IBAN for your payouts from { $shop }
 new-iban-lead = Somebody has entered the IBAN that ends with { $ending } for { $seller }. It gets your payouts after { $days } days.
 new-iban-note = If this was not you, correct the IBAN in the dashboard at once, check your colleagues and API keys there, and write to us.

@@ -15,6 +15,7 @@ message-part-ordered = An einen Verkäufer: neue Bestellung
 message-part-paid = An einen Verkäufer: das Geld ist da
 message-part-cancelled = An einen Verkäufer: Stornierung
 message-part-return-requested = An einen Verkäufer: Rücksendung
+message-payment-voided = Verspätete Zahlung wurde storniert
 message-back-in-stock = Produkt wieder lieferbar
 message-newsletter = Bestätigung der Newsletter-Anmeldung
 message-message = Nachricht aus dem Team

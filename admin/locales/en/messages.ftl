@@ -15,6 +15,7 @@ message-part-ordered = To a seller: new order
 message-part-paid = To a seller: the money has come
 message-part-cancelled = To a seller: cancellation
 message-part-return-requested = To a seller: return
+message-payment-voided = Late payment was canceled
 message-back-in-stock = Product is back in stock
 message-newsletter = Question about the newsletter
 message-message = Message from a colleague

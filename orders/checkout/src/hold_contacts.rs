@@ -1,7 +1,7 @@
 //! Remembers whom to tell if a payment comes after its hold has ended.
 //!
 //! Only the memo of a hold has the contact, and the inventory deletes it with the hold. A checkout
-//! that leaves its payment open queues the contact, and a job saves it.
+//! queues the contact while its payment is open, and a job saves it.
 
 use std::{
     collections::BTreeMap,
@@ -67,6 +67,11 @@ impl UnsavedContacts {
         };
         unsaved.insert(id, contact);
     }
+
+    /// An order has its own contact.
+    pub(crate) fn remove(&self, id: OrderId) {
+        self.lock().remove(&id);
+    }
 }
 
 /// Cheap to clone.
@@ -93,7 +98,7 @@ impl HoldContacts {
                 Err(error) if error.is_temporary() => return Err(error),
                 result => drop(skip_failed(contact.order, result)),
             }
-            self.unsaved.lock().remove(&contact.order);
+            self.unsaved.remove(contact.order);
         }
         Ok(Progress::more_if(batch.len() == BATCH))
     }

@@ -17,7 +17,7 @@ use tokio::time::timeout;
 use crate::{DEADLINE, priority::is_after_sale};
 
 /// Connections of one instance. Few are enough, because the batcher combines concurrent requests.
-/// With one instance in each of three regions, most of PostgreSQL's 200 connections remain free for
+/// With one instance in each of three regions, most of PostgreSQL's 300 connections remain free for
 /// other clients.
 pub(crate) const MAX_CONNECTIONS: u32 = 16;
 

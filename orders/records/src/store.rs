@@ -267,6 +267,9 @@ impl OrderStore {
                                                            select to_jsonb(seller_document) from seller_document where order_id = any(ids.list)) issued),
                  'licence_keys', (select jsonb_agg(jsonb_build_object('order_id', order_id, 'sku', sku, 'content', content) order by id)
                                   from licence_key where order_id = any(ids.list)),
+                 'open_payments', (select jsonb_agg(to_jsonb(held) order by created_at) from hold_contact held
+                                   where shopper_id in (select $1 union all select guest_id from guest_link where account_id = $1)
+                                       and owner_of(shopper_id, contact) = $1),
                  'opened_downloads', (select jsonb_agg(to_jsonb(opened) order by at) from opened_download opened where order_id = any(ids.list)),
                  'browsers', (select jsonb_agg(to_jsonb(browser)) from order_browser browser where order_id = any(ids.list)))
              from ids",

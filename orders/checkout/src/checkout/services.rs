@@ -132,6 +132,7 @@ impl Services for LiveServices {
             .as_ref()
             .is_ok_and(|outcome| outcome.outcome == OutcomeCode::Ok)
         {
+            self.contacts.remove(id);
             let holds = self.holds.clone();
             // The shopper need not wait for it.
             tokio::spawn(async move { holds.free(id).await });
@@ -182,10 +183,7 @@ impl Services for LiveServices {
         };
         let authorisation = self.payments.authorise(&charge, is_first).await;
         orders_db::fault::after("authorise");
-        if !matches!(
-            authorisation,
-            Authorisation::Authorised { .. } | Authorisation::Declined { .. }
-        ) {
+        if !matches!(authorisation, Authorisation::Declined { .. }) {
             self.contacts.add(id, order);
         }
         authorisation
