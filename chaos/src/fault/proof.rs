@@ -24,6 +24,9 @@ const MAX_PROBED_LINKS: usize = 6;
 /// Time limit for a response, far above the longest round trip.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
+/// A pause lasts until it is verified, so the probe of a suspended process is short.
+const PAUSED_PROBE_TIMEOUT: Duration = Duration::from_millis(200);
+
 /// Round trips of a probe: the handshake, and the end of both sides.
 const ROUND_TRIPS: u32 = 2;
 
@@ -254,7 +257,7 @@ async fn is_paused(process: &Process) -> Observation {
     if seen != Some('T') {
         return Err(format!("process {pid} is in state {seen:?}"));
     }
-    match probe(&process.http, PROBE_TIMEOUT).await {
+    match probe(&process.http, PAUSED_PROBE_TIMEOUT).await {
         ProbeResult::Silence => Ok(format!(
             "process {pid} is suspended; {} accepts connections, but does not respond",
             process.http
