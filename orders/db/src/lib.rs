@@ -36,6 +36,10 @@ pub use timeouts::scaled;
 /// Longest time for a call, including the wait for a connection.
 const DEADLINE: Duration = Duration::from_millis(1_500);
 
+/// The same for a job after the sale. Every region takes items from the same queues, and a
+/// transaction needs up to twenty round trips.
+const JOB_DEADLINE: Duration = Duration::from_secs(6);
+
 /// PostgreSQL cancels a statement before our deadline. Its error message proves that the server is
 /// slow, and not down.
 const STATEMENT_MS: &str = "1200";
@@ -147,7 +151,10 @@ pub async fn within<T>(
     if !circuit_breaker(|breaker| breaker.allows_call(began)) {
         return Err(DatabaseError::Unavailable);
     }
-    let deadline = scaled(DEADLINE);
+    let deadline = scaled(match priority::is_job() {
+        true => JOB_DEADLINE,
+        false => DEADLINE,
+    });
     let result = match tokio::time::timeout(deadline, in_database_span(work)).await {
         Ok(result) => result.map_err(DatabaseError::from),
         Err(_) => Err(DatabaseError::NoAnswer { after: deadline }),

@@ -21,17 +21,32 @@ const LOOK_EVERY: Duration = Duration::from_millis(100);
 
 static CHECKOUTS: AtomicUsize = AtomicUsize::new(0);
 
+/// Who runs work after a sale.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Caller {
+    Request,
+    Job,
+}
+
 tokio::task_local! {
-    static AFTER_SALE: ();
+    static AFTER_SALE: Caller;
 }
 
 /// Runs work for which no shopper waits.
 pub fn after_sale<F: Future>(work: F) -> impl Future<Output = F::Output> {
-    AFTER_SALE.scope((), work)
+    AFTER_SALE.scope(Caller::Request, work)
 }
 
 pub(crate) fn is_after_sale() -> bool {
-    AFTER_SALE.try_with(|()| ()).is_ok()
+    AFTER_SALE.try_with(|_| ()).is_ok()
+}
+
+pub(crate) fn is_job() -> bool {
+    AFTER_SALE.try_with(|caller| *caller == Caller::Job) == Ok(true)
+}
+
+fn as_job<F: Future>(work: F) -> impl Future<Output = F::Output> {
+    AFTER_SALE.scope(Caller::Job, work)
 }
 
 /// Counts a checkout until it is dropped.
@@ -58,12 +73,12 @@ pub async fn give_way() {
     }
 }
 
-/// Wraps a job in [`after_sale`].
+/// Like [`after_sale`], for a job. Its calls also have a longer deadline.
 pub fn low_priority<S, W>(work: impl Fn(S, Job) -> W) -> impl Fn(S, Job) -> BoxFuture<'static, ()>
 where
     W: Future<Output = ()> + Send + 'static,
 {
-    move |state, job| after_sale(work(state, job)).boxed()
+    move |state, job| as_job(work(state, job)).boxed()
 }
 
 #[cfg(test)]
@@ -71,6 +86,16 @@ mod tests {
     use futures_util::FutureExt;
 
     use super::*;
+
+    /// Ten round trips between Asia and Europe.
+    #[tokio::test]
+    async fn a_job_far_from_postgresql_finishes_its_transaction() {
+        let transaction = async {
+            sleep(10 * Duration::from_millis(220)).await;
+            Ok(())
+        };
+        as_job(crate::within(transaction)).await.unwrap();
+    }
 
     #[tokio::test]
     async fn work_pauses_during_a_rush_but_not_for_ever() {
