@@ -161,21 +161,31 @@ impl Queue {
     }
 
     pub(crate) async fn add(&self, request: Request<'_>) -> Result<(), sqlx::Error> {
+        self.add_once(Uuid::new_v4(), request).await
+    }
+
+    /// Adds nothing if a message with this id, kind and channel exists. So all instances can add the
+    /// same one.
+    pub(crate) async fn add_once(&self, id: Uuid, request: Request<'_>) -> Result<(), sqlx::Error> {
         let insert = sqlx::query(
             "insert into message (event_id, kind, channel, recipient, language, data, expires_at)
-             values (gen_random_uuid()::text, $1, $2, $3, $4, $5, now() + make_interval(secs => $6))",
+             values ($1, $2, $3, $4, $5, $6, now() + make_interval(secs => $7))
+             on conflict (event_id, kind, channel) do nothing",
         );
         let insert = insert
+            .bind(id.to_string())
             .bind(request.kind)
             .bind(request.to.channel())
             .bind(request.to.as_str())
             .bind(request.language);
-        insert
+        let added = insert
             .bind(Json(request.data))
             .bind(request.valid.as_secs_f64())
             .execute(&self.sql)
             .await?;
-        self.bell.notify_waiters();
+        if added.rows_affected() > 0 {
+            self.bell.notify_waiters();
+        }
         Ok(())
     }
 
