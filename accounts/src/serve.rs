@@ -27,6 +27,7 @@ pub async fn serve(
 ) -> anyhow::Result<()> {
     args.service.install()?;
     sms::begin_counters();
+    let readiness = Readiness::new(&["database"]).in_region(args.region.as_str());
     let pool = database::pool(&args.database.url)?;
     let notifications = NotificationsClient::new(&args.notifications);
     let [orders, catalogs, messages] = [&args.orders, &args.catalog, &args.notifications]
@@ -55,7 +56,6 @@ pub async fn serve(
         codes: args.codes,
         delivery: DeliveryCountries::new(others.orders),
     };
-    let readiness = Readiness::new(&["database"]);
     let ready = readiness.clone();
     let sql = pool.clone();
     let mut jobs = Jobs::new(&readiness);

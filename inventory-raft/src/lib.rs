@@ -15,4 +15,6 @@ pub mod simulation;
 mod storage;
 
 pub use server::{Config, RaftListener, openapi, run};
-pub use storage::{Inspected, PeerArg, Restore, RestoreError, SnapshotError, inspect, restore};
+pub use storage::{
+    Exported, Inspected, PeerArg, Restore, RestoreError, SnapshotError, export, inspect, restore,
+};

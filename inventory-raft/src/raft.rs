@@ -18,6 +18,7 @@ mod node;
 mod peer_auth;
 mod peer_reports;
 mod preferred_leader;
+mod region_reports;
 mod shortcut;
 mod state_machine;
 mod view;

@@ -87,6 +87,7 @@ pub async fn run(
         reads: ReadIndexBatcher::start(node.clone()),
         monitor: monitor.clone(),
         region: config.region.clone(),
+        keep_memos_ms: config.keep_memos_s * 1_000,
         stopping: stopping.clone(),
     });
     // Peers stay connected until the client port has drained, because pending proposals need their

@@ -7,6 +7,7 @@
 mod applied;
 mod checkpoint;
 mod data_dir;
+mod export;
 mod files;
 mod known_peers;
 pub(crate) mod limits;
@@ -21,6 +22,7 @@ mod snapshot_file;
 pub(crate) use applied::Applied;
 pub(crate) use checkpoint::CheckpointStore;
 pub(crate) use data_dir::DataDir;
+pub use export::{Exported, export};
 pub(crate) use files::{bytes_below, free_bytes};
 pub(crate) use known_peers::{KnownPeers, RegisterError, WrongDirectory};
 pub(crate) use log_store::LogStore;

@@ -62,7 +62,7 @@ pub async fn serve(
         .name
         .clone()
         .unwrap_or_else(|| args.mail_from.email.domain().to_owned());
-    let readiness = Readiness::new(&["database"]);
+    let readiness = Readiness::new(&["database"]).in_region(args.region.as_str());
     let api = Api {
         queue: queue.clone(),
         stop_list: stop_list.clone(),

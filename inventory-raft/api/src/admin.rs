@@ -42,6 +42,8 @@ pub enum AlarmKind {
     SnapshotFailed,
     /// The clocks of two nodes differ by more than a second.
     ClockSkew,
+    /// The cluster was restored from a snapshot, and sells nothing until it is reconciled.
+    Restored,
 }
 
 impl fmt::Display for AlarmKind {

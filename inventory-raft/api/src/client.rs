@@ -5,6 +5,7 @@
 
 mod admin;
 mod call;
+mod recovery;
 mod view;
 
 use std::{sync::Arc, time::Duration};

@@ -5,6 +5,7 @@ mod client;
 mod command;
 mod command_tag;
 mod ledger;
+mod placement;
 mod query;
 
 use http::HeaderName;
@@ -16,6 +17,7 @@ pub use admin::{
 pub use client::{AdminClient, AdminError, ClientError, DEFAULT_DEADLINE, InventoryClient};
 pub use command::*;
 pub use ledger::{Balance, LedgerPage, LevelChange, Movement, MovementKind};
+pub use placement::{InstanceReport, Placement, PlacementChange};
 pub use query::{
     ChangeKind, ClusterView, Leader, MAX_WITHOUT_MEMOS, Member, MemberRole, NodeState, Reservation,
     ReservationChange, ReservationLine, ReservationState, SoldInAdvance, Stock, StockAt,
@@ -47,6 +49,14 @@ pub mod paths {
         pub const TRANSFER_LEADER: &str = "/admin/v1/transfer-leader";
         pub const SNAPSHOT: &str = "/admin/v1/snapshot";
         pub const STATE_HASH: &str = "/admin/v1/state-hash";
+        pub const PLACEMENT: &str = "/admin/v1/placement";
+        pub const REPORTS: &str = "/admin/v1/placement/reports";
+        /// Like [`super::BATCH`], but a restored cluster sells to it.
+        pub const RECONCILE_BATCH: &str = "/admin/v1/reconcile/batch";
+        /// Lets a restored cluster sell again.
+        pub const RECONCILED: &str = "/admin/v1/reconcile/done";
+        /// Acknowledged reservations that still have their memos.
+        pub const KEPT_MEMOS: &str = "/admin/v1/kept-memos";
     }
 }
 

@@ -3,13 +3,15 @@
 use std::path::PathBuf;
 
 use clap::{Parser, Subcommand};
+use inventory_api::{Accepted, PlacementChange, paths::admin};
 use storefront_tls::{Tls, TlsArgs};
-use storefront_types::LocationId;
+use storefront_types::{CallContext, LocationId, Region};
 
 use crate::{
     cluster::Cluster,
     import, ledger,
     members::{self, Members},
+    new_cluster::{self, NewCluster},
     output::Output,
     receive,
     snapshot::{self, Snapshot},
@@ -55,6 +57,14 @@ enum Command {
         #[arg(long)]
         to: u64,
     },
+    /// Keep the leader in a region, instead of beside PostgreSQL's primary
+    PinLeader { region: Region },
+    /// Let the leader follow PostgreSQL's primary again
+    UnpinLeader,
+    /// Make a new cluster from one surviving node, after the others are lost for good
+    ForceNewCluster(NewCluster),
+    /// Let a restored cluster sell again. In a shop, run `orders reconcile` instead
+    Reconciled,
     /// Save, inspect and restore snapshots
     #[command(subcommand)]
     Snapshot(Snapshot),
@@ -141,6 +151,27 @@ enum Command {
     },
 }
 
+async fn pin_leader(cluster: &Cluster, region: Option<Region>) -> anyhow::Result<u8> {
+    let view = cluster.admin.view().await?;
+    let done = match &region {
+        Some(region) => {
+            anyhow::ensure!(
+                view.voters().any(|voter| voter.region == region.as_str()),
+                "no voter is in the region {region}. The subcommand `status` lists the members"
+            );
+            format!("the leader moves to {region} when its voter has been healthy for 10 s")
+        }
+        None => "the leader follows PostgreSQL's primary".to_owned(),
+    };
+    let change = PlacementChange::PinLeader(region);
+    let _: Accepted = cluster
+        .admin
+        .post_to_leader(admin::PLACEMENT, &change)
+        .await?;
+    eprintln!("{done}");
+    Ok(0)
+}
+
 pub(crate) async fn run(cli: Cli) -> anyhow::Result<u8> {
     let output = cli.output;
     let open = || {
@@ -159,6 +190,15 @@ pub(crate) async fn run(cli: Cli) -> anyhow::Result<u8> {
             if output == Output::Json {
                 println!("{}", serde_json::json!({"leader": to}));
             }
+            Ok(0)
+        }
+        Command::PinLeader { region } => pin_leader(&open()?, Some(region)).await,
+        Command::UnpinLeader => pin_leader(&open()?, None).await,
+        Command::ForceNewCluster(wanted) => new_cluster::run(output, wanted).await,
+        Command::Reconciled => {
+            let context = CallContext::background(uuid::Uuid::new_v4());
+            open()?.client.reconciled(&context).await?;
+            eprintln!("the cluster sells again");
             Ok(0)
         }
         Command::Snapshot(of) => snapshot::run(open, output, of).await,

@@ -6,6 +6,7 @@ mod count_sheet;
 mod import;
 mod ledger;
 mod members;
+mod new_cluster;
 mod new_locations;
 mod output;
 pub mod program;

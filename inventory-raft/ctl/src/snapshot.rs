@@ -32,7 +32,7 @@ pub(crate) enum Snapshot {
     /// Check a snapshot file and show a summary
     Inspect { file: PathBuf },
     /// Make the data directory of a new cluster's node from a snapshot. Run this for each first
-    /// member
+    /// member. The cluster sells nothing until it is reconciled
     Restore {
         file: PathBuf,
         /// Directory to create. It must be empty or missing
@@ -84,7 +84,9 @@ pub(crate) async fn run(
                 peers,
             })
             .await?;
-            eprintln!("the directory is ready. Start the node with it, and without --bootstrap");
+            eprintln!(
+                "the directory is ready. Start the node with it, and without --bootstrap. It sells nothing until `orders reconcile` has run"
+            );
             show(output, &found)?;
         }
     }

@@ -220,6 +220,10 @@ impl Workload {
                 id,
                 ttl_ms: self.rng.between(100, 3_000),
             },
+            _ if self.rng.percent(50) => Command::AcknowledgeAndKeep {
+                ids: self.held.clone(),
+                keep_ms: self.rng.between(100, 3_000),
+            },
             _ => Command::Acknowledge {
                 ids: self.held.clone(),
             },
@@ -247,7 +251,7 @@ mod tests {
                 }
             }
         }
-        // Nodes themselves write `Expire` and `ComputeHash`.
-        assert_eq!(kinds.len(), Command::KINDS - 2);
+        // Nodes themselves write `Expire` and `ComputeHash`, and operators `Configure`.
+        assert_eq!(kinds.len(), Command::KINDS - 3);
     }
 }

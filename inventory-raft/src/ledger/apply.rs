@@ -104,7 +104,9 @@ impl Inventory {
             Command::Confirm { id } => self.confirm(*id),
             Command::Release { id } => self.release(*id),
             Command::Extend { id, ttl_ms } => self.extend(*id, *ttl_ms),
-            Command::Acknowledge { ids } => self.acknowledge(ids),
+            Command::Acknowledge { ids } => self.acknowledge(ids, None),
+            Command::AcknowledgeAndKeep { ids, keep_ms } => self.acknowledge(ids, Some(*keep_ms)),
+            Command::Configure(setting) => Outcome::of(self.settings.change(setting)),
             Command::Expire { limit } => self.expire(*limit),
             Command::ComputeHash => Outcome::of(OutcomeCode::Ok),
             Command::Count {
@@ -519,18 +521,25 @@ impl Inventory {
     }
 
     /// Ignores ids without a confirmed reservation.
-    fn acknowledge(&mut self, ids: &[ReservationId]) -> Outcome {
+    fn acknowledge(&mut self, ids: &[ReservationId], keep_ms: Option<u64>) -> Outcome {
         for id in ids {
-            if self
-                .reservations
-                .get(id)
-                .is_some_and(|found| found.state == ReservationState::Confirmed)
+            let found = self.reservations.get(id);
+            let Some(found) = found.filter(|found| found.state == ReservationState::Confirmed)
+            else {
+                continue;
+            };
+            let kept = keep_ms.zip(found.memo.clone());
+            self.transition(
+                *id,
+                ReservationState::Acknowledged,
+                ChangeKind::Acknowledged,
+            );
+            if let Some((keep_ms, memo)) = kept
+                && let Some(found) = self.reservations.get_mut(id)
             {
-                self.transition(
-                    *id,
-                    ReservationState::Acknowledged,
-                    ChangeKind::Acknowledged,
-                );
+                found.expires_at = self.clock.plus_ms(keep_ms);
+                self.kept_memos.add(found.expires_at, *id, memo.len());
+                found.memo = Some(memo);
             }
         }
         Outcome::of(OutcomeCode::Ok)

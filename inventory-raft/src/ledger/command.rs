@@ -9,7 +9,10 @@ use uuid::Uuid;
 use super::codec::{self, CodecError};
 
 /// Version of the command set. Raise it with each new variant of [`Command`].
-pub const COMMAND_SET: u32 = 2;
+pub const COMMAND_SET: u32 = 3;
+
+/// The first set that keeps memos and settings.
+pub(crate) const KEEPING_SET: u32 = 3;
 
 /// A time on the log's own clock, in milliseconds since the Unix epoch.
 #[derive(
@@ -103,6 +106,21 @@ pub enum Command {
         location: LocationId,
         units: u64,
     },
+    /// Like `Acknowledge`, but the memos stay for `keep_ms`.
+    AcknowledgeAndKeep {
+        ids: Vec<ReservationId>,
+        keep_ms: u64,
+    },
+    Configure(Setting),
+}
+
+/// A change of the [`super::Settings`]. Add new variants at the end.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Setting {
+    Drain(String),
+    Undrain(String),
+    PinLeader(Option<String>),
+    Reconciled,
 }
 
 impl Command {
@@ -122,7 +140,11 @@ impl Command {
             | Self::Confirm { id }
             | Self::Release { id }
             | Self::Extend { id, .. } => Some(id.uuid()),
-            Self::Acknowledge { .. } | Self::Expire { .. } | Self::ComputeHash => None,
+            Self::Acknowledge { .. }
+            | Self::AcknowledgeAndKeep { .. }
+            | Self::Expire { .. }
+            | Self::ComputeHash
+            | Self::Configure(_) => None,
         }
     }
 
@@ -142,6 +164,7 @@ impl Command {
             | Self::Expire { .. }
             | Self::ComputeHash => 1,
             Self::InAdvance { .. } => 2,
+            Self::AcknowledgeAndKeep { .. } | Self::Configure(_) => KEEPING_SET,
         }
     }
 }

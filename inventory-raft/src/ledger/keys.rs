@@ -8,12 +8,19 @@ pub(crate) enum Kind {
     Sku = 2,
     Reservation = 3,
     Outcome = 4,
+    Settings = 5,
 }
 
 pub(crate) fn kind(key: &[u8]) -> Option<Kind> {
-    [Kind::Clock, Kind::Sku, Kind::Reservation, Kind::Outcome]
-        .into_iter()
-        .find(|kind| key.first() == Some(&(*kind as u8)))
+    [
+        Kind::Clock,
+        Kind::Sku,
+        Kind::Reservation,
+        Kind::Outcome,
+        Kind::Settings,
+    ]
+    .into_iter()
+    .find(|kind| key.first() == Some(&(*kind as u8)))
 }
 
 pub(crate) fn record(kind: Kind, name: &[u8]) -> Vec<u8> {

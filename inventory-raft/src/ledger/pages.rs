@@ -14,6 +14,7 @@ use super::{
     levels::SkuStock,
     records::{RecordError, decoded},
     reservation::Reservation,
+    settings::Settings,
     state::{IdempotencyRecord, Inventory},
     table::{Page, Table},
 };
@@ -26,6 +27,7 @@ pub type StoredPage = (Vec<u8>, Vec<u8>);
 #[derive(Debug)]
 pub struct ChangedPages {
     clock: LogTime,
+    settings: Settings,
     skus: Vec<(u32, Arc<Page<Sku, SkuStock>>)>,
     reservations: Vec<(u32, Arc<Page<ReservationId, Reservation>>)>,
     outcomes: Vec<(u32, Arc<Page<Uuid, IdempotencyRecord>>)>,
@@ -41,16 +43,18 @@ fn encoded<K: Serialize, V: Serialize>(
 }
 
 impl ChangedPages {
-    /// Returns true if at most the clock has changed.
+    /// Returns true if at most the clock and the settings have changed.
     pub fn is_empty(&self) -> bool {
         self.skus.is_empty() && self.reservations.is_empty() && self.outcomes.is_empty()
     }
 
     pub fn encode(&self) -> impl Iterator<Item = StoredPage> {
         let clock = (keys::page(Kind::Clock, 0), codec::encode(&self.clock));
+        let settings = (keys::page(Kind::Settings, 0), codec::encode(&self.settings));
         let skus = encoded(Kind::Sku, &self.skus);
         let reservations = encoded(Kind::Reservation, &self.reservations);
-        std::iter::once(clock)
+        [clock, settings]
+            .into_iter()
             .chain(skus)
             .chain(reservations)
             .chain(encoded(Kind::Outcome, &self.outcomes))
@@ -73,6 +77,14 @@ where
     Ok(Table::from_pages(numbered))
 }
 
+fn single<T: Default + DeserializeOwned>(
+    pages: &[StoredPage],
+    kind: Kind,
+) -> Result<T, RecordError> {
+    let page = pages.iter().find(|(key, _)| keys::kind(key) == Some(kind));
+    page.map_or_else(|| Ok(T::default()), |(key, value)| decoded(key, value))
+}
+
 impl Inventory {
     /// Makes the next call of [`Self::take_changes`] return the whole ledger.
     pub(crate) fn mark_all(&mut self) {
@@ -85,6 +97,7 @@ impl Inventory {
     pub fn take_changes(&mut self) -> ChangedPages {
         ChangedPages {
             clock: self.clock,
+            settings: self.settings.clone(),
             skus: self.skus.take_changed(),
             reservations: self.reservations.take_changed(),
             outcomes: self.outcomes.take_changed(),
@@ -93,12 +106,9 @@ impl Inventory {
 
     /// Builds a ledger from all of its pages.
     pub fn from_pages(pages: &[StoredPage]) -> Result<Self, RecordError> {
-        let clock = pages
-            .iter()
-            .find(|(key, _)| keys::kind(key) == Some(Kind::Clock));
-        let clock = clock.map(|(key, value)| decoded(key, value)).transpose()?;
         let mut state = Self {
-            clock: clock.unwrap_or_default(),
+            clock: single(pages, Kind::Clock)?,
+            settings: single(pages, Kind::Settings)?,
             skus: table(pages, Kind::Sku)?,
             reservations: table(pages, Kind::Reservation)?,
             outcomes: table(pages, Kind::Outcome)?,

@@ -5,7 +5,12 @@ use std::ops::Bound;
 use inventory_api::ReservationState;
 use storefront_types::{ReservationId, Sku};
 
-use super::{command::LogTime, levels::SkuStock, reservation::Reservation, state::Inventory};
+use super::{
+    command::LogTime,
+    levels::SkuStock,
+    reservation::Reservation,
+    state::{IDEMPOTENCY_RETENTION_MS, Inventory},
+};
 
 /// Records that one query visits while it holds the lock. They take about a millisecond.
 pub const MAX_VISITED: usize = 10_000;
@@ -47,6 +52,30 @@ impl Inventory {
             .take(limit);
         due.filter_map(|cursor| Some((*cursor, self.reservations.get(&cursor.1)?)))
             .collect()
+    }
+
+    /// At most `limit` acknowledged reservations that still have their memos, in the order of their
+    /// acknowledgement. Visits at most [`MAX_VISITED`] records, and also returns the cursor of the
+    /// next page.
+    pub fn with_kept_memos(
+        &self,
+        (at, id): ConfirmedCursor,
+        limit: usize,
+    ) -> (Vec<(ReservationId, &Reservation)>, Option<ConfirmedCursor>) {
+        let after = (at.plus_ms(IDEMPOTENCY_RETENTION_MS), id.uuid());
+        let later = (Bound::Excluded(after), Bound::Unbounded);
+        let mut found = Vec::new();
+        let mut last = None;
+        for (visited, (evicted_at, id)) in self.evictable.range(later).enumerate() {
+            if found.len() == limit || visited == MAX_VISITED {
+                return (found, last);
+            }
+            let id = ReservationId::new(*id);
+            last = Some((LogTime(evicted_at.0 - IDEMPOTENCY_RETENTION_MS), id));
+            let kept = self.reservations.get(&id).filter(|one| one.memo.is_some());
+            found.extend(kept.map(|kept| (id, kept)));
+        }
+        (found, None)
     }
 
     /// At most `limit` reservations in the order of their ids, of one state if given.

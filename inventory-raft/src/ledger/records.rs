@@ -12,6 +12,7 @@ use super::{
     keys::{self, Kind},
     levels::SkuStock,
     reservation::Reservation,
+    settings::Settings,
     state::{IdempotencyRecord, Inventory},
     table::{FrozenPages, Table, placed},
 };
@@ -35,6 +36,7 @@ pub struct Frozen {
     skus: FrozenPages<Sku, SkuStock>,
     reservations: FrozenPages<ReservationId, Reservation>,
     outcomes: FrozenPages<Uuid, IdempotencyRecord>,
+    settings: Settings,
 }
 
 impl Inventory {
@@ -44,6 +46,7 @@ impl Inventory {
             skus: self.skus.freeze(),
             reservations: self.reservations.freeze(),
             outcomes: self.outcomes.freeze(),
+            settings: self.settings.clone(),
         }
     }
 
@@ -90,7 +93,12 @@ impl Frozen {
             |id| id.as_bytes(),
             &mut give,
         )?;
-        each_of(&self.outcomes, Kind::Outcome, |id| id.as_bytes(), &mut give)
+        each_of(&self.outcomes, Kind::Outcome, |id| id.as_bytes(), &mut give)?;
+        if self.settings == Settings::default() {
+            return Ok(());
+        }
+        let key = keys::record(Kind::Settings, &[]);
+        give(&key, &codec::encode(&self.settings))
     }
 
     pub fn state_hash(&self) -> String {
@@ -150,6 +158,7 @@ impl RecordLoader {
             Some(Kind::Sku) => insert(&mut state.skus, key, value)?,
             Some(Kind::Reservation) => insert(&mut state.reservations, key, value)?,
             Some(Kind::Outcome) => insert(&mut state.outcomes, key, value)?,
+            Some(Kind::Settings) => state.settings = decoded(key, value)?,
             None => return Err(RecordError::UnknownKey(key.to_vec())),
         }
         Ok(())

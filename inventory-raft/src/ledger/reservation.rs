@@ -32,10 +32,11 @@ pub struct Reservation {
     pub lines: Few<ReservedLine>,
     /// Each change with its time, and the new version of each line's SKU.
     pub changes: Few<(ChangeKind, LogTime, Versions)>,
-    /// When the reservation expires, unless it is confirmed.
+    /// When the reservation expires, unless it is confirmed. If it is acknowledged and has a memo:
+    /// when that goes.
     pub expires_at: LogTime,
-    /// The ledger keeps the memo until the reservation is acknowledged, released or expired. Most
-    /// reservations have none, so it is in a box.
+    /// The ledger keeps the memo until the reservation is released or expired, or until a while
+    /// after its acknowledgement. Most reservations have none, so it is in a box.
     pub memo: Option<Box<Bytes>>,
 }
 

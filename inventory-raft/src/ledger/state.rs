@@ -8,12 +8,14 @@ use storefront_types::{LocationId, ReservationId, Sku};
 use uuid::Uuid;
 
 use super::{
-    command::{Command, LogTime},
+    command::{Command, KEEPING_SET, LogTime},
     history_index::{HistoryIndex, Record},
+    kept_memos::KeptMemos,
     levels::SkuStock,
     names::{NameIndex, Names},
     outcome::Outcome,
     reservation::Reservation,
+    settings::Settings,
     stored_outcome::StoredOutcome,
     table::{Slot, Table},
 };
@@ -69,12 +71,15 @@ pub struct Inventory {
     /// SKUs with changes since the last call of [`Self::take_touched`].
     pub(crate) touched: Vec<Slot>,
     pub(crate) history_index: HistoryIndex,
+    pub(crate) kept_memos: KeptMemos,
+    pub(crate) settings: Settings,
 }
 
 impl Inventory {
     /// Applies the commands of one log entry. Returns one outcome for each.
     pub fn apply_entry(&mut self, time: LogTime, commands: &[Command]) -> Vec<Outcome> {
         self.advance(time);
+        self.evict_memos();
         self.evict_expired();
         self.evict_refusals(MAX_REFUSALS);
         commands
@@ -88,6 +93,21 @@ impl Inventory {
         self.clock
     }
 
+    pub fn settings(&self) -> &Settings {
+        &self.settings
+    }
+
+    /// Makes the cluster refuse sales until it is reconciled.
+    pub(crate) fn mark_restored(&mut self) {
+        self.settings.restored_at.get_or_insert(self.clock);
+    }
+
+    /// The members know at least this set of commands, because the state has its traces.
+    pub(crate) fn used_command_set(&self) -> u32 {
+        let has_traces = self.kept_memos.bytes() > 0 || self.settings != Settings::default();
+        if has_traces { KEEPING_SET } else { 1 }
+    }
+
     /// Memory of removed records. New records reuse it.
     pub(crate) fn reusable_bytes(&self) -> usize {
         self.skus.reusable_bytes()
@@ -95,7 +115,8 @@ impl Inventory {
             + self.outcomes.reusable_bytes()
     }
 
-    /// The commands that expire the holds whose time is over at `now`. The leader submits them.
+    /// The commands that expire the holds and memos whose time is over at `now`. The leader submits
+    /// them.
     pub fn expire_due(&self, now: LogTime) -> Vec<Command> {
         let limit = MAX_EXPIRE_PER_COMMAND as usize;
         let due = self
@@ -104,6 +125,8 @@ impl Inventory {
             .take_while(|(at, _)| *at <= now)
             .take(MAX_EXPIRE_COMMANDS * limit)
             .count();
+        // Any entry removes old memos.
+        let due = due.max(self.kept_memos.due(now).is_some().into());
         vec![
             Command::Expire {
                 limit: MAX_EXPIRE_PER_COMMAND
@@ -128,6 +151,18 @@ impl Inventory {
         self.clock = self.clock.max(time);
     }
 
+    fn evict_memos(&mut self) {
+        for _ in 0..EVICTIONS_PER_ENTRY {
+            let Some((until, id)) = self.kept_memos.due(self.clock) else {
+                return;
+            };
+            self.kept_memos.remove(until, id);
+            if let Some(found) = self.reservations.get_mut(&id) {
+                found.memo = None;
+            }
+        }
+    }
+
     /// Removes a limited number of old outcomes and reservations.
     fn evict_expired(&mut self) {
         for _ in 0..EVICTIONS_PER_ENTRY {
@@ -143,6 +178,8 @@ impl Inventory {
             if let Some(known) = self.outcomes.remove(&id) {
                 self.remove_outcome_movement(&known.stored);
             } else if let Some(found) = self.reservations.remove(&ReservationId::new(id)) {
+                self.kept_memos
+                    .remove(found.expires_at, ReservationId::new(id));
                 self.remove_reservation_movements(&found);
             }
         }
@@ -307,6 +344,13 @@ impl Inventory {
         let confirmed = of(ReservationState::Confirmed)
             .map(|(id, found)| (found.confirmed_at().unwrap_or_default(), *id));
         self.unacknowledged = confirmed.collect();
+        let mut kept_memos = KeptMemos::default();
+        for (id, found) in of(ReservationState::Acknowledged) {
+            if let Some(memo) = &found.memo {
+                kept_memos.add(found.expires_at, *id, memo.len());
+            }
+        }
+        self.kept_memos = kept_memos;
     }
 }
 

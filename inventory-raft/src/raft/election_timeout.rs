@@ -9,8 +9,7 @@ use std::time::Duration;
 /// The shortest timeout, in percent of `--election-ms`. The rest is the lease, so a leader is
 /// replaced after 1 to 1.3 times `--election-ms`.
 ///
-/// Two followers split the votes if their timeouts end within one message delay. With WAN delays of
-/// 5 % of `--election-ms`, this happens in a third of the elections. A wider range of timeouts
+/// Two followers split the votes if their timeouts end within one message delay. A wider range of timeouts
 /// would split fewer votes, but delay every election.
 const SHORTEST_TIMEOUT_PERCENT: u32 = 35;
 

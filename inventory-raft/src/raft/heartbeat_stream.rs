@@ -1,31 +1,35 @@
 //! Sends all heartbeats to a peer in one long request. They must be cheap, because each round of
 //! linearizable reads needs one.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use futures_util::{
     StreamExt, TryStreamExt,
     stream::{self, BoxStream},
 };
 use openraft::error::RPCError;
-use tokio::sync::mpsc;
+use tokio::sync::{Mutex, mpsc};
 use tokio_stream::wrappers::ReceiverStream;
 
 use super::append_stream::{Answer, TimedRequest};
 use crate::storage::TypeConfig;
 
-/// The heartbeats for a long request, and their results.
-type OpenStream = (mpsc::Sender<TimedRequest>, BoxStream<'static, Answer>);
+/// openraft gives a heartbeat up after one interval. Its request stays open for this many, because a
+/// handshake needs longer than a heartbeat: with a new one each time, a leader on a busy machine would
+/// never reach its followers again.
+const MAX_UNANSWERED: usize = 8;
+
+struct OpenStream {
+    heartbeats: mpsc::Sender<TimedRequest>,
+    results: BoxStream<'static, Answer>,
+    unanswered: usize,
+}
 
 /// `None` before the first heartbeat, and after a failed one.
 #[derive(Clone, Default)]
 pub(super) struct HeartbeatStream(Arc<Mutex<Option<OpenStream>>>);
 
 impl HeartbeatStream {
-    fn current(&self) -> MutexGuard<'_, Option<OpenStream>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Sends the heartbeat in `input`, and returns its result. `open` begins a long request.
     pub(super) async fn send<F>(
         &self,
@@ -38,25 +42,33 @@ impl HeartbeatStream {
             + 'static,
     {
         let heartbeat = input.next().await?;
-        let known = self.current().take();
-        let (heartbeats, mut results) = known.unwrap_or_else(|| {
-            let (heartbeats, sent) = mpsc::channel(1);
-            (
+        let mut current = self.0.lock().await;
+        current.take_if(|known| known.unanswered == MAX_UNANSWERED);
+        let known = current.get_or_insert_with(|| {
+            let (heartbeats, sent) = mpsc::channel(MAX_UNANSWERED);
+            let opened = stream::once(open(ReceiverStream::new(sent).boxed()));
+            OpenStream {
                 heartbeats,
-                stream::once(open(ReceiverStream::new(sent).boxed()))
-                    .try_flatten()
-                    .boxed(),
-            )
+                results: opened.try_flatten().boxed(),
+                unanswered: 0,
+            }
         });
         // If the request has ended, there is no next result.
-        let _ = heartbeats.send(heartbeat).await;
-        let result = results.next().await;
-        // openraft drops this future after a timeout. That ends the request, so a late result never
-        // counts for a newer heartbeat.
-        if matches!(result, Some(Ok(Ok(_)))) {
-            *self.current() = Some((heartbeats, results));
+        let _ = known.heartbeats.try_send(heartbeat);
+        known.unanswered += 1;
+        loop {
+            let result = known.results.next().await;
+            known.unanswered -= 1;
+            // A late result never counts for a newer heartbeat.
+            let is_own = known.unanswered == 0;
+            if !matches!(result, Some(Ok(Ok(_)))) {
+                *current = None;
+                return result.filter(|_| is_own);
+            }
+            if is_own {
+                return result;
+            }
         }
-        result
     }
 }
 
@@ -70,7 +82,7 @@ mod tests {
     use crate::{raft::append_stream::Request, storage::Vote};
 
     #[tokio::test(start_paused = true)]
-    async fn heartbeats_share_a_request_until_one_has_no_result_in_time() {
+    async fn heartbeats_share_a_request_until_several_have_no_result() {
         let heartbeats = HeartbeatStream::default();
         let requests = Cell::new(0);
         // The peer answers only two heartbeats of each request.
@@ -83,7 +95,7 @@ mod tests {
                 .boxed()))
         };
         let mut answered = Vec::new();
-        for _ in 0..4 {
+        for _ in 0..MAX_UNANSWERED + 3 {
             let heartbeat = Request {
                 vote: Vote::new(1, 1),
                 prev_log_id: None,
@@ -93,7 +105,10 @@ mod tests {
             let result = heartbeats.send(stream::iter([(heartbeat, Instant::now())]).boxed(), open);
             answered.push(timeout(Duration::from_millis(100), result).await.is_ok());
         }
-        assert_eq!(answered, vec![true, true, false, true]);
+        assert_eq!(
+            answered,
+            [&[true; 2][..], &[false; MAX_UNANSWERED], &[true]].concat()
+        );
         assert_eq!(requests.get(), 2);
     }
 }

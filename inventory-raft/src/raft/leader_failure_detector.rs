@@ -1,20 +1,20 @@
 //! Starts an election early if the leader's process has ended.
 //!
 //! The operating system closes the connections of a killed process, and refuses new ones to its
-//! port. Followers then wait only for the end of the leader's lease, and not for the whole election
-//! timeout. They use a pre-vote, which cannot depose a live leader. If the machine or the network
-//! fails, the election timeout decides.
+//! port. Each follower that sees this ends the leader's lease, and starts a pre-vote. That succeeds
+//! only if a majority has seen it, so it cannot depose a live leader. Reads do not rely on the lease.
+//! If the machine or the network fails, the election timeout decides.
 
 use std::{io::ErrorKind, sync::Arc, time::Duration};
 
-use openraft::async_runtime::WatchReceiver;
+use openraft::{async_runtime::WatchReceiver, raft::TransferLeaderRequest};
 use tokio::{
     net::TcpStream,
     sync::Notify,
     time::{Instant, sleep, sleep_until, timeout},
 };
 
-use super::{election_timeout::election_timeouts, state_machine::Raft};
+use super::state_machine::Raft;
 use crate::storage::Vote;
 
 /// Attempts to connect to a leader whose stream has ended. A process that stops may keep its port
@@ -26,8 +26,8 @@ const PAUSE: Duration = Duration::from_millis(10);
 const ATTEMPT_LIMIT: Duration = Duration::from_millis(200);
 
 /// Followers start elections in turn, to avoid split votes. A turn lasts the election timeout
-/// divided by this number.
-const TURNS_PER_TIMEOUT: u32 = 10;
+/// divided by this number, which is the longest round trip if the timeout is as short as allowed.
+const TURNS_PER_TIMEOUT: u32 = 5;
 
 /// Gets a notification when a leader's stream ends.
 #[derive(Clone, Debug, Default)]
@@ -62,13 +62,15 @@ impl LeaderFailureDetector {
             let Some(leader) = LeaderInfo::of(&raft, node_id) else {
                 continue;
             };
-            let seen = Instant::now();
             if !is_refused(&leader.address).await {
                 continue;
             }
-            let (_, lease) = election_timeouts(election_timeout);
+            // A transfer to another node ends the lease on this one, and does nothing else.
+            let end_lease = TransferLeaderRequest::new(leader.vote, leader.id, None);
+            let _ = raft.handle_transfer_leader(end_lease).await;
+            let seen = Instant::now();
             for turn in leader.turns {
-                sleep_until(seen + lease + turn * (election_timeout / TURNS_PER_TIMEOUT)).await;
+                sleep_until(seen + turn * (election_timeout / TURNS_PER_TIMEOUT)).await;
                 if LeaderInfo::of(&raft, node_id).is_none_or(|now| now.vote != leader.vote) {
                     break;
                 }
@@ -88,8 +90,8 @@ struct LeaderInfo {
     address: String,
     vote: Vote,
     /// The turns of this node among the other voters, from 0. A first round can fail: a distant
-    /// voter got the leader's last message later, so its lease lasts longer. It may also lack the
-    /// last entries, and then cannot win itself.
+    /// voter sees the leader's end later. It may also lack the last entries, and then cannot win
+    /// itself.
     turns: [u32; 2],
 }
 

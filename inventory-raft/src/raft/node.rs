@@ -28,6 +28,7 @@ use super::{
     network::{NetworkFactory, PeerServer, raft_router},
     peer_auth::PeerAuth,
     peer_reports::PeerReports,
+    region_reports::RegionReports,
     state_machine::{Raft, SharedState, StateMachine},
     view::{self, View},
 };
@@ -143,6 +144,7 @@ pub(crate) struct RaftNode {
     pub(crate) shared: Arc<SharedState>,
     pub(crate) cluster_id: Arc<str>,
     pub(crate) node_id: u64,
+    pub(crate) region_reports: RegionReports,
     /// Held during a change of the membership.
     pub(super) changing: Arc<tokio::sync::Mutex<()>>,
     view: watch::Receiver<Arc<View>>,
@@ -233,6 +235,7 @@ impl RaftNode {
             shared,
             cluster_id: config.cluster_id.as_str().into(),
             node_id: config.node_id,
+            region_reports: RegionReports::default(),
             changing: Arc::default(),
             snapshots,
             checkpointer: Mutex::default(),
@@ -290,7 +293,9 @@ impl RaftNode {
             .iter()
             .map(|member| member.id)
             .filter(|id| *id != self.node_id);
-        if needed > 1 && self.contacts.reports.command_set(others) < needed {
+        // A member that is down has not reported to a restarted leader.
+        let is_used = || self.shared.read().inventory.used_command_set() >= needed;
+        if needed > 1 && self.contacts.reports.command_set(others) < needed && !is_used() {
             Err(SubmitError::OldMember)
         } else {
             Ok(())

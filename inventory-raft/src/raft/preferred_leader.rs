@@ -1,4 +1,4 @@
-//! Moves the leader to the region of PostgreSQL. A checkout goes to the leader and then to
+//! Moves the leader to the region of PostgreSQL's primary. A checkout goes to the leader and then to
 //! PostgreSQL, so it crosses the ocean only once if both are in one region.
 //!
 //! Each transfer interrupts writes, so the target must have been healthy for a while.
@@ -6,9 +6,11 @@
 use std::time::Duration;
 
 use openraft::{Instant as _, ServerState, async_runtime::WatchReceiver};
+use storefront_tls::failover::Distances;
 use tokio::time::Instant;
 
 use super::node::RaftNode;
+use crate::ledger::Settings;
 
 /// A voter must be healthy for this time before it becomes the leader.
 const HEALTHY_FOR: Duration = Duration::from_secs(10);
@@ -28,6 +30,7 @@ const HAND_OVER_LIMIT: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
 pub(crate) struct PreferredLeader {
+    /// The first guess, which decides between equally near regions.
     region: Option<String>,
     heartbeat: Duration,
     /// The candidate, and since when it has been healthy.
@@ -36,7 +39,6 @@ pub(crate) struct PreferredLeader {
 }
 
 impl PreferredLeader {
-    /// Without a `region`, this does nothing.
     pub(crate) fn new(region: Option<String>, heartbeat: Duration) -> Self {
         Self {
             region,
@@ -47,19 +49,46 @@ impl PreferredLeader {
     }
 
     pub(crate) async fn step(&mut self, node: &RaftNode) {
-        let Some(region) = &self.region else { return };
-        let candidate = node.healthy_voter_in(Some(region), self.heartbeat * MAX_MISSED_HEARTBEATS);
+        let voters = node.healthy_voters(self.heartbeat * MAX_MISSED_HEARTBEATS);
+        let settings = node.shared.read().inventory.settings().clone();
+        let distances = Distances::of(&node.region_reports.all());
+        let best = self.best(node.node_id, &voters, &settings, &distances);
+        let candidate = best.filter(|best| *best != node.node_id);
         let Some(to) = self.due(candidate, Instant::now()) else {
             return;
         };
-        tracing::info!(
-            to,
-            region = self.region,
-            "transferring the leadership to the preferred region"
-        );
+        tracing::info!(to, "transferring the leadership to the preferred region");
         if let Err(error) = node.transfer_leader(to).await {
             tracing::warn!(error, "cannot transfer the leadership");
         }
+    }
+
+    /// The voter that should lead. `voters` are the healthy ones, with their regions.
+    fn best(
+        &self,
+        leader: u64,
+        voters: &[(u64, String)],
+        settings: &Settings,
+        distances: &Distances,
+    ) -> Option<u64> {
+        let preference = |(id, region): &&(u64, String)| {
+            let is_guess = self.region.as_ref() == Some(region);
+            // A region without a report may run an earlier release, or restart its `orders`. That is
+            // no reason to leave it, and none to go there.
+            let unknown = if is_guess || *id == leader {
+                0
+            } else {
+                u64::MAX
+            };
+            (
+                settings.drained.contains(region),
+                settings.pinned_leader.as_ref() != Some(region),
+                distances.rank(region).unwrap_or(unknown),
+                !is_guess,
+                *id != leader,
+            )
+        };
+        voters.iter().min_by_key(preference).map(|(id, _)| *id)
     }
 
     /// `candidate` is healthy now. Returns it if it has been healthy for long enough.
@@ -87,8 +116,11 @@ impl RaftNode {
         let max_silence = heartbeat * MAX_MISSED_HEARTBEATS;
         let until = Instant::now() + max_silence;
         let to = loop {
-            match self.healthy_voter_in(None, max_silence) {
-                Some(to) => break to,
+            let drained = self.shared.read().inventory.settings().drained.clone();
+            let voters = self.healthy_voters(max_silence).into_iter();
+            let others = voters.filter(|(id, _)| *id != self.node_id);
+            match others.min_by_key(|(_, region)| drained.contains(region)) {
+                Some((to, _)) => break to,
                 // A new leader has no heartbeat responses yet.
                 None if self.is_leader() && Instant::now() < until => {
                     tokio::time::sleep(Duration::from_millis(5)).await
@@ -112,26 +144,17 @@ impl RaftNode {
         }
     }
 
-    /// Finds another voter that could lead at once. `region` limits the search.
-    /// Returns `None` if this node does not lead, or is itself in `region`.
-    fn healthy_voter_in(&self, region: Option<&str>, max_silence: Duration) -> Option<u64> {
+    /// This node and the voters that could lead at once, with their regions. Empty if this node does
+    /// not lead.
+    fn healthy_voters(&self, max_silence: Duration) -> Vec<(u64, String)> {
         let receiver = self.raft.metrics();
         let seen = receiver.borrow_watched();
         let membership = seen.membership_config.membership();
-        let is_there = |id: u64| match region {
-            Some(region) => membership
-                .get_node(&id)
-                .is_some_and(|peer| peer.region == region),
-            None => id != self.node_id,
+        let leads = seen.state == ServerState::Leader && membership.get_joint_config().len() == 1;
+        let (true, Some(answers), Some(replicated)) = (leads, &seen.heartbeat, &seen.replication)
+        else {
+            return Vec::new();
         };
-        if seen.state != ServerState::Leader
-            || membership.get_joint_config().len() > 1
-            || region.is_some() && is_there(self.node_id)
-        {
-            return None;
-        }
-        let answers = seen.heartbeat.as_ref()?;
-        let replicated = seen.replication.as_ref()?;
         let is_healthy = |id: &u64| {
             let answers_in_time = answers
                 .get(id)
@@ -147,13 +170,46 @@ impl RaftNode {
         };
         membership
             .voter_ids()
-            .find(|id| is_there(*id) && is_healthy(id))
+            .filter(|id| *id == self.node_id || is_healthy(id))
+            .filter_map(|id| Some((id, membership.get_node(&id)?.region.clone())))
+            .collect()
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use storefront_tls::failover::{DatabaseReport, Report};
+
     use super::*;
+
+    /// Node 1 in `eu`, 2 in `us` and 3 in `ap`. The first guess is `eu`.
+    fn best(leader: u64, settings: &Settings, round_trips_ms: &[(&str, u64)]) -> Option<u64> {
+        let voters = [(1, "eu"), (2, "us"), (3, "ap")].map(|(id, at)| (id, at.to_owned()));
+        let report = |(region, ms): &(&str, u64)| Report {
+            region: (*region).to_owned(),
+            database: Some(DatabaseReport {
+                round_trip_us: ms * 1_000,
+                ..DatabaseReport::default()
+            }),
+            ..Report::default()
+        };
+        let reports: Vec<Report> = round_trips_ms.iter().map(report).collect();
+        let preferred = PreferredLeader::new(Some("eu".to_owned()), Duration::ZERO);
+        preferred.best(leader, &voters, settings, &Distances::of(&reports))
+    }
+
+    #[test]
+    fn the_leader_follows_the_primary_unless_an_operator_decides() {
+        let mut settings = Settings::default();
+        let primary_in_us = [("eu", 80), ("us", 1), ("ap", 150)];
+        assert_eq!(best(3, &settings, &[]), Some(1));
+        assert_eq!(best(1, &settings, &primary_in_us), Some(2));
+        assert_eq!(best(1, &settings, &[("us", 80), ("ap", 220)]), Some(1));
+        settings.pinned_leader = Some("ap".to_owned());
+        assert_eq!(best(2, &settings, &primary_in_us), Some(3));
+        settings.drained.extend(["ap".to_owned(), "us".to_owned()]);
+        assert_eq!(best(3, &settings, &primary_in_us), Some(1));
+    }
 
     #[test]
     fn a_voter_must_be_healthy_for_a_while_and_attempts_have_pauses() {

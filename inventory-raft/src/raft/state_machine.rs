@@ -267,10 +267,7 @@ impl StateMachine {
         self.shared.bytes_since_snapshot.store(0, Ordering::Relaxed);
         let applied = self.shared.read();
         self.shared.ensure_whole()?;
-        let meta = SnapshotMeta {
-            last_log_id: applied.last_applied,
-            last_membership: applied.membership.clone(),
-        };
+        let meta = applied.snapshot_meta();
         Ok((
             applied.inventory.freeze(),
             applied.used_node_ids.clone(),

@@ -42,17 +42,22 @@ pub struct Config {
     /// members
     #[arg(long, env = "BOOTSTRAP")]
     pub bootstrap: bool,
-    /// Milliseconds between two heartbeats: at least twice the longest round trip between members,
-    /// or three times with TLS
+    /// Milliseconds between two heartbeats: at least 1.4 times the longest round trip between
+    /// members
     #[arg(long, env = "HEARTBEAT_MS", default_value_t = 100)]
     pub heartbeat_ms: u64,
     /// Milliseconds without a message from the leader after which followers replace it. It takes up
     /// to 1.3 times as long
     #[arg(long, env = "ELECTION_MS", default_value_t = 400)]
     pub election_ms: u64,
-    /// Preferred region of the leader. Its voter leads while it is healthy
+    /// First guess of the region of PostgreSQL's primary. Its voter leads while it is healthy, unless
+    /// `orders` finds the primary elsewhere
     #[arg(long, env = "LEADER_REGION")]
     pub leader_region: Option<String>,
+    /// Seconds for which the memo of an order stays after its acknowledgement, so that the shop can
+    /// record it again if PostgreSQL goes back in time. Above 256 MiB, the oldest ones go earlier
+    #[arg(long, env = "KEEP_MEMOS_S", default_value_t = 24 * 60 * 60, value_parser = clap::value_parser!(u64).range(..=47 * 60 * 60))]
+    pub keep_memos_s: u64,
     /// Log entries between two snapshots
     #[arg(long, env = "SNAPSHOT_EVERY", default_value_t = 50_000)]
     pub snapshot_every: u64,

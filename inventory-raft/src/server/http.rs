@@ -9,7 +9,9 @@ mod convert;
 mod error;
 mod fast_path;
 mod ledger_route;
+mod placement_routes;
 mod query_routes;
+mod recovery_routes;
 
 use std::sync::Arc;
 

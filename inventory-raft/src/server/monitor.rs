@@ -133,7 +133,19 @@ impl Monitor {
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .clone();
+        let (is_restored, kept_bytes) = {
+            let inventory = &self.node.shared.read().inventory;
+            let is_restored = inventory.settings().restored_at.is_some();
+            (is_restored, inventory.kept_memos.bytes())
+        };
+        metrics::gauge!("inventory_kept_memo_bytes").set(kept_bytes as f64);
         let found = [
+            (
+                AlarmKind::Restored,
+                is_restored.then(|| {
+                    "the cluster sells nothing until `orders reconcile` has run".to_owned()
+                }),
+            ),
             (
                 AlarmKind::NoSpace,
                 no_space.then(|| {

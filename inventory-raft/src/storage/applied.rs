@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, io};
 
-use super::{LogId, Membership};
+use super::{LogId, Membership, SnapshotMeta};
 use crate::ledger::Inventory;
 
 /// The ledger at one position in the log.
@@ -22,6 +22,13 @@ impl Applied {
     /// Index of the last applied log entry, or 0.
     pub(crate) fn index(&self) -> u64 {
         self.last_applied.map_or(0, |last| last.index)
+    }
+
+    pub(crate) fn snapshot_meta(&self) -> SnapshotMeta {
+        SnapshotMeta {
+            last_log_id: self.last_applied,
+            last_membership: self.membership.clone(),
+        }
     }
 
     /// The position in the log, as checkpoints store it.

@@ -70,6 +70,18 @@ pub(crate) struct DataDir {
 }
 
 impl DataDir {
+    /// Locks the directory of a stopped node. Also returns the id of its cluster.
+    pub(super) fn open_existing(directory: &Path) -> Result<(Self, String), DataDirError> {
+        let path = directory.join("identity.json");
+        let bytes = fs::read(&path).map_err(|source| DataDirError::Io {
+            path: path.clone(),
+            source,
+        })?;
+        let known = parse(&bytes, &path)?;
+        let opened = Self::open(directory, &known.cluster_id, known.node_id)?;
+        Ok((opened, known.cluster_id))
+    }
+
     /// Locks the directory, and checks that it belongs to this node. An empty directory becomes
     /// this node's.
     pub(crate) fn open(

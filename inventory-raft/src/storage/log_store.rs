@@ -102,20 +102,10 @@ impl LogStore {
         })
     }
 
-    /// Makes an empty log for a node that starts from a snapshot, with a vote of the snapshot's
-    /// term.
-    pub(super) async fn begin_after(data_dir: &Path, last: Option<LogId>) -> io::Result<()> {
-        let mut log = Self::open(data_dir)?;
-        match last {
-            Some(last) => {
-                log.save_vote(&Vote {
-                    leader_id: last.leader_id,
-                    committed: false,
-                })
-                .await
-            }
-            None => Ok(()),
-        }
+    /// Makes an empty log for a node that starts from a snapshot. Its first election has a later term.
+    pub(super) async fn begin_in_term(data_dir: &Path, term: u64, node_id: u64) -> io::Result<()> {
+        let vote = Vote::new(term, node_id);
+        Self::open(data_dir)?.save_vote(&vote).await
     }
 
     fn lock(&self) -> MutexGuard<'_, RaftLog<LogTypes>> {

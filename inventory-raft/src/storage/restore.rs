@@ -1,12 +1,14 @@
 //! Inspects a snapshot file, or makes the data directory of a new cluster from it.
 
 use std::{
+    collections::BTreeSet,
     fs, io,
     path::{Path, PathBuf},
+    time::SystemTime,
 };
 
 use super::{
-    DataDir, LogStore, PeerArg, SnapshotDir, members,
+    DataDir, LogStore, Membership, PeerArg, SnapshotDir, members,
     snapshot_file::{self, Inspected, SnapshotError},
 };
 
@@ -41,7 +43,7 @@ pub fn inspect(file: &Path) -> Result<Inspected, SnapshotError> {
 }
 
 /// Makes the data directory of one node. Call it for each first member, with the same file and
-/// peers.
+/// peers. The cluster sells nothing until it is reconciled.
 pub async fn restore(wanted: &Restore) -> Result<Inspected, RestoreError> {
     let data_dir = &wanted.data_dir;
     let members = members(&wanted.peers);
@@ -59,12 +61,20 @@ pub async fn restore(wanted: &Restore) -> Result<Inspected, RestoreError> {
     let lock = DataDir::open(data_dir, &wanted.cluster_id, wanted.node_id);
     let _lock = lock.map_err(|error| RestoreError::DataDir(error.to_string()))?;
     let snapshots = SnapshotDir::open(data_dir, 0).map_err(io_error)?;
-    let temporary = snapshots.temporary();
-    let last = snapshot_file::copy_with_members(&wanted.file, &temporary, members)?;
-    snapshots.keep(&temporary, last).map_err(io_error)?;
-    // The node must have a vote of the last entry's term. Otherwise it could vote in this term
-    // again.
-    LogStore::begin_after(data_dir, last)
+    let mut applied = snapshot_file::load(&wanted.file)?;
+    applied.inventory.mark_restored();
+    let ids: BTreeSet<u64> = members.keys().copied().collect();
+    let membership = openraft::Membership::new(vec![ids.clone()], members);
+    let membership = membership.map_err(|error| io_error(io::Error::other(error)))?;
+    applied.membership = Membership::new(applied.last_applied, membership);
+    snapshots
+        .write(&applied.inventory.freeze(), &ids, &applied.snapshot_meta())
+        .map_err(io_error)?;
+    // Clients follow the leader of the highest term. The old cluster needs more than a second for
+    // an election, so it never reaches this one.
+    let now_s = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
+    let term = now_s.as_secs().max(found.term + 1);
+    LogStore::begin_in_term(data_dir, term, wanted.node_id)
         .await
         .map_err(io_error)?;
     Ok(found)

@@ -5,7 +5,7 @@
 //! records and the state hash. A block is its length, its CRC-32 and postcard.
 
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::BTreeSet,
     fs::{self, File},
     io::{self, BufReader, BufWriter, Read, Write},
     path::{Path, PathBuf},
@@ -17,7 +17,7 @@ use super::{
     applied::Applied,
     files::check_space,
     limits::{MAX_SNAPSHOT_BLOCK_BYTES, SNAPSHOT_BLOCK_BYTES, SNAPSHOT_SYNC_BYTES},
-    raft_types::{LogId, Membership, Peer, SnapshotMeta},
+    raft_types::{LogId, Membership, SnapshotMeta},
 };
 use crate::ledger::{Frozen, RecordError, RecordHasher, RecordLoader};
 
@@ -134,36 +134,6 @@ pub(super) fn inspect(path: &Path) -> Result<Inspected, SnapshotError> {
         state_hash: trailer.state_hash,
         bytes,
     })
-}
-
-/// Copies a file for a new cluster with other members. Returns the position in the log.
-pub(super) fn copy_with_members(
-    from: &Path,
-    to: &Path,
-    members: BTreeMap<u64, Peer>,
-) -> Result<Option<LogId>, SnapshotError> {
-    let (Header { last_log_id, .. }, mut records) = open(from)?;
-    let used_node_ids: BTreeSet<u64> = members.keys().copied().collect();
-    let copy = || {
-        let membership = openraft::Membership::new(vec![used_node_ids.clone()], members)
-            .map_err(io::Error::other)?;
-        let header = Header {
-            last_log_id,
-            membership: Membership::new(last_log_id, membership),
-            used_node_ids,
-        };
-        let mut out = BufWriter::new(File::create(to)?);
-        write_head(&mut out, MAGIC, &header)?;
-        io::copy(&mut records, &mut out)?;
-        out.into_inner()
-            .map_err(io::IntoInnerError::into_error)?
-            .sync_data()
-    };
-    copy().map_err(|source| SnapshotError::Io {
-        path: to.to_owned(),
-        source,
-    })?;
-    Ok(last_log_id)
 }
 
 /// Collects records in blocks, and hashes them.

@@ -7,7 +7,7 @@
 
 use std::{collections::HashSet, convert::Infallible, fmt::Write, fs, mem::discriminant};
 
-use inventory_raft::ledger::{Command, Entry, Inventory, Line, LogTime};
+use inventory_raft::ledger::{Command, Entry, Inventory, Line, LogTime, Setting};
 use storefront_types::{CommandId, Quantity, ReservationId};
 use uuid::Uuid;
 
@@ -118,6 +118,17 @@ fn commands() -> Vec<(&'static str, Command)> {
                 location: "eu-1".parse().unwrap(),
                 units: 100,
             },
+        ),
+        (
+            "acknowledge-and-keep",
+            Command::AcknowledgeAndKeep {
+                ids: vec![of(id(6))],
+                keep_ms: 60_000,
+            },
+        ),
+        (
+            "configure",
+            Command::Configure(Setting::Drain("eu".to_owned())),
         ),
     ]
 }

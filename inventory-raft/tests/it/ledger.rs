@@ -76,6 +76,7 @@ fn command() -> impl Strategy<Value = Command> {
         2 => (40u8..80).prop_map(|n| Command::Release { id: reservation(n) }),
         1 => (40u8..80, 1u64..50).prop_map(|(n, ttl_ms)| Command::Extend { id: reservation(n), ttl_ms }),
         1 => prop::collection::vec((40u8..80).prop_map(reservation), 1..4).prop_map(|ids| Command::Acknowledge { ids }),
+        1 => (prop::collection::vec((40u8..80).prop_map(reservation), 1..4), 1u64..5_000).prop_map(|(ids, keep_ms)| Command::AcknowledgeAndKeep { ids, keep_ms }),
         1 => (1u32..4).prop_map(|limit| Command::Expire { limit }),
     ]
 }
@@ -437,7 +438,7 @@ impl Model {
 
     fn follow_state(&mut self, now: u64, command: &Command, outcome: &Outcome) {
         match command {
-            Command::Acknowledge { ids } => {
+            Command::Acknowledge { ids } | Command::AcknowledgeAndKeep { ids, .. } => {
                 for id in ids {
                     if let Some(found) = self
                         .reservations
@@ -783,6 +784,36 @@ fn an_expired_hold_cannot_be_confirmed_even_before_the_sweep() {
     );
     assert_eq!(state.stock(&sku(0)).unwrap().available(), 2);
     assert_eq!(state.reservation(reservation(50)).unwrap().memo, None);
+}
+
+#[test]
+fn a_kept_memo_goes_at_its_time_also_in_a_quiet_shop() {
+    let mut state = Inventory::default();
+    receive(&mut state, 1, 0, 0, 1);
+    let id = reservation(50);
+    let purchase = Command::Purchase {
+        id,
+        lines: vec![line(0, 1, &[], true)],
+        memo: Some("m".into()),
+    };
+    state.apply(LogTime(5), &purchase);
+    state.apply(
+        LogTime(10),
+        &Command::AcknowledgeAndKeep {
+            ids: vec![id],
+            keep_ms: 100,
+        },
+    );
+    let kept_since = |state: &Inventory, at| {
+        let cursor = (LogTime(at), ReservationId::new(Uuid::nil()));
+        state.with_kept_memos(cursor, 10).0.len()
+    };
+    assert_eq!([10, 11].map(|at| kept_since(&state, at)), [1, 0]);
+    assert!(state.expire_due(LogTime(109)).is_empty());
+    let due = state.expire_due(LogTime(110));
+    assert_eq!(due.len(), 1);
+    state.apply_entry(LogTime(110), &due);
+    assert_eq!(state.reservation(id).unwrap().memo, None);
 }
 
 #[test]

@@ -12,7 +12,7 @@ use futures_util::{
     FutureExt,
     future::{BoxFuture, Shared},
 };
-use tokio::time::Instant;
+use tokio::{sync::watch, time::Instant};
 use tokio_util::task::AbortOnDropHandle;
 
 pub use job::{Job, JobState, JobStatus, Progress, skip_failed};
@@ -35,6 +35,7 @@ pub struct Jobs {
     readiness: Readiness,
     gate: Shared<BoxFuture<'static, ()>>,
     restart_counters: Vec<&'static str>,
+    is_far: watch::Sender<bool>,
     tasks: Vec<AbortOnDropHandle<()>>,
 }
 
@@ -45,6 +46,7 @@ impl Jobs {
             readiness: readiness.clone(),
             gate: async {}.boxed().shared(),
             restart_counters: vec!["background_restarts_total"],
+            is_far: watch::Sender::default(),
             tasks: Vec::new(),
         }
     }
@@ -75,6 +77,28 @@ impl Jobs {
         let state = state.clone();
         let job = self.register(name, consequence);
         self.supervise(job, Box::new(move |job| work(state.clone(), job).boxed()));
+    }
+
+    /// Starts work on a queue that all instances share. Its transactions need many round trips, so it
+    /// leaves them to a nearer instance while [`Jobs::is_far`] is true.
+    pub fn start_beside_primary<S, W>(
+        &mut self,
+        name: &'static str,
+        consequence: &'static str,
+        state: &S,
+        work: impl Fn(S, Job) -> W + Send + 'static,
+    ) where
+        S: Clone + Send + 'static,
+        W: Future<Output = ()> + Send + 'static,
+    {
+        let is_far = self.is_far.subscribe();
+        let work = move |state, job: Job| work(state, job.paused_while(is_far.clone()));
+        self.start(name, consequence, state, work);
+    }
+
+    /// Set this while another instance is nearer to PostgreSQL's primary.
+    pub fn is_far(&self) -> watch::Sender<bool> {
+        self.is_far.clone()
     }
 
     /// Lists a job that its caller runs, because a panic in it has to end the process.

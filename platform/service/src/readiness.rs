@@ -5,6 +5,9 @@ use std::{
     sync::{Arc, Mutex, PoisonError},
 };
 
+use axum::{Json, Router, routing::get};
+use storefront_tls::failover::{REPORT_PATH, Report};
+
 use crate::jobs::routes::Registry;
 
 /// Named conditions that must all hold. Every condition starts as unmet.
@@ -13,6 +16,7 @@ pub struct Readiness {
     conditions: Arc<Mutex<BTreeMap<&'static str, Result<(), String>>>>,
     /// Problems that are no reason to send traffic elsewhere.
     problems: Arc<Mutex<BTreeMap<String, String>>>,
+    report: Arc<Mutex<Report>>,
     pub(crate) jobs: Registry,
 }
 
@@ -22,8 +26,32 @@ impl Readiness {
         Self {
             conditions: Arc::new(Mutex::new(names.iter().map(unmet).collect())),
             problems: Arc::default(),
+            report: Arc::default(),
             jobs: Registry::default(),
         }
+    }
+
+    /// Tells callers the region, so that they find the instance beside PostgreSQL's primary.
+    #[must_use]
+    pub fn in_region(self, region: &str) -> Self {
+        self.with_report(|report| report.region = region.to_owned());
+        self
+    }
+
+    /// Reads or changes the response to the health probes of other services.
+    pub fn with_report<T>(&self, access: impl FnOnce(&mut Report) -> T) -> T {
+        access(&mut self.report.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    /// A process that names no region, such as the public dashboard, has no report.
+    pub(crate) fn service_routes(&self) -> Router {
+        let routes = self.jobs.service_routes();
+        if self.with_report(|report| report.region.is_empty()) {
+            return routes;
+        }
+        let readiness = self.clone();
+        let report = move || async move { Json(readiness.with_report(|report| report.clone())) };
+        routes.route(REPORT_PATH, get(report))
     }
 
     /// Sets one condition. `/readyz` shows the reason in `Err`.

@@ -34,13 +34,12 @@ pub fn serve(
     shutdown: CancellationToken,
 ) -> BoxFuture<'static, anyhow::Result<()>> {
     let abandoned = TaskTracker::new();
-    let routes =
-        routes
-            .merge(readiness.jobs.service_routes())
-            .layer(middleware::from_fn_with_state(
-                abandoned.clone(),
-                finish_writes,
-            ));
+    let routes = routes
+        .merge(readiness.service_routes())
+        .layer(middleware::from_fn_with_state(
+            abandoned.clone(),
+            finish_writes,
+        ));
     let app = routed(with_request_context(routes));
     serve_and_drain(access, listeners, app, readiness, shutdown, abandoned).boxed()
 }

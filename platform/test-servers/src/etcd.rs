@@ -31,15 +31,30 @@ impl Etcd {
     /// Returns when the client port accepts connections. Requests also need a majority of the
     /// members.
     pub fn start(&self, log: &Path) -> Result<Child, ServerError> {
+        self.start_behind(None, log)
+    }
+
+    /// The `Host` of requests to the member with this peer port, if members use a proxy. Go sends
+    /// nothing for 127.0.0.1 through a proxy. Linux takes this address for the same.
+    pub fn proxied_host(peer: u16) -> String {
+        format!("0.0.0.0:{peer}")
+    }
+
+    /// Like [`Self::start`], but reaches the other members through the HTTP proxy at this port.
+    pub fn start_behind(&self, proxy: Option<u16>, log: &Path) -> Result<Child, ServerError> {
         fs::create_dir_all(&self.directory).map_err(|source| ServerError::File {
             path: self.directory.clone(),
             source,
         })?;
         let url = |port: u16| format!("http://127.0.0.1:{port}");
+        let peer_url = |port: u16| match proxy {
+            Some(_) => format!("http://{}", Self::proxied_host(port)),
+            None => url(port),
+        };
         let members: Vec<String> = self
             .members
             .iter()
-            .map(|(name, peer)| format!("{name}={}", url(*peer)))
+            .map(|(name, peer)| format!("{name}={}", peer_url(*peer)))
             .collect();
         let mut command = guarded(&programs::etcd(), None, "TERM");
         command.args([
@@ -52,20 +67,14 @@ impl Etcd {
             "--data-dir",
         ]);
         command.arg(self.directory.join("data"));
-        for (listen, advertise, port) in [
-            (
-                "--listen-client-urls",
-                "--advertise-client-urls",
-                self.client,
-            ),
-            (
-                "--listen-peer-urls",
-                "--initial-advertise-peer-urls",
-                self.peer,
-            ),
-        ] {
-            command.args([listen, &url(port), advertise, &url(port)]);
+        command.args(["--listen-client-urls", &url(self.client)]);
+        command.args(["--advertise-client-urls", &url(self.client)]);
+        command.args(["--listen-peer-urls", &url(self.peer)]);
+        command.args(["--initial-advertise-peer-urls", &peer_url(self.peer)]);
+        for name in ["HTTP_PROXY", "http_proxy", "NO_PROXY", "no_proxy"] {
+            command.env_remove(name);
         }
+        command.envs(proxy.map(|port| ("HTTP_PROXY", url(port))));
         command.args([
             "--initial-cluster",
             &members.join(","),

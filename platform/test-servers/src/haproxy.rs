@@ -31,20 +31,29 @@ pub struct Haproxy {
     pub upstreams: Vec<Upstream>,
 }
 
+/// Returns when `port` accepts connections.
+pub(crate) fn start(
+    directory: &Path,
+    configuration: &str,
+    port: u16,
+    log: &Path,
+) -> Result<Child, ServerError> {
+    let file = directory.join("haproxy.cfg");
+    let written = fs::create_dir_all(directory).and_then(|()| fs::write(&file, configuration));
+    written.map_err(|source| ServerError::File {
+        path: file.clone(),
+        source,
+    })?;
+    let mut command = guarded(&programs::haproxy(), None, "TERM");
+    command.args(["-db", "-f"]).arg(&file);
+    serve(command, "haproxy", port, log)
+}
+
 impl Haproxy {
     /// Returns when the proxy accepts connections. `/readyz` responds with 200 when the proxy has
     /// found the primary.
     pub fn start(&self, log: &Path) -> Result<Child, ServerError> {
-        let file = self.directory.join("haproxy.cfg");
-        let written = fs::create_dir_all(&self.directory)
-            .and_then(|()| fs::write(&file, self.configuration()));
-        written.map_err(|source| ServerError::File {
-            path: file.clone(),
-            source,
-        })?;
-        let mut command = guarded(&programs::haproxy(), None, "TERM");
-        command.args(["-db", "-f"]).arg(&file);
-        serve(command, "haproxy", self.port, log)
+        start(&self.directory, &self.configuration(), self.port, log)
     }
 
     /// `shutdown-sessions` closes the connections to a former primary, so that connection pools

@@ -7,6 +7,7 @@ mod chromium;
 mod databases;
 mod etcd;
 mod haproxy;
+mod http_router;
 mod install;
 mod inventory;
 mod patroni;
@@ -23,11 +24,12 @@ pub use chromium::Page;
 pub use databases::{database, database_from_template, new_database};
 pub use etcd::Etcd;
 pub use haproxy::{Haproxy, Upstream};
+pub use http_router::HttpRouter;
 pub use install::{
     InstallError, Packaged, ensure_installed, ensure_packages, ensure_replication_installed,
 };
 pub use inventory::single_node;
-pub use patroni::{Passwords, Patroni};
+pub use patroni::{Location, Passwords, Patroni};
 pub use postgres::{
     Postgres, PostgresPrograms, move_old_data, password_hash, postgres_client, postmaster,
 };

@@ -4,7 +4,7 @@
 use std::{
     fs,
     path::{Path, PathBuf},
-    process::Child,
+    process::{Child, Command},
 };
 
 use serde_json::{Value, json};
@@ -24,6 +24,18 @@ const RECOVERY_S: u64 = 5;
 /// WAL that the primary keeps for a disconnected standby. A standby that needs older WAL gets a new
 /// copy of the database.
 const KEPT_LOG: &str = "512MB";
+
+/// From this version on, Patroni raises a shorter lease to [`NEWER_MIN_LEASE_S`].
+const NEWER_VERSION: [u64; 2] = [3, 2];
+const NEWER_MIN_LEASE_S: u64 = 20;
+
+/// Where a member is, and at which ports the others reach it.
+#[derive(Clone, Debug)]
+pub struct Location {
+    pub region: String,
+    pub port: u16,
+    pub rest: u16,
+}
 
 /// Passwords of the PostgreSQL roles that Patroni creates, and of its REST API.
 #[derive(Clone, Debug)]
@@ -54,10 +66,30 @@ impl Patroni {
     /// Returns when Patroni's REST API accepts connections. Its `/readiness` responds with 200 when
     /// PostgreSQL accepts queries.
     pub fn start(&self, log: &Path) -> Result<Child, ServerError> {
+        self.start_at(&self.own_ports(), log)
+    }
+
+    fn own_ports(&self) -> Location {
+        Location {
+            region: String::new(),
+            port: self.port,
+            rest: self.rest,
+        }
+    }
+
+    /// The lease that the installed Patroni uses if `wanted_s` is configured.
+    pub fn real_lease_s(wanted_s: u64) -> u64 {
+        let output = Command::new(programs::patroni()).arg("--version").output();
+        let output = output.map(|output| output.stdout).unwrap_or_default();
+        lease_of(&String::from_utf8_lossy(&output), wanted_s)
+    }
+
+    /// Like [`Self::start`], for a member behind proxies.
+    pub fn start_at(&self, location: &Location, log: &Path) -> Result<Child, ServerError> {
         let file = self.directory.join("patroni.json");
         let postgres = programs_for(&self.directory.join("data"))?;
         // Patroni reads YAML, and JSON is valid YAML.
-        self.write(&file, postgres.folder())
+        self.write(&file, location, postgres.folder())
             .map_err(|source| ServerError::File {
                 path: file.clone(),
                 source,
@@ -69,13 +101,18 @@ impl Patroni {
         serve(command, "patroni", self.rest, log)
     }
 
-    fn write(&self, file: &Path, postgres: &Path) -> std::io::Result<()> {
+    fn write(&self, file: &Path, location: &Location, postgres: &Path) -> std::io::Result<()> {
         fs::create_dir_all(&self.directory)?;
-        write_private(file, self.configuration(postgres).to_string().as_bytes())
+        write_private(
+            file,
+            self.configuration(location, postgres)
+                .to_string()
+                .as_bytes(),
+        )
     }
 
     /// `postgres` is the folder of PostgreSQL's programs.
-    fn configuration(&self, postgres: &Path) -> Value {
+    fn configuration(&self, location: &Location, postgres: &Path) -> Value {
         let at = |port: u16| format!("127.0.0.1:{port}");
         let role =
             |username: &str, password: &str| json!({"username": username, "password": password});
@@ -88,15 +125,16 @@ impl Patroni {
         json!({
             "scope": self.cluster,
             "name": self.name,
-            "restapi": {"listen": at(self.rest), "connect_address": at(self.rest), "authentication": role("patroni", rest)},
-            "etcd3": {"hosts": self.etcd.iter().map(|port| at(*port)).collect::<Vec<_>>()},
+            "restapi": {"listen": at(self.rest), "connect_address": at(location.rest), "authentication": role("patroni", rest)},
+            // Otherwise Patroni asks etcd for the addresses of its members, and goes around the links.
+            "etcd3": {"hosts": self.etcd.iter().map(|port| at(*port)).collect::<Vec<_>>(), "use_proxies": true},
             "bootstrap": {
                 "dcs": self.cluster_settings(),
                 "initdb": [{"encoding": "UTF8"}, {"locale": "C.UTF-8"}, "data-checksums"],
             },
             "postgresql": {
                 "listen": at(self.port),
-                "connect_address": at(self.port),
+                "connect_address": at(location.port),
                 "data_dir": self.directory.join("data"),
                 "bin_dir": postgres,
                 "pgpass": self.directory.join("pgpass"),
@@ -110,6 +148,7 @@ impl Patroni {
                     "host replication replicator 127.0.0.1/32 scram-sha-256",
                 ],
                 "parameters": {
+                    "storefront.region": location.region,
                     "unix_socket_directories": "",
                     "shared_buffers": "128MB",
                     "fsync": "on",
@@ -137,6 +176,8 @@ impl Patroni {
             // Patroni's rule: loop_wait + 2 x retry_timeout <= ttl.
             "retry_timeout": (self.lease_s - LOOP_S) / 2,
             "primary_start_timeout": RECOVERY_S,
+            // Without etcd, the primary continues while it reaches all other members.
+            "failsafe_mode": true,
             // Without a standby, the primary continues alone. Patroni then promotes no other member
             // until it has caught up.
             "synchronous_mode": true,
@@ -150,9 +191,29 @@ impl Patroni {
     }
 }
 
+/// `version` is the output of `patroni --version`.
+fn lease_of(version: &str, wanted_s: u64) -> u64 {
+    let numbers = version
+        .split([' ', '.'])
+        .filter_map(|part| part.parse::<u64>().ok());
+    if numbers.ge(NEWER_VERSION) {
+        wanted_s.max(NEWER_MIN_LEASE_S)
+    } else {
+        wanted_s
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn newer_versions_have_a_longer_lease() {
+        let leases =
+            ["3.0.2", "3.2.0", "4.0.7"].map(|version| lease_of(&format!("patroni {version}\n"), 5));
+        assert_eq!(leases, [5, 20, 20]);
+        assert_eq!(lease_of("patroni 4.1.0\n", 30), 30);
+    }
 
     #[test]
     fn timeouts_fit_into_every_lease() {
@@ -173,7 +234,8 @@ mod tests {
                 lease_s,
                 passwords: passwords.clone(),
             };
-            let settings = &member.configuration(Path::new("/nowhere"))["bootstrap"]["dcs"];
+            let settings = &member.configuration(&member.own_ports(), Path::new("/nowhere"))["bootstrap"]
+                ["dcs"];
             let of = |name: &str| settings[name].as_u64().unwrap();
             assert!(
                 of("retry_timeout") >= 2 && of("loop_wait") + 2 * of("retry_timeout") <= of("ttl"),

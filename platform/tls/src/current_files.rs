@@ -44,6 +44,9 @@ impl Reloadable for CurrentFiles {
         if let Some(not_after) = self.current().not_after {
             metrics::gauge!("tls_certificate_not_after_seconds").set(not_after as f64);
         }
+        if let Some(not_after) = self.current().ca_not_after {
+            metrics::gauge!("tls_ca_not_after_seconds").set(not_after as f64);
+        }
     }
 
     fn reload(&self) -> bool {

@@ -6,6 +6,9 @@
 
 mod breaker;
 mod health;
+mod overview;
+mod probe;
+mod report;
 
 use std::sync::Arc;
 
@@ -13,6 +16,9 @@ use http::{Method, Response, StatusCode};
 
 pub use breaker::{BreakerSettings, Outcome, State};
 pub use health::{Attempt, Health};
+pub use overview::{Expiry, Overview, RegionOverview, is_drained};
+pub use probe::{PROBE_OFTEN, PROBE_RARELY, Primary, probe_instance};
+pub use report::{DatabaseReport, Distances, REPORT_PATH, Report, Standby, primary_region};
 
 /// What an instance may have done before another one gets the same request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

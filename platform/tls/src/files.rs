@@ -97,6 +97,8 @@ pub(crate) struct Loaded {
     pub(crate) callers: Arc<dyn ClientCertVerifier>,
     /// Expiry of this process's certificate, in seconds since 1970.
     pub(crate) not_after: Option<u64>,
+    /// When the certificate stops being trusted because its CA or an intermediate one expires.
+    pub(crate) ca_not_after: Option<u64>,
 }
 
 impl fmt::Debug for Loaded {
@@ -148,20 +150,29 @@ impl TlsPaths {
         }
         // `NEVER` is later than any expiry, so rustls reports the certificate as expired and names
         // its end.
-        let not_after =
-            match callers.verify_client_cert(own, rest, UnixTime::since_unix_epoch(NEVER)) {
+        let end_of = |certificate: &CertificateDer<'_>| {
+            let never = UnixTime::since_unix_epoch(NEVER);
+            match callers.verify_client_cert(certificate, &[], never) {
                 Err(Error::InvalidCertificate(CertificateError::ExpiredContext {
                     not_after,
                     ..
                 })) => Some(not_after.as_secs()),
                 _ => None,
-            };
+            }
+        };
+        let not_after = end_of(own);
+        // During a rotation, the file has several CAs.
+        let authorities = certificates(&self.ca)?;
+        let signers = authorities.iter().filter(|ca| has_signed(ca, own, rest));
+        let ends = signers.filter_map(end_of).max().into_iter();
+        let ca_not_after = ends.chain(rest.iter().filter_map(end_of)).min();
         Ok(Loaded {
             name,
             key: Arc::new(key),
             roots,
             callers,
             not_after,
+            ca_not_after,
         })
     }
 
@@ -181,6 +192,20 @@ impl TlsPaths {
         })?;
         Ok((key, name))
     }
+}
+
+fn has_signed(
+    authority: &CertificateDer<'static>,
+    own: &CertificateDer<'_>,
+    intermediates: &[CertificateDer<'_>],
+) -> bool {
+    let mut roots = RootCertStore::empty();
+    roots.add_parsable_certificates([authority.clone()]);
+    let verifier = WebPkiClientVerifier::builder_with_provider(roots.into(), provider()).build();
+    verifier.is_ok_and(|verifier| {
+        let verified = verifier.verify_client_cert(own, intermediates, UnixTime::now());
+        verified.is_ok()
+    })
 }
 
 /// A certificate chain with its private key.

@@ -56,6 +56,11 @@ impl Tls {
         self.0.current().not_after
     }
 
+    /// The same for the CA that has signed it.
+    pub fn ca_not_after(&self) -> Option<u64> {
+        self.0.current().ca_not_after
+    }
+
     /// Checks the files for changes every 2 s, until the last clone is dropped. Requires a Tokio
     /// runtime.
     #[must_use]

@@ -1,6 +1,9 @@
 //! Requests to the instances of another service.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{Arc, OnceLock},
+    time::Duration,
+};
 
 use bytes::Bytes;
 use http::{HeaderValue, Method, Request, Response, Uri, header};
@@ -8,10 +11,14 @@ use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::Incoming;
 use serde::Serialize;
 use storefront_types::CallContext;
+use tokio::task::JoinSet;
 
 use crate::{
     Connector, HttpClient, RequestError,
-    failover::{BreakerSettings, Failure, Health, Outcome, Reached, Repeat, Target, first_answer},
+    failover::{
+        BreakerSettings, Failure, Health, Outcome, PROBE_OFTEN, PROBE_RARELY, Primary, Reached,
+        Repeat, Target, first_answer, probe_instance,
+    },
     keep_resolved, service_connector,
 };
 
@@ -19,7 +26,7 @@ use crate::{
 const MAX_BYTES: usize = 16 * 1024 * 1024;
 
 /// Services send each other few requests. So the first one without an answer already sends the next
-/// ones to another instance, and a probe follows half a second later.
+/// ones to another instance, until a probe succeeds.
 const FAILURES: u32 = 1;
 
 #[derive(Debug, thiserror::Error)]
@@ -60,6 +67,10 @@ pub struct Peers {
     instances: Arc<[Instance]>,
     /// Time limit for each instance.
     limit: Duration,
+    /// Requests go to the instance that is nearest to it.
+    primary: Option<Primary>,
+    /// They begin with the first failure, unless the primary is followed, and end with the last clone.
+    probes: Arc<OnceLock<JoinSet<()>>>,
 }
 
 impl Peers {
@@ -86,7 +97,45 @@ impl Peers {
             http: HttpClient::new(connector),
             instances: addresses.iter().map(instance).collect(),
             limit,
+            primary: None,
+            probes: Arc::default(),
         }
+    }
+
+    /// For the instances of `orders`: follows their reports. Requires a Tokio runtime.
+    pub fn find_primary(&self) -> Primary {
+        self.start_probes(PROBE_OFTEN);
+        Primary::measured_by(self.instances.iter().map(|at| at.health.clone()))
+    }
+
+    /// Prefers the instance that is nearest to the primary. Requires a Tokio runtime.
+    #[must_use]
+    pub fn beside(mut self, primary: &Primary) -> Self {
+        self.start_probes(PROBE_RARELY);
+        self.primary = Some(primary.clone());
+        self
+    }
+
+    fn start_probes(&self, pause: Duration) {
+        let probe = |instance: &Instance| {
+            let http = self.http.clone();
+            let address = instance.address.clone();
+            let health = instance.health.clone();
+            async move {
+                let log = |state| _ = health.log_change(&address, state);
+                probe_instance(&http, &address, &health, pause, log).await;
+            }
+        };
+        self.probes
+            .get_or_init(|| self.instances.iter().map(probe).collect());
+    }
+
+    fn targets(&self) -> Vec<Target<&Instance>> {
+        let mut instances: Vec<&Instance> = self.instances.iter().collect();
+        if let Some(primary) = &self.primary {
+            primary.sort(&mut instances, |instance| instance.health.clone());
+        }
+        Target::in_order(instances, |instance| instance.health.clone())
     }
 
     /// Sends a request to the nearest instance that works, and to the next one if it does not
@@ -104,9 +153,8 @@ impl Peers {
         } else {
             Repeat::IfUnsent
         };
-        let targets = Target::in_order(&*self.instances, |instance| instance.health.clone());
         let ask = |target| self.send_to(target, context, request);
-        let answer = first_answer(targets, repeat, ask, || true).await;
+        let answer = first_answer(self.targets(), repeat, ask, || true).await;
         match answer.unwrap_or_else(|| Err(unavailable("there is no address"))) {
             Ok(failed) if may_repeat && failed.status().is_server_error() => {
                 Err(unavailable(failed.status()))
@@ -142,6 +190,7 @@ impl Peers {
         });
         if let Some(state) = changed {
             target.instance.health.log_change(address, state);
+            self.start_probes(PROBE_RARELY);
         }
         answer
     }
@@ -204,7 +253,8 @@ impl Peers {
         request: &Request<Bytes>,
     ) -> Result<Response<Incoming>, PeerError> {
         let mut last = unavailable("there is no address");
-        for Instance { address, .. } in &*self.instances {
+        for target in self.targets() {
+            let address = &target.instance.address;
             let opened = tokio::time::timeout(self.limit, self.open(address, context, request));
             match opened.await.unwrap_or_else(|_| Err(self.late(address))) {
                 Ok(response) => return Ok(response),

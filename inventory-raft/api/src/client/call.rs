@@ -78,6 +78,22 @@ impl InventoryClient {
         expect(status, &bytes)
     }
 
+    /// Returns `None` if the leader does not know the route.
+    pub(super) async fn post_if_known<B: Serialize, T: DeserializeOwned>(
+        &self,
+        context: &CallContext,
+        path: &str,
+        body: &B,
+    ) -> Called<Option<T>> {
+        match self
+            .call(context, path, Some(&to_json(body)?), false)
+            .await?
+        {
+            (StatusCode::NOT_FOUND, _) => Ok(None),
+            (status, bytes) => expect(status, &bytes).map(Some),
+        }
+    }
+
     pub(super) async fn get<T: DeserializeOwned>(
         &self,
         context: &CallContext,

@@ -152,6 +152,16 @@ impl Members {
         }
     }
 
+    pub(super) fn require_term(&self, term: u64) {
+        let mut inner = self.lock();
+        if inner.leader.term < term {
+            inner.leader = LeaderView {
+                term,
+                address: None,
+            };
+        }
+    }
+
     pub(super) fn learn(&self, view: &ClusterView) {
         {
             let mut inner = self.lock();

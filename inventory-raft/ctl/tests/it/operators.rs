@@ -11,7 +11,7 @@ use std::{
 };
 
 use inventory_api::{
-    Consistency, InventoryClient, LineRequest, OutcomeCode, PurchaseRequest, ReceiveRequest,
+    Consistency, InventoryClient, LineRequest, Memo, OutcomeCode, PurchaseRequest, ReceiveRequest,
     ReserveRequest,
 };
 use serde_json::Value;
@@ -349,6 +349,7 @@ async fn a_snapshot_becomes_a_new_cluster_and_a_damaged_one_does_not() {
         // Without --bootstrap, because the snapshot contains the members.
         new.start(id, 0);
     }
+    new.insist(&["reconciled"]);
     new.insist(&["status"]);
     let client = InventoryClient::new(new.addresses());
     assert!(buy(&client).await);
@@ -360,6 +361,76 @@ async fn a_snapshot_becomes_a_new_cluster_and_a_damaged_one_does_not() {
     assert_eq!(stock.totals.sold, 9);
     assert_eq!(stock.on_hand(), 41);
     assert_eq!(new.ask(&["hash"]).as_array().unwrap().len(), 3);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_last_node_becomes_a_new_cluster_that_sells_only_after_it_is_reconciled() {
+    let mut old = started("old", 3, 3, &[]);
+    let client = InventoryClient::new(old.addresses());
+    receive(&client, 5).await;
+    let order = PurchaseRequest {
+        id: ReservationId::new(Uuid::now_v7()),
+        lines: lines(),
+        memo: Some(Memo("Jane Doe".into())),
+    };
+    client.purchase(&context(), &order).await.unwrap();
+    old.insist(&["hash"]);
+    let mut new = Cluster::new("new", 3, &[]);
+    let peers = new.peers(3);
+    let from = old.data(3);
+    let force = |cluster: &Cluster, name: &str, id: u64| {
+        let into = cluster.data(id);
+        let folders = [
+            "force-new-cluster",
+            "--from",
+            text(&from),
+            "--data-dir",
+            text(&into),
+        ];
+        let member = [
+            "--cluster-id",
+            name,
+            "--node-id",
+            &id.to_string(),
+            "--peers",
+            &peers,
+        ];
+        cluster.ctl(&[&folders[..], &member].concat())
+    };
+    assert!(
+        !force(&new, "new", 1).status.success(),
+        "the node still runs"
+    );
+    // The other two are only cut off from it.
+    old.kill(3);
+    refused(force(&new, "old", 1), 1, "Choose another --cluster-id", &[]);
+    for id in 1..=3 {
+        refused(force(&new, "new", id), 0, "What may be lost", &[]);
+    }
+    (1..=3).for_each(|id| new.start(id, 0));
+
+    let restored = InventoryClient::new(new.addresses()).with_deadline(Duration::from_secs(20));
+    let placement = restored.placement(&context()).await.unwrap().unwrap();
+    let kept = restored.reservation(&context(), order.id).await.unwrap();
+    assert_eq!(kept.unwrap().memo, order.memo);
+    assert!(!buy(&restored.clone().with_deadline(Duration::from_secs(1))).await);
+    eventually("the alarm", || {
+        let alarms = new.ctl(&["alarms"]).stdout;
+        String::from_utf8_lossy(&alarms)
+            .contains("restored")
+            .then_some(())
+    });
+    new.insist(&["reconciled"]);
+
+    let both = InventoryClient::new([old.addresses(), new.addresses()].concat());
+    both.require_term(placement.term);
+    assert!(buy(&both.with_deadline(Duration::from_secs(20))).await);
+    for (cluster, sold) in [(&client, 1), (&restored, 2)] {
+        let stock = cluster
+            .stock(&context(), &cup(), Consistency::Linearizable)
+            .await;
+        assert_eq!(stock.unwrap().unwrap().totals.sold, sold);
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -527,7 +598,7 @@ async fn operators_see_movements_also_after_a_restore() {
             .success()
     );
     new.start(1, 0);
-    new.insist(&["status"]);
+    new.insist(&["reconciled"]);
     assert_eq!(new.ask(&["ledger", "cup", "--last", "1000"]), all);
 }
 

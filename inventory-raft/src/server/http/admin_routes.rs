@@ -21,7 +21,7 @@ use storefront_tls::{PeerName, Role};
 use storefront_types::{Problem, ProblemType};
 use tokio_util::io::ReaderStream;
 
-use super::{Api, error};
+use super::{Api, command_routes, error, placement_routes, recovery_routes};
 use crate::{
     raft::{Change, MemberError},
     storage::Peer,
@@ -57,6 +57,7 @@ pub(super) fn routes() -> Router<Arc<Api>> {
         .route(paths::DEMOTE, post(demote))
         .route(paths::REMOVE, post(remove))
         .route(paths::TRANSFER_LEADER, post(transfer_leader))
+        .route(paths::PLACEMENT, post(placement_routes::change))
         .route(paths::STATE_HASH, post(compute_hashes))
         .route("/admin/v1/state-hash/mark", post(compute_hashes)) // For tools of the previous release.
         .route_layer(from_fn_with_state(OPERATORS, authorize));
@@ -66,6 +67,14 @@ pub(super) fn routes() -> Router<Arc<Api>> {
     let for_everyone = Router::new()
         .route(paths::STATUS, get(status))
         .route(paths::ALARMS, get(alarms))
+        .route(paths::PLACEMENT, get(placement_routes::placement))
+        .route(paths::REPORTS, post(placement_routes::report))
+        .route(
+            paths::RECONCILE_BATCH,
+            post(command_routes::reconcile_batch),
+        )
+        .route(paths::RECONCILED, post(recovery_routes::reconciled))
+        .route(paths::KEPT_MEMOS, get(recovery_routes::kept_memos))
         .route(paths::STATE_HASH, get(state_hash));
     for_operators.merge(for_backups).merge(for_everyone)
 }

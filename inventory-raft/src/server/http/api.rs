@@ -4,13 +4,14 @@ use std::sync::Arc;
 
 use axum::response::{IntoResponse, Response};
 use http::StatusCode;
+use inventory_api::{Accepted, OutcomeCode};
 use storefront_service::ProblemResponse;
 use storefront_types::{Problem, ProblemType};
 use tokio_util::sync::CancellationToken;
 
 use super::{convert, error};
 use crate::{
-    ledger::{Command, LogTime, Outcome},
+    ledger::{Command, LogTime, Outcome, Setting},
     raft::{RaftNode, SubmitError, View},
     server::{Batcher, ReadIndexBatcher, monitor::Monitor},
 };
@@ -21,8 +22,13 @@ pub(crate) struct Api {
     pub(crate) reads: ReadIndexBatcher,
     pub(crate) monitor: Arc<Monitor>,
     pub(crate) region: String,
+    pub(crate) keep_memos_ms: u64,
     /// Ends the change streams when the node stops.
     pub(crate) stopping: CancellationToken,
+}
+
+fn takes_stock(command: &Command) -> bool {
+    matches!(command, Command::Reserve { .. } | Command::Purchase { .. })
 }
 
 impl Api {
@@ -46,12 +52,26 @@ impl Api {
         commands: Vec<Command>,
         view: &View,
     ) -> Result<Vec<Outcome>, Response> {
+        let sells = |command| takes_stock(command) || matches!(command, &Command::Confirm { .. });
+        if self.node.is_leader() && commands.iter().any(sells) && self.is_restored() {
+            return Err(error::restored(view));
+        }
+        self.submit_even_if_restored(commands, view).await
+    }
+
+    pub(super) fn is_restored(&self) -> bool {
+        let applied = self.node.shared.read();
+        applied.inventory.settings().restored_at.is_some()
+    }
+
+    pub(super) async fn submit_even_if_restored(
+        &self,
+        commands: Vec<Command>,
+        view: &View,
+    ) -> Result<Vec<Outcome>, Response> {
         if !self.node.is_leader() {
             return Err(error::not_leader(view));
         }
-        let takes_stock = |command: &Command| {
-            matches!(command, Command::Reserve { .. } | Command::Purchase { .. })
-        };
         if self.monitor.status().is_full && commands.iter().any(takes_stock) {
             return Err(error::no_space(view));
         }
@@ -59,6 +79,23 @@ impl Api {
             .submit(commands)
             .await
             .map_err(|failed| error::submit_error(&failed, &self.node.view()))
+    }
+
+    pub(super) async fn configure(&self, setting: Setting) -> Result<Response, Response> {
+        let view = self.node.view();
+        let outcomes = self
+            .submit(vec![Command::Configure(setting)], &view)
+            .await?;
+        if outcomes.iter().any(|done| done.code != OutcomeCode::Ok) {
+            let problem = Problem::new(ProblemType::CommandRefused)
+                .detail("too many regions are drained. Return or forget some");
+            return Err(ProblemResponse(problem).into_response());
+        }
+        let accepted = Accepted {
+            accepted: true,
+            unchanged: false,
+        };
+        Ok(error::found(accepted, &view))
     }
 
     pub(super) async fn linearize(&self) -> Result<(), Response> {

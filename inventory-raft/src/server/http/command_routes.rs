@@ -21,7 +21,7 @@ use uuid::Uuid;
 
 use super::{api::Api, convert, error};
 use crate::{
-    ledger::{Command, Line},
+    ledger::{Command, KEEPING_SET, Line},
     storage::limits::{MAX_BATCH_BODY_BYTES, MAX_COMMAND_BODY_BYTES},
 };
 
@@ -210,7 +210,13 @@ async fn acknowledge(
     if body.ids.len() > MAX_BATCH_COMMANDS {
         return Err(too_many("ids"));
     }
-    let command = Command::Acknowledge { ids: body.ids };
+    let ids = body.ids;
+    let command = match api.keep_memos_ms {
+        keep_ms @ 1.. if api.node.check_known(KEEPING_SET).is_ok() => {
+            Command::AcknowledgeAndKeep { ids, keep_ms }
+        }
+        _ => Command::Acknowledge { ids },
+    };
     Ok(api.run_command(StatusCode::OK, command).await)
 }
 
@@ -259,10 +265,26 @@ async fn batch(
     State(api): State<Arc<Api>>,
     JsonText(text): JsonText<MAX_BATCH_BODY_BYTES>,
 ) -> Answer {
+    run_batch(text, &api, false).await
+}
+
+/// The same for `orders reconcile`, which sells lost orders again before anybody else may buy.
+pub(super) async fn reconcile_batch(
+    State(api): State<Arc<Api>>,
+    JsonText(text): JsonText<MAX_BATCH_BODY_BYTES>,
+) -> Answer {
+    run_batch(text, &api, true).await
+}
+
+async fn run_batch(text: bytes::Bytes, api: &Api, reconciles: bool) -> Answer {
     // The JSON of a batch takes milliseconds. Meanwhile, this thread could answer no peer.
     let (ids, commands) = on_other_thread(move || commands_of(&text)).await?;
     let view = api.node.view();
-    match api.submit(commands, &view).await {
+    let submitted = match reconciles {
+        true => api.submit_even_if_restored(commands, &view).await,
+        false => api.submit(commands, &view).await,
+    };
+    match submitted {
         Ok(outcomes) => {
             let respond = move || {
                 let outcomes = ids

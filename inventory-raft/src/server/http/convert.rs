@@ -86,6 +86,11 @@ pub(super) fn reservation(
         lines: of.lines.iter().map(line).collect(),
         changes: changes.collect(),
         expires_at: (of.state == ReservationState::Reserved).then(|| clock::date(of.expires_at)),
-        memo: of.memo.as_deref().filter(|_| has_memo).cloned().map(Memo),
+        memo: of
+            .memo
+            .as_deref()
+            .filter(|_| has_memo && !of.is_settled())
+            .cloned()
+            .map(Memo),
     }
 }

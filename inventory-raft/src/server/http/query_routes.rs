@@ -224,7 +224,7 @@ pub(super) async fn reservations(
     Ok(error::found(Page { items, next_cursor }, &view))
 }
 
-fn confirmed_cursor(text: &str) -> Option<ConfirmedCursor> {
+pub(super) fn confirmed_cursor(text: &str) -> Option<ConfirmedCursor> {
     let (at, id) = text.split_once('.')?;
     Some((LogTime(at.parse().ok()?), id.parse().ok()?))
 }

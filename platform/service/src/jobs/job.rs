@@ -10,7 +10,11 @@ use std::{
 use outage::Outage;
 use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
-use tokio::sync::{Notify, oneshot};
+use tokio::sync::{Notify, oneshot, watch};
+
+/// A job far from PostgreSQL's primary still runs a pass after this time, because the nearer instance
+/// may be unable to, for example without the payment provider.
+const LONGEST_YIELD: Duration = Duration::from_secs(30);
 
 /// A pass that takes longer hangs. The longest one, an import of a million products, takes minutes.
 const STALLED_AFTER: Duration = Duration::from_secs(30 * 60);
@@ -86,6 +90,8 @@ pub struct Job {
     name: &'static str,
     state: Arc<Mutex<State>>,
     wake: Arc<Notify>,
+    /// While this is true, each pause takes [`LONGEST_YIELD`] longer.
+    is_paused: Option<watch::Receiver<bool>>,
 }
 
 /// Returns the result of one item of a pass. After an error, the caller goes on with the next item,
@@ -125,7 +131,26 @@ impl Job {
             name,
             state: Arc::new(Mutex::new(state)),
             wake: Arc::default(),
+            is_paused: None,
         }
+    }
+
+    pub(super) fn paused_while(self, is_paused: watch::Receiver<bool>) -> Self {
+        Self {
+            is_paused: Some(is_paused),
+            ..self
+        }
+    }
+
+    /// Another instance does the work meanwhile.
+    async fn until_resumed(&self) {
+        let is_paused = self.is_paused.clone();
+        let Some(mut is_paused) = is_paused.filter(|is_paused| *is_paused.borrow()) else {
+            return;
+        };
+        self.expect_pass_in(LONGEST_YIELD);
+        let resumed = is_paused.wait_for(|is_paused| !is_paused);
+        let _ = tokio::time::timeout(LONGEST_YIELD, resumed).await;
     }
 
     /// Runs `pass` now, and again after each pause. Never returns.
@@ -138,6 +163,9 @@ impl Job {
         self.expect_pass_in(Duration::ZERO);
         loop {
             match self.note(pass().await).map(Into::into) {
+                Some(Progress::More) if self.is_paused.as_ref().is_some_and(|is| *is.borrow()) => {
+                    self.pause(pause).await
+                }
                 Some(Progress::More) => {}
                 Some(Progress::Done) => self.pause(pause).await,
                 None => self.pause(pause.min(RETRY_AFTER)).await,
@@ -170,9 +198,12 @@ impl Job {
         self.expect_pass_in(pause);
         let asked = self.wake.notified();
         if !self.state().begin_pass() {
+            let due = async {
+                let _ = tokio::time::timeout(pause, woken).await;
+                self.until_resumed().await;
+            };
             tokio::select! {
-                () = tokio::time::sleep(pause) => {}
-                () = woken => {}
+                () = due => {}
                 () = asked => {}
             }
             self.state().begin_pass();

@@ -13,7 +13,7 @@ use axum::Router;
 use bytes::Bytes;
 use http::{Method, Request, StatusCode};
 use storefront_service::{background_context, testing::eventually};
-use storefront_tls::{PeerError, Peers};
+use storefront_tls::{PeerError, Peers, failover::REPORT_PATH};
 use tokio::net::TcpListener;
 
 const LIMIT: Duration = Duration::from_millis(200);
@@ -37,8 +37,8 @@ impl Instance {
         };
         let status = instance.status.clone();
         let requests = instance.requests.clone();
-        let answer = async move || {
-            requests.fetch_add(1, SeqCst);
+        let answer = async move |uri: http::Uri| {
+            requests.fetch_add(u32::from(uri.path() != REPORT_PATH), SeqCst);
             match status.load(SeqCst) {
                 SILENT => std::future::pending().await,
                 status => StatusCode::from_u16(status).unwrap(),

@@ -1,5 +1,5 @@
-//! The circuit breaker of one instance: closed, open for a while, then half open with a single
-//! probe. Pure: callers pass the time.
+//! The circuit breaker of one instance. Background probes open and close it. Without them, it is
+//! open for a while, and then half open with one request as the probe. Pure: callers pass the time.
 
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
@@ -110,6 +110,10 @@ pub(super) struct Breaker {
     slices: [Slice; SLICES as usize],
     /// Running requests that a breaker admitted as a last resort.
     trials: u32,
+    has_background_probe: bool,
+    /// How long the breaker was open before a background probe closed it, until a request succeeds.
+    /// An instance can answer probes and still fail requests, so one failure opens it again.
+    on_probation: Option<Duration>,
 }
 
 impl Breaker {
@@ -121,7 +125,34 @@ impl Breaker {
             consecutive_failures: 0,
             slices: [Slice::default(); SLICES as usize],
             trials: 0,
+            has_background_probe: false,
+            on_probation: None,
         }
+    }
+
+    pub(super) fn use_background_probe(&mut self) {
+        self.has_background_probe = true;
+    }
+
+    /// Records the result of a background probe.
+    pub(super) fn probed(&mut self, now: Duration, has_worked: bool) {
+        match (self.phase, has_worked) {
+            (Phase::Closed, false) => self.open(now, self.settings.open),
+            (Phase::Open { until, wait }, true) if now >= until => {
+                self.enter(Phase::Closed);
+                self.on_probation = Some(wait);
+            }
+            (Phase::HalfOpen { .. }, true) => self.enter(Phase::Closed),
+            _ => {}
+        }
+    }
+
+    fn open(&mut self, now: Duration, wait: Duration) {
+        let wait = wait.min(self.settings.longest_open);
+        self.enter(Phase::Open {
+            until: now + wait,
+            wait,
+        });
     }
 
     pub(super) fn state(&self) -> State {
@@ -136,7 +167,7 @@ impl Breaker {
     pub(super) fn would_admit(&self, now: Duration) -> bool {
         match self.phase {
             Phase::Closed => true,
-            Phase::Open { until, .. } => now >= until,
+            Phase::Open { until, .. } => now >= until && !self.has_background_probe,
             Phase::HalfOpen { probing, .. } => !probing,
         }
     }
@@ -190,29 +221,22 @@ impl Breaker {
         match (self.phase, outcome) {
             (Phase::Closed, Outcome::Worked) => {
                 self.consecutive_failures = 0;
+                self.on_probation = None;
                 self.slice(now).worked += 1;
             }
             (Phase::Closed, Outcome::Failed) => {
                 self.consecutive_failures += 1;
                 self.slice(now).failed += 1;
-                if self.consecutive_failures >= self.settings.consecutive
+                if let Some(wait) = self.on_probation {
+                    self.open(now, wait * 2);
+                } else if self.consecutive_failures >= self.settings.consecutive
                     || self.fails_too_often(now)
                 {
-                    let wait = self.settings.open;
-                    self.enter(Phase::Open {
-                        until: now + wait,
-                        wait,
-                    });
+                    self.open(now, self.settings.open);
                 }
             }
             (Phase::HalfOpen { .. }, Outcome::Worked) => self.enter(Phase::Closed),
-            (Phase::HalfOpen { wait, .. }, Outcome::Failed) => {
-                let wait = (wait * 2).min(self.settings.longest_open);
-                self.enter(Phase::Open {
-                    until: now + wait,
-                    wait,
-                });
-            }
+            (Phase::HalfOpen { wait, .. }, Outcome::Failed) => self.open(now, wait * 2),
             (Phase::HalfOpen { wait, .. }, Outcome::Abandoned) => {
                 self.phase = Phase::HalfOpen {
                     probing: false,
@@ -227,6 +251,7 @@ impl Breaker {
     fn enter(&mut self, phase: Phase) {
         self.phase = phase;
         self.epoch += 1;
+        self.on_probation = None;
         self.consecutive_failures = 0;
         self.slices = [Slice::default(); SLICES as usize];
     }
@@ -279,6 +304,23 @@ mod tests {
         }
         assert_eq!(breaker.state(), State::Open);
         breaker
+    }
+
+    #[test]
+    fn with_background_probes_no_request_is_a_probe() {
+        let at = Duration::from_millis;
+        let mut breaker = Breaker::new(BreakerSettings::default());
+        breaker.use_background_probe();
+        breaker.probed(at(0), false);
+        assert!(breaker.admit(at(60_000), false).is_none());
+
+        breaker.probed(at(60_000), true);
+        let ticket = breaker.admit(at(60_000), false).unwrap();
+        breaker.record(at(60_000), ticket, Outcome::Failed);
+        breaker.probed(at(60_999), true);
+        assert_eq!(breaker.state(), State::Open, "the wait doubles");
+        breaker.probed(at(61_000), true);
+        assert_eq!(breaker.state(), State::Closed);
     }
 
     #[test]

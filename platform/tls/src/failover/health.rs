@@ -1,14 +1,19 @@
-//! Whether an instance works, as its last requests show.
+//! Whether an instance works, as its last requests and probes show.
 
 use std::{
     sync::{
-        Mutex, MutexGuard, PoisonError,
+        Arc, Mutex, MutexGuard, PoisonError,
         atomic::{AtomicBool, Ordering},
     },
     time::Instant,
 };
 
-use super::breaker::{Breaker, BreakerSettings, Outcome, State, Ticket};
+use tokio::sync::Notify;
+
+use super::{
+    Report,
+    breaker::{Breaker, BreakerSettings, Outcome, State, Ticket},
+};
 
 /// The circuit breaker of one instance, for requests that run at the same time.
 #[derive(Debug)]
@@ -17,6 +22,15 @@ pub struct Health {
     breaker: Mutex<Breaker>,
     /// The log says that the instance fails.
     is_logged: AtomicBool,
+    report: Mutex<Option<Arc<Report>>>,
+    /// When a request last succeeded.
+    worked_at: Mutex<Option<Instant>>,
+    /// A request has failed.
+    suspicion: Notify,
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Health {
@@ -25,11 +39,49 @@ impl Health {
             created: Instant::now(),
             breaker: Mutex::new(Breaker::new(settings)),
             is_logged: AtomicBool::new(false),
+            report: Mutex::default(),
+            worked_at: Mutex::default(),
+            suspicion: Notify::new(),
         }
     }
 
     fn breaker(&self) -> MutexGuard<'_, Breaker> {
-        self.breaker.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.breaker)
+    }
+
+    /// Returns the new state if `change` led to one.
+    fn change(&self, change: impl FnOnce(&mut Breaker)) -> Option<State> {
+        let mut breaker = self.breaker();
+        let before = breaker.state();
+        change(&mut breaker);
+        Some(breaker.state()).filter(|after| *after != before)
+    }
+
+    /// The response to the last probe that had one.
+    pub fn report(&self) -> Option<Arc<Report>> {
+        lock(&self.report).clone()
+    }
+
+    pub(super) fn probe_in_background(&self) {
+        self.breaker().use_background_probe();
+    }
+
+    pub(super) fn probe_succeeded(&self, report: Option<Report>) -> Option<State> {
+        *lock(&self.report) = report.map(Arc::new);
+        self.change(|breaker| breaker.probed(self.created.elapsed(), true))
+    }
+
+    /// An instance that has answered a request since the probe `began` is only slow.
+    pub(super) fn probe_failed(&self, began: Instant) -> Option<State> {
+        if *lock(&self.worked_at) > Some(began) {
+            return None;
+        }
+        self.change(|breaker| breaker.probed(self.created.elapsed(), false))
+    }
+
+    /// Returns when a request fails, or has failed since the last call.
+    pub(super) async fn suspected(&self) {
+        self.suspicion.notified().await;
     }
 
     /// Returns true if the instance would get no request now, unless all others look bad, too.
@@ -97,10 +149,16 @@ impl Attempt<'_> {
 
     fn record(&mut self, outcome: Outcome) -> Option<State> {
         let ticket = self.ticket.take()?;
-        let mut breaker = self.health.breaker();
-        let before = breaker.state();
-        breaker.record(self.health.created.elapsed(), ticket, outcome);
-        Some(breaker.state()).filter(|after| *after != before)
+        let health = self.health;
+        let changed = health.change(|breaker| {
+            breaker.record(health.created.elapsed(), ticket, outcome);
+        });
+        match outcome {
+            Outcome::Worked => *lock(&health.worked_at) = Some(Instant::now()),
+            Outcome::Failed => health.suspicion.notify_one(),
+            Outcome::Abandoned => {}
+        }
+        changed
     }
 }
 

@@ -1,0 +1,67 @@
+//! Calls with which `orders` follows the primary, and recovers after a restore of either store.
+
+use storefront_types::{CallContext, Page};
+use time::OffsetDateTime;
+
+use super::{Called, InventoryClient, encode};
+use crate::{
+    Accepted, BatchRequest, BatchResponse, InstanceReport, Outcome, Placement, Reservation,
+    paths::admin,
+};
+
+impl InventoryClient {
+    /// Returns `None` if the leader runs an earlier release.
+    pub async fn placement(&self, context: &CallContext) -> Called<Option<Placement>> {
+        self.find(context, admin::PLACEMENT, false).await
+    }
+
+    /// Like [`Self::placement`], but also tells the leader about this instance.
+    pub async fn report(
+        &self,
+        context: &CallContext,
+        report: &InstanceReport,
+    ) -> Called<Option<Placement>> {
+        self.post_if_known(context, admin::REPORTS, report).await
+    }
+
+    /// Like [`Self::batch`], but also for a cluster that waits to be reconciled.
+    pub async fn reconcile_batch(
+        &self,
+        context: &CallContext,
+        request: &BatchRequest,
+    ) -> Called<Vec<Outcome>> {
+        let path = admin::RECONCILE_BATCH;
+        match self.post_if_known(context, path, request).await? {
+            Some(BatchResponse { outcomes }) => Ok(outcomes),
+            None => self.batch(context, request).await,
+        }
+    }
+
+    /// Lets a restored cluster sell again.
+    pub async fn reconciled(&self, context: &CallContext) -> Called<Accepted> {
+        self.post(context, admin::RECONCILED, &()).await
+    }
+
+    /// Reservations that were acknowledged since a time and still have their memos, oldest first. A
+    /// page can be empty and still have a next one. Returns `None` if the leader runs an earlier
+    /// release.
+    pub async fn kept_memos(
+        &self,
+        context: &CallContext,
+        since: OffsetDateTime,
+        cursor: Option<&str>,
+    ) -> Called<Option<Page<Reservation>>> {
+        let from = cursor.map_or_else(
+            || format!("since_s={}", since.unix_timestamp().max(0)),
+            |cursor| format!("cursor={}", encode(cursor)),
+        );
+        self.find(context, &format!("{}?{from}", admin::KEPT_MEMOS), false)
+            .await
+    }
+
+    /// Ignores leaders of earlier terms from now on. A restored cluster begins with a higher term
+    /// than the old one can reach, so this fences the old one.
+    pub fn require_term(&self, term: u64) {
+        self.members.require_term(term);
+    }
+}

@@ -1,0 +1,43 @@
+//! Where the shop runs: what operators have decided, and what the regions report.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+use storefront_tls::failover::Report;
+use storefront_types::Region;
+use time::OffsetDateTime;
+use uuid::Uuid;
+
+/// `POST /admin/v1/placement/reports`. Each `orders` sends one every second.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct InstanceReport {
+    /// New with each start.
+    pub instance: Uuid,
+    pub report: Report,
+}
+
+/// `GET /admin/v1/placement`, and the response to a report. Linearizable.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Placement {
+    /// These regions report themselves as unhealthy, and do not keep the leader.
+    pub drained: BTreeSet<String>,
+    pub pinned_leader: Option<String>,
+    /// The time of the snapshot from which the cluster was restored. It sells nothing until it is
+    /// reconciled.
+    #[serde(with = "time::serde::rfc3339::option")]
+    pub restored_at: Option<OffsetDateTime>,
+    /// The reports of the last seconds. A new leader has them after one second.
+    pub reports: Vec<Report>,
+    /// The leader's term.
+    pub term: u64,
+}
+
+/// `POST /admin/v1/placement`. Each change can be repeated.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum PlacementChange {
+    Drain(Region),
+    Undrain(Region),
+    /// `None`: the leader follows PostgreSQL's primary again.
+    PinLeader(Option<Region>),
+}

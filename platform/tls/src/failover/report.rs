@@ -1,0 +1,143 @@
+//! What an instance says about itself, and which regions are near PostgreSQL's primary.
+//!
+//! Nobody is told where the primary is. Each `orders` measures its round trip to it, which works
+//! with any PostgreSQL, behind any proxy.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+/// The route of a [`Report`], on the main port of every service.
+pub const REPORT_PATH: &str = "/internal/v1/health";
+
+/// Round trips that differ by less are equal. A busy machine adds some milliseconds, and the nearest
+/// other continent 80.
+const MARGIN_US: u64 = 20_000;
+
+/// Only `orders` reports more than its region.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Report {
+    pub region: String,
+    /// `None` while the primary does not answer.
+    pub database: Option<DatabaseReport>,
+    /// Why this instance refuses checkouts.
+    pub cannot_sell: Option<String>,
+    /// The inventory's leader has responded to it quickly for some seconds, and still does.
+    pub is_steady: bool,
+    /// The regions that an operator has evacuated.
+    pub drained: BTreeSet<String>,
+    /// Expiry of the certificate for the inventory, in seconds since 1970.
+    pub certificate_not_after: Option<u64>,
+    /// The same for the CA that signed it.
+    pub ca_not_after: Option<u64>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct DatabaseReport {
+    pub round_trip_us: u64,
+    /// The primary's setting `storefront.region`, if it has one.
+    pub primary_region: Option<String>,
+    pub standbys: Vec<Standby>,
+}
+
+/// A row of `pg_stat_replication`. Without the role `pg_read_all_stats`, only the name is known.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Standby {
+    pub name: String,
+    pub is_synchronous: bool,
+    /// WAL that the standby has not flushed.
+    pub lag_bytes: Option<u64>,
+    pub lag_ms: Option<u64>,
+}
+
+/// The shortest round trip from each region to the primary.
+#[derive(Clone, Debug, Default)]
+pub struct Distances(BTreeMap<String, u64>);
+
+impl Distances {
+    pub fn of<'a>(reports: impl IntoIterator<Item = &'a Report>) -> Self {
+        let mut shortest = BTreeMap::new();
+        for report in reports {
+            if let Some(database) = &report.database {
+                let known = shortest.entry(report.region.clone()).or_insert(u64::MAX);
+                *known = database.round_trip_us.min(*known);
+            }
+        }
+        Self(shortest)
+    }
+
+    /// Sorts regions: 0 for the nearest one and those that are as near, otherwise the round trip.
+    /// `None` if no instance of the region reaches the primary.
+    pub fn rank(&self, region: &str) -> Option<u64> {
+        let nearest = self.0.values().min()?;
+        let own = *self.0.get(region)?;
+        Some(if own - nearest < MARGIN_US { 0 } else { own })
+    }
+
+    /// Returns true if another region reaches the primary clearly faster.
+    pub fn is_far(&self, region: &str) -> bool {
+        self.rank(region).is_some_and(|rank| rank > 0)
+    }
+}
+
+/// The region that the primary names, or else the only one that is clearly nearest to it.
+pub fn primary_region(reports: &[Report]) -> Option<&str> {
+    let databases = reports.iter().filter_map(|report| report.database.as_ref());
+    let named = databases
+        .filter(|database| database.primary_region.is_some())
+        .min_by_key(|database| database.round_trip_us);
+    if let Some(database) = named {
+        return database.primary_region.as_deref();
+    }
+    let is_beside = |report: &&Report| {
+        let database = report.database.as_ref();
+        database.is_some_and(|database| database.round_trip_us < MARGIN_US)
+    };
+    let beside = reports.iter().filter(is_beside);
+    let regions: BTreeSet<&str> = beside.map(|report| report.region.as_str()).collect();
+    regions.first().copied().filter(|_| regions.len() == 1)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn report(region: &str, round_trip_ms: Option<u64>) -> Report {
+        Report {
+            region: region.to_owned(),
+            database: round_trip_ms.map(|ms| DatabaseReport {
+                round_trip_us: ms * 1_000,
+                ..DatabaseReport::default()
+            }),
+            ..Report::default()
+        }
+    }
+
+    #[test]
+    fn the_fastest_instance_of_a_region_counts_and_small_differences_do_not() {
+        let reports = [
+            report("eu", None),
+            report("us", Some(900)),
+            report("us", Some(1)),
+            report("us-2", Some(12)),
+            report("ap", Some(150)),
+        ];
+        let distances = Distances::of(&reports);
+        let ranks = ["eu", "us", "us-2", "ap"].map(|region| distances.rank(region));
+        assert_eq!(ranks, [None, Some(0), Some(0), Some(150_000)]);
+    }
+
+    #[test]
+    fn the_region_of_the_primary_is_not_guessed() {
+        let mut reports = [report("eu", Some(1)), report("us", Some(80))];
+        assert_eq!(primary_region(&reports), Some("eu"));
+        assert_eq!(primary_region(&reports[1..]), None, "nobody is beside it");
+        reports[1] = report("us", Some(2));
+        assert_eq!(primary_region(&reports), None, "both are beside it");
+        reports[0].database.as_mut().unwrap().primary_region = Some("us".to_owned());
+        assert_eq!(primary_region(&reports), Some("us"));
+    }
+}
