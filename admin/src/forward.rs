@@ -139,18 +139,21 @@ fn chosen(headers: &HeaderMap) -> HeaderMap {
 impl Services {
     pub(crate) fn new(config: Config) -> anyhow::Result<Self> {
         config.service.install()?;
-        let operations = Sources::new(&config);
+        let [accounts, orders, catalog, notifications] = [
+            &config.accounts,
+            &config.orders,
+            &config.catalog,
+            &config.notifications,
+        ]
+        .map(|addresses| Peers::new(addresses, TIMEOUT));
+        // A request of staff needs up to twenty round trips to PostgreSQL.
+        let primary = orders.find_primary();
+        let [accounts, orders, catalog, notifications] =
+            [accounts, orders, catalog, notifications].map(|peers| peers.beside(&primary));
+        let operations = Sources::new(&config, primary);
         let Config {
-            accounts,
-            orders,
-            catalog,
-            edges,
-            notifications,
-            admin_url,
-            ..
+            edges, admin_url, ..
         } = config;
-        let [accounts, orders, catalog, notifications] = [accounts, orders, catalog, notifications]
-            .map(|addresses| Peers::new(&addresses, TIMEOUT));
         let edges = Peers::in_plaintext(&edges, TIMEOUT);
         let has_tls = admin_url.starts_with("https://");
         Ok(Self {

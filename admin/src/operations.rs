@@ -1,4 +1,4 @@
-//! Data of the Operations page: the checkout error budget, background jobs and chaos drills.
+//! Data of the Operations page: PostgreSQL, certificates, the checkout error budget, background jobs and chaos drills.
 
 use std::{
     cmp::Reverse,
@@ -10,8 +10,12 @@ use std::{
 use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use storefront_tls::Peers;
+use storefront_tls::{
+    Peers,
+    failover::{Expiry, Overview, Primary},
+};
 use storefront_types::CallContext;
+use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 use tokio::task::spawn_blocking;
 
 use crate::{config::Config, jobs::JobSources};
@@ -23,12 +27,17 @@ const TIMEOUT: Duration = Duration::from_secs(1);
 /// `docs/operate/observability.md` explains the error budget.
 const CHECKOUTS_PER_FAILURE: u64 = 1_000;
 
+/// The same as for the alerts `CertificateExpires` and `CertificateAuthorityExpires`.
+const CERTIFICATE_WARNING: time::Duration = time::Duration::days(7);
+const CA_WARNING: time::Duration = time::Duration::days(30);
+
 const MAX_DRILLS: usize = 5;
 
 /// Where the page reads.
 pub(crate) struct Sources {
     edges: Vec<Peers>,
     jobs: JobSources,
+    primary: Primary,
     /// `chaos` creates a folder in it for each run.
     drills: Option<PathBuf>,
 }
@@ -64,7 +73,7 @@ struct Fault {
 }
 
 impl Sources {
-    pub(crate) fn new(config: &Config) -> Self {
+    pub(crate) fn new(config: &Config, primary: Primary) -> Self {
         let edges = config
             .edges
             .iter()
@@ -73,6 +82,7 @@ impl Sources {
         Self {
             edges,
             jobs: JobSources::new(config),
+            primary,
             drills: config.drills.clone(),
         }
     }
@@ -92,7 +102,13 @@ impl Sources {
         let failed = sum(|(_, failed)| *failed);
         let budget =
             json!({"checkouts": all, "failed": failed, "allowed": all / CHECKOUTS_PER_FAILURE});
-        json!({"edges": self.edges.len(), "answered": counts.len(), "budget": budget, "drills": drills.ok(), "jobs": jobs})
+        let failover = Overview::of(&self.primary.reports());
+        json!({
+            "edges": self.edges.len(), "answered": counts.len(), "budget": budget, "drills": drills.ok(), "jobs": jobs,
+            "certificate": expiry(failover.certificate.as_ref(), CERTIFICATE_WARNING),
+            "ca": expiry(failover.ca.as_ref(), CA_WARNING),
+            "failover": failover,
+        })
     }
 
     /// Returns the page that `chaos` wrote about a drill.
@@ -105,6 +121,13 @@ impl Sources {
             .await
             .ok()
     }
+}
+
+fn expiry(expiry: Option<&Expiry>, warning: time::Duration) -> Option<Value> {
+    let Expiry { not_after, region } = expiry?;
+    let at = OffsetDateTime::from_unix_timestamp(not_after.cast_signed()).ok()?;
+    let is_soon = at - OffsetDateTime::now_utc() < warning;
+    Some(json!({"at": at.format(&Rfc3339).ok()?, "region": region, "is_soon": is_soon}))
 }
 
 /// Reads from the metrics of an edge how many checkouts it completed, and how many of them failed.

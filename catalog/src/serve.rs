@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use catalog_images::{ImageCopier, ImageStore};
 use catalog_products::{backorders, database, leadership::Leadership, price_rules};
-use catalog_search::{Catalog, Indexer};
+use catalog_search::{Candidate, Catalog, Indexer};
 use inventory_api::InventoryClient;
 use storefront_service::{
     DRAIN_LIMIT, Listeners, PortAccess, Readiness, events::EventStream, jobs::Jobs,
@@ -35,7 +35,7 @@ pub async fn serve(
         nodes => Some(InventoryClient::new(nodes).with_tls(args.inventory_tls.open()?.as_ref())),
     };
     let pool = database::pool(&args.database.url)?;
-    let readiness = Readiness::new(&["products"]);
+    let readiness = Readiness::new(&["products"]).in_region(&args.region);
     let verifier = Verifier::open(&args.token_keys_file)?;
     let images = args.pictures.unwrap_or_else(|| {
         args.data_dir
@@ -63,7 +63,11 @@ pub async fn serve(
         // the index.
         pool: database::pool(&args.database.url)?,
         folder,
-        address,
+        candidate: Candidate {
+            address,
+            region: args.region.clone(),
+            primary: orders.find_primary(),
+        },
         language: args.language,
         leadership: leadership.clone(),
         current: Arc::clone(&catalog.index),

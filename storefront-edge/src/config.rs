@@ -84,12 +84,12 @@ pub struct Config {
         required_unless_present = "origin"
     )]
     pub orders: Vec<RegionAddress>,
-    /// Region of PostgreSQL. Its `orders` gets the requests about placed orders, which need many
-    /// queries. Default: the region of the shopper's cart
+    /// First guess of the region of PostgreSQL's primary, until `orders` has measured it. That region
+    /// gets the requests about placed orders. Default: the region of the shopper's cart
     #[arg(long, env = "DATABASE_REGION")]
     pub database_region: Option<Region>,
-    /// Those addresses of --accounts, --catalog and --notifications that are in the region of
-    /// PostgreSQL, separated by commas. They get sign-ins, reviews and other requests with many queries
+    /// First guess of the addresses of --accounts, --catalog and --notifications that are beside the
+    /// primary, separated by commas. They get sign-ins, reviews and other requests with many queries
     #[arg(long, env = "BESIDE_DATABASE", value_delimiter = ',')]
     pub beside_database: Vec<String>,
     /// host:port of the instances of `accounts`, separated by commas, the region's own first.

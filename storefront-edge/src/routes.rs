@@ -2,7 +2,7 @@
 
 use std::{sync::Arc, time::Instant};
 
-use axum::{Router, body::Body, middleware};
+use axum::{Router, body::Body, middleware, routing::get};
 use bytes::Bytes;
 use http::{
     HeaderMap, HeaderName, HeaderValue, Method, Request, Response, StatusCode, Uri, header,
@@ -11,7 +11,7 @@ use http_cache::{Lookup, ResponseBody, compress};
 use storefront_edge_agents::{self as agents, Transport};
 use storefront_edge_api as api;
 use storefront_edge_gateway::{
-    AdmissionControl, admit,
+    AdmissionControl, admit, region_health,
     session::with_session,
     visits::{PageKind, is_arrival},
 };
@@ -197,6 +197,7 @@ fn router(shop: Shop, admission: AdmissionControl) -> Router {
             shop.sessions.clone(),
             with_session,
         ));
+    let health = get(region_health::respond).with_state(shop.services.clone());
     let routes = pages::public()
         .merge(api::public())
         .merge(agents::routes())
@@ -204,5 +205,8 @@ fn router(shop: Shop, admission: AdmissionControl) -> Router {
         .with_state(shop);
     // axum clones the state of a layer several times for each request.
     let admission = Arc::new(admission);
-    with_request_context(routes).layer(middleware::from_fn_with_state(admission, admit))
+    with_request_context(routes)
+        .layer(middleware::from_fn_with_state(admission, admit))
+        // Never shed: DNS would move the crowd of an overloaded region to the next one.
+        .route(region_health::PATH, health)
 }

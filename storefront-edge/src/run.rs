@@ -10,6 +10,7 @@ use storefront_edge_gateway::{
     assistants::{Assistants, Profiles},
     checkout,
     origin::{CATALOG_TIMEOUT, Catalog, Servers},
+    region_health,
     session::Sessions,
     stock::{self, LiveStock, StreamLimits},
     storefront::Storefront,
@@ -156,6 +157,22 @@ pub async fn run(
     let admission = AdmissionControl::new(&config.region, &config.protect)
         .of_shop(shop.sessions.clone(), shop.assistants.clone());
     let mut jobs = Jobs::new(&readiness);
+    let others = [&config.accounts, &config.notifications, &config.catalog];
+    jobs.start(
+        "probes",
+        "instances that failed get no requests",
+        &(shop.services.clone(), others.map(Vec::clone).concat()),
+        |(shop, others), _| {
+            let orders = shop.orders.iter().map(|at| at.address.clone());
+            shop.upstream.clone().probe(orders.collect(), others)
+        },
+    );
+    jobs.start(
+        "region-health",
+        "the metrics of the region's health are old",
+        &(shop.services.clone(), readiness.clone()),
+        region_health::publish,
+    );
     jobs.start(
         "catalog-feed",
         "cached pages may be stale",

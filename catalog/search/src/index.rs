@@ -20,6 +20,7 @@ use commits::MAX_PENDING;
 use copy::Follower;
 pub(crate) use copy::{Copies, FILE, LIST, file, list};
 use folder::OpenIndex;
+pub use lease::Candidate;
 use lease::Lease;
 use sqlx::postgres::PgListener;
 use storefront_service::database::Pool;
@@ -94,8 +95,7 @@ pub struct Indexer {
     pub is_migrated: CancellationToken,
     pub pool: Pool,
     pub folder: PathBuf,
-    /// `host:port` at which the other catalogs reach this one.
-    pub address: String,
+    pub candidate: Candidate,
     pub language: String,
     pub leadership: Leadership,
     pub current: Arc<CurrentIndex>,
@@ -128,7 +128,7 @@ impl Indexer {
                     let lost = self.stopping.child_token();
                     let renewal = AbortOnDropHandle::new(tokio::spawn(lease::renew(
                         self.pool.clone(),
-                        self.address.clone(),
+                        self.candidate.clone(),
                         lost.clone(),
                     )));
                     // A query on a broken connection would never end.
@@ -156,7 +156,7 @@ impl Indexer {
                 job.pause_until(RETRY, self.stopping.cancelled()).await;
             }
         }
-        let _ = timeout(RETRY, lease::release(&self.pool, &self.address)).await;
+        let _ = timeout(RETRY, lease::release(&self.pool, &self.candidate.address)).await;
     }
 
     async fn claim(&self) -> anyhow::Result<Lease> {
@@ -164,7 +164,7 @@ impl Indexer {
             database::migrate(&self.pool).await?;
             self.is_migrated.cancel();
         }
-        Ok(lease::claim(&self.pool, &self.address).await?)
+        Ok(lease::claim(&self.pool, &self.candidate).await?)
     }
 
     async fn open_last(&self) -> anyhow::Result<()> {

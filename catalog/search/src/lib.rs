@@ -13,7 +13,7 @@ pub mod stock;
 mod stock_feed;
 pub mod view;
 
-pub use index::Indexer;
+pub use index::{Candidate, Indexer};
 pub use routes::routes;
 pub use staff_routes::staff_routes;
 pub use state::Catalog;

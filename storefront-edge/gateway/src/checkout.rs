@@ -109,7 +109,6 @@ async fn send(
     headers: &HeaderMap,
     body: Bytes,
 ) -> Result<Answer, Problem> {
-    let instances = shop.orders_for(headers);
     let ask = |instance, attempt: Attempt| {
         let body = body.clone();
         async move {
@@ -126,7 +125,8 @@ async fn send(
             call.await
         }
     };
-    let answer = checkout_retries::send(|| shop.upstream.targets(&instances), ask).await;
+    let targets = || shop.upstream.targets(&shop.orders_for(headers));
+    let answer = checkout_retries::send(targets, ask).await;
     answer.map_err(|unanswered| match unanswered {
         Unanswered::Unknown => Problem::new(ProblemType::UnknownOutcome).detail(
             "The order may have been placed. Repeat the same request: it cannot create a second order.",

@@ -9,6 +9,7 @@ pub mod checkout;
 pub mod cookies;
 pub mod drafts;
 pub mod origin;
+pub mod region_health;
 pub mod session;
 pub mod sign_in;
 pub mod stock;

@@ -45,15 +45,17 @@ pub struct Storefront {
 }
 
 impl Storefront {
-    /// Instances of `orders`, with the region of the shopper's cart first.
+    /// Instances of `orders`, with the region of the shopper's cart first, unless it cannot sell.
     pub(crate) fn orders_for(&self, headers: &HeaderMap) -> Vec<&str> {
         let session = self.sessions.of(headers);
-        self.orders_in(session.as_ref().map_or(&self.region, |claims| &claims.home))
+        let home = session.as_ref().map_or(&self.region, |claims| &claims.home);
+        self.upstream.selling_first(self.orders_in(home))
     }
 
-    /// Instances of `orders`, with the region of PostgreSQL first.
+    /// Instances of `orders`, with the region of PostgreSQL's primary first.
     pub(crate) fn orders_beside_database(&self) -> Vec<&str> {
-        self.orders_in(self.database_region.as_ref().unwrap_or(&self.region))
+        let guess = self.database_region.as_ref().unwrap_or(&self.region);
+        self.upstream.beside_primary(self.orders_in(guess))
     }
 
     /// Instances of `orders`, sorted by preference: those of `first`, then this region, then the
@@ -90,9 +92,10 @@ impl Storefront {
         headers: &HeaderMap,
         body: Bytes,
     ) -> Result<Answer, Problem> {
-        let instances = match &self.database_region {
-            Some(region) if is_about_placed_orders(target.1) => self.orders_in(region),
-            _ => self.orders_for(headers),
+        let instances = match (is_about_placed_orders(target.1), &self.database_region) {
+            (true, Some(_)) => self.orders_beside_database(),
+            (true, None) => self.upstream.beside_primary(self.orders_for(headers)),
+            (false, _) => self.orders_for(headers),
         };
         let repeat = Repeat::of(&target.0);
         let ask = |instance| {

@@ -28,6 +28,7 @@ mod personal;
 mod prices;
 mod providers;
 mod purging;
+mod regions;
 mod scripted;
 mod second_tier;
 mod sellers;

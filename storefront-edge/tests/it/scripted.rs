@@ -8,15 +8,17 @@ use std::{
 };
 
 use axum::{
-    Router,
+    Json, Router,
     body::Body,
     extract::Request,
     response::{IntoResponse, Response},
+    routing::get,
 };
 use clap::Parser;
 use http::{HeaderMap, StatusCode};
 use storefront_edge::{Config, run};
 use storefront_service::Listeners;
+use storefront_tls::failover::{REPORT_PATH, Report};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
@@ -46,6 +48,8 @@ pub(crate) struct Scripted {
     pub(crate) address: String,
     asked: Arc<Mutex<Vec<Asked>>>,
     script: Arc<Mutex<Script>>,
+    /// `None`: the service is of an earlier release.
+    report: Arc<Mutex<Option<Report>>>,
 }
 
 impl Scripted {
@@ -60,9 +64,16 @@ impl Scripted {
             address,
             asked: Arc::default(),
             script: Arc::new(Mutex::new(script)),
+            report: Arc::default(),
+        };
+        let report = service.report.clone();
+        let report = move || async move {
+            let report = report.lock().unwrap().clone();
+            report.map(Json).ok_or(StatusCode::NOT_FOUND)
         };
         let answering = service.clone();
-        let routes = Router::new().fallback(move |request: Request| {
+        let routes = Router::new().route(REPORT_PATH, get(report));
+        let routes = routes.fallback(move |request: Request| {
             let asked = Asked {
                 path: request.uri().path_and_query().unwrap().to_string(),
                 headers: request.headers().clone(),
@@ -80,6 +91,11 @@ impl Scripted {
         F: Future<Output = Response> + Send + 'static,
     {
         *self.script.lock().unwrap() = Arc::new(move |asked| Box::pin(script(asked)));
+    }
+
+    /// Sets the response to the edge's probes.
+    pub(crate) fn report(&self, report: Report) {
+        *self.report.lock().unwrap() = Some(report);
     }
 
     /// Returns the same response to every request.

@@ -18,6 +18,10 @@ pub const DEADLINE: Duration = Duration::from_secs(15);
 /// Applies while no attempt may have bought the cart, so that the shopper soon learns what to do.
 const DEADLINE_IF_REFUSED: Duration = Duration::from_secs(4);
 
+/// The same if another instance is preferred by now, because the first one cannot reach the leader. It
+/// leaves the time for a whole attempt.
+const DEADLINE_IF_REROUTED: Duration = DEADLINE.saturating_sub(ATTEMPT);
+
 /// Timeout of one attempt. `orders` waits several seconds for a new leader of the inventory. The
 /// rest of [`DEADLINE`] is enough for another region.
 const ATTEMPT: Duration = Duration::from_secs(9);
@@ -48,6 +52,7 @@ pub async fn send<I, T, E, F>(
     ask: impl Fn(Target<I>, Attempt) -> F,
 ) -> Result<T, Unanswered>
 where
+    I: Copy + PartialEq,
     T: HasStatus,
     E: Failure,
     F: Future<Output = Result<T, E>>,
@@ -71,11 +76,14 @@ where
         }
     };
     let mut refusal = None;
+    let mut preferred = None;
+    let first = |targets: &[Target<I>]| targets.first().map(|target| target.instance);
     for round in 0..ROUNDS {
         if round > 0 {
             let pause = FIRST_PAUSE * 2_u32.pow(round - 1);
             let deadline = match may_have_bought.load(Ordering::Relaxed) {
                 true => DEADLINE,
+                false if first(&targets()) != preferred => DEADLINE_IF_REROUTED,
                 false => DEADLINE_IF_REFUSED,
             };
             if began.elapsed() + pause >= deadline {
@@ -83,7 +91,9 @@ where
             }
             tokio::time::sleep(pause).await;
         }
-        let answer = first_answer(targets(), Repeat::IfUnanswered, ask, || true).await;
+        let targets = targets();
+        preferred = first(&targets);
+        let answer = first_answer(targets, Repeat::IfUnanswered, ask, || true).await;
         match answer.and_then(Result::ok) {
             Some(answer) if answer.status() == StatusCode::SERVICE_UNAVAILABLE => {
                 refusal = Some(answer);

@@ -24,7 +24,7 @@ pub struct Service {
     upstream: Upstream,
     /// `host:port`, the region's own first.
     addresses: Vec<String>,
-    /// The same addresses, with those in the region of PostgreSQL first.
+    /// The same addresses, with the first guess of those beside the primary first.
     by_database: Vec<String>,
     /// Tells the shopper what to do while no instance responds.
     advice: &'static str,
@@ -94,10 +94,12 @@ impl Service {
         body: Bytes,
     ) -> Result<Answer, Problem> {
         let addresses = match stays_in_region(target.1) {
-            true => &self.addresses,
-            false => &self.by_database,
+            true => self.addresses.iter().map(String::as_str).collect(),
+            false => {
+                let guess = self.by_database.iter().map(String::as_str);
+                self.upstream.beside_primary(guess.collect())
+            }
         };
-        let addresses: Vec<&str> = addresses.iter().map(String::as_str).collect();
         // All instances use the same database, so another one would send the same error.
         let only_reads = target.0.is_safe() || target.1 == catalog_api::paths::GOODS;
         let repeat = if only_reads {

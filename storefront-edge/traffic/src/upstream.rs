@@ -7,9 +7,13 @@ mod failover;
 mod health_probe;
 mod instance;
 mod permits;
+mod primary;
 mod upload;
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{Arc, OnceLock},
+    time::Duration,
+};
 
 use axum::body::Body;
 use http::{HeaderName, HeaderValue, Request, Response};
@@ -21,7 +25,7 @@ use hyper_util::{
 use storefront_service::DEADLINE_HEADER;
 use storefront_tls::{
     Connector,
-    failover::{BreakerSettings, Failure, Reached},
+    failover::{BreakerSettings, Failure, Primary, Reached},
     keep_resolved, service_connector,
 };
 use tower::retry::budget::{Budget, TpsBudget};
@@ -135,6 +139,7 @@ impl Protection {
 pub struct Upstream {
     client: Client<Connector, Body>,
     instances: Arc<Instances>,
+    primary: Arc<OnceLock<Primary>>,
     retries: Arc<TpsBudget>,
     /// Send the remaining time along, so that a service does not work for clients that have given
     /// up.
@@ -157,6 +162,7 @@ impl Upstream {
             client: client.build(connector),
             sends_deadline: protection.limits.is_some(),
             instances: Arc::new(Instances::new(protection)),
+            primary: Arc::default(),
             retries: Arc::new(TpsBudget::new(
                 RETRY_WINDOW,
                 RETRIES_PER_SECOND,

@@ -1,10 +1,11 @@
 //! One catalog writes the search index. It renews a lease in PostgreSQL, and another one takes over
-//! if it stops.
+//! if it stops. The writer also runs imports, so a catalog beside the primary takes over from a far one.
 
 use std::time::Duration;
 
 use sqlx::Row;
 use storefront_service::database::Pool;
+use storefront_tls::failover::Primary;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
@@ -23,21 +24,32 @@ pub(super) enum Lease {
     Other(String),
 }
 
-/// Takes or renews the lease for the catalog at `address`, if no other one has it.
-pub(super) async fn claim(pool: &Pool, address: &str) -> Result<Lease, sqlx::Error> {
-    timeout(PATIENCE, take(pool, address))
+/// A catalog that wants the lease.
+#[derive(Clone, Debug)]
+pub struct Candidate {
+    /// `host:port` at which the other catalogs reach it.
+    pub address: String,
+    pub region: String,
+    pub primary: Primary,
+}
+
+/// Takes or renews the lease, if no other catalog has it.
+pub(super) async fn claim(pool: &Pool, candidate: &Candidate) -> Result<Lease, sqlx::Error> {
+    timeout(PATIENCE, take(pool, candidate))
         .await
         .unwrap_or(Err(sqlx::Error::PoolTimedOut))
 }
 
-async fn take(pool: &Pool, address: &str) -> Result<Lease, sqlx::Error> {
-    let claim = "insert into index_writer (address, renewed_at) values ($1, now())
-         on conflict (only_row) do update set address = $1, renewed_at = now()
+async fn take(pool: &Pool, candidate: &Candidate) -> Result<Lease, sqlx::Error> {
+    let claim = "insert into index_writer (address, renewed_at, is_far) values ($1, now(), $3)
+         on conflict (only_row) do update set address = $1, renewed_at = now(), is_far = $3
              where index_writer.address = $1 or index_writer.renewed_at < now() - make_interval(secs => $2)
+                 or index_writer.is_far and not $3 and not exists (select from product_import where state in ('checking', 'applying'))
          returning address";
     if sqlx::query(claim)
-        .bind(address)
+        .bind(&candidate.address)
         .bind(EXPIRY.as_secs_f64())
+        .bind(candidate.primary.is_far(&candidate.region))
         .fetch_optional(pool)
         .await?
         .is_some()
@@ -52,11 +64,11 @@ async fn take(pool: &Pool, address: &str) -> Result<Lease, sqlx::Error> {
 
 /// Renews the lease until another catalog has it, or PostgreSQL was away for too long. Then cancels
 /// `lost`.
-pub(super) async fn renew(pool: Pool, address: String, lost: CancellationToken) {
+pub(super) async fn renew(pool: Pool, candidate: Candidate, lost: CancellationToken) {
     let mut renewed = Instant::now();
     while renewed.elapsed() < EXPIRY {
         sleep(RENEWAL).await;
-        match claim(&pool, &address).await {
+        match claim(&pool, &candidate).await {
             Ok(Lease::Own) => renewed = Instant::now(),
             Ok(Lease::Other(writer)) => {
                 tracing::info!(writer, "another catalog writes the search index now");

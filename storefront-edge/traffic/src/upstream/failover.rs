@@ -25,7 +25,7 @@ impl Failure for UpstreamError {
 impl Upstream {
     /// `addresses` have the preferred one first. Those that failed recently come last.
     pub fn targets<'a>(&self, addresses: &[&'a str]) -> Vec<Target<'a>> {
-        let health = |address: &str| self.instances.get(address).health.clone();
+        let health = |address: &str| self.health(address);
         let mut targets = Target::in_order(addresses.iter().copied(), health);
         if Caller::current().is_optional {
             targets.truncate(1);

@@ -230,7 +230,7 @@ impl Instance {
         metrics::gauge!("edge_upstream_state", "upstream" => self.address.clone()).set(number);
     }
 
-    fn report(&self, changed: State) {
+    pub(super) fn report(&self, changed: State) {
         self.publish(changed);
         self.health.log_change(&self.address, changed);
     }

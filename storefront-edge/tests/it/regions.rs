@@ -1,0 +1,114 @@
+//! The edge follows the reports of `orders`: to the primary, and around an instance that cannot sell.
+
+use std::time::Duration;
+
+use serde_json::Value;
+use storefront_tls::failover::{DatabaseReport, Report};
+
+use crate::{
+    scripted::{Edge, Scripted, catalog, eventually, plain},
+    sessions,
+};
+
+fn report(region: &str, round_trip_ms: u64) -> Report {
+    Report {
+        region: region.to_owned(),
+        database: Some(DatabaseReport {
+            round_trip_us: round_trip_ms * 1_000,
+            ..DatabaseReport::default()
+        }),
+        ..Report::default()
+    }
+}
+
+fn without_leader(region: &str) -> Report {
+    Report {
+        cannot_sell: Some("no leader".to_owned()),
+        ..report(region, 1)
+    }
+}
+
+/// Each instance responds with its region.
+async fn start(more: &[&str]) -> (Edge, [Scripted; 2]) {
+    let eu = Scripted::start(|_| async { plain(201, "eu") }).await;
+    let us = Scripted::start(|_| async { plain(201, "us") }).await;
+    let catalog = catalog(|_| async { plain(404, "") }).await;
+    let edge = Edge::start(&catalog, &[&eu, &us], &[], more).await;
+    (edge, [eu, us])
+}
+
+async fn health_becomes(edge: &Edge, expected: (u16, &str)) {
+    eventually(async || {
+        let (code, _, body) = edge.get("/health/region").await;
+        let body: Value = serde_json::from_str(&body).unwrap();
+        (code, body["status"].as_str().unwrap()) == expected
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn requests_about_placed_orders_follow_the_primary_there_and_back() {
+    let (edge, [eu, us]) = start(&["--database-region", "eu"]).await;
+    for (primary, [from_eu, from_us]) in [("us", [80, 1]), ("eu", [1, 80])] {
+        eu.report(report("eu", from_eu));
+        us.report(report("us", from_us));
+        eventually(async || {
+            let request = edge.http.get(format!("{}/v1/orders", edge.base));
+            let response = request.bearer_auth(sessions::token("eu")).send().await;
+            response.unwrap().text().await.unwrap() == primary
+        })
+        .await;
+    }
+}
+
+#[tokio::test]
+async fn a_checkout_that_waited_in_vain_for_the_leader_goes_to_another_region() {
+    let (edge, [eu, us]) = start(&[]).await;
+    us.report(Report {
+        is_steady: true,
+        ..report("us", 1)
+    });
+    let cut_off = eu.clone();
+    eu.answer(move |_| {
+        cut_off.report(without_leader("eu"));
+        async {
+            // As long as `orders` waits for a leader.
+            tokio::time::sleep(Duration::from_secs(5)).await;
+            plain(503, "no leader")
+        }
+    });
+    for key in ["first", "second"] {
+        let (status, _, region) = edge.check_out(key).await.unwrap();
+        assert_eq!((status, region.as_str()), (201, "us"));
+    }
+    assert_eq!(eu.times("/v1/orders/checkout"), 1);
+}
+
+#[tokio::test]
+async fn a_region_is_healthy_while_it_reaches_an_instance_that_sells_and_is_not_drained() {
+    let (edge, [eu, us]) = start(&[]).await;
+    health_becomes(&edge, (200, "sells")).await;
+
+    eu.report(without_leader("eu"));
+    us.report(without_leader("us"));
+    health_becomes(&edge, (503, "cannot_sell")).await;
+    eventually(async || {
+        let ready = edge.http.get(format!("{}/readyz", edge.admin)).send().await;
+        ready.unwrap().text().await.unwrap().contains("no leader")
+    })
+    .await;
+
+    us.report(Report {
+        drained: ["eu".to_owned()].into(),
+        ..report("us", 1)
+    });
+    health_becomes(&edge, (503, "drained")).await;
+
+    us.report(report("us", 1));
+    health_becomes(&edge, (200, "sells")).await;
+    let (_, _, region) = edge.check_out("key").await.unwrap();
+    assert_eq!(
+        region, "eu",
+        "a cart moves only to an instance that is steady"
+    );
+}

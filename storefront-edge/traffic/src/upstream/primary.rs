@@ -1,0 +1,64 @@
+//! Probes the instances in the background. Their reports say where PostgreSQL's primary is, and who can
+//! sell.
+
+use std::sync::Arc;
+
+use storefront_tls::{
+    HttpClient,
+    failover::{Health, PROBE_OFTEN, PROBE_RARELY, Primary, Report, probe_instance},
+    service_connector,
+};
+use tokio::task::JoinSet;
+
+use super::Upstream;
+
+impl Upstream {
+    pub fn health(&self, address: &str) -> Arc<Health> {
+        self.instances.get(address).health.clone()
+    }
+
+    /// Probes the instances of `orders` and of the other services. Never returns.
+    pub async fn probe(self, orders: Vec<String>, others: Vec<String>) {
+        let measured = orders.iter().map(|address| self.health(address));
+        self.primary.get_or_init(|| Primary::measured_by(measured));
+        let http = HttpClient::new(service_connector());
+        let orders = orders.into_iter().map(|address| (address, PROBE_OFTEN));
+        let others = others.into_iter().map(|address| (address, PROBE_RARELY));
+        let probe = |(address, pause): (String, _)| {
+            let instance = self.instances.get(&address);
+            let http = http.clone();
+            async move {
+                let changed = |state| instance.report(state);
+                probe_instance(&http, &address, &instance.health, pause, changed).await;
+            }
+        };
+        let probes: JoinSet<()> = orders.chain(others).map(probe).collect();
+        probes.join_all().await;
+    }
+
+    /// Moves the instances that are nearest to the primary to the front. The given order is the first
+    /// guess.
+    pub fn beside_primary<'a>(&self, mut addresses: Vec<&'a str>) -> Vec<&'a str> {
+        if let Some(primary) = self.primary.get() {
+            primary.sort(&mut addresses, |address| self.health(address));
+        }
+        addresses
+    }
+
+    /// Moves the instances of `orders` that cannot reach the inventory's leader to the end, if another
+    /// one is steady. When the leader is gone for all, they notice it at different times, and that must
+    /// move no cart.
+    pub fn selling_first<'a>(&self, mut addresses: Vec<&'a str>) -> Vec<&'a str> {
+        let says = |address: &str, what: fn(&Report) -> bool| {
+            let health = self.health(address);
+            health.report().is_some_and(|report| what(&report)) && !health.looks_bad()
+        };
+        if addresses
+            .iter()
+            .any(|at| says(at, |report| report.is_steady))
+        {
+            addresses.sort_by_cached_key(|at| says(at, |report| report.cannot_sell.is_some()));
+        }
+        addresses
+    }
+}
