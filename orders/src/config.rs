@@ -30,12 +30,19 @@ pub enum Command {
     /// Record every accepted order that PostgreSQL lacks
     ///
     /// The services do this all the time. Use the command when none of them runs, or to see which
-    /// orders cannot be recorded. It is safe to repeat.
+    /// orders cannot be recorded. After a restore of the inventory, it also sells the units of later
+    /// orders again, and then lets the inventory sell. It is safe to repeat.
     ///
     /// Exit codes: 0 PostgreSQL has every accepted order, 1 PostgreSQL or the inventory does not
     /// answer, 2 wrong usage, 4 some confirmed reservations remain, because no checkout made them
     /// or PostgreSQL refuses them. `chaos audit` lists them.
     Reconcile(ReconcileArgs),
+    /// Give out invoice numbers again after PostgreSQL went back in time
+    ///
+    /// Without --skip-numbers, it lists the orders that the shop recorded again, and changes nothing.
+    ///
+    /// Exit codes: 0 no numbers are on hold, 1 the command failed, 2 wrong usage, 4 they are on hold.
+    Resume(ResumeArgs),
     /// Move old orders and changes of stock from PostgreSQL into compressed files, one JSON object
     /// a line
     ///
@@ -106,16 +113,26 @@ pub struct ReconcileArgs {
     pub inventory: Vec<String>,
     #[command(flatten)]
     pub inventory_tls: InventoryTlsArgs,
-    /// After a restore: the time of the backup, such as 2026-12-31T03:17:00Z. Also sells the units
-    /// of later orders again
+    /// Sell the units of orders since this time again, such as 2026-12-31T03:17:00Z. Default for a
+    /// restored inventory: the time of its snapshot
     #[arg(long, value_parser = time_of_backup)]
     pub since: Option<OffsetDateTime>,
     #[arg(long, value_enum, default_value_t = Output::Table)]
     pub output: Output,
 }
 
+#[derive(Clone, Debug, clap::Args)]
+pub struct ResumeArgs {
+    #[command(flatten)]
+    pub database: DatabaseArgs,
+    /// Numbers to leave out in each series of invoices and credit notes: at least as many as the shop
+    /// may have issued in the lost time
+    #[arg(long, value_parser = clap::value_parser!(i64).range(0..=1_000_000))]
+    pub skip_numbers: Option<i64>,
+}
+
 /// The clock of the machine that made the backup may be ahead by this.
-const MAX_SKEW: Duration = Duration::from_secs(60);
+pub(crate) const MAX_SKEW: Duration = Duration::from_secs(60);
 
 fn time_of_backup(text: &str) -> Result<OffsetDateTime, String> {
     let time = OffsetDateTime::parse(text, &Rfc3339)

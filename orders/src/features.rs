@@ -17,9 +17,10 @@ use orders_records::{OrderLinks, OrderStore, PaymentStore, Settlement, StateStor
 use orders_settings::{AssistantStore, BusinessStore, CurrentSettings, SettingStore};
 use orders_stock::{Deliveries, Digital, Receipts, StockHistory};
 use redis::aio::ConnectionManager;
-use storefront_service::{background_context, connect_redis, jobs::Jobs};
+use storefront_service::{Readiness, background_context, connect_redis, jobs::Jobs};
+use storefront_tls::Tls;
 
-use crate::{config::ServeArgs, routes::PerFeature, webhook};
+use crate::{config::ServeArgs, report, routes::PerFeature, webhook};
 
 /// Redis normally answers within a millisecond. After this time, a command has failed.
 const REDIS_TIMEOUT: Duration = Duration::from_millis(250);
@@ -32,6 +33,7 @@ pub(crate) struct Features {
     pub(crate) checkout: orders_checkout::App,
     fulfilment: orders_fulfilment::App,
     webhook: webhook::App,
+    tls: Option<Tls>,
 }
 
 impl Features {
@@ -43,8 +45,8 @@ impl Features {
     ) -> anyhow::Result<Self> {
         let states = StateStore::new(sql.clone());
         let links = OrderLinks::new(sql.clone(), &args.shop_url);
-        let inventory = InventoryClient::new(args.inventory.clone())
-            .with_tls(args.inventory_tls.clone().open()?.as_ref());
+        let tls = args.inventory_tls.clone().open()?;
+        let inventory = InventoryClient::new(args.inventory.clone()).with_tls(tls.as_ref());
         let states = states.with_inventory(inventory.clone());
         let redis = connect_redis(&args.redis_url, orders_db::scaled(REDIS_TIMEOUT))?;
         let references = References::new(redis.clone());
@@ -60,6 +62,7 @@ impl Features {
             store: orders.clone(),
             acknowledger: Acknowledger::start(orders.clone(), inventory.clone(), jobs),
             settlement: settlement.clone(),
+            is_far: jobs.is_far().subscribe(),
         };
         let checkouts = checkouts(args, live_orders, &current, &inventory, redis);
         let catalog = CatalogClient::new(&args.catalog);
@@ -150,10 +153,18 @@ impl Features {
                 checkouts,
             },
             webhook: webhook::App { payments, ledger },
+            tls,
         })
     }
 
-    pub(crate) fn start_early_jobs(&self, jobs: &mut Jobs, args: &ServeArgs) {
+    pub(crate) fn start_early_jobs(
+        &self,
+        jobs: &mut Jobs,
+        args: &ServeArgs,
+        readiness: &Readiness,
+    ) {
+        let inventory = (&self.records.inventory, self.tls.clone());
+        report::start_jobs(jobs, readiness, &self.stock.sql, inventory);
         orders_settings::start_early_jobs(jobs, &self.settings);
         orders_checkout::start_early_jobs(jobs, &self.checkout);
         orders_records::start_early_jobs(

@@ -5,13 +5,15 @@ mod config;
 mod features;
 pub mod program;
 mod reconcile;
+mod report;
+mod resume;
 mod routes;
 mod schema;
 mod serve;
 mod webhook;
 
 pub use archive::{ArchiveArgs, archive};
-pub use config::{Command, Config, ReconcileArgs, ServeArgs};
+pub use config::{Command, Config, ReconcileArgs, ResumeArgs, ServeArgs};
 pub use orders_finance::{LedgerArgs, compare_ledger};
 pub use orders_outbox::{EventArgs, KafkaSecurityArgs, OutboxArgs, event_schemas, outbox_tool};
 pub use orders_payments::{CaptureTime, PaymentArgs, ProviderName, SandboxArgs, serve_sandbox};

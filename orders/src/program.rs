@@ -6,7 +6,8 @@ use anyhow::anyhow;
 use storefront_service::{Instance, end_with_closed_output};
 
 use crate::{
-    Command, Config, archive, compare_ledger, outbox_tool, run_once, serve, serve_sandbox,
+    Command, Config, archive, compare_ledger, outbox_tool, resume::resume, run_once, serve,
+    serve_sandbox,
 };
 
 #[tokio::main]
@@ -39,6 +40,7 @@ async fn run(config: Config) -> anyhow::Result<ExitCode> {
             Ok(ExitCode::SUCCESS)
         }
         Command::Reconcile(args) => run_once(args).await,
+        Command::Resume(args) => resume(args).await,
         Command::Ledger(args) => compare_ledger(*args).await,
         Command::Archive(args) => archive(args).await,
         Command::Outbox(args) => outbox_tool(args).await.map(|()| ExitCode::SUCCESS),

@@ -9,7 +9,9 @@ use anyhow::Context;
 use inventory_api::InventoryClient;
 use orders_records::{OrderRecovery, OrderStore, Pass};
 
-use crate::config::ReconcileArgs;
+use storefront_service::background_context;
+
+use crate::config::{MAX_SKEW, ReconcileArgs};
 
 /// `orders reconcile`: one pass, with a report.
 pub async fn run_once(args: ReconcileArgs) -> anyhow::Result<ExitCode> {
@@ -17,19 +19,33 @@ pub async fn run_once(args: ReconcileArgs) -> anyhow::Result<ExitCode> {
         InventoryClient::new(args.inventory).with_tls(args.inventory_tls.open()?.as_ref());
     let sql = orders_db::pool(&args.database.url)?;
     crate::schema::migrate_for_command(&args.database.url).await?;
-    let sold_again = match args.since {
-        Some(since) => Some(restored::repeat_since(&args.database.url, &inventory, since).await?),
+    let context = background_context();
+    let placement = inventory.placement(&context).await;
+    let placement = placement
+        .context("the inventory does not answer; repeat the command")?
+        .unwrap_or_default();
+    let snapshot = placement.restored_at.map(|at| at - MAX_SKEW);
+    let sold_again = match args.since.or(snapshot) {
+        Some(since) => {
+            restored::fence(&args.database.url, &placement).await?;
+            Some(restored::repeat_since(&args.database.url, &inventory, since).await?)
+        }
         None => None,
     };
     let pass = OrderRecovery {
         store: OrderStore::new(sql),
-        inventory,
+        inventory: inventory.clone(),
         claims: None,
     }
     .pass(0)
     .await;
     let pass =
         pass.context("some orders may be recorded already; repeat the command for the others")?;
+    if snapshot.is_some() {
+        let opened = inventory.reconciled(&context).await;
+        opened.context("the inventory does not sell yet; repeat the command")?;
+        eprintln!("The inventory sells again.");
+    }
     report::print(
         &Report {
             pass: &pass,

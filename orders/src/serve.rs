@@ -30,6 +30,7 @@ pub async fn serve(
 /// Starts the jobs, and returns them with the routes. Tests poll the routes without a server.
 pub fn assemble(args: &ServeArgs, readiness: &Readiness) -> anyhow::Result<(Router, Jobs)> {
     args.service.install()?;
+    let readiness = &readiness.clone().in_region(args.region.as_str());
     begin_counters();
     let relays = orders_outbox::relays(
         &args.events,
@@ -63,7 +64,7 @@ pub fn assemble(args: &ServeArgs, readiness: &Readiness) -> anyhow::Result<(Rout
         &sql,
         orders_db::watch,
     );
-    features.start_early_jobs(&mut jobs, args);
+    features.start_early_jobs(&mut jobs, args, readiness);
     jobs.wait_for(keeper.is_migrated.cancelled_owned());
     orders_outbox::start_jobs(&mut jobs, relays);
     features.start_jobs(&mut jobs);

@@ -42,7 +42,7 @@ pub fn start_jobs(jobs: &mut Jobs, app: &App, payments: &PaymentRecovery) {
 }
 
 fn start_payments(jobs: &mut Jobs, payments: &PaymentRecovery) {
-    jobs.start(
+    jobs.start_beside_primary(
         "captures",
         "payments are not captured",
         payments,
@@ -60,7 +60,7 @@ fn start_payments(jobs: &mut Jobs, payments: &PaymentRecovery) {
         &payments.contacts,
         low_priority(HoldContacts::run),
     );
-    jobs.start(
+    jobs.start_beside_primary(
         "authorisations",
         "expired authorisations go unnoticed",
         payments,

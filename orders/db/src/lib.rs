@@ -73,7 +73,10 @@ pub fn pool(url: &str) -> Result<Connections, sqlx::Error> {
     // the table grows. Every statement has an index. A query that has to read a whole small table
     // then seems so expensive that PostgreSQL would compile it, which takes up to a second.
     let plans = [("enable_seqscan", "off"), ("jit", "off")];
-    let session = Session::new(bounds.into_iter().chain(plans).chain(NOTICED_WHEN_GONE));
+    // The trigger `hold_after_rewind` reads it.
+    let holds = [("storefront.holds_after_rewind", "yes")];
+    let settings = bounds.into_iter().chain(plans).chain(holds);
+    let session = Session::new(settings.chain(NOTICED_WHEN_GONE));
     let options = url.parse::<PgConnectOptions>()?.application_name("orders");
     Ok(Connections::new(options, session))
 }

@@ -9,7 +9,7 @@ use crate::{
 };
 
 pub fn start_jobs(jobs: &mut Jobs, app: &App) {
-    jobs.start(
+    jobs.start_beside_primary(
         "order-batches",
         "bulk actions and delayed refunds of staff are late",
         app,

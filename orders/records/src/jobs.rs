@@ -8,7 +8,7 @@ use crate::{
     index_new_words,
     recovery::{
         claims::Claims, effects::Effects, orders::OrderRecovery, refund::Refunds,
-        unpaid::run as expire_unpaid,
+        rewind::RewindGuard, unpaid::run as expire_unpaid,
     },
 };
 
@@ -35,19 +35,30 @@ pub fn start_jobs(jobs: &mut Jobs, app: &App) {
             settlement: app.settlement.clone(),
         },
     };
+    let guard = RewindGuard {
+        sql: app.states.sql.clone(),
+        store: app.orders.clone(),
+        inventory: app.inventory.clone(),
+    };
     jobs.start(
+        "rewind",
+        "invoice numbers or licence keys may be on hold",
+        &guard,
+        low_priority(RewindGuard::run),
+    );
+    jobs.start_beside_primary(
         "unpaid",
         "unpaid orders do not expire",
         &app.states,
         expire_unpaid,
     );
-    jobs.start(
+    jobs.start_beside_primary(
         "effects",
         "refunds or restocks are late",
         &effects,
         Effects::run,
     );
-    jobs.start(
+    jobs.start_beside_primary(
         "order-words",
         "the search for orders becomes slow",
         &app.states.sql,

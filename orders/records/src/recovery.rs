@@ -6,4 +6,5 @@ mod coupon_use;
 pub(crate) mod effects;
 pub(crate) mod orders;
 pub(crate) mod refund;
+pub(crate) mod rewind;
 pub(crate) mod unpaid;

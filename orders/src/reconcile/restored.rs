@@ -1,10 +1,13 @@
 //! After a restore, the inventory is older than PostgreSQL. Repeats in the inventory what only
 //! PostgreSQL knows.
 
+use std::time::Duration;
+
 use anyhow::Context;
 use futures_util::TryStreamExt;
 use inventory_api::{
-    BatchRequest, CommandRequest, InventoryClient, OutcomeCode, PurchaseRequest, ReservationCommand,
+    BatchRequest, CommandRequest, InventoryClient, OutcomeCode, Placement, PurchaseRequest,
+    ReservationCommand,
 };
 use orders_checkout::{purchase_lines, successor};
 use orders_stock::book_again_since;
@@ -40,6 +43,23 @@ pub(crate) struct SoldAgain {
 }
 
 type Row = (Uuid, Vec<String>, Vec<i64>);
+
+/// `orders` reads the fence each second, and then records what the old cluster has still accepted.
+const FENCE_DELAY: Duration = Duration::from_secs(3);
+
+/// Makes all instances of `orders` ignore the cluster that this one replaces. It may only be cut off.
+pub(crate) async fn fence(url: &str, placement: &Placement) -> anyhow::Result<()> {
+    let mut sql = PgConnection::connect(url).await?;
+    let fence = sqlx::query("update rewind_guard set inventory_term = $1");
+    fence
+        .bind(placement.term.cast_signed())
+        .execute(&mut sql)
+        .await?;
+    if placement.restored_at.is_some() {
+        tokio::time::sleep(FENCE_DELAY).await;
+    }
+    Ok(())
+}
 
 /// Sells the units of all orders that PostgreSQL has recorded since the backup. Orders that the
 /// inventory knows stay as they are.
@@ -86,7 +106,7 @@ async fn sell(inventory: &InventoryClient, rows: Vec<Row>) -> anyhow::Result<Sol
         })
     };
     let known = inventory
-        .batch(
+        .reconcile_batch(
             &context,
             &BatchRequest {
                 commands: rows.iter().map(confirm).collect(),
@@ -125,7 +145,7 @@ async fn sell(inventory: &InventoryClient, rows: Vec<Row>) -> anyhow::Result<Sol
             .collect();
         for (purchase, outcome) in purchases.iter().zip(
             inventory
-                .batch(&context, &BatchRequest { commands })
+                .reconcile_batch(&context, &BatchRequest { commands })
                 .await?,
         ) {
             if outcome.outcome == OutcomeCode::Ok {

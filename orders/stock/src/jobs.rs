@@ -15,37 +15,37 @@ pub fn start_jobs(jobs: &mut Jobs, app: &App) {
         states: app.states.clone(),
         inventory: app.inventory.clone(),
     };
-    jobs.start(
+    jobs.start_beside_primary(
         "coupons",
         "changed limits of coupons do not apply",
         &stores,
         run_coupon_stock,
     );
-    jobs.start(
+    jobs.start_beside_primary(
         "gift-cards",
         "new gift cards have no balance, or blocked ones keep it",
         &stores,
         run_gift_cards,
     );
-    jobs.start(
+    jobs.start_beside_primary(
         "deliveries",
         "received units are not in stock",
         &app.receipts,
         Receipts::run,
     );
-    jobs.start(
+    jobs.start_beside_primary(
         "digital-goods",
         "a shopper waits for digital goods",
         &provider,
         low_priority(Provider::run),
     );
-    jobs.start(
+    jobs.start_beside_primary(
         "licence-keys",
         "new licence keys are not for sale",
         &provider,
         low_priority(Provider::stock_keys),
     );
-    jobs.start(
+    jobs.start_beside_primary(
         "stock-history",
         "the stock history is not current",
         &app.stock,

@@ -39,7 +39,7 @@ async fn has_available(running: &Running, sku: &str, units: u64) {
 }
 
 /// Sells a licence key with three keys, and gift cards.
-async fn sell_keys_and_cards(running: &Running, orders: &ServiceProcess) {
+pub(crate) async fn sell_keys_and_cards(running: &Running, orders: &ServiceProcess) {
     // 19 % of a price in dollars is tax.
     let market = json!({"id": "dollar", "currency": "USD", "countries": ["DE"], "default_country": "DE",
         "language": "en", "tax_included": true});

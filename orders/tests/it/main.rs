@@ -45,6 +45,7 @@ mod refunded_cards;
 mod refunds;
 mod registering;
 mod restoring;
+mod rewind;
 mod running;
 mod rush;
 mod sandbox;

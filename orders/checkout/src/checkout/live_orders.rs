@@ -5,6 +5,7 @@ use orders_api::{Contact, Order};
 use orders_db::{Connections, DatabaseError, fault};
 use orders_records::{EnteredCard, NewOrder, OrderStore, Settlement, gift_cards};
 use storefront_types::{IdempotencyKey, OrderId, ShopperId};
+use tokio::sync::watch;
 
 use super::Acknowledger;
 use crate::ports::Orders;
@@ -14,6 +15,8 @@ pub struct LiveOrders {
     pub store: OrderStore,
     pub acknowledger: Acknowledger,
     pub settlement: Settlement,
+    /// Another instance is nearer to the primary.
+    pub is_far: watch::Receiver<bool>,
 }
 
 #[async_trait]
@@ -29,9 +32,15 @@ impl Orders for LiveOrders {
         fault::after("acknowledge");
         if captures_now {
             let settlement = self.settlement.clone();
+            let is_far = *self.is_far.borrow();
             // The shopper need not wait for it. The recovery captures what this does not.
             tokio::spawn(async move {
-                if let Err(error) = settlement.capture(id, reference.as_deref()).await {
+                // From another continent, a capture would lock the order for seconds.
+                let done = match is_far {
+                    true => settlement.store.make_due(id).await.map_err(Into::into),
+                    false => settlement.capture(id, reference.as_deref()).await.map(drop),
+                };
+                if let Err(error) = done {
                     tracing::info!(%error, order = %id, "a payment is not captured yet; the recovery will do it");
                 }
             });

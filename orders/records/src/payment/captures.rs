@@ -108,6 +108,16 @@ impl PaymentStore {
             .collect())
     }
 
+    /// Leaves the first attempt to the next instance that claims payments.
+    pub async fn make_due(&self, order: OrderId) -> Result<(), DatabaseError> {
+        let due = sqlx::query(
+            "update payment set due_at = now() where order_id = $1 and state = 'authorised' and attempts = 0",
+        );
+        within(due.bind(order.uuid()).execute(&self.sql))
+            .await
+            .map(drop)
+    }
+
     /// Schedules the next attempt after a failure. Returns `false` if this was the last attempt.
     pub async fn put_off(&self, due: &Due, why: &str) -> Result<bool, DatabaseError> {
         if due.attempts >= MAX_ATTEMPTS {

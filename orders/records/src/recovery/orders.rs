@@ -117,7 +117,10 @@ impl OrderRecovery {
 
 /// Records the order of a confirmed reservation. `false`: no checkout made the reservation, or
 /// PostgreSQL refuses the order. Other orders do not wait for such a reservation.
-async fn record(store: &OrderStore, reservation: &Reservation) -> Result<bool, DatabaseError> {
+pub(super) async fn record(
+    store: &OrderStore,
+    reservation: &Reservation,
+) -> Result<bool, DatabaseError> {
     let Some(content) = AcceptedOrder::of(reservation) else {
         if reservation.memo.is_some() {
             tracing::error!(id = %reservation.id, "the memo of a confirmed reservation is unreadable; a newer version of `orders` may read it");

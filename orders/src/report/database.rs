@@ -1,0 +1,94 @@
+//! Measures the round trip to PostgreSQL's primary, and reads the state of its standbys.
+
+use std::time::Duration;
+
+use anyhow::{Context, ensure};
+use orders_db::{Connections, DatabaseError, scaled};
+use sqlx::{Executor, PgConnection};
+use storefront_service::{Readiness, jobs::Job};
+use storefront_tls::failover::{DatabaseReport, Standby};
+use tokio::time::{Instant, timeout};
+
+const EVERY: Duration = Duration::from_secs(1);
+
+/// Enough for seven round trips to another continent.
+const TIMEOUT: Duration = Duration::from_secs(2);
+
+/// A busy machine delays some round trips, so the shortest of several counts. One below `NEAR` is
+/// enough.
+const SAMPLES: usize = 3;
+const NEAR: Duration = Duration::from_millis(5);
+
+/// Without the role `pg_read_all_stats`, all columns but the name are null.
+const STANDBYS: &str = "
+    select nullif(current_setting('storefront.region', true), ''), application_name, coalesce(sync_state in ('sync', 'quorum'), false),
+        pg_wal_lsn_diff(pg_current_wal_flush_lsn(), flush_lsn)::bigint, (extract(epoch from flush_lag) * 1000)::bigint
+    from (select) one left join pg_stat_replication on state is distinct from 'backup'
+    order by application_name limit 16";
+
+type Row = (
+    Option<String>,
+    Option<String>,
+    bool,
+    Option<i64>,
+    Option<i64>,
+);
+
+/// Never returns.
+pub(super) async fn measure_regularly((sql, readiness): (Connections, Readiness), job: Job) {
+    let pass = || async {
+        let measured = timeout(scaled(TIMEOUT), measure(&sql)).await;
+        let measured = measured.context("PostgreSQL does not answer").flatten();
+        if let Ok(database) = &measured {
+            publish(database);
+        }
+        readiness.with_report(|report| report.database = measured.as_ref().ok().cloned());
+        measured.map(drop)
+    };
+    job.every(EVERY, pass).await;
+}
+
+async fn measure(sql: &Connections) -> anyhow::Result<DatabaseReport> {
+    ensure!(!orders_db::is_unavailable(), DatabaseError::Unavailable);
+    let mut sql = sql.acquire().await?;
+    let round_trip = round_trip(&mut sql).await?;
+    let rows: Vec<Row> = sqlx::query_as(STANDBYS).fetch_all(&mut *sql).await?;
+    let primary_region = rows.first().and_then(|(region, ..)| region.clone());
+    let standby = |(_, name, is_synchronous, bytes, ms): Row| {
+        Some(Standby {
+            name: name?,
+            is_synchronous,
+            lag_bytes: bytes.map(|bytes| bytes.max(0).cast_unsigned()),
+            lag_ms: ms.map(|ms| ms.max(0).cast_unsigned()),
+        })
+    };
+    Ok(DatabaseReport {
+        round_trip_us: round_trip.as_micros().try_into()?,
+        primary_region,
+        standbys: rows.into_iter().filter_map(standby).collect(),
+    })
+}
+
+async fn round_trip(sql: &mut PgConnection) -> sqlx::Result<Duration> {
+    let mut shortest = Duration::MAX;
+    for _ in 0..SAMPLES {
+        let began = Instant::now();
+        // A pooler would answer a ping itself.
+        sql.execute("select").await?;
+        shortest = shortest.min(began.elapsed());
+        if shortest < NEAR {
+            break;
+        }
+    }
+    Ok(shortest)
+}
+
+fn publish(database: &DatabaseReport) {
+    let standbys = &database.standbys;
+    let lag_bytes = standbys.iter().filter_map(|at| at.lag_bytes).max();
+    let lag_ms = standbys.iter().filter_map(|at| at.lag_ms).max();
+    metrics::gauge!("orders_database_round_trip_seconds").set(database.round_trip_us as f64 / 1e6);
+    metrics::gauge!("orders_database_standbys").set(standbys.len() as f64);
+    metrics::gauge!("orders_database_standby_lag_bytes").set(lag_bytes.unwrap_or(0) as f64);
+    metrics::gauge!("orders_database_standby_lag_seconds").set(lag_ms.unwrap_or(0) as f64 / 1e3);
+}

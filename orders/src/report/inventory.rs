@@ -1,0 +1,130 @@
+//! Sends the report to the inventory's leader. Its response says whether this instance can sell, which
+//! regions are drained, and how far the others are from the primary.
+
+use std::{pin::pin, time::Duration};
+
+use anyhow::{bail, ensure};
+use inventory_api::{InstanceReport, InventoryClient, Placement};
+use storefront_service::{Readiness, background_context, jobs::Job};
+use storefront_tls::{
+    Tls,
+    failover::{Distances, primary_region},
+};
+use time::OffsetDateTime;
+use tokio::{sync::watch, time::timeout};
+use uuid::Uuid;
+
+const EVERY: Duration = Duration::from_secs(1);
+
+/// Longer than an election between continents, and shorter than a checkout waits for a leader. So the
+/// edge knows where to go when the first checkout is refused.
+const DEADLINE: Duration = Duration::from_secs(3);
+
+/// A slower response ends the steady state. Edges learn that before any instance gives up.
+const SLOW: Duration = Duration::from_millis(800);
+
+/// Quick responses in a row. By then, all instances that can reach a new leader have found it.
+const STEADY_AFTER: u32 = 4;
+
+#[derive(Clone)]
+pub(super) struct Reporter {
+    instance: Uuid,
+    inventory: InventoryClient,
+    tls: Option<Tls>,
+    readiness: Readiness,
+    is_far: watch::Sender<bool>,
+}
+
+impl Reporter {
+    pub(super) fn new(
+        (inventory, tls): (&InventoryClient, Option<Tls>),
+        readiness: &Readiness,
+        is_far: watch::Sender<bool>,
+    ) -> Self {
+        Self {
+            instance: Uuid::new_v4(),
+            inventory: inventory.clone().with_deadline(DEADLINE),
+            tls,
+            readiness: readiness.clone(),
+            is_far,
+        }
+    }
+
+    /// Never returns.
+    pub(super) async fn run(self, job: Job) {
+        let mut primary = String::new();
+        let mut quick = 0;
+        loop {
+            let mut exchange = pin!(self.exchange());
+            let exchanged = match timeout(SLOW, &mut exchange).await {
+                Ok(exchanged) => exchanged,
+                Err(_) => {
+                    quick = 0;
+                    self.readiness
+                        .with_report(|report| report.is_steady = false);
+                    exchange.await
+                }
+            };
+            quick = if exchanged.is_ok() {
+                STEADY_AFTER.min(quick + 1)
+            } else {
+                0
+            };
+            let placement = exchanged.as_ref().ok();
+            let reports = placement.map_or(&[][..], |placement| &placement.reports);
+            let cannot_sell = exchanged.as_ref().err().map(|error| format!("{error:#}"));
+            self.readiness
+                .report_problem("checkouts", cannot_sell.clone());
+            let region = self.readiness.with_report(|report| {
+                report.cannot_sell = cannot_sell;
+                report.is_steady = quick == STEADY_AFTER;
+                if let Some(placement) = placement {
+                    report.drained.clone_from(&placement.drained);
+                }
+                report.region.clone()
+            });
+            self.is_far
+                .send_replace(Distances::of(reports).is_far(&region));
+            publish_primary(&mut primary, primary_region(reports).unwrap_or("unknown"));
+            job.note(exchanged);
+            job.pause(EVERY).await;
+        }
+    }
+
+    /// Fails if this instance cannot sell.
+    async fn exchange(&self) -> anyhow::Result<Placement> {
+        let not_after = self.tls.as_ref().and_then(Tls::not_after);
+        let report = self.readiness.with_report(|report| {
+            report.certificate_not_after = not_after;
+            report.ca_not_after = self.tls.as_ref().and_then(Tls::ca_not_after);
+            report.clone()
+        });
+        let report = InstanceReport {
+            instance: self.instance,
+            report,
+        };
+        let now = OffsetDateTime::now_utc().unix_timestamp().cast_unsigned();
+        let placement = match self.inventory.report(&background_context(), &report).await {
+            Err(_) if not_after.is_some_and(|end| end < now) => {
+                bail!("the certificate for the inventory has expired; renew it")
+            }
+            // A leader of an earlier release knows no reports.
+            placement => placement?.unwrap_or_default(),
+        };
+        ensure!(
+            placement.restored_at.is_none(),
+            "the inventory was restored, and sells nothing until `orders reconcile` has run"
+        );
+        Ok(placement)
+    }
+}
+
+fn publish_primary(last: &mut String, current: &str) {
+    let gauge =
+        |region: &str| metrics::gauge!("orders_database_primary", "primary" => region.to_owned());
+    if !last.is_empty() && last != current {
+        gauge(last).set(0);
+    }
+    gauge(current).set(1);
+    current.clone_into(last);
+}

@@ -1,0 +1,129 @@
+//! PostgreSQL goes back in time, as after a restore or the promotion of a standby that lagged.
+
+use std::process::Command;
+
+use inventory_api::ReservationState;
+use serde_json::{Value, json};
+use sqlx::{AssertSqlSafe, Connection, Executor, PgConnection};
+use test_servers::{ServiceProcess, postgres_url};
+
+use super::{
+    digital::sell_keys_and_cards,
+    running::{Operator, Running, Shopper, context, eventually, run_job},
+};
+
+/// Copies the database of a stopped shop, and returns the URL of the copy.
+async fn copy(running: &Running) -> String {
+    let (_, name) = running.database_url.rsplit_once('/').unwrap();
+    let mut server = PgConnection::connect(&postgres_url()).await.unwrap();
+    let create = format!("create database {name}_copy template {name}");
+    eventually("the sessions to end", async || {
+        server.execute(AssertSqlSafe(create.clone())).await.ok()
+    })
+    .await;
+    format!("{}_copy", running.database_url)
+}
+
+/// Returns when the inventory has let go of the order.
+async fn buy_key(running: &Running, orders: &ServiceProcess) -> (Shopper, String) {
+    let shopper = Shopper::guest(running, orders);
+    let id = shopper.buy(&[("KEY", 1)]).await;
+    pay(running, orders, &id).await;
+    eventually("the acknowledgement", async || {
+        let found = running
+            .inventory
+            .reservation(&context(), id.parse().ok()?)
+            .await;
+        (found.ok()??.state == ReservationState::Acknowledged).then_some(())
+    })
+    .await;
+    (shopper, id)
+}
+
+async fn pay(running: &Running, orders: &ServiceProcess, id: &str) {
+    let path = format!("{id}/pay");
+    let (status, paid) = Operator::at(running, orders)
+        .send(&path, None, json!({}))
+        .await;
+    assert_eq!(status, 200, "{paid}");
+}
+
+async fn key_of(shopper: &Shopper, id: &str) -> Value {
+    eventually("the key", async || {
+        let order = shopper.get(&format!("/v1/orders/{id}")).await;
+        order["digital"][0]["codes"].get(0).cloned()
+    })
+    .await
+}
+
+async fn invoices_become(running: &Running, expected: &[i64]) {
+    let mut sql = running.sql().await;
+    eventually("the invoices", async || {
+        let numbers = sqlx::query_scalar("select number from document order by number");
+        let numbers: Vec<i64> = numbers.fetch_all(&mut sql).await.unwrap();
+        (numbers == expected).then_some(())
+    })
+    .await;
+}
+
+fn resume(running: &Running, arguments: &[&str]) -> (Option<i32>, String) {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_orders"));
+    command.arg("resume").args(arguments);
+    let done = command
+        .env("DATABASE_URL", &running.database_url)
+        .output()
+        .unwrap();
+    (done.status.code(), String::from_utf8(done.stdout).unwrap())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lost_order_returns_and_neither_its_key_nor_its_invoice_number_is_used_again() {
+    let mut running = Running::start().await;
+    let orders = running.orders(None, &[]).await;
+    sell_keys_and_cards(&running, &orders).await;
+    run_job(&orders, "rewind").await;
+    drop(orders);
+    let old_state = copy(&running).await;
+
+    let orders = running.orders(None, &[]).await;
+    let (mut first, lost) = buy_key(&running, &orders).await;
+    assert_eq!(key_of(&first, &lost).await, "K-1");
+    invoices_become(&running, &[1]).await;
+    drop(orders);
+
+    running.database_url = old_state;
+    let orders = running.orders(None, &[]).await;
+    let (second, later) = buy_key(&running, &orders).await;
+    assert_eq!(key_of(&second, &later).await, "K-2");
+    let order = Operator::at(&running, &orders)
+        .get(&format!("/{lost}"))
+        .await;
+    assert!(order.to_string().contains("recorded it again"), "{order}");
+    pay(&running, &orders, &lost).await;
+    first.base = orders.url();
+    assert_eq!(key_of(&first, &lost).await, "K-1");
+
+    assert_eq!(run_job(&orders, "documents").await["state"], "failing");
+    invoices_become(&running, &[]).await;
+    assert_eq!(resume(&running, &[]), (Some(4), format!("{lost}\n")));
+    for _ in 0..2 {
+        assert_eq!(resume(&running, &["--skip-numbers", "10"]).0, Some(0));
+    }
+    invoices_become(&running, &[11, 12]).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_database_that_moved_without_a_loss_needs_no_operator() {
+    let mut running = Running::start().await;
+    let orders = running.orders(None, &[]).await;
+    sell_keys_and_cards(&running, &orders).await;
+    buy_key(&running, &orders).await;
+    run_job(&orders, "rewind").await;
+    drop(orders);
+
+    running.database_url = copy(&running).await;
+    let orders = running.orders(None, &[]).await;
+    buy_key(&running, &orders).await;
+    invoices_become(&running, &[1, 2]).await;
+    assert_eq!(resume(&running, &[]), (Some(0), String::new()));
+}
