@@ -4,6 +4,7 @@ mod audit;
 mod heal;
 mod inject;
 mod interrupts;
+mod journeys;
 mod report;
 mod run;
 mod status;
@@ -48,6 +49,11 @@ enum Command {
     /// It works while the shop sells. It reads orders again that look wrong, and skips SKUs whose
     /// stock changes during the audit.
     Audit(audit::AuditArgs),
+    /// Check that each region can browse, sign in, buy, cancel, ship, refund and import
+    ///
+    /// It skips regions that are drained or stopped. Like a drill, it buys only a test product, and
+    /// its orders stay in the shop.
+    Journeys(journeys::JourneysArgs),
     /// Show the result of an earlier run, or compare two runs
     Report(report::ReportArgs),
 }
@@ -105,6 +111,7 @@ impl Cli {
             Command::Inject(args) => inject::run(args).await,
             Command::Heal(at) => heal::run(&at).await,
             Command::Audit(args) => audit::run(args).await,
+            Command::Journeys(args) => journeys::run(&args).await,
             Command::Report(args) => report::run(&args),
         }
     }

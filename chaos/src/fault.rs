@@ -9,6 +9,7 @@ mod injector;
 mod kind;
 mod partition;
 mod plan;
+pub(crate) mod primary;
 mod probe;
 mod proof;
 mod replicas;

@@ -40,12 +40,16 @@ pub(crate) async fn run(args: &StatusArgs) -> anyhow::Result<ExitCode> {
         let faults = json!({"processes": processes, "links": links});
         println!(
             "{}",
-            json!({"leader": leader, "term": snapshot.term, "stopped": stopped, "run": run, "faults": faults})
+            json!({"leader": leader, "term": snapshot.term, "primary": snapshot.primary, "stopped": stopped, "run": run, "faults": faults})
         );
     } else {
         match leader {
             Some(leader) => println!("{leader} leads the inventory in term {}", snapshot.term),
             None => println!("The inventory has no leader"),
+        }
+        match &snapshot.primary {
+            Some(primary) => println!("{primary} is PostgreSQL's primary"),
+            None => println!("PostgreSQL has no primary"),
         }
         println!(
             "{} of {} processes run",

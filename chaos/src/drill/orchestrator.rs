@@ -14,7 +14,7 @@ use super::{
 use crate::{
     check::{Outcome, Verdict, Violation},
     run::Fault,
-    workload::Sale,
+    workload::{Journey, Journeys, Sale},
 };
 
 const POLL: Duration = Duration::from_millis(500);
@@ -38,6 +38,7 @@ pub(super) struct Orchestrated {
 pub(super) async fn orchestrate(
     runner: &StepRunner<'_>,
     sale: Option<&Sale>,
+    journeys: &Journeys,
     history: PathBuf,
     stop: &CancellationToken,
 ) -> Orchestrated {
@@ -51,7 +52,7 @@ pub(super) async fn orchestrate(
     let mut steady_again = None;
     let mut unhealed = None;
     tokio::select! {
-        course = course(runner, sale) => match course {
+        course = course(runner, sale, journeys) => match course {
             Ok(verdict) => steady_again = Some(verdict),
             Err(why) => invalid = Some(why),
         },
@@ -84,7 +85,11 @@ pub(super) async fn orchestrate(
 }
 
 /// The error says why the run proves nothing.
-async fn course(runner: &StepRunner<'_>, sale: Option<&Sale>) -> Result<Verdict, String> {
+async fn course(
+    runner: &StepRunner<'_>,
+    sale: Option<&Sale>,
+    journeys: &Journeys,
+) -> Result<Verdict, String> {
     let steady = &runner.experiment.steady;
     (runner.tell)(&Event::Gate {
         window: steady.window,
@@ -125,37 +130,53 @@ async fn course(runner: &StepRunner<'_>, sale: Option<&Sale>) -> Result<Verdict,
         within: steady.again_within,
     });
     tokio::time::sleep_until(began + runner.experiment.load.sale_time()).await;
-    Ok(
-        match is_steady(runner, healed_ms, steady.recovery_within()).await {
-            Ok(_) => {
-                (runner.tell)(&Event::SteadyAgain);
-                let took = runner.now_ms().saturating_sub(healed_ms);
-                Verdict::new(
-                    STEADY_AGAIN,
-                    Outcome::Pass,
-                    format!(
-                        "the shop was steady for a whole window {took} ms after the last fault"
-                    ),
-                    Vec::new(),
-                )
-            }
-            Err(wrong) => {
-                let violations = wrong
-                    .into_iter()
-                    .map(|what| Violation {
-                        what,
-                        operations: Vec::new(),
-                    })
-                    .collect();
-                Verdict::new(
-                    STEADY_AGAIN,
-                    Outcome::Fail,
-                    "the shop was not steady again in time".to_owned(),
-                    violations,
-                )
-            }
-        },
-    )
+    let recovered = async {
+        is_steady(runner, healed_ms, steady.recovery_within()).await?;
+        let took = runner.now_ms().saturating_sub(healed_ms);
+        Ok::<_, Vec<String>>((took, travel(runner, journeys).await?))
+    };
+    Ok(match recovered.await {
+        Ok((took, journeys)) => {
+            (runner.tell)(&Event::SteadyAgain);
+            Verdict::new(
+                STEADY_AGAIN,
+                Outcome::Pass,
+                format!(
+                    "the shop was steady for a whole window {took} ms after the last fault; {journeys}"
+                ),
+                Vec::new(),
+            )
+        }
+        Err(wrong) => {
+            let violations = wrong
+                .into_iter()
+                .map(|what| Violation {
+                    what,
+                    operations: Vec::new(),
+                })
+                .collect();
+            Verdict::new(
+                STEADY_AGAIN,
+                Outcome::Fail,
+                "the shop was not steady again in time".to_owned(),
+                violations,
+            )
+        }
+    })
+}
+
+/// Runs the journeys once, and describes them. The error lists those that failed.
+async fn travel(runner: &StepRunner<'_>, journeys: &Journeys) -> Result<String, Vec<String>> {
+    let done = async { journeys.run(&runner.injector.topology().await?, &[]).await };
+    let done = done
+        .await
+        .map_err(|error| vec![format!("the journeys did not begin: {error:#}")])?;
+    let failed = done.iter().filter(|journey| journey.failure.is_some());
+    let failed: Vec<String> = failed.map(Journey::to_string).collect();
+    if !failed.is_empty() {
+        return Err(failed);
+    }
+    Ok(Vec::from_iter(done.iter().map(Journey::to_string)).join("; "))
 }
 
 /// Waits until a whole window is steady, and returns when it began. The error lists the conditions

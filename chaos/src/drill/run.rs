@@ -21,7 +21,7 @@ use crate::{
     experiment::{Experiment, LONGEST_RUN},
     fault::Injector,
     run::{Run, describe, versions},
-    workload::{ExtraLoad, Meter, Plan, Sale, drive_with, test_products},
+    workload::{ExtraLoad, Journeys, Meter, Plan, Sale, drive_with, test_products},
 };
 
 /// How to run an experiment.
@@ -50,7 +50,7 @@ pub async fn run(
     let _lock = RunLock::take(setting.topology_file, &experiment.name)?;
     let topology = injector.topology().await?;
     let run = run_locked(experiment, setting, &injector, &topology, tell).await;
-    test_products::clean_up(&topology).await;
+    Journeys::clean_up(&topology).await;
     run
 }
 
@@ -67,6 +67,7 @@ async fn run_locked(
         Some(sale) => Some(Arc::new(Sale::of(topology, u64::from(sale.units)).await?)),
         None => None,
     };
+    let journeys = Journeys::prepare(topology).await?;
     let began_at = OffsetDateTime::now_utc().format(&Rfc3339)?;
     let meter = Arc::new(Meter::new(Instant::now()));
     let history = setting.folder.history();
@@ -83,7 +84,8 @@ async fn run_locked(
     let (stop, extra) = ExtraLoad::new(load.node_reads, sale.clone());
     let runner = StepRunner::new((experiment, injector, &meter), setting.pace, tell);
     let orchestrated = async {
-        let orchestrated = orchestrate(&runner, sale.as_deref(), history, setting.stop).await;
+        let orchestrated =
+            orchestrate(&runner, sale.as_deref(), &journeys, history, setting.stop).await;
         let _ = stop.send(true);
         tell(&Event::LookingUp);
         anyhow::Ok(orchestrated)

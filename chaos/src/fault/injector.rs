@@ -12,7 +12,7 @@ use fault_proxy::{FaultView, LinkView, ProxyClient};
 use inventory_api::AdminClient;
 use tokio::task::spawn_blocking;
 
-use super::{plan::Action, snapshot::Snapshot};
+use super::{plan::Action, primary, snapshot::Snapshot};
 
 /// Renewals during one lease. Two of them may fail.
 const RENEWALS: u32 = 3;
@@ -74,15 +74,22 @@ impl Injector {
         self.supervisor(|control| control.status()).await
     }
 
-    /// The current processes, links and leader.
+    /// The current processes, links, leader and primary.
     pub async fn snapshot(&self) -> anyhow::Result<Snapshot> {
         let topology = self.topology().await?;
-        let Ok(view) = self.admin.view().await else {
-            return Ok(Snapshot::of(topology, None));
+        let (primary, view) = tokio::join!(primary::find(&topology), self.admin.view());
+        let Ok(view) = view else {
+            return Ok(Snapshot {
+                primary,
+                ..Snapshot::of(topology, None)
+            });
         };
         let voters: Vec<String> = view.voters().map(|member| member.address.clone()).collect();
         let leader = view.leader.map(|leader| (leader.address, view.term));
-        Ok(Snapshot::of(topology, leader).with_voters(&voters))
+        Ok(Snapshot {
+            primary,
+            ..Snapshot::of(topology, leader).with_voters(&voters)
+        })
     }
 
     /// All active faults, including those of other programs.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use deploy_api::{Link, Process, ProcessKind, Topology};
+use deploy_api::{Link, NO_REGION, Process, ProcessKind, Topology};
 
 #[derive(Clone, Debug)]
 pub struct Snapshot {
@@ -12,6 +12,8 @@ pub struct Snapshot {
     /// The process that leads the inventory.
     pub leader: Option<String>,
     pub term: u64,
+    /// The process that is PostgreSQL's primary.
+    pub primary: Option<String>,
     /// The voters of the inventory. All its nodes, if the voters are unknown.
     pub voters: BTreeSet<String>,
 }
@@ -38,6 +40,7 @@ impl Snapshot {
             links: topology.links,
             leader,
             term: term.unwrap_or_default(),
+            primary: None,
             voters: BTreeSet::new(),
         };
         known.voters = known
@@ -91,7 +94,7 @@ impl Snapshot {
     pub(super) fn regions(&self) -> Vec<&str> {
         let mut regions: Vec<&str> = Vec::new();
         for process in &self.processes {
-            if !regions.contains(&process.region.as_str()) {
+            if process.region != NO_REGION && !regions.contains(&process.region.as_str()) {
                 regions.push(&process.region);
             }
         }

@@ -18,7 +18,9 @@ const MAX_DEPTH: usize = 4;
 pub enum Target {
     /// The node that leads the inventory.
     Leader,
-    /// All other voters.
+    /// PostgreSQL's primary, or its only server.
+    Primary,
+    /// All voters but the leader.
     Follower,
     /// As many voters as the inventory can lose, the leader first. A quorum remains.
     QuorumMinusOne,
@@ -37,13 +39,15 @@ pub enum Target {
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
 pub enum TargetError {
     #[error(
-        "invalid target {0:?}; use leader, follower, quorum-minus-one, everything, region:NAME, region-of(TARGET), random(TARGET), KIND, KIND:* or \
+        "invalid target {0:?}; use leader, follower, primary, quorum-minus-one, everything, region:NAME, region-of(TARGET), random(TARGET), KIND, KIND:* or \
          KIND:REGION (inventory, edge, catalog, orders, accounts, notifications, admin, mailbox, payments, postgres, redis, etcd, haproxy), or the \
          name of a process"
     )]
     Malformed(String),
     #[error("the inventory has no leader")]
     NoLeader,
+    #[error("PostgreSQL has no primary")]
+    NoPrimary,
     #[error("no process matches {target}. Available processes: {available}")]
     NoMatch { target: String, available: String },
 }
@@ -96,6 +100,7 @@ fn parse(text: &str, depth: usize) -> Option<Target> {
         Some(_) => None,
         None => match text {
             "leader" => Some(Target::Leader),
+            "primary" => Some(Target::Primary),
             "follower" => Some(Target::Follower),
             "quorum-minus-one" => Some(Target::QuorumMinusOne),
             "everything" => Some(Target::Everything),
@@ -109,6 +114,7 @@ impl fmt::Display for Target {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Leader => f.write_str("leader"),
+            Self::Primary => f.write_str("primary"),
             Self::Follower => f.write_str("follower"),
             Self::QuorumMinusOne => f.write_str("quorum-minus-one"),
             Self::Everything => f.write_str("everything"),
@@ -151,6 +157,9 @@ impl Target {
         let voters = || snapshot.voters.iter();
         Ok(match self {
             Self::Leader => BTreeSet::from([leader()?]),
+            Self::Primary => {
+                BTreeSet::from([snapshot.primary.clone().ok_or(TargetError::NoPrimary)?])
+            }
             Self::Follower => {
                 let leader = leader()?;
                 voters().filter(|name| **name != leader).cloned().collect()

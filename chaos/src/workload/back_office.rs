@@ -28,6 +28,7 @@ use super::{
 };
 use crate::{
     audit,
+    fault::primary,
     history::{Request, ShopLine},
 };
 
@@ -63,7 +64,9 @@ const TASKS: [(Task, &str); 7] = [
 ];
 
 pub(super) struct BackOffice {
-    orders: Vec<Staff>,
+    topology: Topology,
+    /// With the region of each instance.
+    orders: Vec<(String, Staff)>,
     catalog: Staff,
     inventory: InventoryClient,
     currency: Currency,
@@ -74,6 +77,7 @@ impl BackOffice {
     pub(super) async fn open(topology: &Topology) -> anyhow::Result<Self> {
         let catalog = Staff::of(topology, ProcessKind::Catalog)?;
         Ok(Self {
+            topology: topology.clone(),
             orders: Staff::of_each(topology, ProcessKind::Orders)?,
             inventory: audit::inventory(topology)?,
             currency: test_products::currency(&catalog).await?,
@@ -114,6 +118,25 @@ impl BackOffice {
         }
     }
 
+    /// Like a dashboard, staff avoid the instances on another continent than the primary.
+    async fn instances(&self) -> Vec<&Staff> {
+        let mut instances: Vec<&(String, Staff)> = self.orders.iter().collect();
+        if self
+            .topology
+            .links
+            .iter()
+            .any(|link| link.round_trip_ms > 0)
+            && let Some(name) = primary::find(&self.topology).await
+            && let Some(primary) = self.topology.process(&name)
+            && instances
+                .iter()
+                .any(|(region, _)| *region == primary.region)
+        {
+            instances.retain(|(region, _)| *region == primary.region);
+        }
+        instances.into_iter().map(|(_, staff)| staff).collect()
+    }
+
     /// Returns the status of the response, or `None` if there is nothing to do.
     async fn run(
         &self,
@@ -121,7 +144,8 @@ impl BackOffice {
         shop: &Shop,
         random: &mut ChaCha8Rng,
     ) -> anyhow::Result<Option<u16>> {
-        let staff = &self.orders[random.random_range(0..self.orders.len())];
+        let instances = self.instances().await;
+        let staff = instances[random.random_range(0..instances.len())];
         let offer = &shop.offers[random.random_range(0..shop.offers.len())];
         let price = PRICE / 2 * random.random_range(1..=3);
         let response = match task {

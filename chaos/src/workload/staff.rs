@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use anyhow::{Context, bail};
-use deploy_api::{ProcessKind, Topology};
+use deploy_api::{Process, ProcessKind, Topology};
 use reqwest::{Client, Method, RequestBuilder, Response};
 use serde_json::Value;
 use storefront_token::{Claims, Kind, Permission, SigningKeys};
@@ -33,12 +33,14 @@ pub(super) struct Staff {
     keys: PathBuf,
 }
 
+pub(super) fn running(topology: &Topology, kind: ProcessKind) -> impl Iterator<Item = &Process> {
+    let processes = topology.processes.iter();
+    processes.filter(move |process| process.kind == kind && process.pid.is_some())
+}
+
 /// `host:port` of the running instances of a service.
 pub(super) fn instances(topology: &Topology, kind: ProcessKind) -> impl Iterator<Item = &str> {
-    let processes = topology.processes.iter();
-    processes
-        .filter(move |process| process.kind == kind && process.pid.is_some())
-        .map(|process| process.http.as_str())
+    running(topology, kind).map(|process| process.http.as_str())
 }
 
 /// Sends a request that must succeed.
@@ -69,14 +71,23 @@ impl Staff {
         })
     }
 
-    /// One client for each running instance.
-    pub(super) fn of_each(topology: &Topology, kind: ProcessKind) -> anyhow::Result<Vec<Self>> {
+    /// The region and a client of each running instance.
+    pub(super) fn of_each(
+        topology: &Topology,
+        kind: ProcessKind,
+    ) -> anyhow::Result<Vec<(String, Self)>> {
         let first = Self::of(topology, kind)?;
-        let at = |service: &str| Self {
-            service: service.to_owned(),
-            ..first.clone()
+        let at = |process: &Process| {
+            let service = process.http.clone();
+            (
+                process.region.clone(),
+                Self {
+                    service,
+                    ..first.clone()
+                },
+            )
         };
-        Ok(instances(topology, kind).map(at).collect())
+        Ok(running(topology, kind).map(at).collect())
     }
 
     /// A `POST` with a new idempotency key.

@@ -24,8 +24,8 @@ use crate::audit;
 
 /// Begins the handle, which is also the SKU. Only a product with this prefix and [`TITLE`] is ever
 /// deleted.
-const PREFIX: &str = "chaos-drill-";
-const TITLE: &str = "Chaos drill test product (do not order)";
+pub(super) const PREFIX: &str = "chaos-drill-";
+pub(super) const TITLE: &str = "Chaos drill test product (do not order)";
 
 /// In minor units.
 pub(super) const PRICE: i64 = 2_000;

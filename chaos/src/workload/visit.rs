@@ -9,9 +9,9 @@ mod confirmation;
 mod fill;
 mod form;
 mod habits;
-mod payment_page;
+pub(super) mod payment_page;
 mod purchase;
-mod sign_in;
+pub(super) mod sign_in;
 mod visitor;
 
 use std::time::Duration;

@@ -35,9 +35,9 @@ pub(super) async fn inventory(
     let mut heads = Heads::default();
     while !*end.borrow_and_update() && seen.len() < MOST && replicas.len() < MOST {
         let at_ms = meter.now() / 1_000_000;
-        let asked = nodes
-            .iter()
-            .map(|(_, address, client)| async move { (address.as_str(), ask(client).await) });
+        let asked = nodes.iter().map(|(_, address, client)| async move {
+            (address.as_str(), ask(client, address).await)
+        });
         let asked: Vec<(&str, Option<ClusterView>)> = join_all(asked).await;
         let in_sync = heads.in_sync(at_ms, &asked);
         if replicas.last().is_none_or(|last| last.in_sync != in_sync) {
@@ -94,13 +94,10 @@ impl Heads {
     }
 }
 
-async fn ask(client: &InventoryClient) -> Option<ClusterView> {
-    client
-        .clone()
-        .with_deadline(DEADLINE)
-        .cluster(&CallContext::background(Uuid::new_v4()))
-        .await
-        .ok()
+async fn ask(client: &InventoryClient, address: &str) -> Option<ClusterView> {
+    let context = CallContext::background(Uuid::new_v4());
+    let view = tokio::time::timeout(DEADLINE, client.view_of(&context, address));
+    view.await.ok().flatten()
 }
 
 /// The leader of the highest term. Only the leader's own response counts.

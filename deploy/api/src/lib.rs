@@ -19,6 +19,10 @@ pub use fault::{ActiveFault, LeasedFault, MAX_LEASE, MIN_VOTERS, ProcessFault};
 pub use lease::{Leases, MAX_FAULTS, TooManyFaults};
 pub use process::{children, cpu_time, started};
 
+/// The region of the fault proxy and of the stand-ins for other companies. No fault of a region affects
+/// them.
+pub const NO_REGION: &str = "everywhere";
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Topology {
     pub name: String,

@@ -4,7 +4,7 @@ use deploy_api::TlsFiles;
 use dev_ca::DevCa;
 use storefront_tls::{PeerName, TlsPaths};
 
-use crate::topology_dir::TopologyDir;
+use crate::{node_ids::cluster_id, topology_dir::TopologyDir};
 
 /// The CA is created once. Each process has its own certificate, which is replaced long before it
 /// expires.
@@ -23,7 +23,7 @@ impl Certificates {
         };
         Ok(Self {
             ca,
-            cluster: dir.name.clone(),
+            cluster: cluster_id(dir),
         })
     }
 
@@ -34,7 +34,7 @@ impl Certificates {
     }
 
     /// Flags for an inventory node.
-    pub(crate) fn node(&self, process: &str, id: usize) -> anyhow::Result<Vec<String>> {
+    pub(crate) fn node(&self, process: &str, id: u64) -> anyhow::Result<Vec<String>> {
         Ok(flags("", self.files(process, &format!("node/{id}"))?))
     }
 

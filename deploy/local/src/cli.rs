@@ -14,7 +14,8 @@ use crate::{
     build::{self, Programs},
     check, container_secrets, control, demo_orders, detached, logs,
     package::Package,
-    seed,
+    region::{self, RegionArgs},
+    replace, seed,
     show::{self, Output, say},
     sqlx_prepare,
     supervisor::{self, Supervisor},
@@ -42,7 +43,7 @@ enum Command {
     Up(Up),
     /// Stop all processes and keep the data
     Down(Named),
-    /// List the processes with their addresses, and mark the leader of the inventory
+    /// List the processes with their addresses, and mark the inventory's leader and PostgreSQL's primary
     ///
     /// Exit codes: 0 all processes run, 1 no topology with this name runs, 3 at least one process
     /// does not run.
@@ -71,6 +72,15 @@ enum Command {
     /// Waits until they are ready. Does not wait for a process that needs others that are down,
     /// such as an inventory node without a majority.
     Start(Several),
+    /// Replace an inventory node that has lost its data by a new one, with a new id
+    Replace {
+        /// Name of the process, as `status` shows it
+        process: String,
+        #[command(flatten)]
+        at: Named,
+    },
+    /// Show what the loss of each region would do, or move the shop out of one and back
+    Region(RegionArgs),
     /// Run what CI runs: formatting, the build, clippy, and the tests against real servers
     Test {
         /// Also run the slow tests, which are in modules named `nightly`
@@ -287,6 +297,10 @@ pub fn run(cli: Cli) -> anyhow::Result<u8> {
             let control = TopologyDir::of(&several.at.name)?.control()?;
             start(&control, several.names(&control, false)?)
         }
+        Command::Replace { process, at } => {
+            replace::run(&TopologyDir::of(&at.name)?.control()?, &process)
+        }
+        Command::Region(args) => region::run(args),
         Command::Test { nightly } => check::run(nightly),
         Command::SqlxPrepare => sqlx_prepare::run(),
         Command::Bench { arguments } => bench(&arguments),

@@ -4,13 +4,15 @@ mod accounts;
 mod assistant;
 mod messages;
 
-use deploy_api::{Link, ProcessKind};
+use deploy_api::{Link, NO_REGION, ProcessKind};
 
 use crate::{
     certificates::Certificates,
     database::Database,
     fault_points::FaultPoints,
+    inventory_node::{Addresses, InventoryNode},
     links::{End, Links},
+    node_ids::NodeIds,
     process_runner::Service,
     secrets::{Secrets, TokenKeys},
     topology::{Payments, Spec},
@@ -58,8 +60,8 @@ struct Nodes<'a> {
     orders: Vec<OrdersInstance>,
     edges: Vec<(u16, u16)>,
     accounts: Vec<(u16, u16)>,
-    /// HTTP and admin port of the dashboard.
-    admin: (u16, u16),
+    /// Name, HTTP and admin port of each dashboard.
+    admin: Vec<(String, (u16, u16))>,
     notifications: Vec<(u16, u16)>,
     /// HTTP, admin and SMTP port.
     mailbox: (u16, u16, u16),
@@ -89,6 +91,7 @@ pub(crate) fn plan(
         .iter()
         .map(|region| region.name.as_str())
         .collect();
+    NodeIds::assign(dir, &names, &ports.earlier("inventory", &names))?;
     let stores = spec.storefronts().len();
     let mut edges = Vec::new();
     for (nth, name) in (0_u16..).zip(&names[..stores]) {
@@ -103,7 +106,15 @@ pub(crate) fn plan(
     let mut redis = Vec::new();
     let mut accounts = Vec::new();
     let mut notifications = Vec::new();
-    let admin = (ports.take("admin")?, ports.take("admin-admin")?);
+    let mut admin = Vec::new();
+    for (nth, region) in names[..stores].iter().enumerate() {
+        let name = match nth {
+            0 => "admin".to_owned(),
+            _ => format!("admin-{region}"),
+        };
+        let taken = (ports.take(&name)?, ports.take(&format!("{name}-admin"))?);
+        admin.push((name, taken));
+    }
     let mailbox = (
         ports.take("mailbox")?,
         ports.take("mailbox-admin")?,
@@ -176,10 +187,10 @@ pub(crate) fn plan(
                 services.push(nodes.orders(instance)?);
             }
             services.extend([nodes.accounts(nth)?, nodes.edge(nth)?]);
-            services.push(nodes.notifications(nth)?);
+            services.extend([nodes.notifications(nth)?, nodes.admin(nth)?]);
         }
     }
-    services.extend([nodes.mailbox(), nodes.admin()?]);
+    services.push(nodes.mailbox());
     services.extend(nodes.payment_sandbox()?);
     let with_tls = [
         ProcessKind::Catalog,
@@ -370,6 +381,7 @@ impl Nodes<'_> {
             http,
             admin,
             data_dir: None,
+            node: None,
         }
     }
 
@@ -377,16 +389,12 @@ impl Nodes<'_> {
         let region = self.region(nth);
         let name = format!("inventory-{region}");
         let (client, raft, admin) = self.inventory[nth];
-        let peer = |(nth, (client, raft, _)): (usize, &(u16, u16, u16))| {
-            format!(
-                "{}={}@{}@{}",
-                nth + 1,
-                self.region(nth),
-                at(*client),
-                at(*raft)
-            )
+        let addresses = |(nth, (client, raft, _)): (usize, &(u16, u16, u16))| Addresses {
+            region: self.region(nth).to_owned(),
+            client: at(*client),
+            raft: at(*raft),
         };
-        let peers: Vec<String> = self.inventory.iter().enumerate().map(peer).collect();
+        let all: Vec<Addresses> = self.inventory.iter().enumerate().map(addresses).collect();
         let data = self.dir.data_of(&name);
         let mut service = self.service(
             name,
@@ -395,22 +403,12 @@ impl Nodes<'_> {
             "inventory-raft",
             (client, admin),
         );
-        let id = (nth + 1).to_string();
         let timing = &self.spec.inventory;
         service.arguments.extend(texts([
-            "--node-id",
-            &id,
             "--raft-listen",
             &at(raft),
-            "--peers",
-            &peers.join(","),
-            "--bootstrap",
-        ]));
-        service.arguments.extend(texts([
             "--data-dir",
             &data.to_string_lossy(),
-            "--cluster-id",
-            &self.dir.name,
         ]));
         let heartbeat = timing.heartbeat.0.to_string();
         let election = timing.election.0.to_string();
@@ -434,11 +432,14 @@ impl Nodes<'_> {
             ]));
             service.environment.extend(points.environment(&data)?);
         }
-        service
-            .arguments
-            .extend(self.certificates.node(&service.name, nth + 1)?);
         Ok(Service {
             data_dir: Some(data),
+            node: Some(InventoryNode {
+                dir: self.dir.clone(),
+                plaintext: timing.plaintext,
+                own: all[nth].clone(),
+                all,
+            }),
             ..service
         })
     }
@@ -533,7 +534,7 @@ impl Nodes<'_> {
         if let Some((sandbox, _)) = self.payments {
             let secret = self.webhook_secret()?;
             let key = Secrets::payment_key(&self.dir.data_of(""))?;
-            let sandbox = self.reach(&service, ("payment-sandbox", self.region(0)), sandbox)?;
+            let sandbox = self.reach(&service, ("payment-sandbox", NO_REGION), sandbox)?;
             service.arguments.extend(texts([
                 "--payments",
                 "stripe",
@@ -565,8 +566,7 @@ impl Nodes<'_> {
         let name = "payment-sandbox".to_owned();
         let data = self.dir.data_of(&name);
         std::fs::create_dir_all(&data)?;
-        let mut service =
-            self.service(name, ProcessKind::Payments, self.region(0), "orders", ports);
+        let mut service = self.service(name, ProcessKind::Payments, NO_REGION, "orders", ports);
         let file = data.join("payments.jsonl");
         let mut webhooks = Vec::new();
         for (nth, (http, _)) in self.edges.iter().enumerate() {

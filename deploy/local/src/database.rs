@@ -2,11 +2,12 @@
 //! regions. Standbys need Patroni, etcd and HAProxy.
 
 mod primary;
+mod roles;
 
 use std::path::PathBuf;
 
-use deploy_api::{Process, ProcessKind};
-use test_servers::{Etcd, Haproxy, Passwords, Patroni, Upstream};
+use deploy_api::{NO_REGION, Process, ProcessKind};
+use test_servers::{Etcd, Haproxy, HttpRouter, Location, Passwords, Patroni, Upstream};
 
 use crate::{
     links::{End, Links},
@@ -17,7 +18,13 @@ use crate::{
     topology_dir::{Ports, TopologyDir},
 };
 
-pub(crate) use primary::{Member, create_databases, wait_for_primary, wait_for_standby};
+pub(crate) use primary::{
+    Member, create_databases, wait_for_etcd, wait_for_primary, wait_for_standby,
+};
+pub(crate) use roles::roles;
+
+/// The HTTP proxy that leads the connections among etcd members into their links.
+const ETCD_ROUTER: &str = "etcd-links";
 
 struct Server {
     name: String,
@@ -27,6 +34,8 @@ struct Server {
     rest: Option<u16>,
     /// Client ports of the etcd members for this server.
     etcd: Vec<u16>,
+    /// The ports of PostgreSQL and Patroni for the other server, if they are links.
+    linked: Option<(u16, u16)>,
 }
 
 struct EtcdPorts {
@@ -34,6 +43,10 @@ struct EtcdPorts {
     region: String,
     client: u16,
     peer: u16,
+    /// Its port of the [`ETCD_ROUTER`], if the topology has links.
+    proxy: Option<u16>,
+    /// The link for the host of each other member.
+    routes: Vec<(String, u16)>,
 }
 
 struct Proxy {
@@ -51,11 +64,33 @@ pub(crate) struct Database {
     /// One HAProxy in each region. So the loss of a region does not separate the others from the
     /// primary.
     proxies: Vec<Proxy>,
+    /// The admin port of the [`ETCD_ROUTER`].
+    router: Option<u16>,
     lease_s: u64,
 }
 
 fn at(port: u16) -> String {
     format!("127.0.0.1:{port}")
+}
+
+impl Server {
+    /// The ports at which another server reaches PostgreSQL and Patroni.
+    fn ports_for(&self, other: &Self, links: &Links<'_>) -> anyhow::Result<(u16, u16)> {
+        let from = End::new(&other.name, &other.region);
+        let to = End::new(&self.name, &self.region);
+        let rest = links.port(from, to, "patroni", self.rest.unwrap_or_default())?;
+        Ok((links.port(from, to, "", self.port)?, rest))
+    }
+
+    fn location(&self) -> Location {
+        let own = (self.port, self.rest.unwrap_or_default());
+        let (port, rest) = self.linked.unwrap_or(own);
+        Location {
+            region: self.region.clone(),
+            port,
+            rest,
+        }
+    }
 }
 
 impl Database {
@@ -69,11 +104,13 @@ impl Database {
                 port: ports.take("postgres")?,
                 rest: None,
                 etcd: Vec::new(),
+                linked: None,
             };
             return Ok(Self {
                 servers: vec![one],
                 etcd: Vec::new(),
                 proxies: Vec::new(),
+                router: None,
                 lease_s: 0,
             });
         };
@@ -90,18 +127,30 @@ impl Database {
                 port,
                 rest,
                 etcd: Vec::new(),
+                linked: None,
             });
         }
-        for region in spec.regions.iter().map(|region| region.name.clone()) {
+        let regions: Vec<&str> = spec
+            .regions
+            .iter()
+            .map(|region| region.name.as_str())
+            .collect();
+        // A region that is added later gets no member.
+        for region in ports.earlier("etcd", &regions) {
             let name = format!("etcd-{region}");
-            let client = ports.take(&name)?;
-            let peer = ports.take(&format!("etcd-peer-{region}"))?;
+            let proxy = spec
+                .has_links()
+                .then(|| ports.take(&format!("etcd-proxy-{region}")));
             etcd.push(EtcdPorts {
+                client: ports.take(&name)?,
+                peer: ports.take(&format!("etcd-peer-{region}"))?,
                 name,
-                region: region.clone(),
-                client,
-                peer,
+                region: region.to_owned(),
+                proxy: proxy.transpose()?,
+                routes: Vec::new(),
             });
+        }
+        for region in regions.into_iter().map(str::to_owned) {
             let port = ports.take(&format!("haproxy-{region}"))?;
             let admin = ports.take(&format!("haproxy-admin-{region}"))?;
             proxies.push(Proxy {
@@ -115,14 +164,31 @@ impl Database {
             servers,
             etcd,
             proxies,
-            lease_s: replicated.lease.0 / 1_000,
+            router: spec
+                .has_links()
+                .then(|| ports.take(ETCD_ROUTER))
+                .transpose()?,
+            lease_s: Patroni::real_lease_s(replicated.lease.0 / 1_000),
         })
     }
 
-    /// Sends the connections from servers to etcd and from proxies to servers through links.
-    /// Connections among etcd members and among PostgreSQL servers have no links, because all
-    /// members share the same addresses.
+    /// Sends all connections through links. A server has one address for all others, so replication
+    /// among more than two has no links.
     pub(crate) fn use_links(&mut self, links: &Links<'_>) -> anyhow::Result<()> {
+        if let [one, other] = &mut self.servers[..] {
+            one.linked = Some(one.ports_for(other, links)?);
+            other.linked = Some(other.ports_for(one, links)?);
+        }
+        for nth in 0..self.etcd.len() {
+            let member = &self.etcd[nth];
+            let from = End::new(&member.name, &member.region);
+            let route = |to: &EtcdPorts| {
+                let link = links.port(from, End::new(&to.name, &to.region), "", to.peer)?;
+                Ok((Etcd::proxied_host(to.peer), link))
+            };
+            let others = self.etcd.iter().filter(|other| other.name != member.name);
+            self.etcd[nth].routes = others.map(route).collect::<anyhow::Result<_>>()?;
+        }
         for server in &mut self.servers {
             let from = End::new(&server.name, &server.region);
             let reach = |member: &EtcdPorts| {
@@ -219,12 +285,10 @@ impl Database {
                         rewind: replication.rewind.clone(),
                         rest: secrets.control.clone(),
                     };
-                    Kind::Patroni(Box::new(self.member(
-                        server,
-                        dir,
-                        directory.clone(),
-                        passwords,
-                    )))
+                    Kind::Patroni(
+                        Box::new(self.member(server, dir, directory.clone(), passwords)),
+                        server.location(),
+                    )
                 }
             };
             processes.push((
@@ -244,18 +308,21 @@ impl Database {
                 member.client,
                 None,
             );
-            let kind = Kind::Etcd(Box::new(Etcd {
-                name: member.name.clone(),
-                cluster: dir.name.clone(),
-                directory: directory.clone(),
-                client: member.client,
-                peer: member.peer,
-                members: self
-                    .etcd
-                    .iter()
-                    .map(|member| (member.name.clone(), member.peer))
-                    .collect(),
-            }));
+            let kind = Kind::Etcd(
+                Box::new(Etcd {
+                    name: member.name.clone(),
+                    cluster: dir.name.clone(),
+                    directory: directory.clone(),
+                    client: member.client,
+                    peer: member.peer,
+                    members: self
+                        .etcd
+                        .iter()
+                        .map(|member| (member.name.clone(), member.peer))
+                        .collect(),
+                }),
+                member.proxy,
+            );
             processes.push((
                 Process {
                     data_dir: Some(directory),
@@ -263,6 +330,16 @@ impl Database {
                 },
                 kind,
             ));
+        }
+        if let Some(admin) = self.router {
+            let routes = |member: &EtcdPorts| Some((member.proxy?, member.routes.clone()));
+            let router = HttpRouter {
+                directory: dir.data_of(ETCD_ROUTER),
+                admin,
+                routes: self.etcd.iter().filter_map(routes).collect(),
+            };
+            let process = process(ETCD_ROUTER, ProcessKind::Links, NO_REGION, admin, None);
+            processes.push((process, Kind::Router(router)));
         }
         for Proxy {
             region,

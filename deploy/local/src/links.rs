@@ -9,7 +9,7 @@ use std::{cell::RefCell, collections::BTreeMap, net::SocketAddr};
 
 use anyhow::Context;
 use deploy_api::{
-    Link, ProcessKind,
+    Link, NO_REGION, ProcessKind,
     links::{Condition, Impairment, LinkSpec},
 };
 
@@ -19,10 +19,8 @@ use crate::{
     topology_dir::{Ports, TopologyDir},
 };
 
-/// Name and region of the fault proxy. The region does not exist, so no fault of a region affects
-/// the proxy.
+/// Name of the fault proxy.
 pub(crate) const NAME: &str = "links";
-const NO_REGION: &str = "everywhere";
 
 /// A process at one end of a link.
 #[derive(Clone, Copy, Debug)]
@@ -138,6 +136,7 @@ impl<'a> Links<'a> {
             http: control.clone(),
             admin: control,
             data_dir: Some(data),
+            node: None,
         };
         Ok((links, Some(service)))
     }

@@ -16,9 +16,14 @@ use std::{
 
 use deploy_api::{ProcessKind, children};
 use rustix::process::{Pid, Signal, kill_process};
-use test_servers::{Etcd, Haproxy, Patroni, Postgres, Redis, guarded, postmaster, readiness};
+use test_servers::{
+    Etcd, Haproxy, HttpRouter, Location, Patroni, Postgres, Redis, guarded, postmaster, readiness,
+};
 
-use crate::{build::Programs, logs, scheduling, topology_dir::without_other_shop};
+use crate::{
+    build::Programs, inventory_node::InventoryNode, logs, scheduling,
+    topology_dir::without_other_shop,
+};
 
 /// Time limit for a process to stop after a signal. An edge drains connections for 30 s, and its
 /// admin port for one more.
@@ -40,6 +45,7 @@ pub(crate) struct Service {
     pub(crate) http: String,
     pub(crate) admin: String,
     pub(crate) data_dir: Option<PathBuf>,
+    pub(crate) node: Option<InventoryNode>,
 }
 
 /// A program with its settings.
@@ -50,8 +56,10 @@ pub(crate) enum Kind {
         port: u16,
         password: String,
     },
-    Patroni(Box<Patroni>),
-    Etcd(Box<Etcd>),
+    Patroni(Box<Patroni>, Location),
+    /// With the port of its proxy, if the members use one.
+    Etcd(Box<Etcd>, Option<u16>),
+    Router(HttpRouter),
     Haproxy(Box<Haproxy>),
     Redis {
         directory: PathBuf,
@@ -237,14 +245,15 @@ fn start(
         Kind::Redis { directory, port } => {
             Redis::start(directory, *port, log).map_err(failed)?.child
         }
-        Kind::Patroni(member) => {
+        Kind::Patroni(member, location) => {
             health_check = Some((local(member.rest), "/readiness"));
-            member.start(log).map_err(failed)?
+            member.start_at(location, log).map_err(failed)?
         }
-        Kind::Etcd(member) => {
+        Kind::Etcd(member, proxy) => {
             health_check = Some((local(member.client), "/health"));
-            member.start(log).map_err(failed)?
+            member.start_behind(*proxy, log).map_err(failed)?
         }
+        Kind::Router(router) => router.start(log).map_err(failed)?,
         Kind::Haproxy(proxy) => {
             health_check = Some((local(proxy.admin), "/readyz"));
             proxy.start(log).map_err(failed)?
@@ -258,7 +267,7 @@ fn start(
                     "/readyz"
                 },
             ));
-            spawn(service, programs, log).map_err(|error| error.to_string())?
+            spawn(service, programs, log).map_err(|error| format!("{error:#}"))?
         }
     };
     let started = child.insert(started);
@@ -280,7 +289,7 @@ fn start(
     })
 }
 
-fn spawn(service: &Service, programs: &Programs, log: &PathBuf) -> std::io::Result<Child> {
+fn spawn(service: &Service, programs: &Programs, log: &PathBuf) -> anyhow::Result<Child> {
     let output = fs::OpenOptions::new().create(true).append(true).open(log)?;
     let errors = output.try_clone()?;
     let mut command = guarded(&programs.path(service.program), None, "KILL");
@@ -292,7 +301,12 @@ fn spawn(service: &Service, programs: &Programs, log: &PathBuf) -> std::io::Resu
             .map(|(name, value)| (name, value)),
     );
     command.stdin(Stdio::null()).stdout(output).stderr(errors);
-    command.spawn()
+    let Some(node) = &service.node else {
+        return Ok(command.spawn()?);
+    };
+    let child = command.args(node.arguments()?).spawn()?;
+    node.join_if_new(child.id())?;
+    Ok(child)
 }
 
 /// Sends a signal, and waits for the end. Sends SIGKILL after a time limit.
@@ -320,7 +334,7 @@ fn end(child: &mut Child, kind: &Kind, signal: Signal) -> Result<(), String> {
 fn kill(child: &mut Child, kind: &Kind) -> Result<(), String> {
     let descendants = match kind {
         Kind::Postgres { .. } => children(child.id()),
-        Kind::Patroni(member) => {
+        Kind::Patroni(member, _) => {
             let postmaster = postmaster(&member.directory);
             postmaster
                 .into_iter()

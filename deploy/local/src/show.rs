@@ -13,7 +13,7 @@ use deploy_api::{
     installation::{launcher, tool},
 };
 
-use crate::{build::Programs, topology_dir::TopologyDir};
+use crate::{build::Programs, database, topology_dir::TopologyDir};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Output {
@@ -33,7 +33,7 @@ pub(crate) fn say(line: impl Display) {
 }
 
 /// Prints rows in aligned columns.
-fn print_rows<const N: usize>(rows: &[[String; N]]) {
+pub(crate) fn print_rows<const N: usize>(rows: &[[String; N]]) {
     let width = |column: usize| {
         rows.iter()
             .map(|row| row[column].chars().count())
@@ -57,6 +57,7 @@ pub(crate) fn print_status(topology: &Topology, output: Output) -> anyhow::Resul
         return Ok(());
     }
     let leader = leader(topology);
+    let mut roles = database::roles(topology);
     let mut rows = vec![["PROCESS", "REGION", "ADDRESS", "ADMIN", "PID", ""].map(str::to_owned)];
     for process in &topology.processes {
         let pid = process
@@ -69,7 +70,7 @@ pub(crate) fn print_status(topology: &Topology, output: Output) -> anyhow::Resul
         let note = if leads {
             "leader".to_owned()
         } else {
-            String::new()
+            roles.remove(process.name.as_str()).unwrap_or_default()
         };
         let admin = process.admin.clone().unwrap_or_default();
         rows.push([

@@ -163,6 +163,7 @@ impl Supervisor {
             .wave(Wave::Postgres)
             .map(|name| Member::of(&self.0.processes[name].process))
             .collect();
+        database::wait_for_etcd(&self.topology().http_of(ProcessKind::Etcd), &members)?;
         let mut servers = self.wave(Wave::Postgres);
         if members.len() == 1 || members.iter().all(Member::is_new) {
             // A single server says why it cannot start. In a new cluster, the first member must
@@ -175,7 +176,7 @@ impl Supervisor {
         }
         waiting.extend(servers.map(|name| self.begin(name, Until::Ready)));
         let primary = database::wait_for_primary(&members, &self.0.secrets.postgres)?;
-        database::create_databases(primary, &self.0.secrets, &self.0.dir.data_of(""))?;
+        database::create_databases(primary, &members, &self.0.secrets, &self.0.dir.data_of(""))?;
         waiting.extend(
             self.wave(Wave::NeedsDatabase)
                 .map(|name| self.begin(name, Until::Ready)),

@@ -5,7 +5,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use deploy_api::ProcessKind;
+use deploy_api::{NO_REGION, ProcessKind};
 use serde::{Deserialize, Deserializer, de::Error};
 
 const THREE_REGIONS: &str = include_str!("../topologies/three-regions.toml");
@@ -39,9 +39,9 @@ const WAN: [(&str, u64); 3] = [("eu-us", 80), ("us-ap", 150), ("ap-eu", 220)];
 /// Limit for a round trip, as over a geostationary satellite.
 const MAX_ROUND_TRIP_MS: u64 = 1_000;
 
-/// Minimum heartbeat interval and election timeout, in round trips.
-const HEARTBEAT_ROUND_TRIPS: u64 = 2;
-const ELECTION_ROUND_TRIPS: u64 = 10;
+/// Minimum heartbeat interval and election timeout, in percent of the longest round trip.
+const HEARTBEAT_PERCENT: u64 = 140;
+const ELECTION_PERCENT: u64 = 500;
 
 /// Limit for the instances of `orders` in a region. All of them share one PostgreSQL's connections.
 pub(crate) const MAX_ORDERS_INSTANCES: u8 = 2;
@@ -226,10 +226,10 @@ impl Spec {
             election,
             ..
         } = &mut self.inventory;
-        heartbeat.0 = heartbeat.0.max(HEARTBEAT_ROUND_TRIPS * longest);
+        heartbeat.0 = heartbeat.0.max(HEARTBEAT_PERCENT * longest / 100);
         election.0 = election
             .0
-            .max(ELECTION_ROUND_TRIPS * longest)
+            .max(ELECTION_PERCENT * longest / 100)
             .max(3 * heartbeat.0);
         self
     }
@@ -316,9 +316,9 @@ impl Spec {
         let spec: Self = toml::from_str(text).map_err(|error| malformed(error.to_string()))?;
         let names: std::collections::BTreeSet<_> =
             spec.regions.iter().map(|region| &region.name).collect();
-        if names.len() != spec.regions.len() || ![1, 3, 5].contains(&names.len()) {
+        if names.len() != spec.regions.len() || ![1, 3, 4, 5].contains(&names.len()) {
             return Err(malformed(
-                "a topology needs 1, 3 or 5 regions with different names".to_owned(),
+                "a topology needs 1, or 3 to 5 regions with different names".to_owned(),
             ));
         }
         let plain = |name: &str| {
@@ -335,6 +335,11 @@ impl Spec {
             return Err(malformed(format!(
                 "{:?}: names may have only lower-case letters, digits and '-'",
                 region.name
+            )));
+        }
+        if names.iter().any(|name| *name == NO_REGION) {
+            return Err(malformed(format!(
+                "no region can have the name {NO_REGION:?}"
             )));
         }
         if spec.storefronts().is_empty()

@@ -186,6 +186,18 @@ impl Ports {
         })
     }
 
+    /// Of these regions, those that had the process `{prefix}-REGION` at an earlier start. All of them
+    /// at the first start.
+    pub(crate) fn earlier<'a>(&self, prefix: &str, regions: &[&'a str]) -> Vec<&'a str> {
+        let mut earlier = regions.to_vec();
+        earlier.retain(|region| self.known.contains_key(&format!("{prefix}-{region}")));
+        if earlier.is_empty() {
+            regions.to_vec()
+        } else {
+            earlier
+        }
+    }
+
     /// The remembered port if it is free, or any free port.
     pub(crate) fn take(&mut self, name: &str) -> anyhow::Result<u16> {
         self.take_wanted(name, None)

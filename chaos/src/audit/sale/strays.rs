@@ -23,18 +23,21 @@ const KEYS: &str = "
     from licence_key where order_id is not null and not exists (select from shop_order where id = order_id)
         and not exists (select from archive where order_id < first_id(before))";
 
+/// `orders resume` skips numbers. Earlier releases lack that column.
 const NUMBERS: &str = "
     select kind, format('the last number is %s, but %s documents exist, up to number %s', last, issued, highest)
     from document_number, lateral (select count(*) as issued, coalesce(max(number), 0) as highest
-                                   from document where kind = document_number.kind) sums
-    where last <> issued or last <> highest";
+                                   from document where kind = document_number.kind) sums,
+        coalesce((to_jsonb(document_number) ->> 'skipped')::bigint, 0) gap
+    where last <> issued + gap or highest not between last - gap and last";
 
 const NUMBERS_OF_SELLERS: &str = "
     select seller || ' ' || kind, format('the last number is %s, but %s documents exist, up to number %s', last, issued, highest)
     from seller_document_number counter, lateral (values ('invoice', last_invoice), ('credit_note', last_credit_note)) series (kind, last),
         lateral (select count(number) as issued, coalesce(max(number), 0) as highest
-                 from seller_document where seller = counter.seller and kind = series.kind) sums
-    where last <> issued or last <> highest";
+                 from seller_document where seller = counter.seller and kind = series.kind) sums,
+        coalesce((to_jsonb(counter) ->> 'skipped')::bigint, 0) gap
+    where last <> issued + gap or highest not between last - gap and last";
 
 pub(super) async fn check(
     sql: &mut PgConnection,

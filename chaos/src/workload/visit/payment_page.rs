@@ -4,7 +4,7 @@ use super::visitor::{Visitor, with_fields};
 use crate::workload::shopper::TIMEOUT;
 
 /// The test provider approves the first card, and declines the second.
-pub(super) const GOOD_CARD: &str = "pm_card_visa";
+pub(in crate::workload) const GOOD_CARD: &str = "pm_card_visa";
 pub(super) const BAD_CARD: &str = "pm_card_chargeDeclined";
 
 impl Visitor<'_> {

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use reqwest::Client;
 use serde_json::{Value, json};
 use tokio::time::{sleep, timeout};
 
@@ -26,7 +27,7 @@ impl Visitor<'_> {
         let code = async {
             loop {
                 sleep(POLL).await;
-                if let Some(code) = self.code_in(mailbox).await {
+                if let Some(code) = code_in(&self.shop.http, mailbox, &self.email).await {
                     return code;
                 }
             }
@@ -44,15 +45,19 @@ impl Visitor<'_> {
         self.look().await;
         true
     }
+}
 
-    async fn code_in(&self, mailbox: &str) -> Option<String> {
-        let url = format!("http://{mailbox}/v1/messages?to={}", self.email);
-        let response = self.shop.http.get(url).send().await.ok()?;
-        let messages: Value = response.json().await.ok()?;
-        let mut words = messages["items"][0]["text"].as_str()?.split_whitespace();
-        let is_code = |word: &&str| {
-            word.len() == CODE_DIGITS && word.bytes().all(|byte| byte.is_ascii_digit())
-        };
-        words.find(is_code).map(str::to_owned)
-    }
+/// The code in the newest e-mail to this address.
+pub(in crate::workload) async fn code_in(
+    http: &Client,
+    mailbox: &str,
+    email: &str,
+) -> Option<String> {
+    let url = format!("http://{mailbox}/v1/messages?to={email}");
+    let response = http.get(url).send().await.ok()?;
+    let messages: Value = response.json().await.ok()?;
+    let mut words = messages["items"][0]["text"].as_str()?.split_whitespace();
+    let is_code =
+        |word: &&str| word.len() == CODE_DIGITS && word.bytes().all(|byte| byte.is_ascii_digit());
+    words.find(is_code).map(str::to_owned)
 }

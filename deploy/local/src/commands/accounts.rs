@@ -38,10 +38,9 @@ impl Nodes<'_> {
             "--staff-key-file",
             &self.token_keys.staff.to_string_lossy(),
         ]));
-        service.arguments.extend(texts([
-            "--admin-url",
-            &format!("http://localhost:{}", self.admin.0),
-        ]));
+        service
+            .arguments
+            .extend(texts(["--admin-url", &self.admin_url(nth)]));
         service.arguments.extend(texts([
             "--token-keys-file",
             &self.token_keys.public.to_string_lossy(),
@@ -54,15 +53,14 @@ impl Nodes<'_> {
         Ok(service)
     }
 
-    /// All regions share one dashboard.
-    pub(super) fn admin(&self) -> anyhow::Result<Service> {
-        let mut service = self.service(
-            "admin".to_owned(),
-            ProcessKind::Admin,
-            self.region(0),
-            "admin",
-            self.admin,
-        );
+    fn admin_url(&self, nth: usize) -> String {
+        let (_, (http, _)) = self.admin[nth];
+        format!("http://localhost:{http}")
+    }
+
+    pub(super) fn admin(&self, nth: usize) -> anyhow::Result<Service> {
+        let (name, ports) = self.admin[nth].clone();
+        let mut service = self.service(name, ProcessKind::Admin, self.region(nth), "admin", ports);
         let reach = |name, ports| self.reach_each(&service, name, ports);
         let orders = self.reach_orders(&service)?;
         let catalogs = reach("catalog", &self.catalogs)?;
@@ -95,7 +93,7 @@ impl Nodes<'_> {
             "--catalog",
             &catalogs,
         ]));
-        let url = format!("http://localhost:{}", self.admin.0);
+        let url = self.admin_url(nth);
         service.arguments.extend(texts([
             "--edges",
             &edges,

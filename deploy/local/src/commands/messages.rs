@@ -1,6 +1,6 @@
 //! The services that send the shop's e-mails and SMS, and the mailbox that receives them.
 
-use deploy_api::ProcessKind;
+use deploy_api::{NO_REGION, ProcessKind};
 
 use super::{Nodes, Service, at, texts};
 use crate::{links::End, secrets::Secrets};
@@ -30,8 +30,8 @@ impl Nodes<'_> {
         let orders = self.reach_orders(&service)?;
         let catalogs = self.reach_catalogs(&service)?;
         let (http, _, smtp) = self.mailbox;
-        let smtp = format!("smtp://{}", reach("mailbox", self.region(0), "smtp", smtp)?);
-        let sms = format!("http://{}", reach("mailbox", self.region(0), "", http)?);
+        let smtp = format!("smtp://{}", reach("mailbox", NO_REGION, "smtp", smtp)?);
+        let sms = format!("http://{}", reach("mailbox", NO_REGION, "", http)?);
         let public = format!("http://localhost:{}", self.edges[nth].0);
         let redis = self.reach_redis(&service, nth)?;
         let password = Secrets::notifications(&self.dir.data_of(""))?;
@@ -76,7 +76,7 @@ impl Nodes<'_> {
         let mut service = self.service(
             "mailbox".to_owned(),
             ProcessKind::Mailbox,
-            self.region(0),
+            NO_REGION,
             "mailbox",
             (http, admin),
         );

@@ -20,6 +20,7 @@ const POLL: Duration = Duration::from_millis(100);
 /// One PostgreSQL server.
 pub(crate) struct Member {
     name: String,
+    region: String,
     port: u16,
     /// `host:port` of Patroni. `None` for a single server.
     rest: Option<String>,
@@ -36,6 +37,7 @@ impl Member {
             .unwrap_or_default();
         Self {
             name: process.name.clone(),
+            region: process.region.clone(),
             port,
             rest: process.admin.clone(),
             directory: process.data_dir.clone(),
@@ -83,6 +85,15 @@ fn wait<T>(
     }
 }
 
+/// Waits until these etcd members know the version of their cluster. Patroni 3.0 crashes before that.
+pub(crate) fn wait_for_etcd(clients: &[String], members: &[Member]) -> anyhow::Result<()> {
+    let is_decided = |client: &String| {
+        readiness::get(client, "/version").is_ok_and(|version| !version.contains("not_decided"))
+    };
+    let look = || clients.iter().all(is_decided).then_some(());
+    wait("etcd has no quorum", members, look)
+}
+
 /// Returns the port of the primary.
 pub(crate) fn wait_for_primary(members: &[Member], password: &str) -> anyhow::Result<u16> {
     let look = || {
@@ -95,7 +106,12 @@ pub(crate) fn wait_for_primary(members: &[Member], password: &str) -> anyhow::Re
 }
 
 /// Creates a role and a database for each service. `port` is that of the primary.
-pub(crate) fn create_databases(port: u16, secrets: &Secrets, data: &Path) -> anyhow::Result<()> {
+pub(crate) fn create_databases(
+    port: u16,
+    members: &[Member],
+    secrets: &Secrets,
+    data: &Path,
+) -> anyhow::Result<()> {
     // The server's log shows slow and failed statements, and these have passwords.
     let mut script =
         "set log_min_duration_statement = -1; set log_min_error_statement = panic;\n".to_owned();
@@ -108,6 +124,13 @@ pub(crate) fn create_databases(port: u16, secrets: &Secrets, data: &Path) -> any
                  where not exists (select from pg_roles where rolname = '{name}') \\gexec\n\
              select 'create database {name} owner {name}' \
                  where not exists (select from pg_database where datname = '{name}') \\gexec\n"
+        ));
+    }
+    // `orders` reports the lag of the standbys and the region of the primary. Patroni sets that itself.
+    script.push_str("grant pg_read_all_stats to orders;\n");
+    if let [Member { region, .. }] = members {
+        script.push_str(&format!(
+            "alter database orders set storefront.region = '{region}';\n"
         ));
     }
     Postgres::query(port, &secrets.postgres, &script)?;

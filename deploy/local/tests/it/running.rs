@@ -207,6 +207,24 @@ impl Running {
         command
     }
 
+    /// Runs a command of the launcher that must end with this exit code. Returns its output.
+    pub(crate) async fn deploy(&self, arguments: &[&str], code: i32) -> String {
+        let mut command = program("deploy");
+        command
+            .args(arguments)
+            .args(["--name", &self.topology().name]);
+        let done = spawn_blocking(move || command.output().unwrap())
+            .await
+            .unwrap();
+        assert_eq!(
+            done.status.code(),
+            Some(code),
+            "{arguments:?}: {}",
+            text(&done)
+        );
+        text(&done)
+    }
+
     pub(crate) fn topology(&self) -> Topology {
         self.control.status().unwrap()
     }

@@ -27,6 +27,7 @@ mod public_api;
 mod races;
 mod refused;
 mod region_outage;
+mod regions;
 mod released_answers;
 mod released_shop;
 mod reviews;

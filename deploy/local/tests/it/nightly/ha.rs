@@ -1,17 +1,24 @@
-//! Tests that no recorded order is lost with the region of the PostgreSQL primary.
+//! The shop loses the region of the PostgreSQL primary, or moves out of it.
 
-use std::path::Path;
+use std::{
+    path::Path,
+    process::Stdio,
+    sync::atomic::{AtomicBool, Ordering},
+    time::Duration,
+};
 
 use chaos::{
     audit,
     check::conservation,
-    workload::{CheckoutResult, Shopper},
+    workload::{CheckoutResult, Journeys, Shopper},
 };
-use deploy::Spec;
+use deploy::{Payments, Spec};
+use serde_json::Value;
 use test_servers::ensure_replication_installed;
+use tokio::task::spawn_blocking;
 use uuid::Uuid;
 
-use crate::running::{Running, eventually};
+use crate::running::{Running, eventually, text};
 
 /// Number of shoppers who order while the region is down.
 const SHOPPERS: usize = 6;
@@ -118,4 +125,140 @@ async fn no_order_is_lost_when_the_region_of_the_primary_fails() {
     running.kill("postgres-us").await;
     becomes(&running, "postgres-eu", "/primary").await;
     recorded(&running, &accepted).await;
+}
+
+async fn far_apart(payments: Payments) -> Running {
+    ensure_replication_installed(|text| eprintln!("{text}")).unwrap();
+    let spec = Spec::read(Some(Path::new("ha"))).unwrap();
+    Running::of(spec.with_wan().with_payments(payments)).await
+}
+
+async fn health(edge: &str) -> Value {
+    let response = reqwest::get(format!("http://{edge}/health/region")).await;
+    response.unwrap().json::<Value>().await.unwrap()["status"].clone()
+}
+
+/// The promise of the runbook: the journeys begin 10 s after the new primary, and nothing is repeated.
+async fn others_do_everything(running: &Running, journeys: &Journeys, skipped: &[&str]) {
+    tokio::time::sleep(Duration::from_secs(10)).await;
+    let done = journeys.run(&running.topology(), skipped).await.unwrap();
+    assert_eq!(done.len() + skipped.len(), 3, "{done:?}");
+    for journey in done {
+        eprintln!("{journey}");
+        assert_eq!(journey.passed.len(), 7, "{journey}");
+    }
+}
+
+async fn audit_passes(running: &Running) {
+    let mut audit = running.chaos(&["audit"]);
+    let audited = spawn_blocking(move || audit.output().unwrap())
+        .await
+        .unwrap();
+    assert!(audited.status.success(), "{}", text(&audited));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root, to install Patroni, etcd and HAProxy"]
+async fn the_whole_shop_follows_the_primary_when_its_region_is_killed_or_cut_off() {
+    let running = far_apart(Payments::Sandbox).await;
+    let journeys = Journeys::prepare(&running.topology()).await.unwrap();
+
+    running.kill_all(of_region(&running, "eu")).await;
+    becomes(&running, "postgres-us", "/primary").await;
+    others_do_everything(&running, &journeys, &["eu"]).await;
+    running.start_all_of(of_region(&running, "eu")).await;
+    becomes(&running, "postgres-eu", "/sync").await;
+    others_do_everything(&running, &journeys, &[]).await;
+    assert_eq!(running.leader().await, "inventory-us");
+    running
+        .deploy(&["region", "return", "eu", "--with-primary"], 0)
+        .await;
+    becomes(&running, "postgres-us", "/sync").await;
+
+    let cut = [
+        "inject",
+        "partition.isolate",
+        "--target",
+        "region-of(primary)",
+        "--for",
+        "5m",
+    ];
+    let mut injector = running.chaos(&cut).stdout(Stdio::null()).spawn().unwrap();
+    becomes(&running, "postgres-us", "/primary").await;
+    others_do_everything(&running, &journeys, &["eu"]).await;
+    assert!(
+        !says(&running, "postgres-eu", "/primary").await,
+        "split brain"
+    );
+    assert_eq!(health(&running.edges()[0]).await, "cannot_sell");
+    // The fault heals with its lease.
+    injector.kill().unwrap();
+    injector.wait().unwrap();
+    becomes(&running, "postgres-eu", "/sync").await;
+    others_do_everything(&running, &journeys, &[]).await;
+    audit_passes(&running).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root, to install Patroni, etcd and HAProxy"]
+async fn an_evacuation_and_the_return_fail_no_checkout() {
+    let running = far_apart(Payments::None).await;
+    crate::stores::receive(&running, "CALM-1", 10_000).await;
+    let journeys = Journeys::prepare(&running.topology()).await.unwrap();
+    let edges = running.edges();
+    let is_over = AtomicBool::new(false);
+    let shop_at = async |edge: &String| {
+        let mut orders = Vec::new();
+        while !is_over.load(Ordering::Relaxed) {
+            let guest = Shopper::guest(reqwest::Client::new(), edge, ("CALM-1", 1)).await;
+            let heard = guest
+                .unwrap()
+                .check_out(edge, &Uuid::new_v4().to_string())
+                .await;
+            let CheckoutResult::Accepted(order) = heard else {
+                panic!("{heard:?} at {edge}")
+            };
+            orders.push(order);
+            tokio::time::sleep(Duration::from_millis(200)).await;
+        }
+        orders
+    };
+    let operator = async {
+        let said = running
+            .deploy(&["region", "evacuate", "eu", "--to", "ap"], 1)
+            .await;
+        assert!(said.contains("no standby"), "{said}");
+        let evacuate = ["region", "evacuate", "eu", "--to", "us"];
+        running
+            .deploy(&[&evacuate[..], &["--dry-run"]].concat(), 0)
+            .await;
+        assert_eq!(health(&edges[0]).await, "sells");
+        for _ in 0..2 {
+            running.deploy(&evacuate, 0).await;
+        }
+        assert!(says(&running, "postgres-us", "/primary").await);
+        assert_eq!(running.leader().await, "inventory-us");
+        assert_eq!(health(&edges[0]).await, "drained");
+        let done = journeys.run(&running.topology(), &[]).await.unwrap();
+        assert!(
+            done.len() == 2 && done.iter().all(|of| of.failure.is_none()),
+            "{done:?}"
+        );
+        let said = running
+            .deploy(&["region", "evacuate", "ap", "--to", "us"], 1)
+            .await;
+        assert!(said.contains("would lose its quorum"), "{said}");
+
+        becomes(&running, "postgres-eu", "/sync").await;
+        running
+            .deploy(&["region", "return", "eu", "--with-primary"], 0)
+            .await;
+        assert!(says(&running, "postgres-eu", "/primary").await);
+        assert_eq!(health(&edges[0]).await, "sells");
+        is_over.store(true, Ordering::Relaxed);
+    };
+    let shoppers = futures_util::future::join_all(edges.iter().map(shop_at));
+    let (orders, ()) = tokio::join!(shoppers, operator);
+    eprintln!("{} checkouts", orders.concat().len());
+    recorded(&running, &orders.concat()).await;
 }

@@ -1,0 +1,121 @@
+//! The ids of the inventory's nodes and of their cluster. A node that replaces another, or that comes
+//! with a new region, needs an id that no node has had.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fs,
+    path::{Path, PathBuf},
+    sync::{Mutex, PoisonError},
+};
+
+use anyhow::Context;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::{secrets::write_private, topology_dir::TopologyDir};
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(crate) struct NodeIds {
+    /// The regions that started the cluster. Their nodes have the ids from 1.
+    pub(crate) founders: Vec<String>,
+    /// The nodes that came later, by region.
+    later: BTreeMap<String, u64>,
+    /// The regions whose nodes are no voters yet.
+    pub(crate) joining: BTreeSet<String>,
+}
+
+fn file_in(data: &Path) -> PathBuf {
+    data.join("inventory-nodes.json")
+}
+
+/// The files in which the nodes have written their ids, the newest last.
+fn identities(dir: &TopologyDir) -> Vec<PathBuf> {
+    let folders = fs::read_dir(dir.data_of(""))
+        .into_iter()
+        .flatten()
+        .flatten();
+    let is_node = |name: &str| name.starts_with("inventory-") && !name.contains('.');
+    let mut files: Vec<PathBuf> = folders
+        .filter(|folder| folder.file_name().to_str().is_some_and(is_node))
+        .map(|folder| folder.path().join("identity.json"))
+        .filter(|file| file.exists())
+        .collect();
+    files.sort_by_key(|file| file.metadata().and_then(|found| found.modified()).ok());
+    files
+}
+
+/// The name of the topology, until `inventoryctl` has made the nodes of another cluster.
+pub(crate) fn cluster_id(dir: &TopologyDir) -> String {
+    let stored = || {
+        let identity: Value =
+            serde_json::from_slice(&fs::read(identities(dir).pop()?).ok()?).ok()?;
+        identity["cluster_id"].as_str().map(str::to_owned)
+    };
+    stored().unwrap_or_else(|| dir.name.clone())
+}
+
+impl NodeIds {
+    /// Gives each of the `regions` an id. `earlier` are those of the last start.
+    pub(crate) fn assign(
+        dir: &TopologyDir,
+        regions: &[&str],
+        earlier: &[&str],
+    ) -> anyhow::Result<()> {
+        let is_new = identities(dir).is_empty();
+        Self::change(&dir.data_of(""), |ids| {
+            if is_new || ids.founders.is_empty() {
+                let founders = if is_new { regions } else { earlier };
+                *ids = Self::default();
+                ids.founders
+                    .extend(founders.iter().map(|region| (*region).to_owned()));
+            }
+            for region in regions {
+                if ids.of(region).is_none() {
+                    ids.renew(region);
+                }
+            }
+        })
+    }
+
+    /// `data` is the data directory of the topology.
+    pub(crate) fn read(data: &Path) -> anyhow::Result<Self> {
+        let file = file_in(data);
+        match fs::read(&file) {
+            Ok(bytes) => serde_json::from_slice(&bytes)
+                .with_context(|| format!("{} is damaged", file.display())),
+            Err(_) => Ok(Self::default()),
+        }
+    }
+
+    pub(crate) fn change<T>(data: &Path, change: impl FnOnce(&mut Self) -> T) -> anyhow::Result<T> {
+        static ONE: Mutex<()> = Mutex::new(());
+        let _one = ONE.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut ids = Self::read(data)?;
+        let changed = change(&mut ids);
+        let temporary = file_in(data).with_extension("tmp");
+        write_private(&temporary, &serde_json::to_vec_pretty(&ids)?)?;
+        fs::rename(temporary, file_in(data))?;
+        Ok(changed)
+    }
+
+    pub(crate) fn of(&self, region: &str) -> Option<u64> {
+        let founder = (1..).zip(&self.founders).find(|(_, name)| *name == region);
+        self.later
+            .get(region)
+            .copied()
+            .or(founder.map(|(id, _)| id))
+    }
+
+    pub(crate) fn is_founder(&self, region: &str) -> bool {
+        !self.later.contains_key(region)
+    }
+
+    /// Gives the region's node a new id, with which it joins at its next start.
+    pub(crate) fn renew(&mut self, region: &str) -> u64 {
+        let last = self.later.values().copied().max();
+        let id = last.unwrap_or(self.founders.len() as u64) + 1;
+        self.later.insert(region.to_owned(), id);
+        self.joining.insert(region.to_owned());
+        id
+    }
+}

@@ -1,0 +1,141 @@
+//! Reads and changes a shop through its inventory, and finds the other tools for it.
+
+use std::{env, process::Command};
+
+use anyhow::Context;
+use deploy_api::{ProcessKind, Topology, installation::installed};
+use inventory_api::{Accepted, AdminClient, AdminError, Placement, paths::admin};
+use serde::Serialize;
+use storefront_tls::{TlsPaths, failover::Overview};
+use tokio::runtime::Runtime;
+
+use super::state::{Node, State};
+use crate::build::Programs;
+
+/// Entries that a healthy node may lack. A busy leader writes as many in a second.
+const MAX_LAG: u64 = 1_000;
+
+pub(crate) struct Shop {
+    runtime: Runtime,
+    inventory: AdminClient,
+    /// `None` unless the launcher runs it.
+    pub(super) topology: Option<Topology>,
+}
+
+impl Shop {
+    fn new(inventory: AdminClient, topology: Option<Topology>) -> anyhow::Result<Self> {
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()?;
+        Ok(Self {
+            runtime,
+            inventory,
+            topology,
+        })
+    }
+
+    pub(crate) fn of(topology: Topology) -> anyhow::Result<Self> {
+        Self::new(topology.inventory_admin()?, Some(topology))
+    }
+
+    pub(super) fn at(endpoints: Vec<String>, tls: Option<TlsPaths>) -> anyhow::Result<Self> {
+        Self::new(AdminClient::connect(endpoints, tls)?, None)
+    }
+
+    pub(crate) fn state(&self) -> anyhow::Result<State> {
+        self.runtime.block_on(self.read())
+    }
+
+    async fn read(&self) -> anyhow::Result<State> {
+        let view = self.inventory.settled_view().await?;
+        let mut nodes = Vec::new();
+        for member in &view.members {
+            let own = self.inventory.view_of(&member.address).await;
+            let is_healthy = own.is_ok_and(|own| {
+                own.leader.is_some()
+                    && own.term >= view.term
+                    && own.applied_index + MAX_LAG >= view.applied_index
+            });
+            nodes.push(Node {
+                member: member.clone(),
+                is_healthy,
+            });
+        }
+        let placement = match &view.leader {
+            Some(leader) => self.placement(&leader.address).await?,
+            None => None,
+        };
+        let leader = view.leader.as_ref().filter(|_| placement.is_some());
+        let leader = view
+            .members
+            .iter()
+            .find(|member| leader.is_some_and(|leader| leader.id == member.id));
+        let placement = placement.unwrap_or_default();
+        Ok(State {
+            nodes,
+            leader: leader.map(|member| member.region.clone()),
+            overview: Overview::of(&placement.reports),
+            placement,
+        })
+    }
+
+    /// `None` if the node does not lead any more.
+    async fn placement(&self, leader: &str) -> anyhow::Result<Option<Placement>> {
+        match self.inventory.get(leader, admin::PLACEMENT).await {
+            Err(AdminError::Refused { status, .. }) if status == http::StatusCode::NOT_FOUND => {
+                anyhow::bail!("the inventory runs an earlier release. Finish the upgrade first")
+            }
+            found => Ok(found.ok()),
+        }
+    }
+
+    pub(super) fn post(&self, path: &str, body: &impl Serialize) -> anyhow::Result<()> {
+        let _: Accepted = self
+            .runtime
+            .block_on(self.inventory.post_to_leader(path, body))?;
+        Ok(())
+    }
+
+    /// `chaos` or `orders` with the settings of this shop. `None` if they are unknown, or the program is
+    /// not built.
+    pub(super) fn tool(&self, name: &str) -> anyhow::Result<Option<Command>> {
+        let path = match installed() {
+            Some(_) => Programs::build(&[name], false)?.path(name),
+            None => env::current_exe()?.with_file_name(name),
+        };
+        let mut command = Command::new(&path);
+        match &self.topology {
+            Some(topology) => {
+                let url = topology
+                    .databases
+                    .get("orders")
+                    .context("the shop has no database")?;
+                command.env("DATABASE_URL", url);
+            }
+            None if env::var_os("DATABASE_URL").is_some() => {}
+            None => return Ok(None),
+        }
+        Ok(path.exists().then_some(command))
+    }
+
+    /// Only the launcher knows regions that have nothing but an inventory node.
+    pub(super) fn has_storefront_in(&self, region: &str) -> bool {
+        let edge = format!("edge-{region}");
+        self.topology
+            .as_ref()
+            .is_none_or(|topology| topology.process(&edge).is_some())
+    }
+
+    /// The command that makes the launcher's server in this region the primary.
+    pub(super) fn patronictl(&self, region: &str) -> Option<Command> {
+        let mut servers = self.topology.as_ref()?.processes.iter();
+        let server = servers
+            .find(|server| server.kind == ProcessKind::Postgres && server.region == region)?;
+        let mut command = Command::new("patronictl");
+        command
+            .arg("-c")
+            .arg(server.data_dir.as_ref()?.join("patroni.json"));
+        command.args(["switchover", "--force", "--candidate", &server.name]);
+        Some(command)
+    }
+}

@@ -1,0 +1,226 @@
+//! The regions of a shop at one time, and which moves are safe. Pure.
+
+use std::collections::BTreeSet;
+
+use anyhow::{Context, bail, ensure};
+use inventory_api::{Member, MemberRole, Placement};
+use storefront_tls::failover::{Overview, Standby};
+
+#[derive(Clone, Debug)]
+pub(crate) struct Node {
+    pub(crate) member: Member,
+    /// It responds, follows the current leader, and has almost the whole log.
+    pub(crate) is_healthy: bool,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct State {
+    pub(crate) nodes: Vec<Node>,
+    /// The region of the inventory's leader.
+    pub(crate) leader: Option<String>,
+    pub(crate) placement: Placement,
+    pub(crate) overview: Overview,
+}
+
+impl State {
+    pub(crate) fn regions(&self) -> BTreeSet<&str> {
+        let with_node = self.nodes.iter().map(|node| &node.member.region);
+        let known = with_node.chain(self.overview.regions.keys());
+        known
+            .chain(&self.placement.drained)
+            .map(String::as_str)
+            .collect()
+    }
+
+    fn voters(&self) -> impl Iterator<Item = &Node> {
+        self.nodes
+            .iter()
+            .filter(|node| node.member.role == MemberRole::Voter)
+    }
+
+    pub(crate) fn healthy_voter_in(&self, region: &str) -> Option<&Member> {
+        let mut voters = self.voters();
+        let found = voters.find(|node| node.is_healthy && node.member.region == region);
+        found.map(|node| &node.member)
+    }
+
+    pub(crate) fn is_drained(&self, region: &str) -> bool {
+        self.placement.drained.contains(region)
+    }
+
+    pub(crate) fn has_primary_in(&self, region: &str) -> bool {
+        self.overview.primary.as_deref() == Some(region)
+    }
+
+    /// PostgreSQL knows only the name of a standby, so that has to contain its region.
+    pub(crate) fn standby_in(&self, region: &str) -> Option<&Standby> {
+        let words = |text: &str| format!("-{}-", text.replace(['_', '.'], "-"));
+        let standbys = self.overview.standbys.iter();
+        standbys
+            .filter(|standby| words(&standby.name).contains(&words(region)))
+            .max_by_key(|standby| standby.is_synchronous)
+    }
+
+    pub(crate) fn check_known(&self, region: &str) -> anyhow::Result<()> {
+        let regions = self.regions();
+        ensure!(
+            regions.contains(region),
+            "unknown region {region:?}. Available regions: {}",
+            Vec::from_iter(regions).join(", ")
+        );
+        Ok(())
+    }
+
+    /// Fails unless the other regions have a majority of healthy voters. Drained regions do not count,
+    /// because they may be switched off.
+    pub(crate) fn check_quorum_without(&self, region: &str) -> anyhow::Result<()> {
+        let stays = |node: &&Node| {
+            let own = &node.member.region;
+            node.is_healthy && own != region && !self.is_drained(own)
+        };
+        let left = self.voters().filter(stays).count();
+        let all = self.voters().count();
+        ensure!(
+            2 * left > all,
+            "the inventory would lose its quorum: without {region}, {left} of {all} voters are healthy and not drained. Repair or return the others first"
+        );
+        Ok(())
+    }
+
+    /// Fails unless the region's nodes are in sync and its `orders`, if it `needs_orders`, sells.
+    pub(crate) fn check_works(&self, region: &str, needs_orders: bool) -> anyhow::Result<()> {
+        let mut nodes = self
+            .nodes
+            .iter()
+            .filter(|node| node.member.region == region);
+        if let Some(node) = nodes.find(|node| !node.is_healthy) {
+            bail!(
+                "inventory node {} in {region} does not respond, or lags. Start it, and try again when it has caught up",
+                node.member.id
+            );
+        }
+        match self.overview.regions.get(region) {
+            Some(found) => match &found.cannot_sell {
+                Some(reason) => bail!("{region} cannot sell: {reason}"),
+                None => Ok(()),
+            },
+            None if needs_orders => bail!(
+                "no instance of `orders` in {region} reaches the inventory's leader. Start it, and try again"
+            ),
+            None => Ok(()),
+        }
+    }
+
+    /// Fails unless the primary can move to the region without a loss.
+    pub(crate) fn check_standby(&self, region: &str) -> anyhow::Result<&Standby> {
+        let standby = self.standby_in(region).with_context(|| {
+            format!("PostgreSQL has no standby with {region:?} in its name. `region status` lists the standbys")
+        })?;
+        ensure!(
+            standby.is_synchronous || standby.lag_bytes.is_some_and(|lag| lag < MAX_LAG_BYTES),
+            "the standby {} lags, or its lag is unknown. Try again when it has caught up",
+            standby.name
+        );
+        Ok(standby)
+    }
+
+    /// What would happen if the region were lost now.
+    pub(crate) fn if_lost(&self, region: &str) -> Vec<String> {
+        let mut results = Vec::new();
+        let others = self
+            .voters()
+            .filter(|node| node.is_healthy && node.member.region != region);
+        if 2 * others.count() <= self.voters().count() {
+            results.push("ALL CHECKOUTS STOP: the inventory has no quorum".to_owned());
+        } else if self.leader.as_deref() == Some(region) {
+            results.push("checkouts wait for an election".to_owned());
+        }
+        let elsewhere = self.regions().into_iter().filter(|other| *other != region);
+        let standbys = elsewhere.filter_map(|other| self.standby_in(other));
+        let successor = standbys.max_by_key(|standby| standby.is_synchronous);
+        results.extend(match successor {
+            _ if self.overview.primary.is_none() => Some("the primary may be here".to_owned()),
+            Some(next) if self.has_primary_in(region) && next.is_synchronous => {
+                Some(format!("PostgreSQL fails over to {}", next.name))
+            }
+            Some(next) if self.has_primary_in(region) => Some(format!(
+                "{} must be promoted, and may lack the last changes",
+                next.name
+            )),
+            None if self.has_primary_in(region) => {
+                Some("SIGN-IN AND SHIPPING STOP: PostgreSQL has no standby elsewhere".to_owned())
+            }
+            None if self.standby_in(region).is_some() => {
+                Some("PostgreSQL has no standby".to_owned())
+            }
+            _ => None,
+        });
+        results
+    }
+}
+
+/// One segment of the WAL. A standby receives it within a second.
+const MAX_LAG_BYTES: u64 = 16 * 1024 * 1024;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The leader and the primary are in `eu`, and the standby in `us`.
+    fn state() -> State {
+        let node = |(id, region): (u64, &str)| Node {
+            member: Member {
+                id,
+                region: region.to_owned(),
+                address: String::new(),
+                role: MemberRole::Voter,
+            },
+            is_healthy: true,
+        };
+        State {
+            nodes: [(1, "eu"), (2, "us"), (3, "ap")].map(node).into(),
+            leader: Some("eu".to_owned()),
+            placement: Placement::default(),
+            overview: Overview {
+                primary: Some("eu".to_owned()),
+                standbys: vec![Standby {
+                    name: "postgres-us".to_owned(),
+                    is_synchronous: true,
+                    ..Standby::default()
+                }],
+                ..Overview::default()
+            },
+        }
+    }
+
+    #[test]
+    fn a_region_can_go_only_if_the_rest_is_healthy_and_stays() {
+        let mut state = state();
+        assert!(state.check_quorum_without("eu").is_ok());
+        state.placement.drained.insert("ap".to_owned());
+        assert!(state.check_quorum_without("eu").is_err());
+        assert!(state.check_quorum_without("ap").is_ok());
+        state.nodes[1].is_healthy = false;
+        assert!(state.check_quorum_without("ap").is_err());
+    }
+
+    #[test]
+    fn the_loss_of_each_region_is_predicted() {
+        let mut state = state();
+        let failover = [
+            "checkouts wait for an election",
+            "PostgreSQL fails over to postgres-us",
+        ];
+        assert_eq!(state.if_lost("eu"), failover);
+        assert_eq!(state.if_lost("us"), ["PostgreSQL has no standby"]);
+        assert!(state.if_lost("ap").is_empty());
+
+        state.nodes[2].is_healthy = false;
+        state.overview.standbys[0].name = "postgres-status".to_owned();
+        let stops = state.if_lost("eu");
+        assert!(
+            stops.len() == 2 && stops.iter().all(|result| result.contains("STOP")),
+            "{stops:?}"
+        );
+    }
+}
