@@ -69,11 +69,11 @@ inventory:
   bootstrap: true
   # Keeps the nodes at a version while you upgrade the services (docs/operate/upgrades.md). Default: the tag of `image`
   tag: ""
-  # The leader is in this region whenever its nodes work. Choose the region of PostgreSQL: edges also send requests about placed orders there
+  # First guess of the region of PostgreSQL's primary, for the leader and for requests about placed orders
   leaderRegion: ""
   # An upgrade that restarts the nodes fails while one of them is down, because Kubernetes would stop a second one. `true` upgrades anyway
   upgradeWithoutNode: false
-  # At least 2 and 10 times the longest round trip between regions, in milliseconds
+  # At least 1.4 and 5 times the longest round trip between regions, in milliseconds
   heartbeatMs: 100
   electionMs: 400
   # ScheduleAnyway allows several nodes on one machine

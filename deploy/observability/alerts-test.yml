@@ -29,6 +29,13 @@ tests:
       - {series: 'inventory_peer_clock_ahead_ms{region="eu", peer="2"}', values: -20x300}
       - {series: 'inventory_peer_clock_ahead_ms{region="eu", peer="removed"}', values: -2000x300}
       - {series: 'tls_certificate_not_after_seconds{region="eu", service="orders"}', values: 864000x300}
+      - {series: 'tls_ca_not_after_seconds{region="eu", service="orders"}', values: 8640000x300}
+      - {series: 'edge_region_can_sell{region="eu"}', values: 1x300}
+      - {series: 'inventory_alarm{region="eu", alarm="restored"}', values: 0x300}
+      - {series: 'orders_database_primary{instance="orders", primary="us"}', values: 1x300}
+      - {series: 'orders_database_standby_lag_seconds{instance="orders"}', values: 0.08x300}
+      - {series: 'orders_database_standbys{instance="orders"}', values: 1x300}
+      - {series: 'orders_restored_orders{region="eu"}', values: 0x300}
       - {series: 'edge_stock_current{region="eu"}', values: 1x300}
       - {series: 'edge_purges_followed{region="eu"}', values: 1x300}
       - {series: 'kube_cronjob_created{namespace="shop-eu", cronjob="backup"}', values: -900000x300}
@@ -112,6 +119,13 @@ tests:
       - {series: 'inventory_alarm{region="eu", alarm="clock_skew"}', values: 1x300}
       - {series: 'inventory_peer_clock_ahead_ms{region="eu", peer="2"}', values: -2000x300}
       - {series: 'tls_certificate_not_after_seconds{region="eu", service="orders"}', values: 86400x300}
+      - {series: 'tls_ca_not_after_seconds{region="eu", service="orders"}', values: 864000x300}
+      - {series: 'edge_region_can_sell{region="eu"}', values: 0x300}
+      - {series: 'inventory_alarm{region="eu", alarm="restored"}', values: 1x300}
+      - {series: 'orders_database_primary{instance="orders", primary="us"}', values: 1x300}
+      - {series: 'orders_database_standby_lag_seconds{instance="orders"}', values: 60x300}
+      - {series: 'orders_database_standbys{instance="orders"}', values: 2x100 1x200}
+      - {series: 'orders_restored_orders{region="eu"}', values: 3x300}
       - {series: 'edge_stock_current{region="eu"}', values: 0x300}
       - {series: 'edge_purges_followed{region="eu"}', values: 0x300}
       - {series: 'background_failures_total{region="eu", work="captures"}', values: 0+0.1x300}
@@ -124,6 +138,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="BackupMissing"}', value: 1}
           - {labels: '{alertname="CartsUnsaved"}', value: 1}
+          - {labels: '{alertname="CertificateAuthorityExpires"}', value: 1}
           - {labels: '{alertname="CertificateExpires"}', value: 1}
           - {labels: '{alertname="CheckoutsSentAway"}', value: 1}
           - {labels: '{alertname="CheckoutsSlow"}', value: 1}
@@ -138,15 +153,20 @@ tests:
           - {labels: '{alertname="InventoryHasNoLeader"}', value: 1}
           - {labels: '{alertname="InventoryLeaderChangesOften"}', value: 1}
           - {labels: '{alertname="InventoryNodeLags"}', value: 1}
+          - {labels: '{alertname="InventoryNotReconciled"}', value: 1}
           - {labels: '{alertname="JobFailing"}', value: 1}
           - {labels: '{alertname="JobStalled"}', value: 1}
           - {labels: '{alertname="MessagesDelayed"}', value: 1}
           - {labels: '{alertname="OrderNeedsAttention"}', value: 1}
           - {labels: '{alertname="OrdersWaitForPostgres"}', value: 1}
+          - {labels: '{alertname="PostgresWentBackInTime"}', value: 1}
           - {labels: '{alertname="RedisDown"}', value: 1}
+          - {labels: '{alertname="RegionCannotSell"}', value: 1}
           - {labels: '{alertname="RegionLost"}', value: 1}
           - {labels: '{alertname="SearchIndexOutdated"}', value: 1}
           - {labels: '{alertname="ServiceDown"}', value: 1}
+          - {labels: '{alertname="StandbyLags"}', value: 1}
+          - {labels: '{alertname="StandbyLost"}', value: 1}
           - {labels: '{alertname="StockOutdated"}', value: 1}
       - expr: count by (severity) (ALERTS{alertname="ErrorBudgetBurnsFast", alertstate="firing"})
         eval_time: 75m

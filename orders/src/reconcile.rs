@@ -25,9 +25,11 @@ pub async fn run_once(args: ReconcileArgs) -> anyhow::Result<ExitCode> {
         .context("the inventory does not answer; repeat the command")?
         .unwrap_or_default();
     let snapshot = placement.restored_at.map(|at| at - MAX_SKEW);
-    let sold_again = match args.since.or(snapshot) {
+    let sold_again = match args.since.into_iter().chain(snapshot).min() {
         Some(since) => {
-            restored::fence(&args.database.url, &placement).await?;
+            if snapshot.is_some() {
+                restored::fence(&args.database.url, placement.term).await?;
+            }
             Some(restored::repeat_since(&args.database.url, &inventory, since).await?)
         }
         None => None,
@@ -41,7 +43,12 @@ pub async fn run_once(args: ReconcileArgs) -> anyhow::Result<ExitCode> {
     .await;
     let pass =
         pass.context("some orders may be recorded already; repeat the command for the others")?;
-    if snapshot.is_some() {
+    let is_whole = sold_again.is_none_or(|done| done.short == 0);
+    if snapshot.is_some() && !is_whole {
+        eprintln!(
+            "The inventory does not sell yet. Start `orders`, which repeats restocks. Then count the stock of these orders' products, and run `inventoryctl reconciled`."
+        );
+    } else if snapshot.is_some() {
         let opened = inventory.reconciled(&context).await;
         opened.context("the inventory does not sell yet; repeat the command")?;
         eprintln!("The inventory sells again.");
@@ -53,13 +60,11 @@ pub async fn run_once(args: ReconcileArgs) -> anyhow::Result<ExitCode> {
         },
         args.output,
     )?;
-    Ok(
-        if pass.foreign == 0 && sold_again.is_none_or(|done| done.short == 0) {
-            ExitCode::SUCCESS
-        } else {
-            ExitCode::from(report::FOREIGN_LEFT)
-        },
-    )
+    Ok(if pass.foreign == 0 && is_whole {
+        ExitCode::SUCCESS
+    } else {
+        ExitCode::from(report::FOREIGN_LEFT)
+    })
 }
 
 #[derive(serde::Serialize)]

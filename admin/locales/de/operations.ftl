@@ -23,6 +23,7 @@ operations-up-to-date = aktuell
 operations-sells = Verkauft
 operations-drained = Geräumt
 operations-cannot-sell = Kann nicht verkaufen
+operations-database = Datenbank
 operations-primary = Region des Primärservers
 operations-standby = Standby-Server { $name }
 operations-synchronous-standby = Synchroner Standby-Server { $name }

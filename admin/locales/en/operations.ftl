@@ -23,6 +23,7 @@ operations-up-to-date = up to date
 operations-sells = Sells
 operations-drained = Drained
 operations-cannot-sell = Cannot sell
+operations-database = Database
 operations-primary = Region of the primary
 operations-standby = Standby { $name }
 operations-synchronous-standby = Synchronous standby { $name }

@@ -7,8 +7,8 @@ inventory:
   # The leader is beside PostgreSQL, because a checkout needs both.
   leaderRegion: eu
   # For round trips of up to 220 ms
-  heartbeatMs: 440
-  electionMs: 2200
+  heartbeatMs: 308
+  electionMs: 1100
 postgres:
   # Only the region eu creates it.
   create: false

@@ -2,7 +2,6 @@
 //! regions. Standbys need Patroni, etcd and HAProxy.
 
 mod primary;
-mod roles;
 
 use std::path::PathBuf;
 
@@ -21,7 +20,6 @@ use crate::{
 pub(crate) use primary::{
     Member, create_databases, wait_for_etcd, wait_for_primary, wait_for_standby,
 };
-pub(crate) use roles::roles;
 
 /// The HTTP proxy that leads the connections among etcd members into their links.
 const ETCD_ROUTER: &str = "etcd-links";

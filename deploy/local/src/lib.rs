@@ -21,6 +21,7 @@ mod node_ids;
 mod own_program;
 mod package;
 mod postgres_data;
+mod postgres_roles;
 mod process_runner;
 mod quorum;
 mod region;

@@ -13,7 +13,7 @@ use deploy_api::{
     installation::{launcher, tool},
 };
 
-use crate::{build::Programs, database, topology_dir::TopologyDir};
+use crate::{build::Programs, postgres_roles, topology_dir::TopologyDir};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Output {
@@ -57,7 +57,7 @@ pub(crate) fn print_status(topology: &Topology, output: Output) -> anyhow::Resul
         return Ok(());
     }
     let leader = leader(topology);
-    let mut roles = database::roles(topology);
+    let mut roles = postgres_roles::roles(topology);
     let mut rows = vec![["PROCESS", "REGION", "ADDRESS", "ADMIN", "PID", ""].map(str::to_owned)];
     for process in &topology.processes {
         let pid = process

@@ -490,11 +490,11 @@ mod tests {
         assert_eq!(world.wan.len(), 3, "the file takes precedence");
         assert_eq!(world.round_trip_ms("us", "ap"), 150);
         assert_eq!(world.round_trip_ms("eu", "ap"), 220);
-        assert_eq!(world.inventory.heartbeat.0, 440);
-        assert_eq!(world.inventory.election.0, 2_200);
+        assert_eq!(world.inventory.heartbeat.0, 308);
+        assert_eq!(world.inventory.election.0, 1_100);
         assert!(
             refused("region = []\n[inventory]\nheartbeat = \"1ms\"\nelection = \"9ms\"\n")
-                .contains("1, 3 or 5 regions")
+                .contains("1, or 3 to 5 regions")
         );
     }
 }

@@ -57,6 +57,19 @@ groups:
         annotations:
           summary: "The certificate of {{ $labels.service }} in {{ $labels.region }} expires in {{ $value | humanizeDuration }}"
           runbook_url: docs/runbooks/certificate.md
+      - alert: CertificateAuthorityExpires
+        expr: min(tls_ca_not_after_seconds) - time() < 30 * 86400
+        labels: {severity: page}
+        annotations:
+          summary: "The certificate authority of the shop expires in {{ $value | humanizeDuration }}"
+          runbook_url: docs/runbooks/certificate.md
+      - alert: RegionCannotSell
+        expr: max by (region) (edge_region_can_sell) == 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "The edges in {{ $labels.region }} reach no instance of orders that can sell"
+          runbook_url: docs/runbooks/region-partition.md
 
   - name: inventory
     rules:
@@ -90,6 +103,12 @@ groups:
         annotations:
           summary: "The inventory node in {{ $labels.region }} has no disk space or memory, so it refuses reservations"
           runbook_url: docs/runbooks/disk-full.md
+      - alert: InventoryNotReconciled
+        expr: max(inventory_alarm{alarm="restored"}) == 1
+        labels: {severity: page}
+        annotations:
+          summary: "The inventory was restored, and sells nothing until it is reconciled"
+          runbook_url: docs/runbooks/quorum-loss.md
       - alert: InventoryDiskFillsUp
         expr: predict_linear(inventory_disk_free_bytes[6h], 2 * 86400) < 0
         for: 1h
@@ -115,6 +134,28 @@ groups:
         annotations:
           summary: "The region {{ $labels.region }} accepts orders and cannot record them in PostgreSQL"
           runbook_url: docs/runbooks/postgres-loss.md
+      - alert: StandbyLags
+        expr: max by (primary) (orders_database_standby_lag_seconds * on (instance) group_left (primary) (orders_database_primary == 1)) > 30
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "A standby is {{ $value | humanizeDuration }} behind PostgreSQL's primary in {{ $labels.primary }}"
+          runbook_url: docs/runbooks/standby.md
+      - alert: StandbyLost
+        expr: >-
+          max by (primary) (orders_database_primary == 1)
+          and on () max(orders_database_standbys) < max(max_over_time(orders_database_standbys[1d]))
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "PostgreSQL's primary in {{ $labels.primary }} has lost a standby"
+          runbook_url: docs/runbooks/standby.md
+      - alert: PostgresWentBackInTime
+        expr: max(orders_restored_orders) > 0
+        labels: {severity: page}
+        annotations:
+          summary: "PostgreSQL lost {{ $value }} orders. The shop has recorded them again, and holds invoice numbers"
+          runbook_url: docs/runbooks/postgres-rewind.md
       # These counters begin at 0 with each process. Otherwise `increase` would miss their first event.
       - alert: OrderNeedsAttention
         expr: >-

@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use openraft::{Instant as _, ServerState, async_runtime::WatchReceiver};
-use storefront_tls::failover::Distances;
+use storefront_tls::failover::{Distances, Report, primary_region};
 use tokio::time::Instant;
 
 use super::node::RaftNode;
@@ -51,8 +51,7 @@ impl PreferredLeader {
     pub(crate) async fn step(&mut self, node: &RaftNode) {
         let voters = node.healthy_voters(self.heartbeat * MAX_MISSED_HEARTBEATS);
         let settings = node.shared.read().inventory.settings().clone();
-        let distances = Distances::of(&node.region_reports.all());
-        let best = self.best(node.node_id, &voters, &settings, &distances);
+        let best = self.best(node.node_id, &voters, &settings, &node.region_reports.all());
         let candidate = best.filter(|best| *best != node.node_id);
         let Some(to) = self.due(candidate, Instant::now()) else {
             return;
@@ -69,13 +68,16 @@ impl PreferredLeader {
         leader: u64,
         voters: &[(u64, String)],
         settings: &Settings,
-        distances: &Distances,
+        reports: &[Report],
     ) -> Option<u64> {
+        let distances = Distances::of(reports);
+        let primary = primary_region(reports);
         let preference = |(id, region): &&(u64, String)| {
             let is_guess = self.region.as_ref() == Some(region);
             // A region without a report may run an earlier release, or restart its `orders`. That is
-            // no reason to leave it, and none to go there.
-            let unknown = if is_guess || *id == leader {
+            // no reason to leave it, unless the primary is known to be elsewhere.
+            let may_be_near = primary.is_none_or(|primary| primary == region);
+            let unknown = if may_be_near && (is_guess || *id == leader) {
                 0
             } else {
                 u64::MAX
@@ -178,7 +180,7 @@ impl RaftNode {
 
 #[cfg(test)]
 mod tests {
-    use storefront_tls::failover::{DatabaseReport, Report};
+    use storefront_tls::failover::DatabaseReport;
 
     use super::*;
 
@@ -195,7 +197,7 @@ mod tests {
         };
         let reports: Vec<Report> = round_trips_ms.iter().map(report).collect();
         let preferred = PreferredLeader::new(Some("eu".to_owned()), Duration::ZERO);
-        preferred.best(leader, &voters, settings, &Distances::of(&reports))
+        preferred.best(leader, &voters, settings, &reports)
     }
 
     #[test]
@@ -205,6 +207,7 @@ mod tests {
         assert_eq!(best(3, &settings, &[]), Some(1));
         assert_eq!(best(1, &settings, &primary_in_us), Some(2));
         assert_eq!(best(1, &settings, &[("us", 80), ("ap", 220)]), Some(1));
+        assert_eq!(best(2, &settings, &primary_in_us[1..]), Some(2));
         settings.pinned_leader = Some("ap".to_owned());
         assert_eq!(best(2, &settings, &primary_in_us), Some(3));
         settings.drained.extend(["ap".to_owned(), "us".to_owned()]);

@@ -29,6 +29,14 @@ pub(crate) async fn want(sql: &mut PgConnection, orders: &[OrderId]) -> Result<(
     sqlx::query(want).bind(ids).execute(sql).await.map(drop)
 }
 
+/// Frees the keys of a cancelled order. After PostgreSQL went back in time, an unpaid one can have some.
+pub(crate) async fn want_keys_back(sql: &mut PgConnection, order: OrderId) -> sqlx::Result<()> {
+    let want = sqlx::query(
+        "insert into provision (order_id) select order_id from licence_key where order_id = $1 limit 1 on conflict do nothing",
+    );
+    want.bind(order.uuid()).execute(sql).await.map(drop)
+}
+
 /// Makes the digital goods of a paid order due, unless they were due before. During an upgrade, an
 /// older version may have taken the money, and it knows no such goods.
 pub async fn want_late(sql: &Connections, order: OrderId) -> Result<(), DatabaseError> {

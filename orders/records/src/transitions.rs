@@ -584,6 +584,9 @@ async fn record(
     if matches!(change, Change::Paid { .. }) && aggregate.priced.has_digital_goods() {
         provision::want(sql, &[request.order]).await?;
     }
+    if after.is_cancelled && aggregate.priced.has_digital_goods() {
+        provision::want_keys_back(sql, request.order).await?;
+    }
     let effects = effects(request.order, &aggregate.priced, &aggregate.state, change);
     write_effects(sql, request.order, version, &effects).await?;
     if let Some(event) = event_of(

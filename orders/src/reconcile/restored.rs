@@ -6,8 +6,7 @@ use std::time::Duration;
 use anyhow::Context;
 use futures_util::TryStreamExt;
 use inventory_api::{
-    BatchRequest, CommandRequest, InventoryClient, OutcomeCode, Placement, PurchaseRequest,
-    ReservationCommand,
+    BatchRequest, CommandRequest, InventoryClient, OutcomeCode, PurchaseRequest, ReservationCommand,
 };
 use orders_checkout::{purchase_lines, successor};
 use orders_stock::book_again_since;
@@ -48,16 +47,12 @@ type Row = (Uuid, Vec<String>, Vec<i64>);
 const FENCE_DELAY: Duration = Duration::from_secs(3);
 
 /// Makes all instances of `orders` ignore the cluster that this one replaces. It may only be cut off.
-pub(crate) async fn fence(url: &str, placement: &Placement) -> anyhow::Result<()> {
+pub(crate) async fn fence(url: &str, term: u64) -> anyhow::Result<()> {
     let mut sql = PgConnection::connect(url).await?;
-    let fence = sqlx::query("update rewind_guard set inventory_term = $1");
-    fence
-        .bind(placement.term.cast_signed())
-        .execute(&mut sql)
-        .await?;
-    if placement.restored_at.is_some() {
-        tokio::time::sleep(FENCE_DELAY).await;
-    }
+    let fence =
+        sqlx::query("update rewind_guard set inventory_term = greatest(inventory_term, $1)");
+    fence.bind(term.cast_signed()).execute(&mut sql).await?;
+    tokio::time::sleep(FENCE_DELAY).await;
     Ok(())
 }
 

@@ -29,6 +29,11 @@ async fn buy_key(running: &Running, orders: &ServiceProcess) -> (Shopper, String
     let shopper = Shopper::guest(running, orders);
     let id = shopper.buy(&[("KEY", 1)]).await;
     pay(running, orders, &id).await;
+    until_acknowledged(running, &id).await;
+    (shopper, id)
+}
+
+async fn until_acknowledged(running: &Running, id: &str) {
     eventually("the acknowledgement", async || {
         let found = running
             .inventory
@@ -37,7 +42,6 @@ async fn buy_key(running: &Running, orders: &ServiceProcess) -> (Shopper, String
         (found.ok()??.state == ReservationState::Acknowledged).then_some(())
     })
     .await;
-    (shopper, id)
 }
 
 async fn pay(running: &Running, orders: &ServiceProcess, id: &str) {
@@ -89,12 +93,26 @@ async fn a_lost_order_returns_and_neither_its_key_nor_its_invoice_number_is_used
     let (mut first, lost) = buy_key(&running, &orders).await;
     assert_eq!(key_of(&first, &lost).await, "K-1");
     invoices_become(&running, &[1]).await;
+    let unpaid = Shopper::guest(&running, &orders).buy(&[("KEY", 1)]).await;
+    until_acknowledged(&running, &unpaid).await;
     drop(orders);
 
     running.database_url = old_state;
     let orders = running.orders(None, &[]).await;
     let (second, later) = buy_key(&running, &orders).await;
-    assert_eq!(key_of(&second, &later).await, "K-2");
+    assert_eq!(key_of(&second, &later).await, "K-3");
+    let cancel = format!("{unpaid}/cancel");
+    let (status, cancelled) = Operator::at(&running, &orders)
+        .send(&cancel, None, json!({}))
+        .await;
+    assert_eq!(status, 200, "{cancelled}");
+    let mut sql = running.sql().await;
+    eventually("the key of the cancelled order", async || {
+        let free =
+            sqlx::query("select from licence_key where content = 'K-2' and order_id is null");
+        free.fetch_optional(&mut sql).await.unwrap()
+    })
+    .await;
     let order = Operator::at(&running, &orders)
         .get(&format!("/{lost}"))
         .await;
@@ -105,7 +123,9 @@ async fn a_lost_order_returns_and_neither_its_key_nor_its_invoice_number_is_used
 
     assert_eq!(run_job(&orders, "documents").await["state"], "failing");
     invoices_become(&running, &[]).await;
-    assert_eq!(resume(&running, &[]), (Some(4), format!("{lost}\n")));
+    let (code, listed) = resume(&running, &[]);
+    assert_eq!(code, Some(4));
+    assert!(listed.contains(&lost) && listed.contains(&unpaid) && !listed.contains(&later));
     for _ in 0..2 {
         assert_eq!(resume(&running, &["--skip-numbers", "10"]).0, Some(0));
     }

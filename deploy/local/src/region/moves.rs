@@ -153,11 +153,13 @@ impl Mover<'_> {
             Some(mut orders) => self.act(
                 "Removing",
                 format_args!("the sink {sink} from the outbox"),
-                || run(orders.args(["outbox", "forget", &sink, "--force"])),
+                || run(orders.args(["outbox", "forget", "--sink", &sink, "--force"])),
             )?,
             None => step(
                 "Skipping",
-                format_args!("the outbox. Run `orders outbox forget {sink}` where `orders` runs"),
+                format_args!(
+                    "the outbox. Run `orders outbox forget --sink {sink}` where `orders` runs"
+                ),
             ),
         }
         self.act("Removing", format_args!("the settings of {name}"), || {
@@ -165,11 +167,21 @@ impl Mover<'_> {
                 self.shop
                     .post(admin::PLACEMENT, &PlacementChange::PinLeader(None))?;
             }
+            // Otherwise DNS would send shoppers there again.
+            if state.overview.regions.contains_key(name) {
+                step(
+                    "Keeping",
+                    format_args!(
+                        "the drain, because {name} still runs. Stop it, and repeat the command"
+                    ),
+                );
+                return Ok(());
+            }
             self.shop
                 .post(admin::PLACEMENT, &PlacementChange::Undrain(region.clone()))
         })?;
         self.finish(format_args!(
-            "{name} is forgotten. Stop its processes, and remove it from DNS and from the settings of the other regions. \
+            "{name} is forgotten. Remove it from DNS and from the settings of the other regions. \
              An inventory with fewer than three voters survives no further loss"
         ));
         Ok(())

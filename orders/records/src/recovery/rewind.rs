@@ -36,7 +36,7 @@ const ADD_NOTES: &str = "
     on conflict do nothing";
 
 /// Shoppers of the lost time already have the first free keys, in the order of their purchases. So
-/// they get them again before any later shopper can.
+/// they get them again before any later shopper can. An order that seems unpaid may have been paid.
 const GIVE_KEYS_AGAIN: &str = "
     with waiting as (
         select order_id as id from restored_order
@@ -47,7 +47,6 @@ const GIVE_KEYS_AGAIN: &str = "
         from waiting join shop_order using (id) join order_item item on item.order_id = id,
             generate_series(1, quantity - (select count(*) from licence_key where order_id = item.order_id and sku = item.sku))
         where exists (select from licence_key where sku = item.sku) and status <> 'cancelled'
-            and (price #>> '{quote,pay_later}' is null or status <> 'placed')
             and not exists (select from provision where order_id = item.order_id and done_at is not null)
     ), free as (
         select id, sku, row_number() over (partition by sku order by id) as nth
