@@ -86,10 +86,7 @@ async fn check_orders(
         // Compiling a statement takes longer than running it on one batch.
         snapshot.execute("set local jit = off").await?;
         let batch = record::batch(&mut snapshot, schema, after, grace_s).await?;
-        let Some((last, _)) = batch.last() else {
-            return snapshot.commit().await;
-        };
-        after = Some(*last);
+        after = batch.last().map(|(last, _)| *last);
         let mut sold_cards = Vec::new();
         for (id, record) in &batch {
             match record {
@@ -108,6 +105,10 @@ async fn check_orders(
         cards::check_sold(&mut snapshot, &sold_cards, report).await?;
         snapshot.commit().await?;
         progress.inc(batch.len() as u64);
+        // A shop that sells always has newer orders.
+        if (batch.len() as i64) < record::BATCH {
+            return Ok(());
+        }
     }
 }
 

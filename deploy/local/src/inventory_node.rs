@@ -1,9 +1,9 @@
-//! Starts an inventory node with its current id, and makes a new one a voter.
+//! Starts an inventory node with its current id, retires an old one, and makes a new one a voter.
 
-use std::{thread, time::Duration};
+use std::{fs, slice, thread, time::Duration};
 
 use anyhow::Context;
-use deploy_api::TlsFiles;
+use deploy_api::{Control, Process, TlsFiles};
 use inventory_api::{Accepted, AddLearnerRequest, AdminClient, MemberRequest, paths::admin};
 use storefront_tls::TlsPaths;
 
@@ -121,4 +121,24 @@ impl InventoryNode {
             ids.joining.remove(&self.own.region);
         })
     }
+}
+
+/// Stops a node, and sets its data aside. Returns the id with which it joins at its next start.
+pub(crate) fn retire(control: &Control, node: &Process) -> anyhow::Result<u64> {
+    control.stop(slice::from_ref(&node.name))?;
+    let own = node.data_dir.as_ref().context("the node has no data")?;
+    let data = own.parent().context("the topology has no data")?;
+    let id = NodeIds::change(data, |ids| ids.renew(&node.region))?;
+    if own.exists() {
+        let aside = own.with_extension(format!("before-{id}"));
+        fs::rename(own, &aside).with_context(|| format!("cannot move {}", own.display()))?;
+        step(
+            "Keeping",
+            format_args!(
+                "the old data in {}. Delete it soon: it has addresses of shoppers",
+                aside.display()
+            ),
+        );
+    }
+    Ok(id)
 }

@@ -1,15 +1,16 @@
 //! `replace`: puts a new inventory node in the place of one that has lost its data.
 
 use std::{
-    fs, slice, thread,
+    slice, thread,
     time::{Duration, Instant},
 };
 
 use anyhow::{Context, ensure};
-use deploy_api::{Control, Process, ProcessKind, installation::launcher};
+use deploy_api::{Control, ProcessKind, installation::launcher};
 use test_servers::readiness::LIMIT;
 
 use crate::{
+    inventory_node::retire,
     node_ids::NodeIds,
     region::Shop,
     show::{say, step},
@@ -46,24 +47,4 @@ pub(crate) fn run(control: &Control, name: &str) -> anyhow::Result<u8> {
     }
     say(format_args!("{name} is a voter, with the id {id}"));
     Ok(0)
-}
-
-/// Stops a node, and sets its data aside. Returns the id with which it joins at its next start.
-pub(crate) fn retire(control: &Control, node: &Process) -> anyhow::Result<u64> {
-    control.stop(slice::from_ref(&node.name))?;
-    let own = node.data_dir.as_ref().context("the node has no data")?;
-    let data = own.parent().context("the topology has no data")?;
-    let id = NodeIds::change(data, |ids| ids.renew(&node.region))?;
-    if own.exists() {
-        let aside = own.with_extension(format!("before-{id}"));
-        fs::rename(own, &aside).with_context(|| format!("cannot move {}", own.display()))?;
-        step(
-            "Keeping",
-            format_args!(
-                "the old data in {}. Delete it soon: it has addresses of shoppers",
-                aside.display()
-            ),
-        );
-    }
-    Ok(id)
 }

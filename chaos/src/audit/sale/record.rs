@@ -11,7 +11,7 @@ use sqlx::{FromRow, PgConnection, Row, postgres::PgRow};
 use uuid::Uuid;
 
 /// Orders of one snapshot. They take a few megabytes.
-const BATCH: i64 = 1_000;
+pub(super) const BATCH: i64 = 1_000;
 
 const ORDERS: &str = "
     select id, total_amount, currency::text, price::text, status, version, recorded_at < now() - make_interval(secs => $2) as is_old

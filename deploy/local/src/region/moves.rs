@@ -15,7 +15,7 @@ use storefront_types::Region;
 
 use super::{How, Shop, state::State};
 use crate::{
-    replace::retire,
+    inventory_node::retire,
     show::{say, step},
 };
 
