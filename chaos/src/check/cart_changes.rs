@@ -99,7 +99,11 @@ fn steps(lines: &[&ShopLine], faults: &[Fault]) -> Vec<Step> {
         let next = lines.get(nth + 1);
         let acknowledged = |region| {
             let next_ms = next.map(|next| times(next).0);
-            durability(region, times(line), next_ms, faults)
+            let last_ms = lines.last().map_or(0, |last| times(last).1);
+            match is_unreadable(region, (times(line).0, last_ms), faults) {
+                true => Durability::MayBeLost,
+                false => durability(region, times(line), next_ms, faults),
+            }
         };
         match line {
             ShopLine::Request(request) => {
@@ -168,6 +172,15 @@ fn durability(
         true => Durability::MayBeLost,
         false => Durability::Saved,
     }
+}
+
+/// A limit of guarantee 4: while both the cart's region and PostgreSQL are gone, no region can read even
+/// a saved change. The times are those of the change, and of the shopper's last request.
+fn is_unreadable(region: &str, (call_ms, last_ms): (u64, u64), faults: &[Fault]) -> bool {
+    faults.iter().any(|fault| {
+        let begins_later = (call_ms..=last_ms).contains(&fault.from_ms);
+        begins_later && hides_carts(fault, region) && delays_saving(fault)
+    })
 }
 
 fn delays_saving(fault: &Fault) -> bool {
@@ -245,6 +258,14 @@ mod tests {
         let outage = [("process.kill", "orders-us, orders-us-2", 29_000)];
         assert_eq!(outcome(40_000, &outage), Outcome::Fail);
         assert_eq!(outcome(30_200, &outage), Outcome::Pass);
+    }
+
+    #[test]
+    fn a_saved_change_is_hidden_only_if_its_region_fails_together_with_postgresql() {
+        let kill = |target, from_ms| outcome(40_000, &[("process.kill", target, from_ms)]);
+        assert_eq!(kill("postgres, redis-us", 38_000), Outcome::Pass);
+        assert_eq!(kill("postgres, redis-eu", 38_000), Outcome::Fail);
+        assert_eq!(kill("postgres, redis-us", 45_000), Outcome::Fail);
     }
 
     #[test]

@@ -54,6 +54,7 @@ impl Reporter {
     pub(super) async fn run(self, job: Job) {
         let mut primary = String::new();
         let mut quick = 0;
+        let mut far_for: u32 = 0;
         loop {
             let mut exchange = pin!(self.exchange());
             let exchanged = match timeout(SLOW, &mut exchange).await {
@@ -83,9 +84,15 @@ impl Reporter {
                 }
                 report.region.clone()
             });
-            self.is_far
-                .send_replace(Distances::of(reports).is_far(&region));
-            publish_primary(&mut primary, primary_region(reports).unwrap_or("unknown"));
+            let current = primary_region(reports);
+            far_for = match Distances::of(reports).is_far(&region) {
+                _ if current == Some(&region) => 0,
+                true => STEADY_AFTER,
+                // A new leader lacks the reports of the nearer instances.
+                false => far_for.saturating_sub(1),
+            };
+            self.is_far.send_replace(far_for > 0);
+            publish_primary(&mut primary, current.unwrap_or("unknown"));
             job.note(exchanged);
             job.pause(EVERY).await;
         }

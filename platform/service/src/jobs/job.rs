@@ -13,8 +13,9 @@ use time::OffsetDateTime;
 use tokio::sync::{Notify, oneshot, watch};
 
 /// A job far from PostgreSQL's primary still runs a pass after this time, because the nearer instance
-/// may be unable to, for example without the payment provider.
-const LONGEST_YIELD: Duration = Duration::from_secs(30);
+/// may be unable to, for example without the payment provider. Such a pass holds locks for seconds, and
+/// often fails.
+const LONGEST_YIELD: Duration = Duration::from_secs(10 * 60);
 
 /// A pass that takes longer hangs. The longest one, an import of a million products, takes minutes.
 const STALLED_AFTER: Duration = Duration::from_secs(30 * 60);
