@@ -106,12 +106,16 @@ impl Inventory for Connection<Ledger> {
         unreachable!("the merchant has no discounts for customers")
     }
 
-    async fn reservation(
+    async fn reservations(
         &self,
         _: &CallContext,
-        id: ReservationId,
-    ) -> Result<Option<Reservation>, ClientError> {
-        let found = self.call(move |ledger, _| reservation(ledger, id));
+        ids: &[ReservationId],
+    ) -> Result<Vec<Reservation>, ClientError> {
+        let ids = ids.to_vec();
+        let found = self.call(move |ledger, _| {
+            let found = ids.iter().filter_map(|id| reservation(ledger, *id));
+            found.collect()
+        });
         found.await.map_err(error)
     }
 

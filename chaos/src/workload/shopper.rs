@@ -228,16 +228,25 @@ impl Shopper {
     /// Sends one checkout with this idempotency key. While the edge answers `429 waiting-line`, it
     /// repeats the request with the ticket.
     pub async fn check_out(&self, edge: &str, key: &str) -> CheckoutResult {
-        let result = self.confirm(edge, key).await;
+        let cart = *self.cart();
+        let result = self.confirm(edge, key, cart).await;
         result.unwrap_or(CheckoutResult::Unknown)
     }
 
     /// `None` if the shop asks for another confirmation.
-    async fn confirm(&self, edge: &str, key: &str) -> Option<CheckoutResult> {
+    async fn confirm(
+        &self,
+        edge: &str,
+        key: &str,
+        cart: Option<OrderId>,
+    ) -> Option<CheckoutResult> {
         let began = Instant::now();
         let mut ticket = None;
         loop {
-            match self.ask_to_check_out(edge, key, ticket.as_deref()).await {
+            match self
+                .ask_to_check_out(edge, (key, cart), ticket.as_deref())
+                .await
+            {
                 Ok(result @ (None | Some(CheckoutResult::Unknown))) => return result,
                 Ok(result) => {
                     *self.cart() = None;
@@ -256,13 +265,13 @@ impl Shopper {
     async fn ask_to_check_out(
         &self,
         edge: &str,
-        key: &str,
+        (key, cart): (&str, Option<OrderId>),
         ticket: Option<&str>,
     ) -> Result<Option<CheckoutResult>, Place> {
         const UNKNOWN: Option<CheckoutResult> = Some(CheckoutResult::Unknown);
         let address = json!({"name": "Ada", "line1": "1 Main St", "city": "Berlin", "postal_code": "10115", "country": "DE"});
         let mut order = json!({"delivery_address": address});
-        if let Some(cart) = *self.cart() {
+        if let Some(cart) = cart {
             order["cart_id"] = json!(cart);
         }
         let mut request = self
@@ -300,15 +309,23 @@ impl Shopper {
         key: &str,
         attempts: usize,
     ) -> CheckoutResult {
-        let mut key = key.to_owned();
+        // Another request of this shopper may look at the cart meanwhile, but a key belongs to one cart.
+        let mut cart = *self.cart();
+        let mut current = key.to_owned();
         for attempt in 0..attempts {
             let edge = &edges[(first + attempt) % edges.len()];
-            match self.confirm(edge, &key).await {
+            match self.confirm(edge, &current, cart).await {
                 Some(CheckoutResult::Unknown) => {}
                 Some(known) => return known,
                 None => {
                     self.look(edge).await;
-                    key.push('-');
+                    cart = *self.cart();
+                    current = match cart {
+                        Some(cart) if !current.contains(&cart.to_string()) => {
+                            format!("{key}-{cart}")
+                        }
+                        _ => format!("{current}-"),
+                    };
                 }
             }
         }

@@ -259,6 +259,23 @@ impl InventoryClient {
         self.find(context, &at(paths::RESERVATION, id), false).await
     }
 
+    /// Like [`Self::reservation`] for up to 200 ids, in one request. Leaves out the unknown ones.
+    pub async fn look_up(
+        &self,
+        context: &CallContext,
+        ids: &[ReservationId],
+    ) -> Called<Vec<Reservation>> {
+        let list: Vec<String> = ids.iter().map(ToString::to_string).collect();
+        let path = format!("{}?ids={}", paths::RESERVATION_LOOKUP, list.join(","));
+        if let Some(found) = self.find(context, &path, false).await? {
+            return Ok(found);
+        }
+        // The leader runs an earlier release.
+        let each = ids.iter().map(|id| self.reservation(context, *id));
+        let found = futures_util::future::try_join_all(each).await?;
+        Ok(found.into_iter().flatten().collect())
+    }
+
     /// Reservations that were confirmed at least `older_than_ms` ago and are not acknowledged,
     /// oldest first.
     pub async fn unacknowledged(

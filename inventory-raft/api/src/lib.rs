@@ -29,6 +29,7 @@ pub mod paths {
     pub use crate::command::command_paths::*;
 
     pub const RESERVATION: &str = "/v1/reservations/{id}";
+    pub const RESERVATION_LOOKUP: &str = "/v1/reservation-lookup";
     pub const EXTEND: &str = "/v1/reservations/{id}/extend";
     pub const ACKNOWLEDGE: &str = "/v1/reservations/acknowledge";
     pub const STOCK_LIST: &str = "/v1/stock";

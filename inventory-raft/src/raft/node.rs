@@ -57,6 +57,9 @@ const PROPOSAL_TIMEOUT: Duration = Duration::from_secs(4);
 /// Time limit for a ReadIndex round. It is longer than an election.
 const READ_TIMEOUT: Duration = Duration::from_secs(2);
 
+/// Heartbeat intervals that a read waits for ReadIndex. Its heartbeat may wait for the one before it.
+const READ_HEARTBEATS: u32 = 2;
+
 /// Time without a quorum after which a node no longer names a leader. A majority needs at most a few
 /// seconds to elect the next one.
 const MAX_WITHOUT_QUORUM: Duration = Duration::from_secs(10);
@@ -321,24 +324,46 @@ impl RaftNode {
         }
     }
 
-    /// Proves that this node leads, and has applied every command that completed before the call
-    /// (ReadIndex, Raft section 6.4).
+    /// Proves that this node leads, and has applied every command that completed before the call.
+    ///
+    /// ReadIndex needs a heartbeat, which openraft gives up after one interval. On a busy machine or a
+    /// slow link, every read would fail, and the retries would keep the machine busy. So an empty log
+    /// entry, which has more time, proves the same after [`READ_HEARTBEATS`].
     pub(crate) async fn ensure_linearizable(&self) -> Result<(), ReadError> {
+        let heartbeat = Duration::from_millis(self.raft.config().heartbeat_interval);
+        let by_heartbeat = async {
+            loop {
+                match self.read_index().await {
+                    Err(ReadError::NoQuorum) => time::sleep(heartbeat).await,
+                    proved => return proved,
+                }
+            }
+        };
+        let by_log = async {
+            time::sleep(heartbeat * READ_HEARTBEATS).await;
+            metrics::counter!("inventory_reads_through_log_total").increment(1);
+            self.submit(&[]).await
+        };
+        tokio::select! {
+            biased;
+            proved = by_heartbeat => proved,
+            Ok(_) = by_log => Ok(()),
+            () = time::sleep(READ_TIMEOUT) => Err(ReadError::NoQuorum),
+        }
+    }
+
+    /// ReadIndex (Raft section 6.4).
+    async fn read_index(&self) -> Result<(), ReadError> {
         let asked = time::Instant::now();
         loop {
-            match time::timeout_at(
-                asked + READ_TIMEOUT,
-                self.raft.ensure_linearizable(ReadPolicy::ReadIndex),
-            )
-            .await
-            {
+            match self.raft.ensure_linearizable(ReadPolicy::ReadIndex).await {
                 // openraft also accepts late results of earlier requests.
-                Ok(Ok(_)) if self.contacts.quorum.latest() < Some(asked) => {}
-                Ok(Ok(_)) => return Ok(()),
-                Ok(Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(_)))) => {
+                Ok(_) if self.contacts.quorum.latest() < Some(asked) => {}
+                Ok(_) => return Ok(()),
+                Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(_))) => {
                     return Err(ReadError::NotLeader);
                 }
-                Ok(Err(_)) | Err(_) => return Err(ReadError::NoQuorum),
+                Err(_) => return Err(ReadError::NoQuorum),
             }
         }
     }

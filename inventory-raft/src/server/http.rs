@@ -30,6 +30,7 @@ fn routes() -> OpenApiRouter<Arc<Api>> {
     let reads = OpenApiRouter::new()
         .routes(routes!(query_routes::reservations))
         .routes(routes!(query_routes::reservation))
+        .routes(routes!(query_routes::look_up_reservations))
         .routes(routes!(query_routes::stock_page))
         .routes(routes!(query_routes::stock));
     let ledger = OpenApiRouter::new().routes(routes!(ledger_route::ledger));

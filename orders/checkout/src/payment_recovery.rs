@@ -208,8 +208,8 @@ impl PaymentRecovery {
     async fn has_units(&self, order: OrderId) -> bool {
         let inventory = &self.checkouts.services.inventory;
         let context = background_context();
-        let found = inventory.reservation(&context, order.into()).await;
-        found.ok().flatten().is_some_and(|found| match found.state {
+        let found = inventory.reservations(&context, &[order.into()]).await;
+        found.iter().flatten().any(|found| match found.state {
             ReservationState::Reserved
             | ReservationState::Confirmed
             | ReservationState::Acknowledged => true,

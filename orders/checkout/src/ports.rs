@@ -41,11 +41,12 @@ pub trait Inventory: Send + Sync {
         batch: &BatchRequest,
     ) -> Result<Vec<Outcome>, ClientError>;
 
-    async fn reservation(
+    /// Leaves out the unknown ones.
+    async fn reservations(
         &self,
         context: &CallContext,
-        id: ReservationId,
-    ) -> Result<Option<Reservation>, ClientError>;
+        ids: &[ReservationId],
+    ) -> Result<Vec<Reservation>, ClientError>;
 
     async fn stock(
         &self,

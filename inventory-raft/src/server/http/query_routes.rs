@@ -170,6 +170,37 @@ pub(super) async fn reservation(State(api): State<Arc<Api>>, id: ReservationPath
     Ok(error::found(found, &view))
 }
 
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(super) struct LookupQuery {
+    /// Up to 200 ids, separated by commas.
+    ids: String,
+}
+
+/// The known ones of several reservations, in the order of `ids`. Linearizable.
+#[utoipa::path(get, path = inventory_api::paths::RESERVATION_LOOKUP, params(LookupQuery), responses((status = 200, body = Vec<Reservation>)))]
+pub(super) async fn look_up_reservations(
+    State(api): State<Arc<Api>>,
+    StrictQuery(query): StrictQuery<LookupQuery>,
+) -> Answer {
+    let ids: Option<Vec<ReservationId>> = query.ids.split(',').map(|id| id.parse().ok()).collect();
+    let ids = ids.filter(|ids| ids.len() <= MAX_PAGE_LIMIT as usize);
+    let ids = ids.ok_or_else(|| invalid("ids", "give up to 200 ids, separated by commas"))?;
+    api.linearize().await?;
+    let view = api.node.view();
+    let applied = api.node.shared.read();
+    let find = |id| {
+        Some(convert::reservation(
+            id,
+            applied.inventory.reservation(id)?,
+            true,
+        ))
+    };
+    let found: Vec<Reservation> = ids.into_iter().filter_map(find).collect();
+    Ok(error::found(found, &view))
+}
+
 /// Lists reservations by id, or oldest first with `state=confirmed`. Linearizable. A page can be
 /// short or empty even if `next_cursor` leads to another page.
 #[utoipa::path(get, path = inventory_api::paths::RESERVATIONS, params(ReservationsQuery), responses((status = 200, body = Page<Reservation>)))]

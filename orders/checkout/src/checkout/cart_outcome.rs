@@ -1,6 +1,5 @@
 //! The outcome of a cart that an assistant handed to a shopper.
 
-use futures_util::future::join_all;
 use inventory_api::ReservationState;
 use orders_api::{BoughtCart, BoughtLine, CartFate};
 use orders_db::{Connections, DatabaseError, within};
@@ -13,7 +12,6 @@ use uuid::Uuid;
 use super::{
     checkouts::{Checkouts, ids},
     estimate::is_for_order,
-    purchase::Services,
 };
 
 fn bought(order: OrderId, priced: &Priced, settings: &Settings) -> CartFate {
@@ -64,9 +62,9 @@ impl Checkouts {
         if let Ok(Some(cart_outcome)) = recorded(sql, &ids, &settings).await {
             return Some(cart_outcome);
         }
-        let reservations = join_all(ids.iter().map(|id| self.services.reservation(*id))).await;
+        let reservations = self.services.reservations(&ids).await.ok()?;
         for (id, reservation) in ids.iter().zip(reservations) {
-            let Some(reservation) = reservation.ok()? else {
+            let Some(reservation) = reservation else {
                 continue;
             };
             match reservation.state {

@@ -4,11 +4,11 @@ use std::{sync::Arc, time::Duration};
 
 use inventory_api::ReservationState;
 use orders_api::{CheckoutQuote, Order, OrderStatus, PartGoods};
-use orders_records::AcceptedOrder;
+use orders_records::{AcceptedOrder, NewOrder};
 use storefront_token::{Claims, Kind};
 use storefront_types::{CallContext, OrderId};
 
-use super::{LiveServices, purchase::Service, purchase::Services, quotes::Quotes};
+use super::{LiveServices, purchase::Service, quotes::Quotes};
 use crate::{
     cart::{
         CartError, CartLine, CartRecord, Carts, Decision, MAX_SUCCESSORS, Owner, Shortage,
@@ -195,15 +195,10 @@ impl Checkouts {
         if let Ok(Some(order)) = recorded {
             return Found::Recorded(Box::new(order));
         }
-        let reservations =
-            futures_util::future::join_all(ids.iter().map(|id| self.services.reservation(*id)))
-                .await;
-        let mut is_known = recorded.is_ok();
+        let Ok(reservations) = self.services.reservations(ids).await else {
+            return Found::Unknown;
+        };
         for (id, reservation) in ids.iter().zip(reservations) {
-            let Ok(reservation) = reservation else {
-                is_known = false;
-                continue;
-            };
             let Some(reservation) = reservation else {
                 continue;
             };
@@ -222,7 +217,20 @@ impl Checkouts {
                     if reservation.state == ReservationState::Reserved {
                         return Found::Held;
                     }
-                    return Found::Accepted(Box::new(order.show(*id, OrderStatus::Accepted)));
+                    if recorded.is_err() {
+                        return Found::Accepted(Box::new(order.show(*id, OrderStatus::Accepted)));
+                    }
+                    // The request that bought it may still be recording it. Its retry must not
+                    // answer `202` where that request answers `201`.
+                    let new = NewOrder {
+                        id: *id,
+                        content: order,
+                        reference: None,
+                    };
+                    return match Box::pin(self.record(new)).await {
+                        Bought::Placed(order) => Found::Recorded(order),
+                        Bought::Accepted(order) => Found::Accepted(order),
+                    };
                 }
 
                 // PostgreSQL got the order after the first look.
@@ -236,7 +244,7 @@ impl Checkouts {
                 _ => {}
             }
         }
-        if is_known {
+        if recorded.is_ok() {
             Found::Nothing
         } else {
             Found::Unknown

@@ -94,12 +94,12 @@ impl Inventory for Commands {
         self.client.batch(context, batch).await
     }
 
-    async fn reservation(
+    async fn reservations(
         &self,
         context: &CallContext,
-        id: ReservationId,
-    ) -> Result<Option<Reservation>, ClientError> {
-        self.client.reservation(context, id).await
+        ids: &[ReservationId],
+    ) -> Result<Vec<Reservation>, ClientError> {
+        self.client.look_up(context, ids).await
     }
 
     async fn stock(

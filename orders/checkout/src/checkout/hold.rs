@@ -1,7 +1,6 @@
 //! The hold of a cart: the reservation that keeps its units while the shopper pays. Only the
 //! inventory knows it, so every region finds the same one.
 
-use futures_util::future::try_join_all;
 use inventory_api::{ClientError, ReservationState};
 use orders_api::CheckoutRequest;
 use orders_records::AcceptedOrder;
@@ -11,7 +10,6 @@ use tokio::time::timeout;
 use super::{
     checkouts::{Checkouts, ids},
     own_units::{LEADER_TIMEOUT, OwnUnits},
-    purchase::Services,
     purchase::{Attempts, release_hold},
     quotes,
 };
@@ -67,8 +65,7 @@ pub(super) fn is_retry(
 impl Checkouts {
     /// Asks the inventory how far the checkouts of a cart have come.
     pub(super) async fn attempts(&self, first: OrderId) -> Result<Attempts, ClientError> {
-        let ids = ids(first);
-        let found = try_join_all(ids.iter().map(|id| self.services.reservation(*id))).await?;
+        let found = self.services.reservations(&ids(first)).await?;
         let mut attempts = Attempts::none(first);
         // A checkout uses an id only after the one before it has ended.
         for (nth, reservation) in found.iter().enumerate() {

@@ -8,7 +8,7 @@ use inventory_api::{
 use orders_api::MAX_CART_LINES;
 use orders_payments::{Authorisation, Charge, Found, PaymentState, Payments};
 use orders_records::AcceptedOrder;
-use storefront_types::{CallContext, OrderId, Quantity, Sku};
+use storefront_types::{CallContext, OrderId, Quantity, ReservationId, Sku};
 use time::OffsetDateTime;
 
 use super::purchase::Services;
@@ -64,6 +64,21 @@ pub fn purchase_lines(units: impl IntoIterator<Item = (Sku, u32)>) -> Vec<LineRe
 impl LiveServices {
     async fn send(&self, command: Command) -> Result<Outcome, ClientError> {
         self.inventory.send(&self.context, command).await
+    }
+
+    /// One entry for each id. They share a request, because each retry of a checkout asks for all ids
+    /// of its cart, and checkouts are retried when the leader is busy.
+    pub(super) async fn reservations(
+        &self,
+        ids: &[OrderId],
+    ) -> Result<Vec<Option<Reservation>>, ClientError> {
+        let ids: Vec<ReservationId> = ids.iter().map(|id| (*id).into()).collect();
+        let found = self.inventory.reservations(&self.context, &ids).await?;
+        let mut found = found.into_iter().peekable();
+        Ok(ids
+            .iter()
+            .map(|id| found.next_if(|next| next.id == *id))
+            .collect())
     }
 
     /// The page that finishes the checkout after the shopper paid.
@@ -161,7 +176,7 @@ impl Services for LiveServices {
     }
 
     async fn reservation(&self, id: OrderId) -> Result<Option<Reservation>, ClientError> {
-        self.inventory.reservation(&self.context, id.into()).await
+        Ok(self.reservations(&[id]).await?.pop().flatten())
     }
 
     async fn authorise(&self, id: OrderId, order: &AcceptedOrder, is_first: bool) -> Authorisation {

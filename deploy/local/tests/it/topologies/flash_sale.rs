@@ -116,11 +116,17 @@ async fn no_unit_is_sold_twice_while_the_leader_is_killed() {
         .unwrap();
     let differences = sale(u64::from(UNITS), &attempts, &recorded);
     assert!(differences.is_empty(), "{differences:#?}");
-    let refused = attempts
-        .iter()
-        .filter(|attempt| attempt.heard[0] == CheckoutResult::SoldOut)
-        .count();
-    assert_eq!(refused, SHOPPERS - UNITS as usize);
+    let heard = |result| {
+        attempts
+            .iter()
+            .filter(move |attempt| attempt.heard[0] == result)
+    };
+    assert_eq!(
+        heard(CheckoutResult::SoldOut).count(),
+        SHOPPERS - UNITS as usize,
+        "without a result: {:?}",
+        heard(CheckoutResult::Unknown).collect::<Vec<_>>()
+    );
     let stock = audit::read(&running.topology()).await.unwrap().stock["SALE-flash"];
     assert_eq!(stock.received, u64::from(UNITS));
     assert_eq!(stock.sold, u64::from(UNITS));
