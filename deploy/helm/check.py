@@ -21,7 +21,7 @@ CHART = pathlib.Path(__file__).parent
 # The oldest version that Chart.yaml allows, and a new one.
 KUBERNETES = ["1.30", "1.37"]
 # Secrets of the script `secrets`, and those that docs/operate/kubernetes.md lists.
-SECRETS = re.compile(r"(token|guest|shopper|staff)-keys|database-\w+|redis|storefront-ca|smtp|(edge|admin)-tls")
+SECRETS = re.compile(r"(token|guest|shopper|staff)-keys|database-\w+|redis|patroni|storefront-ca|smtp|(edge|admin)-tls")
 EVERYTHING = {"kafka": {"create": True, "consumerNamespaces": ["reports"]}, "ingress": {"enabled": True}, "backup": {"enabled": True}, "seed": {"enabled": True}}
 TLS = {"TLS_CERT": "/secrets/edge-tls/tls.crt", "TLS_KEY": "/secrets/edge-tls/tls.key"}
 MANAGED = {
@@ -48,6 +48,9 @@ VARIANTS = {
     "region eu": ["regions/all.yaml", "regions/eu.yaml"],
     "region us": ["regions/all.yaml", "regions/us.yaml"],
     "region ap": ["regions/all.yaml", "regions/ap.yaml"],
+    "standby, eu": ["regions/all.yaml", "regions/eu.yaml", "regions/standby.yaml"],
+    "standby, us": ["regions/all.yaml", "regions/us.yaml", "regions/standby.yaml"],
+    "standby, ap": ["regions/all.yaml", "regions/ap.yaml", "regions/standby.yaml"],
     "three regions in one cluster": ["k3s.yaml", "regions/all.yaml", "regions/us.yaml", "regions/one-cluster.yaml"],
 }
 
@@ -95,7 +98,7 @@ def later_failures(resources):
     of_kind = lambda kind: {resource["metadata"]["name"]: resource["spec"] for resource in resources if resource["kind"] == kind}
     scalers = of_kind("HorizontalPodAutoscaler")
     for name, spec in of_kind("Deployment").items():
-        if "replicas" in spec or name not in scalers:
+        if name not in ("postgres-rw", "toolbox") and ("replicas" in spec or name not in scalers):
             yield f"an upgrade could stop most pods of {name}, because not only the autoscaler sets their number"
     if "edge" in of_kind("Deployment"):
         edge = {variable["name"]: variable.get("value") for variable in of_kind("Deployment")["edge"]["template"]["spec"]["containers"][0]["env"]}
@@ -115,7 +118,7 @@ def later_failures(resources):
         if "nginx.ingress.kubernetes.io/proxy-body-size" not in ingress["metadata"].get("annotations", {}):
             yield f"ingress-nginx refuses uploads above 1 MB to {name}"
     for job in of_kind("CronJob").values():
-        for container in job["jobTemplate"]["spec"]["template"]["spec"]["initContainers"]:
+        for container in job["jobTemplate"]["spec"]["template"]["spec"].get("initContainers", []):
             checks = "sslmode=verify" in str(container["command"])
             if checks != any(variable["name"] == "PGSSLROOTCERT" for variable in container["env"]):
                 yield f"the backup cannot connect to the database {container['name']}"

@@ -97,6 +97,21 @@ postgres:
   image: postgres:18
   storage: {size: 50Gi, storageClassName: null}
   resources: {requests: {cpu: "1", memory: 1Gi}, limits: {memory: 4Gi}}
+  # In place of CloudNativePG: a primary and a synchronous standby in different regions (docs/operate/kubernetes-standby.md)
+  patroni:
+    # The regions with a server. The first one creates the databases. All regions have the same list
+    regions: []
+    # Built from deploy/docker/patroni.Dockerfile
+    image: storefront-patroni:15
+    # Pods of HAProxy behind `postgres-rw`
+    routers: 2
+    etcd:
+      # The regions with a member. Default: all
+      regions: []
+      # `true` for a new member of a running etcd
+      joins: false
+      storage: {size: 2Gi, storageClassName: null}
+      resources: {requests: {cpu: 50m, memory: 64Mi}, limits: {memory: 512Mi}}
 
 redis:
   # Creates a server. With false, `url` names an existing one, such as rediss://:$(REDIS_PASSWORD)@HOST:6379
@@ -174,3 +189,12 @@ backup:
   # Secrets whose files appear in /secrets/NAME, for `sslrootcert` in `postgres.options`
   secrets: []
   storage: {size: 100Gi, storageClassName: null}
+  # Copies each backup to an S3-compatible store, so that it outlives its region
+  objectStore:
+    # Such as s3://shop-backups/shop
+    url: ""
+    # Default: Amazon S3
+    endpoint: ""
+    # A secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. It may also have other variables of rclone, such as RCLONE_S3_REGION
+    secret: backup-store
+    image: rclone/rclone:1.60.1

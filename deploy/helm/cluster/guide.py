@@ -10,6 +10,7 @@ import time
 from collections.abc import Callable, Iterator
 
 import installation
+import standby
 from commands import Failure, eventually, expect, resources, shell
 from installation import follow, quote, recovery
 from shoppers import Browser, Shop, visitor
@@ -136,6 +137,7 @@ def lost_region(shop: Shop) -> None:
 STEPS: dict[Callable[[], Shop], list[Callable[[Shop], None]]] = {
     installation.one_region: [first_order, policies, upgrade, drain, lost_node, lost_volume, restore],
     installation.three_regions: [database_region, lost_region],
+    installation.with_standby: [standby.evacuation, standby.lost_for_good],
 }
 
 

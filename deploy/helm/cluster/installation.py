@@ -49,13 +49,23 @@ def one_region() -> Shop:
     return Shop("eu")
 
 
-def three_regions() -> Shop:
+def begin_regions() -> None:
     """Each region gets a node of its own, so it fails with that node."""
     begin()
     follow("kubernetes", "for region in us ap; do\n    kubectl create namespace")
     for region, node in NODE_OF_REGION.items():
         shell(f"kubectl annotate namespace shop-{region} scheduler.alpha.kubernetes.io/node-selector=kubernetes.io/hostname=node-{node}")
+
+
+def three_regions() -> Shop:
+    begin_regions()
     follow("kubernetes", "region eu --set")
+    return Shop(*NODE_OF_REGION)
+
+
+def with_standby() -> Shop:
+    begin_regions()
+    follow("kubernetes-standby", "region eu --set")
     return Shop(*NODE_OF_REGION)
 
 

@@ -24,12 +24,14 @@ def issue_certificate(namespace: str, spec: Resource) -> None:
     issuers = {issuer["metadata"]["name"]: issuer for issuer in resources(f"apis/cert-manager.io/v1/namespaces/{namespace}/issuers")}
     authority = issuers[spec["issuerRef"]["name"]]["spec"]["ca"]["secretName"]
     usages = ",".join(usage.replace(" auth", "Auth") for usage in spec["usages"] if usage.endswith(" auth"))
+    kinds = {"URI": "uris", "DNS": "dnsNames", "IP": "ipAddresses"}
+    names = ",".join(f"{kind}:{name}" for kind, field in kinds.items() for name in spec.get(field, []))
     with tempfile.TemporaryDirectory() as folder:
         for kind in "crt", "key":
             Path(folder, f"ca.{kind}").write_text(secret(namespace, authority, f"tls.{kind}"))
         shell(f"""cd {folder}
             openssl req -x509 -CA ca.crt -CAkey ca.key -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -keyout tls.key -out tls.crt \
-                -subj /CN={spec["commonName"]} -addext subjectAltName=URI:{",URI:".join(spec["uris"])} \
+                -subj /CN={spec["commonName"]} -addext subjectAltName={names} \
                 -addext extendedKeyUsage={usages} -addext basicConstraints=CA:FALSE""")
         files = {name: Path(folder, name).read_text() for name in ("ca.crt", "tls.crt", "tls.key")}
     apply(f"api/v1/namespaces/{namespace}/secrets", {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": spec["secretName"]}, "stringData": files})

@@ -156,10 +156,10 @@ class Shop:
         """Orders that got 202 reach PostgreSQL some time after it is back."""
 
         def compare() -> None:
-            recorded = shell("kubectl exec -n shop-eu postgres-0 -- psql --dbname=orders -At --command='select id from shop_order'")
+            recorded = shell(f"kubectl exec -n shop-{self.regions[0]} postgres-0 -- psql --dbname=orders -At --command='select id from shop_order'")
             lost = self.accepted - set(recorded.split())
             expect(not lost, f"PostgreSQL lacks {len(lost)} accepted orders: {sorted(lost)}")
-            shell("kubectl exec -n shop-eu deployment/orders -- chaos audit")
+            shell(f"kubectl exec -n shop-{self.regions[0]} deployment/orders -- chaos audit")
 
         eventually(compare)
         print(f"  PostgreSQL has all {len(self.accepted)} accepted orders, and agrees with the inventory")

@@ -155,3 +155,21 @@ resources: {requests: {storage: {{ .size }}}}
 - ipBlock: {cidr: {{ . }}}
 {{- end }}
 {{- end }}
+
+{{/* A container whose rclone reaches the object store of the backups as $STORE. */}}
+{{- define "backup.rclone" -}}
+{{- with .Values.backup.objectStore -}}
+image: {{ .image }}
+{{ include "storefront.container" $ }}
+envFrom: [{secretRef: {name: {{ .secret }}}}]
+env:
+  - {name: STORE, value: {{ .url | replace "s3://" ":s3:" | quote }}}
+  - {name: RCLONE_CONFIG, value: /dev/null}
+  - {name: RCLONE_S3_ENV_AUTH, value: "true"}
+  - {name: RCLONE_S3_NO_CHECK_BUCKET, value: "true"}
+  - {name: RCLONE_S3_PROVIDER, value: {{ .endpoint | empty | ternary "AWS" "Other" }}}
+  - {name: RCLONE_S3_ENDPOINT, value: {{ .endpoint | quote }}}
+volumeMounts:
+  - {name: backup, mountPath: /backup}
+{{- end }}
+{{- end }}

@@ -55,7 +55,8 @@ spec:
                 {{- include "storefront.certificate-mount" . | nindent 16 }}
             {{- range list "orders" "accounts" "catalog" "notifications" }}
             - name: {{ . }}
-              image: {{ $.Values.postgres.image }}
+              {{- /* `pg_restore` of the server reads no dump of a later version. */}}
+              image: {{ $.Values.postgres.patroni.regions | empty | ternary $.Values.postgres.image $.Values.postgres.patroni.image }}
               {{- include "storefront.container" $ | nindent 14 }}
               command: [pg_dump, --format=custom, '--file=/backup/unfinished-$(JOB)/{{ . }}.dump', {{ include "environment.database" (list $ .) | quote }}]
               env:
@@ -73,7 +74,9 @@ spec:
                 - {name: {{ . }}, mountPath: /secrets/{{ . }}, readOnly: true}
                 {{- end }}
             {{- end }}
+          {{- if not .Values.backup.objectStore.url }}
           containers:
+          {{- end }}
             - name: finish
               {{- include "storefront.image" . | nindent 14 }}
               {{- include "storefront.container" . | nindent 14 }}
@@ -88,6 +91,22 @@ spec:
                 {{- $job | nindent 16 }}
               volumeMounts:
                 - {name: backup, mountPath: /backup}
+          {{- if .Values.backup.objectStore.url }}
+          containers:
+            - name: upload
+              {{- include "backup.rclone" . | nindent 14 }}
+              # `time` comes last and goes first, so a backup that has it is complete.
+              command:
+                - sh
+                - -ec
+                - |
+                  rclone copy /backup "$STORE" --filter '- time' --filter '+ /2*/*' --filter '- **'
+                  rclone copy /backup "$STORE" --include '/2*/time'
+                  rclone lsf "$STORE" --max-depth 2 --recursive --files-only --include '/2*/time' --min-age {{ add1 .Values.backup.keepDays }}d | while read -r file; do
+                      rclone deletefile "$STORE/$file"
+                      rclone delete "$STORE/${file%/time}"
+                  done
+          {{- end }}
           volumes:
             - {name: backup, persistentVolumeClaim: {claimName: backup}}
             {{- if $needs_authorities }}
@@ -98,6 +117,43 @@ spec:
               secret: {secretName: {{ . }}, defaultMode: 0440}
             {{- end }}
             {{- include "storefront.certificate" (list . "certificate-backup") | nindent 12 }}
+{{- if .Values.backup.objectStore.url }}
+---
+# Never runs by itself: kubectl create job fetch --from=cronjob/fetch-backup
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: fetch-backup
+  labels: {{- include "storefront.labels" $component | nindent 4 }}
+spec:
+  suspend: true
+  schedule: "@yearly"
+  jobTemplate:
+    spec:
+      backoffLimit: 2
+      template:
+        metadata:
+          labels: {{- include "storefront.labels" $component | nindent 12 }}
+        spec:
+          {{- include "storefront.pod" (list . 10001) | nindent 10 }}
+          restartPolicy: Never
+          containers:
+            - name: fetch
+              {{- include "backup.rclone" . | nindent 14 }}
+              command:
+                - sh
+                - -ec
+                - |
+                  name=$(rclone lsf "$STORE" --max-depth 2 --recursive --files-only --include '/2*/time' | sort | tail -n 1)
+                  name=${name%/time}
+                  test -n "$name" || { echo "Found no complete backup in $STORE" >&2 && exit 1; }
+                  rclone copy "$STORE/$name" "/backup/unfinished-$name"
+                  rm -rf "/backup/$name"
+                  mv "/backup/unfinished-$name" "/backup/$name"
+                  echo "$name"
+          volumes:
+            - {name: backup, persistentVolumeClaim: {claimName: backup}}
+{{- end }}
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim

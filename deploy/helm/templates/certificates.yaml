@@ -15,6 +15,7 @@ spec:
 {{- if and $service.replicas (ne $name "mailbox") }}{{ $_ := set $names $name (printf "client/%s" $name) }}{{ end }}
 {{- end }}
 {{- if .Values.backup.enabled }}{{ $_ := set $names "backup" "client/backup" }}{{ end }}
+{{- if .Values.postgres.patroni.regions }}{{ $_ := merge $names (dict "toolbox" "client/operator" "postgres" "") }}{{ end }}
 {{- range $pod, $id := index .Values.inventory.nodes .Values.region }}
 {{- $_ := set $names (printf "inventory-%d" $pod) (printf "node/%v" $id) }}
 {{- end }}
@@ -29,7 +30,14 @@ spec:
   secretName: certificate-{{ $name }}
   issuerRef: {{- toYaml $issuer | nindent 4 }}
   commonName: {{ $name }}
+  {{- if $uri }}
   uris: [storefront://inventory/{{ $uri }}]
+  {{- else }}
+  {{- /* PostgreSQL, Patroni and etcd know only host names. etcd connects to itself. */}}
+  {{- $domain := get (include "patroni.domains" $ | fromJson) $.Values.region }}
+  dnsNames: [postgres, postgres.{{ $domain }}, etcd.{{ $domain }}, localhost]
+  ipAddresses: [127.0.0.1]
+  {{- end }}
   usages: [digital signature, server auth, client auth]
   # Processes use renewed files without a restart.
   duration: 2160h

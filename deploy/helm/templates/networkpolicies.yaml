@@ -8,10 +8,15 @@
   "accounts" (list "edge" "admin")
   "notifications" (list "edge" "accounts" "admin")
   "mailbox" (list "notifications")
-  "inventory" (list "inventory" "edge" "orders" "catalog" "backup" "test" "seed")
+  "inventory" (list "inventory" "edge" "orders" "catalog" "backup" "test" "seed" "toolbox")
   "redis" (list "edge" "orders" "catalog" "notifications")
   "kafka" (list "orders") }}
-{{- $ports := dict "inventory" (list 7000 7001) "redis" (list 6379) "kafka" (list 9092) "mailbox" (list 8000 2525) }}
+{{- $database_users := list "orders" "catalog" "accounts" "notifications" "backup" "seed" "toolbox" }}
+{{- if .Values.postgres.patroni.regions }}
+{{- $_ := merge $callers (dict "postgres-rw" $database_users "postgres" (list "postgres" "postgres-rw" "toolbox") "etcd" (list "etcd" "postgres" "toolbox")) }}
+{{- end }}
+{{- $ports := dict "inventory" (list 7000 7001) "redis" (list 6379) "kafka" (list 9092) "mailbox" (list 8000 2525)
+  "postgres-rw" (list 5432) "postgres" (list 5432 8008) "etcd" (list 2379 2380) }}
 {{- range $name, $from := $callers }}
 ---
 apiVersion: networking.k8s.io/v1
@@ -44,7 +49,7 @@ spec:
         {{- include "storefront.callers" (list $ (list "admin")) | nindent 8 }}
         {{- end }}
 {{- end }}
-{{- if .Values.postgres.create }}
+{{- if include "storefront.has-cnpg" . }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -56,7 +61,7 @@ spec:
   ingress:
     - ports:
         - port: 5432
-      from: {{- include "storefront.callers" (list . (list "orders" "catalog" "accounts" "notifications" "backup" "seed")) | nindent 8 }}
+      from: {{- include "storefront.callers" (list . $database_users) | nindent 8 }}
     - from:
         - podSelector: {matchLabels: {cnpg.io/cluster: postgres}}
         - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: {{ .Values.network.postgresOperatorNamespace }}}}

@@ -1,4 +1,4 @@
-{{- if .Values.postgres.create }}
+{{- if include "storefront.has-cnpg" . }}
 {{- $databases := list "accounts" "catalog" "notifications" "orders" }}
 apiVersion: postgresql.cnpg.io/v1
 kind: Cluster

@@ -42,7 +42,9 @@ spec:
 {{- $names := list "edge-admin" "orders" "catalog" "accounts" "notifications" }}
 {{- range $pod, $id := index .Values.inventory.nodes .Values.region }}{{ $names = append $names (printf "inventory-%d" $pod) }}{{ end }}
 {{- if .Values.redis.create }}{{ $names = append $names "redis" }}{{ end }}
-{{- if .Values.postgres.create }}{{ $names = append $names "postgres-rw" }}{{ end }}
+{{- if include "storefront.has-cnpg" . }}{{ $names = append $names "postgres-rw" }}{{ end }}
+{{- if include "patroni.has-server" . }}{{ $names = append $names "postgres" }}{{ end }}
+{{- if and .Values.postgres.patroni.regions (has .Values.region (include "patroni.voters" . | fromJsonArray)) }}{{ $names = append $names "etcd" }}{{ end }}
 {{- range $names }}
 ---
 apiVersion: multicluster.x-k8s.io/v1alpha1

@@ -79,7 +79,7 @@ enum Command {
 struct How {
     /// Shell command that makes the standby in the region $TO the primary; default for the launcher:
     /// patronictl switchover
-    #[arg(long)]
+    #[arg(long, env = "SWITCHOVER_COMMAND")]
     switchover_command: Option<String>,
     /// Check and print the steps, and change nothing
     #[arg(long)]
