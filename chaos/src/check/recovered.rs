@@ -404,7 +404,12 @@ fn rto(
         .max_by_key(|(length, ..)| *length)
         .filter(|(length, ..)| *length > usual);
     let last = answered.last().copied().unwrap_or_default();
-    if last < fault.from_ms || asked_ms.saturating_sub(last) > usual.max(LAST_ANSWER_MS) {
+    // The last shoppers of a run may all belong to other regions.
+    let still_waiting = times
+        .waiting_since(last, asked_ms)
+        .map(|asked| asked.max(last));
+    let waits_ms = still_waiting.map_or(0, |since| asked_ms.saturating_sub(since));
+    if last < fault.from_ms || waits_ms > usual.max(LAST_ANSWER_MS) {
         return None;
     }
     let over = longest.map_or(fault.from_ms, |(.., to)| to);
