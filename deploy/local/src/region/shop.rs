@@ -24,7 +24,9 @@ pub(crate) struct Shop {
 
 impl Shop {
     fn new(inventory: AdminClient, topology: Option<Topology>) -> anyhow::Result<Self> {
-        let runtime = tokio::runtime::Builder::new_current_thread()
+        // A worker notices that nodes close idle connections, also while the command sleeps.
+        let runtime = tokio::runtime::Builder::new_multi_thread()
+            .worker_threads(1)
             .enable_all()
             .build()?;
         Ok(Self {
