@@ -44,8 +44,8 @@ spec:
             - --{{ . }}cert-file=/secrets/postgres/tls.crt
             - --{{ . }}key-file=/secrets/postgres/tls.key
             {{- end }}
-            # The same authority signs the certificates of the services, which have no such name.
-            - --client-cert-allowed-hostname=postgres
+            # The same authority signs the certificates of the services, which have no such name. The flag for
+            # clients breaks the JSON gateway that Patroni uses, so only the network policy keeps services out.
             - --peer-cert-allowed-hostname=postgres
             # A connection comes from the address of a pod, and a certificate names its service.
             - --experimental-peer-skip-client-san-verification

@@ -126,7 +126,7 @@ spec:
             - {name: postgres, containerPort: 5432}
             - {name: patroni, containerPort: 8008}
           # A standby waits for the first primary, which `helm install` of another region may create later.
-          readinessProbe: {tcpSocket: {port: patroni}, periodSeconds: 5}
+          readinessProbe: {httpGet: {port: patroni, path: /liveness, scheme: HTTPS}, periodSeconds: 5, timeoutSeconds: 3}
           resources: {{- toYaml .Values.postgres.resources | nindent 12 }}
           volumeMounts:
             {{- include "patroni.mounts" . | nindent 12 }}

@@ -31,7 +31,7 @@ data:
         bind :5432
         option httpchk
         http-check connect port 8008 ssl
-        http-check send meth GET uri /primary
+        http-check send meth OPTIONS uri /primary
         http-check expect status 200
         # Closed sessions make the pools connect to the new primary.
         default-server check inter 1s fastinter 500ms downinter 1s rise 1 fall 3 on-marked-down shutdown-sessions
