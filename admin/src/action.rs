@@ -1,9 +1,10 @@
 //! Handles form submissions: each form becomes one request to one admin API.
 
+mod imported_stock;
 mod result;
 mod upload;
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
 use accounts_api::StaffToken;
 use axum::{
@@ -32,7 +33,7 @@ use crate::{
     names, refusal,
     resource::Resource,
     session,
-    stock_counts::{self, Count, MAX_COUNTS},
+    stock_counts::{self, Count},
     templates::{self, problem_page},
     variants,
 };
@@ -564,48 +565,6 @@ impl Sender<'_> {
         let is_sure = form.get("_sure").is_some();
         names::replace(path, form, content, &body, is_sure)
             .map_err(|question| Refused(StatusCode::BAD_REQUEST, question))
-    }
-
-    /// Sets the stock counts of the last import at one location.
-    async fn import_stock(&self, form: &Form) -> Result<(), Refused> {
-        // The answer to the question about an unknown location.
-        let is_new = form.get("is_new:flag") == Some("true");
-        let [import, location] =
-            ["_import", "location"].map(|name| form.get(name).unwrap_or_default());
-        let stock: BTreeMap<String, u64> = self.read(IMPORTED_STOCK).await?;
-        let stock: Vec<_> = stock.iter().collect();
-        for (nth, part) in stock.chunks(MAX_COUNTS).enumerate() {
-            // Staff can press the button again after a failure. With the same key, a count does not
-            // overwrite later sales.
-            let key = HeaderValue::try_from(format!("import-{import}-{location}-{nth}")).map_err(
-                |_| {
-                    let detail = t!("refused-no-location");
-                    ProblemResponse::from(Problem::new(ProblemType::InvalidRequest).detail(detail))
-                },
-            )?;
-            let json = HeaderValue::from_static("application/json");
-            let headers = HeaderMap::from_iter([
-                (header::CONTENT_TYPE, json),
-                (HeaderName::from_static("idempotency-key"), key),
-            ]);
-            let on_hand: BTreeMap<_, _> = part.iter().copied().collect();
-            let counts = json!({"location": location, "on_hand": on_hand, "reason": "Import", "is_new": is_new});
-            let answer = self
-                .ask(
-                    &Method::POST,
-                    "stock/counts",
-                    headers,
-                    counts.to_string().into(),
-                )
-                .await?;
-            if !answer.status.is_success() {
-                return Err(Refused(
-                    answer.status,
-                    serde_json::from_slice(&answer.body).unwrap_or_default(),
-                ));
-            }
-        }
-        Ok(())
     }
 }
 

@@ -18,8 +18,9 @@ pub(crate) fn of(stock: Option<&Stock>) -> Availability {
     let locations = || stock.iter().flat_map(|stock| &stock.locations);
     let on_hand: u64 = locations().map(|at| at.on_hand).sum();
     let reserved: u64 = locations().map(|at| at.reserved).sum();
+    let available: u64 = locations().map(|at| at.available).sum();
     // Backorders can reserve more than is on hand.
-    let units = on_hand.saturating_sub(reserved);
+    let units = on_hand.saturating_sub(reserved).min(available);
     let allows_backorders = stock.is_some_and(|stock| stock.in_advance.is_some());
     Availability {
         units,

@@ -31,6 +31,8 @@ use self::{
     routes::{ABOUT_SELLERS, ALL, OWN_SELLER, Page, WORK},
     variables::{Optional, Sources, or_none},
 };
+pub(crate) use skus::queries as sku_queries;
+
 use crate::{
     cookie,
     forward::Services,

@@ -17,6 +17,7 @@ pub(crate) struct Goods {
     title: String,
     sku: String,
     units: u64,
+    backordered: u64,
     /// The orders that need them.
     orders: Vec<OrderUnits>,
 }
@@ -41,6 +42,7 @@ pub(crate) fn list(orders: &[(String, Vec<UnitsToFetch>)]) -> Vec<Location> {
             goods.title.clone_from(&line.title);
             goods.sku = line.sku.to_string();
             goods.units += units;
+            goods.backordered += u64::from(line.backordered);
             goods.orders.push(OrderUnits {
                 number: number.clone(),
                 units,

@@ -148,7 +148,7 @@ pub(crate) fn requests(counts: &[Count], reason: Option<&str>) -> Vec<Value> {
     let mut requests = Vec::new();
     for (location, counts) in places {
         for part in counts.chunks(MAX_COUNTS) {
-            let on_hand: BTreeMap<&str, u32> = part
+            let shelf: BTreeMap<&str, u32> = part
                 .iter()
                 .map(|count| (count.sku.as_str(), count.now))
                 .collect();
@@ -157,7 +157,7 @@ pub(crate) fn requests(counts: &[Count], reason: Option<&str>) -> Vec<Value> {
                 .map(|count| (count.sku.as_str(), count.before))
                 .collect();
             requests.push(json!({
-                "location": location, "on_hand": on_hand, "expected": expected, "reason": reason,
+                "location": location, "shelf": shelf, "expected": expected, "reason": reason,
             }));
         }
     }
@@ -169,7 +169,7 @@ pub(crate) fn refused(counts: &[Count], problem: &Value) -> Vec<WrongField> {
     let mut fields = Vec::new();
     for param in problem["invalid_params"].as_array().into_iter().flatten() {
         let name = param["name"].as_str().unwrap_or_default();
-        let sku = name.strip_prefix("on_hand.").unwrap_or_default();
+        let sku = name.strip_prefix("shelf.").unwrap_or_default();
         if let Some(count) = counts.iter().find(|count| count.sku == sku) {
             let reason = reason::of_field(param, "reason").unwrap_or_default();
             fields.push(wrong(&count.field, sku, reason));
@@ -223,8 +223,8 @@ mod tests {
         ]);
         let counts = of(&form).unwrap();
         let expected = [
-            json!({"location": "eu-1", "on_hand": {"A:1": 7}, "expected": {"A:1": 5}, "reason": null}),
-            json!({"location": "main-street", "on_hand": {"E": 3}, "expected": {"E": 0}, "reason": null}),
+            json!({"location": "eu-1", "shelf": {"A:1": 7}, "expected": {"A:1": 5}, "reason": null}),
+            json!({"location": "main-street", "shelf": {"E": 3}, "expected": {"E": 0}, "reason": null}),
         ];
         assert_eq!(requests(&counts, None), expected);
         assert_eq!(
@@ -232,8 +232,8 @@ mod tests {
             "/stock?q=a&undo=A%3A1%2Feu%2D1%2F7%2F5"
         );
         let each = spread(counts, "E", &["E-S".to_owned(), "E-M".to_owned()]);
-        let on_hand = &requests(&each, None)[1]["on_hand"];
-        assert_eq!(*on_hand, json!({"E-M": 3, "E-S": 3}));
+        let shelf = &requests(&each, None)[1]["shelf"];
+        assert_eq!(*shelf, json!({"E-M": 3, "E-S": 3}));
     }
 
     #[test]
@@ -247,7 +247,7 @@ mod tests {
     #[test]
     fn a_refused_number_is_found_on_the_page() {
         let counts = of(&form(&[("_units/A/eu-1/5", "7")])).unwrap();
-        let problem = json!({"invalid_params": [{"name": "on_hand.A", "reason": "sold"}]});
+        let problem = json!({"invalid_params": [{"name": "shelf.A", "reason": "sold"}]});
         let refused = refused(&counts, &problem);
         assert_eq!(refused[0].field, "_units/A/eu-1/5");
         assert_eq!(refused[0].reason, "sold");

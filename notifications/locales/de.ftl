@@ -49,6 +49,7 @@ tax = Steuer
 tax-included = Enthaltene MwSt.
 gift-cards = Gutscheine
 after-gift-cards = Nach Gutscheinen
+backordered = im Lieferrückstand, Lieferung folgt
 carrier = Paketdienst
 tracking = Sendungsnummer
 status = Status

@@ -49,6 +49,7 @@ tax = Tax
 tax-included = Included VAT
 gift-cards = Gift cards
 after-gift-cards = After gift cards
+backordered = on backorder, to follow later
 carrier = Carrier
 tracking = Tracking number
 status = Status

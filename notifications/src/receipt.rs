@@ -10,8 +10,8 @@ const TOTAL: &str = "total";
 
 #[derive(Clone, Debug)]
 enum Name {
-    /// A product, with its units.
-    Goods(String, u32),
+    /// A product, with its units and those of them on backorder.
+    Goods(String, u32, u32),
     /// The key of a text.
     Part(&'static str),
 }
@@ -35,7 +35,7 @@ impl Receipt {
         let goods = order.lines.iter().map(|line| {
             let amount = line.unit_price.amount() * i64::from(line.quantity);
             (
-                Name::Goods(line.title.clone(), line.quantity),
+                Name::Goods(line.title.clone(), line.quantity, line.backordered),
                 money(amount),
             )
         });
@@ -73,7 +73,7 @@ impl Receipt {
     pub(crate) fn sample() -> Self {
         let euros = |cents| Money::new(cents, Currency::EUR);
         Self(vec![
-            (Name::Goods("Desk Lamp".to_owned(), 2), euros(3_998)),
+            (Name::Goods("Desk Lamp".to_owned(), 2, 0), euros(3_998)),
             (Name::Part("delivery"), euros(0)),
             (Name::Part(TOTAL), euros(3_998)),
             (Name::Part("tax-included"), euros(638)),
@@ -83,7 +83,13 @@ impl Receipt {
     pub(crate) fn rows(&self, texts: &Texts) -> Vec<Row> {
         let row = |(name, amount): &(Name, Money)| Row {
             name: match name {
-                Name::Goods(title, units) => format!("{units} × {title}"),
+                Name::Goods(title, units, 0) => format!("{units} × {title}"),
+                Name::Goods(title, units, later) => {
+                    format!(
+                        "{units} × {title} ({later} {})",
+                        texts.get("backordered", &[])
+                    )
+                }
                 Name::Part(key) => texts.get(key, &[]),
             },
             amount: texts.money(*amount),

@@ -69,7 +69,8 @@ const LINES: &str = "
     from shop_order o where id = any($1) order by id";
 
 /// Documents stay, because their numbers must have no gaps.
-const TABLES: [&str; 8] = [
+const TABLES: [&str; 9] = [
+    "order_origin",
     "order_transition",
     "order_effect",
     "payment",

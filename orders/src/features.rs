@@ -240,6 +240,7 @@ fn checkouts(
             context: background_context(),
             holds,
             network: None,
+            preferred: Arc::default(),
         },
         price_valid: args.price_valid(),
         has_order_limits: true,

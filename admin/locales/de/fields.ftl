@@ -75,6 +75,7 @@ field-no_withdrawal = Kein Widerrufsrecht
 field-note = Kleingedrucktes
 field-off = Rabatt
 field-on_hand = Bestand
+field-shelf = Bestand
 field-options = Optionen
 field-order = Bestellung
 field-pages = Seiten

@@ -4,6 +4,8 @@ import-loss-variant = Die Variante wird gelöscht
 import-loss-picture = Ein Bild wird gelöscht
 import-loss-hidden = Das Produkt wird nicht mehr angeboten
 import-loss-sold_out = Wird angeboten, hat in der Datei aber keinen Bestand
+import-loss-free = Wird kostenlos angeboten
+import-loss-unlimited = Wird ohne Grenze verkauft
 
 ## import.html
 
@@ -90,7 +92,7 @@ import-set-stock-of-skus = { $stock_counts ->
     [one] Bestand von { $stock_counts } SKU übernehmen
    *[other] Bestand von { $stock_counts } SKUs übernehmen
  }
-import-numbers-in-file-replace = Die Zahlen der Datei ersetzen den Bestand an diesem Lagerort, einmal pro Import. Spätere Verkäufe fehlen in der Datei. Übernehmen Sie den Bestand also, bevor Sie diese Produkte hier verkaufen.
+import-numbers-in-file-replace = Die Zahlen der Datei gelten als Bestand im Regal, einmal je Import. Hat die Datei mehrere Lagerorte, erhält jeder seine eigene Ware. Pakete, die nach dem Export versandt wurden, fehlen in der Datei; setzen Sie den Bestand also, bevor Sie diese Produkte von hier versenden.
 import-mistakes = Fehler
 import-products-with-these-rows = Produkte mit diesen Zeilen bleiben unverändert.
 import-correct-file-first = Korrigieren Sie zuerst die Datei, oder importieren Sie jetzt die übrigen.

@@ -67,6 +67,7 @@ timeline-shipped = <b>{ $who }</b> hat Paket { $parcel } mit { $carrier } versen
 timeline-tracked = <b>{ $who }</b> hat für Paket { $parcel } die Sendungsnummer { $tracking } eingetragen.
 timeline-delivered = <b>{ $who }</b> hat Paket { $parcel } als zugestellt markiert.
 timeline-cancelled = <b>{ $who }</b> hat die Bestellung storniert.
+timeline-written-off = Die Ware wurde nicht wieder eingelagert.
 timeline-cancelled-in-part = <b>{ $who }</b> hat die nicht versendeten Artikel storniert.
 timeline-returned = <b>{ $who }</b> hat { $goods } zurückgenommen.
 timeline-refunded = <b>{ $who }</b> hat einen Teil des Preises erstattet.
@@ -238,8 +239,14 @@ order-tags = Tags
 order-tags-one-in-each = Tags, einer pro Zeile
 order-tags-example = Geschenk
 order-cancel-what-is-not = Nicht Versendetes stornieren …
-order-units-go-back-into = Die Artikel kommen zurück ins Lager, und der Kunde erhält sein Geld zurück. Sie können das 30 Sekunden lang stoppen.
-order-cancel-order = Bestellung stornieren
+order-units-go-back-into = Der Kunde erhält das Geld für diese Ware zurück. Sie können das 30 Sekunden lang stoppen.
+order-refunded-before-parcel = Es wurde Geld erstattet, aber diese Ware ist noch zu versenden. Stornieren Sie, was der Kunde nicht mehr erhält.
+order-cancelled-goods = Die Ware
+order-restock-them = Wieder einlagern
+order-write-them-off = Nicht einlagern: Sie ist beschädigt oder fehlt
+order-change-location = Lagerort ändern …
+order-backordered = { $units } im Lieferrückstand
+order-stock-moves-with-order = Der Verkauf wechselt zum neuen Lagerort, und die Ware des alten steht wieder zum Verkauf.
 
 ## order_new.html
 

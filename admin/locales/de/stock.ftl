@@ -29,6 +29,7 @@ stock-step-move = Umgelagert
 stock-step-expect = Lieferung vorgemerkt
 stock-step-change = Lieferung geändert
 stock-step-cancel = Lieferung storniert
+stock-step-close = Lagerort geschlossen
 
 ## stock.html
 
@@ -37,10 +38,14 @@ stock-find-product = Produkt suchen
 stock-stock-by-location = Bestand nach Lagerort
 stock-location = Lagerort
 stock-on-hand = Bestand
+stock-committed = Zugesagt
+stock-unsold = Unverkauft
+stock-uncovered-orders = Bestellungen ohne Ware
+stock-order-lacks-units = { $number }: in { $location } fehlen { $units }
 stock-held = Reserviert
 stock-available = Verfügbar
 stock-no-units-yet = Diese SKU hatte noch keinen Bestand.
-stock-held-units-belong = Reservierte Artikel gehören Kunden, die gerade bezahlen.
+stock-held-units-belong = Der Bestand ist alles, was im Regal steht. Zugesagte Ware ist verkauft und noch nicht versandt. Reservierte Ware gehört Kunden, die gerade bezahlen.
 stock-shop-may-sell-units = Der Shop darf { $units } Stück verkaufen, bevor er sie hat, davon jetzt noch { $available }.
 stock-shop-sells-any-number = Der Shop verkauft beliebig viele Stück, bevor er sie hat.
 stock-change-it-at-product = Beim Produkt ändern
@@ -65,7 +70,7 @@ stock-move = Umlagern
 stock-units-that-arrived = Gelieferte Stückzahl
 stock-delivery-note = Lieferschein
 stock-delivery-note-example = LS-1190
-stock-units-in-with-held = Stückzahl in { $location }, einschließlich der reservierten
+stock-units-in-with-held = Alle Stück im Regal in { $location }, auch die verkauften
 stock-reason-for-difference = Grund für eine Abweichung
 stock-save-count = Zählung speichern
 stock-broken = Beschädigt
@@ -119,11 +124,15 @@ stock-most-units-of-product = Höchstmenge eines Produkts pro Bestellung
 stock-no-limit = Unbegrenzt
 stock-so-nobody-can-hold = So kann niemand den ganzen Bestand reservieren, ohne zu zahlen. Auf der Seite einer SKU lässt sich eine andere Grenze festlegen. Am Telefon kann Ihr Team mehr verkaufen.
 stock-receive-units-of-any = Wareneingang für eine beliebige SKU
+stock-close-a-location = Lagerort schließen …
+stock-only-empty-location = Nur ein Lagerort ohne Ware, Bestellungen und Lieferungen lässt sich schließen. Er öffnet wieder, sobald er Ware erhält.
+stock-close-location = { $location } schließen
 
 ## goods.html
 
 stock-units-of-at = { $title }, Bestand in { $location }
 stock-count-held = { $reserved } reserviert
+stock-count-committed = { $committed } zugesagt
 stock-units-of = { $title }, Bestand
 stock-new-stock-goes-to = Lagerort für neuen Bestand
 stock-new-location = Neuer Lagerort

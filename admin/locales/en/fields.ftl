@@ -75,6 +75,7 @@ field-no_withdrawal = No withdrawal
 field-note = Note
 field-off = Discount
 field-on_hand = Units
+field-shelf = Units
 field-options = Options
 field-order = Order
 field-pages = Pages

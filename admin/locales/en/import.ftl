@@ -4,6 +4,8 @@ import-loss-variant = The variant is deleted
 import-loss-picture = A picture is deleted
 import-loss-hidden = The product goes off sale
 import-loss-sold_out = On sale, but the file has no units
+import-loss-free = On sale for nothing
+import-loss-unlimited = Sells without a limit
 
 ## import.html
 
@@ -90,7 +92,7 @@ import-set-stock-of-skus = { $stock_counts ->
     [one] Set the stock of { $stock_counts } SKU
    *[other] Set the stock of { $stock_counts } SKUs
  }
-import-numbers-in-file-replace = The numbers in the file replace the units on hand at this location, once for each import. Later sales are missing in the file, so set the stock before you sell these products here.
+import-numbers-in-file-replace = The numbers in the file count as what is on the shelf, once for each import. If the file has several locations, each gets its own units. Parcels that left after the export are missing in the file, so set the stock before you ship these products from here.
 import-mistakes = Mistakes
 import-products-with-these-rows = Products with these rows stay as they are.
 import-correct-file-first = Correct the file first, or import the others now.

@@ -67,6 +67,7 @@ timeline-shipped = <b>{ $who }</b> shipped parcel { $parcel } with { $carrier }.
 timeline-tracked = <b>{ $who }</b> gave parcel { $parcel } the tracking number { $tracking }.
 timeline-delivered = <b>{ $who }</b> marked parcel { $parcel } as delivered.
 timeline-cancelled = <b>{ $who }</b> cancelled the order.
+timeline-written-off = The goods were not restocked.
 timeline-cancelled-in-part = <b>{ $who }</b> cancelled the units that were not shipped.
 timeline-returned = <b>{ $who }</b> took back { $goods }.
 timeline-refunded = <b>{ $who }</b> refunded a part of the price.
@@ -238,8 +239,14 @@ order-tags = Tags
 order-tags-one-in-each = Tags, one in each line
 order-tags-example = gift
 order-cancel-what-is-not = Cancel what is not shipped…
-order-units-go-back-into = The units go back into stock, and the customer gets the money back. You can stop this for 30 seconds.
-order-cancel-order = Cancel the order
+order-units-go-back-into = The customer gets the money for these units back. You can stop this for 30 seconds.
+order-refunded-before-parcel = Money has been refunded, but these goods are still to ship. Cancel the units that the customer no longer gets.
+order-cancelled-goods = The goods
+order-restock-them = Restock them
+order-write-them-off = Do not restock: they are broken or missing
+order-change-location = Change the location…
+order-backordered = { $units } on backorder
+order-stock-moves-with-order = The sale moves to the new location, and the units of the old one are for sale again.
 
 ## order_new.html
 

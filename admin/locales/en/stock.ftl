@@ -29,6 +29,7 @@ stock-step-move = Moved
 stock-step-expect = Delivery expected
 stock-step-change = Delivery changed
 stock-step-cancel = Delivery cancelled
+stock-step-close = Location closed
 
 ## stock.html
 
@@ -37,10 +38,14 @@ stock-find-product = Find the product
 stock-stock-by-location = Stock by location
 stock-location = Location
 stock-on-hand = On hand
+stock-committed = Committed
+stock-unsold = Unsold
+stock-uncovered-orders = Orders without units
+stock-order-lacks-units = { $number } lacks { $units } at { $location }
 stock-held = Held
 stock-available = Available
 stock-no-units-yet = This SKU has had no units yet.
-stock-held-units-belong = Held units belong to shoppers who are paying now.
+stock-held-units-belong = On hand is everything on the shelf. Committed units are sold and not shipped. Held units belong to shoppers who are paying now.
 stock-shop-may-sell-units = The shop may sell { $units } units before it has them, { $available } of them now.
 stock-shop-sells-any-number = The shop sells any number of units before it has them.
 stock-change-it-at-product = Change it at the product
@@ -65,7 +70,7 @@ stock-move = Move
 stock-units-that-arrived = Units that arrived
 stock-delivery-note = Delivery note
 stock-delivery-note-example = PO-1190
-stock-units-in-with-held = Units in { $location }, with the held ones
+stock-units-in-with-held = All units on the shelf in { $location }, also the sold ones
 stock-reason-for-difference = Reason for a difference
 stock-save-count = Save the count
 stock-broken = Broken
@@ -119,11 +124,15 @@ stock-most-units-of-product = Most units of a product in one order
 stock-no-limit = No limit
 stock-so-nobody-can-hold = So nobody can hold all units without paying. The page of an SKU can set another limit. Staff can sell more by phone.
 stock-receive-units-of-any = Receive units of any SKU
+stock-close-a-location = Close a location…
+stock-only-empty-location = Only a location without units, orders and deliveries can be closed. It opens again when it gets units.
+stock-close-location = Close { $location }
 
 ## goods.html
 
 stock-units-of-at = { $title }, units at { $location }
 stock-count-held = { $reserved } held
+stock-count-committed = { $committed } committed
 stock-units-of = { $title }, units
 stock-new-stock-goes-to = New stock goes to
 stock-new-location = A new location

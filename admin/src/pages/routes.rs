@@ -136,6 +136,8 @@ pub(crate) const ALL: &[Page] = &[
                 "orders?status=paid&status=allocated&status=partly_shipped&status=placed&sort=placed_at&limit=50&after={id}",
             ),
             ("order_work", "order-batches?order={id}"),
+            ("picking", "orders/{id}/places"),
+            KNOWN,
             ("discounts", "discounts?limit=200"),
             BUSY,
         ],

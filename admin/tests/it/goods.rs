@@ -5,8 +5,7 @@ use serde_json::{Value, json};
 use super::shop::Shop;
 
 fn stock(sku: &str, on_hand: u32) -> Value {
-    let level =
-        json!({"location": "eu-1", "on_hand": on_hand, "reserved": 0, "available": on_hand});
+    let level = json!({"location": "eu-1", "shelf": on_hand, "on_hand": on_hand, "reserved": 0, "available": on_hand});
     json!({"sku": sku, "locations": [level]})
 }
 
@@ -35,14 +34,14 @@ async fn stock_is_found_by_words_changed_in_the_list_and_undone() {
     assert_eq!(counted.status, 303, "{}", counted.html);
     let got = shop.got("POST stock/counts").unwrap();
     assert_eq!(got["location"], "eu-1");
-    assert_eq!(got["on_hand"], json!({"LAMP": 7}));
+    assert_eq!(got["shelf"], json!({"LAMP": 7}));
     assert_eq!(got["expected"], json!({"LAMP": 5}));
 
     let page = shop.open(&counted.next).await;
     let undone = shop.submit_on(&page, form, &[]).await;
     assert!(!undone.next.contains("undo="), "{}", undone.next);
     let got = shop.got("POST stock/counts").unwrap();
-    assert_eq!(got["on_hand"], json!({"LAMP": 5}));
+    assert_eq!(got["shelf"], json!({"LAMP": 5}));
     assert_eq!(got["expected"], json!({"LAMP": 7}));
     assert_eq!(got["reason"], "Undo");
 
@@ -105,7 +104,7 @@ async fn each_variant_has_its_number_and_a_refused_one_is_not_lost() {
         "options": ["Size"], "images": [], "variants": variants});
     let levels: Vec<Value> = skus.iter().map(|sku| stock(sku, 5)).collect();
     let refused = json!({"status": 422, "title": "Refused", "detail": "the inventory refused 1 of 1 counts",
-        "invalid_params": [{"name": "on_hand.SHIRT-249", "reason": "units were sold"}]});
+        "invalid_params": [{"name": "shelf.SHIRT-249", "reason": "units were sold"}]});
     let shop = Shop::start(&[
         ("GET products/7", 200, product),
         ("GET stock", 200, json!({"items": levels})),
@@ -150,8 +149,8 @@ async fn a_dress_gets_all_variants_with_their_stock_at_once() {
     assert!(text.contains("<h2>Care</h2>"), "{text}");
     let counts = shop.got("POST stock/counts").unwrap();
     assert_eq!(counts["location"], "main");
-    assert_eq!(counts["on_hand"]["DRESS-L-BLUE"], 3);
-    assert_eq!(counts["on_hand"].as_object().unwrap().len(), 6);
+    assert_eq!(counts["shelf"]["DRESS-L-BLUE"], 3);
+    assert_eq!(counts["shelf"].as_object().unwrap().len(), 6);
 }
 
 #[tokio::test]
@@ -204,5 +203,5 @@ async fn a_table_changes_prices_stock_and_states() {
         json!({"state": "published", "variants": {"LAMP": price(2_150)}})
     );
     let counts = shop.got("POST stock/counts").unwrap();
-    assert_eq!(counts["on_hand"], json!({"LAMP": 6}));
+    assert_eq!(counts["shelf"], json!({"LAMP": 6}));
 }

@@ -43,7 +43,7 @@ async fn a_seller_has_its_own_menu_and_types_skus_without_their_beginning() {
     ];
     shop.submit("/products/new", "/do/products", &typed).await;
     let counted = shop.got("POST stock/counts").unwrap();
-    assert_eq!(counted["on_hand"], json!({"seller:oilmill:OIL": 5}));
+    assert_eq!(counted["shelf"], json!({"seller:oilmill:OIL": 5}));
     assert!(shop.open("/products/7").await.html.contains(">OIL</a>"));
     let file = "/sellers/oilmill/products.csv";
     assert!(shop.open("/products").await.html.contains(file));

@@ -96,6 +96,7 @@ pub mod paths {
         pub const APPLY_IMPORT: &str = "/admin/v1/products/import/apply";
         pub const PICTURE_COPIES: &str = "/admin/v1/products/import/pictures";
         pub const IMPORTED_STOCK: &str = "/admin/v1/products/import/stock";
+        pub const IMPORTED_LOCATIONS: &str = "/admin/v1/products/import/stock/locations";
         pub const BATCH: &str = "/admin/v1/products/batch";
         pub const CATEGORIES: &str = "/admin/v1/categories";
         pub const CATEGORY: &str = "/admin/v1/categories/{id}";

@@ -96,6 +96,11 @@ storefront_types::declare_messages! {
     hidden_product() = "the shop has no hidden products, so this one becomes a draft";
     sale_end_ignored(last) =
         "in the old shop, the reduction ends on {last}. Here, it stays until you change the price";
+    sale_date_unreadable(date) =
+        "the shop cannot tell which day \"{date}\" is, so it takes the regular price. Write the day like 2027-01-31";
+    committed_units_left_out(units) =
+        "{units} units are committed or unavailable in the old shop, so they do not go on sale here";
+    more_fields_unreadable() = "this cell has been changed; empty it, or export the product again";
     future_sale_ignored(first) =
         "the reduction begins on {first}, so the shop takes the regular price. Add a discount for these days";
     currency_changed(now, before) = "the price changes its currency: {now}, was {before}";

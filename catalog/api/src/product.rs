@@ -24,6 +24,9 @@ pub struct ListItem {
     pub vendor: Option<String>,
     /// Lowest price of its variants.
     pub price: Money,
+    /// The lowest price after automatic discounts that every shopper gets, if that is lower.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sale_price: Option<Money>,
     /// The former price of the variant with the lowest price.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub compare_at_price: Option<Money>,
@@ -242,12 +245,17 @@ pub struct Variant {
     pub title: String,
     pub options: Vec<VariantOption>,
     pub price: Money,
+    /// The price after an automatic discount that every shopper gets. A cart has `price`, and the
+    /// discount.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sale_price: Option<Money>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub compare_at_price: Option<Money>,
     /// The lowest price of the 30 days before the current reduction. EU law requires it beside a
     /// former price.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lowest_price: Option<Money>,
+    /// During a sale, of `sale_price`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unit_price: Option<UnitPrice>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -257,6 +265,17 @@ pub struct Variant {
     /// Missing for counted goods.
     #[serde(default, skip_serializing_if = "Supply::is_counted")]
     pub supply: Supply,
+}
+
+impl Variant {
+    /// Makes the price of a running sale the price. `may_compare`: the list price becomes the former
+    /// one. In the EU it must not, because the lowest price of the last 30 days is not known.
+    pub fn apply_sale(&mut self, may_compare: bool) {
+        if let Some(reduced) = self.sale_price.take() {
+            let list_price = std::mem::replace(&mut self.price, reduced);
+            self.compare_at_price = self.compare_at_price.or(may_compare.then_some(list_price));
+        }
+    }
 }
 
 /// The price of a kilogram, litre or metre, which makes packages of different sizes comparable.

@@ -63,7 +63,7 @@ pub struct ExportArgs {
     #[command(flatten)]
     pub inventory_tls: InventoryTlsArgs,
     /// Only the products of this seller, as a file for the seller: its SKUs without their
-    /// beginning, and with manufacturer and warnings
+    /// beginning
     #[arg(long)]
     pub seller: Option<storefront_types::SellerId>,
     /// The shop's address for browsers, which Google needs

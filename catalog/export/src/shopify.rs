@@ -3,14 +3,14 @@
 use std::io::Write;
 
 use catalog_api::{ContentsUnit, Image, ProductState, Supply, TAX_EXEMPT};
-use catalog_import::written_list;
+use catalog_import::{MoreFields, written_list};
 use catalog_products::record::{ProductRecord, VariantRecord};
 use storefront_types::{Currency, Money, SellerId};
 use texts::{spreadsheet, spreadsheet::Dialect};
 
 use crate::{ProductWriter, Stock, decimal};
 
-const HEADER: [&str; 35] = [
+const HEADER: [&str; 37] = [
     "Handle",
     "Title",
     "Body (HTML)",
@@ -46,9 +46,12 @@ const HEADER: [&str; 35] = [
     "Gift Card",
     "Variant Supply",
     "Currency",
+    "Manufacturer Address",
+    "Warnings",
 ];
 
-const OF_SELLERS: [&str; 2] = ["Manufacturer Address", "Warnings"];
+/// Sellers cannot import these fields.
+const MORE_FIELDS: [&str; 1] = ["More Fields"];
 
 pub(crate) struct Writer<W: Write> {
     csv: csv::Writer<W>,
@@ -78,7 +81,7 @@ impl<W: Write> Writer<W> {
     }
 
     pub(crate) fn add_header(&mut self) -> csv::Result<()> {
-        let more = OF_SELLERS.iter().filter(|_| self.is_for_seller);
+        let more = MORE_FIELDS.iter().filter(|_| !self.is_for_seller);
         self.csv.write_record(HEADER.iter().chain(more))
     }
 }
@@ -109,6 +112,8 @@ impl<W: Write> ProductWriter for Writer<W> {
             let price = product.variants.get(nth).and_then(|variant| variant.price);
             let other = price.map(Money::currency).filter(|own| *own != self.usual);
             row.push(other.map(|own| own.to_string()).unwrap_or_default());
+            let texts = [&product.manufacturer, &product.warnings];
+            row.extend(texts.map(|text| text.clone().filter(|_| nth == 0).unwrap_or_default()));
             if self.is_for_seller {
                 for (column, cell) in HEADER.iter().zip(&mut row) {
                     if let Some((_, own)) =
@@ -117,8 +122,12 @@ impl<W: Write> ProductWriter for Writer<W> {
                         *cell = own.to_owned();
                     }
                 }
-                let texts = [&product.manufacturer, &product.warnings];
-                row.extend(texts.map(|text| text.clone().filter(|_| nth == 0).unwrap_or_default()));
+            } else {
+                row.push(if nth == 0 {
+                    MoreFields::cell(product)
+                } else {
+                    String::new()
+                });
             }
             if self.dialect.is_some() {
                 row = row.iter().map(|cell| spreadsheet::text(cell)).collect();

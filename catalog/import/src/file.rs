@@ -209,7 +209,7 @@ impl Groups {
 impl Products {
     /// Reads the whole file once. `assigned` has the meanings of columns that a merchant chose.
     pub(crate) fn open<R: Read + Seek>(
-        input: R,
+        mut input: R,
         currency: Currency,
         assigned: &HashMap<String, String>,
     ) -> Result<Self, FileError> {
@@ -218,13 +218,20 @@ impl Products {
             let chosen = header.iter().filter(|name| is_assigned(name)).count();
             source::known_names(header) + chosen
         };
-        let mut table = Table::open(input, names)?;
+        let mut table = Table::open(&mut input, names)?;
         let source = match assigned.is_empty() {
             true => source::of_header(table.header()),
             false => Some(source::of_assigned()),
         };
-        let Some(source) = source else {
-            return Err(unknown_file(&mut table)?);
+        let source = match source {
+            Some(source) => source,
+            None => {
+                let source = source_by_rows(&mut table)?;
+                drop(table);
+                input.rewind()?;
+                table = Table::open(&mut input, names)?;
+                source
+            }
         };
         let in_places = source::by_places(table.header()).filter(|_| assigned.is_empty());
         let names = in_places.as_ref().unwrap_or(assigned);
@@ -250,6 +257,7 @@ impl Products {
                 break;
             }
             header.note_use(&row.cells);
+            header.note_dates(&row.cells);
             let cells = Cells {
                 header: &header,
                 row: &row,
@@ -307,7 +315,7 @@ impl Products {
         let mut table = Table::open(input, source::known_names)?;
         match source::of_header(table.header()) {
             Some(_) => Ok(()),
-            None => Err(unknown_file(&mut table)?),
+            None => source_by_rows(&mut table).map(drop),
         }
     }
 
@@ -477,17 +485,23 @@ impl Spool {
     }
 }
 
-/// A file that no source has written.
-fn unknown_file<R: Read + Seek>(table: &mut Table<R>) -> Result<FileError, FileError> {
-    let looks_like = source::looks_like(table.header());
-    let mut columns = columns(table.header(), &HashMap::new());
-    for _ in 0..EXAMPLES {
-        let Some(row) = table.next_row()? else { break };
-        add_examples(&mut columns, &row.cells);
+/// For a table whose header fits no source. The error has its columns, for the merchant to assign.
+fn source_by_rows<R: Read + Seek>(table: &mut Table<R>) -> Result<&'static Source, FileError> {
+    let mut rows = Vec::new();
+    while rows.len() < EXAMPLES
+        && let Some(row) = table.next_row()?
+    {
+        rows.push(row.cells);
     }
-    Ok(FileError::Unknown {
-        columns: assignable(columns),
-        looks_like,
+    let looks_like = source::looks_like(table.header());
+    let source = source::of_location_columns(table.header(), &rows);
+    source.filter(|_| looks_like.is_none()).ok_or_else(|| {
+        let mut columns = columns(table.header(), &HashMap::new());
+        rows.iter().for_each(|row| add_examples(&mut columns, row));
+        FileError::Unknown {
+            columns: assignable(columns),
+            looks_like,
+        }
     })
 }
 

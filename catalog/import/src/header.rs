@@ -8,6 +8,8 @@ use texts::{clean, currency};
 use time::Date;
 use unicode_normalization::UnicodeNormalization;
 
+use crate::dates::DateOrder;
+
 /// Longest name of a column in the report, in characters.
 const MAX_NAME: usize = 100;
 
@@ -209,6 +211,9 @@ pub(crate) struct Header {
     places: Vec<usize>,
     /// The day of the import.
     pub(crate) today: Date,
+    pub(crate) date_order: DateOrder,
+    /// Columns with the days of a sale.
+    dates: Vec<usize>,
 }
 
 impl Header {
@@ -226,6 +231,8 @@ impl Header {
             unknown: Vec::new(),
             places: Vec::new(),
             today,
+            date_order: DateOrder::default(),
+            dates: Vec::new(),
         };
         for (at, cell) in cells.iter().enumerate() {
             let mut name = clean::line(cell);
@@ -245,6 +252,12 @@ impl Header {
                 }
                 // The first of several columns with one name counts.
                 Some(english) => {
+                    if english.contains("date")
+                        || english.ends_with(" from")
+                        || english.ends_with(" to")
+                    {
+                        header.dates.push(at);
+                    }
                     header.by_name.entry(english).or_insert(at);
                 }
                 None if plain.is_empty() || dictionary.ignores(&plain) => {}
@@ -259,6 +272,12 @@ impl Header {
     pub(crate) fn note_use(&mut self, cells: &StringRecord) {
         for (is_used, cell) in self.is_used.iter_mut().zip(cells) {
             *is_used |= !written(Some(cell)).is_empty();
+        }
+    }
+
+    pub(crate) fn note_dates(&mut self, cells: &StringRecord) {
+        for text in self.dates.iter().filter_map(|at| cells.get(*at)) {
+            self.date_order.learn(text);
         }
     }
 
@@ -299,6 +318,12 @@ impl Cells<'_> {
             text: clean::cell(written(self.row.cells.get(at))),
             column: Arc::clone(&self.header.columns[at]),
         })
+    }
+
+    /// A cell that a program wrote, and that is not cleaned.
+    pub(crate) fn verbatim(&self, name: &str) -> Option<Cell> {
+        let text = written(self.row.cells.get(*self.header.by_name.get(name)?));
+        self.get(name).map(|cell| cell.with(text))
     }
 
     /// Returns whether the file has this column, also if nobody filled it.

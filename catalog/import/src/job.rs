@@ -22,6 +22,7 @@ use crate::{
     read_ahead::ReadAhead,
     report::Report,
     stock::Stock,
+    units::Units,
     write::Writer,
 };
 
@@ -100,21 +101,28 @@ async fn work(pool: &Pool) -> anyhow::Result<()> {
     report["stock_counts"] = json!(stock.len());
     let finish =
         "update product_import set report = $2, version = version + 1, state = case when $3 then 'preview' else 'done' end,
-             file = case when $3 then file else '' end, stock = $4, attempts = 0 where version = $1 and seller = $5";
-    let stock = (!is_preview).then_some(sqlx::types::Json(stock));
+             file = case when $3 then file else '' end, stock = $4, stock_by_location = $6, attempts = 0 where version = $1 and seller = $5";
+    let totals: BTreeMap<&Sku, u32> = stock
+        .iter()
+        .map(|(sku, units)| (sku, units.total))
+        .collect();
     sqlx::query(finish)
         .bind(version)
         .bind(report)
         .bind(is_preview)
-        .bind(stock)
+        .bind((!is_preview).then_some(sqlx::types::Json(totals)))
         .bind(seller)
+        .bind((!is_preview).then_some(sqlx::types::Json((version + 1, &stock))))
         .execute(pool)
         .await?;
     Ok(())
 }
 
 /// Imports the file, or finds out what it would change.
-async fn read(pool: Pool, waiting: PendingImport) -> anyhow::Result<(Report, BTreeMap<Sku, u32>)> {
+async fn read(
+    pool: Pool,
+    waiting: PendingImport,
+) -> anyhow::Result<(Report, BTreeMap<Sku, Units>)> {
     let currency = waiting.currency.parse()?;
     // The products need the processor for seconds, and requests must not wait for it.
     let import = move || {
@@ -146,7 +154,7 @@ async fn upload(
     columns: &HashMap<String, String>,
     dry_run: bool,
     may_uncount: bool,
-) -> anyhow::Result<(Report, BTreeMap<Sku, u32>)> {
+) -> anyhow::Result<(Report, BTreeMap<Sku, Units>)> {
     let mut stock = Stock::Map(BTreeMap::new());
     let mut report = Report {
         dry_run,

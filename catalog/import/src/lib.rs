@@ -3,6 +3,7 @@
 
 mod command;
 mod damage;
+mod dates;
 mod file;
 mod frame;
 mod generate;
@@ -10,6 +11,7 @@ mod header;
 mod job;
 mod listing;
 mod merge;
+mod more_fields;
 mod owners;
 mod read_ahead;
 mod report;
@@ -25,6 +27,7 @@ mod stock;
 mod testing;
 #[cfg(test)]
 mod tests;
+mod units;
 mod values;
 mod write;
 mod write_behind;
@@ -32,5 +35,6 @@ mod write_behind;
 pub use command::{ImportArgs, run};
 pub use generate::{GenerateArgs, run as generate};
 pub use job::run_imports;
+pub use more_fields::MoreFields;
 pub use staff_routes::staff_routes;
 pub use values::written as written_list;

@@ -12,8 +12,10 @@ use storefront_types::{Currency, Message, Money};
 use texts::number::Separators;
 
 use crate::{
+    MoreFields,
     header::Cell,
     row::{Goods, Row, RowKind},
+    units::Units,
     values,
     values::Status,
 };
@@ -91,6 +93,7 @@ pub(crate) struct Listing {
     pub(crate) vendor: Change<String>,
     pub(crate) manufacturer: Option<String>,
     pub(crate) warnings: Option<String>,
+    pub(crate) more: Option<MoreFields>,
     pub(crate) category: Change<String>,
     pub(crate) tags: Option<Vec<String>>,
     pub(crate) tax_category: Option<String>,
@@ -119,7 +122,7 @@ pub(crate) struct ListedVariant {
     pub(crate) barcode: Change<String>,
     pub(crate) contents: Change<Contents>,
     pub(crate) picture: Option<Image>,
-    pub(crate) quantity: Option<u32>,
+    pub(crate) units: Option<Units>,
     pub(crate) goods: Goods,
     /// The kind of goods, and how many of them the shop may sell on backorder.
     pub(crate) supply: Option<(Supply, Option<u32>)>,
@@ -199,13 +202,20 @@ impl Listing {
             Change::Set(text) => Some(tags(&text)),
         };
         listing.read_state(&about);
+        if let Some(row) = about.first() {
+            let refused = &mut listing.refused;
+            listing.more = Reader { row, refused }.parse(&row.more, MoreFields::parse);
+        }
         listing.read_tax(&rows);
         listing.options = options(&rows);
         listing.read_pictures(&rows);
+        // Shopify says it only in the first row.
+        let is_gift_card = rows.first().and_then(|row| row.goods.is_gift_card);
         for (at, row) in rows.iter().enumerate() {
             // The others only add an image, or texts of the product.
             if row.kind != RowKind::Product && row.has_variant() {
-                let variant = listing.read_variant(at, row, numbers);
+                let mut variant = listing.read_variant(at, row, numbers);
+                variant.goods.is_gift_card = variant.goods.is_gift_card.or(is_gift_card);
                 listing.variants.push(variant);
             }
         }
@@ -363,12 +373,19 @@ impl Listing {
         let former = |text: &str| values::amount(text, own, separators).map(Some);
         let compare_at = read.change(&row.compare_at, former);
         let weight_g = read.parse(&row.weight, |text| values::grams(text, separators));
-        let quantity = read.units(separators);
+        let mut units = read.units(separators);
         let prices = row.other_prices.as_ref().map(|cell| {
             let prices = read.parse(&Some(cell.clone()), |text| other_prices(text, separators));
             prices.unwrap_or_default()
         });
         let supply = read.parse(&row.supply, values::supply);
+        let mut goods = row.goods;
+        if let Some(units) = &mut units {
+            units.excludes_sold = supply.is_some();
+            if goods.needs_shipping == Some(false) && units.total > 0 {
+                goods.is_counted.get_or_insert(true);
+            }
+        }
         let sku = read.parse(&row.sku, values::sku);
         // The product is more important than its barcode.
         let barcode = match &row.barcode {
@@ -404,8 +421,8 @@ impl Listing {
             barcode,
             contents,
             picture,
-            quantity,
-            goods: row.goods,
+            units,
+            goods,
             supply,
         };
         self.refused.append(&mut refused);
@@ -441,14 +458,17 @@ impl Reader<'_> {
     }
 
     /// The units at all locations. `None` if the goods are stocked nowhere.
-    fn units(&mut self, separators: Separators) -> Option<u32> {
+    fn units(&mut self, separators: Separators) -> Option<Units> {
         let row = self.row;
-        let own = row.quantity.iter().map(|cell| (row.number, cell));
-        let others = row.elsewhere.iter().map(|(line, cell)| (*line, cell));
-        let mut sum: Option<u32> = None;
-        for (line, cell) in own.chain(others).filter(|(_, cell)| !is_blank(cell)) {
+        let own = row.quantity.iter().map(|cell| (row.number, "", cell));
+        let others = row
+            .elsewhere
+            .iter()
+            .map(|at| (at.line, at.location.as_str(), &at.units));
+        let mut all: Option<Units> = None;
+        for (line, location, cell) in own.chain(others).filter(|(.., cell)| !is_blank(cell)) {
             match values::units(&cell.text, separators) {
-                Ok(Some(units)) => sum = Some(units.saturating_add(sum.unwrap_or_default())),
+                Ok(Some(units)) => all.get_or_insert_default().add(location, units),
                 Ok(None) => {}
                 Err(reason) => self.refused.push(Refused {
                     line,
@@ -456,7 +476,7 @@ impl Reader<'_> {
                 }),
             }
         }
-        sum
+        all
     }
 
     /// A parser can find that the cell says nothing.

@@ -41,7 +41,7 @@ pub(crate) struct Shop<'a> {
 pub(crate) struct Merged {
     pub(crate) record: ProductRecord,
     /// The units that the file has.
-    pub(crate) stock: Vec<(Sku, u32)>,
+    pub(crate) stock: Vec<(Sku, crate::units::Units)>,
     /// If there are any, the product stays as it is.
     pub(crate) refused: Vec<Refused>,
     pub(crate) remarks: Vec<Remark>,

@@ -23,6 +23,9 @@ use crate::{
 /// Limit of each list: refused cells, remarks and losses. The counts include all of them.
 const MAX_LISTED: usize = 200;
 
+/// The same for variants that become free or unlimited, which come first among the losses.
+const MAX_COSTLY: usize = 5_000;
+
 /// New products, and changed ones, that a preview describes.
 const MAX_EXAMPLES: usize = 20;
 
@@ -90,6 +93,10 @@ pub(crate) struct Report {
     pub(crate) hidden: u64,
     /// Variants on sale for which the file has no units.
     pub(crate) sold_out: u64,
+    /// Variants that go on sale for nothing.
+    pub(crate) free: u64,
+    /// Variants that had a limit or units, and sell without a limit.
+    pub(crate) unlimited: u64,
     /// Variants on sale that shoppers can buy without counted stock.
     pub(crate) uncounted: u64,
     /// Variants that stay counted, although the file does not count them. The merchant can agree to
@@ -198,9 +205,14 @@ impl Report {
                 Loss::Variant | Loss::Picture => self.deleted += 1,
                 Loss::Hidden => self.hidden += 1,
                 Loss::SoldOut => self.sold_out += 1,
+                Loss::Free => self.free += 1,
+                Loss::Unlimited => self.unlimited += 1,
             }
-            if self.losses.len() < MAX_LISTED {
-                self.losses.push(lost);
+            let costly = self.losses.partition_point(|known| known.loss.is_costly());
+            match lost.loss.is_costly() {
+                true if costly < MAX_COSTLY => self.losses.insert(costly, lost),
+                false if self.losses.len() - costly < MAX_LISTED => self.losses.push(lost),
+                _ => {}
             }
         }
     }
@@ -374,6 +386,8 @@ impl Report {
             lines.push(format!("nothing was archived: {reason}"));
         }
         let losses = [
+            (self.free, "variants become free"),
+            (self.unlimited, "variants lose their limit"),
             (self.deleted, "variants and pictures are deleted"),
             (self.hidden, "products go off sale"),
             (self.sold_out, "variants on sale have no stock in the file"),
@@ -385,6 +399,17 @@ impl Report {
         ];
         let losses = losses.iter().filter(|(count, _)| *count > 0);
         lines.extend(losses.map(|(count, what)| format!("{count} {what}")));
+        for Lost {
+            line, sku, loss, ..
+        } in &self.losses
+        {
+            let sku = sku.as_deref().unwrap_or_default();
+            match loss {
+                Loss::Free => lines.push(format!("row {line}: {sku} becomes free")),
+                Loss::Unlimited => lines.push(format!("row {line}: {sku} loses its limit")),
+                Loss::Variant | Loss::Picture | Loss::Hidden | Loss::SoldOut => {}
+            }
+        }
         for row in &self.refused {
             let refused = &row.refused;
             let file = row.file.display();

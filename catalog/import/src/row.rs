@@ -35,6 +35,16 @@ pub(crate) struct ImageCells {
     pub(crate) alt: Option<Cell>,
 }
 
+/// The units at one location.
+#[derive(Clone, Debug)]
+pub(crate) struct UnitsAt {
+    /// The number of their row.
+    pub(crate) line: u64,
+    /// As the file writes it. Empty if it names none.
+    pub(crate) location: String,
+    pub(crate) units: Cell,
+}
+
 /// How the old shop sells a variant. `None` means that the file does not say it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Goods {
@@ -53,6 +63,10 @@ impl Goods {
         };
         match (self.needs_shipping, self.is_counted) {
             _ if self.is_gift_card == Some(true) => Supply::GiftCard,
+            // A course or a ticket needs no parcel, and still has its limit.
+            (Some(false), Some(true)) if !is_still_digital || before == Supply::Download => {
+                Supply::Counted
+            }
             (Some(false), _) if is_still_digital => before,
             (Some(false), _) => Supply::Download,
             (None, _) if is_still_digital => before,
@@ -95,8 +109,9 @@ pub(crate) struct Row {
     pub(crate) quantity: Option<Cell>,
     /// Where the units are.
     pub(crate) location: Option<Cell>,
-    /// The units at more locations, each with the number of its row.
-    pub(crate) elsewhere: Vec<(u64, Cell)>,
+    pub(crate) elsewhere: Vec<UnitsAt>,
+    /// See [`crate::MoreFields`].
+    pub(crate) more: Option<Cell>,
     pub(crate) goods: Goods,
     /// The kind of goods here, such as `on_order 100`.
     pub(crate) supply: Option<Cell>,

@@ -3,7 +3,6 @@
 
 use catalog_api::messages;
 use storefront_types::Message;
-use time::{Date, Month};
 
 use crate::header::{Cell, Cells, filled};
 
@@ -13,20 +12,6 @@ pub(crate) struct Prices {
     pub(crate) compare_at: Option<Cell>,
     /// What the merchant should know about the days of the reduction.
     pub(crate) remark: Option<Message>,
-}
-
-/// Reads `2026-12-31 23:59`, `31.12.2026` and `12/31/26`.
-fn day(text: &str) -> Option<Date> {
-    let mut parts = text.split(|c: char| !c.is_ascii_digit());
-    let mut next = || parts.next()?.parse::<u16>().ok();
-    let [year, month, day] = match [next()?, next()?, next()?] {
-        [year, month, day] if year >= 1_000 => [year, month, day],
-        [month @ ..=12, day, year] if text.contains('/') => [year, month, day],
-        [day, month, year] => [year, month, day],
-    };
-    let year = if year < 100 { year + 2_000 } else { year };
-    let month = Month::try_from(u8::try_from(month).ok()?).ok()?;
-    Date::from_calendar_date(year.into(), month, u8::try_from(day).ok()?).ok()
 }
 
 /// The prices of a reduction without days. Many programs write a sale price of 0 for none.
@@ -57,37 +42,32 @@ pub(crate) fn prices_today(
     }
     let without = || prices(regular, sale.map(|sale| sale.with("")));
     let today = cells.header.today;
-    match days.map(|cell| day(&cell?.text)) {
-        [_, Some(last)] if last < today => without(),
-        [Some(first), _] if first > today => Prices {
-            remark: Some(messages::future_sale_ignored(first.to_string())),
-            ..without()
-        },
-        [_, Some(last)] => Prices {
-            remark: Some(messages::sale_end_ignored(last.to_string())),
-            ..reduced
-        },
-        [_, None] => reduced,
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn shops_write_days_in_their_own_way() {
-        for text in [
-            "2026-02-13 23:59:59",
-            "2026-02-13T13:00-0800",
-            "2026/2/13 0:00",
-            "13.02.2026",
-            "2/13/26",
-            "13/02/2026",
-        ] {
-            let read = day(text).map(|day| day.to_string());
-            assert_eq!(read.as_deref(), Some("2026-02-13"), "{text}");
+    // A reduction applies only if it certainly runs.
+    let unreadable = |cell: &Cell| Some(messages::sale_date_unreadable(&cell.text));
+    let [first, last] =
+        days.map(|cell| filled(cell).map(|cell| (cells.header.date_order.read(&cell.text), cell)));
+    let shown = |(earliest, latest): (time::Date, time::Date), cell: &Cell| match earliest == latest
+    {
+        true => earliest.to_string(),
+        false => cell.text.clone(),
+    };
+    let remark = match (&first, &last) {
+        (_, Some((Some((_, latest)), _))) if *latest < today => None,
+        (Some((Some(days), cell)), _) if days.0 > today => {
+            Some(messages::future_sale_ignored(shown(*days, cell)))
         }
-        assert_eq!(day("soon"), None);
+        (Some((days, cell)), _) if days.is_none_or(|(_, latest)| latest > today) => {
+            unreadable(cell)
+        }
+        (_, Some((Some(days), cell))) if days.0 >= today => {
+            let remark = Some(messages::sale_end_ignored(shown(*days, cell)));
+            return Prices { remark, ..reduced };
+        }
+        (_, Some((_, cell))) => unreadable(cell),
+        (_, None) => return reduced,
+    };
+    Prices {
+        remark,
+        ..without()
     }
 }

@@ -15,7 +15,10 @@ use std::{collections::HashMap, sync::LazyLock};
 use shopify::ASSIGNABLE;
 use storefront_types::Message;
 use tables::StringRecord;
-use texts::clean;
+use texts::{
+    clean,
+    number::{self, Separators},
+};
 
 use crate::{
     header::{Cells, Dictionary, plain},
@@ -85,15 +88,61 @@ const OTHERS: [(&str, [&str; 2]); 7] = [
     ),
 ];
 
+/// Columns of product exports that look like a plain table, and mean something else: Wix in two
+/// generations, BigCommerce, and Squarespace.
+const UNSUPPORTED: [[&str; 2]; 4] = [
+    ["handleid", "fieldtype"],
+    ["handle", "fieldtype"],
+    ["item type", "product code sku"],
+    ["product id non editable", "variant id non editable"],
+];
+
+/// The source of a table that no other one knows, if it has SKUs and a column of whole numbers for each
+/// of several locations. `rows` are its first ones.
+pub(crate) fn of_location_columns(
+    header: &StringRecord,
+    rows: &[StringRecord],
+) -> Option<&'static Source> {
+    let source = SOURCES
+        .iter()
+        .find(|source| source.dictionary.has_places())?;
+    let names: Vec<String> = header.iter().map(plain).collect();
+    let english = |name: &String| source.dictionary.english(name);
+    let is_place = |name: &String| {
+        !name.is_empty() && english(name).is_none() && !source.dictionary.ignores(name)
+    };
+    let places: Vec<usize> = (0..names.len())
+        .filter(|at| is_place(&names[*at]))
+        .collect();
+    let has_units = |at: &usize| {
+        let mut cells = rows
+            .iter()
+            .map(|row| row.get(*at).unwrap_or_default().trim());
+        let is_field = of_assigned().dictionary.english(&names[*at]).is_some();
+        !is_field
+            && cells.all(|cell| cell.is_empty() || number::whole(cell, Separators::UNKNOWN).is_ok())
+    };
+    let has_skus = names
+        .iter()
+        .any(|name| english(name).as_deref() == Some("sku"));
+    (has_skus && places.len() > 1 && !rows.is_empty() && places.iter().all(has_units))
+        .then_some(source)
+}
+
 /// The source that knows the most columns of a header, if it has its marks.
 pub(crate) fn of_header(header: &StringRecord) -> Option<&'static Source> {
-    if looks_like(header).is_some() {
+    let names: Vec<String> = header.iter().map(plain).collect();
+    let has_all = |marks: &[&str; 2]| {
+        marks
+            .iter()
+            .all(|mark| names.iter().any(|name| name == mark))
+    };
+    if looks_like(header).is_some() || UNSUPPORTED.iter().any(has_all) {
         return None;
     }
     if by_places(header).is_some() {
         return Some(&SOURCES[0]);
     }
-    let names: Vec<String> = header.iter().map(plain).collect();
     let is_price =
         |name: &String| of_assigned().dictionary.english(name).as_deref() == Some("price");
     let has_prices = names.iter().any(is_price);

@@ -97,6 +97,7 @@ pub fn staff_routes() -> OpenApiRouter<Pool> {
     OpenApiRouter::default()
         .routes(routes!(show_import, upload))
         .routes(routes!(imported_stock))
+        .routes(routes!(imported_locations))
         .routes(routes!(assign))
         .routes(routes!(apply))
 }
@@ -226,7 +227,23 @@ fn outdated() -> ProblemResponse {
         .into()
 }
 
-/// Returns the units on hand by SKU in the file of the last import. `/admin/v1/stock/counts`
+/// Returns the units in the file of the last import: for each SKU, `locations` by their names in the
+/// file, with an empty name if it has none. `excludes_sold` says that the file is this shop's own kind of
+/// export, which has the available units.
+#[utoipa::path(get, path = paths::IMPORTED_LOCATIONS, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 200, body = Object)))]
+async fn imported_locations(State(pool): State<Pool>, staff: Staff) -> Answer {
+    let stock = sqlx::query_scalar(
+        "select case when (stock_by_location ->> 0)::bigint = version then stock_by_location -> 1 else (
+             select coalesce(jsonb_object_agg(sku, jsonb_build_object('locations', jsonb_build_object('', units), 'excludes_sold', false)), '{}')
+             from jsonb_each(stock) as old (sku, units)) end
+         from product_import where state = 'done' and seller = $1",
+    )
+    .bind(importer(&staff));
+    let stock: Option<Value> = stock.fetch_optional(&pool).await.map_err(database_error)?;
+    Ok(private(StatusCode::OK, &stock.unwrap_or_else(|| json!({}))))
+}
+
+/// Returns the units by SKU in the file of the last import, added up over its locations. `/admin/v1/stock/counts`
 /// accepts 1,000 of them at once.
 #[utoipa::path(get, path = paths::IMPORTED_STOCK, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 200, body = Object)))]
 async fn imported_stock(State(pool): State<Pool>, staff: Staff) -> Answer {

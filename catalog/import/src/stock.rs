@@ -11,7 +11,10 @@ use anyhow::Context;
 use serde_json::json;
 use storefront_types::Sku;
 
-use crate::file::{Key, key};
+use crate::{
+    file::{Key, key},
+    units::Units,
+};
 
 /// Where the units go. A copied product often keeps the SKUs of the original, and counting their
 /// units twice would oversell. The units of the product on sale count.
@@ -20,7 +23,7 @@ pub(crate) enum Stock {
     /// `--stock-out`
     File(StockFile),
     /// The units, and whether a product on sale has them.
-    Map(BTreeMap<Sku, (bool, u32)>),
+    Map(BTreeMap<Sku, (bool, Units)>),
 }
 
 pub(crate) struct StockFile {
@@ -46,18 +49,25 @@ impl Stock {
         }))
     }
 
-    pub(crate) fn take(&mut self, sku: &Sku, units: u32, is_on_sale: bool) -> anyhow::Result<()> {
+    pub(crate) fn take(
+        &mut self,
+        sku: &Sku,
+        units: &Units,
+        is_on_sale: bool,
+    ) -> anyhow::Result<()> {
         match self {
             Self::Nowhere => {}
             // An older import made such SKUs. The inventory would refuse the units of the whole file.
             _ if sku.is_redemption() => {}
-            Self::File(_) if units == 0 => {}
-            Self::File(file) if is_on_sale => file.write(sku, units)?,
-            Self::File(file) => file.off_sale.push((sku.clone(), units)),
+            Self::File(_) if units.total == 0 => {}
+            Self::File(file) if is_on_sale => file.write(sku, units.total)?,
+            Self::File(file) => file.off_sale.push((sku.clone(), units.total)),
             Self::Map(known) => {
-                let known = known.entry(sku.clone()).or_insert((is_on_sale, units));
+                let known = known
+                    .entry(sku.clone())
+                    .or_insert_with(|| (is_on_sale, units.clone()));
                 if is_on_sale && !known.0 {
-                    *known = (true, units);
+                    *known = (true, units.clone());
                 }
             }
         }
@@ -66,7 +76,7 @@ impl Stock {
 
     /// Products that are off sale count too: when the merchant publishes them, their stock must be
     /// there.
-    pub(crate) fn finish(self) -> anyhow::Result<BTreeMap<Sku, u32>> {
+    pub(crate) fn finish(self) -> anyhow::Result<BTreeMap<Sku, Units>> {
         match self {
             Self::Nowhere => Ok(BTreeMap::new()),
             Self::File(mut file) => {
@@ -99,6 +109,12 @@ impl StockFile {
 mod tests {
     use super::*;
 
+    fn units(count: u32) -> Units {
+        let mut units = Units::default();
+        units.add("", count);
+        units
+    }
+
     #[test]
     fn the_stock_of_a_product_on_sale_wins_over_its_draft_copy() {
         let path = std::env::temp_dir().join(format!("catalog-stock-{}.jsonl", std::process::id()));
@@ -106,13 +122,13 @@ mod tests {
         let mut map = Stock::Map(BTreeMap::new());
         let sku: Sku = "LAMP".parse().unwrap();
         for stock in [&mut file, &mut map] {
-            stock.take(&sku, 50, false).unwrap();
-            stock.take(&sku, 3, true).unwrap();
+            stock.take(&sku, &units(50), false).unwrap();
+            stock.take(&sku, &units(3), true).unwrap();
         }
         file.finish().unwrap();
         let written = std::fs::read_to_string(&path).unwrap();
         std::fs::remove_file(&path).unwrap();
         assert_eq!(written, "{\"quantity\":3,\"sku\":\"LAMP\"}\n");
-        assert_eq!(map.finish().unwrap(), BTreeMap::from([(sku, 3)]));
+        assert_eq!(map.finish().unwrap(), BTreeMap::from([(sku, units(3))]));
     }
 }

@@ -74,5 +74,7 @@ pub(crate) fn variants(record: &ProductRecord) -> Vec<String> {
 /// The units in a file by SKU.
 pub(crate) fn stock(merged: &[Merged]) -> BTreeMap<&str, u32> {
     let units = merged.iter().flat_map(|merged| &merged.stock);
-    units.map(|(sku, units)| (sku.as_str(), *units)).collect()
+    units
+        .map(|(sku, units)| (sku.as_str(), units.total))
+        .collect()
 }

@@ -1,5 +1,7 @@
 //! Files as people and other shops really write them.
 
+mod limits;
+
 use std::{collections::HashMap, io::Cursor};
 
 use catalog_api::{ProductState, Supply};

@@ -32,6 +32,7 @@ use crate::{
     row::Row,
     seller,
     stock::Stock,
+    units::Units,
     write_behind::WriteBehind,
 };
 
@@ -83,7 +84,7 @@ struct Outcome {
     refused: Vec<(PathBuf, Refused)>,
     remarks: Vec<Remark>,
     lost: Vec<Lost>,
-    stock: Vec<(Sku, u32)>,
+    stock: Vec<(Sku, Units)>,
     /// Variants that all rows lack.
     left_out: Vec<Sku>,
     /// Variants that stay counted against the files.
@@ -321,7 +322,7 @@ impl Writer {
                 .accept(before, &outcome.record, &outcome.left_out);
             let is_on_sale = outcome.record.state == ProductState::Published;
             for (sku, units) in &outcome.stock {
-                stock.take(sku, *units, is_on_sale)?;
+                stock.take(sku, units, is_on_sale)?;
             }
             let comes_back = product
                 .stored

@@ -47,7 +47,7 @@ fn items(
     ids: &[Uuid],
     language: Option<&str>,
 ) -> Vec<ListItem> {
-    let reader = Reader::new(&snapshot.state, language);
+    let reader = Reader::new(snapshot, language);
     let products = ids
         .iter()
         .filter_map(|id| snapshot.by_name(&id.to_string()));
@@ -74,7 +74,7 @@ async fn related(
     let id = product.id;
     let related = state.catalog.read(move |snapshot, stock| {
         let language = language.as_deref();
-        let reader = Reader::new(&snapshot.state, language);
+        let reader = Reader::new(snapshot, language);
         let extras = snapshot.extras(id).unwrap_or_default();
         let together = items(snapshot, stock, &extras.together, language);
         let similar = similar(snapshot, &product, MAX_LIST)?;
@@ -88,7 +88,10 @@ async fn related(
         tracing::error!(%error, "cannot search similar products");
         ProblemResponse::from(ProblemType::Internal)
     })?;
-    Ok(cacheable_json(&headers, &related, &format!("product:{id}")))
+    let items = related.together.iter().chain(&related.similar);
+    let shown = items.map(|item| item.id).chain([id]);
+    let tags: Vec<String> = shown.map(|id| format!("product:{id}")).collect();
+    Ok(cacheable_json(&headers, &related, &tags.join(" ")))
 }
 
 /// Returns the products that the shopper buys most often.

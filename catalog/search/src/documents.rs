@@ -15,6 +15,7 @@ mod segments;
 mod snapshot;
 mod stop_words;
 mod synonyms;
+pub(crate) mod variants;
 
 pub(crate) use analyzer::{Analyzer, Compound, HEAD, PAIR, Terms, Word};
 pub(crate) use facet_counts::Counts;

@@ -34,6 +34,7 @@ use crate::{
     search::{Cursor, ProductsQuery},
     sitemap,
     state::Catalog,
+    stock_feed::AVAILABILITY,
     view,
     view::Reader,
 };
@@ -111,6 +112,10 @@ async fn products(
             .ok_or_else(|| invalid_field("cursor", messages::invalid_product_cursor()))
     };
     let cursor = query.cursor.as_ref().map(read).transpose()?;
+    let mut tags = String::from("listing");
+    if query.available.is_some() {
+        tags = format!("{tags} {AVAILABILITY}");
+    }
     let found = catalog.search(move |snapshot, stock| {
         search::products(snapshot, stock, &query, cursor.as_ref(), limit as usize)
     });
@@ -118,7 +123,6 @@ async fn products(
         tracing::error!(error = format!("{error:#}"), "a search failed");
         ProblemResponse::from(ProblemType::Internal)
     })?;
-    let mut tags = String::from("listing");
     for item in &page.items {
         tags.push_str(&format!(" product:{}", item.id));
     }
@@ -142,7 +146,7 @@ async fn product(
         if !snapshot.state.sellers.may_sell(&product.content) {
             return Err(None);
         }
-        let reader = Reader::new(&snapshot.state, query.language.as_deref());
+        let reader = Reader::new(snapshot, query.language.as_deref());
         let shop = &snapshot.state.shop;
         let content = &mut product.content;
         option_translations::translate(content, reader.language, shop);
@@ -217,7 +221,7 @@ async fn goods(
         return Err(invalid_field("skus", messages::too_many(256)));
     }
     let goods = catalog.read(move |snapshot, _| {
-        let reader = Reader::new(&snapshot.state, language.as_deref());
+        let reader = Reader::new(snapshot, language.as_deref());
         let shop = &snapshot.state.shop;
         let good = |id: &Sku| {
             let (mut product, sku) = snapshot.by_feed_id(id.as_str())?;

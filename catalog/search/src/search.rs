@@ -39,7 +39,7 @@ pub(crate) fn products(
     cursor: Option<&Cursor>,
     limit: usize,
 ) -> anyhow::Result<ProductPage> {
-    let reader = Reader::new(&snapshot.state, request.language.as_deref());
+    let reader = Reader::new(snapshot, request.language.as_deref());
     if !request.id.is_empty() {
         let found = request
             .id
@@ -104,7 +104,7 @@ pub(crate) fn products(
     });
     let products: Vec<IndexedProduct> = hits
         .iter()
-        .filter_map(|(_, hit)| snapshot.product(hit.address))
+        .filter_map(|(_, hit)| filter.product(snapshot, available, hit.address))
         .collect();
     let items: Vec<_> = products
         .iter()

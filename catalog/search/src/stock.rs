@@ -25,12 +25,18 @@ struct Units {
     as_of: Option<OffsetDateTime>,
 }
 
+impl Units {
+    fn has(&self, key: u64) -> bool {
+        self.by_sku.get(&key).is_some_and(|units| *units > 0)
+    }
+}
+
 /// Bit N stands for product N.
 type Bits = Arc<Vec<AtomicU64>>;
 
 #[derive(Default)]
 pub struct Stock {
-    units: RwLock<Units>,
+    units: Arc<RwLock<Units>>,
     /// Only written while `units` is locked for writing.
     available: RwLock<Bits>,
 }
@@ -39,9 +45,15 @@ pub struct Stock {
 pub(crate) struct Availability {
     /// `None` without news from the inventory.
     bits: Option<Bits>,
+    units: Arc<RwLock<Units>>,
 }
 
 impl Availability {
+    pub(crate) fn variant_has_units(&self, key: u64) -> bool {
+        let units = self.units.read().unwrap_or_else(PoisonError::into_inner);
+        self.bits.is_none() || units.has(key)
+    }
+
     /// Without news from the inventory, all products have units.
     pub(crate) fn has_units(&self, product: u64) -> bool {
         let Some(bits) = &self.bits else { return true };
@@ -73,19 +85,16 @@ impl Stock {
     pub(crate) fn availability(&self) -> Availability {
         Availability {
             bits: self.read().as_of.map(|_| self.bits()),
+            units: Arc::clone(&self.units),
         }
     }
 
-    /// Marks a product. Returns whether this changed.
-    fn update(&self, units: &Units, columns: &Columns, document: u32) -> bool {
-        let mut keys = columns
-            .stock_key
-            .iter()
-            .flat_map(|keys| keys.values_for_doc(document));
-        let available = keys.any(|key| units.by_sku.get(&key).is_some_and(|units| *units > 0));
+    /// Marks whether a product has units.
+    fn update(&self, units: &Units, columns: &Columns, document: u32) {
+        let available = columns.stock_keys(document).any(|key| units.has(key));
         let product = columns.number.get_val(document);
         let Ok(at) = usize::try_from(product / 64) else {
-            return false;
+            return;
         };
         let mut bits = self.bits();
         if bits.len() <= at {
@@ -98,12 +107,11 @@ impl Stock {
                 .unwrap_or_else(PoisonError::into_inner) = Arc::clone(&bits);
         }
         let bit = 1_u64 << (product % 64);
-        let before = if available {
-            bits[at].fetch_or(bit, Relaxed)
+        if available {
+            bits[at].fetch_or(bit, Relaxed);
         } else {
-            bits[at].fetch_and(!bit, Relaxed)
-        };
-        (before & bit != 0) != available
+            bits[at].fetch_and(!bit, Relaxed);
+        }
     }
 
     /// Stores the units of a SKU. Returns whether it sold out or came back.
@@ -179,14 +187,12 @@ impl Stock {
         }
     }
 
-    /// Updates the products with a SKU. Returns whether one of them sold out or came back.
-    pub(crate) fn look_at_sku(&self, snapshot: &Snapshot, sku: &Sku) -> bool {
-        let mut changed = false;
+    /// Updates the products with a SKU.
+    pub(crate) fn look_at_sku(&self, snapshot: &Snapshot, sku: &Sku) {
         for address in snapshot.addresses_by_sku(sku.as_str()) {
             if let Some(columns) = snapshot.columns.get(address.segment_ord as usize) {
-                changed |= self.update(&self.write(), columns, address.doc_id);
+                self.update(&self.write(), columns, address.doc_id);
             }
         }
-        changed
     }
 }

@@ -20,6 +20,9 @@ const COALESCE: Duration = Duration::from_secs(1);
 /// all lists are purged.
 const MAX_NAMED: usize = 1_000;
 
+/// The tag of lists that are filtered by stock. Any variant that sells out or comes back can change them.
+pub(crate) const AVAILABILITY: &str = "availability";
+
 /// SKUs of one page of the stock.
 const PAGE: u32 = 200;
 
@@ -85,15 +88,13 @@ async fn stock(catalog: &Catalog, client: &InventoryClient, job: &Job) -> anyhow
     }
 }
 
-/// Stores the units of a SKU. Returns its products if they sold out or came back.
+/// Stores the units of a SKU. Returns its products if it sold out or came back.
 fn set(catalog: &Catalog, sku: &Sku, units: u64) -> Vec<ProductId> {
     let changed = catalog.stock.set(sku, units);
     let Some(snapshot) = catalog.index.get().filter(|_| changed) else {
         return Vec::new();
     };
-    if !catalog.stock.look_at_sku(&snapshot, sku) {
-        return Vec::new();
-    }
+    catalog.stock.look_at_sku(&snapshot, sku);
     let products = snapshot
         .addresses_by_sku(sku.as_str())
         .into_iter()
@@ -101,11 +102,14 @@ fn set(catalog: &Catalog, sku: &Sku, units: u64) -> Vec<ProductId> {
     products.map(|product| product.id).collect()
 }
 
-/// Tags of the pages with these products, which sold out or came back. Edges follow the exact units
+/// Tags of the pages with these products, of which a variant sold out or came back. Edges follow the exact units
 /// themselves.
 fn tags(touched: &BTreeSet<ProductId>) -> Vec<String> {
     match touched.len() {
-        0..=MAX_NAMED => touched.iter().map(|id| format!("product:{id}")).collect(),
+        0..=MAX_NAMED => {
+            let products = touched.iter().map(|id| format!("product:{id}"));
+            products.chain([AVAILABILITY.to_owned()]).collect()
+        }
         _ => vec!["listing".to_owned()],
     }
 }
@@ -123,9 +127,9 @@ mod tests {
                 .map(|n| ProductId::new(Uuid::from_u128(n as u128)))
                 .collect::<BTreeSet<_>>()
         };
-        assert_eq!(tags(&products(2)).len(), 2);
+        assert_eq!(tags(&products(2))[2], AVAILABILITY);
         assert!(
-            tags(&products(MAX_NAMED))
+            tags(&products(MAX_NAMED))[..MAX_NAMED]
                 .iter()
                 .all(|tag| tag.starts_with("product:"))
         );

@@ -13,11 +13,11 @@ use catalog_products::{
     record::{ProductRecord, VariantRecord, category_path},
     seller::Sellers,
 };
-use orders_api::PriceRules;
+use orders_api::{PriceRules, discount_rule::Items};
 use storefront_types::{Currency, Money, Sku};
 
 use crate::{
-    documents::{CommitState, FacetValues, IndexedProduct},
+    documents::{FacetValues, IndexedProduct, Snapshot},
     stock::Stock,
 };
 
@@ -30,11 +30,13 @@ pub struct Reader<'a> {
     price_rules: &'a PriceRules,
     shop: &'a ShopProfile,
     sellers: &'a Sellers,
+    values: &'a FacetValues,
 }
 
 impl<'a> Reader<'a> {
     /// By default, the shop's first language.
-    pub fn new(state: &'a CommitState, language: Option<&'a str>) -> Self {
+    pub fn new(snapshot: &'a Snapshot, language: Option<&'a str>) -> Self {
+        let state = &snapshot.state;
         let language = language.or(state.shop.languages.first().map(String::as_str));
         let currency = language
             .and_then(|language| state.shop.currencies.get(language))
@@ -45,6 +47,7 @@ impl<'a> Reader<'a> {
             price_rules: &state.price_rules,
             shop: &state.shop,
             sellers: &state.sellers,
+            values: &snapshot.values,
         }
     }
 
@@ -62,6 +65,31 @@ impl<'a> Reader<'a> {
             .currency
             .and_then(|currency| variant.price_in(currency));
         shown.or(variant.price)
+    }
+
+    /// The lowest price of a variant in the running sales.
+    fn sale_price(&self, product: &ProductRecord, variant: &VariantRecord) -> Option<Money> {
+        let sales = &self.price_rules.sales;
+        let is_excluded = product.discountable == Some(false) || variant.supply == Supply::GiftCard;
+        if sales.is_empty() || is_excluded {
+            return None;
+        }
+        let path = category_path(product.category.as_deref());
+        let slugs: Vec<String> = (1..=path.len())
+            .flat_map(|depth| self.values.slugs(&path[..depth]))
+            .collect();
+        let selects = |items: &Items| {
+            *items == Items::default()
+                || items.skus.contains(&variant.sku)
+                || slugs.iter().any(|slug| items.collections.contains(slug))
+                || product.tags.iter().any(|tag| items.tags.contains(tag))
+        };
+        let price = self.price(variant)?;
+        sales
+            .iter()
+            .filter(|sale| sale.seller == product.owner && selects(&sale.items))
+            .filter_map(|sale| sale.reduce(price))
+            .min_by_key(|price| price.amount())
     }
 }
 
@@ -108,7 +136,14 @@ pub fn list_item(product: &IndexedProduct, stock: &Stock, reader: Reader<'_>) ->
     let reader = reader.of(content);
     let translation = translation(content, reader.language);
     let price = reader.price(cheapest)?;
+    let sale_price = content
+        .variants
+        .iter()
+        .filter_map(|variant| reader.sale_price(content, variant))
+        .filter(|reduced| reduced.amount() < price.amount())
+        .min_by_key(|reduced| reduced.amount());
     Some(ListItem {
+        sale_price,
         id: *id,
         handle: translation
             .and_then(|texts| texts.handle.as_ref())
@@ -157,6 +192,11 @@ pub(crate) fn product(
         .cloned()
         .unwrap_or_default();
     let seller = reader.sellers.name_for(&content);
+    let sale_prices: Vec<_> = content
+        .variants
+        .iter()
+        .map(|variant| reader.sale_price(&content, variant))
+        .collect();
     Product {
         id,
         handle: texts.handle.unwrap_or(content.handle),
@@ -171,7 +211,8 @@ pub(crate) fn product(
         variants: content
             .variants
             .into_iter()
-            .filter_map(|of| variant(of, stock, reader))
+            .zip(sale_prices)
+            .filter_map(|(of, sale_price)| variant(of, sale_price, stock, reader))
             .collect(),
         rating,
         seller,
@@ -182,7 +223,12 @@ pub(crate) fn product(
     }
 }
 
-fn variant(variant: VariantRecord, stock: &Stock, reader: Reader<'_>) -> Option<Variant> {
+fn variant(
+    variant: VariantRecord,
+    sale_price: Option<Money>,
+    stock: &Stock,
+    reader: Reader<'_>,
+) -> Option<Variant> {
     let price = reader.price(&variant)?;
     let reduction = Reduction::of(&variant, price, reader.price_rules);
     // Edges know whether the shop has some of the units already.
@@ -192,7 +238,8 @@ fn variant(variant: VariantRecord, stock: &Stock, reader: Reader<'_>) -> Option<
     });
     Some(Variant {
         stock,
-        unit_price: unit_price(&variant, price),
+        sale_price,
+        unit_price: unit_price(&variant, sale_price.unwrap_or(price)),
         sku: variant.sku,
         title: variant.title,
         options: variant.options,

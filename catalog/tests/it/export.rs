@@ -71,6 +71,43 @@ async fn an_exported_catalog_is_imported_again_without_a_change() {
 }
 
 #[tokio::test]
+async fn an_export_gives_an_empty_shop_the_same_product() {
+    let token = KEYS.staff_token(Permission::ALL);
+    let database = Database::create().await;
+    let server = Server::start(&database).await;
+    let product = json!({
+        "state": "published", "title": "Kite", "handle": "kite", "no_withdrawal": true, "discountable": false,
+        "manufacturer": "Kite Works, 1 Windy Road", "warnings": "Not near power lines",
+        "translations": {"de": {"title": "Drachen", "handle": "drachen", "warnings": "Nicht bei Gewitter"}},
+        "variants": {"KITE": {"price": {"amount": 1_000, "currency": "USD"}, "prices": {"EUR": 900}}},
+    });
+    let (status, saved) = server
+        .send(&token, Method::POST, "/admin/v1/products", Some(product))
+        .await;
+    assert_eq!(status, 201, "{saved}");
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("export.csv");
+    export(&database, &file, "shopify");
+    let empty = Database::create().await;
+    assert_eq!(report(&empty.import(&file, &[]))["new"], 1);
+    let server = Server::start(&empty).await;
+    let (_, list) = server
+        .send(&token, Method::GET, "/admin/v1/products", None)
+        .await;
+    let path = format!(
+        "/admin/v1/products/{}",
+        list["items"][0]["id"].as_str().unwrap()
+    );
+    let (_, mut copy) = server.send(&token, Method::GET, &path, None).await;
+    for own in ["id", "version", "created_at", "updated_at"] {
+        if let Some(value) = saved.get(own) {
+            copy[own] = value.clone();
+        }
+    }
+    assert_eq!(copy, saved);
+}
+
+#[tokio::test]
 async fn an_export_for_excel_keeps_currencies_and_texts() {
     let database = Database::create().await;
     let folder = tempfile::tempdir().unwrap();

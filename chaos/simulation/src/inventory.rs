@@ -82,17 +82,19 @@ impl Connection<Ledger> {
 impl Inventory for Connection<Ledger> {
     async fn send(&self, _: &CallContext, command: Command) -> Result<Outcome, ClientError> {
         self.command(match command {
-            Command::Purchase(request) => ledger::Command::Purchase {
+            Command::Purchase(request, preferred) => ledger::Command::Purchase {
                 id: request.id,
                 lines: lines(request.lines),
                 memo: request.memo.map(|memo| memo.0),
-            },
-            Command::Reserve(request) => ledger::Command::Reserve {
+            }
+            .preferring(&preferred),
+            Command::Reserve(request, preferred) => ledger::Command::Reserve {
                 id: request.id,
                 lines: lines(request.lines),
                 ttl_ms: request.ttl_ms,
                 memo: request.memo.map(|memo| memo.0),
-            },
+            }
+            .preferring(&preferred),
             Command::Confirm(id) => ledger::Command::Confirm { id },
         })
         .await

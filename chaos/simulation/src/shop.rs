@@ -146,6 +146,7 @@ impl Shop {
                 own: OwnUnits::default(),
             },
             services: LiveServices {
+                preferred: Arc::default(),
                 contacts: UnsavedContacts::default(),
                 holds: Holds::new(&carts, inventory.clone(), shares),
                 inventory,

@@ -8,7 +8,7 @@ mod call;
 mod recovery;
 mod view;
 
-use std::{sync::Arc, time::Duration};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt, TryStreamExt};
@@ -17,13 +17,16 @@ use http_body_util::{BodyExt, Full};
 use storefront_tls::{
     Connector, ExpectedPeer, HttpClient, RequestError, Tls, TlsError, TlsPaths, keep_resolved,
 };
-use storefront_types::{CallContext, Page, Problem, ProblemType, ReservationId, Sku};
+use storefront_types::{
+    CallContext, LocationId, MAX_PAGE_LIMIT, Page, Problem, ProblemType, ReservationId, Sku,
+};
 use tokio::time::timeout;
 
 use crate::{
     AcknowledgeRequest, AdjustRequest, BatchRequest, BatchResponse, ClusterView, Consistency,
     ExtendRequest, LedgerPage, MoveRequest, Outcome, PurchaseRequest, ReceiveRequest, Reservation,
-    ReservationState, ReserveRequest, Stock, StockChange, StockPage, paths,
+    ReservationState, ReserveRequest, ShelfStock, Shelves, ShelvesRequest, Stock, StockChange,
+    StockPage, paths, preference_header,
 };
 pub use admin::{AdminClient, AdminError};
 use view::Members;
@@ -60,6 +63,7 @@ pub struct InventoryClient {
     http: HttpClient<Full<Bytes>>,
     members: Arc<Members>,
     deadline: Duration,
+    preference: Option<HeaderValue>,
 }
 
 type Called<T> = Result<T, ClientError>;
@@ -73,6 +77,7 @@ impl InventoryClient {
             http,
             members: Arc::new(Members::new(addresses)),
             deadline: DEFAULT_DEADLINE,
+            preference: None,
         }
     }
 
@@ -99,6 +104,13 @@ impl InventoryClient {
     #[must_use]
     pub fn with_deadline(self, deadline: Duration) -> Self {
         Self { deadline, ..self }
+    }
+
+    /// Makes a client whose sales [prefer](crate::PREFER_HEADER) these locations.
+    #[must_use]
+    pub fn preferring(self, locations: &[LocationId]) -> Self {
+        let preference = HeaderValue::try_from(preference_header(locations)).ok();
+        Self { preference, ..self }
     }
 
     pub async fn reserve(
@@ -197,6 +209,40 @@ impl InventoryClient {
         .await
     }
 
+    /// Reads up to [`crate::MAX_SHELVES`] SKUs from the leader.
+    pub async fn shelves(&self, context: &CallContext, skus: &[Sku]) -> Called<Shelves> {
+        let request = ShelvesRequest {
+            skus: skus.to_vec(),
+        };
+        if let Some(shelves) = self
+            .post_if_known(context, paths::SHELVES, &request)
+            .await?
+        {
+            return Ok(shelves);
+        }
+        // The leader runs an earlier release.
+        let mut items = Vec::new();
+        for skus in skus.chunks(MAX_PAGE_LIMIT as usize) {
+            let each = skus
+                .iter()
+                .map(|sku| self.stock(context, sku, Consistency::Linearizable));
+            let found = futures_util::future::try_join_all(each).await?;
+            items.extend(found.into_iter().flatten().map(|stock| ShelfStock {
+                stock,
+                shortfall: BTreeMap::new(),
+            }));
+        }
+        let mut page = self
+            .unacknowledged(context, 0, MAX_PAGE_LIMIT, None)
+            .await?;
+        page.items.retain_mut(|sale| sale.memo.take().is_some());
+        Ok(Shelves {
+            items,
+            unacknowledged: page.next_cursor.is_none().then_some(page.items),
+            can_correct: false,
+        })
+    }
+
     /// Reads many SKUs from any node, in the order of their names.
     pub async fn stock_page(
         &self,
@@ -259,7 +305,7 @@ impl InventoryClient {
         self.find(context, &at(paths::RESERVATION, id), false).await
     }
 
-    /// Like [`Self::reservation`] for up to 200 ids, in one request. Leaves out the unknown ones.
+    /// Like [`Self::reservation`] for up to 50 ids, in one request. Leaves out the unknown ones.
     pub async fn look_up(
         &self,
         context: &CallContext,

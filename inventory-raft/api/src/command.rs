@@ -10,6 +10,8 @@ use time::OffsetDateTime;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
+use crate::CorrectRequest;
+
 /// Lines of one command. Carts with more than 100 different products are rare.
 pub const MAX_LINES: usize = 256;
 
@@ -211,6 +213,7 @@ macro_rules! for_all_commands {
             move_units: Move(MoveRequest) at MOVE = "/v1/stock/move",
             count: Count(CountRequest) at COUNT = "/v1/stock/count",
             in_advance: InAdvance(InAdvanceRequest) at IN_ADVANCE = "/v1/stock/in-advance",
+            correct: Correct(CorrectRequest) at CORRECT = "/v1/corrections",
         }
     };
 }

@@ -4,9 +4,12 @@ mod admin;
 mod client;
 mod command;
 mod command_tag;
+mod correction;
 mod ledger;
 mod placement;
+mod preference;
 mod query;
+mod shelf;
 
 use http::HeaderName;
 
@@ -16,13 +19,16 @@ pub use admin::{
 };
 pub use client::{AdminClient, AdminError, ClientError, DEFAULT_DEADLINE, InventoryClient};
 pub use command::*;
+pub use correction::{CorrectRequest, Correction};
 pub use ledger::{Balance, LedgerPage, LevelChange, Movement, MovementKind};
 pub use placement::{InstanceReport, Placement, PlacementChange};
+pub use preference::{MAX_PREFERRED, PREFER_HEADER, parse_preference, preference_header};
 pub use query::{
     ChangeKind, ClusterView, Leader, MAX_WITHOUT_MEMOS, Member, MemberRole, NodeState, Reservation,
     ReservationChange, ReservationLine, ReservationState, SoldInAdvance, Stock, StockAt,
     StockChange, StockPage, StockTotals,
 };
+pub use shelf::{MAX_SHELVES, ShelfStock, Shelves, ShelvesRequest};
 
 /// Paths of the public API, for the router.
 pub mod paths {
@@ -30,6 +36,7 @@ pub mod paths {
 
     pub const RESERVATION: &str = "/v1/reservations/{id}";
     pub const RESERVATION_LOOKUP: &str = "/v1/reservation-lookup";
+    pub const SHELVES: &str = "/v1/shelves";
     pub const EXTEND: &str = "/v1/reservations/{id}/extend";
     pub const ACKNOWLEDGE: &str = "/v1/reservations/acknowledge";
     pub const STOCK_LIST: &str = "/v1/stock";

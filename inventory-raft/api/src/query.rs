@@ -17,7 +17,8 @@ pub(crate) fn is_zero(units: &u64) -> bool {
     *units == 0
 }
 
-/// The stock of a SKU at one location. `available` is `on_hand - reserved`.
+/// The stock of a SKU at one location. `available` is `on_hand - reserved`, without the units that are
+/// kept back for a [shortfall](crate::CorrectRequest) elsewhere.
 ///
 /// `0 <= reserved <= on_hand`, unless the shop sells the SKU in advance. Then this holds for the sums
 /// of all locations: `reserved + missing <= on_hand + in_advance`.

@@ -70,6 +70,22 @@ const NEW: &str = "On hand (new)";
 /// Sheets of 2023 have one number, which is the new one.
 const ON_HAND: &str = "On hand";
 
+/// The beginnings of the columns with units that are on hand in the old shop, and not for sale.
+const NOT_FOR_SALE: [&str; 2] = ["committed", "unavailable"];
+
+/// A table with one of these words in a column's name has no column for each location.
+const NO_LOCATIONS: [&str; 9] = [
+    "hand",
+    "available",
+    "committed",
+    "quantity",
+    "qty",
+    "stock",
+    "price",
+    "cost",
+    "weight",
+];
+
 /// Columns beside the locations in sheets that have one for each.
 const ABOUT: [&str; 12] = [
     "Handle",
@@ -100,6 +116,7 @@ enum Columns {
         location: usize,
         current: Option<usize>,
         new: usize,
+        not_for_sale: Vec<usize>,
     },
     /// A column for each location, with its name.
     Wide(Vec<(usize, String)>),
@@ -116,24 +133,34 @@ impl Columns {
             let new = find(NEW).or_else(|| find(ON_HAND));
             let new = new.ok_or_else(|| anyhow::anyhow!("the column {NEW:?} is missing"))?;
             let current = find(CURRENT);
+            let is_not_for_sale = |at: &usize| {
+                let name = clean::line(&header[*at]).to_lowercase();
+                NOT_FOR_SALE.iter().any(|start| name.starts_with(start))
+            };
             return Ok((
                 sku,
                 Self::Rows {
                     location,
                     current,
                     new,
+                    not_for_sale: (0..header.len()).filter(is_not_for_sale).collect(),
                 },
             ));
         }
-        anyhow::ensure!(
-            find(LAST_ABOUT).is_some(),
-            "the column {LOCATION:?} is missing"
-        );
         let is_place =
             |cell: &str| !cell.trim().is_empty() && !ABOUT.iter().any(|name| is_name(cell, name));
         let places = header.iter().enumerate().filter(|(_, cell)| is_place(cell));
-        let places = places.map(|(at, cell)| (at, clean::line(cell)));
-        Ok((sku, Self::Wide(places.collect())))
+        let places: Vec<_> = places.map(|(at, cell)| (at, clean::line(cell))).collect();
+        let is_location = |(_, name): &(usize, String)| {
+            !slug(name)
+                .split('-')
+                .any(|word| NO_LOCATIONS.contains(&word))
+        };
+        anyhow::ensure!(
+            find(LAST_ABOUT).is_some() || (places.len() > 1 && places.iter().all(is_location)),
+            "the column {LOCATION:?} is missing"
+        );
+        Ok((sku, Self::Wide(places)))
     }
 }
 
@@ -176,11 +203,15 @@ pub(crate) fn read(text: &[u8], locations: &BTreeMap<String, LocationId>) -> any
                 location,
                 current,
                 new,
+                not_for_sale,
             } => {
                 let name = cells.text(LOCATION, *location);
                 let counted = name.and_then(|name| {
                     let current = current.map(|at| (CURRENT, at));
-                    cells.count(sku, (&name, 0), (NEW, *new), current)
+                    let counted = cells.count(sku, (&name, 0), (NEW, *new), current)?;
+                    counted
+                        .map(|row| cells.without(row, not_for_sale))
+                        .transpose()
                 });
                 sheet.add(row.number, counted);
             }
@@ -241,6 +272,19 @@ impl Cells<'_> {
         units
             .map(Some)
             .map_err(|error| (column.to_owned(), error.to_string()))
+    }
+
+    /// Leaves out the units in these columns.
+    fn without(&self, mut row: Row, columns: &[usize]) -> Result<Row, Wrong> {
+        for at in columns {
+            let units = self
+                .units("Committed or Unavailable", *at)?
+                .unwrap_or_default();
+            let units = u64::try_from(units).unwrap_or_default();
+            row.new = row.new.saturating_sub(units);
+            row.current = row.current.map(|current| current.saturating_sub(units));
+        }
+        Ok(row)
     }
 
     /// `None` if the row has no new value.

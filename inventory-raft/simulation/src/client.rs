@@ -218,7 +218,12 @@ impl Client {
     }
 
     fn decided(&mut self, command: &Command, outcome: &Outcome) {
-        if let Command::Reserve { id, .. } = command
+        if let Command::Reserve { id, .. }
+        | Command::Sell {
+            id,
+            ttl_ms: Some(_),
+            ..
+        } = command
             && outcome.code == OutcomeCode::Ok
             && !outcome.replayed
         {

@@ -1,6 +1,7 @@
 //! The commands of the clients. There are few SKUs with little stock, so the clients compete for
 //! units.
 
+use inventory_api::Correction;
 use inventory_raft::ledger::{Command, Line};
 use storefront_types::{CommandId, LocationId, Quantity, ReservationId, Sku};
 use uuid::Uuid;
@@ -166,6 +167,26 @@ impl Workload {
                     on_hand: self.rng.between(0, 20),
                 }
             }
+            0..3 => {
+                let units = self.rng.between(0, 12);
+                let correction = match self.rng.below(3) {
+                    0 => Correction::OnHand {
+                        units,
+                        expected: None,
+                    },
+                    1 => Correction::WriteOff { units },
+                    _ => Correction::By {
+                        units: units.cast_signed() - 8,
+                    },
+                };
+                Command::Correct {
+                    id,
+                    sku,
+                    location,
+                    correction,
+                }
+            }
+            3..10 => self.reserve().preferring(&[location]),
             _ => self.reserve(),
         }
     }

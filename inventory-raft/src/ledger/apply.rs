@@ -27,7 +27,7 @@ const MAX_ID_AGE_MS: u64 = IDEMPOTENCY_RETENTION_MS - MAX_FUTURE_MS;
 
 /// 128 bits of BLAKE3 over the content of a command, without the memo. A repeated command may have
 /// another memo, and the ledger keeps the first one.
-fn fingerprint(kind: &str, content: &impl Serialize) -> [u8; 16] {
+pub(super) fn fingerprint(kind: &str, content: &impl Serialize) -> [u8; 16] {
     let content = &(kind, content);
     let mut buffer = [0; 256];
     let mut short = [0; 16];
@@ -47,6 +47,7 @@ impl Inventory {
         let first = self.touched.len();
         let outcome = self.decide(command);
         for at in first..self.touched.len() {
+            self.settle_shortfalls(self.touched[at]);
             self.serve_advance_sales(self.touched[at]);
         }
         outcome
@@ -93,14 +94,23 @@ impl Inventory {
                 lines,
                 ttl_ms,
                 memo,
-            } => {
-                let print = fingerprint("reserve", &(lines, ttl_ms));
-                self.reserve(*id, print, lines, Some(*ttl_ms), memo.as_ref())
-            }
+            } => self.reserve(*id, (lines, None), Some(*ttl_ms), memo.as_ref()),
             Command::Purchase { id, lines, memo } => {
-                let print = fingerprint("purchase", lines);
-                self.reserve(*id, print, lines, None, memo.as_ref())
+                self.reserve(*id, (lines, None), None, memo.as_ref())
             }
+            Command::Sell {
+                id,
+                lines,
+                ttl_ms,
+                memo,
+                preferred,
+            } => self.reserve(*id, (lines, Some(preferred)), *ttl_ms, memo.as_ref()),
+            Command::Correct {
+                id,
+                sku,
+                location,
+                correction,
+            } => self.correct(id.uuid(), sku, location, *correction),
             Command::Confirm { id } => self.confirm(*id),
             Command::Release { id } => self.release(*id),
             Command::Extend { id, ttl_ms } => self.extend(*id, *ttl_ms),
@@ -137,7 +147,12 @@ impl Inventory {
 
     /// The first outcome of this id, or a refusal if the id is too old or from the future. `ttl_ms`
     /// is that of a `Reserve`.
-    fn previous_outcome(&self, id: Uuid, print: [u8; 16], ttl_ms: Option<u64>) -> Option<Outcome> {
+    pub(super) fn previous_outcome(
+        &self,
+        id: Uuid,
+        print: [u8; 16],
+        ttl_ms: Option<u64>,
+    ) -> Option<Outcome> {
         let known = self
             .outcomes
             .get(&id)
@@ -169,7 +184,7 @@ impl Inventory {
     }
 
     /// Runs a stock command and stores its outcome, unless the id has one already.
-    fn apply_idempotent(
+    pub(super) fn apply_idempotent(
         &mut self,
         id: Uuid,
         print: [u8; 16],
@@ -198,7 +213,7 @@ impl Inventory {
     }
 
     /// Changes the stock of a SKU, or adds the SKU.
-    fn make(
+    pub(super) fn make(
         &mut self,
         sku: &Sku,
         what: Effect,
@@ -221,7 +236,7 @@ impl Inventory {
         })
     }
 
-    fn has_room(&self, sku: &Sku, location: &LocationId, units: u64) -> bool {
+    pub(super) fn has_room(&self, sku: &Sku, location: &LocationId, units: u64) -> bool {
         self.stock(sku)
             .is_none_or(|stock| stock.at.has_room(location, units))
     }
@@ -305,7 +320,7 @@ impl Inventory {
 
     /// Sets the stock after a count, if `expected` units are on hand. Adds an unknown SKU or
     /// location.
-    fn count(
+    pub(super) fn count(
         &mut self,
         sku: &Sku,
         location: &LocationId,
@@ -334,11 +349,16 @@ impl Inventory {
         };
         let at = &share(&mut self.locations, location);
         let wanted = counted - before;
-        self.change_on_hand(sku, at, level, wanted, |made| Effect::Counted {
+        let stored = self.change_on_hand(sku, at, level, wanted, |made| Effect::Counted {
             at: at.clone(),
             wanted,
             made,
-        })
+        });
+        // Units are left after all sold and reserved ones.
+        if on_hand >= level.reserved.max(1) && !stored.is_refusal() {
+            self.set_shortfall(sku, at, 0);
+        }
+        stored
     }
 
     /// `what` makes the record from the number of units that really changed.
@@ -423,15 +443,19 @@ impl Inventory {
     fn reserve(
         &mut self,
         id: ReservationId,
-        print: [u8; 16],
-        lines: &[Line],
+        (lines, preferred): (&[Line], Option<&[LocationId]>),
         ttl_ms: Option<u64>,
         memo: Option<&Bytes>,
     ) -> Outcome {
+        let print = match ttl_ms {
+            Some(ttl_ms) => fingerprint("reserve", &(lines, ttl_ms)),
+            None => fingerprint("purchase", &lines),
+        };
         if let Some(first) = self.previous_outcome(id.uuid(), print, ttl_ms) {
             return first;
         }
-        let (taken, slots) = match self.allocate(lines) {
+        let located = preferred.and_then(|preferred| self.with_locations(lines, preferred));
+        let (taken, slots) = match self.allocate(located.as_deref().unwrap_or(lines)) {
             Ok(taken) => taken,
             Err(refusal) => return self.store_outcome(id.uuid(), print, refusal),
         };

@@ -1,6 +1,7 @@
 //! The content of log entries.
 
 use bytes::Bytes;
+use inventory_api::Correction;
 use serde::{Deserialize, Serialize};
 use storefront_types::{CommandId, LocationId, Quantity, ReservationId, Sku};
 use strum::EnumCount;
@@ -13,6 +14,9 @@ pub const COMMAND_SET: u32 = 3;
 
 /// The first set that keeps memos and settings.
 pub(crate) const KEEPING_SET: u32 = 3;
+
+/// The first set with shortfalls and preferred locations.
+pub(crate) const SHELF_SET: u32 = 3;
 
 /// A time on the log's own clock, in milliseconds since the Unix epoch.
 #[derive(
@@ -112,6 +116,22 @@ pub enum Command {
         keep_ms: u64,
     },
     Configure(Setting),
+    /// See [`inventory_api::CorrectRequest`].
+    Correct {
+        id: CommandId,
+        sku: Sku,
+        location: LocationId,
+        correction: Correction,
+    },
+    /// `Reserve`, or `Purchase` without `ttl_ms`, with a [preference](inventory_api::PREFER_HEADER).
+    /// It repeats the command that differs only in that.
+    Sell {
+        id: ReservationId,
+        lines: Vec<Line>,
+        ttl_ms: Option<u64>,
+        memo: Option<Bytes>,
+        preferred: Vec<LocationId>,
+    },
 }
 
 /// A change of the [`super::Settings`]. Add new variants at the end.
@@ -134,9 +154,11 @@ impl Command {
             | Self::Adjust { id, .. }
             | Self::Move { id, .. }
             | Self::Count { id, .. }
+            | Self::Correct { id, .. }
             | Self::InAdvance { id, .. } => Some(id.uuid()),
             Self::Reserve { id, .. }
             | Self::Purchase { id, .. }
+            | Self::Sell { id, .. }
             | Self::Confirm { id }
             | Self::Release { id }
             | Self::Extend { id, .. } => Some(id.uuid()),
@@ -165,6 +187,29 @@ impl Command {
             | Self::ComputeHash => 1,
             Self::InAdvance { .. } => 2,
             Self::AcknowledgeAndKeep { .. } | Self::Configure(_) => KEEPING_SET,
+            Self::Correct { .. } | Self::Sell { .. } => SHELF_SET,
+        }
+    }
+
+    /// Gives a reservation or a purchase a preference. Other commands stay as they are.
+    #[must_use]
+    pub fn preferring(self, preferred: &[LocationId]) -> Self {
+        let (id, lines, ttl_ms, memo) = match self {
+            Self::Reserve {
+                id,
+                lines,
+                ttl_ms,
+                memo,
+            } => (id, lines, Some(ttl_ms), memo),
+            Self::Purchase { id, lines, memo } => (id, lines, None, memo),
+            other => return other,
+        };
+        Self::Sell {
+            id,
+            lines,
+            ttl_ms,
+            memo,
+            preferred: preferred.to_vec(),
         }
     }
 }

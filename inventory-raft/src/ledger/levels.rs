@@ -1,6 +1,9 @@
 //! The stock of one SKU at its locations.
 
-use std::{collections::BTreeSet, fmt};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+};
 
 use inventory_api::{Allocation, StockTotals};
 use serde::{
@@ -77,6 +80,8 @@ pub struct Levels {
     at: Few<(LocationId, Level)>,
     /// Units that the shop may sell before it has them.
     pub in_advance: u64,
+    /// Reserved or sold units that a count did not find. Only a location without free units has any.
+    pub(crate) shortfall: BTreeMap<LocationId, u64>,
 }
 
 impl Levels {
@@ -140,10 +145,26 @@ impl Levels {
         }
     }
 
-    /// Free units that stay for earlier promises, because the shop may now sell fewer units in
-    /// advance than it has promised.
+    /// Free units that stay for earlier promises: a count did not find their units, or the shop may now
+    /// sell fewer units in advance than it has promised.
     pub(crate) fn kept_back(&self, taken: &[Allocation]) -> u64 {
-        self.promised(taken).saturating_sub(self.in_advance)
+        self.promised(taken).saturating_sub(self.in_advance) + self.total_shortfall()
+    }
+
+    pub fn total_shortfall(&self) -> u64 {
+        self.shortfall.values().sum()
+    }
+
+    pub(crate) fn set_shortfall(&mut self, location: &LocationId, units: u64) {
+        match units {
+            0 => self.shortfall.remove(location),
+            units => self.shortfall.insert(location.clone(), units),
+        };
+    }
+
+    pub(crate) fn with_free_units_and_shortfall(&self) -> Option<&LocationId> {
+        let is_free = |at: &&LocationId| self.get(at).is_some_and(|level| level.free() > 0);
+        self.shortfall.keys().find(is_free)
     }
 
     /// A location with free units, another one that lacks units for orders, and how many units the
@@ -159,22 +180,41 @@ impl Levels {
 /// has this name, and a SKU without such units keeps the bytes of the first release.
 const IN_ADVANCE: &str = "";
 
+/// Begins the name of the entry with a location's shortfall.
+const SHORTFALL: char = '!';
+
 impl Serialize for Levels {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        if self.in_advance == 0 {
+        if self.in_advance == 0 && self.shortfall.is_empty() {
             return self.at.serialize(to);
         }
-        let in_advance = Level {
-            on_hand: self.in_advance.cast_signed(),
-            reserved: 0,
+        let entry = |name: String, units: u64| {
+            let on_hand = units.cast_signed();
+            (
+                name,
+                Level {
+                    on_hand,
+                    reserved: 0,
+                },
+            )
         };
-        let at = self.at.iter().map(|(at, level)| (at.as_str(), *level));
-        to.collect_seq(at.chain([(IN_ADVANCE, in_advance)]))
+        let at = self
+            .at
+            .iter()
+            .map(|(at, level)| (at.as_str().to_owned(), *level));
+        let shortfall = self.shortfall.iter();
+        let shortfall = shortfall.map(|(at, units)| entry(format!("{SHORTFALL}{at}"), *units));
+        let in_advance =
+            (self.in_advance > 0).then(|| entry(IN_ADVANCE.to_owned(), self.in_advance));
+        to.collect_seq(at.chain(shortfall).chain(in_advance).collect::<Vec<_>>())
     }
 }
 
-/// A location, or `None` for [`IN_ADVANCE`].
-struct Name(Option<LocationId>);
+enum Name {
+    Location(LocationId),
+    Shortfall(LocationId),
+    InAdvance,
+}
 
 impl<'de> Deserialize<'de> for Name {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
@@ -188,9 +228,10 @@ impl<'de> Deserialize<'de> for Name {
             }
 
             fn visit_str<E: de::Error>(self, text: &str) -> Result<Name, E> {
-                match text {
-                    IN_ADVANCE => Ok(Name(None)),
-                    text => text.parse().map(|at| Name(Some(at))).map_err(E::custom),
+                match text.strip_prefix(SHORTFALL) {
+                    Some(at) => at.parse().map(Name::Shortfall).map_err(E::custom),
+                    None if text == IN_ADVANCE => Ok(Name::InAdvance),
+                    None => text.parse().map(Name::Location).map_err(E::custom),
                 }
             }
         }
@@ -212,10 +253,11 @@ impl<'de> Deserialize<'de> for Levels {
 
             fn visit_seq<A: SeqAccess<'de>>(self, mut entries: A) -> Result<Levels, A::Error> {
                 let mut levels = Levels::default();
-                while let Some((Name(at), level)) = entries.next_element::<(Name, Level)>()? {
-                    match at {
-                        Some(at) => levels.at.push((at, level)),
-                        None => levels.in_advance = level.present(),
+                while let Some((name, level)) = entries.next_element::<(Name, Level)>()? {
+                    match name {
+                        Name::Location(at) => levels.at.push((at, level)),
+                        Name::Shortfall(at) => levels.set_shortfall(&at, level.present()),
+                        Name::InAdvance => levels.in_advance = level.present(),
                     }
                 }
                 Ok(levels)

@@ -1,6 +1,6 @@
 //! Queries of the ledger.
 
-use std::ops::Bound;
+use std::{collections::BTreeSet, ops::Bound};
 
 use inventory_api::ReservationState;
 use storefront_types::{ReservationId, Sku};
@@ -52,6 +52,24 @@ impl Inventory {
             .take(limit);
         due.filter_map(|cursor| Some((*cursor, self.reservations.get(&cursor.1)?)))
             .collect()
+    }
+
+    /// The sales of these SKUs that have a memo and are not acknowledged. `None` if there are more than
+    /// [`MAX_VISITED`], or ten times as many of all SKUs.
+    pub fn unacknowledged_of(
+        &self,
+        skus: &BTreeSet<&Sku>,
+    ) -> Option<Vec<(ReservationId, &Reservation)>> {
+        if self.unacknowledged.len() > 10 * MAX_VISITED {
+            return None;
+        }
+        let all = self.unacknowledged.iter();
+        let all = all.filter_map(|(_, id)| Some((*id, self.reservations.get(id)?)));
+        let has_sku = |sale: &Reservation| sale.lines.iter().any(|line| skus.contains(&line.sku));
+        let found: Vec<_> = all
+            .filter(|(_, sale)| sale.memo.is_some() && has_sku(sale))
+            .collect();
+        (found.len() <= MAX_VISITED).then_some(found)
     }
 
     /// At most `limit` acknowledged reservations that still have their memos, in the order of their

@@ -12,6 +12,7 @@ mod ledger_route;
 mod placement_routes;
 mod query_routes;
 mod recovery_routes;
+mod shelves_route;
 
 use std::sync::Arc;
 
@@ -31,6 +32,7 @@ fn routes() -> OpenApiRouter<Arc<Api>> {
         .routes(routes!(query_routes::reservations))
         .routes(routes!(query_routes::reservation))
         .routes(routes!(query_routes::look_up_reservations))
+        .routes(routes!(shelves_route::shelves))
         .routes(routes!(query_routes::stock_page))
         .routes(routes!(query_routes::stock));
     let ledger = OpenApiRouter::new().routes(routes!(ledger_route::ledger));

@@ -130,6 +130,30 @@ fn commands() -> Vec<(&'static str, Command)> {
             "configure",
             Command::Configure(Setting::Drain("eu".to_owned())),
         ),
+        (
+            "sell",
+            Command::Sell {
+                id: of(id(20)),
+                lines: vec![Line {
+                    sku: "pot".parse().unwrap(),
+                    quantity: Quantity::new(2).unwrap(),
+                    locations: Vec::new(),
+                    may_split: true,
+                }],
+                ttl_ms: None,
+                memo: None,
+                preferred: vec!["eu".parse().unwrap()],
+            },
+        ),
+        (
+            "correct",
+            Command::Correct {
+                id: CommandId::new(id(21)),
+                sku: "pot".parse().unwrap(),
+                location: "eu-1".parse().unwrap(),
+                correction: inventory_api::Correction::By { units: -11 },
+            },
+        ),
     ]
 }
 

@@ -73,6 +73,12 @@ pub struct CartLine {
     /// the goods.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub no_withdrawal: bool,
+    /// The shop also sells units that it does not have yet.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub allows_backorder: bool,
+    /// Units that are not in stock, and ship later. It is set wherever `changes` names missing stock.
+    #[serde(default, skip_serializing_if = "crate::quote::is_zero")]
+    pub backordered: u32,
 }
 
 /// A change since the cart was last shown, or a problem that prevents the checkout.

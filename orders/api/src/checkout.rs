@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 
 use crate::{
     Address, Contact, Cost, DigitalGood, OrderPayment, OrderStatus, Parcel, PickUp, Refund,
-    ReturnRequest, WayToPay, Withdrawal, WithdrawalRight,
+    ReturnRequest, WayToPay, Withdrawal, WithdrawalRight, quote::is_zero,
 };
 
 /// `POST /v1/orders/checkout`. `cart_id`, `quote_id` or the header `Idempotency-Key` names what the
@@ -48,13 +48,12 @@ pub struct OrderLine {
     /// leave this out.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub cancelled: u32,
+    /// Units that were not in stock at the checkout, and have not left. Lists of orders leave this out.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub backordered: u32,
     /// The seller, if it is not the shop itself.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seller: Option<String>,
-}
-
-fn is_zero(units: &u32) -> bool {
-    *units == 0
 }
 
 /// One order.

@@ -59,6 +59,9 @@ pub struct UnitsToFetch {
     pub sku: Sku,
     pub title: String,
     pub quantity: u32,
+    /// Those of the units that are on backorder, and may not be on the shelf yet.
+    #[serde(default, skip_serializing_if = "crate::quote::is_zero")]
+    pub backordered: u32,
     /// Absent if the inventory does not know the place, or does not answer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub location: Option<LocationId>,

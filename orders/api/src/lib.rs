@@ -89,7 +89,7 @@ pub use prepared_cart::{
     BoughtCart, BoughtLine, CartFate, Draft, Estimate, EstimateRequest, FillRequest, Filled,
     LeftOut, MAX_CART_CODES, Saving,
 };
-pub use price_rules::{PriceRule, PriceRules};
+pub use price_rules::{PriceRule, PriceRules, Sale};
 pub use quote::{
     CheckoutQuote, Cost, CouponRequest, Deduction, Delivery, DeliveryMethod, Destination,
     NO_SHIPPING, QuoteRequest, QuotedLine,

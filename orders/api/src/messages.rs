@@ -64,6 +64,17 @@ storefront_types::declare_messages! {
     unlisted_location(location, known) =
         "{location} would be a new location. The known ones are {known}";
     insufficient_free_units() = "the location does not have that many free units; enter fewer";
+    too_few_units_at(location, free, sku) =
+        "{location} has only {free} free units of {sku}; choose another location, or move stock there first";
+    inventory_not_upgraded() = "the inventory runs an earlier release; finish the upgrade, and repeat the request";
+    one_count_required() = "send either `shelf` or `on_hand`";
+    shelf_not_settled() =
+        "orders or cancellations of this SKU are still on their way, so nothing was counted; repeat the request in a moment";
+    committed_units_not_counted(units, sku, location) =
+        "{units} sold units of {sku} still wait at {location}, and `on_hand` excludes them. If you counted the shelf, send the number as `shelf`";
+    stock_of_keys() = "the stock of licence keys is the number of unused keys; add keys instead";
+    location_not_empty(location, sku) =
+        "{location} still has or expects units of {sku}; move its stock, its orders and its deliveries first";
     stale_count() =
         "units were sold or received while you counted; look at the new number and count again";
     stale_stock() = "units were sold or received since you saw the number; load the page again";

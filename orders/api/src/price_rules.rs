@@ -3,9 +3,12 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use storefront_types::Currency;
+use storefront_types::{Currency, Money, SellerId};
 
-use crate::ConsumerRules;
+use crate::{
+    ConsumerRules,
+    discount_rule::{Items, ONE, Off},
+};
 
 /// `GET /internal/v1/price-rules`.
 ///
@@ -22,6 +25,34 @@ pub struct PriceRules {
     /// The time zone of the shop, such as `Europe/Berlin`. Pages have their dates in it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub time_zone: Option<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub sales: Vec<Sale>,
+}
+
+/// A running discount that lowers the price of each unit, for every shopper and in every cart.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Sale {
+    /// `None` for the goods of the shop itself.
+    pub seller: Option<SellerId>,
+    /// `None` for all currencies.
+    pub currency: Option<Currency>,
+    pub items: Items,
+    pub off: Off,
+}
+
+impl Sale {
+    /// What one unit costs in the cart. `None` if the sale does not lower this price.
+    pub fn reduce(&self, price: Money) -> Option<Money> {
+        let saving = match self.off {
+            Off::Amount(amount) => amount.min(price.amount()),
+            Off::Ppm(rate) => {
+                let exact = i128::from(price.amount()) * i128::from(rate);
+                i64::try_from((exact + i128::from(ONE / 2)) / i128::from(ONE)).ok()?
+            }
+        };
+        let applies = saving > 0 && self.currency.is_none_or(|only| only == price.currency());
+        applies.then(|| Money::new(price.amount() - saving, price.currency()))
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -92,6 +92,13 @@ pub struct QuotedLine {
     /// the goods.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub no_withdrawal: bool,
+    /// Units that are not in stock, and ship later.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub backordered: u32,
+}
+
+pub(crate) fn is_zero(units: &u32) -> bool {
+    *units == 0
 }
 
 /// The shipping method of an order with nothing but digital goods.

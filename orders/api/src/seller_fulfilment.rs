@@ -32,6 +32,9 @@ pub struct CancelCommand {
     /// Cancels only units of this seller.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seller: Option<SellerId>,
+    /// `false` writes the goods off, because they are broken or missing. The default is `true`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restock: Option<bool>,
     /// At most 500 characters.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<crate::order_state::CommandReason>)]

@@ -14,12 +14,17 @@ use orders_db::DatabaseError;
 use orders_pricing::Settings;
 use orders_records::{EnteredCard, NewOrder};
 use orders_settings::CurrentSettings;
-use storefront_types::{CallContext, IdempotencyKey, OrderId, ReservationId, ShopperId, Sku};
+use storefront_types::{
+    CallContext, IdempotencyKey, LocationId, OrderId, ReservationId, ShopperId, Sku,
+};
+
+/// Stock locations in order of preference.
+pub type Preferred = Arc<[LocationId]>;
 
 #[derive(Clone, Debug)]
 pub enum Command {
-    Purchase(PurchaseRequest),
-    Reserve(ReserveRequest),
+    Purchase(PurchaseRequest, Preferred),
+    Reserve(ReserveRequest, Preferred),
     Confirm(ReservationId),
 }
 

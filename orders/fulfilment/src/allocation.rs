@@ -1,17 +1,48 @@
-//! Chooses the locations whose units an order gets.
+//! Chooses the locations whose units an order gets, and moves an order to other ones.
+
+use std::collections::BTreeSet;
 
 use orders_api::messages;
-use orders_http::{database_failed, no_such_order, unavailable};
-use orders_pricing::is_redemption;
-use orders_records::TransitionRequest;
+use orders_http::{database_failed, inventory_refused, no_such_order, unavailable};
+use orders_outbox::UnitsAt;
+use orders_records::{
+    Allocation, OrderAggregate, OrderCommand, Refused, TransitionError, TransitionRequest, origins,
+    places,
+};
 use storefront_service::{ProblemResponse, background_context, invalid_field};
-use storefront_types::OrderId;
+use storefront_types::{OrderId, Problem, ProblemType, Sku};
 
 use crate::{
     app::App,
-    commands::{self, actor},
-    transition::carry_out,
+    commands::actor,
+    transition::{carry_out, recorded, refusal},
 };
+
+fn units_at(sku: &Sku, places: Vec<Allocation>) -> impl Iterator<Item = UnitsAt> {
+    places.into_iter().map(|(location, quantity)| UnitsAt {
+        sku: sku.clone(),
+        quantity,
+        location,
+    })
+}
+
+/// Refuses units that the order does not have.
+fn check_lines(order: &OrderAggregate, named: &[UnitsAt]) -> Result<(), Refused> {
+    for sku in named.iter().map(|line| &line.sku).collect::<BTreeSet<_>>() {
+        let line = order.state.lines.iter().find(|line| line.sku == *sku);
+        let line = line.ok_or_else(|| Refused::UnknownLine { sku: sku.clone() })?;
+        let requested = places::units(&places::of_sku(named, sku));
+        // A retry may come after the parcel has left.
+        if requested > line.ordered {
+            return Err(Refused::TooMany {
+                sku: sku.clone(),
+                requested,
+                possible: line.left(),
+            });
+        }
+    }
+    Ok(())
+}
 
 impl App {
     /// Allocates the units as the inventory took them, unless staff chose other locations before.
@@ -32,10 +63,10 @@ impl App {
             .allowed()
             .contains(&"allocate")
         {
-            let command = commands::allocate(self.as_taken(id).await?)?;
+            let lines = self.as_taken(order).await?;
             let request = TransitionRequest {
                 order,
-                command,
+                command: OrderCommand::Allocate { lines },
                 actor: actor.to_owned(),
                 reason: None,
                 key: None,
@@ -46,37 +77,97 @@ impl App {
         Ok(())
     }
 
-    /// Returns the locations that the inventory chose, or nothing if it has forgotten them.
-    pub(crate) async fn as_taken(
-        &self,
-        id: &str,
-    ) -> Result<Vec<orders_api::UnitsFrom>, ProblemResponse> {
-        let id: OrderId = id
-            .parse()
-            .map_err(|_| invalid_field("id", messages::invalid_order_id()))?;
-        let found = self.inventory.reservation(&background_context(), id.into()).await.map_err(|error| {
-            tracing::warn!(%error, order = %id, "the inventory does not say where the units of an order are");
+    /// Returns the locations that the inventory chose, or nothing if nobody knows them.
+    pub(crate) async fn as_taken(&self, order: OrderId) -> Result<Vec<UnitsAt>, ProblemResponse> {
+        let origin = origins::of_order(&self.sql, &self.inventory, order).await;
+        origin.map_err(|error| {
+            tracing::warn!(%error, %order, "cannot find out where the units of an order are");
             unavailable(messages::allocation_unavailable())
-        })?;
-        let lines = found.map(|found| found.lines).unwrap_or_default();
-        let parts = lines.into_iter().flat_map(|line| {
-            line.allocations
-                .into_iter()
-                .map(move |allocation| (line.sku.clone(), allocation))
-        });
-        // Coupons and gift cards are not goods.
-        let from = parts
-            .filter(|(sku, _)| !is_redemption(sku))
-            .filter_map(|(sku, allocation)| {
-                let quantity =
-                    storefront_types::Quantity::new(u32::try_from(allocation.quantity).ok()?)
-                        .ok()?;
-                Some(orders_api::UnitsFrom {
-                    sku,
-                    quantity,
-                    location: allocation.location,
-                })
-            });
-        Ok(from.collect())
+        })
+    }
+
+    /// Completes a request to allocate the `named` units. If they are elsewhere, it becomes a move.
+    pub(crate) async fn with_locations(
+        &self,
+        request: TransitionRequest,
+        named: &[UnitsAt],
+    ) -> Result<TransitionRequest, ProblemResponse> {
+        let id = request.order;
+        let mut found = self.states.read(id).await.map_err(database_failed)?;
+        if found.is_none() && recorded(self, &background_context(), id).await? {
+            found = self.states.read(id).await.map_err(database_failed)?;
+        }
+        let order = found.ok_or_else(no_such_order)?;
+        check_lines(&order, named).map_err(|why| refusal(id, TransitionError::Refused(why)))?;
+        let known = match &order.state.allocated {
+            Some(allocated) => allocated.clone(),
+            None => self.as_taken(id).await?,
+        };
+        let moved = match order.state.may_pack() && !named.is_empty() {
+            true => self.moved(&order, &known, named).await?,
+            false => None,
+        };
+        Ok(match moved {
+            Some(command) => TransitionRequest {
+                command,
+                seen: Some(order.state.version),
+                ..request
+            },
+            None => TransitionRequest {
+                command: OrderCommand::Allocate { lines: known },
+                // The retry of a move has nothing left to move.
+                key: request.key.filter(|_| order.state.allocated.is_none()),
+                ..request
+            },
+        })
+    }
+
+    /// `None` if the units are there already.
+    async fn moved(
+        &self,
+        order: &OrderAggregate,
+        known: &[UnitsAt],
+        named: &[UnitsAt],
+    ) -> Result<Option<OrderCommand>, ProblemResponse> {
+        let skus: Vec<Sku> = order
+            .state
+            .lines
+            .iter()
+            .map(|line| line.sku.clone())
+            .collect();
+        let shelves = self.inventory.shelves(&background_context(), &skus).await;
+        let shelves = shelves.map_err(inventory_refused)?;
+        let mut from = Vec::new();
+        let mut to = Vec::new();
+        let mut moves_stock = false;
+        for line in &order.state.lines {
+            let sku = &line.sku;
+            let stock = shelves.items.iter().find(|item| item.stock.sku == *sku);
+            let levels = stock.map_or(&[][..], |item| &item.stock.locations);
+            let first = levels.first().map(|at| &at.location);
+            let before = places::remaining(&places::of_sku(known, sku), line.left(), first);
+            let after = match line.supply.is_digital() {
+                true => before.clone(),
+                false => places::reallocated(&before, &places::of_sku(named, sku)),
+            };
+            for (location, gain) in places::gains(&before, &after) {
+                moves_stock = true;
+                // Units that are kept back for this very order are free for it.
+                let level = levels.iter().find(|at| at.location == location);
+                let free = level.map_or(0, |at| at.on_hand.saturating_sub(at.reserved));
+                if gain < 0 && free < gain.unsigned_abs() {
+                    let detail = messages::too_few_units_at(&location, free, sku);
+                    return Err(Problem::new(ProblemType::InsufficientStock)
+                        .detail(detail)
+                        .into());
+                }
+            }
+            from.extend(units_at(sku, before));
+            to.extend(units_at(sku, after));
+        }
+        if moves_stock && !shelves.can_correct {
+            return Err(unavailable(messages::inventory_not_upgraded()));
+        }
+        Ok((from != to).then_some(OrderCommand::Move { from, to }))
     }
 }

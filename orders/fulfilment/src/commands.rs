@@ -61,7 +61,7 @@ pub(crate) fn units(lines: &[UnitsOf]) -> Result<Vec<Units>, ProblemResponse> {
         .collect())
 }
 
-pub(crate) fn allocate(lines: Vec<UnitsFrom>) -> Result<OrderCommand, ProblemResponse> {
+pub(crate) fn units_at(lines: Vec<UnitsFrom>) -> Result<Vec<UnitsAt>, ProblemResponse> {
     // A line may come from several places.
     if lines.len() > 4 * MAX_CART_LINES {
         return Err(invalid(
@@ -74,9 +74,7 @@ pub(crate) fn allocate(lines: Vec<UnitsFrom>) -> Result<OrderCommand, ProblemRes
         quantity: line.quantity.get(),
         location: line.location,
     };
-    Ok(OrderCommand::Allocate {
-        lines: lines.into_iter().map(line).collect(),
-    })
+    Ok(lines.into_iter().map(line).collect())
 }
 
 pub(crate) fn ship(said: &ShipCommand) -> Result<OrderCommand, ProblemResponse> {
@@ -122,6 +120,12 @@ pub(crate) fn cancel(said: &CancelCommand) -> Result<OrderCommand, ProblemRespon
     let command = match units(&said.lines)? {
         lines if lines.is_empty() => OrderCommand::Cancel,
         lines => OrderCommand::CancelUnits { lines },
+    };
+    let command = match said.restock {
+        Some(false) => OrderCommand::WithoutRestock {
+            command: Box::new(command),
+        },
+        Some(true) | None => command,
     };
     Ok(command.for_seller(said.seller.as_ref()))
 }

@@ -7,7 +7,7 @@ use orders_api::{
     DeliveryDays, Id, MAX_CART_LINES, MAX_CART_SELLERS, MAX_LINE_QUANTITY, PickUpPlace,
 };
 use serde::{Deserialize, Serialize};
-use storefront_types::{Country, Currency, MAX_QUANTITY, SellerId, Sku};
+use storefront_types::{Country, Currency, LocationId, MAX_QUANTITY, SellerId, Sku};
 use texts::region;
 use time::OffsetDateTime;
 use utoipa::ToSchema;
@@ -179,6 +179,11 @@ pub struct Method {
     /// Shoppers from everywhere pick up the goods here, so it has no zones.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pick_up: Option<PickUpPlace>,
+    /// The stock locations of its orders, in order of preference, before those of the market. Default for
+    /// a pick-up place: those with the name of its id or of its city.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(max_items = 30)]
+    pub locations: Vec<LocationId>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

@@ -30,6 +30,9 @@ pub struct Priced {
     /// Goods whose purchase the shopper cannot withdraw from.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub no_withdrawal: BTreeSet<Sku>,
+    /// Units that were not in stock at the time of the quote.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub backordered: BTreeMap<Sku, u32>,
     /// The language in which the shopper bought, such as `de`. Carts and orders of former versions
     /// lack it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -82,6 +85,10 @@ pub fn is_redemption(sku: &Sku) -> bool {
 }
 
 impl Priced {
+    pub fn backordered_units(&self, sku: &Sku) -> u32 {
+        self.backordered.get(sku).copied().unwrap_or_default()
+    }
+
     fn money(&self, amount: i64) -> Money {
         Money::new(amount, self.quote.currency)
     }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use orders_api::{ConsumerRules, Id};
 use serde::{Deserialize, Serialize};
-use storefront_types::{Country, Currency, Sku};
+use storefront_types::{Country, Currency, LocationId, Sku};
 use texts::{clean, region};
 use utoipa::ToSchema;
 
@@ -44,6 +44,11 @@ pub struct MarketSettings {
     /// Ways to pay without the payment provider.
     #[serde(default, skip_serializing_if = "WaysToPay::is_blank")]
     pub ways_to_pay: WaysToPay,
+    /// The stock locations of its orders, in order of preference. `eu` also names `eu-1`. Those of the
+    /// shopper's region follow, and then all others.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(max_items = 30)]
+    pub locations: Vec<LocationId>,
 }
 
 /// The tax rates of a country or region.

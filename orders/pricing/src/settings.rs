@@ -2,6 +2,7 @@
 
 mod delivery;
 mod discounts;
+mod locations;
 mod markets;
 #[cfg(test)]
 mod tests;

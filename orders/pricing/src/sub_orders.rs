@@ -65,6 +65,7 @@ fn methods(cart: &Cart, owner: Option<&SellerId>) -> Vec<Method> {
 
 fn not_known_yet() -> Option<Method> {
     Some(Method {
+        locations: Vec::new(),
         id: Id::try_from(NOT_KNOWN_YET.to_owned()).ok()?,
         seller: None,
         currency: None,

@@ -120,6 +120,10 @@ impl AcceptedOrder {
         other.key.clone_from(&self.key);
         other.placed_at_ms = self.placed_at_ms;
         other.priced.language.clone_from(&self.priced.language);
+        other
+            .priced
+            .backordered
+            .clone_from(&self.priced.backordered);
         *self == other
     }
 
@@ -131,6 +135,7 @@ impl AcceptedOrder {
             quantity: line.quantity,
             unit_price: Money::new(line.unit_price, self.priced.quote.currency),
             cancelled: 0,
+            backordered: self.priced.backordered_units(&line.sku),
             seller: self.priced.sellers.get(&line.sku).cloned(),
         };
         Order {

@@ -277,6 +277,7 @@ impl OrderAggregate {
             quantity: line.quantity,
             unit_price: Money::new(line.unit_price, self.priced.quote.currency),
             cancelled: state.cancelled,
+            backordered: self.priced.backordered_units(&line.sku).min(state.left()),
             seller: self.priced.sellers.get(&line.sku).cloned(),
         };
         let units = |units: &Units| {

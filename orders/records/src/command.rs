@@ -31,6 +31,11 @@ pub enum Command {
     Allocate {
         lines: Vec<UnitsAt>,
     },
+    /// Allocates the units that are left to other locations, and moves their sale in the inventory.
+    Move {
+        from: Vec<UnitsAt>,
+        to: Vec<UnitsAt>,
+    },
     /// The order waits where its shopper picks it up.
     Ready,
     /// The shopper has picked up everything.
@@ -59,6 +64,10 @@ pub enum Command {
     /// Cancels units that were not shipped.
     CancelUnits {
         lines: Vec<Units>,
+    },
+    /// A cancellation whose goods are broken or missing.
+    WithoutRestock {
+        command: Box<Command>,
     },
     Return {
         lines: Vec<ReturnedUnits>,
@@ -133,21 +142,28 @@ impl Command {
     /// What the command does, for whichever sub-order.
     pub fn plain(&self) -> &Self {
         match self {
-            Self::ForSeller { command, .. } => command.plain(),
+            Self::ForSeller { command, .. } | Self::WithoutRestock { command } => command.plain(),
             _ => self,
+        }
+    }
+
+    pub(crate) fn is_without_restock(&self) -> bool {
+        match self {
+            Self::ForSeller { command, .. } => command.is_without_restock(),
+            _ => matches!(self, Self::WithoutRestock { .. }),
         }
     }
 
     pub fn name(&self) -> &'static str {
         match self {
-            Self::ForSeller { command, .. } => command.name(),
+            Self::ForSeller { command, .. } | Self::WithoutRestock { command } => command.name(),
             Self::Pay { .. } | Self::Receive { .. } => "pay",
             Self::PayBack { .. } => "pay-back",
             Self::Expire => "expire",
             Self::Ready => "ready",
             Self::HandOver => "hand-over",
             Self::Provide { .. } => "provide",
-            Self::Allocate { .. } => "allocate",
+            Self::Allocate { .. } | Self::Move { .. } => "allocate",
             Self::Ship { .. } => "ship",
             Self::Track { .. } => "track",
             Self::Deliver { .. } => "deliver",

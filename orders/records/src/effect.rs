@@ -10,14 +10,16 @@ use sha2::{Digest, Sha256};
 use storefront_types::{CommandId, LocationId, Money, OrderId, Sku};
 use uuid::{Builder, Uuid};
 
-use crate::{accepted::AcceptedOrder, command::Change, state::OrderState};
+use crate::{
+    accepted::AcceptedOrder,
+    command::{Change, Command},
+    places::{self, Allocation},
+    state::OrderState,
+};
 
 /// The version of effects that undo a second sale under an order's id. The order's own changes
 /// begin with version 2.
 pub(crate) const SECOND_SALE: i32 = 0;
-
-/// Units at a location.
-pub type Allocation = (LocationId, u32);
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
@@ -31,6 +33,8 @@ pub(crate) enum EffectBody {
         /// The locations, and the time of this decision. PostgreSQL has them before the inventory
         /// receives the first unit.
         plan: Option<Plan>,
+        #[serde(flatten)]
+        detail: StockDetail,
     },
     /// Money goes back, or is not taken.
     Refund {
@@ -38,6 +42,24 @@ pub(crate) enum EffectBody {
         is_whole: bool,
         is_paid: bool,
     },
+}
+
+/// Earlier releases ignore these fields, and take a write-off or a move for a restock of no units.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct StockDetail {
+    /// After a cancellation: the units of the line that are left.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) left: Option<u32>,
+    /// The line's allocation at the cancellation, if it had one.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) allocated: Vec<Allocation>,
+    /// Cancelled units that do not return to stock.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) written_off: Option<u32>,
+    /// See [`places::gains`].
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) gains: Vec<(LocationId, i64)>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -96,6 +118,7 @@ pub(crate) fn undo_sale(order: OrderId, sale: &AcceptedOrder) -> Vec<Effect> {
             quantity,
             location: None,
             plan: None,
+            detail: StockDetail::default(),
         },
     };
     (0..).zip(sale.taken()).map(effect).collect()
@@ -123,6 +146,7 @@ pub(crate) fn effects(
         quantity,
         location: location.clone(),
         plan: None,
+        detail: StockDetail::default(),
     };
     let mut bodies: Vec<EffectBody> = match change {
         Change::Cancelled { .. } => {
@@ -188,6 +212,60 @@ pub(crate) fn effects(
             body,
         })
         .collect()
+}
+
+/// Adds what a command says about the shelves to the effects of its change. `state` is the order after
+/// the change.
+pub(crate) fn with_stock_details(
+    mut effects: Vec<Effect>,
+    order: OrderId,
+    state: &OrderState,
+    command: &Command,
+    change: &Change,
+) -> Vec<Effect> {
+    if let Command::Move { from, to } = command {
+        let moves = state.lines.iter().enumerate().filter_map(|(nth, line)| {
+            let [before, after] = [from, to].map(|lines| places::of_sku(lines, &line.sku));
+            let gains = places::gains(&before, &after);
+            (!gains.is_empty()).then(|| Effect {
+                id: effect_id(order, state.version, nth),
+                body: EffectBody::Restock {
+                    sku: line.sku.clone(),
+                    quantity: 0,
+                    location: None,
+                    plan: None,
+                    detail: StockDetail {
+                        gains,
+                        ..StockDetail::default()
+                    },
+                },
+            })
+        });
+        return moves.collect();
+    }
+    if !matches!(
+        change,
+        Change::Cancelled { .. } | Change::CancelledInPart { .. }
+    ) {
+        return effects;
+    }
+    for effect in &mut effects {
+        if let EffectBody::Restock {
+            sku,
+            quantity,
+            detail,
+            ..
+        } = &mut effect.body
+            && let Some(line) = state.lines.iter().find(|line| line.sku == *sku)
+        {
+            detail.left = Some(if state.is_cancelled { 0 } else { line.left() });
+            detail.allocated = places::of_sku(state.allocated.as_deref().unwrap_or_default(), sku);
+            if command.is_without_restock() && !line.supply.is_digital() {
+                detail.written_off = Some(std::mem::take(quantity));
+            }
+        }
+    }
+    effects
 }
 
 /// The part of a refund that each gift card gets, in minor units, after `before` minor units went

@@ -15,10 +15,13 @@ mod jobs;
 mod link;
 mod lists;
 mod note;
+pub mod origins;
 mod output;
 mod payment;
+pub mod places;
 pub mod provision;
 mod publish;
+mod record_error;
 mod recorder;
 mod recovery;
 mod routes;
@@ -40,8 +43,9 @@ pub use columns::NewOrder;
 pub use command::{
     Change as OrderChange, Command as OrderCommand, Refund as WantedRefund, Refused,
 };
-pub use effect::Allocation;
-pub(crate) use effect::{EffectBody, Plan, SECOND_SALE, allocation_id, receipt_id, spread};
+pub(crate) use effect::{
+    EffectBody, Plan, SECOND_SALE, StockDetail, allocation_id, receipt_id, spread,
+};
 pub use gift_cards::{Card, EnteredCard};
 pub use jobs::{start_early_jobs, start_jobs};
 pub use link::{OrderLinks, Postcode};
@@ -54,6 +58,8 @@ pub use payment::{
     settlement::{Settlement, Taken},
     store::{PaymentStore, Recorded},
 };
+pub use places::Allocation;
+pub use record_error::RecordError;
 pub use recovery::{
     effects::look_again,
     orders::{OrderRecovery, Pass, record_now},

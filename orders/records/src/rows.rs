@@ -77,5 +77,6 @@ fn line(
         quantity: u32::try_from(item.quantity).map_err(unreadable)?,
         unit_price: Money::new(item.unit_amount, currency),
         cancelled: 0,
+        backordered: 0,
     })
 }

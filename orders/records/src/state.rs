@@ -211,23 +211,21 @@ impl OrderState {
         self.is_paid || self.is_settled
     }
 
+    /// Returns whether goods wait on the shelves, and may leave.
+    pub fn may_pack(&self) -> bool {
+        !self.is_cancelled && self.has_units_to_pack() && self.may_leave()
+    }
+
     /// The commands that are possible now.
     pub fn allowed(&self) -> Vec<&'static str> {
         let (wanted, shipped, returned) = self.sums();
         let is_open = !self.is_cancelled;
         let rows = [
             ("pay", is_open && !self.has_money()),
-            (
-                "allocate",
-                is_open && self.allocated.is_none() && self.has_units_to_pack() && self.may_leave(),
-            ),
+            ("allocate", self.may_pack() && self.allocated.is_none()),
             (
                 "ship",
-                is_open
-                    && self.allocated.is_some()
-                    && self.has_units_to_pack()
-                    && !self.is_picked_up
-                    && self.may_leave(),
+                self.may_pack() && self.allocated.is_some() && !self.is_picked_up,
             ),
             ("ready", self.may_be_picked_up() && self.ready_at.is_none()),
             ("hand-over", self.may_be_picked_up()),
@@ -254,6 +252,7 @@ impl OrderState {
     pub(crate) fn decide(&self, command: &Command) -> Result<Option<Change>, Refused> {
         let change = match command {
             Command::ForSeller { seller, command } => return self.decide_for(seller, command),
+            Command::WithoutRestock { command } => return self.decide(command),
             Command::Pay { .. } if self.is_paid => return Ok(None),
             Command::Allocate { .. } if self.allocated.is_some() => return Ok(None),
             Command::Cancel if self.is_cancelled || self.rest_is_cancelled() => return Ok(None),
@@ -297,6 +296,8 @@ impl OrderState {
                     lines: lines.clone(),
                 }
             }
+            Command::Move { to, .. } if self.may_pack() => Change::Allocated { lines: to.clone() },
+            Command::Move { .. } => return Err(self.not_now("allocate")),
             Command::Track {
                 parcel,
                 carrier,

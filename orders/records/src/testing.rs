@@ -36,6 +36,7 @@ fn priced(lines: &[(&str, u32, i64)]) -> Priced {
         redeemed: Vec::new(),
         sellers: BTreeMap::new(),
         no_withdrawal: BTreeSet::new(),
+        backordered: BTreeMap::new(),
         language: None,
         via: None,
     }

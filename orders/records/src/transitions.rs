@@ -22,7 +22,7 @@ use crate::{
     aggregate::{self, OrderAggregate},
     booking,
     command::{Change, Command, Refused},
-    effect::{Effect, effects},
+    effect::{Effect, effects, with_stock_details},
     gift_card_refunds::{Claim, book_refund},
     gift_cards::Balances,
     provision,
@@ -505,6 +505,16 @@ fn fingerprint(request: &TransitionRequest) -> Vec<u8> {
     Sha256::digest(serde_json::to_vec(&request.command).unwrap_or_default()).to_vec()
 }
 
+/// A change as the history has it.
+#[derive(Serialize)]
+struct StoredChange<'a> {
+    #[serde(flatten)]
+    change: &'a Change,
+    /// `false` for a cancellation whose goods did not return to stock. It changes nothing in the order.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    restock: Option<bool>,
+}
+
 /// Writes the change, the new status, the effects and the event. `withdrawal` is what the change
 /// completes, with its number.
 async fn record(
@@ -520,12 +530,13 @@ async fn record(
     let id = request.order.uuid();
     let version = after.version;
     let status = after.status().as_str();
+    let restock = request.command.is_without_restock().then_some(false);
     sqlx::query!(
         "insert into order_transition (order_id, version, change, status, actor, reason, command_key, fingerprint)
          values ($1, $2, $3, $4, $5, $6, $7, $8)",
         id,
         version,
-        Json(change) as _,
+        Json(StoredChange { change, restock }) as _,
         status,
         request.actor,
         request.reason,
@@ -588,6 +599,7 @@ async fn record(
         provision::want_keys_back(sql, request.order).await?;
     }
     let effects = effects(request.order, &aggregate.priced, &aggregate.state, change);
+    let effects = with_stock_details(effects, request.order, &after, &request.command, change);
     write_effects(sql, request.order, version, &effects).await?;
     if let Some(event) = event_of(
         request.order,

@@ -105,12 +105,21 @@ impl StockHistory {
         let places = goods.flat_map(|stock| &stock.locations);
         // Nobody sends a parcel there.
         let places = places.filter(|at| Some(&at.location) != virtual_location().as_ref());
+        let stocked = places.clone().filter(|at| at.on_hand > 0);
+        let stocked: BTreeSet<&str> = stocked.map(|at| at.location.as_str()).collect();
         let names: BTreeSet<&str> = places.map(|at| at.location.as_str()).collect();
         let insert = sqlx::query(
-            "insert into stock_location select * from unnest($1::text[]) on conflict do nothing",
+            "with opened as (update stock_location set is_closed = false where is_closed and name = any($2))
+             insert into stock_location (name) select * from unnest($1::text[]) on conflict do nothing",
         );
         let names = Vec::from_iter(names);
-        within(insert.bind(names).execute(&self.sql)).await?;
+        within(
+            insert
+                .bind(names)
+                .bind(Vec::from_iter(stocked))
+                .execute(&self.sql),
+        )
+        .await?;
         let available: Vec<_> = stocks
             .iter()
             .map(|stock| stock.available().cast_signed())
@@ -124,9 +133,16 @@ impl StockHistory {
         Ok(())
     }
 
-    /// Returns the names of all locations.
+    pub(crate) async fn closed_locations(&self) -> Result<Vec<String>, DatabaseError> {
+        let names = sqlx::query_scalar("select name from stock_location where is_closed limit $1");
+        within(names.bind(MAX_LOCATIONS).fetch_all(&self.sql)).await
+    }
+
+    /// Returns the names of all open locations.
     pub async fn locations(&self) -> Result<Vec<String>, DatabaseError> {
-        let names = sqlx::query_scalar("select name from stock_location order by name limit $1");
+        let names = sqlx::query_scalar(
+            "select name from stock_location where not is_closed order by name limit $1",
+        );
         let names = names.bind(MAX_LOCATIONS).fetch_all(&self.sql);
         within(names).await
     }

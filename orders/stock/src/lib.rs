@@ -2,6 +2,7 @@
 //! inventory behind coupons and gift cards.
 
 mod app;
+mod counting;
 mod coupons;
 mod digital;
 mod gift_cards;
@@ -11,6 +12,7 @@ mod jobs;
 mod known_location;
 mod routes;
 mod seller_stock;
+mod shelf;
 
 pub use app::App;
 pub use digital::Digital;

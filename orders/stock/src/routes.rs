@@ -1,11 +1,13 @@
 //! The routes of this feature.
 
 mod adjustments;
+mod counts;
 mod digital;
 mod gift_cards;
 mod held;
 mod incoming;
 mod levels;
+mod locations;
 
 use std::sync::Arc;
 
@@ -24,8 +26,9 @@ pub fn routes() -> Routes<Arc<App>> {
         .routes(routes!(levels::show, levels::set_reorder_point))
         .routes(routes!(levels::history))
         .routes(routes!(adjustments::receive))
-        .routes(routes!(adjustments::count))
-        .routes(routes!(adjustments::count_many))
+        .routes(routes!(counts::count))
+        .routes(routes!(counts::count_many))
+        .routes(routes!(locations::close_location))
         .routes(routes!(adjustments::move_units))
         .routes(routes!(incoming::list, incoming::expect))
         .routes(routes!(incoming::show, incoming::change))

@@ -29,6 +29,8 @@ pub(crate) struct Items<R> {
     read: Arc<AtomicUsize>,
     names: Vec<String>,
     number: u64,
+    /// Open elements around the items.
+    outer: usize,
 }
 
 impl<R> std::fmt::Debug for Items<R> {
@@ -76,6 +78,7 @@ impl<R: Read> Items<R> {
             read,
             names: Vec::new(),
             number: 0,
+            outer: 0,
         }
     }
 
@@ -116,17 +119,25 @@ impl<R: Read> Items<R> {
                     }
                 }
                 Event::Start(tag) if is_item(tag.local_name().as_ref()) => depth = 1,
+                Event::Start(_) => self.outer += 1,
+                Event::End(_) if depth == 0 => self.outer = self.outer.saturating_sub(1),
                 Event::End(_) if depth == 1 => {
                     self.number += 1;
                     return Ok(Some(cells));
                 }
-                Event::End(_) if depth > 0 => depth -= 1,
+                Event::End(_) => depth -= 1,
                 Event::Text(text) if depth == 2 => cells[column].push_str(&text),
                 Event::CData(text) if depth == 2 => cells[column].push_str(&text),
                 Event::GeneralRef(name) if depth == 2 => {
                     let text = format!("&{};", &*name);
                     // HTML has more names for signs than XML, such as `&nbsp;`.
                     cells[column].push_str(unescape(&text).as_deref().unwrap_or(&text));
+                }
+                Event::Eof if depth + self.outer > 0 => {
+                    let read = self.number;
+                    return Err(wrong(format!(
+                        "the XML is cut off after {read} products; download it again"
+                    )));
                 }
                 Event::Eof => return Ok(None),
                 _ => {}

@@ -11,6 +11,7 @@ pub(crate) mod page_cache;
 mod render;
 mod sections;
 pub(crate) mod site_files;
+mod source;
 pub(crate) mod stock_stream;
 mod structured;
 

@@ -68,6 +68,12 @@ pub(crate) fn text(texts: &Texts, language: Language, first: Language) -> Option
 }
 
 impl Site {
+    /// Whether a sale may show the list price as the former one.
+    pub(crate) fn may_compare_prices(&self, currency: storefront_types::Currency) -> bool {
+        let rule = self.brand().price_rules.of(currency);
+        rule.is_some_and(|rule| rule.consumer_rules == orders_api::ConsumerRules::None)
+    }
+
     pub fn new(theme: Theme, url: Option<&str>) -> Self {
         let profile = ShopProfile::default();
         let brand = Brand::new(&theme, profile, PriceRules::default(), Bytes::new());
@@ -106,7 +112,9 @@ impl Site {
         self.theme.phrases(language)
     }
 
-    fn put(&self, source: Bytes, price_rules: PriceRules) {
+    fn put(&self, source: Bytes, mut price_rules: PriceRules) {
+        // The catalog applies them.
+        price_rules.sales.clear();
         let brand = self.brand();
         if brand.source == source && brand.price_rules == price_rules {
             return;

@@ -460,6 +460,7 @@ older-orders = Ältere Bestellungen
 archived-orders = Bestellungen von vor dem { $date } liegen in unserem Archiv. Bitte schreiben Sie uns, wenn Sie eine davon brauchen.
 no-orders = Sie haben noch nichts bestellt.
 after-gift-cards = Nach Gutscheinen
+units-backordered = { $count } Stück im Lieferrückstand, Lieferung folgt
 units-canceled = { $count } Stück storniert
 
 order-is-accepted = Danke, { $name }

@@ -466,6 +466,7 @@ older-orders = Older orders
 archived-orders = Orders from before { $date } are in our archive. Please write to us if you need one.
 no-orders = You have no orders yet.
 after-gift-cards = After gift cards
+units-backordered = { $count } on backorder, to follow later
 units-canceled =
     { $count ->
         [one] 1 item canceled

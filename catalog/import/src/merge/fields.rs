@@ -79,6 +79,15 @@ impl Merger<'_> {
                 record.state = state;
             }
         }
+        // Only the shop's staff may set these.
+        if let Some(more) = self
+            .listing
+            .more
+            .as_ref()
+            .filter(|_| record.owner.is_none())
+        {
+            more.apply(record);
+        }
         let is_public = matches!(
             record.state,
             ProductState::Published | ProductState::Scheduled

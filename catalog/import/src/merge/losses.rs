@@ -19,6 +19,30 @@ pub(crate) enum Loss {
     Hidden,
     /// A variant on sale without units.
     SoldOut,
+    /// A variant that goes on sale for nothing.
+    Free,
+    /// A variant that had a limit or units, and sells without a limit.
+    Unlimited,
+}
+
+impl Loss {
+    /// The merchant loses money, not a sale.
+    pub(crate) fn is_costly(self) -> bool {
+        matches!(self, Self::Free | Self::Unlimited)
+    }
+}
+
+fn is_free(record: &ProductRecord, variant: &VariantRecord) -> bool {
+    let is_zero = variant.price.is_some_and(|price| price.amount() == 0);
+    record.sells(variant) && (is_zero || variant.prices.values().any(|amount| *amount == 0))
+}
+
+fn is_unlimited(variant: &VariantRecord) -> bool {
+    match variant.supply {
+        Supply::Counted | Supply::LicenceKey => false,
+        Supply::OnOrder => variant.backorder_limit.is_none(),
+        Supply::Download | Supply::GiftCard => true,
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -41,7 +65,37 @@ impl Merger<'_> {
         });
     }
 
+    fn costly_losses(&mut self, before: Option<&ProductRecord>) {
+        let record = &self.merged.record;
+        let mut found = Vec::new();
+        for (variant, row) in record.variants.iter().zip(&self.rows) {
+            let Some(row) = *row else { continue };
+            let known = before.and_then(|before| {
+                let mut variants = before.variants.iter();
+                Some((before, variants.find(|known| known.sku == variant.sku)?))
+            });
+            if is_free(record, variant)
+                && !known.is_some_and(|(before, known)| is_free(before, known))
+            {
+                found.push((row, variant.sku.clone(), Loss::Free));
+            }
+            let had_limit = || match known {
+                Some((_, known)) => !is_unlimited(known),
+                None => self.listing.variants.iter().any(|listed| {
+                    listed.row == row && listed.units.as_ref().is_some_and(|units| units.total > 0)
+                }),
+            };
+            if is_unlimited(variant) && had_limit() {
+                found.push((row, variant.sku.clone(), Loss::Unlimited));
+            }
+        }
+        for (row, sku, loss) in found {
+            self.lose(row, Some(&sku), loss);
+        }
+    }
+
     pub(super) fn losses(&mut self, before: Option<&ProductRecord>) {
+        self.costly_losses(before);
         let is_on_sale =
             |record: &ProductRecord| record.variants.iter().any(|variant| record.sells(variant));
         let record = &self.merged.record;
@@ -62,7 +116,7 @@ impl Merger<'_> {
                 let known = before.map(|before| &before.variants);
                 known.is_some_and(|known| known.iter().any(|known| known.sku == variant.sku))
             };
-            counted.map_or_else(is_known, |(_, units)| *units > 0)
+            counted.map_or_else(is_known, |(_, units)| units.total > 0)
         };
         let variants = record.variants.iter().enumerate();
         let empty = variants.filter(|(_, variant)| record.sells(variant) && !has_units(variant));

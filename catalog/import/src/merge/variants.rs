@@ -151,7 +151,7 @@ impl Merger<'_> {
                     self.refuse(listed.row, cell, "SKU", reason);
                 }
                 Ok(Target::All) => {
-                    if listed.quantity.is_some() {
+                    if listed.units.is_some() {
                         let text = messages::stock_skipped();
                         let row = &self.listing.rows[listed.row];
                         self.merged.remarks.push(row.remark(text));
@@ -175,7 +175,7 @@ impl Merger<'_> {
                     self.rename(&mut variant, listed);
                     let keeps_limit = self.update_stored(&mut variant, listed);
                     // Shops write 0 units for goods that they do not count.
-                    if !keeps_limit || listed.quantity != Some(0) {
+                    if !keeps_limit || listed.units.as_ref().is_none_or(|units| units.total > 0) {
                         self.count(&variant, listed);
                     }
                     changed[at] = Some((listed.row, variant));
@@ -237,7 +237,11 @@ impl Merger<'_> {
 
     fn count(&mut self, variant: &VariantRecord, listed: &ListedVariant) {
         // The shop itself knows how many licence keys it has.
-        if let Some(units) = listed.quantity.filter(|_| !variant.supply.is_digital()) {
+        if let Some(units) = listed
+            .units
+            .clone()
+            .filter(|_| !variant.supply.is_digital())
+        {
             self.merged.stock.push((variant.sku.clone(), units));
         }
     }

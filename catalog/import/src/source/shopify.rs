@@ -11,7 +11,7 @@ use crate::{
 };
 
 /// The English names are also those to which a merchant can assign columns.
-const COLUMNS: [(&str, &str); 43] = [
+const COLUMNS: [(&str, &str); 44] = [
     ("handle", "url handle|slug|permalink"),
     (
         "title",
@@ -119,6 +119,7 @@ const COLUMNS: [(&str, &str); 43] = [
     ("requires shipping", "variant requires shipping"),
     ("gift card", ""),
     ("variant supply", ""),
+    ("more fields", ""),
     (
         "manufacturer address",
         "herstelleranschrift|herstellerangaben",
@@ -329,6 +330,7 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
         quantity: cells.get("quantity"),
         goods: goods(cells),
         supply: cells.get("variant supply"),
+        more: cells.verbatim("more fields"),
         price: prices.price,
         currency: cells.get("currency"),
         other_prices: cells.get("variant prices in other currencies"),

@@ -1,14 +1,16 @@
 //! Shopify's inventory export. The first generation has a column for each location, the later ones a
-//! row for each. The import adds up the locations.
+//! row for each.
 
 use std::collections::{HashMap, HashSet};
 
 use catalog_api::messages;
+use storefront_types::Message;
+use texts::number::{self, Separators};
 
 use super::Source;
 use crate::{
     header::{Cell, Cells, Dictionary},
-    row::{OptionCells, Row},
+    row::{OptionCells, Row, UnitsAt},
 };
 
 const COLUMNS: [(&str, &str); 13] = [
@@ -58,7 +60,7 @@ pub(super) fn source() -> Source {
         rows,
         join,
         remark: Some(
-            "This file changes no products. After the import, you can set the stock of all its locations together at one location",
+            "This file changes no products. After the import, you can set the stock of its locations",
         ),
     }
 }
@@ -66,13 +68,51 @@ pub(super) fn source() -> Source {
 /// Columns with the units at the location of the row. The first one with a number counts.
 const UNITS: [&str; 3] = ["on hand new", "on hand", "available"];
 
-/// The cells with the units in one row.
-fn units(cells: &Cells<'_>) -> Vec<Cell> {
-    if UNITS.iter().any(|name| cells.has_column(name)) {
-        let counted = UNITS.iter().find_map(|name| cells.filled(name));
-        return counted.into_iter().collect();
+/// The units that the old shop can still sell. Its "On hand" includes those that are sold or damaged.
+/// Also returns how many it leaves out.
+fn for_sale(cells: &Cells<'_>) -> Option<(Cell, i64)> {
+    let (column, cell) = UNITS
+        .iter()
+        .find_map(|name| Some((*name, cells.filled(name)?)))?;
+    let whole = |cell: &Cell| number::whole(&cell.text, Separators::UNKNOWN).ok();
+    let units = |name: &str| whole(&cells.filled(name)?);
+    let Some(on_hand) = whole(&cell).filter(|_| column != "available") else {
+        return Some((cell, 0));
+    };
+    let taken = match [units("committed"), units("unavailable")] {
+        [None, None] => units("on hand")
+            .zip(units("available"))
+            .map_or(0, |(all, free)| all.saturating_sub(free)),
+        named => named.into_iter().flatten().fold(0, i64::saturating_add),
+    };
+    Some(match taken.min(on_hand) {
+        ..=0 => (cell, 0),
+        taken => (cell.with((on_hand - taken).to_string()), taken),
+    })
+}
+
+/// The units in one row, and what the merchant should know about them.
+fn units(cells: &Cells<'_>) -> (Vec<UnitsAt>, Option<Message>) {
+    let at = |location: String, units| UnitsAt {
+        line: cells.row.number,
+        location,
+        units,
+    };
+    if !UNITS.iter().any(|name| cells.has_column(name)) {
+        let places = cells.places().into_iter();
+        return (
+            places
+                .map(|cell| at(cell.column.to_string(), cell))
+                .collect(),
+            None,
+        );
     }
-    cells.places()
+    let Some((units, taken)) = for_sale(cells) else {
+        return (Vec::new(), None);
+    };
+    let location = cells.get("location").unwrap_or_default().text;
+    let remark = (taken > 0).then(|| messages::committed_units_left_out(taken));
+    (vec![at(location, units)], remark)
 }
 
 fn rows(cells: &Cells<'_>) -> Vec<Row> {
@@ -82,14 +122,15 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
     };
     let options = (1..=3).map(option);
     let has_value = |option: &OptionCells| option.value.is_some();
-    let units = units(cells).into_iter();
+    let (elsewhere, remark) = units(cells);
     vec![Row {
         is_count: true,
         handle: cells.get("handle"),
         options: options.filter(has_value).collect(),
         sku: cells.get("sku"),
         location: cells.get("location"),
-        elsewhere: units.map(|cell| (cells.row.number, cell)).collect(),
+        elsewhere,
+        remarks: Vec::from_iter(remark),
         ..Row::default()
     }]
 }
@@ -112,7 +153,10 @@ fn join(rows: Vec<Row>) -> Vec<Row> {
             .get_mut(*at)
             .filter(|_| is_new && row.damage.is_none())
         {
-            Some(first) => first.elsewhere.append(&mut row.elsewhere),
+            Some(first) => {
+                first.elsewhere.append(&mut row.elsewhere);
+                first.remarks.append(&mut row.remarks);
+            }
             None => joined.push(row),
         }
     }

@@ -5,7 +5,7 @@ use catalog_api::messages;
 use super::{Source, woocommerce};
 use crate::{
     header::{Cell, Cells, Dictionary},
-    row::{Goods, OptionCells, Row},
+    row::{Goods, OptionCells, Row, UnitsAt},
     sale, values,
 };
 
@@ -148,7 +148,19 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
         status: archived.map(|cell| cell.with("archived")),
         options,
         sku: cells.get("sku"),
-        elsewhere: units.map(|cell| (cells.row.number, cell)).collect(),
+        elsewhere: units
+            .map(|units| UnitsAt {
+                line: cells.row.number,
+                // The column is `Current Quantity NAME`.
+                location: units
+                    .column
+                    .splitn(3, ' ')
+                    .nth(2)
+                    .unwrap_or_default()
+                    .to_owned(),
+                units,
+            })
+            .collect(),
         goods: goods(cells),
         price,
         compare_at: prices.compare_at,

@@ -21,17 +21,17 @@ impl Currencies {
 
     /// The price that lists show in each currency, by place. Registers new currencies. Places after
     /// the last one have the own price, too.
-    pub(super) fn prices(&mut self, product: &ProductRecord, cheapest: &VariantRecord) -> Vec<u64> {
-        for currency in cheapest.prices.keys() {
+    pub(super) fn prices(&mut self, product: &ProductRecord, variant: &VariantRecord) -> Vec<u64> {
+        for currency in variant.prices.keys() {
             let is_new = !self.0.contains(currency) && product.has_prices_in(*currency);
             if is_new && self.0.len() < MAX_CURRENCIES {
                 self.0.push(*currency);
             }
         }
         let amount = |price: Option<Money>| price.map_or(0, Money::amount).unsigned_abs();
-        let own = amount(cheapest.price);
+        let own = amount(variant.price);
         let others = self.0.iter().map(|currency| {
-            let shown = cheapest.price_in(*currency);
+            let shown = variant.price_in(*currency);
             let shown = shown.filter(|_| product.has_prices_in(*currency));
             shown.map_or(own, |price| amount(Some(price)))
         });

@@ -23,6 +23,7 @@ use super::{
     foreign,
     known_words::KnownWords,
     prices::Currencies,
+    variants::{self, IndexedVariant},
 };
 
 /// Products can be sorted by this number of bytes of their title.
@@ -318,7 +319,18 @@ pub(crate) fn document(
         for key in keys {
             document.add_text(fields.sku, key);
         }
-        document.add_u64(fields.stock_key, key(variant.sku.as_str()));
+    }
+    let indexed = content.variants.iter().map(|variant| IndexedVariant {
+        stock_key: key(variant.sku.as_str()),
+        prices: currencies.prices(content, variant),
+        options: variant
+            .options
+            .iter()
+            .map(|option| values.option(&option.name, &option.value).into())
+            .collect(),
+    });
+    for value in variants::encode(&indexed.collect::<Vec<_>>()) {
+        document.add_u64(fields.stock_key, value);
     }
     for number in values
         .with_parents(leaf)

@@ -31,6 +31,7 @@ use super::{
     prices::Currencies,
     schema::{Fields, IndexedProduct, extras_key},
     synonyms::Synonyms,
+    variants::{self, IndexedVariant},
 };
 
 /// A merge can end between the reads of the segments and of their list.
@@ -52,8 +53,8 @@ pub(crate) struct Columns {
     pub(crate) leaf: Numbers,
     pub(crate) brand: Numbers,
     pub(crate) option: Option<Column<u64>>,
-    /// A key for each SKU in [`crate::stock::Stock`].
-    pub(crate) stock_key: Option<Column<u64>>,
+    /// See [`super::variants`].
+    stock_key: Option<Column<u64>>,
     pub(crate) title: Option<StrColumn>,
 }
 
@@ -84,6 +85,15 @@ impl Columns {
             Some(prices.values.get_val(row))
         });
         other.unwrap_or_else(|| self.price.get_val(document))
+    }
+
+    pub(crate) fn stock_keys(&self, document: DocId) -> impl Iterator<Item = u64> {
+        variants::stock_keys(self.stock_key.as_ref(), document)
+    }
+
+    /// Empty for a product with one variant.
+    pub(crate) fn variants(&self, document: DocId) -> Vec<IndexedVariant> {
+        variants::of(self.stock_key.as_ref(), document)
     }
 
     /// Reads the prices of a block of documents.
@@ -134,8 +144,8 @@ pub struct CommitState {
 /// lacked the extras and the time of the last change, and had texts of any length. Version 1 had
 /// words only as they stand between spaces. Version 2 had only the products' own prices.
 /// Version 3 split compounds only in the language of their text. Version 4 lacked the SKUs as the
-/// feed shortens them.
-pub(crate) const CONTENT: u32 = 5;
+/// feed shortens them. Version 5 lacked the prices and options of each variant.
+pub(crate) const CONTENT: u32 = 6;
 
 impl CommitState {
     /// The merchant's order of a category. Lower positions come first.

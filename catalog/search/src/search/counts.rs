@@ -1,6 +1,7 @@
 //! Counts the matches of a search by facet value.
 
 use std::{
+    collections::BTreeSet,
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -13,7 +14,7 @@ use tantivy::{
 
 use super::filter::Filter;
 use crate::{
-    documents::{Columns, Counts, Snapshot},
+    documents::{Columns, Counts, Snapshot, variants::IndexedVariant},
     stock::Availability,
 };
 
@@ -91,7 +92,13 @@ impl Counts {
             found.iter().for_each(|value| self.count(*value));
             self.options = found;
         }
-        columns.read_prices(filter.price_place(), kept, values);
+        if filter.variant_filters() > 0 {
+            for (document, number) in kept.iter().zip(numbers) {
+                let all = columns.variants(*document);
+                self.remove_other_variants(&all, filter, stock, stock.has_units(*number));
+            }
+        }
+        filter.read_prices(columns, stock, kept, values);
         for price in values.iter().copied() {
             let (min, max) = self.price.unwrap_or((price, price));
             self.price = Some((min.min(price), max.max(price)));
@@ -101,6 +108,33 @@ impl Counts {
             values.iter().for_each(|tenths| {
                 self.ratings[usize::try_from(tenths / 10).unwrap_or_default().min(5)] += 1
             });
+        }
+    }
+
+    /// Takes back what a product has counted only for variants that do not meet the filters.
+    fn remove_other_variants(
+        &mut self,
+        all: &[IndexedVariant],
+        filter: &Filter,
+        stock: &Availability,
+        has_units: bool,
+    ) {
+        let (accepted, others): (Vec<_>, Vec<_>) = all
+            .iter()
+            .partition(|variant| filter.accepts(variant, stock));
+        let in_stock = |variant: &&IndexedVariant| stock.variant_has_units(variant.stock_key);
+        if has_units && !others.is_empty() && !accepted.iter().any(in_stock) {
+            self.available = self.available.saturating_sub(1);
+        }
+        let options = |variants: Vec<&IndexedVariant>| -> BTreeSet<u64> {
+            let values = variants.into_iter().flat_map(|variant| &variant.options);
+            values.copied().collect()
+        };
+        for value in options(others).difference(&options(accepted)) {
+            let value = usize::try_from(*value).ok();
+            if let Some(count) = value.and_then(|value| self.values.get_mut(value)) {
+                *count = count.saturating_sub(1);
+            }
         }
     }
 

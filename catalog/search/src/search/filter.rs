@@ -1,16 +1,16 @@
 //! The filters of a search. The index applies categories, brands and options; the rest is compared
-//! for each match.
+//! for each match. One variant must meet all filters on options, price and stock.
 
 use storefront_types::Currency;
 use tantivy::{
-    DocId, Term,
+    DocAddress, DocId, Term,
     query::{Query, TermQuery},
     schema::IndexRecordOption,
 };
 
 use super::{request::ProductsQuery, text_query::all};
 use crate::{
-    documents::{Columns, FacetValue, Snapshot},
+    documents::{Columns, FacetValue, IndexedProduct, Snapshot, variants::IndexedVariant},
     stock::Availability,
 };
 
@@ -112,11 +112,6 @@ impl Filter {
         }
     }
 
-    /// Where the documents have the prices by which the list is filtered and sorted.
-    pub(crate) fn price_place(&self) -> usize {
-        self.price_place
-    }
-
     /// Categories that the shopper selected.
     pub(crate) fn categories(&self) -> &[u32] {
         self.groups
@@ -179,14 +174,94 @@ impl Filter {
         stock: &Availability,
     ) -> bool {
         number > 0
-            && self.price.is_none_or(|(min, max)| {
-                (min..=max).contains(&columns.price(self.price_place, document))
-            })
             && self
                 .min_rating
                 .is_none_or(|min| columns.rating.get_val(document) >= min)
             && self
                 .available
                 .is_none_or(|available| stock.has_units(number) == available)
+            && self.has_variant(columns, document, stock)
+    }
+
+    fn has_variant(&self, columns: &Columns, document: DocId, stock: &Availability) -> bool {
+        // The index and the bitmap know whether a variant meets a single filter.
+        if self.price.is_none() && self.variant_filters() < 2 {
+            return true;
+        }
+        match &columns.variants(document)[..] {
+            [] => self.accepts_price(columns.price(self.price_place, document)),
+            all => all.iter().any(|variant| self.accepts(variant, stock)),
+        }
+    }
+
+    fn accepts_price(&self, price: u64) -> bool {
+        self.price
+            .is_none_or(|(min, max)| (min..=max).contains(&price))
+    }
+
+    fn options(&self) -> impl Iterator<Item = &[u32]> {
+        let groups = self.groups.iter();
+        let options = groups.filter(|(facet, _)| matches!(facet, Facet::Option(_)));
+        options.map(|(_, values)| &values[..])
+    }
+
+    /// The number of filters that tell the variants of a product apart.
+    pub(crate) fn variant_filters(&self) -> usize {
+        self.options().count()
+            + usize::from(self.price.is_some())
+            + usize::from(self.available == Some(true))
+    }
+
+    pub(crate) fn accepts(&self, variant: &IndexedVariant, stock: &Availability) -> bool {
+        let has = |value: &u32| variant.options.contains(&u64::from(*value));
+        self.options().all(|values| values.iter().any(has))
+            && self.accepts_price(variant.price(self.price_place))
+            && (self.available != Some(true) || stock.variant_has_units(variant.stock_key))
+    }
+
+    /// Reads the prices that the list shows: those of the cheapest variants that meet the filters.
+    pub(crate) fn read_prices(
+        &self,
+        columns: &Columns,
+        stock: &Availability,
+        documents: &[DocId],
+        prices: &mut [u64],
+    ) {
+        columns.read_prices(self.price_place, documents, prices);
+        if self.variant_filters() == 0 {
+            return;
+        }
+        for (document, price) in documents.iter().zip(prices) {
+            let all = columns.variants(*document);
+            let accepted = all.iter().filter(|variant| self.accepts(variant, stock));
+            let lowest = accepted
+                .map(|variant| variant.price(self.price_place))
+                .min();
+            *price = lowest.unwrap_or(*price);
+        }
+    }
+
+    /// Returns a product with only the variants that meet the filters.
+    pub(crate) fn product(
+        &self,
+        snapshot: &Snapshot,
+        stock: &Availability,
+        address: DocAddress,
+    ) -> Option<IndexedProduct> {
+        let mut product = snapshot.product(address)?;
+        let all = snapshot
+            .columns
+            .get(address.segment_ord as usize)?
+            .variants(address.doc_id);
+        let accepted: Vec<bool> = all.iter().map(|one| self.accepts(one, stock)).collect();
+        // The last one may have sold out during the search.
+        if accepted.contains(&true) {
+            let mut accepted = accepted.into_iter();
+            product
+                .content
+                .variants
+                .retain(|_| accepted.next().unwrap_or(true));
+        }
+        Some(product)
     }
 }

@@ -88,7 +88,7 @@ pub(crate) fn page(
         let found = match sort {
             Sort::Relevance => first_in_order(&*weight, segment, columns, &start, matches, limit)?,
             _ => {
-                let order = (sort, filter.price_place());
+                let order = (sort, filter, stock);
                 smallest(&*weight, segment, (columns, order), &start, matches, limit)?
             }
         };
@@ -152,7 +152,7 @@ fn first_in_order(
 fn smallest(
     weight: &dyn Weight,
     segment: &SegmentReader,
-    (columns, order): (&Columns, (Sort, usize)),
+    (columns, order): (&Columns, (Sort, &Filter, &Availability)),
     start: &Start,
     matches: impl Fn(DocId, u64) -> bool,
     limit: usize,
@@ -185,17 +185,17 @@ fn smallest(
 }
 
 /// Reads the keys by which documents are sorted, ascending. Titles use their order in the segment's
-/// dictionary, and prices have the place of their currency.
+/// dictionary.
 fn read_keys(
     columns: &Columns,
-    (sort, price_place): (Sort, usize),
+    (sort, filter, stock): (Sort, &Filter, &Availability),
     documents: &[DocId],
     numbers: &[u64],
     keys: &mut [u64],
 ) {
     match sort {
         Sort::Relevance => columns.rank.get_vals(documents, keys),
-        Sort::PriceAsc | Sort::PriceDesc => columns.read_prices(price_place, documents, keys),
+        Sort::PriceAsc | Sort::PriceDesc => filter.read_prices(columns, stock, documents, keys),
         Sort::Newest => keys.copy_from_slice(numbers),
         Sort::Rating => columns.rating.get_vals(documents, keys),
         Sort::Title => {

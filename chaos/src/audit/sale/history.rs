@@ -64,15 +64,16 @@ fn replay(record: &Record, line: &Line) -> LineState {
     for (_, change) in &record.transitions {
         let named = change.lines.iter().find(|units| units.sku == line.sku);
         let units = named.map_or(0, |units| units.quantity);
+        let restocks = change.restock != Some(false) || line.supply != Supply::Other;
         match change.kind {
             ChangeKind::Provided => state.provided += units,
             // Only an order without parcels ends this way.
             ChangeKind::Cancelled => {
-                state.to_restock += line.quantity - state.cancelled;
+                state.to_restock += i64::from(restocks) * (line.quantity - state.cancelled);
                 state.cancelled = line.quantity;
             }
             ChangeKind::CancelledInPart => {
-                state.to_restock += units;
+                state.to_restock += i64::from(restocks) * units;
                 state.cancelled += units;
             }
             ChangeKind::Returned => {

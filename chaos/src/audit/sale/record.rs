@@ -144,6 +144,7 @@ pub(super) struct Line {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Supply {
+    Download,
     LicenceKey,
     GiftCard,
     #[default]
@@ -182,6 +183,8 @@ pub(super) struct Change {
     pub(super) refund: i64,
     /// Money that staff recorded.
     pub(super) amount: Option<i64>,
+    /// `false`: the cancelled goods are written off.
+    pub(super) restock: Option<bool>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]

@@ -31,7 +31,9 @@ mod regions;
 mod released_answers;
 mod released_shop;
 mod reviews;
+mod shelves;
 mod sign_in;
+mod true_pages;
 mod visits;
 mod ways_to_pay;
 

@@ -11,7 +11,7 @@ use storefront_types::{CallContext, Problem};
 use tokio::time::timeout;
 
 use super::{Called, ClientError, InventoryClient, not_executed, request, view::LeaderView};
-use crate::{ClusterView, LEADER_HEADER, Outcome, Refusal, TERM_HEADER, paths};
+use crate::{ClusterView, LEADER_HEADER, Outcome, PREFER_HEADER, Refusal, TERM_HEADER, paths};
 
 /// Time limit of one attempt. A node answers a proposal within 4 s.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(4_500);
@@ -262,10 +262,15 @@ impl InventoryClient {
         limit: Duration,
     ) -> Attempt {
         // Ignore an invalid address, because another one may be valid.
-        let Ok(request) = request(context, address, path, body) else {
+        let Ok(mut request) = request(context, address, path, body) else {
             self.members.failed(address);
             return Attempt::NotExecuted;
         };
+        if let Some(preference) = &self.preference {
+            request
+                .headers_mut()
+                .insert(PREFER_HEADER, preference.clone());
+        }
         timeout(limit, self.exchange(address, request))
             .await
             .unwrap_or_else(|_| {

@@ -28,7 +28,10 @@ pub(crate) struct Api {
 }
 
 fn takes_stock(command: &Command) -> bool {
-    matches!(command, Command::Reserve { .. } | Command::Purchase { .. })
+    matches!(
+        command,
+        Command::Reserve { .. } | Command::Purchase { .. } | Command::Sell { .. }
+    )
 }
 
 impl Api {

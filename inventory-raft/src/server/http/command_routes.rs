@@ -6,22 +6,22 @@ use axum::{
     extract::{Path, State},
     response::Response,
 };
-use http::StatusCode;
+use http::{HeaderMap, StatusCode};
 use inventory_api::{
-    AcknowledgeRequest, AdjustRequest, BatchRequest, BatchResponse, CommandRequest, CountRequest,
-    ExtendRequest, InAdvanceRequest, LineRequest, MAX_BATCH_COMMANDS, MAX_LINES, MAX_TTL_MS,
-    MIN_TTL_MS, MoveRequest, Outcome, PurchaseRequest, ReceiveRequest, Refusal, ReservationCommand,
-    ReserveRequest,
+    AcknowledgeRequest, AdjustRequest, BatchRequest, BatchResponse, CommandRequest, CorrectRequest,
+    CountRequest, ExtendRequest, InAdvanceRequest, LineRequest, MAX_BATCH_COMMANDS, MAX_LINES,
+    MAX_TTL_MS, MIN_TTL_MS, MoveRequest, Outcome, PREFER_HEADER, PurchaseRequest, ReceiveRequest,
+    Refusal, ReservationCommand, ReserveRequest, parse_preference,
 };
 use storefront_service::{JsonText, ProblemResponse, StrictJson, parse_json};
-use storefront_types::{Problem, ProblemType, ReservationId};
+use storefront_types::{LocationId, Problem, ProblemType, ReservationId};
 use tokio::sync::Semaphore;
 use utoipa_axum::{router::OpenApiRouter, routes};
 use uuid::Uuid;
 
 use super::{api::Api, convert, error};
 use crate::{
-    ledger::{Command, KEEPING_SET, Line},
+    ledger::{Command, KEEPING_SET, Line, SHELF_SET},
     storage::limits::{MAX_BATCH_BODY_BYTES, MAX_COMMAND_BODY_BYTES},
 };
 
@@ -42,8 +42,34 @@ pub(super) fn routes() -> OpenApiRouter<Arc<Api>> {
         .routes(routes!(batch))
 }
 
-pub(super) async fn run(api: &Api, status: StatusCode, request: CommandRequest) -> Answer {
+async fn run(api: &Api, status: StatusCode, request: CommandRequest) -> Answer {
     Ok(api.run_command(status, command(request)?).await)
+}
+
+/// The locations that a request prefers. A cluster with an older member knows no preferences.
+struct Preference(Option<Vec<LocationId>>);
+
+impl Preference {
+    fn of(api: &Api, headers: &HeaderMap) -> Self {
+        let header = headers
+            .get(PREFER_HEADER)
+            .and_then(|value| value.to_str().ok());
+        let preferred = header.and_then(parse_preference);
+        Self(preferred.filter(|_| api.node.check_known(SHELF_SET).is_ok()))
+    }
+
+    fn apply(&self, command: Command) -> Command {
+        match &self.0 {
+            Some(preferred) => command.preferring(preferred),
+            None => command,
+        }
+    }
+}
+
+/// Runs a reservation or a purchase.
+pub(super) async fn sell(api: &Api, headers: &HeaderMap, request: CommandRequest) -> Answer {
+    let command = Preference::of(api, headers).apply(command(request)?);
+    Ok(api.run_command(StatusCode::CREATED, command).await)
 }
 
 fn invalid(name: &str, reason: String) -> ProblemResponse {
@@ -136,6 +162,12 @@ fn command(request: CommandRequest) -> Parsed<Command> {
             location: of.location,
             units: of.units,
         },
+        CommandRequest::Correct(of) => Command::Correct {
+            id: of.id,
+            sku: of.sku,
+            location: of.location,
+            correction: of.correction,
+        },
         CommandRequest::Count(of) => Command::Count {
             id: of.id,
             sku: of.sku,
@@ -149,15 +181,23 @@ fn command(request: CommandRequest) -> Parsed<Command> {
 /// Reserves stock for a limited time: all lines, or none.
 #[utoipa::path(post, path = inventory_api::paths::RESERVATIONS, request_body = ReserveRequest,
     responses((status = 201, body = Outcome), (status = 409, body = Refusal)))]
-async fn reserve(State(api): State<Arc<Api>>, StrictJson(body): Body<ReserveRequest>) -> Answer {
-    run(&api, StatusCode::CREATED, CommandRequest::Reserve(body)).await
+async fn reserve(
+    State(api): State<Arc<Api>>,
+    headers: HeaderMap,
+    StrictJson(body): Body<ReserveRequest>,
+) -> Answer {
+    sell(&api, &headers, CommandRequest::Reserve(body)).await
 }
 
 /// Reserves and confirms stock in one command.
 #[utoipa::path(post, path = inventory_api::paths::PURCHASES, request_body = PurchaseRequest,
     responses((status = 201, body = Outcome), (status = 409, body = Refusal)))]
-async fn purchase(State(api): State<Arc<Api>>, StrictJson(body): Body<PurchaseRequest>) -> Answer {
-    run(&api, StatusCode::CREATED, CommandRequest::Purchase(body)).await
+async fn purchase(
+    State(api): State<Arc<Api>>,
+    headers: HeaderMap,
+    StrictJson(body): Body<PurchaseRequest>,
+) -> Answer {
+    sell(&api, &headers, CommandRequest::Purchase(body)).await
 }
 
 /// Confirms a reservation, so that it no longer expires.
@@ -259,13 +299,21 @@ async fn in_advance(
     run(&api, StatusCode::OK, CommandRequest::InAdvance(body)).await
 }
 
+/// Corrects the units of a location, and remembers the reserved and sold units that are missing.
+#[utoipa::path(post, path = inventory_api::paths::CORRECT, request_body = CorrectRequest,
+    responses((status = 200, body = Outcome), (status = 409, body = Refusal)))]
+async fn correct(State(api): State<Arc<Api>>, StrictJson(body): Body<CorrectRequest>) -> Answer {
+    run(&api, StatusCode::OK, CommandRequest::Correct(body)).await
+}
+
 /// Runs many commands in order. Each has its own outcome.
 #[utoipa::path(post, path = inventory_api::paths::BATCH, request_body = BatchRequest, responses((status = 200, body = BatchResponse)))]
 async fn batch(
     State(api): State<Arc<Api>>,
+    headers: HeaderMap,
     JsonText(text): JsonText<MAX_BATCH_BODY_BYTES>,
 ) -> Answer {
-    run_batch(text, &api, false).await
+    run_batch(text, &api, Preference::of(&api, &headers), false).await
 }
 
 /// The same for `orders reconcile`, which sells lost orders again before anybody else may buy.
@@ -273,12 +321,17 @@ pub(super) async fn reconcile_batch(
     State(api): State<Arc<Api>>,
     JsonText(text): JsonText<MAX_BATCH_BODY_BYTES>,
 ) -> Answer {
-    run_batch(text, &api, true).await
+    run_batch(text, &api, Preference(None), true).await
 }
 
-async fn run_batch(text: bytes::Bytes, api: &Api, reconciles: bool) -> Answer {
+async fn run_batch(
+    text: bytes::Bytes,
+    api: &Api,
+    preference: Preference,
+    reconciles: bool,
+) -> Answer {
     // The JSON of a batch takes milliseconds. Meanwhile, this thread could answer no peer.
-    let (ids, commands) = on_other_thread(move || commands_of(&text)).await?;
+    let (ids, commands) = on_other_thread(move || commands_of(&text, &preference)).await?;
     let view = api.node.view();
     let submitted = match reconciles {
         true => api.submit_even_if_restored(commands, &view).await,
@@ -313,13 +366,16 @@ async fn on_other_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 's
     }
 }
 
-fn commands_of(text: &[u8]) -> Result<(Vec<Uuid>, Vec<Command>), ProblemResponse> {
+fn commands_of(
+    text: &[u8],
+    preference: &Preference,
+) -> Result<(Vec<Uuid>, Vec<Command>), ProblemResponse> {
     let BatchRequest { commands } = parse_json(text)?;
     if commands.is_empty() || commands.len() > MAX_BATCH_COMMANDS {
         return Err(too_many("commands"));
     }
     let with_id = |request| {
-        let command = command(request)?;
+        let command = preference.apply(command(request)?);
         Ok((command.id().unwrap_or_default(), command))
     };
     commands.into_iter().map(with_id).collect()

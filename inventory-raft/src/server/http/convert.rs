@@ -40,7 +40,14 @@ pub(super) fn level(location: &LocationId, of: Level) -> StockAt {
 }
 
 pub(super) fn stock(sku: &Sku, of: &SkuStock, log_index: u64, as_of: OffsetDateTime) -> Stock {
-    let at = of.at.iter().map(|(location, of)| level(location, *of));
+    let mut kept_back = of.at.total_shortfall();
+    let at = of.at.iter().map(|(location, of)| {
+        let mut level = level(location, *of);
+        let here = kept_back.min(level.available);
+        kept_back -= here;
+        level.available -= here;
+        level
+    });
     let units = of.at.in_advance;
     let in_advance = SoldInAdvance {
         units,

@@ -88,11 +88,11 @@ async fn answer(api: Arc<Api>, path: FastPath, head: Parts, body: Incoming) -> R
     let context = context_of(&head.headers);
     match path {
         FastPath::Purchase => {
-            let work = pin!(command(&api, body, CommandRequest::Purchase));
+            let work = pin!(command(&api, &head.headers, body, CommandRequest::Purchase));
             observed(&head.method, paths::PURCHASES, context, work).await
         }
         FastPath::Reserve => {
-            let work = pin!(command(&api, body, CommandRequest::Reserve));
+            let work = pin!(command(&api, &head.headers, body, CommandRequest::Reserve));
             observed(&head.method, paths::RESERVATIONS, context, work).await
         }
         FastPath::Stock(sku) => {
@@ -108,6 +108,7 @@ async fn answer(api: Arc<Api>, path: FastPath, head: Parts, body: Incoming) -> R
 
 async fn command<T: DeserializeOwned>(
     api: &Api,
+    headers: &HeaderMap,
     body: Incoming,
     of: fn(T) -> CommandRequest,
 ) -> Response<Body> {
@@ -119,7 +120,7 @@ async fn command<T: DeserializeOwned>(
     // Do not keep the text while the command waits.
     let parsed = parse_json(&body.to_bytes());
     let answered = match parsed {
-        Ok(request) => command_routes::run(api, http::StatusCode::CREATED, of(request)).await,
+        Ok(request) => command_routes::sell(api, headers, of(request)).await,
         Err(refusal) => Err(refusal),
     };
     answered.unwrap_or_else(IntoResponse::into_response)

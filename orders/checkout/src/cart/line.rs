@@ -24,6 +24,10 @@ pub struct CartLine {
 }
 
 impl CartLine {
+    pub(crate) fn allows_backorder(&self) -> bool {
+        self.attributes.supply == Supply::OnOrder
+    }
+
     /// Returns whether the shopper has no right to withdraw from the purchase, or loses it by opening
     /// the goods.
     pub(crate) fn lacks_withdrawal(&self) -> bool {

@@ -521,6 +521,7 @@ impl CartRecord {
         let mut currencies = BTreeSet::new();
         for line in self.lines.clone() {
             let no_withdrawal = line.lacks_withdrawal();
+            let allows_backorder = line.allows_backorder();
             let CartLine {
                 sku,
                 title,
@@ -548,6 +549,8 @@ impl CartRecord {
                 quantity,
                 unit_price: price,
                 no_withdrawal,
+                allows_backorder,
+                backordered: 0,
             });
         }
         if currencies.len() > 1 {

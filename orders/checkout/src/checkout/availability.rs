@@ -1,4 +1,4 @@
-//! Tells the shopper about missing stock before the checkout.
+//! Tells the shopper about missing stock and backorders before the checkout.
 
 use futures_util::StreamExt;
 use orders_api::{Cart, CartChange, CartLine};
@@ -14,25 +14,23 @@ impl Checkouts {
         let own = &self.quotes.own;
         let settings = self.quotes.settings.get().await;
         let settings = settings.as_deref();
-        let available = |line: CartLine| async move {
+        let read = |line: CartLine| async move {
             let stock = own.stock(&*self.services.inventory, &self.services.context, &line.sku);
-            let available = own.available(&stock.await.ok()?);
-            let most = settings.and_then(|settings| settings.most_units(&line.sku));
-            Some((
-                line,
-                most.map_or(available, |most| available.min(most.into())),
-            ))
+            stock.await.ok()
         };
-        let lines = cart.lines.clone();
-        let looks = futures_util::stream::iter(lines)
-            .map(available)
+        let reads = futures_util::stream::iter(cart.lines.clone())
+            .map(read)
             .buffered(AT_ONCE);
-        let seen = tokio::time::timeout(
-            own.timeout(),
-            looks.filter_map(std::future::ready).collect::<Vec<_>>(),
-        );
-        cart.changes
-            .extend(seen.await.unwrap_or_default().into_iter().filter_map(short));
+        let stocks = tokio::time::timeout(own.timeout(), reads.collect::<Vec<_>>()).await;
+        for (line, stock) in cart.lines.iter_mut().zip(stocks.unwrap_or_default()) {
+            let Some(stock) = stock else { continue };
+            let most = settings.and_then(|settings| settings.most_units(&line.sku));
+            let available = own.available(&stock).min(most.map_or(u64::MAX, u64::from));
+            cart.changes.extend(short((line.clone(), available)));
+            if line.allows_backorder {
+                line.backordered = own.backordered(&stock, line.quantity);
+            }
+        }
         cart
     }
 }

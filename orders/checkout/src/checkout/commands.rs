@@ -1,7 +1,7 @@
 //! Sends the commands of checkouts to the inventory. Those that wait at the same time share a
 //! request, and each keeps its own id and outcome.
 
-use std::{sync::Arc, time::Duration};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use async_trait::async_trait;
 use inventory_api::{
@@ -9,7 +9,7 @@ use inventory_api::{
     Reservation, ReservationCommand, Stock,
 };
 use orders_db::{Batcher, DatabaseError, Timing};
-use storefront_types::{CallContext, ReservationId, Sku};
+use storefront_types::{CallContext, LocationId, ReservationId, Sku};
 
 use crate::ports::{Command, Inventory};
 
@@ -68,7 +68,7 @@ impl Inventory for Commands {
     async fn send(&self, context: &CallContext, command: Command) -> Called {
         let context = context.clone();
         let batcher = match command {
-            Command::Purchase(_) | Command::Reserve(_) => &self.purchases,
+            Command::Purchase(..) | Command::Reserve(..) => &self.purchases,
             Command::Confirm(_) => &self.confirmations,
         };
         let sent = batcher.load_within(Call { context, command }, PATIENCE);
@@ -114,9 +114,36 @@ impl Inventory for Commands {
     }
 }
 
+/// A request has one preference, so each gets a request of its own. Most calls of a region have the same.
 async fn send_all(inventory: &InventoryClient, calls: &[Call]) -> Vec<Called> {
+    let mut groups: BTreeMap<&[LocationId], Vec<usize>> = BTreeMap::new();
+    for (nth, call) in calls.iter().enumerate() {
+        let preferred = match &call.command {
+            Command::Purchase(_, preferred) | Command::Reserve(_, preferred) => &preferred[..],
+            Command::Confirm(_) => &[],
+        };
+        groups.entry(preferred).or_default().push(nth);
+    }
+    let mut requests = Vec::with_capacity(groups.len());
+    for (preferred, positions) in groups {
+        requests.push(async move {
+            let group: Vec<&Call> = positions.iter().map(|nth| &calls[*nth]).collect();
+            let outcomes = send_together(&inventory.clone().preferring(preferred), &group).await;
+            positions.into_iter().zip(outcomes).collect::<Vec<_>>()
+        });
+    }
+    let mut outcomes: Vec<_> = futures_util::future::join_all(requests)
+        .await
+        .into_iter()
+        .flatten()
+        .collect();
+    outcomes.sort_by_key(|(nth, _)| *nth);
+    outcomes.into_iter().map(|(_, outcome)| outcome).collect()
+}
+
+async fn send_together(inventory: &InventoryClient, calls: &[&Call]) -> Vec<Called> {
     if let [first, _, ..] = calls {
-        let commands = calls.iter().map(in_batch).collect();
+        let commands = calls.iter().copied().map(in_batch).collect();
         let request = BatchRequest { commands };
         match inventory.batch(&first.context, &request).await {
             Ok(outcomes) if outcomes.len() == calls.len() => {
@@ -140,14 +167,14 @@ async fn send_all(inventory: &InventoryClient, calls: &[Call]) -> Vec<Called> {
     futures_util::future::join_all(alone).await
 }
 
-fn each(calls: &[Call], error: impl Fn() -> ClientError) -> Vec<Called> {
+fn each(calls: &[&Call], error: impl Fn() -> ClientError) -> Vec<Called> {
     calls.iter().map(|_| Err(error())).collect()
 }
 
 fn in_batch(call: &Call) -> CommandRequest {
     match call.command.clone() {
-        Command::Purchase(request) => CommandRequest::Purchase(request),
-        Command::Reserve(request) => CommandRequest::Reserve(request),
+        Command::Purchase(request, _) => CommandRequest::Purchase(request),
+        Command::Reserve(request, _) => CommandRequest::Reserve(request),
         Command::Confirm(id) => CommandRequest::Confirm(ReservationCommand { id }),
     }
 }
@@ -155,8 +182,8 @@ fn in_batch(call: &Call) -> CommandRequest {
 async fn send_alone(inventory: &InventoryClient, call: &Call) -> Called {
     let context = &call.context;
     match &call.command {
-        Command::Purchase(request) => inventory.purchase(context, request).await,
-        Command::Reserve(request) => inventory.reserve(context, request).await,
+        Command::Purchase(request, _) => inventory.purchase(context, request).await,
+        Command::Reserve(request, _) => inventory.reserve(context, request).await,
         Command::Confirm(id) => inventory.confirm(context, *id).await,
     }
 }

@@ -51,7 +51,18 @@ impl OwnUnits {
     }
 
     pub fn available(&self, stock: &Stock) -> u64 {
-        let held = self.0.as_ref().and_then(|units| units.get(&stock.sku));
-        stock.available() + u64::from(held.copied().unwrap_or(0))
+        stock.available() + self.held(&stock.sku)
+    }
+
+    /// Those of the `wanted` units that the shop does not have yet.
+    pub(crate) fn backordered(&self, stock: &Stock, wanted: u32) -> u32 {
+        let taken = stock.locations.iter().map(|at| at.reserved + at.missing);
+        let free = (stock.on_hand() + self.held(&stock.sku)).saturating_sub(taken.sum());
+        wanted.saturating_sub(u32::try_from(free).unwrap_or(u32::MAX))
+    }
+
+    fn held(&self, sku: &Sku) -> u64 {
+        let held = self.0.as_ref().and_then(|units| units.get(sku));
+        held.copied().unwrap_or(0).into()
     }
 }

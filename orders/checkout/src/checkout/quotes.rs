@@ -160,6 +160,7 @@ impl Quotes {
             redeemed,
             sellers,
             no_withdrawal,
+            backordered: self.backordered(context, cart).await,
             language: None,
             via: None,
             quote,
@@ -197,6 +198,20 @@ impl Quotes {
             .iter()
             .find(|why| why.subject == Subject::Discount(id.clone()))?;
         (!matches!(why.result, DiscountReason::Applied { .. })).then(|| why.result.clone())
+    }
+
+    /// Leaves out a line whose stock is not known.
+    async fn backordered(&self, context: &CallContext, cart: &CartRecord) -> BTreeMap<Sku, u32> {
+        let mut reads = Vec::new();
+        for line in cart.lines.iter().filter(|line| line.allows_backorder()) {
+            reads.push(async move {
+                let stock = self.own.stock(&*self.inventory, context, &line.sku).await;
+                let units = self.own.backordered(&stock.ok()?, line.quantity);
+                (units > 0).then(|| (line.sku.clone(), units))
+            });
+        }
+        let found = futures_util::future::join_all(reads).await;
+        found.into_iter().flatten().collect()
     }
 
     /// The remaining uses or balance, with what the cart holds.
@@ -268,8 +283,9 @@ fn arrange(
 
 /// The same cart at the same price has the same quote id, in every region and at any time.
 pub(super) fn id_of(cart: OrderId, priced: &Priced) -> String {
-    // The checkout adds these to the quote.
+    // The checkout adds the language and the platform, and each sale changes the stock.
     let priced = Priced {
+        backordered: BTreeMap::new(),
         language: None,
         via: None,
         ..priced.clone()
@@ -350,6 +366,7 @@ pub(super) fn shown(
         quantity: line.quantity,
         unit_price: money(line.unit_price),
         amount: money(line.amount),
+        backordered: priced.backordered_units(&line.sku),
         no_withdrawal: cart
             .line_of(&line.sku)
             .is_some_and(CartLine::lacks_withdrawal),

@@ -7,6 +7,7 @@ use orders_records::{AcceptedOrder, NewOrder, PaymentChoice};
 use storefront_types::{IdempotencyKey, OrderId};
 
 use super::{
+    LiveServices,
     checkouts::{Bought, Checkouts, Found, NotBought},
     hold::is_retry,
     price::Accepted,
@@ -62,7 +63,7 @@ impl Checkouts {
             && is_retry((owner, key, request), &cart, held)
             && !self.quotes.has_blocked_card(&held.priced).await
         {
-            let result = purchase(&self.services, &earlier, held).await;
+            let result = self.purchase(owner, &earlier, held).await;
             return self.finish(owner, request, &cart, result).await;
         }
         self.confirm(owner, key.cloned(), request, cart, earlier)
@@ -117,9 +118,22 @@ impl Checkouts {
             // An earlier request may have bought the cart, and its own units count against it.
             return self.bought_before(owner, cart.id).await.ok_or(held);
         }
-        let result = purchase(&self.services, &earlier, &order).await;
+        let result = self.purchase(owner, &earlier, &order).await;
         self.follow_unpaid(earlier.id(), &order, &result).await;
         self.finish(owner, request, &cart, result).await
+    }
+
+    /// Buys from the locations that the merchant prefers, and otherwise from the shopper's region.
+    async fn purchase(&self, owner: &Owner, earlier: &Attempts, order: &AcceptedOrder) -> Purchase {
+        let settings = self.quotes.settings.get().await;
+        let country = order.address.country.parse().ok();
+        let named = settings.map(|settings| settings.locations(&order.priced.quote, country));
+        let region = owner.home.as_str().parse().ok();
+        let services = LiveServices {
+            preferred: named.into_iter().flatten().chain(region).collect(),
+            ..self.services.clone()
+        };
+        purchase(&services, earlier, order).await
     }
 
     async fn check_limits(&self, cart: &CartRecord) -> Result<(), NotBought> {

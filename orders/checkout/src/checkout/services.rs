@@ -2,11 +2,13 @@
 
 use std::{sync::Arc, time::Duration};
 
+use catalog_api::Supply;
 use inventory_api::{
     ClientError, LineRequest, Outcome, OutcomeCode, PurchaseRequest, Reservation, ReserveRequest,
 };
 use orders_api::MAX_CART_LINES;
 use orders_payments::{Authorisation, Charge, Found, PaymentState, Payments};
+use orders_pricing::virtual_location;
 use orders_records::AcceptedOrder;
 use storefront_types::{CallContext, OrderId, Quantity, ReservationId, Sku};
 use time::OffsetDateTime;
@@ -15,7 +17,7 @@ use super::purchase::Services;
 use crate::{
     cart::{Holder, Holds, TooMuchHeld},
     hold_contacts::UnsavedContacts,
-    ports::{Command, Inventory},
+    ports::{Command, Inventory, Preferred},
 };
 
 /// Nobody sells this SKU. See [`Services::close`].
@@ -42,6 +44,7 @@ pub struct LiveServices {
     pub contacts: UnsavedContacts,
     /// A pseudonym of the shopper's network address, if the edge sent one.
     pub network: Option<Arc<str>>,
+    pub preferred: Preferred,
 }
 
 /// The inventory compares a repeated purchase with the first one, so the lines are sorted.
@@ -58,6 +61,18 @@ pub fn purchase_lines(units: impl IntoIterator<Item = (Sku, u32)>) -> Vec<LineRe
     let mut lines = Vec::with_capacity(MAX_CART_LINES);
     lines.extend(units.into_iter().filter_map(line));
     lines.sort_by(|a: &LineRequest, b| a.sku.cmp(&b.sku));
+    lines
+}
+
+/// Only keys count for a line of licence keys, whatever units its SKU had as another kind of goods.
+fn lines_of(order: &AcceptedOrder) -> Vec<LineRequest> {
+    let mut lines = purchase_lines(order.taken());
+    let keys = order.priced.quote.lines.iter();
+    for key in keys.filter(|line| line.supply == Supply::LicenceKey) {
+        for line in lines.iter_mut().filter(|line| line.sku == key.sku) {
+            line.locations.extend(virtual_location());
+        }
+    }
     lines
 }
 
@@ -103,10 +118,12 @@ impl Services for LiveServices {
     async fn purchase(&self, id: OrderId, order: &AcceptedOrder) -> Result<Outcome, ClientError> {
         let request = PurchaseRequest {
             id: id.into(),
-            lines: purchase_lines(order.taken()),
+            lines: lines_of(order),
             memo: order.encode(),
         };
-        let outcome = self.send(Command::Purchase(request)).await;
+        let outcome = self
+            .send(Command::Purchase(request, self.preferred.clone()))
+            .await;
         orders_db::fault::after("purchase");
         outcome
     }
@@ -126,11 +143,13 @@ impl Services for LiveServices {
         let memo = order.encode();
         let request = ReserveRequest {
             id: id.into(),
-            lines: purchase_lines(order.taken()),
+            lines: lines_of(order),
             ttl_ms,
             memo,
         };
-        let outcome = self.send(Command::Reserve(request)).await;
+        let outcome = self
+            .send(Command::Reserve(request, self.preferred.clone()))
+            .await;
         orders_db::fault::after("reserve");
         let is_refused =
             |outcome: &Outcome| !outcome.replayed && outcome.outcome != OutcomeCode::Ok;
@@ -172,7 +191,8 @@ impl Services for LiveServices {
             ttl_ms: self.hold_ms(),
             memo: None,
         };
-        self.send(Command::Reserve(request)).await
+        self.send(Command::Reserve(request, self.preferred.clone()))
+            .await
     }
 
     async fn reservation(&self, id: OrderId) -> Result<Option<Reservation>, ClientError> {

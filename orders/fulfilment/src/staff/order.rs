@@ -97,7 +97,8 @@ pub(crate) async fn pay(
     app.done(&request).await
 }
 
-/// Chooses the warehouse for each item. Safe to repeat.
+/// Chooses the location of each item. If the inventory took the units elsewhere, the sale moves to the
+/// named location, which must have them. Units that `lines` leave out stay where they are. Safe to repeat.
 #[utoipa::path(post, path = admin::ALLOCATE, extensions(("x-permission" = json!("ship"))), request_body = AllocateCommand, params(("id" = OrderId, Path)),
     responses((status = 200, body = OrderDetail), (status = 409, body = Problem)))]
 pub(crate) async fn allocate(
@@ -106,18 +107,10 @@ pub(crate) async fn allocate(
     headers: HeaderMap,
     StrictJson(body): StrictJson<AllocateCommand>,
 ) -> Answer {
-    let lines = if body.lines.is_empty() {
-        app.as_taken(&id).await?
-    } else {
-        body.lines
-    };
-    app.done(&transition_request(
-        &id,
-        &headers,
-        body.reason.as_deref(),
-        commands::allocate(lines)?,
-    )?)
-    .await
+    let named = commands::units_at(body.lines)?;
+    let command = OrderCommand::Allocate { lines: Vec::new() };
+    let request = transition_request(&id, &headers, body.reason.as_deref(), command)?;
+    app.done(&app.with_locations(request, &named).await?).await
 }
 
 /// Records a parcel. Its units come from the locations that the inventory chose, unless `allocate`
@@ -196,7 +189,7 @@ pub(crate) async fn deliver(
     .await
 }
 
-/// Cancels what was not shipped, and returns its units and money. Safe to repeat without `lines`.
+/// Cancels what was not shipped, and returns its money and, unless `restock` is `false`, its units. Safe to repeat without `lines`.
 #[utoipa::path(post, path = admin::CANCEL, extensions(("x-permission" = json!("refunds")), ("x-seller" = json!(true))), request_body = CancelCommand, params(("id" = OrderId, Path), Delay),
     responses((status = 200, body = OrderDetail), (status = 202, body = OrderBatch), (status = 409, body = Problem)))]
 pub(crate) async fn cancel(

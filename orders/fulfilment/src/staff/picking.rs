@@ -7,42 +7,32 @@ use http::StatusCode;
 use inventory_api::Consistency;
 use orders_api::{UnitsToFetch, messages, paths::admin};
 use orders_http::{Answer, calling_seller, database_failed, no_such_order};
-use orders_records::Allocation;
+use orders_records::places;
 use storefront_service::{ProblemResponse, background_context, invalid_field, private};
 use storefront_types::{LocationId, OrderId, Problem, Sku};
 
 use crate::app::App;
 
-/// Divides the units that are left among the places that gave the line. What is gone came from the
-/// first ones. Units without a known place come last.
-fn places(ordered: u32, left: u32, gave: &[Allocation]) -> Vec<(Option<LocationId>, u32)> {
-    let mut gone = ordered.saturating_sub(left);
-    let mut left = left;
-    let mut places = Vec::new();
-    for (location, units) in gave {
-        let before = gone.min(*units);
-        gone -= before;
-        let here = left.min(units - before);
-        left -= here;
-        if here > 0 {
-            places.push((Some(location.clone()), here));
-        }
-    }
-    if left > 0 {
-        places.push((None, left));
-    }
-    places
-}
-
 impl App {
-    /// Returns the place with the most units of a SKU. The inventory forgets after two days where
-    /// the units of an order are.
-    async fn likely_place(&self, sku: &Sku) -> Option<LocationId> {
+    /// The location of units whose origin nobody knows.
+    async fn first_place(&self, sku: &Sku) -> Option<LocationId> {
         let context = background_context();
         let stock = self.inventory.stock(&context, sku, Consistency::Local);
-        let stock = stock.await.ok()??;
-        let most = stock.locations.into_iter().max_by_key(|at| at.on_hand)?;
-        Some(most.location)
+        let first = stock.await.ok()??.locations.into_iter().next()?;
+        Some(first.location)
+    }
+
+    /// The backordered units of all orders that have not arrived. Without an answer, all may be missing.
+    async fn still_missing(&self, sku: &Sku) -> u32 {
+        let context = background_context();
+        let stock = self
+            .inventory
+            .stock(&context, sku, Consistency::Linearizable);
+        let Ok(Some(stock)) = stock.await else {
+            return u32::MAX;
+        };
+        let missing: u64 = stock.locations.iter().map(|at| at.missing).sum();
+        u32::try_from(missing).unwrap_or(u32::MAX)
     }
 
     async fn to_fetch(&self, id: &str) -> Result<Vec<UnitsToFetch>, ProblemResponse> {
@@ -57,23 +47,13 @@ impl App {
         }
         let mut units = Vec::new();
         // Nobody fetches goods that are cancelled, or wait for a bank transfer.
-        let allowed = order.state.allowed();
-        let leaves = |command: &&str| ["allocate", "ship", "hand-over"].contains(command);
-        if !allowed.iter().any(leaves) {
+        if !order.state.may_pack() {
             return Ok(units);
         }
-        let allocated = order.state.allocated.clone().unwrap_or_default();
-        let mut gave: Vec<(Sku, Allocation)> = allocated
-            .into_iter()
-            .map(|line| (line.sku, (line.location, line.quantity)))
-            .collect();
-        if gave.is_empty() {
+        let mut known = order.state.allocated.clone().unwrap_or_default();
+        if known.is_empty() {
             // The list also helps without the places.
-            let taken = self.as_taken(id).await.unwrap_or_default();
-            let taken = taken.into_iter();
-            gave = taken
-                .map(|line| (line.sku, (line.location, line.quantity.get())))
-                .collect();
+            known = self.as_taken(order.id).await.unwrap_or_default();
         }
         let lines = order.priced.quote.lines.iter().zip(&order.state.lines);
         for ((line, state), title) in lines.zip(&order.titles) {
@@ -82,14 +62,24 @@ impl App {
             if line.supply.is_digital() || is_elsewhere {
                 continue;
             }
-            let parts = gave.iter().filter(|(sku, _)| *sku == line.sku);
-            let parts: Vec<Allocation> = parts.map(|(_, allocation)| allocation.clone()).collect();
-            for (location, quantity) in places(state.ordered, state.left(), &parts) {
-                let location = match location {
-                    Some(location) => Some(location),
-                    None => self.likely_place(&line.sku).await,
-                };
+            let here = places::remaining(&places::of_sku(&known, &line.sku), state.left(), None);
+            let unknown = state.left() - places::units(&here);
+            let mut here: Vec<_> = here
+                .into_iter()
+                .map(|(at, units)| (Some(at), units))
+                .collect();
+            if unknown > 0 {
+                here.insert(0, (self.first_place(&line.sku).await, unknown));
+            }
+            let mut backordered = order.priced.backordered_units(&line.sku);
+            if backordered > 0 {
+                backordered = backordered.min(self.still_missing(&line.sku).await);
+            }
+            for (location, quantity) in here {
+                let later = backordered.min(quantity);
+                backordered -= later;
                 units.push(UnitsToFetch {
+                    backordered: later,
                     sku: line.sku.clone(),
                     title: title.clone(),
                     quantity,
@@ -106,20 +96,4 @@ impl App {
     responses((status = 200, body = Vec<UnitsToFetch>), (status = 404, body = Problem)))]
 pub(crate) async fn show(State(app): State<Arc<App>>, Path(id): Path<String>) -> Answer {
     Ok(private(StatusCode::OK, &app.to_fetch(&id).await?))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_units_that_are_left_come_from_the_last_places() {
-        let at = |name: &str| -> LocationId { name.parse().unwrap() };
-        let gave = [(at("eu-1"), 2), (at("us-1"), 3)];
-        let both = [(Some(at("eu-1")), 2), (Some(at("us-1")), 3)];
-        assert_eq!(places(5, 5, &gave), both);
-        assert_eq!(places(5, 2, &gave), [(Some(at("us-1")), 2)]);
-        assert!(places(5, 0, &gave).is_empty());
-        assert_eq!(places(6, 6, &gave)[2], (None, 1));
-    }
 }

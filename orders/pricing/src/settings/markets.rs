@@ -63,6 +63,7 @@ impl Settings {
                 .min_by(|a, b| a.rank().cmp(&b.rank()))
                 .map(|market| rule(market, None)),
             time_zone: None,
+            sales: Vec::new(),
         }
     }
 }

@@ -3,7 +3,10 @@
 
 use std::time::Duration;
 
-use inventory_api::{Consistency, InventoryClient, Outcome, OutcomeCode, ReceiveRequest};
+use inventory_api::{
+    BatchRequest, CommandRequest, Consistency, CorrectRequest, Correction, InventoryClient,
+    Outcome, OutcomeCode, ReceiveRequest,
+};
 use orders_api::RefundState;
 use orders_db::{Connections, DatabaseError, within};
 use orders_payments::Refund;
@@ -21,7 +24,8 @@ use super::{
     refund::{self, RefundDue, Refunds},
 };
 use crate::{
-    Allocation, EffectBody, Plan, SECOND_SALE, StateStore, allocation_id, receipt_id, spread,
+    Allocation, EffectBody, Plan, SECOND_SALE, StateStore, StockDetail, allocation_id, origins,
+    places, receipt_id, spread,
 };
 
 /// Pause between two passes, unless a new effect wakes the task earlier.
@@ -134,6 +138,17 @@ impl Effects {
         match &effect.body {
             EffectBody::Restock {
                 sku,
+                quantity: 0,
+                plan,
+                detail,
+                ..
+            } => {
+                self.correct(&context, effect, (sku, detail), plan.clone())
+                    .await?;
+                Ok(None)
+            }
+            EffectBody::Restock {
+                sku,
                 plan: Some(plan),
                 ..
             } => self
@@ -145,11 +160,18 @@ impl Effects {
                 quantity,
                 location,
                 plan: None,
+                detail,
             } => {
                 let ids = (effect.id, effect.order);
                 coupon_use::keep_if_not_free(&self.states.sql, ids, (sku, *quantity)).await?;
                 let plan = self
-                    .plan(&context, effect, (sku, *quantity), location.as_ref())
+                    .plan(
+                        &context,
+                        effect,
+                        (sku, *quantity),
+                        location.as_ref(),
+                        detail,
+                    )
                     .await?;
                 let plan = keep_plan(&self.states.sql, effect.id, &plan).await?;
                 orders_db::fault::after("plan");
@@ -193,6 +215,7 @@ impl Effects {
         effect: &Claimed,
         (sku, quantity): (&Sku, u32),
         said: Option<&LocationId>,
+        detail: &StockDetail,
     ) -> Result<Plan, NotDone> {
         let made_at_ms = plan_time_ms(&self.states.sql, effect).await?;
         if let Some(location) = said {
@@ -201,31 +224,99 @@ impl Effects {
                 made_at_ms,
             });
         }
-        let gave = self.gave(context, effect, sku).await?;
-        let others = match gave.is_empty() {
-            true => {
-                let stock = self
-                    .inventory
-                    .stock(context, sku, Consistency::Linearizable)
-                    .await
-                    .map_err(later)?;
-                stock
-                    .map(|stock| stock.locations.into_iter().map(|at| at.location).collect())
-                    .unwrap_or_default()
+        let gave = self.gave(context, effect, sku, detail).await?;
+        let mut others = Vec::new();
+        if places::units(&gave) < quantity + detail.left.unwrap_or_default() {
+            let stock = self
+                .inventory
+                .stock(context, sku, Consistency::Linearizable);
+            let levels = stock
+                .await
+                .map_err(later)?
+                .into_iter()
+                .flat_map(|stock| stock.locations);
+            others.extend(levels.map(|at| at.location));
+        }
+        let parts = match detail.left {
+            Some(left) => Some(places::cancelled(&gave, (quantity, left), others.first())),
+            None => {
+                let back = came_back(&self.states.sql, effect, sku).await?;
+                spread(&gave, &back, &others, quantity)
             }
-            false => Vec::new(),
         };
-        let back = came_back(&self.states.sql, effect, sku).await?;
-        let parts = spread(&gave, &back, &others, quantity);
         let nowhere = || {
             NotDone::Later(format!(
                 "no location has {sku}; receive some units of it, and the shop repeats this"
             ))
         };
         Ok(Plan {
-            parts: parts.ok_or_else(nowhere)?,
+            parts: parts
+                .filter(|parts| places::units(parts) == quantity)
+                .ok_or_else(nowhere)?,
             made_at_ms,
         })
+    }
+
+    /// Executes a write-off or a move. Its plan has only the time, because earlier releases would
+    /// receive its parts.
+    async fn correct(
+        &self,
+        context: &CallContext,
+        effect: &Claimed,
+        (sku, detail): (&Sku, &StockDetail),
+        plan: Option<Plan>,
+    ) -> Result<(), NotDone> {
+        let gains = detail.gains.iter();
+        let gains = gains.map(|(at, units)| (at.clone(), Correction::By { units: *units }));
+        let mut corrections: Vec<_> = gains.collect();
+        let shelves = self.inventory.shelves(context, std::slice::from_ref(sku));
+        // An older inventory has no shortfall.
+        if let Some(units) = detail.written_off
+            && shelves.await.map_err(later)?.can_correct
+        {
+            let parts = self
+                .plan(context, effect, (sku, units), None, detail)
+                .await?
+                .parts;
+            let write_off = |(at, units): Allocation| {
+                (
+                    at,
+                    Correction::WriteOff {
+                        units: units.into(),
+                    },
+                )
+            };
+            corrections.extend(parts.into_iter().map(write_off));
+        }
+        let plan = match plan {
+            Some(plan) => plan,
+            None => {
+                let made_at_ms = plan_time_ms(&self.states.sql, effect).await?;
+                let parts = Vec::new();
+                keep_plan(&self.states.sql, effect.id, &Plan { parts, made_at_ms }).await?
+            }
+        };
+        // One after the other, so that a location gains units only after the other one has lost them.
+        for (nth, (location, correction)) in corrections.into_iter().enumerate() {
+            let id = receipt_id(effect.id, nth, &plan);
+            let commands = vec![CommandRequest::Correct(CorrectRequest {
+                id,
+                sku: sku.clone(),
+                location,
+                correction,
+            })];
+            let outcomes = self
+                .inventory
+                .batch(context, &BatchRequest { commands })
+                .await;
+            let outcome = outcomes.map_err(later)?.pop().map(|done| done.outcome);
+            if outcome != Some(OutcomeCode::Ok) {
+                return Err(later(format!(
+                    "the inventory refused correction {id}: {outcome:?}; see its ledger"
+                )));
+            }
+        }
+        Ok(())
     }
 
     /// The units of a SKU that each location gave: from the order's allocation, else from the
@@ -235,23 +326,20 @@ impl Effects {
         context: &CallContext,
         effect: &Claimed,
         sku: &Sku,
+        detail: &StockDetail,
     ) -> Result<Vec<Allocation>, NotDone> {
-        let known = match effect.version {
-            // The allocation belongs to the first sale.
-            SECOND_SALE => None,
-            _ => self
-                .states
-                .read(effect.order)
-                .await?
-                .and_then(|found| found.state.allocated),
-        };
-        let known: Vec<Allocation> = known
-            .unwrap_or_default()
-            .into_iter()
-            .filter(|line| line.sku == *sku)
-            .map(|line| (line.location, line.quantity))
-            .collect();
-        if !known.is_empty() {
+        // Allocation and origin belong to the first sale.
+        if effect.version != SECOND_SALE {
+            let mut known = detail.allocated.clone();
+            if detail.left.is_none()
+                && let Some(order) = self.states.read(effect.order).await?
+            {
+                known = places::of_sku(&order.state.allocated.unwrap_or_default(), sku);
+            }
+            if known.is_empty() {
+                let origin = origins::of_order(&self.states.sql, &self.inventory, effect.order);
+                known = places::of_sku(&origin.await.map_err(later)?, sku);
+            }
             return Ok(known);
         }
         let reservation = self

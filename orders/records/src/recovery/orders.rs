@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use inventory_api::{ClientError, InventoryClient, Reservation, ReservationState};
+use inventory_api::{InventoryClient, Reservation, ReservationState};
 use orders_db::DatabaseError;
 use serde::Serialize;
 use storefront_service::{
@@ -12,7 +12,7 @@ use storefront_service::{
 use storefront_types::{CallContext, OrderId, ReservationId};
 
 use super::claims::Claims;
-use crate::{AcceptedOrder, NewOrder, OrderStore};
+use crate::{AcceptedOrder, NewOrder, OrderStore, RecordError};
 
 /// Pause between two passes.
 const EVERY: Duration = Duration::from_secs(1);
@@ -145,15 +145,6 @@ pub(super) async fn record(
             Ok(false)
         }
     }
-}
-
-/// The inventory or PostgreSQL did not answer.
-#[derive(Debug, thiserror::Error)]
-pub enum RecordError {
-    #[error("the inventory does not answer: {0}")]
-    Inventory(#[from] ClientError),
-    #[error(transparent)]
-    Database(#[from] DatabaseError),
 }
 
 /// Records an accepted order now, for a command that needs the order in PostgreSQL. `false`: the

@@ -12,7 +12,7 @@ const PICKED_UP: &str = "Pick-up";
 impl OrderState {
     /// The goods can wait for the shopper, or change hands.
     pub(super) fn may_be_picked_up(&self) -> bool {
-        self.is_picked_up && !self.is_cancelled && self.has_units_to_pack() && self.may_leave()
+        self.is_picked_up && self.may_pack()
     }
 
     pub(super) fn make_ready(&self) -> Result<Option<Change>, Refused> {

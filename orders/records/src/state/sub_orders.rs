@@ -196,6 +196,7 @@ impl OrderState {
     ) -> Result<Option<Change>, Refused> {
         let sub_order = self.of_part(Some(seller)).ok_or(Refused::NoSuchSubOrder)?;
         match command {
+            Command::WithoutRestock { command } => return self.decide_for(seller, command),
             // The shop may have packed the goods of several sellers together.
             Command::Track { parcel, .. } | Command::Deliver { parcel } => {
                 let is_own =

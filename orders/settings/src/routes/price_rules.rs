@@ -20,6 +20,7 @@ pub(crate) async fn price_rules(State(app): State<Arc<App>>) -> Answer {
     let zone = business.map_err(database_failed)?.zone;
     let rules = PriceRules {
         time_zone: Some(zone.to_string()),
+        sales: settings.sales(time::OffsetDateTime::now_utc()),
         ..settings.price_rules()
     };
     Ok(private(StatusCode::OK, &rules))

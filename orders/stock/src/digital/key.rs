@@ -31,6 +31,22 @@ impl Digital {
         within(count.bind(sku.as_str()).fetch_one(&self.sql)).await
     }
 
+    /// Those of the SKUs that have or had keys.
+    pub(crate) async fn with_keys(
+        &self,
+        skus: impl Iterator<Item = &Sku>,
+    ) -> Result<Vec<Sku>, DatabaseError> {
+        let skus: Vec<&str> = skus.map(Sku::as_str).collect();
+        let found = sqlx::query_scalar::<_, String>(
+            "select sku from unnest($1::text[]) as asked (sku) where exists (select from licence_key where sku = asked.sku)",
+        );
+        let found = within(found.bind(skus).fetch_all(&self.sql)).await?;
+        Ok(found
+            .iter()
+            .filter_map(|sku| Sku::parse(sku).ok())
+            .collect())
+    }
+
     /// Adds keys, and leaves out those that the list has. The shop can sell them within a second.
     pub(crate) async fn add_keys(&self, sku: &Sku, keys: &[String]) -> Result<(), DatabaseError> {
         within(async {

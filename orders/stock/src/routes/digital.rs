@@ -8,6 +8,7 @@ use axum::{
     extract::{Path, State},
     response::{IntoResponse, Response},
 };
+use catalog_api::Supply;
 use http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use orders_api::{FILE_BYTES_HEADER, FILE_ID_HEADER, FILE_NAME_HEADER, messages};
 use orders_http::{Answer, database_failed};
@@ -123,6 +124,9 @@ pub(crate) async fn add_keys(
     if let Some(nth) = keys.iter().position(|key| !is_key(key)) {
         let reason = messages::invalid_length(MAX_KEY_CHARS);
         return Err(invalid_field(&format!("keys[{nth}]"), reason));
+    }
+    if app.supply(&sku).await == Some(Supply::LicenceKey) {
+        app.clear_other_stock(&sku).await?;
     }
     app.digital
         .add_keys(&sku, &keys)

@@ -1,12 +1,12 @@
 //! Staff read stock levels and their history, and set reorder points: `/admin/v1/stock`.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use axum::extract::{Path, State};
 use catalog_api::Supply;
 use futures_util::future::try_join_all;
 use http::StatusCode;
-use inventory_api::{Consistency, Stock};
+use inventory_api::{Consistency, Stock, StockAt};
 use orders_http::{Answer, calling_seller, database_failed, inventory_refused};
 use orders_pricing::is_redemption;
 use serde::{Deserialize, Serialize};
@@ -19,7 +19,7 @@ use storefront_types::{
 };
 use utoipa::{IntoParams, ToSchema};
 
-use crate::{app::App, history::StockMovement};
+use crate::{app::App, history::StockMovement, shelf::Shelf};
 
 /// SKUs that a request can name.
 const MAX_SKUS: usize = 100;
@@ -27,11 +27,22 @@ const MAX_SKUS: usize = 100;
 /// SKUs of one count whose warnings follow at once. Each takes a question to the inventory's leader.
 const MAX_FOLLOWED: i64 = 24;
 
+/// The list also helps without the figures of the shelves, for example while the inventory has no leader.
+const SHELVES_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Uncovered orders of one SKU in a response.
+const MAX_UNCOVERED: usize = 100;
+
+/// Each of the `locations` has `shelf`, `committed` and `shortfall`, unless a store does not answer.
 #[derive(Debug, Serialize, ToSchema)]
 pub(super) struct StockDetail {
     #[serde(flatten)]
     #[schema(value_type = Object)]
-    stock: Stock,
+    stock: Value,
+    /// The `order_id`, `order_number`, `location` and `units` of sold units that the shelves lack, up to
+    /// 100. Older orders get their units first.
+    #[schema(value_type = Vec<Object>)]
+    uncovered: Vec<Value>,
     /// 0 if staff set none.
     reorder_point: i64,
     /// `null`: the SKU is not on sale, or no catalog answers.
@@ -137,6 +148,31 @@ pub(super) async fn list(
     ))
 }
 
+fn shown(shelf: &Shelf, closed: &[String]) -> Value {
+    let is_closed = |at: &&StockAt| {
+        closed.iter().any(|name| name == at.location.as_str()) && shelf.is_empty_at(&at.location)
+    };
+    let level = |at: &StockAt| {
+        let mut level = json!(at);
+        level["shelf"] = json!(shelf.units(&at.location).max(0));
+        level["committed"] = json!(shelf.committed(&at.location));
+        level["shortfall"] = json!(shelf.shortfall(&at.location));
+        level
+    };
+    let mut item = json!(shelf.stock);
+    item["locations"] = shelf
+        .stock
+        .locations
+        .iter()
+        .filter(|at| !is_closed(at))
+        .map(level)
+        .collect();
+    item["uncovered"] = json!(Vec::from_iter(
+        shelf.uncovered().into_iter().take(MAX_UNCOVERED)
+    ));
+    item
+}
+
 impl App {
     /// Returns a page of goods, and where the next one begins. The inventory also counts coupons
     /// and gift cards, and thousands of them would be as many empty pages.
@@ -189,15 +225,65 @@ impl App {
         let skus: Vec<&str> = stocks.iter().map(|(sku, _)| sku.as_str()).collect();
         // The list also helps while PostgreSQL does not answer.
         let incoming = self.incoming.of_skus(&skus).await.unwrap_or_default();
-        let item = |(sku, stock): (Sku, Option<Stock>)| {
-            let Some((quantity, day)) = incoming.get(sku.as_str()) else {
-                return stock.map(|stock| json!(stock));
-            };
-            let mut item = json!(stock.unwrap_or_else(|| Stock::none(sku)));
-            item["incoming"] = json!({"quantity": quantity, "expected_on": day.to_string()});
-            Some(item)
+        let known = |(sku, stock): (Sku, Option<Stock>)| {
+            stock.or_else(|| {
+                incoming
+                    .contains_key(sku.as_str())
+                    .then(|| Stock::none(sku))
+            })
         };
-        stocks.into_iter().filter_map(item).collect()
+        let mut items = self
+            .with_shelves(stocks.into_iter().filter_map(known).collect())
+            .await;
+        for item in &mut items {
+            if let Some((quantity, day)) = item["sku"].as_str().and_then(|sku| incoming.get(sku)) {
+                item["incoming"] = json!({"quantity": quantity, "expected_on": day.to_string()});
+            }
+        }
+        items
+    }
+
+    /// Adds what the shelves have, and leaves out closed locations.
+    pub(crate) async fn with_shelves(&self, stocks: Vec<Stock>) -> Vec<Value> {
+        let skus: Vec<Sku> = stocks.iter().map(|stock| stock.sku.clone()).collect();
+        let read = async {
+            anyhow::Ok((
+                self.shelves(&skus).await?,
+                self.stock.closed_locations().await?,
+            ))
+        };
+        match tokio::time::timeout(SHELVES_TIMEOUT, read).await {
+            Ok(Ok((shelves, closed))) => skus
+                .iter()
+                .map(|sku| shown(&shelves.by_sku[sku], &closed))
+                .collect(),
+            failed => {
+                let error = failed.ok().and_then(Result::err);
+                tracing::warn!(?error, "the stock is shown without its committed units");
+                stocks.iter().map(|stock| json!(stock)).collect()
+            }
+        }
+    }
+
+    async fn detail(&self, stock: Stock, reorder_point: i64) -> Answer {
+        let supply = self.supply(&stock.sku).await;
+        let mut stock = self
+            .with_shelves(vec![stock])
+            .await
+            .pop()
+            .unwrap_or_default();
+        let uncovered = stock
+            .as_object_mut()
+            .and_then(|fields| fields.remove("uncovered"));
+        let detail = StockDetail {
+            supply,
+            stock,
+            uncovered: uncovered
+                .and_then(|list| serde_json::from_value(list).ok())
+                .unwrap_or_default(),
+            reorder_point,
+        };
+        Ok(private(StatusCode::OK, &detail))
     }
 
     /// Returns the stock of a SKU that staff have changed. The lists of locations and of low stock
@@ -273,14 +359,7 @@ pub(super) async fn show(State(app): State<Arc<App>>, Path(sku): Path<String>) -
         .ok()
         .flatten()
         .unwrap_or_default();
-    Ok(private(
-        StatusCode::OK,
-        &StockDetail {
-            supply: app.supply(&stock.sku).await,
-            stock,
-            reorder_point,
-        },
-    ))
+    app.detail(stock, reorder_point).await
 }
 
 /// Returns every change of the stock, the newest first.
@@ -309,12 +388,5 @@ pub(crate) async fn set_reorder_point(
         .set_reorder_point(&stock, units)
         .await
         .map_err(database_failed)?;
-    Ok(private(
-        StatusCode::OK,
-        &StockDetail {
-            supply: app.supply(&stock.sku).await,
-            stock,
-            reorder_point: units.into(),
-        },
-    ))
+    app.detail(stock, units.into()).await
 }

@@ -24,8 +24,9 @@ use time::OffsetDateTime;
 
 use super::{
     fragments::{Fragment, Fragments},
-    page_cache::{Page, PageCache, Rendered, Source},
+    page_cache::{Page, PageCache, Rendered},
     render::{self, Aisle, Content, Extras, RenderError},
+    source::Source,
 };
 use crate::{
     Shop, html, security,
@@ -262,8 +263,9 @@ fn fetch_fragments(
                 .map_or((asked.source.as_str(), String::new()), |(path, query)| {
                     (path, format!("?{query}"))
                 });
-            let related = wanted(shop, context, format!("{path}/related{query}"));
-            fragments.fetch(Fragment::Related, related, |extras, related| {
+            let related = products(shop, context, format!("{path}/related{query}"));
+            fragments.fetch(Fragment::Related, related, |extras, (related, source)| {
+                extras.sources.extend(source);
                 extras.related = related;
             });
             let reviews = wanted(shop, context, format!("{path}/reviews?limit={REVIEWS}"));
@@ -280,11 +282,12 @@ fn fetch_fragments(
                 "{}?max_price={SMALL_PRICE}&sort=price_desc&limit=4",
                 paths::PRODUCTS
             );
-            let small = wanted(shop, context, view::in_language(small, language));
+            let small = products(shop, context, view::in_language(small, language));
             fragments.fetch(
                 Fragment::SmallProducts,
                 small,
-                |extras, page: ProductPage| {
+                |extras, (page, source): (ProductPage, _)| {
+                    extras.sources.extend(source);
                     extras.small = page.items;
                     // Until the catalog has renewed its index, it compares the products' own prices.
                     extras
@@ -295,10 +298,15 @@ fn fetch_fragments(
         }
         View::Seller(id) => {
             let goods = format!("{}?seller={id}&limit={SELLER_GOODS}", paths::PRODUCTS);
-            let goods = wanted(shop, context, view::in_language(goods, language));
-            fragments.fetch(Fragment::SellerGoods, goods, |extras, page: ProductPage| {
-                extras.goods = page.items;
-            });
+            let goods = products(shop, context, view::in_language(goods, language));
+            fragments.fetch(
+                Fragment::SellerGoods,
+                goods,
+                |extras, (page, source): (ProductPage, _)| {
+                    extras.sources.extend(source);
+                    extras.goods = page.items;
+                },
+            );
         }
         View::List(_) | View::Reviews | View::Own(_) | View::Ranking => {}
     }
@@ -315,6 +323,32 @@ fn wanted<T: DeserializeOwned>(
     let shop = shop.clone();
     let context = context.clone();
     async move { get(&shop, &context, &path).await }
+}
+
+/// Like [`wanted`], for a fragment that lists products. Also returns its cached response.
+fn products<T: DeserializeOwned>(
+    shop: &Shop,
+    context: &CallContext,
+    path: String,
+) -> impl Future<Output = Result<Option<(T, Option<Source>)>, Problem>> + Send + use<T> {
+    let shop = shop.clone();
+    let context = context.clone();
+    async move {
+        let answer = shop
+            .catalog
+            .fetch(&context, &path, &HeaderMap::new())
+            .await?;
+        let source = match shop.pages.responses.lookup("", &path, None) {
+            Lookup::Hit(hit) => Some(Source::Stored(hit.stored().clone())),
+            Lookup::Miss(_) if answer.headers.contains_key(header::AGE) => Some(Source::Stale {
+                body: Bytes::new(),
+                received: received_at(&answer),
+                until: Instant::now() + STALE_TTL,
+            }),
+            Lookup::Miss(_) => None,
+        };
+        Ok(parse(answer)?.map(|products| (products, source)))
+    }
 }
 
 /// Renews the menu of all pages.

@@ -252,6 +252,7 @@ mod tests {
                 })
                 .collect(),
             price: Money::new(100, Currency::USD),
+            sale_price: None,
             compare_at_price: None,
             lowest_price: None,
             unit_price: None,

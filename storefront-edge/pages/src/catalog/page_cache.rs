@@ -12,7 +12,7 @@ use std::{
 use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, Method, Response, StatusCode, header};
 use http_cache::{
-    Cache, ResponseBody, StoredResponse,
+    Cache, ResponseBody,
     compress::{self, ENCODINGS, Effort, Encoding},
     serialize_head,
 };
@@ -23,7 +23,7 @@ use storefront_edge_server::date;
 use storefront_types::Region;
 use time::OffsetDateTime;
 
-use super::{fragments::LateFragments, render::Extras};
+use super::{fragments::LateFragments, render::Extras, source::Source};
 use crate::{
     site::{Brand, Site},
     view::{self, View},
@@ -48,30 +48,6 @@ const BODY_HEADERS: [header::HeaderName; 3] = [
     header::CONTENT_LENGTH,
     header::CONTENT_ENCODING,
 ];
-
-/// The catalog's response that a page shows.
-#[derive(Clone)]
-pub(crate) enum Source {
-    /// Usable as long as it is fresh in the HTTP cache.
-    Stored(Arc<StoredResponse>),
-    /// The response from `received`, while the catalog is unavailable.
-    Stale {
-        body: Bytes,
-        received: OffsetDateTime,
-        until: Instant,
-    },
-    /// Usable for one request only.
-    Once(Bytes),
-}
-
-impl Source {
-    pub(crate) fn body(&self) -> &Bytes {
-        match self {
-            Self::Stored(stored) => &stored.body,
-            Self::Stale { body, .. } | Self::Once(body) => body,
-        }
-    }
-}
 
 /// A rendered page, and what it depends on.
 pub(super) struct Page {
@@ -185,14 +161,15 @@ impl PageCache {
 
     fn state(&self, page: &Page, now: Instant) -> PageState {
         let shows_time = page.view == View::ProductJson;
-        let is_usable = match &page.source {
+        let is_usable = |source: &Source| match source {
             Source::Stored(stored) => self.responses.is_fresh(stored),
             Source::Stale { until, .. } => now < *until,
             Source::Once(_) => false,
         };
         PageState {
             age: now.saturating_duration_since(page.rendered_at),
-            is_outdated: !is_usable
+            is_outdated: !is_usable(&page.source)
+                || !page.extras.sources.iter().all(is_usable)
                 || !self.site.has(&page.brand)
                 || page.extras.retry_at.is_some_and(|at| now >= at),
             has_other_stock: self

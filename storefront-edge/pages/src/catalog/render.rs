@@ -13,7 +13,7 @@ use serde_json::{Map, Value, json};
 use storefront_edge_gateway::stock::LiveStock;
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 
-use super::{blocks, choice, sections, structured};
+use super::{blocks, choice, sections, source::Source, structured};
 use crate::{
     categories::Categories,
     site::{self, Site, Visit},
@@ -48,6 +48,8 @@ pub(crate) struct Extras {
     pub(super) small: Vec<ListItem>,
     /// Some products of the seller whose page this is.
     pub(crate) goods: Vec<ListItem>,
+    /// The responses with the products of the fragments. The page is outdated when one of them is.
+    pub(super) sources: Vec<Source>,
     /// The number of fragments that have not arrived.
     pub(super) missing: usize,
     /// The time for another attempt, if fragments are missing.
@@ -94,6 +96,7 @@ pub(super) fn render(
             let mut product: Product = serde_json::from_slice(source)?;
             for variant in &mut product.variants {
                 variant.stock = stock.get(variant.sku.as_str(), variant.stock.as_ref(), now);
+                variant.apply_sale(site.may_compare_prices(variant.price.currency()));
             }
             let content;
             address = format!(

@@ -44,6 +44,28 @@ pub(super) async fn staff(
     (answer.status().as_u16(), answer.json().await.unwrap())
 }
 
+/// Sends a request of staff with a new `Idempotency-Key`, and expects that it succeeds.
+pub(super) async fn ask(
+    running: &Running,
+    (kind, method): (ProcessKind, Method),
+    path: &str,
+    body: Option<&Value>,
+) -> Value {
+    let address = &running.topology().http_of(kind)[0];
+    let mut request = Client::new()
+        .request(method, format!("http://{address}/admin/v1/{path}"))
+        .header("idempotency-key", Uuid::new_v4().to_string())
+        .bearer_auth(running.staff_token());
+    if let Some(body) = body {
+        request = request.json(body);
+    }
+    let answer = request.send().await.unwrap();
+    let status = answer.status();
+    let text = answer.text().await.unwrap();
+    assert!(status.is_success(), "{path} {body:?}: {status} {text}");
+    serde_json::from_str(&text).unwrap_or_default()
+}
+
 /// Returns the values without their names.
 pub(crate) fn sql(running: &Running, database: &str, statement: &str) -> String {
     let mut psql = Command::new(test_servers::postgres_client("psql"));
@@ -232,16 +254,25 @@ impl Dashboard {
 
     /// Uploads the file that buyers of a SKU get.
     pub(super) async fn upload(&self, path: &str, name: &str, content: &[u8]) {
+        let target = format!("{path}/file");
+        self.upload_to(path, &target, (name, "application/pdf"), content)
+            .await;
+    }
+
+    pub(super) async fn upload_to(
+        &self,
+        path: &str,
+        target: &str,
+        (name, media_type): (&str, &str),
+        content: &[u8],
+    ) {
         let page = self.page(path).await;
-        assert!(
-            page.contains(&format!("action=\"/do{path}/file\"")),
-            "{page}"
-        );
+        assert!(page.contains(&format!("action=\"/do{target}\"")), "{page}");
         let head = format!(
-            "--part\r\ncontent-disposition: form-data; name=\"file\"; filename=\"{name}\"\r\ncontent-type: application/pdf\r\n\r\n"
+            "--part\r\ncontent-disposition: form-data; name=\"file\"; filename=\"{name}\"\r\ncontent-type: {media_type}\r\n\r\n"
         );
         let body = [head.as_bytes(), content, b"\r\n--part--\r\n"].concat();
-        let request = self.http.post(format!("{}/do{path}/file", self.base));
+        let request = self.http.post(format!("{}/do{target}", self.base));
         let request = request
             .header("cookie", &self.cookie)
             .header("content-type", "multipart/form-data; boundary=part");
@@ -258,8 +289,18 @@ impl Dashboard {
         command: &str,
         typed: &[(&str, &str)],
     ) -> String {
-        let page = self.page(order).await;
-        let action = format!("action=\"/do{order}/{command}\"");
+        self.submit_to(order, &format!("{order}/{command}"), typed)
+            .await
+    }
+
+    pub(super) async fn submit_to(
+        &self,
+        path: &str,
+        target: &str,
+        typed: &[(&str, &str)],
+    ) -> String {
+        let page = self.page(path).await;
+        let action = format!("action=\"/do{target}\"");
         let forms = page.split(&action).skip(1);
         let mut forms = forms.filter_map(|rest| rest.split("</form>").next());
         let has_all = |form: &&str| {
@@ -267,13 +308,16 @@ impl Dashboard {
             typed.iter().all(has)
         };
         let form = forms.find(has_all);
-        let form = form.unwrap_or_else(|| panic!("no form for {command}: {page}"));
+        let form = form.unwrap_or_else(|| panic!("no form for {target}: {page}"));
         let hidden = ["_key", "_next", "_done"].map(|name| (name, field(form, name)));
-        let fields = hidden.iter().chain(typed);
+        let version = form
+            .contains("name=\"_version\" value")
+            .then(|| ("_version", field(form, "_version")));
+        let fields = hidden.iter().chain(&version).chain(typed);
         let body: Vec<_> = fields
             .map(|(name, value)| format!("{name}={}", value.replace(' ', "+")))
             .collect();
-        let request = self.http.post(format!("{}/do{order}/{command}", self.base));
+        let request = self.http.post(format!("{}/do{target}", self.base));
         let request = request
             .header("cookie", &self.cookie)
             .header("content-type", "application/x-www-form-urlencoded");

@@ -1,0 +1,23 @@
+//! The units of a SKU at the locations of a file.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub(crate) struct Units {
+    #[serde(skip)]
+    pub(crate) total: u32,
+    /// By the file's names of the locations. The name is empty if the file has none.
+    locations: BTreeMap<String, u32>,
+    /// The file is our own export, which has the available units.
+    pub(crate) excludes_sold: bool,
+}
+
+impl Units {
+    pub(crate) fn add(&mut self, location: &str, units: u32) {
+        self.total = self.total.saturating_add(units);
+        let here = self.locations.entry(location.to_owned()).or_default();
+        *here = here.saturating_add(units);
+    }
+}

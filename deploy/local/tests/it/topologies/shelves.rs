@@ -1,0 +1,491 @@
+//! The shop never offers more than the shelves can deliver, and loses no unit. A model keeps the
+//! physical shelves while shoppers and staff do random things.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use deploy_api::ProcessKind;
+use inventory_api::{InventoryClient, ReserveRequest};
+use rand::{RngExt, SeedableRng};
+use rand_chacha::ChaCha8Rng;
+use reqwest::Method;
+use serde_json::{Value, json};
+use storefront_types::{CallContext, ReservationId};
+use uuid::Uuid;
+
+use super::{
+    forms::field,
+    ways_to_pay::{Dashboard, ask},
+};
+use crate::{
+    running::{Running, eventually},
+    shop::Api,
+    stores::stores_agree,
+};
+
+const LOCATIONS: [&str; 2] = ["eu-1", "us-1"];
+
+/// A story goes on until it also has each kind of action.
+const MIN_STEPS: usize = 60;
+const ACTIONS: usize = 12;
+
+/// Units by location.
+type Units = BTreeMap<String, u64>;
+
+struct Order {
+    id: String,
+    /// In the order in which they leave.
+    waiting: Vec<(String, u64)>,
+    returnable: u64,
+}
+
+struct Model<'a> {
+    running: &'a Running,
+    api: Api,
+    dashboard: Dashboard,
+    inventory: InventoryClient,
+    sku: String,
+    shelves: Units,
+    orders: Vec<Order>,
+    holds: Vec<(ReservationId, Units)>,
+}
+
+fn context() -> CallContext {
+    CallContext::background(Uuid::new_v4())
+}
+
+fn located(units: &Value) -> Vec<(String, u64)> {
+    let part = |part: &Value| {
+        let location = part["location"].as_str().unwrap().to_owned();
+        (location, part["quantity"].as_u64().unwrap())
+    };
+    units.as_array().unwrap().iter().map(part).collect()
+}
+
+impl<'a> Model<'a> {
+    /// Starts with five units at each location.
+    async fn new(running: &'a Running) -> Self {
+        let sku = format!("VASE-{}", &Uuid::new_v4().simple().to_string()[..8]);
+        let handle = sku.to_lowercase();
+        let file = format!(
+            "Handle,Title,Variant SKU,Variant Inventory Qty,Variant Price\n{handle},Vase,{sku},0,10\n"
+        );
+        running.sell(&file).await;
+        let mut model = Self {
+            running,
+            api: Api::new(running),
+            dashboard: Dashboard::open(running).await,
+            inventory: chaos::audit::inventory(&running.topology()).unwrap(),
+            sku,
+            shelves: Units::new(),
+            orders: Vec::new(),
+            holds: Vec::new(),
+        };
+        for location in LOCATIONS {
+            model.receive(location, 5).await;
+        }
+        model
+    }
+
+    async fn get(&self, path: &str) -> Value {
+        ask(self.running, (ProcessKind::Orders, Method::GET), path, None).await
+    }
+
+    async fn post(&self, path: &str, body: Value) -> Value {
+        let target = (ProcessKind::Orders, Method::POST);
+        ask(self.running, target, path, Some(&body)).await
+    }
+
+    fn shelf(&mut self, location: &str) -> &mut u64 {
+        self.shelves.entry(location.to_owned()).or_default()
+    }
+
+    fn committed(&self, location: &str) -> u64 {
+        let waiting = self.orders.iter().flat_map(|order| &order.waiting);
+        let here = waiting.filter(|(at, _)| at == location);
+        here.map(|(_, units)| units).sum()
+    }
+
+    fn reserved(&self, location: &str) -> u64 {
+        self.holds
+            .iter()
+            .filter_map(|(_, at)| at.get(location))
+            .sum()
+    }
+
+    fn free(&self, location: &str) -> u64 {
+        self.shelves[location].saturating_sub(self.committed(location) + self.reserved(location))
+    }
+
+    /// What one location lacks is kept back at the other one.
+    fn all_free(&self) -> u64 {
+        let promised = LOCATIONS.map(|at| self.committed(at) + self.reserved(at));
+        self.shelves
+            .values()
+            .sum::<u64>()
+            .saturating_sub(promised.iter().sum())
+    }
+
+    /// The shop offers too much at no time. A restock may take a moment.
+    async fn check(&self, story: &str) {
+        eventually(
+            &format!("the shop to agree with {:?} after {story}", self.shelves),
+            async || {
+                let stock = self.get(&format!("stock/{}", self.sku)).await;
+                let mut agrees = true;
+                let mut offered = 0;
+                for level in stock["locations"].as_array().unwrap() {
+                    let at = level["location"].as_str().unwrap();
+                    let available = level["available"].as_u64().unwrap();
+                    assert!(
+                        available <= self.free(at),
+                        "{at} has {} free units after {story}: {stock}",
+                        self.free(at)
+                    );
+                    offered += available;
+                    agrees &= level["shelf"] == self.shelves[at]
+                        && level["committed"] == self.committed(at);
+                }
+                assert!(offered <= self.all_free(), "after {story}: {stock}");
+                (agrees && offered == self.all_free()).then_some(())
+            },
+        )
+        .await;
+    }
+
+    async fn receive(&mut self, location: &str, units: u64) {
+        let receipt = json!({"sku": self.sku, "location": location, "quantity": units});
+        self.post("stock/receive", receipt).await;
+        *self.shelf(location) += units;
+    }
+
+    async fn buy(&mut self, edge: usize, units: u32) {
+        let shopper = self.api.register_at(edge, "").await;
+        self.api.add_at(edge, &shopper, &self.sku, units).await;
+        let key = Uuid::new_v4().to_string();
+        let answer = self
+            .api
+            .checkout(edge, &shopper, &key, "Berlin")
+            .send()
+            .await
+            .unwrap();
+        let is_sold = answer.status().is_success();
+        let order: Value = answer.json().await.unwrap();
+        assert_eq!(is_sold, u64::from(units) <= self.all_free(), "{order}");
+        if is_sold {
+            stores_have(self.running, &order).await;
+            let id = order["id"].as_str().unwrap().to_owned();
+            let waiting = located(&self.get(&format!("orders/{id}/places")).await);
+            assert!(
+                waiting.iter().all(|(at, units)| *units <= self.free(at)),
+                "{waiting:?}"
+            );
+            let one_has_all = LOCATIONS.iter().any(|at| self.free(at) >= units.into());
+            assert!(!one_has_all || waiting.len() == 1, "{waiting:?}");
+            self.orders.push(Order {
+                id,
+                waiting,
+                returnable: 0,
+            });
+        }
+    }
+
+    /// What a shopper on the payment page has.
+    async fn hold(&mut self) {
+        let id = ReservationId::new(Uuid::now_v7());
+        let request =
+            json!({"id": id, "lines": [{"sku": self.sku, "quantity": 1}], "ttl_ms": 120_000});
+        let request: ReserveRequest = serde_json::from_value(request).unwrap();
+        let held = self.inventory.reserve(&context(), &request).await.unwrap();
+        let allocations = json!(held.lines[0].allocations);
+        self.holds
+            .push((id, located(&allocations).into_iter().collect()));
+    }
+
+    async fn release(&mut self) {
+        let (id, _) = self.holds.remove(0);
+        self.inventory.release(&context(), id).await.unwrap();
+    }
+
+    async fn count(&mut self, location: &str, units: u64) {
+        let page = format!("/stock/{}", self.sku);
+        let expected = self.shelves[location].to_string();
+        let counted = units.to_string();
+        let typed = [
+            ("sku", self.sku.as_str()),
+            ("location", location),
+            ("expected:number", &expected),
+            ("shelf:number", &counted),
+        ];
+        self.dashboard
+            .submit_to(&page, "/stock/count", &typed)
+            .await;
+        *self.shelf(location) = units;
+    }
+
+    async fn import(&mut self, units: [u64; 2]) {
+        const PAGE: &str = "/products/import";
+        let [eu, us] = units;
+        let sku = &self.sku;
+        let file = format!("SKU,Location,On hand\n{sku},eu-1,{eu}\n{sku},us-1,{us}\n");
+        let dashboard = &self.dashboard;
+        dashboard
+            .upload_to(PAGE, PAGE, ("stock.csv", "text/csv"), file.as_bytes())
+            .await;
+        let with_form = async |command: &str| {
+            let action = format!("action=\"/do{PAGE}/{command}\"");
+            eventually(&action, async || {
+                Some(dashboard.page(PAGE).await).filter(|page| page.contains(&action))
+            })
+            .await
+        };
+        with_form("apply").await;
+        dashboard
+            .submit(PAGE, "apply", &[("currency:currency", "USD")])
+            .await;
+        let page = with_form("stock").await;
+        let typed = [("_import", field(&page, "_import")), ("location", "eu-1")];
+        dashboard.submit(PAGE, "stock", &typed).await;
+        self.shelves = LOCATIONS
+            .map(str::to_owned)
+            .into_iter()
+            .zip(units)
+            .collect();
+    }
+
+    async fn transfer(&mut self, from: &str, to: &str) {
+        let transfer = json!({"sku": self.sku, "location": from, "to": to, "quantity": 1});
+        self.post("stock/move", transfer).await;
+        *self.shelf(from) -= 1;
+        *self.shelf(to) += 1;
+    }
+
+    /// Takes the next unit off an order, and returns its location.
+    fn take(&mut self, order: usize) -> String {
+        let waiting = &mut self.orders[order].waiting;
+        let location = waiting[0].0.clone();
+        waiting[0].1 -= 1;
+        waiting.retain(|(_, units)| *units > 0);
+        location
+    }
+
+    async fn ship(&mut self, order: usize) {
+        let parcel = json!({"carrier": "Post", "lines": [{"sku": self.sku, "quantity": 1}]});
+        self.post(&format!("orders/{}/ship", self.orders[order].id), parcel)
+            .await;
+        let location = self.take(order);
+        *self.shelf(&location) -= 1;
+        self.orders[order].returnable += 1;
+    }
+
+    /// Without a restock, the unit is one that a count found missing, or it is broken.
+    async fn cancel(&mut self, order: usize, restock: bool) {
+        let page = format!("/orders/{}", self.orders[order].id);
+        let typed = [
+            ("lines/#0/sku", self.sku.as_str()),
+            ("lines/#0/quantity:number!", "1"),
+            ("restock:flag", if restock { "true" } else { "false" }),
+            ("reason", "Model"),
+        ];
+        self.dashboard.submit(&page, "cancel", &typed).await;
+        let location = self.take(order);
+        if !restock && self.shelves[&location] > self.committed(&location) {
+            *self.shelf(&location) -= 1;
+        }
+    }
+
+    async fn take_back(&mut self, order: usize, location: &str, restock: bool) {
+        let line =
+            json!({"sku": self.sku, "quantity": 1, "restock": restock, "location": location});
+        let path = format!("orders/{}/return", self.orders[order].id);
+        self.post(&path, json!({"lines": [line]})).await;
+        self.orders[order].returnable -= 1;
+        *self.shelf(location) += u64::from(restock);
+    }
+
+    fn waiting(&self, order: usize) -> u64 {
+        self.orders[order]
+            .waiting
+            .iter()
+            .map(|(_, units)| units)
+            .sum()
+    }
+
+    async fn relocate(&mut self, order: usize, location: &str) {
+        let units = self.waiting(order);
+        let lines = json!({"lines": [{"sku": self.sku, "quantity": units, "location": location}]});
+        self.post(&format!("orders/{}/allocate", self.orders[order].id), lines)
+            .await;
+        self.orders[order].waiting = vec![(location.to_owned(), units)];
+    }
+
+    /// Returns what it did. `None` if the drawn action is not possible now.
+    async fn step(&mut self, random: &mut ChaCha8Rng) -> Option<&'static str> {
+        let nth = random.random_range(0..2);
+        let (here, there) = (LOCATIONS[nth], LOCATIONS[1 - nth]);
+        let restock = random.random_bool(0.5);
+        let open: Vec<usize> = (0..self.orders.len())
+            .filter(|order| self.waiting(*order) > 0)
+            .collect();
+        let order = open.get(random.random_range(0..open.len().max(1))).copied();
+        Some(match random.random_range(0..16) {
+            0..=2 => {
+                self.buy(random.random_range(0..3), random.random_range(1..=3))
+                    .await;
+                "sale"
+            }
+            3 if self.all_free() > 0 => {
+                self.hold().await;
+                "hold"
+            }
+            4 if !self.holds.is_empty() => {
+                self.release().await;
+                "release"
+            }
+            5 => {
+                self.receive(here, random.random_range(1..=4)).await;
+                "receipt"
+            }
+            6 | 7 => {
+                let found = self.shelves[here] + 1;
+                self.count(here, found.saturating_sub(random.random_range(0..=3)))
+                    .await;
+                "count"
+            }
+            8 if random.random_bool(0.4) => {
+                self.import([random.random_range(0..=8), self.shelves["us-1"]])
+                    .await;
+                "file"
+            }
+            9 if self.free(here) > 0 => {
+                self.transfer(here, there).await;
+                "transfer"
+            }
+            10 | 11 if self.shelves[&self.orders[order?].waiting[0].0] > 0 => {
+                self.ship(order?).await;
+                "shipment"
+            }
+            12 | 13 => {
+                self.cancel(order?, restock).await;
+                if restock { "cancellation" } else { "write-off" }
+            }
+            14 => {
+                let order = self.orders.iter().position(|order| order.returnable > 0)?;
+                self.take_back(order, here, restock).await;
+                "return"
+            }
+            15 if self.free(here) >= self.waiting(order?) => {
+                self.relocate(order?, here).await;
+                "relocation"
+            }
+            _ => return None,
+        })
+    }
+
+    async fn end(mut self) {
+        while !self.holds.is_empty() {
+            self.release().await;
+        }
+        self.check("the last release").await;
+        stores_agree(self.running).await;
+    }
+}
+
+/// An order that was accepted with `202` reaches PostgreSQL a moment later.
+async fn stores_have(running: &Running, order: &Value) {
+    let address = &running.topology().http_of(ProcessKind::Orders)[0];
+    let url = format!(
+        "http://{address}/admin/v1/orders/{}",
+        order["id"].as_str().unwrap()
+    );
+    eventually("PostgreSQL to have the order", async || {
+        let request = reqwest::Client::new()
+            .get(&url)
+            .bearer_auth(running.staff_token());
+        request
+            .send()
+            .await
+            .ok()?
+            .status()
+            .is_success()
+            .then_some(())
+    })
+    .await;
+}
+
+/// `SHELF_SEED` chooses another story.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_shop_offers_what_the_shelves_can_deliver() {
+    let seed = std::env::var("SHELF_SEED").map_or(1, |seed| seed.parse().unwrap());
+    let mut random = ChaCha8Rng::seed_from_u64(seed);
+    let running = Running::shared().await;
+    let mut model = Model::new(&running).await;
+    let mut story = Vec::new();
+    while story.len() < MIN_STEPS || BTreeSet::from_iter(&story).len() < ACTIONS {
+        if let Some(action) = model.step(&mut random).await {
+            story.push(action);
+            model
+                .check(&format!("seed {seed}: {}", story.join(", ")))
+                .await;
+        }
+    }
+    model.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn staff_see_which_order_a_count_leaves_uncovered() {
+    let running = Running::shared().await;
+    let mut model = Model::new(&running).await;
+    for edge in [0, 0, 1] {
+        model.buy(edge, 2).await;
+    }
+    let origins = model.orders.iter().map(|order| order.waiting[0].0.as_str());
+    assert_eq!(Vec::from_iter(origins), ["eu-1", "eu-1", "us-1"]);
+    model.count("eu-1", 3).await;
+    let page = model.dashboard.page(&format!("/stock/{}", model.sku)).await;
+    let (_, uncovered) = page.split_once("Orders without units").unwrap();
+    let (uncovered, _) = uncovered.split_once("</ul>").unwrap();
+    let is_named = model
+        .orders
+        .iter()
+        .map(|order| uncovered.contains(&order.id));
+    assert_eq!(Vec::from_iter(is_named), [false, true, false]);
+
+    let released = json!({"sku": model.sku, "location": "us-1", "on_hand": 3});
+    let answer = model.post("stock/count", released).await;
+    assert!(
+        answer["warnings"][0].as_str().unwrap().contains('2'),
+        "{answer}"
+    );
+    model.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn counts_stay_right_while_shoppers_buy_in_all_regions() {
+    let running = Running::shared().await;
+    let mut model = Model::new(&running).await;
+    model.receive("eu-1", 35).await;
+    let (api, sku) = (&model.api, &model.sku);
+    let shopper = async |edge: usize| {
+        let mut bought = 0;
+        for _ in 0..20 {
+            let token = api.register_at(edge, "").await;
+            api.add_at(edge, &token, sku, 1).await;
+            let key = Uuid::new_v4().to_string();
+            let answer = api.checkout(edge, &token, &key, "Berlin").send().await;
+            bought += u32::from(answer.unwrap().status().is_success());
+        }
+        bought
+    };
+    let staff = async {
+        loop {
+            let count = json!({"sku": sku, "location": "eu-1", "shelf": 40, "expected": 40});
+            model.post("stock/count", count).await;
+        }
+    };
+    let bought = tokio::select! {
+        bought = futures_util::future::join_all([0, 1, 2].map(shopper)) => bought,
+        () = staff => unreachable!(),
+    };
+    assert_eq!(bought.iter().sum::<u32>(), 45);
+    stores_agree(&running).await;
+}

@@ -1,0 +1,120 @@
+//! The locations of an order's units. Parcels and cancellations take units from the first location of
+//! a line, so those that are left are the last ones. Pure.
+
+use orders_outbox::UnitsAt;
+use storefront_types::{LocationId, Sku};
+
+/// Units at a location.
+pub type Allocation = (LocationId, u32);
+
+pub fn of_sku(lines: &[UnitsAt], sku: &Sku) -> Vec<Allocation> {
+    let own = lines.iter().filter(|line| line.sku == *sku);
+    own.map(|line| (line.location.clone(), line.quantity))
+        .collect()
+}
+
+fn first<'a>(places: impl Iterator<Item = &'a Allocation>, mut units: u32) -> Vec<Allocation> {
+    let taken = places.map(|(at, here)| {
+        let here = units.min(*here);
+        units -= here;
+        (at.clone(), here)
+    });
+    taken.filter(|(_, here)| *here > 0).collect()
+}
+
+pub fn units(places: &[Allocation]) -> u32 {
+    places
+        .iter()
+        .fold(0, |sum, (_, here)| sum.saturating_add(*here))
+}
+
+/// Where the units are that are `left`. Those without a known location are at `otherwise`.
+pub fn remaining(
+    places: &[Allocation],
+    left: u32,
+    otherwise: Option<&LocationId>,
+) -> Vec<Allocation> {
+    let mut remaining = first(places.iter().rev(), left);
+    let unknown = left - units(&remaining);
+    remaining.extend(
+        otherwise
+            .filter(|_| unknown > 0)
+            .map(|at| (at.clone(), unknown)),
+    );
+    remaining.reverse();
+    remaining
+}
+
+/// Where the `cancelled` units were, after which `left` are left.
+pub(crate) fn cancelled(
+    places: &[Allocation],
+    (cancelled, left): (u32, u32),
+    otherwise: Option<&LocationId>,
+) -> Vec<Allocation> {
+    first(
+        remaining(places, cancelled + left, otherwise).iter(),
+        cancelled,
+    )
+}
+
+/// Puts units at the `named` locations. The others stay where they are.
+pub fn reallocated(current: &[Allocation], named: &[Allocation]) -> Vec<Allocation> {
+    let mut staying = current.to_vec();
+    for (location, wanted) in named {
+        let mut wanted = *wanted;
+        for (_, here) in staying.iter_mut().filter(|(at, _)| at == location) {
+            let there_already = wanted.min(*here);
+            *here -= there_already;
+            wanted -= there_already;
+        }
+    }
+    first(named.iter().chain(&staying), units(current))
+}
+
+/// The free units that each location gains if a line moves, the losses first.
+pub fn gains(before: &[Allocation], after: &[Allocation]) -> Vec<(LocationId, i64)> {
+    let mut gains: Vec<(LocationId, i64)> = Vec::new();
+    let before = before.iter().map(|(at, units)| (at, i64::from(*units)));
+    let after = after.iter().map(|(at, units)| (at, -i64::from(*units)));
+    for (location, units) in before.chain(after) {
+        match gains.iter_mut().find(|(at, _)| at == location) {
+            Some((_, gain)) => *gain += units,
+            None => gains.push((location.clone(), units)),
+        }
+    }
+    gains.retain(|(_, gain)| *gain != 0);
+    gains.sort_by_key(|(_, gain)| *gain);
+    gains
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn at<T: Copy>(places: &[(&str, T)]) -> Vec<(LocationId, T)> {
+        let place = |(name, units): &(&str, T)| (name.parse().unwrap(), *units);
+        places.iter().map(place).collect()
+    }
+
+    #[test]
+    fn units_leave_from_the_first_location() {
+        let places = at(&[("a", 2), ("b", 3)]);
+        assert_eq!(remaining(&places, 4, None), at(&[("a", 1), ("b", 3)]));
+        assert_eq!(remaining(&places, 0, None), []);
+        assert_eq!(cancelled(&places, (2, 2), None), at(&[("a", 1), ("b", 1)]));
+        let other = "c".parse().unwrap();
+        assert_eq!(remaining(&[], 2, Some(&other)), at(&[("c", 2)]));
+    }
+
+    #[test]
+    fn a_move_leaves_the_other_units_alone() {
+        let current = at(&[("a", 2), ("b", 1)]);
+        let after = reallocated(&current, &at(&[("b", 2)]));
+        assert_eq!(after, at(&[("b", 2), ("a", 1)]));
+        assert_eq!(gains(&current, &after), at(&[("b", -1), ("a", 1)]));
+        assert_eq!(
+            gains(&current, &reallocated(&current, &at(&[("b", 1)]))),
+            []
+        );
+    }
+}

@@ -1,0 +1,241 @@
+//! Counts of the stock.
+
+use std::time::Duration;
+
+use inventory_api::{
+    BatchRequest, CommandRequest, CorrectRequest, Correction, CountRequest, MAX_BATCH_COMMANDS,
+    OutcomeCode, StockAt,
+};
+use orders_api::messages;
+use orders_http::{failed, inventory_refused};
+use orders_pricing::virtual_location;
+use storefront_service::{ProblemResponse, background_context};
+use storefront_types::{CommandId, LocationId, Message, Sku};
+use uuid::Uuid;
+
+use crate::{app::App, shelf::Shelf};
+
+/// A restock takes some milliseconds, and waits a second if another instance has to do it.
+const ATTEMPTS: u32 = 12;
+const PAUSE: Duration = Duration::from_millis(200);
+
+/// What the numbers of a count include.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Measure {
+    /// Everything on the shelf.
+    Shelf,
+    /// The same without committed units.
+    OnHand,
+}
+
+pub(crate) struct Count {
+    pub(crate) id: CommandId,
+    pub(crate) sku: Sku,
+    pub(crate) units: u64,
+    /// The number that the shop had when the count began.
+    pub(crate) expected: Option<u64>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Counted {
+    Done {
+        warning: Option<Message>,
+    },
+    /// `present` is the number that the shop has.
+    Stale {
+        present: Option<u64>,
+    },
+    Refused(OutcomeCode),
+    /// Nothing has changed. A retry may succeed.
+    NotSettled,
+}
+
+/// The command for a count, or its result if it needs none now.
+fn command(
+    count: &Count,
+    (location, measure): (&LocationId, Measure),
+    shelf: &Shelf,
+    can_correct: bool,
+) -> Result<CommandRequest, Counted> {
+    let Count {
+        id,
+        units,
+        expected,
+        ..
+    } = *count;
+    let book = shelf.units(location);
+    let present = book.max(0).cast_unsigned();
+    if measure == Measure::Shelf && !shelf.is_settled {
+        return Err(Counted::NotSettled);
+    }
+    if measure == Measure::Shelf && present != units && expected.is_some_and(|seen| seen != present)
+    {
+        return Err(Counted::Stale {
+            present: Some(present),
+        });
+    }
+    let sku = count.sku.clone();
+    let location = location.clone();
+    if can_correct {
+        let correction = match measure {
+            Measure::OnHand => Correction::OnHand { units, expected },
+            Measure::Shelf => Correction::Shelf {
+                units,
+                since: shelf.stock.version,
+                difference: i64::try_from(units)
+                    .unwrap_or(i64::MAX)
+                    .saturating_sub(book),
+            },
+        };
+        return Ok(CommandRequest::Correct(CorrectRequest {
+            id,
+            sku,
+            location,
+            correction,
+        }));
+    }
+    // During an upgrade, the inventory knows no shortfall, and refuses the count after a sale.
+    let (on_hand, expected) = match measure {
+        Measure::OnHand => (units, expected),
+        Measure::Shelf => {
+            let level = shelf
+                .stock
+                .locations
+                .iter()
+                .find(|at| at.location == location);
+            let on_hand = units.saturating_sub(shelf.committed(&location));
+            (on_hand, Some(level.map_or(0, |at| at.on_hand)))
+        }
+    };
+    Ok(CommandRequest::Count(CountRequest {
+        id,
+        sku,
+        location,
+        on_hand,
+        expected,
+    }))
+}
+
+impl App {
+    /// Returns one result for each count.
+    pub(crate) async fn count(
+        &self,
+        location: &LocationId,
+        measure: Measure,
+        counts: &[Count],
+    ) -> Result<Vec<Counted>, ProblemResponse> {
+        let mut results = vec![Counted::NotSettled; counts.len()];
+        for attempt in 0..ATTEMPTS {
+            let open = counts.iter().zip(&mut results);
+            let open: Vec<_> = open
+                .filter(|(_, result)| **result == Counted::NotSettled)
+                .collect();
+            if open.is_empty() {
+                break;
+            }
+            if attempt > 0 {
+                tokio::time::sleep(PAUSE).await;
+            }
+            self.count_once((location, measure), open).await?;
+        }
+        Ok(results)
+    }
+
+    async fn count_once(
+        &self,
+        (location, measure): (&LocationId, Measure),
+        open: Vec<(&Count, &mut Counted)>,
+    ) -> Result<(), ProblemResponse> {
+        let skus: Vec<Sku> = open.iter().map(|(count, _)| count.sku.clone()).collect();
+        let shelves = self.shelves(&skus).await;
+        let shelves = shelves.map_err(|error| failed(&error, messages::shelf_not_settled()))?;
+        let mut commands = Vec::new();
+        let mut sent = Vec::new();
+        for (count, result) in open {
+            let shelf = &shelves.by_sku[&count.sku];
+            match command(count, (location, measure), shelf, shelves.can_correct) {
+                Ok(command) => {
+                    commands.push(command);
+                    sent.push((count, result, shelf.committed(location)));
+                }
+                Err(known) => *result = known,
+            }
+        }
+        if commands.is_empty() {
+            return Ok(());
+        }
+        let batch = BatchRequest { commands };
+        let outcomes = self.inventory.batch(&background_context(), &batch).await;
+        for ((count, result, committed), outcome) in
+            sent.into_iter().zip(outcomes.map_err(inventory_refused)?)
+        {
+            let warns = measure == Measure::OnHand && committed > 0;
+            *result = match outcome.outcome {
+                OutcomeCode::Ok => Counted::Done {
+                    warning: warns.then(|| {
+                        messages::committed_units_not_counted(committed, &count.sku, location)
+                    }),
+                },
+                OutcomeCode::StaleCount if measure == Measure::Shelf && shelves.can_correct => {
+                    Counted::NotSettled
+                }
+                OutcomeCode::StaleCount => Counted::Stale {
+                    present: outcome
+                        .lines
+                        .first()
+                        .and_then(|line| line.available)
+                        .filter(|_| measure == Measure::OnHand),
+                },
+                code => Counted::Refused(code),
+            };
+        }
+        Ok(())
+    }
+}
+
+impl App {
+    /// Removes what a SKU of licence keys has from its time as another kind of goods: units, which are no
+    /// keys, and backorders, which would swallow new keys.
+    pub(crate) async fn clear_other_stock(&self, sku: &Sku) -> Result<(), ProblemResponse> {
+        let context = background_context();
+        // Checkouts sell only keys anyway, and the next keys repeat this.
+        let Ok(read) = self
+            .inventory
+            .shelves(&context, std::slice::from_ref(sku))
+            .await
+        else {
+            return Ok(());
+        };
+        let levels = read.items.into_iter().flat_map(|item| item.stock.locations);
+        let correct = |at: StockAt| {
+            let correction = match (at.missing, at.on_hand) {
+                (units @ 1.., _) => Correction::WriteOff { units },
+                (0, 1..) if Some(&at.location) != virtual_location().as_ref() => {
+                    Correction::OnHand {
+                        units: 0,
+                        expected: None,
+                    }
+                }
+                _ => return None,
+            };
+            Some(CommandRequest::Correct(CorrectRequest {
+                id: CommandId::new(Uuid::new_v4()),
+                sku: sku.clone(),
+                location: at.location,
+                correction,
+            }))
+        };
+        let commands: Vec<_> = levels
+            .filter_map(correct)
+            .take(MAX_BATCH_COMMANDS)
+            .collect();
+        if read.can_correct && !commands.is_empty() {
+            let cleared = self
+                .inventory
+                .batch(&context, &BatchRequest { commands })
+                .await;
+            cleared.map_err(inventory_refused)?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,213 @@
+//! Staff count the stock.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use axum::extract::State;
+use catalog_api::Supply;
+use http::{HeaderMap, StatusCode};
+use inventory_api::OutcomeCode;
+use orders_api::messages;
+use orders_http::{Answer, required_key, unavailable};
+use orders_pricing::is_redemption;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use storefront_service::{ProblemResponse, StrictJson, invalid_field, private};
+use storefront_types::{CommandId, IdempotencyKey, LocationId, Message, Problem, ProblemType, Sku};
+use utoipa::ToSchema;
+
+use super::adjustments::{
+    check_reason, check_scope, command_id, is_new_sku, prepare, record, refusal, stock_now,
+};
+use crate::{
+    app::App,
+    counting::{self, Counted, Measure},
+};
+
+/// SKUs of one count. The inventory accepts slightly more commands at once.
+const MAX_COUNTS: usize = 1_000;
+
+/// An SKU has at most 128 bytes, and a count can name it twice.
+const MAX_COUNTS_BYTES: usize = 512 * 1024;
+
+/// Somebody counted the units at a location. Send either `shelf` or `on_hand`.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Count {
+    sku: Sku,
+    location: LocationId,
+    /// All units on the shelf, also those that are sold and not shipped.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(maximum = 1_000_000_000)]
+    shelf: Option<u64>,
+    /// The units that are not sold, with those that are reserved. `warnings` says if sold ones wait
+    /// at the location.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(maximum = 1_000_000_000)]
+    on_hand: Option<u64>,
+    /// The same figure when the count began. If the shop has another number by now, it refuses the
+    /// count. Sales do not change `shelf`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(maximum = 1_000_000_000)]
+    expected: Option<u64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(max_length = 500)]
+    reason: Option<String>,
+    /// Whether the location may be new. `false` refuses an unknown one with a question. By default,
+    /// the inventory adds it, unless it differs from a known one only in its hyphens.
+    #[serde(default, skip_serializing)]
+    is_new: Option<bool>,
+}
+
+/// Somebody counted many SKUs at one location. Send either `shelf` or `on_hand`. An SKU that the
+/// inventory does not know becomes known.
+#[derive(Clone, Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Counts {
+    location: LocationId,
+    /// All units of each SKU on the shelf, also those that are sold and not shipped.
+    #[serde(default)]
+    shelf: Option<BTreeMap<Sku, u32>>,
+    /// The units of each SKU that are not sold, with those that are reserved.
+    #[serde(default)]
+    on_hand: Option<BTreeMap<Sku, u32>>,
+    /// The same figures as the caller saw them before. If the shop has another number by now, it
+    /// refuses the count of this SKU.
+    #[serde(default)]
+    expected: BTreeMap<Sku, u32>,
+    #[serde(default)]
+    #[schema(max_length = 500)]
+    reason: Option<String>,
+    /// Whether the location may be new. `false` refuses an unknown one with a question. By default,
+    /// the inventory adds it, unless it differs from a known one only in its hyphens.
+    #[serde(default, skip_serializing)]
+    is_new: Option<bool>,
+}
+
+/// The numbers, what they include, and the name of their field.
+fn measured<T>(
+    shelf: Option<T>,
+    on_hand: Option<T>,
+) -> Result<(T, Measure, &'static str), ProblemResponse> {
+    match (shelf, on_hand) {
+        (Some(units), None) => Ok((units, Measure::Shelf, "shelf")),
+        (None, Some(units)) => Ok((units, Measure::OnHand, "on_hand")),
+        _ => Err(invalid_field("shelf", messages::one_count_required())),
+    }
+}
+
+fn add_warnings(answer: &mut Value, warnings: &[&Message]) {
+    if !warnings.is_empty() {
+        answer["warnings"] = warnings.iter().map(ToString::to_string).collect();
+        answer["warning_messages"] = json!(warnings);
+    }
+}
+
+/// Corrects the stock after a count.
+#[utoipa::path(post, path = "/admin/v1/stock/count", extensions(("x-permission" = json!("stock")), ("x-seller" = json!(true))), request_body = Count,
+    params(("Idempotency-Key" = inline(IdempotencyKey), Header)), responses((status = 200, body = Object), (status = 409, body = Problem)))]
+pub(super) async fn count(
+    State(app): State<Arc<App>>,
+    headers: HeaderMap,
+    StrictJson(body): StrictJson<Count>,
+) -> Answer {
+    let (units, measure, _) = measured(body.shelf, body.on_hand)?;
+    let sku = &body.sku;
+    check_scope(sku)?;
+    app.check_location("location", Some(sku), &body.location, body.is_new)
+        .await?;
+    let (id, content) = prepare(&app, &headers, ("count", sku, &body)).await?;
+    let is_new = is_new_sku(&app, sku).await;
+    let count = counting::Count {
+        id: CommandId::new(id),
+        sku: sku.clone(),
+        units,
+        expected: body.expected,
+    };
+    let warning = match app.count(&body.location, measure, &[count]).await?.pop() {
+        Some(Counted::Done { warning }) => warning,
+        Some(Counted::Stale { .. }) => return Err(refusal(OutcomeCode::StaleCount)),
+        Some(Counted::Refused(code)) => return Err(refusal(code)),
+        Some(Counted::NotSettled) | None => return Err(unavailable(messages::shelf_not_settled())),
+    };
+    record(&app, &[id], sku.as_str(), &content).await?;
+    let mut answer = stock_now(&app, sku, is_new).await?;
+    add_warnings(&mut answer, &Vec::from_iter(&warning));
+    Ok(private(StatusCode::OK, &answer))
+}
+
+/// Counts up to 1,000 SKUs at one location, for example after an import.
+#[utoipa::path(post, path = "/admin/v1/stock/counts", extensions(("x-permission" = json!("stock")), ("x-seller" = json!(true))), request_body = Counts,
+    params(("Idempotency-Key" = inline(IdempotencyKey), Header)), responses((status = 200, body = Object), (status = 422, body = Problem)))]
+pub(super) async fn count_many(
+    State(app): State<Arc<App>>,
+    headers: HeaderMap,
+    StrictJson(body): StrictJson<Counts, MAX_COUNTS_BYTES>,
+) -> Answer {
+    let key = required_key(&headers)?;
+    check_reason(body.reason.as_deref())?;
+    let (units, measure, field) = measured(body.shelf, body.on_hand)?;
+    if units.len() > MAX_COUNTS || units.keys().any(is_redemption) {
+        let reason = messages::invalid_count_skus(messages::Grouped(MAX_COUNTS));
+        return Err(invalid_field(field, reason));
+    }
+    units.keys().try_for_each(check_scope)?;
+    if units.is_empty() {
+        return Ok(private(StatusCode::OK, &json!({"counted": 0})));
+    }
+    let location = &body.location;
+    app.check_location("location", None, location, body.is_new)
+        .await?;
+    let mut refused: Vec<(&Sku, Message)> = Vec::new();
+    let mut counts = Vec::new();
+    let with_keys = app
+        .digital
+        .with_keys(units.keys())
+        .await
+        .unwrap_or_default();
+    for (sku, units) in &units {
+        if with_keys.contains(sku) && app.supply(sku).await == Some(Supply::LicenceKey) {
+            refused.push((sku, messages::stock_of_keys()));
+            continue;
+        }
+        counts.push(counting::Count {
+            id: CommandId::new(command_id(&key, &format!("counts {sku}"))),
+            sku: sku.clone(),
+            units: (*units).into(),
+            expected: body.expected.get(sku).copied().map(u64::from),
+        });
+    }
+    let results = app.count(location, measure, &counts).await?;
+    let mut done = Vec::new();
+    let mut warnings = Vec::new();
+    for (count, result) in counts.iter().zip(&results) {
+        let reason = match result {
+            Counted::Done { warning } => {
+                done.push(count.id.uuid());
+                warnings.extend(warning);
+                continue;
+            }
+            // Somebody who repeats a form after a refusal has set the other numbers before.
+            Counted::Stale { present } if *present == Some(count.units) => continue,
+            Counted::Stale { .. } => messages::stale_stock(),
+            Counted::Refused(_) => messages::count_refused(),
+            Counted::NotSettled => messages::shelf_not_settled(),
+        };
+        refused.push((&count.sku, reason));
+    }
+    if !done.is_empty() {
+        let content = json!({"kind": "count", "skus": done.len(), "location": location, "reason": body.reason});
+        record(&app, &done, location.as_str(), &content).await?;
+        app.follow_counts(&Vec::from_iter(units.keys())).await;
+    }
+    if !refused.is_empty() {
+        let detail = messages::counts_refused(refused.len(), units.len());
+        let problem = Problem::new(ProblemType::CommandRefused).detail(detail);
+        let named = |problem: Problem, (sku, reason): (&Sku, Message)| {
+            problem.invalid_param(format!("{field}.{sku}"), reason)
+        };
+        return Err(refused.into_iter().fold(problem, named).into());
+    }
+    let mut answer = json!({"counted": units.len()});
+    add_warnings(&mut answer, &warnings);
+    Ok(private(StatusCode::OK, &answer))
+}

@@ -1,0 +1,103 @@
+//! Staff close a location.
+
+use std::sync::Arc;
+
+use axum::extract::{Path, State};
+use http::StatusCode;
+use inventory_api::{Consistency, Stock};
+use orders_api::messages;
+use orders_db::within;
+use orders_http::{Answer, database_failed, failed, inventory_refused};
+use serde_json::json;
+use storefront_service::{ProblemResponse, audit::record_change, background_context, private};
+use storefront_types::{LocationId, MAX_PAGE_LIMIT, Problem, ProblemType, Sku};
+
+use crate::app::App;
+
+impl App {
+    /// Returns a SKU that has units, reservations, orders or deliveries at the location.
+    async fn first_sku_at(&self, location: &LocationId) -> Result<Option<String>, ProblemResponse> {
+        let expected = sqlx::query_scalar(
+            "select sku from incoming_delivery where location = $1 and state = 'expected' limit 1",
+        );
+        let expected = within(expected.bind(location.as_str()).fetch_optional(&self.sql)).await;
+        if let Some(sku) = expected.map_err(database_failed)? {
+            return Ok(Some(sku));
+        }
+        let context = background_context();
+        let mut cursor = None;
+        loop {
+            let page = self.inventory.stock_page_of(
+                &context,
+                MAX_PAGE_LIMIT,
+                cursor.as_deref(),
+                Consistency::Linearizable,
+            );
+            let page = page.await.map_err(inventory_refused)?;
+            let is_here = |stock: &Stock| stock.locations.iter().any(|at| at.location == *location);
+            let skus: Vec<Sku> = page
+                .items
+                .into_iter()
+                .filter(is_here)
+                .map(|stock| stock.sku)
+                .collect();
+            if !skus.is_empty() {
+                let shelves = self.shelves(&skus).await;
+                let shelves =
+                    shelves.map_err(|error| failed(&error, messages::shelf_not_settled()))?;
+                if let Some(used) = skus
+                    .iter()
+                    .find(|sku| !shelves.by_sku[*sku].is_empty_at(location))
+                {
+                    return Ok(Some(used.to_string()));
+                }
+            }
+            cursor = page.next_cursor;
+            if cursor.is_none() {
+                return Ok(None);
+            }
+        }
+    }
+}
+
+/// Closes an empty location, so that lists and forms leave it out. It opens again when it gets units.
+/// Safe to repeat.
+#[utoipa::path(delete, path = "/admin/v1/locations/{name}", params(("name" = LocationId, Path)), extensions(("x-permission" = json!("stock"))),
+    responses((status = 200, body = Object), (status = 404, body = Problem), (status = 409, body = Problem)))]
+pub(super) async fn close_location(
+    State(app): State<Arc<App>>,
+    Path(name): Path<String>,
+) -> Answer {
+    let location: LocationId = name.parse().map_err(|_| ProblemType::NotFound)?;
+    if let Some(sku) = app.first_sku_at(&location).await? {
+        let detail = messages::location_not_empty(&location, sku);
+        return Err(Problem::new(ProblemType::InsufficientStock)
+            .detail(detail)
+            .into());
+    }
+    let answer = json!({"location": location, "kind": "close"});
+    let closed = within(async {
+        let mut sql = app.sql.acquire().await?;
+        let close = sqlx::query("update stock_location set is_closed = true where name = $1");
+        let is_known = close
+            .bind(location.as_str())
+            .execute(&mut *sql)
+            .await?
+            .rows_affected()
+            > 0;
+        if is_known {
+            record_change(
+                &mut sql,
+                ("stock", location.as_str()),
+                None,
+                Some((0, &answer)),
+            )
+            .await?;
+        }
+        Ok(is_known)
+    });
+    match closed.await.map_err(database_failed)? {
+        true => Ok(private(StatusCode::OK, &answer)),
+        false => Err(ProblemType::NotFound.into()),
+    }
+}
