@@ -317,7 +317,7 @@ fn a_variant_that_the_shop_counts_stays_counted() {
     let header = "Handle,Title,Variant SKU,Variant Inventory Tracker,Variant Inventory Policy,Variant Inventory Qty,Variant Price,Variant Requires Shipping\n";
     let counted = "shirt,Shirt,S-1,shopify,deny,5,9,true\nsong,Song,S-2,shopify,deny,5,9,true\n";
     let shop = imported(format!("{header}{counted}"));
-    let uncounted = "shirt,Shirt,S-1,,deny,0,9,true\nsong,Song,S-2,,deny,5,9,false\nmug,Mug,S-3,,deny,0,9,true\n";
+    let uncounted = "shirt,Shirt,S-1,,deny,0,9,true\nsong,Song,S-2,,deny,0,9,false\nmug,Mug,S-3,,deny,0,9,true\n";
     let file = format!("{header}{uncounted}");
     let products = merged(&file, &shop);
     let supplies = |products: &[Merged]| -> Vec<Supply> {
