@@ -157,7 +157,13 @@ async fn a_cart_of_two_currencies_can_be_bought_after_the_sign_in() {
         token: running.account_token(),
         ..guest.clone()
     };
-    for (shopper, sku, currency) in [(&account, "CUP", "USD"), (&guest, "PEN", "EUR")] {
+    // The sign-in needs the cup's second price, too.
+    let other = Shopper::guest(&running, &orders);
+    for (shopper, sku, currency) in [
+        (&other, "CUP", "EUR"),
+        (&account, "CUP", "USD"),
+        (&guest, "PEN", "EUR"),
+    ] {
         let line = json!({"sku": sku, "quantity": 1, "currency": currency});
         eventually("the price in this currency", async || {
             let (_, cart) = answer(shopper.post("/v1/cart/add", &line)).await;
