@@ -285,7 +285,8 @@ async fn a_changed_stock_names_the_colleague() {
     );
     let counts = json!({"location": "eu-1", "on_hand": {"LAMP": 7, "VASE": 0, "POT": 4}, "reason": "Import"});
     let (status, answer) = change("counts", counts).await;
-    assert_eq!((status, &answer["counted"]), (200, &json!(3)));
+    assert_eq!(status, 200, "{answer}");
+    assert_eq!(answer["counted"], 3);
     assert_eq!(answer["warning_messages"][0]["params"]["units"], 2);
     assert_eq!(running.on_hand("LAMP").await[0].1, 7);
     assert_eq!(running.on_hand("POT").await[0].1, 4);

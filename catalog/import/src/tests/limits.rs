@@ -47,10 +47,8 @@ fn shopify_s_kinds_keep_their_limits_and_a_free_variant_is_named() {
     );
     assert_eq!(stock(&products)["RING"], 1);
     let lost = json!(products[2].lost);
-    assert_eq!(
-        (&lost[0]["sku"], &lost[0]["loss"]),
-        (&json!("STUDS"), &json!("free"))
-    );
+    assert_eq!(lost[0]["sku"], "STUDS");
+    assert_eq!(lost[0]["loss"], "free");
 }
 
 #[test]

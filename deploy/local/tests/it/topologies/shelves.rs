@@ -321,7 +321,8 @@ impl<'a> Model<'a> {
     /// Returns what it did. `None` if the drawn action is not possible now.
     async fn step(&mut self, random: &mut ChaCha8Rng) -> Option<&'static str> {
         let nth = random.random_range(0..2);
-        let (here, there) = (LOCATIONS[nth], LOCATIONS[1 - nth]);
+        let here = LOCATIONS[nth];
+        let there = LOCATIONS[1 - nth];
         let restock = random.random_bool(0.5);
         let open: Vec<usize> = (0..self.orders.len())
             .filter(|order| self.waiting(*order) > 0)
@@ -464,7 +465,8 @@ async fn counts_stay_right_while_shoppers_buy_in_all_regions() {
     let running = Running::shared().await;
     let mut model = Model::new(&running).await;
     model.receive("eu-1", 35).await;
-    let (api, sku) = (&model.api, &model.sku);
+    let api = &model.api;
+    let sku = &model.sku;
     let shopper = async |edge: usize| {
         let mut bought = 0;
         for _ in 0..20 {
