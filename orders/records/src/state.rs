@@ -12,6 +12,7 @@
 #![cfg_attr(not(test), deny(clippy::disallowed_methods, clippy::disallowed_types))]
 
 mod digital;
+mod locations;
 mod payment;
 mod pick_up;
 mod sub_orders;
@@ -21,7 +22,7 @@ mod tracking;
 mod withdrawal;
 
 use catalog_api::Supply;
-use orders_api::{LineUnits, OrderStatus};
+use orders_api::{LineUnits, NO_SHIPPING, OrderStatus};
 use orders_outbox::{ReturnedUnits, Units, UnitsAt};
 use orders_pricing::{Priced, refund};
 use storefront_types::{Money, Sku};
@@ -133,6 +134,8 @@ pub struct OrderState {
     /// `None` if the payment provider takes the money.
     pub bill: Option<Bill>,
     is_picked_up: bool,
+    /// All goods are the shop's own, and none needs shipping.
+    has_no_shipping: bool,
     /// When the shop told the shopper that the order waits.
     pub(crate) ready_at: Option<OffsetDateTime>,
     /// Empty if all goods are the shop's own. The shop's sub-order comes first.
@@ -169,6 +172,8 @@ impl OrderState {
             tags: priced.via.iter().cloned().collect(),
             bill: Bill::of(priced),
             is_picked_up: quote.shipping.pick_up.is_some(),
+            has_no_shipping: quote.parts.is_empty()
+                && quote.shipping.method.as_str() == NO_SHIPPING,
             ready_at: None,
             sub_orders: sub_orders::of(quote),
         }
@@ -228,7 +233,7 @@ impl OrderState {
                 self.may_pack() && self.allocated.is_some() && !self.is_picked_up,
             ),
             ("ready", self.may_be_picked_up() && self.ready_at.is_none()),
-            ("hand-over", self.may_be_picked_up()),
+            ("hand-over", self.ends_with_hand_over() && self.may_pack()),
             ("pay-back", self.balance() < 0),
             (
                 "deliver",
@@ -253,6 +258,9 @@ impl OrderState {
         let change = match command {
             Command::ForSeller { seller, command } => return self.decide_for(seller, command),
             Command::WithoutRestock { command } => return self.decide(command),
+            Command::AtLocation { location, command } => {
+                return self.only_from(location, command, self.decide(command)?);
+            }
             Command::Pay { .. } if self.is_paid => return Ok(None),
             Command::Allocate { .. } if self.allocated.is_some() => return Ok(None),
             Command::Cancel if self.is_cancelled || self.rest_is_cancelled() => return Ok(None),

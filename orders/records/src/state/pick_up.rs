@@ -1,4 +1,4 @@
-//! Orders that their shoppers pick up. Pure.
+//! Orders that their shoppers pick up, or that need no shipping. Pure.
 
 use orders_outbox::Units;
 use time::OffsetDateTime;
@@ -10,9 +10,13 @@ use crate::command::{Change, Refused};
 const PICKED_UP: &str = "Pick-up";
 
 impl OrderState {
-    /// The goods can wait for the shopper, or change hands.
+    /// The goods can wait for the shopper.
     pub(super) fn may_be_picked_up(&self) -> bool {
         self.is_picked_up && self.may_pack()
+    }
+
+    pub(super) fn ends_with_hand_over(&self) -> bool {
+        self.is_picked_up || self.has_no_shipping
     }
 
     pub(super) fn make_ready(&self) -> Result<Option<Change>, Refused> {
@@ -28,7 +32,7 @@ impl OrderState {
             .parcels
             .iter()
             .any(|parcel| parcel.carrier == PICKED_UP);
-        if self.is_picked_up && is_begun && !self.has_units_to_pack() {
+        if self.ends_with_hand_over() && is_begun && !self.has_units_to_pack() {
             return Ok(None);
         }
         self.check("hand-over")?;
