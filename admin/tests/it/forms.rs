@@ -51,13 +51,27 @@ async fn a_variant_can_be_made_after_the_sale() {
     let typed = [
         ("variants/CB-1/supply", "on_order"),
         ("variants/CB-1/in_advance:number", "100"),
+        ("variants/CB-1/backorder_days:number", "10"),
     ];
     shop.submit("/products/7", "/do/products/7", &typed).await;
     let variants = &shop.got("PATCH products/7").unwrap()["variants"];
     assert_eq!(variants["CB-1"]["supply"], "on_order");
     assert_eq!(variants["CB-1"]["in_advance"], 100);
+    assert_eq!(variants["CB-1"]["backorder_days"], 10);
     assert_eq!(variants["CB-3"]["supply"], "counted");
     assert_eq!(variants["CB-3"]["in_advance"], Value::Null);
+}
+
+#[tokio::test]
+async fn a_counted_variant_stays_without_shipping() {
+    let mut product = lamp();
+    product["variants"]["CB-1"]["no_shipping"] = json!(true);
+    let shop = Shop::start(&[("GET products/7", 200, product)]).await;
+    shop.submit("/products/7", "/do/products/7", &[]).await;
+    let variants = &shop.got("PATCH products/7").unwrap()["variants"];
+    assert_eq!(variants["CB-1"]["supply"], "counted");
+    assert_eq!(variants["CB-1"]["no_shipping"], true);
+    assert_eq!(variants["CB-3"].get("no_shipping"), None);
 }
 
 #[tokio::test]

@@ -155,6 +155,13 @@ pub struct VariantFields {
     /// licence keys have none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub in_advance: Option<u32>,
+    /// Working days from the order until backordered units are ready. Only for `on_order`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(minimum = 1, maximum = 365)]
+    pub backorder_days: Option<u32>,
+    /// Needs no shipping although it is not digital, such as a seat in a course.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub no_shipping: bool,
     /// Contents of the package. The shop shows the price of a kilogram, litre or metre if this is
     /// given.
     pub contents: Option<Contents>,

@@ -265,6 +265,12 @@ pub struct Variant {
     /// Missing for counted goods.
     #[serde(default, skip_serializing_if = "Supply::is_counted")]
     pub supply: Supply,
+    /// Needs no shipping although it is not digital, such as a seat in a course.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub no_shipping: bool,
+    /// Working days from the order until backordered units are ready.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backorder_days: Option<u32>,
 }
 
 impl Variant {
@@ -397,6 +403,9 @@ pub struct PricingAttributes {
     pub owner: Option<SellerId>,
     #[serde(skip_serializing_if = "Supply::is_counted")]
     pub supply: Supply,
+    /// Needs no shipping although it is not digital, such as a seat in a course.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub no_shipping: bool,
     /// Shoppers have no right to withdraw from the purchase.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub no_withdrawal: bool,
@@ -421,6 +430,7 @@ impl Default for PricingAttributes {
             seller: None,
             owner: None,
             supply: Supply::Counted,
+            no_shipping: false,
             no_withdrawal: false,
         }
     }
@@ -477,6 +487,12 @@ pub struct Good {
     pub handle: String,
     /// The variant's own image, or the first one of the product.
     pub image: Option<Image>,
+    /// Needs no shipping although it is not digital, such as a seat in a course.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub no_shipping: bool,
+    /// Working days from the order until backordered units are ready.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backorder_days: Option<u32>,
     /// Shoppers have no right to withdraw from the purchase.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub no_withdrawal: bool,

@@ -250,7 +250,7 @@ fn variant(
     }
     let title = variant_title(&values.iter().map(String::as_str).collect::<Vec<_>>());
     let options = names.iter().cloned().zip(values);
-    let variant = VariantRecord {
+    let mut variant = VariantRecord {
         sku,
         original_sku: fields.original_sku,
         title,
@@ -264,13 +264,13 @@ fn variant(
         weight_g: fields.weight_g,
         barcode: fields.barcode,
         supply: fields.supply,
-        // A merge patch that only changes the supply keeps the number.
-        backorder_limit: fields
-            .in_advance
-            .filter(|_| fields.supply.is_sold_in_advance()),
+        backorder_limit: fields.in_advance,
+        backorder_days: fields.backorder_days,
+        no_shipping: fields.no_shipping,
         contents: fields.contents,
         image: fields.image.map(Into::into),
     };
+    variant.fit_to_supply();
     Some((fields.position, variant))
 }
 
@@ -292,6 +292,8 @@ pub(crate) fn fields(record: ProductRecord) -> ProductFields {
             barcode: variant.barcode,
             supply: variant.supply,
             in_advance: variant.backorder_limit,
+            backorder_days: variant.backorder_days,
+            no_shipping: variant.no_shipping,
             contents: variant.contents,
             image: variant.image.map(Into::into),
         };

@@ -2,17 +2,15 @@
 
 mod chunks;
 mod gtin;
+mod prices;
 
 use std::io::Write;
 
 use anyhow::Context;
 use catalog_api::{ProductState, feed_id};
-use catalog_products::{
-    price_history::Reduction,
-    record::{ProductRecord, VariantRecord},
-};
+use catalog_products::record::{ProductRecord, VariantRecord};
 pub use chunks::{FeedState, routes};
-use orders_api::PriceRules;
+pub(crate) use prices::Prices;
 use storefront_types::Money;
 use texts::html::plain;
 use url::Url;
@@ -41,7 +39,7 @@ pub(crate) struct Writer<W: Write> {
     out: W,
     /// Ends with a slash.
     shop: Url,
-    price_rules: PriceRules,
+    prices: Prices,
 }
 
 fn escape(text: &str, most: usize) -> String {
@@ -67,7 +65,7 @@ fn encoded(mut address: Url) -> String {
 }
 
 impl<W: Write> Writer<W> {
-    pub(crate) fn new(mut out: W, shop_url: &str, price_rules: PriceRules) -> anyhow::Result<Self> {
+    pub(crate) fn new(mut out: W, shop_url: &str, prices: Prices) -> anyhow::Result<Self> {
         let shop = shop_url.trim_end_matches('/');
         let base = Url::parse(&format!("{shop}/")).with_context(|| {
             format!("{shop_url:?} is no address; use one such as https://shop.example")
@@ -85,7 +83,7 @@ impl<W: Write> Writer<W> {
         Ok(Self {
             out,
             shop: base,
-            price_rules,
+            prices,
         })
     }
 
@@ -107,7 +105,7 @@ impl<W: Write> Writer<W> {
         is_one_of_many: bool,
         stock: Option<&Stock>,
     ) -> anyhow::Result<()> {
-        let Some(price) = variant.price else {
+        let Some((price, former)) = self.prices.of(product, variant) else {
             return Ok(());
         };
         let title = match is_one_of_many {
@@ -136,9 +134,8 @@ impl<W: Write> Writer<W> {
         });
         let money = |price: Money| format!("{} {}", decimal(price), price.currency());
         // With a former price, Google calls the current one the sale price.
-        let reduction = Reduction::of(variant, price, &self.price_rules);
-        let full = reduction.map_or(price, |reduction| reduction.from);
-        let sale = reduction.map(|_| price);
+        let full = former.unwrap_or(price);
+        let sale = former.map(|_| price);
         // Google refuses an item without a description.
         let description = Some(plain(&product.description)).filter(|text| !text.is_empty());
         let mut elements = vec![
@@ -220,7 +217,7 @@ mod tests {
     use super::*;
 
     fn writer(shop: &str) -> Writer<Vec<u8>> {
-        Writer::new(Vec::new(), shop, PriceRules::default()).unwrap()
+        Writer::new(Vec::new(), shop, Prices::default()).unwrap()
     }
 
     #[test]
@@ -248,6 +245,6 @@ mod tests {
         let below = writer("https://example.org/shop");
         let address = below.address("/images/a.jpg").unwrap();
         assert_eq!(address, "https://example.org/shop/images/a.jpg");
-        assert!(Writer::new(Vec::new(), "shop", PriceRules::default()).is_err());
+        assert!(Writer::new(Vec::new(), "shop", Prices::default()).is_err());
     }
 }

@@ -12,7 +12,7 @@ use std::{
 };
 
 use anyhow::Context;
-use catalog_products::{database, price_rules, record::ProductRecord, store};
+use catalog_products::{database, record::ProductRecord, store};
 pub use download::staff_routes;
 use futures_util::TryStreamExt;
 pub use google::{FeedState, routes};
@@ -128,8 +128,8 @@ pub async fn run(args: ExportArgs) -> anyhow::Result<u8> {
             Box::new(writer)
         }
         ExportFormat::Google => {
-            let rules = price_rules::read(&mut *pool.acquire().await?).await?;
-            Box::new(google::Writer::new(out, &args.shop_url, rules)?)
+            let prices = google::Prices::read(&mut *pool.acquire().await?).await?;
+            Box::new(google::Writer::new(out, &args.shop_url, prices)?)
         }
     };
     while let Some(row) = products.try_next().await.map_err(database::query_failed)? {

@@ -10,7 +10,7 @@ use texts::{spreadsheet, spreadsheet::Dialect};
 
 use crate::{ProductWriter, Stock, decimal};
 
-const HEADER: [&str; 37] = [
+const HEADER: [&str; 38] = [
     "Handle",
     "Title",
     "Body (HTML)",
@@ -48,6 +48,7 @@ const HEADER: [&str; 37] = [
     "Currency",
     "Manufacturer Address",
     "Warnings",
+    "Variant Backorder Days",
 ];
 
 /// Sellers cannot import these fields.
@@ -114,6 +115,11 @@ impl<W: Write> ProductWriter for Writer<W> {
             row.push(other.map(|own| own.to_string()).unwrap_or_default());
             let texts = [&product.manufacturer, &product.warnings];
             row.extend(texts.map(|text| text.clone().filter(|_| nth == 0).unwrap_or_default()));
+            let days = product
+                .variants
+                .get(nth)
+                .and_then(|variant| variant.backorder_days);
+            row.push(days.map(|days| days.to_string()).unwrap_or_default());
             if self.is_for_seller {
                 for (column, cell) in HEADER.iter().zip(&mut row) {
                     if let Some((_, own)) =
@@ -243,7 +249,7 @@ fn supply(variant: &VariantRecord) -> [String; 4] {
     };
     [
         policy.to_owned(),
-        (!supply.is_digital()).to_string(),
+        variant.needs_shipping().to_string(),
         (supply == Supply::GiftCard).to_string(),
         variant
             .backorder_limit

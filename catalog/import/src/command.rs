@@ -4,7 +4,7 @@
 use std::{fs::File, path::PathBuf};
 
 use anyhow::Context;
-use catalog_products::{database, output::Output, store};
+use catalog_products::{database, output::Output, price_rules, store};
 use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::json;
 use storefront_service::{audit, database::DatabaseArgs};
@@ -53,6 +53,7 @@ pub struct ImportArgs {
     /// Also write the quantity of each SKU as JSON lines {"sku", "quantity"}, for receiving stock
     ///
     /// Products that are off sale are included: their stock must be there when they are published.
+    /// If the file names locations, "locations" has the quantity at each.
     #[arg(long)]
     pub stock_out: Option<PathBuf>,
     #[arg(long, value_enum, default_value_t = Output::Table)]
@@ -73,6 +74,9 @@ pub async fn run(args: ImportArgs) -> anyhow::Result<u8> {
             .map_err(database::query_failed)?
             .parse()?,
     };
+    let today = price_rules::today(&pool)
+        .await
+        .map_err(database::query_failed)?;
     let mut stock = Stock::in_file(args.stock_out.as_deref())?;
     let mut report = Report {
         dry_run: args.dry_run,
@@ -89,8 +93,8 @@ pub async fn run(args: ImportArgs) -> anyhow::Result<u8> {
     for path in &args.files {
         let shown = path.display();
         let file = File::open(path).with_context(|| format!("cannot read {shown}"))?;
-        let products =
-            Products::open(file, currency, &columns).with_context(|| path.display().to_string())?;
+        let products = Products::open(file, currency, today, &columns)
+            .with_context(|| path.display().to_string())?;
         report.begin(&products, Some(path));
         if args.archive_missing && report.not_archived.is_none() {
             report.not_archived = products

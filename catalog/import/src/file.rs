@@ -14,7 +14,7 @@ use storefront_types::{Currency, Message};
 use tables::{StringRecord, Table, TableError};
 use tempfile::SpooledTempFile;
 use texts::{clean, number::Separators};
-use time::OffsetDateTime;
+use time::Date;
 
 use crate::{
     damage, frame,
@@ -211,6 +211,7 @@ impl Products {
     pub(crate) fn open<R: Read + Seek>(
         mut input: R,
         currency: Currency,
+        today: Date,
         assigned: &HashMap<String, String>,
     ) -> Result<Self, FileError> {
         let names = |header: &StringRecord| {
@@ -235,7 +236,6 @@ impl Products {
         };
         let in_places = source::by_places(table.header()).filter(|_| assigned.is_empty());
         let names = in_places.as_ref().unwrap_or(assigned);
-        let today = OffsetDateTime::now_utc().date();
         let mut header = Header::new(table.header(), &source.dictionary, names, today);
         let mut assigned = match assigned.is_empty() {
             true => Vec::new(),

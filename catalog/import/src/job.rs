@@ -9,7 +9,7 @@ use std::{
 
 use anyhow::Context;
 use catalog_api::messages;
-use catalog_products::leadership::Leadership;
+use catalog_products::{leadership::Leadership, price_rules};
 use serde_json::json;
 use sqlx::{FromRow, types::Json};
 use storefront_service::database::Pool;
@@ -160,8 +160,9 @@ async fn upload(
         dry_run,
         ..Report::default()
     };
+    let today = price_rules::today(&pool).await?;
     let mut writer = Writer::new(pool, owner, dry_run, false, may_uncount);
-    let products = Products::open(file, currency, columns)?;
+    let products = Products::open(file, currency, today, columns)?;
     report.begin(&products, None);
     let mut products = ReadAhead::of(products);
     while let Some(some) = products.next().await? {

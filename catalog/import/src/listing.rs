@@ -126,6 +126,7 @@ pub(crate) struct ListedVariant {
     pub(crate) goods: Goods,
     /// The kind of goods, and how many of them the shop may sell on backorder.
     pub(crate) supply: Option<(Supply, Option<u32>)>,
+    pub(crate) backorder_days: Change<u32>,
 }
 
 fn text(cell: Option<&Cell>) -> Option<&str> {
@@ -379,6 +380,9 @@ impl Listing {
             prices.unwrap_or_default()
         });
         let supply = read.parse(&row.supply, values::supply);
+        let backorder_days = read.change(&row.backorder_days, |text| {
+            values::backorder_days(text).map(Some)
+        });
         let mut goods = row.goods;
         if let Some(units) = &mut units {
             units.excludes_sold = supply.is_some();
@@ -424,6 +428,7 @@ impl Listing {
             units,
             goods,
             supply,
+            backorder_days,
         };
         self.refused.append(&mut refused);
         variant

@@ -115,6 +115,7 @@ pub(crate) struct Row {
     pub(crate) goods: Goods,
     /// The kind of goods here, such as `on_order 100`.
     pub(crate) supply: Option<Cell>,
+    pub(crate) backorder_days: Option<Cell>,
     pub(crate) price: Option<Cell>,
     /// The code of the price's currency.
     pub(crate) currency: Option<Cell>,

@@ -231,7 +231,7 @@ mod tests {
     use super::*;
     use crate::{
         file::Products,
-        testing::{imported, merged, stock, variants},
+        testing::{TODAY, imported, merged, stock, variants},
     };
 
     macro_rules! sample {
@@ -266,7 +266,7 @@ mod tests {
             ),
         ];
         for (file, name) in samples {
-            let products = Products::open(Cursor::new(file), Currency::EUR, &HashMap::new());
+            let products = Products::open(Cursor::new(file), Currency::EUR, TODAY, &HashMap::new());
             let products = products.unwrap();
             assert_eq!(products.source().text, name);
             assert_eq!(products.unknown_columns(), [""; 0], "{name}");
@@ -462,7 +462,7 @@ mod tests {
     fn other_files_say_what_they_are() {
         let reason = |text: &str| {
             let file = Cursor::new(text.to_owned());
-            Products::open(file, Currency::EUR, &HashMap::new())
+            Products::open(file, Currency::EUR, TODAY, &HashMap::new())
                 .unwrap_err()
                 .to_string()
         };
@@ -477,7 +477,7 @@ mod tests {
     fn a_merchant_can_say_what_columns_mean() {
         let columns = assigned(["Ware=title", "Kolli=price"].into_iter()).unwrap();
         let file = Cursor::new("Kolli,Ware,Notiz\n19.95,Mug,x\n");
-        let mut products = Products::open(file, Currency::EUR, &columns).unwrap();
+        let mut products = Products::open(file, Currency::EUR, TODAY, &columns).unwrap();
         assert_eq!(products.unknown_columns(), ["Notiz"]);
         let listing = products.next().unwrap().unwrap();
         assert_eq!(listing.title.as_deref(), Some("Mug"));

@@ -32,7 +32,7 @@ pub(crate) struct StockFile {
     written: HashSet<Key>,
     /// Units of products that are off sale. They wait until the end, because a draft may be a copy
     /// of a product on sale.
-    off_sale: Vec<(Sku, u32)>,
+    off_sale: Vec<(Sku, Units)>,
 }
 
 impl Stock {
@@ -60,8 +60,8 @@ impl Stock {
             // An older import made such SKUs. The inventory would refuse the units of the whole file.
             _ if sku.is_redemption() => {}
             Self::File(_) if units.total == 0 => {}
-            Self::File(file) if is_on_sale => file.write(sku, units.total)?,
-            Self::File(file) => file.off_sale.push((sku.clone(), units.total)),
+            Self::File(file) if is_on_sale => file.write(sku, units)?,
+            Self::File(file) => file.off_sale.push((sku.clone(), units.clone())),
             Self::Map(known) => {
                 let known = known
                     .entry(sku.clone())
@@ -81,7 +81,7 @@ impl Stock {
             Self::Nowhere => Ok(BTreeMap::new()),
             Self::File(mut file) => {
                 for (sku, units) in std::mem::take(&mut file.off_sale) {
-                    file.write(&sku, units)?;
+                    file.write(&sku, &units)?;
                 }
                 file.out.flush()?;
                 Ok(BTreeMap::new())
@@ -95,9 +95,12 @@ impl Stock {
 }
 
 impl StockFile {
-    fn write(&mut self, sku: &Sku, units: u32) -> anyhow::Result<()> {
+    fn write(&mut self, sku: &Sku, units: &Units) -> anyhow::Result<()> {
         if self.written.insert(key(sku.as_str())) {
-            let line = json!({"sku": sku, "quantity": units});
+            let mut line = json!({"sku": sku, "quantity": units.total});
+            if units.locations.keys().any(|name| !name.is_empty()) {
+                line["locations"] = json!(units.locations);
+            }
             serde_json::to_writer(&mut self.out, &line)?;
             self.out.write_all(b"\n")?;
         }

@@ -8,11 +8,14 @@ use std::{
 use catalog_api::ShopProfile;
 use catalog_products::record::ProductRecord;
 use storefront_types::Currency;
+use time::{Date, macros::date};
 
 use crate::{
     file::Products,
     merge::{Merged, Shop, merge},
 };
+
+pub(crate) const TODAY: Date = date!(2026 - 12 - 27);
 
 /// The products of a file after an import into a shop that has the given ones.
 pub(crate) fn merged(file: impl AsRef<[u8]>, shop: &[ProductRecord]) -> Vec<Merged> {
@@ -34,7 +37,8 @@ pub(crate) fn merged_as(
         copies: &copies,
         profile: &profile,
     };
-    let mut products = Products::open(Cursor::new(file), Currency::EUR, &HashMap::new()).unwrap();
+    let mut products =
+        Products::open(Cursor::new(file), Currency::EUR, TODAY, &HashMap::new()).unwrap();
     let mut all = Vec::new();
     while let Some(listing) = products.next().unwrap() {
         let title = listing.title.clone().unwrap_or_default();

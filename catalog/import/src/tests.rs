@@ -10,7 +10,7 @@ use storefront_types::Currency;
 use crate::{
     file::Products,
     source::assigned,
-    testing::{imported, merged, stock, variants},
+    testing::{TODAY, imported, merged, stock, variants},
 };
 
 /// The row and the reason of the first mistake in a file.
@@ -133,7 +133,7 @@ fn a_price_list_in_the_second_currency_keeps_the_first() {
 fn a_column_that_the_merchant_leaves_out_changes_nothing() {
     let columns = assigned(["Ware=title", "Preis=", "Kolli=price", "Marke="].into_iter()).unwrap();
     let file = Cursor::new("Ware,Preis,Kolli,Marke\nMug,3,19.95,Maro\n");
-    let mut products = Products::open(file, Currency::EUR, &columns).unwrap();
+    let mut products = Products::open(file, Currency::EUR, TODAY, &columns).unwrap();
     let listing = products.next().unwrap().unwrap();
     assert_eq!(listing.variants[0].price.unwrap().amount(), 1_995);
     assert_eq!(listing.rows[0].vendor, None);
@@ -273,7 +273,8 @@ fn the_variations_of_etsy_have_a_limit() {
     let file = format!(
         "TITLE,PRICE,MATERIALS,VARIATION 1 VALUES,VARIATION 2 VALUES\nCup,5,Clay,\"{values}\",\"{values}\"\n"
     );
-    let mut products = Products::open(Cursor::new(file), Currency::EUR, &HashMap::new()).unwrap();
+    let mut products =
+        Products::open(Cursor::new(file), Currency::EUR, TODAY, &HashMap::new()).unwrap();
     assert_eq!(products.next().unwrap().unwrap().variants.len(), 2_049);
 }
 
@@ -292,6 +293,7 @@ fn variations_of_etsy_do_not_copy_the_description() {
     let products = Products::open(
         std::io::Cursor::new(file),
         storefront_types::Currency::EUR,
+        TODAY,
         &[].into(),
     );
     let rows = products.unwrap().next().unwrap().unwrap().rows;

@@ -9,7 +9,7 @@ pub(crate) struct Units {
     #[serde(skip)]
     pub(crate) total: u32,
     /// By the file's names of the locations. The name is empty if the file has none.
-    locations: BTreeMap<String, u32>,
+    pub(crate) locations: BTreeMap<String, u32>,
     /// The file is our own export, which has the available units.
     pub(crate) excludes_sold: bool,
 }

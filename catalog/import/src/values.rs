@@ -1,7 +1,7 @@
 //! Parses cells: booleans, statuses, amounts, quantities, weights and lists. Pure.
 
 use catalog_api::{ProductState, Supply, messages};
-use catalog_products::rules::MAX_WEIGHT_G;
+use catalog_products::rules::{MAX_BACKORDER_DAYS, MAX_WEIGHT_G};
 use percent_encoding::percent_decode_str;
 use storefront_types::{Currency, Message, Money};
 use texts::{
@@ -99,6 +99,12 @@ pub(crate) fn supply(text: &str) -> Result<(Supply, Option<u32>), Message> {
         (Ok(kind), Ok(limit)) => Ok((kind, limit)),
         _ => Err(messages::unknown_supply(text)),
     }
+}
+
+pub(crate) fn backorder_days(text: &str) -> Result<u32, Message> {
+    let days = text.parse().ok();
+    days.filter(|days| (1..=MAX_BACKORDER_DAYS).contains(days))
+        .ok_or_else(|| messages::out_of_range(MAX_BACKORDER_DAYS))
 }
 
 /// What a word for the status of a product means here.

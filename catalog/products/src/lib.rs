@@ -15,6 +15,7 @@ pub mod price_rules;
 pub mod record;
 pub mod response;
 pub mod rules;
+pub mod sales;
 pub mod seller;
 pub mod settings;
 pub mod shopper;

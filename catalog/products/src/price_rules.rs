@@ -8,11 +8,16 @@ use sqlx::{PgConnection, types::Json};
 use storefront_service::database::Pool;
 use storefront_service::{background_context, jobs::Job};
 use storefront_tls::Peers;
+use texts::zone::Zone;
+use time::{Date, OffsetDateTime};
 
 use crate::{leadership::Leadership, store::PRICE_RULES};
 
-/// The pages follow a change of a market after this time at most.
-const INTERVAL: Duration = Duration::from_secs(5);
+/// Pages follow a sale or a market within two seconds. `orders` takes up to one of them to read it.
+const INTERVAL: Duration = Duration::from_millis(500);
+
+/// `orders` may start together with the catalog, which is no failure of the job.
+const START: Duration = Duration::from_secs(5);
 
 pub async fn read(sql: &mut PgConnection) -> Result<PriceRules, sqlx::Error> {
     let find = "select content from search_setting where name = $1";
@@ -23,9 +28,19 @@ pub async fn read(sql: &mut PgConnection) -> Result<PriceRules, sqlx::Error> {
     Ok(found.map_or_else(PriceRules::default, |Json(rules)| rules))
 }
 
+/// The day in the shop's time zone, or in UTC until a catalog has heard from `orders`.
+pub async fn today(pool: &Pool) -> Result<Date, sqlx::Error> {
+    let rules = read(&mut *pool.acquire().await?).await?;
+    let zone: Option<Zone> = rules.time_zone.and_then(|name| name.parse().ok());
+    Ok(zone
+        .unwrap_or_default()
+        .local(OffsetDateTime::now_utc())
+        .date())
+}
+
 /// Keeps the copy current while this catalog is the leader. Never returns.
 pub async fn follow((pool, orders, leadership): (Pool, Peers, Leadership), job: Job) {
-    job.pause(INTERVAL).await;
+    job.pause(START).await;
     job.every(INTERVAL, || leadership.if_leader(update(&pool, &orders)))
         .await;
 }
@@ -40,10 +55,10 @@ async fn update(pool: &Pool, orders: &Peers) -> anyhow::Result<()> {
         answer.status()
     );
     let rules: PriceRules = serde_json::from_slice(answer.body())?;
-    let mut sql = pool.begin().await?;
-    if read(&mut sql).await? == rules {
+    if read(&mut *pool.acquire().await?).await? == rules {
         return Ok(());
     }
+    let mut sql = pool.begin().await?;
     let upsert = "insert into search_setting (name, content) values ($1, $2)
          on conflict (name) do update set content = $2, version = search_setting.version + 1";
     sqlx::query(upsert)

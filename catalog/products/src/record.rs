@@ -81,6 +81,13 @@ pub struct VariantRecord {
         skip_serializing_if = "Option::is_none"
     )]
     pub backorder_limit: Option<u32>,
+    /// Working days from the order until backordered units are ready.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backorder_days: Option<u32>,
+    /// Needs no shipping although it is not digital, such as a seat in a course. It is no
+    /// kind of `supply`, so that released versions still read the variant and count it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub no_shipping: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub contents: Option<Contents>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -104,6 +111,24 @@ impl ProductRecord {
             .filter(move |variant| is_published && variant.price.is_some())
     }
 
+    /// A discount on a gift card would print money.
+    pub fn is_discountable(&self, variant: &VariantRecord) -> bool {
+        self.discountable != Some(false) && variant.supply != Supply::GiftCard
+    }
+
+    /// The slugs by which discounts name its category and those above it. A former slug counts unless
+    /// a category has it today.
+    pub fn collections(&self, is_category: impl Fn(&str) -> bool) -> Vec<String> {
+        let path = category_path(self.category.as_deref());
+        let slugs = |depth| {
+            let current = slug(&path[..depth]);
+            let former = former_slug(&path[..depth]);
+            let former = (former != current && !is_category(&former)).then_some(former);
+            [current].into_iter().chain(former)
+        };
+        (1..=path.len()).flat_map(slugs).collect()
+    }
+
     /// Returns whether shoppers can pay for all variants in a currency.
     pub fn has_prices_in(&self, currency: Currency) -> bool {
         self.variants
@@ -113,6 +138,20 @@ impl ProductRecord {
 }
 
 impl VariantRecord {
+    pub fn needs_shipping(&self) -> bool {
+        !self.supply.is_digital() && !self.no_shipping
+    }
+
+    /// Clears the fields that have no meaning for its kind of goods. A patch or a file that only
+    /// changes the kind leaves them behind.
+    pub fn fit_to_supply(&mut self) {
+        self.backorder_limit
+            .take_if(|_| !self.supply.is_sold_in_advance());
+        self.backorder_days
+            .take_if(|_| self.supply != Supply::OnOrder);
+        self.no_shipping &= !self.supply.is_digital();
+    }
+
     /// The price in a currency, if the variant is for sale and has one.
     pub fn price_in(&self, currency: Currency) -> Option<Money> {
         let own = self.price?;

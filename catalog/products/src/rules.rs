@@ -46,6 +46,9 @@ const MAX_PRICE: i64 = 10_000_000_000;
 /// Heaviest variant: 10 tonnes.
 pub const MAX_WEIGHT_G: u32 = 10_000_000;
 
+/// Longest time for a backorder, in working days. A larger number is likely a date or a quantity.
+pub const MAX_BACKORDER_DAYS: u32 = 365;
+
 /// Longest barcode, in characters. Books have hyphens in theirs.
 const MAX_BARCODE: usize = 64;
 
@@ -281,6 +284,11 @@ fn variant_violations(variant: &VariantRecord) -> Vec<Violation> {
     found.check(is_good, place("prices"), limit);
     let reason = || messages::weight_out_of_range(MAX_WEIGHT_G);
     found.check(variant.weight_g <= MAX_WEIGHT_G, place("weight_g"), reason);
+    let is_good = variant
+        .backorder_days
+        .is_none_or(|days| (1..=MAX_BACKORDER_DAYS).contains(&days));
+    let reason = || messages::out_of_range(MAX_BACKORDER_DAYS);
+    found.check(is_good, place("backorder_days"), reason);
     let is_good = variant.original_sku.as_deref().is_none_or(is_line);
     let reason = || messages::invalid_line(MAX_TEXT);
     found.check(is_good, place("original_sku"), reason);

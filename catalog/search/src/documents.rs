@@ -10,6 +10,7 @@ mod letters;
 mod option_order;
 mod plurals;
 mod prices;
+mod repricing;
 mod schema;
 mod segments;
 mod snapshot;

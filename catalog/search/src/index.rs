@@ -16,7 +16,7 @@ use std::{
 };
 
 use catalog_products::{database, leadership::Leadership, seller, store, store::SHOP};
-use commits::MAX_PENDING;
+use commits::{LONGEST_WAIT, MAX_PENDING};
 use copy::Follower;
 pub(crate) use copy::{Copies, FILE, LIST, file, list};
 use folder::OpenIndex;
@@ -213,6 +213,12 @@ impl Indexer {
             self.feed
                 .purge([SHOP, "listing", "product"].map(str::to_owned).to_vec());
         }
+        if before
+            .as_ref()
+            .is_some_and(|before| before.state.repricing != snapshot.state.repricing)
+        {
+            self.feed.purge(vec!["listing".to_owned()]);
+        }
         let before = before.and_then(|before| before.state.sequence);
         self.purge(before, snapshot.state.sequence.unwrap_or_default())
             .await;
@@ -317,6 +323,7 @@ impl Indexer {
             store::publish_scheduled(&self.pool).await?;
             let sellers = watch.current(&self.pool).await?;
             let settings = load::settings(&self.pool).await?;
+            let has_repriced = self.reprice(&writer, &settings).await?;
             let changes = load::changes(&self.pool, &settings, sequence, CHANGES).await?;
             let is_current = changes.ids.is_empty();
             let next = changes.sequence;
@@ -342,15 +349,19 @@ impl Indexer {
                     true => changed_at.elapsed(),
                     false => Duration::ZERO,
                 };
+                let is_repricing = writer.repricing_after().is_some();
+                let new_prices =
+                    has_repriced && (!is_repricing || committed_at.elapsed() >= LONGEST_WAIT);
                 let is_due = new_settings
+                    || new_prices
                     || new_sellers
                     || commits::is_due(writer.pending, committed_at.elapsed(), since_change);
                 if is_due {
                     writer.commit(Some(next))?;
                 }
-                Ok((is_due, writer.pending))
+                Ok((is_due, writer.pending, is_repricing))
             });
-            let (committed, pending) = written.await?;
+            let (committed, pending, is_repricing) = written.await?;
             sequence = next;
             if committed || !is_shown {
                 committed_at = Instant::now();
@@ -367,6 +378,9 @@ impl Indexer {
                 self.current.confirm(as_of);
                 self.copies.confirm(as_of);
             }
+            if is_repricing {
+                continue;
+            }
             tokio::select! {
                 // After a timeout, look for changes anyway. An error means that the connection is
                 // broken.
@@ -375,6 +389,22 @@ impl Indexer {
             }
         }
         Ok(())
+    }
+
+    /// Gives the next products the prices of the running sales. Returns false if all had them.
+    async fn reprice(
+        &self,
+        writer: &Arc<Mutex<Writer>>,
+        settings: &load::Settings,
+    ) -> anyhow::Result<bool> {
+        let after = self.with(writer, |writer| Ok(writer.repricing_after()));
+        let Some(after) = after.await? else {
+            return Ok(false);
+        };
+        let (products, last) = load::after_number(&self.pool, settings, after, CHANGES).await?;
+        self.with(writer, move |writer| writer.reprice(&products, last))
+            .await?;
+        Ok(true)
     }
 
     async fn with<T: Send + 'static>(

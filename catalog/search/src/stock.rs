@@ -6,7 +6,10 @@ use std::{
     collections::HashMap,
     sync::{
         Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard,
-        atomic::{AtomicU64, Ordering::Relaxed},
+        atomic::{
+            AtomicU64,
+            Ordering::{Acquire, Relaxed, Release},
+        },
     },
 };
 
@@ -39,6 +42,8 @@ pub struct Stock {
     units: Arc<RwLock<Units>>,
     /// Only written while `units` is locked for writing.
     available: RwLock<Bits>,
+    /// Counts the purges because of stock.
+    generation: AtomicU64,
 }
 
 /// The products with units. A search takes it once, so it needs no lock for each product.
@@ -46,6 +51,7 @@ pub(crate) struct Availability {
     /// `None` without news from the inventory.
     bits: Option<Bits>,
     units: Arc<RwLock<Units>>,
+    pub(crate) generation: u64,
 }
 
 impl Availability {
@@ -84,9 +90,15 @@ impl Stock {
 
     pub(crate) fn availability(&self) -> Availability {
         Availability {
+            generation: self.generation.load(Acquire),
             bits: self.read().as_of.map(|_| self.bits()),
             units: Arc::clone(&self.units),
         }
+    }
+
+    /// Call this before a purge, or edges would fetch the new list with its old counts.
+    pub(crate) fn expire_counts(&self) {
+        self.generation.fetch_add(1, Release);
     }
 
     /// Marks whether a product has units.

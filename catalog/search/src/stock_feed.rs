@@ -68,6 +68,7 @@ async fn stock(catalog: &Catalog, client: &InventoryClient, job: &Job) -> anyhow
                         if catalog.stock.confirm(as_of) {
                             // Until now, products without stock had an unknown stock. Now they are
                             // sold out, so cached pages are outdated.
+                            catalog.stock.expire_counts();
                             catalog.feed.purge(vec!["listing".to_owned(), "product".to_owned()]);
                         }
                     }
@@ -78,6 +79,7 @@ async fn stock(catalog: &Catalog, client: &InventoryClient, job: &Job) -> anyhow
             }
             _ = flush.tick() => {
                 if !touched.is_empty() {
+                    catalog.stock.expire_counts();
                     catalog.feed.purge(tags(&std::mem::take(&mut touched)));
                 }
                 if alive.elapsed() > SILENCE {

@@ -10,10 +10,11 @@ use catalog_api::{
 use catalog_products::{
     option_translations,
     price_history::Reduction,
-    record::{ProductRecord, VariantRecord, category_path},
+    record::{ProductRecord, VariantRecord},
+    sales::SalePrices,
     seller::Sellers,
 };
-use orders_api::{PriceRules, discount_rule::Items};
+use orders_api::PriceRules;
 use storefront_types::{Currency, Money, Sku};
 
 use crate::{
@@ -67,29 +68,8 @@ impl<'a> Reader<'a> {
         shown.or(variant.price)
     }
 
-    /// The lowest price of a variant in the running sales.
-    fn sale_price(&self, product: &ProductRecord, variant: &VariantRecord) -> Option<Money> {
-        let sales = &self.price_rules.sales;
-        let is_excluded = product.discountable == Some(false) || variant.supply == Supply::GiftCard;
-        if sales.is_empty() || is_excluded {
-            return None;
-        }
-        let path = category_path(product.category.as_deref());
-        let slugs: Vec<String> = (1..=path.len())
-            .flat_map(|depth| self.values.slugs(&path[..depth]))
-            .collect();
-        let selects = |items: &Items| {
-            *items == Items::default()
-                || items.skus.contains(&variant.sku)
-                || slugs.iter().any(|slug| items.collections.contains(slug))
-                || product.tags.iter().any(|tag| items.tags.contains(tag))
-        };
-        let price = self.price(variant)?;
-        sales
-            .iter()
-            .filter(|sale| sale.seller == product.owner && selects(&sale.items))
-            .filter_map(|sale| sale.reduce(price))
-            .min_by_key(|price| price.amount())
+    fn sale_prices(&self, product: &'a ProductRecord) -> SalePrices<'a> {
+        self.values.sale_prices(&self.price_rules.sales, product)
     }
 }
 
@@ -136,12 +116,10 @@ pub fn list_item(product: &IndexedProduct, stock: &Stock, reader: Reader<'_>) ->
     let reader = reader.of(content);
     let translation = translation(content, reader.language);
     let price = reader.price(cheapest)?;
-    let sale_price = content
-        .variants
-        .iter()
-        .filter_map(|variant| reader.sale_price(content, variant))
-        .filter(|reduced| reduced.amount() < price.amount())
-        .min_by_key(|reduced| reduced.amount());
+    let sale_price = reader
+        .sale_prices(content)
+        .lowest(reader.currency)
+        .filter(|reduced| reduced.amount() < price.amount());
     Some(ListItem {
         sale_price,
         id: *id,
@@ -192,10 +170,11 @@ pub(crate) fn product(
         .cloned()
         .unwrap_or_default();
     let seller = reader.sellers.name_for(&content);
+    let sales = reader.sale_prices(&content);
     let sale_prices: Vec<_> = content
         .variants
         .iter()
-        .map(|variant| reader.sale_price(&content, variant))
+        .map(|variant| sales.of(variant, reader.currency))
         .collect();
     Product {
         id,
@@ -248,6 +227,8 @@ fn variant(
         compare_at_price: reduction.map(|reduction| reduction.from),
         image: variant.image,
         supply: variant.supply,
+        no_shipping: variant.no_shipping,
+        backorder_days: variant.backorder_days,
     })
 }
 
@@ -302,8 +283,7 @@ pub(crate) fn quote(
         1 => content.title.clone(),
         _ => format!("{} – {}", content.title, variant.title),
     };
-    let path = category_path(content.category.as_deref());
-    // The tax is due when somebody buys goods with the card. A discount would print money.
+    // The tax is due when somebody buys goods with the card.
     let is_money = variant.supply == Supply::GiftCard;
     let tax_category = match is_money {
         true => TAX_EXEMPT,
@@ -312,14 +292,13 @@ pub(crate) fn quote(
     let attributes = PricingAttributes {
         tax_category: tax_category.to_owned(),
         weight_g: variant.weight_g,
-        collections: (1..=path.len())
-            .flat_map(|depth| values.slugs(&path[..depth]))
-            .collect(),
+        collections: content.collections(|slug| values.is_category(slug)),
         tags: content.tags.clone(),
-        discountable: content.discountable.unwrap_or(true) && !is_money,
+        discountable: content.is_discountable(variant),
         seller: sellers.name_for(content),
         owner: content.owner.clone(),
         supply: variant.supply,
+        no_shipping: variant.no_shipping,
         no_withdrawal: content.no_withdrawal,
     };
     let other_prices = variant
@@ -357,6 +336,8 @@ pub(crate) fn good(product: &IndexedProduct, sku: &Sku, reader: Reader<'_>) -> O
         options: options.map(|option| option.value.clone()).collect(),
         handle: handle.unwrap_or(&content.handle).clone(),
         image: variant.image.as_ref().or(content.images.first()).cloned(),
+        no_shipping: variant.no_shipping,
+        backorder_days: variant.backorder_days,
         // Whoever opens digital goods loses the right.
         no_withdrawal: content.no_withdrawal
             || matches!(variant.supply, Supply::Download | Supply::LicenceKey),

@@ -8,7 +8,7 @@ use storefront_token::Permission;
 
 use super::setup::{Database, KEYS, Server, eventually, fixture, report};
 
-fn export(database: &Database, out: &Path, format: &str) {
+pub(super) fn export(database: &Database, out: &Path, format: &str) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_catalog"));
     let command = command.args([
         "export",
@@ -75,11 +75,16 @@ async fn an_export_gives_an_empty_shop_the_same_product() {
     let token = KEYS.staff_token(Permission::ALL);
     let database = Database::create().await;
     let server = Server::start(&database).await;
+    let price = json!({"amount": 1_000, "currency": "USD"});
     let product = json!({
         "state": "published", "title": "Kite", "handle": "kite", "no_withdrawal": true, "discountable": false,
         "manufacturer": "Kite Works, 1 Windy Road", "warnings": "Not near power lines",
         "translations": {"de": {"title": "Drachen", "handle": "drachen", "warnings": "Nicht bei Gewitter"}},
-        "variants": {"KITE": {"price": {"amount": 1_000, "currency": "USD"}, "prices": {"EUR": 900}}},
+        "options": ["Kind"],
+        "variants": {
+            "KITE": {"options": ["Kit"], "price": price, "prices": {"EUR": 900}, "supply": "on_order", "backorder_days": 10},
+            "LESSON": {"options": ["Lesson"], "price": price, "no_shipping": true},
+        },
     });
     let (status, saved) = server
         .send(&token, Method::POST, "/admin/v1/products", Some(product))
@@ -105,6 +110,8 @@ async fn an_export_gives_an_empty_shop_the_same_product() {
         }
     }
     assert_eq!(copy, saved);
+    assert_eq!(copy["variants"]["KITE"]["backorder_days"], 10);
+    assert_eq!(copy["variants"]["LESSON"]["no_shipping"], true);
 }
 
 #[tokio::test]

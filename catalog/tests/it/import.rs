@@ -316,7 +316,7 @@ async fn what_is_no_export_is_refused_as_a_whole() {
 }
 
 /// Imports a text as a file of its own.
-fn import(database: &Database, text: &str, more: &[&str]) -> Value {
+pub(super) fn import(database: &Database, text: &str, more: &[&str]) -> Value {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("products.csv");
     std::fs::write(&file, text).unwrap();
@@ -631,7 +631,10 @@ async fn lists_find_their_products_and_take_nothing_from_others() {
     let report = import(&database, counts, &["--stock-out", out.to_str().unwrap()]);
     assert_eq!(report["unchanged"], 1, "{report}");
     let units = std::fs::read_to_string(out).unwrap();
-    assert_eq!(units, "{\"quantity\":7,\"sku\":\"TEE-S\"}\n");
+    assert_eq!(
+        units,
+        "{\"locations\":{\"Harbour\":3,\"Market\":4},\"quantity\":7,\"sku\":\"TEE-S\"}\n"
+    );
 }
 
 #[tokio::test]

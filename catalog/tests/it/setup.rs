@@ -7,7 +7,7 @@ use std::{
 };
 
 use catalog::{ServeArgs, serve};
-use catalog_products::database;
+use catalog_products::{database, store::PRICE_RULES};
 use clap::Parser;
 use serde_json::Value;
 use sqlx::{Connection, Executor, PgConnection};
@@ -55,6 +55,15 @@ impl Database {
             .args(["--database-url", &self.url, "--output", "json"])
             .args(more);
         command.output().unwrap()
+    }
+
+    /// Stores what a catalog would copy from `orders`.
+    pub(crate) async fn set_price_rules(&self, rules: Value) {
+        let upsert = "insert into search_setting (name, content) values ($1, $2)
+             on conflict (name) do update set content = $2";
+        let mut sql = PgConnection::connect(&self.url).await.unwrap();
+        let upsert = sqlx::query(upsert).bind(PRICE_RULES).bind(rules);
+        upsert.execute(&mut sql).await.unwrap();
     }
 
     /// Replaces the settings of the shop. Returns what the command tells.

@@ -132,7 +132,8 @@ enum Command {
     /// SKUs that the inventory already has do not change, so you can repeat the command.
     Receive {
         file: PathBuf,
-        /// Ids of locations, separated by commas. They share the units of each SKU evenly
+        /// Ids of locations, separated by commas. They share the units of each SKU evenly, unless
+        /// the file names several locations, or one that is among these or has stock
         #[arg(long, value_delimiter = ',', required = true)]
         locations: Vec<LocationId>,
         /// Change nothing if the inventory does not know one of the locations. By default, the

@@ -166,7 +166,7 @@ impl Columns {
 
 /// The default id of a location: its name in lower case, with '-' for other characters than letters
 /// and digits.
-fn slug(name: &str) -> String {
+pub(crate) fn slug(name: &str) -> String {
     let plain: String = name
         .to_lowercase()
         .chars()

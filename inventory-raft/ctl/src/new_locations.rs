@@ -14,12 +14,11 @@ use crate::cluster::context;
 /// as new, which only costs a sentence.
 const MAX_PAGES: usize = 50;
 
-/// Names each new location on stderr, or fails if `only_known`.
-pub(crate) async fn report(
+/// The locations with stock. Stops reading when it has seen all wanted ones.
+pub(crate) async fn known(
     client: &InventoryClient,
     wanted: impl Iterator<Item = &LocationId>,
-    only_known: bool,
-) -> anyhow::Result<()> {
+) -> anyhow::Result<BTreeSet<LocationId>> {
     let mut missing: BTreeSet<&LocationId> = wanted.collect();
     let mut known = BTreeSet::new();
     let mut cursor = None;
@@ -35,6 +34,18 @@ pub(crate) async fn report(
             break;
         }
     }
+    Ok(known)
+}
+
+/// Names each new location on stderr, or fails if `only_known`.
+pub(crate) async fn report(
+    client: &InventoryClient,
+    wanted: impl Iterator<Item = &LocationId>,
+    only_known: bool,
+) -> anyhow::Result<()> {
+    let mut missing: BTreeSet<&LocationId> = wanted.collect();
+    let known = known(client, missing.iter().copied()).await?;
+    missing.retain(|location| !known.contains(*location));
     let known: Vec<&str> = known.iter().map(LocationId::as_str).collect();
     // A new inventory has none yet.
     if known.is_empty() || missing.is_empty() {

@@ -99,6 +99,20 @@ pub enum Off {
     Amount(i64),
 }
 
+impl Off {
+    /// What comes off these units together. A rate is rounded half up, once.
+    pub fn saving(self, unit_price: i64, units: i64) -> i64 {
+        match self {
+            Self::Ppm(rate) => {
+                let exact = i128::from(unit_price * units) * i128::from(rate);
+                let rounded = (exact + i128::from(ONE / 2)) / i128::from(ONE);
+                i64::try_from(rounded).unwrap_or(i64::MAX)
+            }
+            Self::Amount(amount) => amount.min(unit_price) * units,
+        }
+    }
+}
+
 /// An amount comes off each unit, or off the line once.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
@@ -140,6 +154,21 @@ pub struct Items {
     pub collections: BTreeSet<String>,
     #[schema(value_type = Vec<Name>)]
     pub tags: BTreeSet<String>,
+}
+
+impl Items {
+    pub fn selects_all(&self) -> bool {
+        self.skus.is_empty() && self.collections.is_empty() && self.tags.is_empty()
+    }
+
+    pub fn selects(&self, sku: &Sku, collections: &[String], tags: &[String]) -> bool {
+        self.selects_all()
+            || self.skus.contains(sku)
+            || collections
+                .iter()
+                .any(|slug| self.collections.contains(slug))
+            || tags.iter().any(|tag| self.tags.contains(tag))
+    }
 }
 
 /// Staff write a category as the dashboard shows it: `Home > Lamps` is `home/lamps` in a cart.

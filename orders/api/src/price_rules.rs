@@ -7,7 +7,7 @@ use storefront_types::{Currency, Money, SellerId};
 
 use crate::{
     ConsumerRules,
-    discount_rule::{Items, ONE, Off},
+    discount_rule::{Items, Off},
 };
 
 /// `GET /internal/v1/price-rules`.
@@ -43,13 +43,7 @@ pub struct Sale {
 impl Sale {
     /// What one unit costs in the cart. `None` if the sale does not lower this price.
     pub fn reduce(&self, price: Money) -> Option<Money> {
-        let saving = match self.off {
-            Off::Amount(amount) => amount.min(price.amount()),
-            Off::Ppm(rate) => {
-                let exact = i128::from(price.amount()) * i128::from(rate);
-                i64::try_from((exact + i128::from(ONE / 2)) / i128::from(ONE)).ok()?
-            }
-        };
+        let saving = self.off.saving(price.amount(), 1);
         let applies = saving > 0 && self.currency.is_none_or(|only| only == price.currency());
         applies.then(|| Money::new(price.amount() - saving, price.currency()))
     }
@@ -66,6 +60,12 @@ pub struct PriceRule {
 impl PriceRules {
     pub fn of(&self, currency: Currency) -> Option<PriceRule> {
         self.currencies.get(&currency).copied().or(self.others)
+    }
+
+    /// Returns whether a sale may show the list price as the former one.
+    pub fn may_compare(&self, currency: Currency) -> bool {
+        self.of(currency)
+            .is_some_and(|rule| rule.consumer_rules == ConsumerRules::None)
     }
 
     /// Returns whether the shop sells to consumers who can withdraw from the contract.

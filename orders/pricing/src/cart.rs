@@ -139,6 +139,9 @@ pub struct Line {
     /// Digital goods need no shipping.
     #[serde(default)]
     pub supply: Supply,
+    /// Needs no shipping although it is not digital, such as a seat in a course.
+    #[serde(default)]
+    pub no_shipping: bool,
     /// The catalog says that the shop sells this itself, whatever the SKU says.
     #[serde(skip)]
     pub is_own: bool,
@@ -273,11 +276,15 @@ impl Cart {
 
     /// Returns whether the shopper gets a parcel, or picks something up.
     pub(crate) fn needs_shipping(&self) -> bool {
-        self.lines.iter().any(|line| !line.supply.is_digital())
+        self.lines.iter().any(Line::needs_shipping)
     }
 }
 
 impl Line {
+    pub(crate) fn needs_shipping(&self) -> bool {
+        !self.supply.is_digital() && !self.no_shipping
+    }
+
     fn seller(&self) -> Option<SellerId> {
         self.sku.seller().filter(|_| !self.is_own)
     }

@@ -49,15 +49,8 @@ pub fn same_code(a: &str, b: &str) -> bool {
 
 pub(crate) fn matches(items: &Items, line: &Line) -> bool {
     step();
-    let selects_all =
-        items.skus.is_empty() && items.collections.is_empty() && items.tags.is_empty();
-    selects_all && !line.is_money()
-        || items.skus.contains(&line.sku)
-        || line
-            .collections
-            .iter()
-            .any(|collection| items.collections.contains(collection))
-        || line.tags.iter().any(|tag| items.tags.contains(tag))
+    items.selects(&line.sku, &line.collections, &line.tags)
+        && !(items.selects_all() && line.is_money())
 }
 
 /// The first condition that the cart does not meet.

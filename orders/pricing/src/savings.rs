@@ -4,7 +4,7 @@ use crate::{
     cart::Line,
     conditions::matches,
     discount::{Buy, Effect, Get, Off, Per},
-    rounding::{ONE, fraction, half_up},
+    rounding::{ONE, half_up},
     steps::step,
 };
 
@@ -18,7 +18,7 @@ pub(crate) fn product_savings(effect: &Effect, lines: &[&Line], by_price: &[usiz
             let saving = |line: &&Line| match off {
                 _ if !line.discountable || !matches(items, line) => 0,
                 Off::Amount(amount) if *per == Per::Line => line.subtotal().min(*amount),
-                _ => off_units(*off, line.unit_price, line.quantity.into()),
+                _ => off.saving(line.unit_price, line.quantity.into()),
             };
             lines.iter().map(saving).collect()
         }
@@ -75,16 +75,9 @@ fn buy_x_get_y(
             .min(if buys_too { spare } else { wanted });
         wanted -= taken;
         spare -= if buys_too { taken } else { 0 };
-        savings[index] = off_units(get.off, line.unit_price, taken);
+        savings[index] = get.off.saving(line.unit_price, taken);
     }
     savings
-}
-
-fn off_units(off: Off, unit_price: i64, units: i64) -> i64 {
-    match off {
-        Off::Ppm(rate) => fraction(unit_price * units, rate, ONE),
-        Off::Amount(amount) => amount.min(unit_price) * units,
-    }
 }
 
 /// Computes the saving of each order discount on the same `base`. Rounds the running sum, so that

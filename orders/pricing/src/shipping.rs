@@ -7,7 +7,7 @@ use crate::{
     quote::Offer,
 };
 
-/// Digital goods arrive everywhere.
+/// Goods without shipping are sold everywhere.
 fn no_shipping() -> Option<Offer> {
     let id = Id::try_from(NO_SHIPPING.to_owned()).ok()?;
     Some(Offer {
@@ -29,7 +29,7 @@ pub(crate) fn offers(cart: &Cart) -> Vec<Offer> {
     let weight: u64 = cart
         .lines
         .iter()
-        .filter(|line| !line.supply.is_digital())
+        .filter(|line| line.needs_shipping())
         .map(|line| u64::from(line.weight_g) * u64::from(line.quantity))
         .sum();
     let goods = cart.lines.iter().filter(|line| !line.is_money());

@@ -70,8 +70,7 @@ pub(crate) fn text(texts: &Texts, language: Language, first: Language) -> Option
 impl Site {
     /// Whether a sale may show the list price as the former one.
     pub(crate) fn may_compare_prices(&self, currency: storefront_types::Currency) -> bool {
-        let rule = self.brand().price_rules.of(currency);
-        rule.is_some_and(|rule| rule.consumer_rules == orders_api::ConsumerRules::None)
+        self.brand().price_rules.may_compare(currency)
     }
 
     pub fn new(theme: Theme, url: Option<&str>) -> Self {

@@ -460,6 +460,10 @@ older-orders = Ältere Bestellungen
 archived-orders = Bestellungen von vor dem { $date } liegen in unserem Archiv. Bitte schreiben Sie uns, wenn Sie eine davon brauchen.
 no-orders = Sie haben noch nichts bestellt.
 after-gift-cards = Nach Gutscheinen
+backorder-days = { $days ->
+    [one] Bereit 1 Werktag nach Ihrer Bestellung
+   *[other] Bereit { $days } Werktage nach Ihrer Bestellung
+}
 units-backordered = { $count } Stück im Lieferrückstand, Lieferung folgt
 units-canceled = { $count } Stück storniert
 
@@ -537,7 +541,7 @@ supply-gift_card = Sie erhalten den Code nach der Zahlung per E-Mail
 
 # Digitale Ware einer Bestellung
 digital-goods = Ihre digitalen Produkte
-digital-delivery = Sie erhalten diese Produkte gleich nach der Zahlung auf der Seite Ihrer Bestellung und per E-Mail.
+digital-delivery = Ein Versand ist nicht nötig. Downloads, Schlüssel und Gutscheine erhalten Sie gleich nach der Zahlung auf der Seite Ihrer Bestellung und per E-Mail.
 download = { $name } herunterladen
 download-until = Dieser Link gilt bis { $date }. Danach laden Sie diese Seite neu, und sie hat einen neuen.
 download-expired = Dieser Link ist abgelaufen

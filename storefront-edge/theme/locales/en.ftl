@@ -466,6 +466,10 @@ older-orders = Older orders
 archived-orders = Orders from before { $date } are in our archive. Please write to us if you need one.
 no-orders = You have no orders yet.
 after-gift-cards = After gift cards
+backorder-days = { $days ->
+    [one] Ready 1 working day after your order
+   *[other] Ready { $days } working days after your order
+}
 units-backordered = { $count } on backorder, to follow later
 units-canceled =
     { $count ->
@@ -549,7 +553,7 @@ supply-gift_card = You get the code by e-mail after payment
 
 # Digital goods of an order
 digital-goods = Your digital products
-digital-delivery = You get these products on the page of your order and by e-mail, right after payment.
+digital-delivery = Nothing needs shipping. You get any downloads, keys and gift cards on the page of your order and by e-mail, right after payment.
 download = Download { $name }
 download-until = This link works until { $date }. Then load this page again, and it has a new one.
 download-expired = This link has expired

@@ -6,10 +6,9 @@ use axum::{
     routing::get,
 };
 use catalog_api::{FEED_AFTER_HEADER, paths};
-use catalog_products::{price_rules, record::ProductRecord, response::database_error};
+use catalog_products::{record::ProductRecord, response::database_error};
 use catalog_search::Catalog;
 use http::HeaderValue;
-use orders_api::PriceRules;
 use serde::Deserialize;
 use sqlx::{AssertSqlSafe, types::Json};
 use storefront_service::database::Pool;
@@ -17,7 +16,7 @@ use storefront_service::{ProblemResponse, StrictQuery};
 use storefront_types::ProblemType;
 use utoipa_axum::router::OpenApiRouter;
 
-use super::{IS_OFFERED, Writer};
+use super::{IS_OFFERED, Prices, Writer};
 use crate::{ProductWriter, Stock, Units};
 
 /// A chunk ends after this many products, or after this many bytes. PostgreSQL on another continent
@@ -46,9 +45,9 @@ pub fn routes() -> OpenApiRouter<FeedState> {
     OpenApiRouter::default().route(paths::GOOGLE_FEED, get(feed_chunk))
 }
 
-async fn read(pool: &Pool, after: Option<i64>) -> sqlx::Result<(Products, PriceRules)> {
+async fn read(pool: &Pool, after: Option<i64>) -> sqlx::Result<(Products, Prices)> {
     let mut sql = pool.acquire().await?;
-    let rules = price_rules::read(&mut sql).await?;
+    let prices = Prices::read(&mut sql).await?;
     let products = format!(
         "select number, content from product where number > $1 and {IS_OFFERED} order by number limit $2"
     );
@@ -57,7 +56,7 @@ async fn read(pool: &Pool, after: Option<i64>) -> sqlx::Result<(Products, PriceR
         .bind(i64::from(MAX_PRODUCTS))
         .fetch_all(&mut *sql)
         .await?;
-    Ok((products, rules))
+    Ok((products, prices))
 }
 
 /// `None` until the catalog has heard from the inventory.
@@ -78,9 +77,9 @@ fn stock_of(catalog: &Catalog, product: &ProductRecord) -> Option<Stock> {
 fn write(
     catalog: &Catalog,
     query: &ChunkQuery,
-    (products, rules): (Products, PriceRules),
+    (products, prices): (Products, Prices),
 ) -> anyhow::Result<(Vec<u8>, Option<i64>)> {
-    let mut writer = Writer::new(Vec::new(), &query.shop_url, rules)?;
+    let mut writer = Writer::new(Vec::new(), &query.shop_url, prices)?;
     if query.after.is_some() {
         writer.out.clear();
     }

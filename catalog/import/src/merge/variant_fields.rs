@@ -123,6 +123,8 @@ impl Merger<'_> {
             barcode: None,
             supply: Supply::Counted,
             backorder_limit: None,
+            backorder_days: None,
+            no_shipping: false,
             contents: None,
             image: None,
         };
@@ -130,6 +132,7 @@ impl Merger<'_> {
             return None;
         }
         self.update(&mut variant, listed);
+        variant.fit_to_supply();
         Some(variant)
     }
 
@@ -160,6 +163,7 @@ impl Merger<'_> {
             variant.backorder_limit = limit;
             self.merged.kept_counted += 1;
         }
+        variant.fit_to_supply();
         keeps_limit
     }
 
@@ -170,6 +174,13 @@ impl Merger<'_> {
         let supply = listed.goods.supply(variant.supply);
         let limit = variant.backorder_limit.filter(|_| supply == variant.supply);
         (variant.supply, variant.backorder_limit) = listed.supply.unwrap_or((supply, limit));
+        if let Some(needs_shipping) = listed.goods.needs_shipping {
+            variant.no_shipping = !needs_shipping;
+        }
+        listed
+            .backorder_days
+            .clone()
+            .apply(&mut variant.backorder_days);
         listed.barcode.clone().apply(&mut variant.barcode);
         listed.contents.clone().apply(&mut variant.contents);
         if let Some(picture) = &listed.picture {

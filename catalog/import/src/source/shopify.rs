@@ -11,7 +11,7 @@ use crate::{
 };
 
 /// The English names are also those to which a merchant can assign columns.
-const COLUMNS: [(&str, &str); 44] = [
+const COLUMNS: [(&str, &str); 45] = [
     ("handle", "url handle|slug|permalink"),
     (
         "title",
@@ -119,6 +119,7 @@ const COLUMNS: [(&str, &str); 44] = [
     ("requires shipping", "variant requires shipping"),
     ("gift card", ""),
     ("variant supply", ""),
+    ("variant backorder days", ""),
     ("more fields", ""),
     (
         "manufacturer address",
@@ -330,6 +331,7 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
         quantity: cells.get("quantity"),
         goods: goods(cells),
         supply: cells.get("variant supply"),
+        backorder_days: cells.get("variant backorder days"),
         more: cells.verbatim("more fields"),
         price: prices.price,
         currency: cells.get("currency"),

@@ -4,7 +4,11 @@
 
 use std::collections::HashMap;
 
-use catalog_products::record::{former_slug, slug};
+use catalog_products::{
+    record::{ProductRecord, former_slug, slug},
+    sales::SalePrices,
+};
+use orders_api::Sale;
 use serde::{Deserialize, Serialize};
 use storefront_types::SellerId;
 
@@ -132,14 +136,16 @@ impl FacetValues {
         current.or_else(|| self.by_former_slug.get(slug)).copied()
     }
 
-    /// The slugs that rules can use for a category: its own one, and the former one if no other
-    /// category has it.
-    pub(crate) fn slugs(&self, path: &[&str]) -> Vec<String> {
-        let current = slug(path);
-        let former = former_slug(path);
-        let is_free = !self.numbers.contains_key(&format!("category\0{former}"));
-        let former = (is_free && former != current).then_some(former);
-        [current].into_iter().chain(former).collect()
+    pub(crate) fn is_category(&self, slug: &str) -> bool {
+        self.numbers.contains_key(&format!("category\0{slug}"))
+    }
+
+    pub(crate) fn sale_prices<'a>(
+        &self,
+        sales: &'a [Sale],
+        product: &'a ProductRecord,
+    ) -> SalePrices<'a> {
+        SalePrices::new(sales, product, |slug| self.is_category(slug))
     }
 
     pub(crate) fn find_brand(&self, name: &str) -> Option<u32> {

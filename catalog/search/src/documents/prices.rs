@@ -20,20 +20,31 @@ impl Currencies {
     }
 
     /// The price that lists show in each currency, by place. Registers new currencies. Places after
-    /// the last one have the own price, too.
-    pub(super) fn prices(&mut self, product: &ProductRecord, variant: &VariantRecord) -> Vec<u64> {
+    /// the last one have the own price, too. `reduced` has the price in a running sale.
+    pub(super) fn prices(
+        &mut self,
+        product: &ProductRecord,
+        variant: &VariantRecord,
+        reduced: impl Fn(Option<Currency>) -> Option<Money>,
+    ) -> Vec<u64> {
         for currency in variant.prices.keys() {
             let is_new = !self.0.contains(currency) && product.has_prices_in(*currency);
             if is_new && self.0.len() < MAX_CURRENCIES {
                 self.0.push(*currency);
             }
         }
-        let amount = |price: Option<Money>| price.map_or(0, Money::amount).unsigned_abs();
-        let own = amount(variant.price);
+        let amount = |price: Option<Money>, currency| {
+            let amounts = price
+                .into_iter()
+                .chain(reduced(currency))
+                .map(Money::amount);
+            amounts.min().unwrap_or_default().unsigned_abs()
+        };
+        let own = amount(variant.price, None);
         let others = self.0.iter().map(|currency| {
             let shown = variant.price_in(*currency);
             let shown = shown.filter(|_| product.has_prices_in(*currency));
-            shown.map_or(own, |price| amount(Some(price)))
+            shown.map_or(own, |price| amount(Some(price), Some(*currency)))
         });
         let mut prices: Vec<u64> = [own].into_iter().chain(others).collect();
         while prices.len() > 1 && prices.last() == Some(&own) {
@@ -62,7 +73,7 @@ mod tests {
             "images": [], "tax_category": "standard", "state": "published", "options": [], "variants": variants,
         }))
         .unwrap();
-        currencies.prices(&product, &product.variants[0])
+        currencies.prices(&product, &product.variants[0], |_| None)
     }
 
     #[test]

@@ -7,6 +7,7 @@ use catalog_products::{
     hash::{hash, key},
     record::{ProductRecord, VariantRecord, category_path},
 };
+use orders_api::Sale;
 use serde::{Deserialize, Serialize};
 use storefront_types::{Money, ProductId};
 use tantivy::{
@@ -229,6 +230,7 @@ pub(crate) fn document(
     fields: &Fields,
     product: &IndexedProduct,
     popularity: u16,
+    sales: &[Sale],
     values: &mut FacetValues,
     currencies: &mut Currencies,
     analyzers: &mut Analyzers,
@@ -320,9 +322,10 @@ pub(crate) fn document(
             document.add_text(fields.sku, key);
         }
     }
+    let sales = values.sale_prices(sales, content);
     let indexed = content.variants.iter().map(|variant| IndexedVariant {
         stock_key: key(variant.sku.as_str()),
-        prices: currencies.prices(content, variant),
+        prices: currencies.prices(content, variant, |currency| sales.of(variant, currency)),
         options: variant
             .options
             .iter()
@@ -344,9 +347,9 @@ pub(crate) fn document(
     options
         .iter()
         .for_each(|number| document.add_u64(fields.option, (*number).into()));
-    let prices = product
-        .cheapest()
-        .map_or_else(Vec::new, |cheapest| currencies.prices(content, cheapest));
+    let prices = product.cheapest().map_or_else(Vec::new, |cheapest| {
+        currencies.prices(content, cheapest, |currency| sales.lowest(currency))
+    });
     // Tenths of a star.
     let rating = product.rating.map_or(0.0, |rating| {
         (rating.average * 10.0).round().clamp(0.0, 50.0)

@@ -29,6 +29,7 @@ use super::{
     facet_values::{FacetValue, FacetValues},
     option_order::OptionOrder,
     prices::Currencies,
+    repricing::Repricing,
     schema::{Fields, IndexedProduct, extras_key},
     synonyms::Synonyms,
     variants::{self, IndexedVariant},
@@ -135,6 +136,8 @@ pub struct CommitState {
     pub(crate) option_order: OptionOrder,
     #[serde(default)]
     pub(crate) currencies: Currencies,
+    #[serde(default)]
+    pub(crate) repricing: Option<Repricing>,
     /// [`CONTENT`] of the program that wrote the index.
     #[serde(default)]
     pub content: u32,
@@ -144,8 +147,9 @@ pub struct CommitState {
 /// lacked the extras and the time of the last change, and had texts of any length. Version 1 had
 /// words only as they stand between spaces. Version 2 had only the products' own prices.
 /// Version 3 split compounds only in the language of their text. Version 4 lacked the SKUs as the
-/// feed shortens them. Version 5 lacked the prices and options of each variant.
-pub(crate) const CONTENT: u32 = 6;
+/// feed shortens them. Version 5 lacked the prices and options of each variant. Version 6 had list
+/// prices during a sale.
+pub(crate) const CONTENT: u32 = 7;
 
 impl CommitState {
     /// The merchant's order of a category. Lower positions come first.

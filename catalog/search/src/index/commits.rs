@@ -12,7 +12,7 @@ const BULK: usize = 1_000;
 const QUIET: Duration = Duration::from_secs(1);
 
 /// Longest wait of a change during an import, also of one that staff make beside it.
-const LONGEST_WAIT: Duration = Duration::from_secs(5);
+pub(super) const LONGEST_WAIT: Duration = Duration::from_secs(5);
 
 /// Products of one commit during an import or a new build. More would need disk space for
 /// uncompressed copies.

@@ -94,6 +94,7 @@ impl Writer {
             &self.fields,
             product,
             *popularity,
+            &self.state.price_rules.sales,
             &mut self.values,
             &mut self.state.currencies,
             &mut self.analyzers,
@@ -127,12 +128,40 @@ impl Writer {
         let changed = *self.state.synonyms != synonyms
             || *self.state.shop != shop
             || *self.state.price_rules != price_rules;
+        let sales = &self.state.price_rules.sales;
+        if *sales != price_rules.sales && self.state.newest > 0 {
+            let pass = self.state.repricing.get_or_insert_default();
+            pass.restart(sales, &price_rules.sales);
+        }
         if changed {
             self.state.synonyms = synonyms.into();
             self.state.shop = shop.into();
             self.state.price_rules = price_rules.into();
         }
         changed
+    }
+
+    /// The number after which products may have the prices of other sales than the running ones.
+    pub(super) fn repricing_after(&self) -> Option<i64> {
+        Some(self.state.repricing.as_ref()?.after)
+    }
+
+    /// Takes the next products of the pass, up to the number `last`. Without one, the pass ends.
+    pub(super) fn reprice(&mut self, products: &[Loaded], last: Option<i64>) -> anyhow::Result<()> {
+        let (Some(mut pass), Some(last)) = (self.state.repricing.take(), last) else {
+            return Ok(());
+        };
+        // They must not look like an import, which would delay the changes of staff.
+        let pending = self.pending;
+        for loaded in products {
+            if pass.affects(&loaded.product.content, &self.values) {
+                self.add(loaded)?;
+            }
+        }
+        self.pending = pending;
+        pass.after = last;
+        self.state.repricing = Some(pass);
+        Ok(())
     }
 
     /// Returns whether a seller changed.

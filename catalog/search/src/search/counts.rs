@@ -155,7 +155,8 @@ pub(crate) fn count(
     (text, query): (&str, &dyn Query),
     filter: &Filter,
 ) -> tantivy::Result<Arc<Counts>> {
-    let key = format!("{text}\0{filter:?}");
+    let generation = filter.depends_on_stock().then_some(stock.generation);
+    let key = format!("{text}\0{filter:?}\0{generation:?}");
     if let Some((_, counts)) = snapshot
         .counts
         .get(&key)

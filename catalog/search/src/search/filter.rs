@@ -112,6 +112,10 @@ impl Filter {
         }
     }
 
+    pub(crate) fn depends_on_stock(&self) -> bool {
+        self.available.is_some()
+    }
+
     /// Categories that the shopper selected.
     pub(crate) fn categories(&self) -> &[u32] {
         self.groups

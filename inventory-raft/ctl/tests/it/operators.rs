@@ -14,7 +14,7 @@ use inventory_api::{
     Consistency, InventoryClient, LineRequest, Memo, OutcomeCode, PurchaseRequest, ReceiveRequest,
     ReserveRequest,
 };
-use serde_json::Value;
+use serde_json::{Value, json};
 use storefront_types::{CallContext, CommandId, Quantity, ReservationId, Sku};
 use uuid::Uuid;
 
@@ -802,4 +802,29 @@ fn the_inventory_receives_the_first_stock_once() {
     let told = String::from_utf8(done.stderr).unwrap();
     assert_eq!(done.status.code(), Some(0), "{told}");
     assert!(told.contains("eu1 is a new location"), "{told}");
+}
+
+#[test]
+fn the_first_stock_goes_to_the_locations_of_its_file() {
+    let cluster = started("receive-at", 1, 1, &[]);
+    let file = cluster.folder.path().join("stock.jsonl");
+    for (sku, named, expected) in [
+        (
+            "plate",
+            json!({"Berlin": 5, "hamburg": 3}),
+            json!({"berlin": 5, "hamburg": 3}),
+        ),
+        ("cup", json!({"Hamburg": 8}), json!({"hamburg": 8})),
+        ("pot", json!({"1 Old Road": 8}), json!({"eu-1": 8})),
+    ] {
+        let line = json!({"sku": sku, "quantity": 8, "locations": named});
+        fs::write(&file, line.to_string()).unwrap();
+        cluster.insist(&["receive", text(&file), "--locations", "eu-1"]);
+        let stock = cluster.ask(&["stock", sku]);
+        let locations = stock[0]["locations"].as_array().unwrap().iter();
+        let units: Value = locations
+            .map(|at| (at["location"].as_str().unwrap(), at["on_hand"].clone()))
+            .collect();
+        assert_eq!(units, expected, "{sku}");
+    }
 }

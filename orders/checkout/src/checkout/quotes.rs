@@ -258,6 +258,7 @@ pub fn lines(cart: &CartRecord) -> Vec<Line> {
             tags: line.attributes.tags.clone(),
             discountable: line.attributes.discountable,
             supply: line.attributes.supply,
+            no_shipping: line.attributes.no_shipping,
             is_own,
         })
     };

@@ -10,7 +10,7 @@ use tokio::sync::watch;
 use super::SettingStore;
 
 /// A changed price rule counts everywhere after this time.
-const EVERY: Duration = Duration::from_secs(2);
+const EVERY: Duration = Duration::from_secs(1);
 
 /// Longest wait of a checkout right after the start of the process.
 const PATIENCE: Duration = Duration::from_secs(2);

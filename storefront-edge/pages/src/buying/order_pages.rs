@@ -203,8 +203,10 @@ const SOON_S: HeaderValue = HeaderValue::from_static("2");
 
 /// Digital goods follow their payment within a second. If they take longer than a minute, they wait
 /// for money or for the merchant.
-fn is_coming(order: &Order) -> bool {
+fn is_coming(order: &Order, goods: &goods::Goods) -> bool {
+    let may_be_digital = |sku: &Sku| goods.get(sku.as_str()).is_none_or(|good| !good.no_shipping);
     order.cost.shipping_method == NO_SHIPPING
+        && order.lines.iter().any(|line| may_be_digital(&line.sku))
         && order.digital.is_empty()
         && matches!(
             order.status,
@@ -274,7 +276,7 @@ async fn show(
         returnable => Serde(returnable(order)), reason, sent_to,
     };
     let mut page = html::private(shop, status, "order.html", content);
-    if is_coming(order) {
+    if is_coming(order, &goods) {
         page.headers_mut().insert(header::REFRESH, SOON_S);
     }
     page

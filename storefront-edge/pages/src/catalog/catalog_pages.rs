@@ -290,9 +290,9 @@ fn fetch_fragments(
                     extras.sources.extend(source);
                     extras.small = page.items;
                     // Until the catalog has renewed its index, it compares the products' own prices.
-                    extras
-                        .small
-                        .retain(|item| item.price.amount() <= SMALL_PRICE);
+                    extras.small.retain(|item| {
+                        item.sale_price.unwrap_or(item.price).amount() <= SMALL_PRICE
+                    });
                 },
             );
         }

@@ -266,6 +266,8 @@ mod tests {
                 as_of: OffsetDateTime::UNIX_EPOCH,
             }),
             supply: Supply::Counted,
+            no_shipping: false,
+            backorder_days: None,
         }
     }
 

@@ -32,6 +32,8 @@ pub(crate) struct Good {
     options: String,
     pub(crate) handle: String,
     image: Option<Image>,
+    pub(crate) no_shipping: bool,
+    backorder_days: Option<u32>,
     /// Shoppers have no right to withdraw from the purchase.
     no_withdrawal: bool,
 }
@@ -105,6 +107,8 @@ async fn ask(shop: &Shop, context: &CallContext, skus: Vec<Sku>) -> Option<Goods
             options: good.options.join(", "),
             handle: good.handle,
             image: good.image,
+            no_shipping: good.no_shipping,
+            backorder_days: good.backorder_days,
             no_withdrawal: good.no_withdrawal,
         };
         (good.sku.to_string(), shown)
@@ -163,6 +167,8 @@ fn goods_of(product: Product) -> Vec<(String, Good)> {
             options: options.join(", "),
             handle: product.handle.clone(),
             image: variant.image.as_ref().or(product.images.first()).cloned(),
+            no_shipping: variant.no_shipping,
+            backorder_days: variant.backorder_days,
             no_withdrawal: product.no_withdrawal,
         }
     };

@@ -32,8 +32,9 @@ async fn page_with(api: &Api, path: &str, text: &str, is_there: bool) -> String 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn backordered_units_are_named_from_the_cart_to_the_picking_list() {
     const NOTE: &str = "2 on backorder";
+    const TIME: &str = "Ready 15 working days after your order";
     let running = Running::shared().await;
-    let file = "Handle,Title,Variant SKU,Variant Inventory Qty,Variant Price,Variant Supply\nstool,Stool,STOOL,1,20,on_order 10\n";
+    let file = "Handle,Title,Variant SKU,Variant Inventory Qty,Variant Price,Variant Supply,Variant Backorder Days\nstool,Stool,STOOL,1,20,on_order 10,15\n";
     running.sell(file).await;
     let api = Api::new(&running);
     let browser = Browser::new(api.clone(), api.register().await);
@@ -42,7 +43,10 @@ async fn backordered_units_are_named_from_the_cart_to_the_picking_list() {
         .await;
     eventually("the cart to allow the backorder", async || {
         let cart = browser.get("/cart").await;
-        (cart.contains(NOTE) && !cart.contains("name=\"quantity\" value=\"1\">")).then_some(())
+        (cart.contains(NOTE)
+            && cart.contains(TIME)
+            && !cart.contains("name=\"quantity\" value=\"1\">"))
+        .then_some(())
     })
     .await;
     let contact = format!("{}@example.org", Uuid::new_v4().simple());
@@ -66,6 +70,7 @@ async fn backordered_units_are_named_from_the_cart_to_the_picking_list() {
     assert!(browser.get(&order).await.contains(NOTE));
     let mail = message(&running, &contact, "our order").await;
     assert!(mail["text"].as_str().unwrap().contains(NOTE), "{mail}");
+    page_with(&api, "/products/stool", TIME, true).await;
 
     let dashboard = Dashboard::open(&running).await;
     let order = order.split('?').next().unwrap();
@@ -109,8 +114,11 @@ async fn one_variant_meets_all_filters_and_a_restock_enters_the_list() {
     }
     let small = format!("{in_stock}&option=Size:S");
     page_with(&api, &small, "/products/smock", false).await;
+    let json = format!("/v1{small}");
+    page_with(&api, &json, "\"total\":0", true).await;
     receive(&running, "SMOCK-S", 1).await;
     page_with(&api, &small, "/products/smock", true).await;
+    page_with(&api, &json, "\"total\":1", true).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -131,6 +139,7 @@ async fn a_hidden_product_leaves_the_recommendations() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_running_sale_shows_the_price_that_the_cart_has() {
+    const CHEAP: &str = "/v1/products?category=ladles&max_price=700";
     let running = Running::shared().await;
     let file = "Handle,Title,Type,Variant SKU,Variant Inventory Qty,Variant Price\nladle,Ladle,Ladles,LADLE,5,12.35\n";
     running.sell(file).await;
@@ -139,6 +148,7 @@ async fn a_running_sale_shows_the_price_that_the_cart_has() {
     for page in pages {
         page_with(&api, page, "$12.35", true).await;
     }
+    page_with(&api, CHEAP, "\"ladle\"", false).await;
     let effect =
         json!({"kind": "products", "items": {"collections": ["Ladles"]}, "off": {"ppm": 500_000}});
     let half = json!({"id": "ladles", "effect": effect});
@@ -151,10 +161,72 @@ async fn a_running_sale_shows_the_price_that_the_cart_has() {
     for page in pages {
         page_with(&api, page, "$6.17", true).await;
     }
+    page_with(&api, CHEAP, "\"ladle\"", true).await;
     let browser = Browser::new(api.clone(), api.register().await);
     browser
         .post("/cart/add", &[("sku", "LADLE"), ("quantity", "1")])
         .await;
     let cart = browser.get("/cart").await;
     assert!(cart.contains("$6.17"), "{cart}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_course_needs_no_shipping_and_keeps_its_limit() {
+    let running = Running::shared().await;
+    let file = "Handle,Title,Variant SKU,Variant Inventory Qty,Variant Price,Variant Requires Shipping\ncourse,Course,COURSE,2,60,FALSE\n";
+    running.sell(file).await;
+    let api = Api::new(&running);
+    page_with(&api, "/products/course", "data-sku=\"COURSE\"", true).await;
+    let contact = format!("{}@example.org", Uuid::new_v4().simple());
+    let typed = [
+        ("name", "Ada"),
+        ("line1", "1 Main St"),
+        ("city", "Berlin"),
+        ("postal_code", "10115"),
+        ("country", "DE"),
+        ("contact", &contact),
+    ];
+    let mut checkouts = Vec::new();
+    for _ in 0..2 {
+        let browser = Browser::new(api.clone(), api.register().await);
+        browser
+            .post("/cart/add", &[("sku", "COURSE"), ("quantity", "2")])
+            .await;
+        let page = browser.post("/checkout/update", &typed).await.2;
+        assert!(page.contains("Nothing needs shipping"), "{page}");
+        assert!(!page.contains("value=\"standard\""), "{page}");
+        assert!(page.contains("Buy now for $120.00"), "{page}");
+        checkouts.push((browser, page));
+    }
+    let buy = async |(browser, page): &(Browser, String)| {
+        let priced = [
+            "cart_id",
+            "quote_id",
+            "quoted_method",
+            "shipping_method",
+            "seen",
+        ]
+        .map(|name| (name, field(page, name)));
+        browser
+            .post("/checkout", &[&typed[..], &priced].concat())
+            .await
+    };
+    let (status, order, page) = buy(&checkouts[0]).await;
+    assert_eq!(status, StatusCode::SEE_OTHER, "{page}");
+    let page = buy(&checkouts[1]).await.2;
+    assert!(page.contains("Course is sold out."), "{page}");
+
+    message(&running, &contact, "our order").await;
+    let order = order.split('?').next().unwrap();
+    let dashboard = Dashboard::open(&running).await;
+    dashboard.submit(order, "hand-over", &[]).await;
+    let detail = ask(
+        &running,
+        (ProcessKind::Orders, Method::GET),
+        &order[1..],
+        None,
+    )
+    .await;
+    assert_eq!(detail["order"]["status"], "delivered", "{detail}");
+    stores_agree(&running).await;
 }

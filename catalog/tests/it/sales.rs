@@ -1,0 +1,83 @@
+//! Filters, sorting and the feed have the prices of running sales.
+
+use serde_json::{Value, json};
+
+use super::{
+    export::export,
+    import::import,
+    setup::{Database, Server, eventually},
+};
+
+async fn kitchen() -> Database {
+    let database = Database::create().await;
+    let file = "Handle,Title,Type,Tags,Option1 Name,Option1 Value,Variant SKU,Variant Price\n\
+        ladle,Ladle,Ladles,,,,LADLE,12.35\ncup,Cup,Cups,,,,CUP,8\n\
+        pot,Pot,Pots,iron,Size,S,POT-S,10\npot,,,,,L,POT-L,14\n";
+    assert_eq!(import(&database, file, &[])["new"], 3);
+    database
+}
+
+fn half_off(items: &Value) -> Value {
+    json!([{"items": items, "off": {"ppm": 500_000}}])
+}
+
+async fn lists(server: &Server, filters: &str, handles: &[&str]) {
+    let path = format!("/v1/products?sort=price_asc{filters}");
+    eventually(&format!("{handles:?} at {path}"), async || {
+        let page = server.json(&path).await;
+        let items = page["items"].as_array()?.iter();
+        let found: Vec<_> = items.filter_map(|item| item["handle"].as_str()).collect();
+        (found == handles).then_some(())
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn filters_and_sorting_follow_the_start_and_the_end_of_a_sale() {
+    let database = kitchen().await;
+    let writer = Server::start(&database).await;
+    let copy = Server::start(&database).await;
+    let sales = half_off(&json!({"collections": ["ladles"], "skus": ["POT-L"]}));
+    database.set_price_rules(json!({"sales": sales})).await;
+    for server in [&writer, &copy] {
+        lists(server, "", &["ladle", "pot", "cup"]).await;
+        lists(server, "&max_price=617", &["ladle"]).await;
+        lists(server, "&max_price=700&option=Size:L", &["pot"]).await;
+        lists(server, "&max_price=700&option=Size:S", &[]).await;
+    }
+
+    // One sale ends and another begins while no catalog runs.
+    copy.stop().await;
+    let folder = writer.stop().await;
+    let sales = half_off(&json!({"tags": ["iron"]}));
+    database.set_price_rules(json!({"sales": sales})).await;
+    let server = Server::start_in(folder, &database.url).await;
+    lists(&server, "", &["pot", "cup", "ladle"]).await;
+    database.set_price_rules(json!({})).await;
+    lists(&server, "", &["cup", "pot", "ladle"]).await;
+}
+
+#[tokio::test]
+async fn the_feed_has_the_reduced_price_and_a_former_one_only_where_pages_may() {
+    let database = kitchen().await;
+    let sales = half_off(&json!({"collections": ["ladles"]}));
+    let out = tempfile::NamedTempFile::new().unwrap();
+    for (law, price, sale_price) in [
+        ("none", "12.35 USD", Some("6.17 USD")),
+        ("eu", "6.17 USD", None),
+    ] {
+        let rule = json!({"tax_included": true, "consumer_rules": law});
+        database
+            .set_price_rules(json!({"sales": sales, "others": rule}))
+            .await;
+        export(&database, out.path(), "google");
+        let feed = std::fs::read_to_string(&out).unwrap();
+        let element = |sku: &str, name: &str| {
+            let item = feed.lines().find(|item| item.contains(sku))?;
+            item.split_once(&format!("<g:{name}>"))?.1.split('<').next()
+        };
+        assert_eq!(element("LADLE", "price"), Some(price));
+        assert_eq!(element("LADLE", "sale_price"), sale_price);
+        assert_eq!(element("CUP", "price"), Some("8.00 USD"));
+    }
+}
