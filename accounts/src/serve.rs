@@ -4,7 +4,10 @@ use std::sync::Arc;
 
 use notifications_api::NotificationsClient;
 use storefront_service::{Listeners, PortAccess, Readiness, database::until_prepared, jobs::Jobs};
-use storefront_tls::Peers;
+use storefront_tls::{
+    Peers,
+    failover::{PROBE_OFTEN, Primary},
+};
 use storefront_token::{SigningKeys, Verifier};
 use tokio_util::sync::CancellationToken;
 
@@ -32,6 +35,7 @@ pub async fn serve(
     let notifications = NotificationsClient::new(&args.notifications);
     let [orders, catalogs, messages] = [&args.orders, &args.catalog, &args.notifications]
         .map(|addresses| Peers::new(addresses, erasure::TIMEOUT));
+    let primary = orders.find_primary();
     let others = OtherServices {
         orders,
         catalogs,
@@ -59,14 +63,15 @@ pub async fn serve(
     let ready = readiness.clone();
     let sql = pool.clone();
     let mut jobs = Jobs::new(&readiness);
+    follow_primary(&mut jobs, primary, accounts.region.to_string());
     jobs.wait_for(async move { until_prepared(&ready, || database::migrate(&sql)).await });
-    jobs.start(
+    jobs.start_beside_primary(
         "sweep",
         "expired codes and sessions are not deleted",
         &pool,
         database::sweep,
     );
-    jobs.start(
+    jobs.start_beside_primary(
         "erasures",
         "the data of an erased account is deleted later",
         &erasures,
@@ -80,4 +85,20 @@ pub async fn serve(
         shutdown,
     )
     .await
+}
+
+/// Tells the other jobs whether another region is nearer to PostgreSQL's primary.
+fn follow_primary(jobs: &mut Jobs, primary: Primary, region: String) {
+    jobs.start(
+        "primary",
+        "jobs may run far from PostgreSQL's primary",
+        &(primary, region, jobs.is_far()),
+        |(primary, region, is_far), job| async move {
+            loop {
+                is_far.send_replace(primary.is_far(&region));
+                job.succeeded();
+                job.pause(PROBE_OFTEN).await;
+            }
+        },
+    );
 }

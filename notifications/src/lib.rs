@@ -10,6 +10,7 @@ mod batch;
 mod config;
 mod database;
 mod delivery;
+mod distance;
 mod events;
 mod http;
 mod kind;

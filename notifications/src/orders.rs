@@ -8,7 +8,7 @@ use orders_api::{
     OrdersToTellRequest, PartForSeller, SkuOnSale, SkusOnSale, StockRequest, VoidedPayment, paths,
 };
 use storefront_service::background_context;
-use storefront_tls::Peers;
+use storefront_tls::{Peers, failover::Primary};
 use storefront_types::{OrderId, SellerId, Sku};
 use uuid::Uuid;
 
@@ -21,7 +21,13 @@ pub(crate) struct Orders(Peers);
 
 impl Orders {
     pub(crate) fn new(addresses: &[String]) -> Self {
-        Self(Peers::new(addresses, TIMEOUT))
+        let peers = Peers::new(addresses, TIMEOUT);
+        let primary = peers.find_primary();
+        Self(peers.beside(&primary))
+    }
+
+    pub(crate) fn primary(&self) -> Primary {
+        self.0.find_primary()
     }
 
     /// Returns the stock of the SKUs that the shop sells.

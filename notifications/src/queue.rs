@@ -244,8 +244,8 @@ impl Queue {
         Ok(())
     }
 
-    /// Takes up to `limit` messages that are due, the oldest first. If this process crashes, another
-    /// worker takes them after `lease`.
+    /// Takes up to `limit` messages that have been due for `overdue`, the oldest first. If this process
+    /// crashes, another worker takes them after `lease`.
     ///
     /// The transaction ends before the delivery begins: a long one would hold back the events of
     /// `orders`.
@@ -253,13 +253,15 @@ impl Queue {
         &self,
         lane: Lane,
         limit: u32,
+        overdue: Duration,
         lease: Duration,
     ) -> Result<Vec<Claimed>, sqlx::Error> {
         let claim = sqlx::query(
             "with claimed as (
                  update message set attempts = attempts + 1, next_at = now() + make_interval(secs => $1)
                  where id = any(array(
-                     select id from message where done_at is null and (channel in ('contact', 'push')) = $2 and next_at <= now()
+                     select id from message where done_at is null and (channel in ('contact', 'push')) = $2
+                         and next_at <= now() - make_interval(secs => $4)
                      order by next_at limit $3 for update skip locked))
                  returning *)
              select id, kind, channel, recipient, language, data, attempts, expires_at <= now() as is_expired, is_requested
@@ -269,6 +271,7 @@ impl Queue {
             .bind(lease.as_secs_f64())
             .bind(lane == Lane::Orders)
             .bind(i64::from(limit))
+            .bind(overdue.as_secs_f64())
             .fetch_all(&self.sql)
             .await?;
         let claimed = |row: sqlx::postgres::PgRow| {

@@ -10,6 +10,7 @@ use storefront_service::{
     events::EventStream,
     jobs::{Job, Jobs},
 };
+use storefront_tls::failover::{PROBE_OFTEN, Primary};
 use storefront_token::Verifier;
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
@@ -20,6 +21,7 @@ use crate::{
     config::{ServeArgs, secret},
     database,
     delivery::Delivery,
+    distance::Distance,
     events::Events,
     http,
     newsletter::Subscribers,
@@ -139,6 +141,8 @@ fn start_jobs(
     let language = events.language.clone();
     let readiness = readiness.clone();
     let prepared = delivery.clone();
+    follow_primary(&mut jobs, delivery.orders.primary(), events.region.clone());
+    let distance = Distance(jobs.is_far().subscribe());
     jobs.wait_for(async move { until_prepared(&readiness, || prepare(&prepared)).await });
     jobs.start(
         "events",
@@ -149,14 +153,14 @@ fn start_jobs(
     jobs.start(
         "messages",
         "cannot read messages; they are late",
-        delivery,
-        |delivery, job| async move { run_workers(&delivery, job).await },
+        &(delivery.clone(), distance.clone()),
+        |(delivery, distance), job| async move { run_workers(&delivery, &distance, job).await },
     );
     jobs.start(
         "webhooks",
         "cannot read the events for webhooks; they are late",
-        webhooks,
-        Webhooks::work,
+        &(webhooks.clone(), distance),
+        |(webhooks, distance), job| webhooks.work(distance, job),
     );
     jobs.start(
         "tidy",
@@ -164,13 +168,13 @@ fn start_jobs(
         &delivery.queue,
         tidy,
     );
-    jobs.start(
+    jobs.start_beside_primary(
         "stock_alerts",
         "shoppers hear later that a product is back in stock",
         delivery,
         |delivery, job| async move { watch_stock(&delivery.queue, &delivery.orders, job).await },
     );
-    jobs.start(
+    jobs.start_beside_primary(
         "bank-accounts",
         "sellers hear of a new IBAN later",
         delivery,
@@ -178,7 +182,7 @@ fn start_jobs(
             watch_bank_accounts(&delivery.queue, &delivery.orders, job).await;
         },
     );
-    jobs.start(
+    jobs.start_beside_primary(
         "voided-payments",
         "shoppers who paid too late get their messages later",
         &(delivery.clone(), language),
@@ -187,7 +191,7 @@ fn start_jobs(
         },
     );
     if !catalogs.is_empty() {
-        jobs.start(
+        jobs.start_beside_primary(
             "seller-notices",
             "sellers get their messages later",
             &(delivery.queue.clone(), CatalogClient::new(catalogs)),
@@ -195,6 +199,22 @@ fn start_jobs(
         );
     }
     jobs
+}
+
+/// Tells the other jobs whether another region is nearer to PostgreSQL's primary.
+fn follow_primary(jobs: &mut Jobs, primary: Primary, region: String) {
+    jobs.start(
+        "primary",
+        "jobs may run far from PostgreSQL's primary",
+        &(primary, region, jobs.is_far()),
+        |(primary, region, is_far), job| async move {
+            loop {
+                is_far.send_replace(primary.is_far(&region));
+                job.succeeded();
+                job.pause(PROBE_OFTEN).await;
+            }
+        },
+    );
 }
 
 async fn prepare(delivery: &Delivery) -> anyhow::Result<()> {

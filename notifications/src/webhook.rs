@@ -22,7 +22,7 @@ use tokio_util::task::AbortOnDropHandle;
 use url::Url;
 use uuid::Uuid;
 
-use crate::webhook_store as store;
+use crate::{distance::Distance, webhook_store as store};
 
 /// Time limit of a request.
 const TIMEOUT: Duration = Duration::from_secs(15);
@@ -57,11 +57,12 @@ impl Webhooks {
     }
 
     /// Never returns. Each webhook has its own task, so a slow receiver delays no other one.
-    pub(crate) async fn work(self, job: Job) {
+    pub(crate) async fn work(self, distance: Distance, job: Job) {
         let mut tasks = HashMap::new();
         loop {
             tasks.retain(|_, task: &mut AbortOnDropHandle<()>| !task.is_finished());
-            let due = job.note(store::due(&self.sql).await);
+            let overdue = distance.head_start().unwrap_or_default();
+            let due = job.note(store::due(&self.sql, overdue).await);
             for id in due.unwrap_or_default() {
                 tasks.entry(id).or_insert_with(|| {
                     AbortOnDropHandle::new(tokio::spawn(self.clone().deliver_due(id)))

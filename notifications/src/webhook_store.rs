@@ -1,5 +1,7 @@
 //! The events that webhooks get, in PostgreSQL. Several instances share them.
 
+use std::time::Duration;
+
 use notifications_api::messages;
 use sqlx::{FromRow, PgConnection};
 use storefront_service::database::Pool;
@@ -46,11 +48,15 @@ pub(crate) async fn add(sql: &mut PgConnection, events: &[Event]) -> Result<(), 
         .map(drop)
 }
 
-/// Returns the webhooks with events that are due.
-pub(crate) async fn due(sql: &Pool) -> Result<Vec<Uuid>, sqlx::Error> {
+/// Returns the webhooks with events that have been due for `overdue`.
+pub(crate) async fn due(sql: &Pool, overdue: Duration) -> Result<Vec<Uuid>, sqlx::Error> {
     let due = "select id from webhook where not is_paused and exists (
-                   select from webhook_delivery where webhook_id = webhook.id and done_at is null and next_at <= now())";
-    sqlx::query_scalar(due).fetch_all(sql).await
+                   select from webhook_delivery where webhook_id = webhook.id and done_at is null
+                       and next_at <= now() - make_interval(secs => $1))";
+    sqlx::query_scalar(due)
+        .bind(overdue.as_secs_f64())
+        .fetch_all(sql)
+        .await
 }
 
 /// Takes up to 8 events of a webhook that are due. If this process crashes, another one sends them

@@ -12,6 +12,7 @@ use tokio::{
 use crate::{
     batch::Batch,
     delivery::Delivery,
+    distance::Distance,
     queue::{Claimed, Ending, Lane, count_delivery},
 };
 
@@ -31,7 +32,10 @@ const BATCH: u32 = 32;
 
 /// Messages of a batch that are sent at the same time. With 100 ms for each, a process delivers 7
 /// million a day.
-const AT_ONCE: usize = 4;
+const AT_ONCE: u32 = 4;
+
+/// Far from the primary, a message takes seconds. So none waits under a lease for its turn.
+const FAR_BATCH: u32 = AT_ONCE;
 
 /// Outcomes are gathered for this time. After a crash, their messages are sent again.
 const GATHER: Duration = Duration::from_millis(100);
@@ -55,16 +59,22 @@ fn pause_after(attempts: i32) -> Duration {
 }
 
 /// Never returns.
-pub(crate) async fn run_workers(delivery: &Delivery, job: Job) {
-    join_all(WORKERS.map(|(lane, batch)| work(delivery, lane, batch, &job))).await;
+pub(crate) async fn run_workers(delivery: &Delivery, distance: &Distance, job: Job) {
+    join_all(WORKERS.map(|(lane, batch)| work(delivery, distance, lane, batch, &job))).await;
 }
 
-async fn work(delivery: &Delivery, lane: Lane, batch: u32, job: &Job) {
+async fn work(delivery: &Delivery, distance: &Distance, lane: Lane, batch: u32, job: &Job) {
     loop {
         let mut woken = std::pin::pin!(delivery.queue.bell.notified());
         // A message that arrives after the next query wakes this worker too.
         woken.as_mut().enable();
-        match job.note(delivery.queue.claim(lane, batch, delivery.lease).await) {
+        // A code wakes only the instance that has accepted it, so that one sends it.
+        let (batch, overdue) = match distance.head_start().filter(|_| lane == Lane::Orders) {
+            Some(head_start) => (FAR_BATCH, head_start),
+            None => (batch, Duration::ZERO),
+        };
+        let claim = delivery.queue.claim(lane, batch, overdue, delivery.lease);
+        match job.note(claim.await) {
             Some(messages) if messages.is_empty() => {
                 job.pause_until(POLL, woken).await;
             }
@@ -85,7 +95,7 @@ async fn deliver_all(delivery: &Delivery, messages: Vec<Claimed>) {
     let send = async move {
         let mut running = FuturesUnordered::new();
         for message in messages {
-            if running.len() == AT_ONCE {
+            if running.len() == AT_ONCE as usize {
                 running.next().await;
             }
             let ended = ended.clone();

@@ -4,6 +4,7 @@
 
 mod nightly;
 mod openapi;
+mod primary;
 mod profile;
 mod query_errors;
 mod running;

@@ -9,6 +9,7 @@ mod newsletter;
 mod nightly;
 mod openapi;
 mod parts;
+mod primary;
 mod push;
 mod query_errors;
 mod receipts;
