@@ -13,7 +13,7 @@ use axum::{
 };
 use deploy_api::{
     MAX_LEASE,
-    links::{Fault, Items, Renewal},
+    links::{Fault, Items, LinkSpec, Renewal},
 };
 use http::{StatusCode, header};
 use storefront_service::{ProblemResponse, StrictJson};
@@ -81,7 +81,7 @@ type Answer = Result<Response, ProblemResponse>;
 fn router(links: Arc<Links>, token: String) -> Router {
     let token: Arc<str> = token.into();
     Router::new()
-        .route("/v1/links", get(list_links))
+        .route("/v1/links", get(list_links).post(add_links))
         .route("/v1/faults", get(list_faults).delete(heal_all))
         .route("/v1/faults/{id}", put(set).delete(heal))
         .route("/v1/faults/{id}/renew", post(renew))
@@ -134,6 +134,19 @@ async fn list_links(State(links): State<Arc<Links>>) -> impl IntoResponse {
     Json(Items {
         items: links.views(),
     })
+}
+
+async fn add_links(
+    State(links): State<Arc<Links>>,
+    StrictJson(Items { items }): StrictJson<Items<LinkSpec>, MAX_BODY_BYTES>,
+) -> Answer {
+    let is_local =
+        |link: &LinkSpec| link.listen.ip().is_loopback() && link.target.ip().is_loopback();
+    if !items.iter().all(is_local) {
+        return Err(invalid("items", "links must have loopback addresses"));
+    }
+    links.add(items).map_err(|error| invalid("items", error))?;
+    Ok(StatusCode::NO_CONTENT.into_response())
 }
 
 async fn list_faults(State(links): State<Arc<Links>>) -> impl IntoResponse {

@@ -33,7 +33,8 @@ pub enum SetFaultError {
 
 /// The links and their active faults.
 pub struct Links {
-    links: BTreeMap<String, Arc<LinkState>>,
+    /// Never locked before `held`.
+    links: Mutex<BTreeMap<String, Arc<LinkState>>>,
     held: Mutex<Leases<Fault>>,
     began: Instant,
     changed: Notify,
@@ -42,8 +43,30 @@ pub struct Links {
 impl Links {
     /// Opens all listeners and starts to accept connections. Call it inside a Tokio runtime.
     pub fn open(specs: Vec<LinkSpec>) -> anyhow::Result<Arc<Self>> {
-        let mut links = BTreeMap::new();
+        let opened = Arc::new(Self {
+            links: Mutex::default(),
+            held: Mutex::default(),
+            began: Instant::now(),
+            changed: Notify::new(),
+        });
+        opened.add(specs)?;
+        tokio::spawn(opened.clone().expire());
+        Ok(opened)
+    }
+
+    /// Opens the links with new names. The others keep their connections and faults.
+    pub(crate) fn add(&self, specs: Vec<LinkSpec>) -> anyhow::Result<()> {
+        let mut links = self.links();
+        let mut names = BTreeSet::new();
         for mut spec in specs {
+            ensure!(
+                names.insert(spec.name.clone()),
+                "two links have the name {:?}",
+                spec.name
+            );
+            if links.contains_key(&spec.name) {
+                continue;
+            }
             let refused = || {
                 format!(
                     "the link {} cannot listen on {}; is the port taken?",
@@ -53,23 +76,14 @@ impl Links {
             let port = LinkListener::open(spec.listen).with_context(refused)?;
             spec.listen = port.address();
             let shared = LinkState::new(spec);
-            ensure!(
-                links
-                    .insert(shared.spec.name.clone(), shared.clone())
-                    .is_none(),
-                "two links have the name {:?}",
-                shared.spec.name
-            );
+            links.insert(shared.spec.name.clone(), shared.clone());
             tokio::spawn(accept(port, shared));
         }
-        let opened = Arc::new(Self {
-            links,
-            held: Mutex::default(),
-            began: Instant::now(),
-            changed: Notify::new(),
-        });
-        tokio::spawn(opened.clone().expire());
-        Ok(opened)
+        Ok(())
+    }
+
+    fn links(&self) -> MutexGuard<'_, BTreeMap<String, Arc<LinkState>>> {
+        self.links.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn held(&self) -> MutexGuard<'_, Leases<Fault>> {
@@ -105,7 +119,7 @@ impl Links {
                 *so_far = so_far.and(fault.condition);
             }
         }
-        for (name, link) in &self.links {
+        for (name, link) in self.links().iter() {
             let wanted = link
                 .spec
                 .base
@@ -123,7 +137,7 @@ impl Links {
         if let Some(unknown) = fault
             .links
             .iter()
-            .find(|name| !self.links.contains_key(*name))
+            .find(|name| !self.links().contains_key(*name))
         {
             return Err(SetFaultError::UnknownLink(unknown.clone()));
         }
@@ -205,6 +219,6 @@ impl Links {
             backward_bytes: link.bytes(Direction::Backward),
             throttled: link.throttled.load(Relaxed),
         };
-        self.links.values().map(view).collect()
+        self.links().values().map(view).collect()
     }
 }

@@ -43,6 +43,10 @@ pub enum Command {
     Heal(String),
     HealAll,
     ActiveFaults,
+    /// Plans a region of the topology file at this absolute path, and opens its links.
+    AddRegion(String, PathBuf),
+    /// Restarts a service with its current settings.
+    Reload(String),
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -59,6 +63,8 @@ pub enum Reply {
     Started(Vec<String>),
     ActiveFaults(Vec<ActiveFault>),
     Failed(String),
+    /// The services that run with earlier settings.
+    Outdated(Vec<String>),
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -165,6 +171,20 @@ impl Control {
             Reply::ActiveFaults(faults) => Ok(faults),
             other => Err(unexpected(&other)),
         }
+    }
+
+    /// Adds the processes of a region without starting them. Returns the running services that do not
+    /// know it yet.
+    pub fn add_region(&self, region: &str, topology: &Path) -> ControlResult<Vec<String>> {
+        match self.send(Command::AddRegion(region.to_owned(), topology.to_owned()))? {
+            Reply::Outdated(names) => Ok(names),
+            other => Err(unexpected(&other)),
+        }
+    }
+
+    /// Restarts a service, even if the caller ends meanwhile. The port of an edge stays open.
+    pub fn reload(&self, process: &str) -> ControlResult<()> {
+        self.send(Command::Reload(process.to_owned())).map(drop)
     }
 
     /// Returns when everything has stopped.

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 pub use condition::{Condition, ConditionError, Impairment, MAX_DELAY};
 
-/// A link in the file that the proxy reads when it starts.
+/// A link in the file that the proxy reads when it starts, or in `POST /v1/links`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct LinkSpec {
@@ -77,7 +77,7 @@ pub struct FaultView {
     pub left_ms: u64,
 }
 
-/// A list in a response.
+/// A list in a request or a response.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Items<T> {
     pub items: Vec<T>,

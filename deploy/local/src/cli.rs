@@ -79,7 +79,7 @@ enum Command {
         #[command(flatten)]
         at: Named,
     },
-    /// Show what the loss of each region would do, or move the shop out of one and back
+    /// Show what the loss of each region would do, add one, or move the shop out of one and back
     Region(RegionArgs),
     /// Run what CI runs: formatting, the build, clippy, and the tests against real servers
     Test {

@@ -16,7 +16,7 @@ use crate::{
     process_runner::Service,
     secrets::{Secrets, TokenKeys},
     topology::{Payments, Spec},
-    topology_dir::{Ports, TopologyDir},
+    topology_dir::{Assigned, Ports, TopologyDir},
 };
 
 /// Rate limit for each client of an edge (RATE:BURST). Here, all clients have the address
@@ -34,6 +34,7 @@ pub(crate) struct Plan {
     /// Region and port.
     pub(crate) redis: Vec<(String, u16)>,
     pub(crate) links: Vec<Link>,
+    pub(crate) ports: Assigned,
 }
 
 /// An instance of `orders`.
@@ -78,14 +79,16 @@ fn texts<const N: usize>(of: [&str; N]) -> Vec<String> {
     of.into_iter().map(str::to_owned).collect()
 }
 
+/// `in_use` has the ports of the topology if it already runs.
 pub(crate) fn plan(
     dir: &TopologyDir,
     spec: &Spec,
     secrets: &Secrets,
-    certificates: &Certificates,
-    token_keys: &TokenKeys,
+    in_use: Assigned,
 ) -> anyhow::Result<Plan> {
-    let mut ports = Ports::load(dir)?;
+    let token_keys = &TokenKeys::load_or_make(&dir.data_of(""))?;
+    let certificates = &Certificates::open(dir, spec.inventory.plaintext)?;
+    let mut ports = Ports::load(dir, in_use)?;
     let names: Vec<&str> = spec
         .regions
         .iter()
@@ -210,13 +213,14 @@ pub(crate) fn plan(
     }
     let database = nodes.database;
     let redis = nodes.redis;
-    let (links, proxy) = links.finish(dir, &secrets.control)?;
+    let (links, proxy, ports) = links.finish(dir, &secrets.control)?;
     services.extend(proxy);
     Ok(Plan {
         services,
         database,
         redis,
         links,
+        ports,
     })
 }
 

@@ -7,6 +7,7 @@ use std::{
     thread,
 };
 
+use anyhow::ensure;
 use deploy_api::{Command, ControlAddress, MAX_LINE_BYTES, Reply, Request};
 
 use crate::{
@@ -78,6 +79,15 @@ fn reply(supervisor: &Supervisor, faults: &FaultLeases, command: Command) -> any
         Command::Status => return Ok(Reply::Status(Box::new(supervisor.topology()))),
         Command::Start(names) => return Ok(Reply::Started(supervisor.start_all_of(&names)?)),
         Command::ActiveFaults => return Ok(Reply::ActiveFaults(faults.active())),
+        Command::AddRegion(region, file) => {
+            // Planning an inventory node heals its disk and its clock.
+            ensure!(
+                faults.active().is_empty(),
+                "faults are active; heal them first"
+            );
+            return Ok(Reply::Outdated(supervisor.add_region(&region, &file)?));
+        }
+        Command::Reload(name) => supervisor.reload(&name)?,
         Command::Kill(names) => supervisor.kill_all(&names)?,
         Command::Stop(names) => supervisor.stop_all(&names)?,
         Command::Inject(fault) => faults.inject(supervisor, fault)?,

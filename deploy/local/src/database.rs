@@ -241,7 +241,8 @@ impl Database {
         self.endpoint_for(region).2
     }
 
-    /// All processes, in the order of `status`. Prepares the data of PostgreSQL for their start.
+    /// All processes except the proxies, in the order of `status`. Prepares the data of PostgreSQL
+    /// for their start.
     pub(crate) fn processes(
         &self,
         dir: &TopologyDir,
@@ -339,6 +340,11 @@ impl Database {
             let process = process(ETCD_ROUTER, ProcessKind::Links, NO_REGION, admin, None);
             processes.push((process, Kind::Router(router)));
         }
+        Ok(processes)
+    }
+
+    pub(crate) fn proxies(&self, dir: &TopologyDir) -> Vec<(Process, Kind)> {
+        let mut processes = Vec::new();
         for Proxy {
             region,
             port,
@@ -356,7 +362,7 @@ impl Database {
             let process = process(&name, ProcessKind::Haproxy, region, *port, Some(*admin));
             processes.push((process, Kind::Haproxy(Box::new(kind))));
         }
-        Ok(processes)
+        processes
     }
 
     fn member(

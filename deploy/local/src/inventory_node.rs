@@ -1,11 +1,15 @@
 //! Starts an inventory node with its current id, retires an old one, and makes a new one a voter.
 
-use std::{fs, slice, thread, time::Duration};
+use std::{
+    fs, slice, thread,
+    time::{Duration, Instant},
+};
 
-use anyhow::Context;
-use deploy_api::{Control, Process, TlsFiles};
+use anyhow::{Context, ensure};
+use deploy_api::{Control, Process, TlsFiles, installation::launcher};
 use inventory_api::{Accepted, AddLearnerRequest, AdminClient, MemberRequest, paths::admin};
 use storefront_tls::TlsPaths;
+use test_servers::readiness::LIMIT;
 
 use crate::{
     certificates::Certificates,
@@ -14,16 +18,17 @@ use crate::{
     topology_dir::TopologyDir,
 };
 
+const POLL: Duration = Duration::from_millis(100);
 const RETRY: Duration = Duration::from_millis(500);
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Addresses {
     pub(crate) region: String,
     pub(crate) client: String,
     pub(crate) raft: String,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct InventoryNode {
     pub(crate) dir: TopologyDir,
     pub(crate) plaintext: bool,
@@ -121,6 +126,24 @@ impl InventoryNode {
             ids.joining.remove(&self.own.region);
         })
     }
+}
+
+pub(crate) fn wait_until_voter(node: &Process) -> anyhow::Result<()> {
+    let name = &node.name;
+    let data = node.data_dir.as_ref().and_then(|own| own.parent());
+    let began = Instant::now();
+    while NodeIds::read(data.context("the node has no data")?)?
+        .joining
+        .contains(&node.region)
+    {
+        ensure!(
+            began.elapsed() < LIMIT,
+            "{name} is no voter yet, and goes on trying; see `{} logs {name}`",
+            launcher()
+        );
+        thread::sleep(POLL);
+    }
+    Ok(())
 }
 
 /// Stops a node, and sets its data aside. Returns the id with which it joins at its next start.

@@ -17,6 +17,7 @@ mod inventory_node;
 mod launch;
 mod links;
 mod logs;
+mod new_region;
 mod node_ids;
 mod own_program;
 mod package;

@@ -5,22 +5,29 @@
 //! instead of the real one. But every process knows an inventory node by the same address, so its
 //! callers get an override (`--via`).
 
-use std::{cell::RefCell, collections::BTreeMap, net::SocketAddr};
+use std::{cell::RefCell, collections::BTreeMap, net::SocketAddr, time::Duration};
 
-use anyhow::Context;
+use anyhow::{Context, ensure};
 use deploy_api::{
     Link, NO_REGION, ProcessKind,
-    links::{Condition, Impairment, LinkSpec},
+    links::{Condition, Impairment, Items, LinkSpec},
 };
+use http::{Request, header};
+use storefront_tls::Peers;
+use storefront_types::CallContext;
+use uuid::Uuid;
 
 use crate::{
     process_runner::Service,
     topology::Spec,
-    topology_dir::{Ports, TopologyDir},
+    topology_dir::{Assigned, Ports, TopologyDir},
 };
 
 /// Name of the fault proxy.
 pub(crate) const NAME: &str = "links";
+
+/// The proxy needs milliseconds to open the links of a region.
+const OPEN_LIMIT: Duration = Duration::from_secs(10);
 
 /// A process at one end of a link.
 #[derive(Clone, Copy, Debug)]
@@ -86,32 +93,20 @@ impl<'a> Links<'a> {
             control: at(control),
             round_trip_ms: self.spec.round_trip_ms(from.region, to.region),
         };
-        // A repeated call returns the same link.
-        match self.links.borrow_mut().entry(name) {
-            std::collections::btree_map::Entry::Occupied(known) => known
-                .get()
-                .address
-                .rsplit(':')
-                .next()
-                .and_then(|port| port.parse().ok())
-                .context("the link has no port"),
-            std::collections::btree_map::Entry::Vacant(new) => {
-                new.insert(link);
-                Ok(address)
-            }
-        }
+        self.links.borrow_mut().entry(name).or_insert(link);
+        Ok(address)
     }
 
-    /// Returns all links, and the fault proxy.
+    /// Returns all links, the fault proxy, and all ports of the topology.
     pub(crate) fn finish(
         self,
         dir: &TopologyDir,
         token: &str,
-    ) -> anyhow::Result<(Vec<Link>, Option<Service>)> {
-        self.ports.into_inner().save()?;
+    ) -> anyhow::Result<(Vec<Link>, Option<Service>, Assigned)> {
+        let ports = self.ports.into_inner().save()?;
         let links: Vec<Link> = self.links.into_inner().into_values().collect();
         let Some(control) = self.control else {
-            return Ok((links, None));
+            return Ok((links, None, ports));
         };
         let specs = links
             .iter()
@@ -138,8 +133,35 @@ impl<'a> Links<'a> {
             data_dir: Some(data),
             node: None,
         };
-        Ok((links, Some(service)))
+        Ok((links, Some(service), ports))
     }
+}
+
+/// Makes the running fault proxy open those of the links that it lacks.
+pub(crate) fn open(links: &[Link], token: &str) -> anyhow::Result<()> {
+    let Some(first) = links.first() else {
+        return Ok(());
+    };
+    let items = links.iter().map(spec_of).collect::<anyhow::Result<_>>()?;
+    let request = Request::post("/v1/links")
+        .header(header::AUTHORIZATION, format!("Bearer {token}"))
+        .header(header::CONTENT_TYPE, "application/json")
+        .body(serde_json::to_vec(&Items { items })?.into())?;
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()?;
+    let response = runtime.block_on(async {
+        let proxy = Peers::in_plaintext(std::slice::from_ref(&first.control), OPEN_LIMIT);
+        let context = CallContext::background(Uuid::new_v4());
+        proxy.send(&context, &request, true).await
+    });
+    let response = response.with_context(|| format!("the process {NAME:?} does not respond"))?;
+    ensure!(
+        response.status().is_success(),
+        "the fault proxy refused the links: {}",
+        String::from_utf8_lossy(response.body())
+    );
+    Ok(())
 }
 
 fn spec_of(link: &Link) -> anyhow::Result<LinkSpec> {

@@ -12,7 +12,7 @@ use anyhow::Context;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::{secrets::write_private, topology_dir::TopologyDir};
+use crate::{secrets::write_private, show::step, topology_dir::TopologyDir};
 
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct NodeIds {
@@ -72,6 +72,16 @@ impl NodeIds {
             for region in regions {
                 if ids.of(region).is_none() {
                     ids.renew(region);
+                }
+            }
+            for region in ids.later.keys() {
+                if !regions.contains(&region.as_str()) && !ids.joining.contains(region) {
+                    step(
+                        "Warning",
+                        format_args!(
+                            "the topology lacks {region}, whose node has joined the inventory. Pass the file that has it with --topology"
+                        ),
+                    );
                 }
             }
         })

@@ -33,7 +33,7 @@ pub(crate) const STOP_LIMIT: Duration = Duration::from_secs(35);
 const MAX_LOG_BYTES: u64 = 64 * 1024 * 1024;
 
 /// The command line and the addresses of a service.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Service {
     pub(crate) name: String,
     pub(crate) kind: ProcessKind,
@@ -83,11 +83,14 @@ enum Request {
 }
 
 /// Starts and stops one process.
+#[derive(Clone)]
 pub(crate) struct ProcessRunner {
     requests: mpsc::Sender<Request>,
     pid: Arc<Mutex<Option<u32>>>,
     /// Requests to stop that still wait. They end the wait for a process that starts.
     stops: Arc<AtomicUsize>,
+    /// New settings for the next start.
+    next: Arc<Mutex<Option<Kind>>>,
 }
 
 impl ProcessRunner {
@@ -95,6 +98,8 @@ impl ProcessRunner {
         let (requests, received) = mpsc::channel();
         let pid = Arc::new(Mutex::new(None));
         let stops = Arc::new(AtomicUsize::new(0));
+        let next = Arc::new(Mutex::new(None));
+        let changed = next.clone();
         let shared = pid.clone();
         let waiting = stops.clone();
         thread::Builder::new()
@@ -104,13 +109,25 @@ impl ProcessRunner {
                     Kind::Service(service, _) => Some(service.program),
                     _ => None,
                 });
-                run_requests(&kind, &log, &shared, &waiting, &received);
+                run_requests(kind, &changed, &log, &shared, &waiting, &received);
             })?;
         Ok(Self {
             requests,
             pid,
             stops,
+            next,
         })
+    }
+
+    /// Changes the settings from the next start on.
+    pub(crate) fn reconfigure(&self, kind: Kind) {
+        *self.next.lock().unwrap_or_else(PoisonError::into_inner) = Some(kind);
+    }
+
+    /// True if the process runs with earlier settings.
+    pub(crate) fn is_outdated(&self) -> bool {
+        let next = self.next.lock().unwrap_or_else(PoisonError::into_inner);
+        next.is_some() && self.pid().is_some()
     }
 
     /// `None` if the process does not run.
@@ -148,7 +165,8 @@ impl ProcessRunner {
 }
 
 fn run_requests(
-    kind: &Kind,
+    mut kind: Kind,
+    next: &Mutex<Option<Kind>>,
     log: &PathBuf,
     pid: &Mutex<Option<u32>>,
     stops: &AtomicUsize,
@@ -166,7 +184,9 @@ fn run_requests(
                     true => Err("it already runs".to_owned()),
                     false => {
                         publish(&None);
-                        start(kind, log, &mut child, pid, stops, until)
+                        let next = next.lock().unwrap_or_else(PoisonError::into_inner).take();
+                        kind = next.unwrap_or(kind);
+                        start(&kind, log, &mut child, pid, stops, until)
                     }
                 };
                 publish(&child);
@@ -174,7 +194,7 @@ fn run_requests(
             }
             Request::Kill(reply) => {
                 let done = match &mut child {
-                    Some(running) => end(running, kind, Signal::KILL),
+                    Some(running) => end(running, &kind, Signal::KILL),
                     None => Err("it does not run".to_owned()),
                 };
                 child = None;
@@ -189,7 +209,7 @@ fn run_requests(
                     } else {
                         Signal::TERM
                     };
-                    let _ = end(running, kind, signal);
+                    let _ = end(running, &kind, signal);
                 }
                 child = None;
                 publish(&child);

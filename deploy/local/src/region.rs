@@ -1,14 +1,16 @@
-//! `region`: shows what the loss of a region would do, and moves the shop out of a region and back.
+//! `region`: shows what the loss of a region would do, adds one, and moves the shop out of one and back.
 //!
 //! Each step first looks whether it is needed, so a command can be interrupted and repeated.
 
+mod add;
 mod moves;
 mod shop;
 mod state;
 mod status;
 
-use std::time::Duration;
+use std::{path::PathBuf, time::Duration};
 
+use anyhow::Context;
 use clap::{Args, Subcommand};
 use storefront_tls::TlsArgs;
 use storefront_types::Region;
@@ -40,6 +42,13 @@ enum Command {
     Status {
         #[arg(long, value_enum, default_value_t = Output::Table)]
         output: Output,
+    },
+    /// Start a new region in a shop that the launcher runs, while it sells
+    Add {
+        region: Region,
+        /// Topology file with the running regions and the new one. Pass it to `up` from now on
+        #[arg(long, value_name = "FILE")]
+        topology: PathBuf,
     },
     /// Drain a region, move PostgreSQL's primary and the inventory's leader out of it, and audit
     ///
@@ -99,6 +108,10 @@ pub(crate) fn run(args: RegionArgs) -> anyhow::Result<u8> {
     let mover = |how| Mover { shop: &shop, how };
     match args.command {
         Command::Status { output } => return status::print(&shop.state()?, output),
+        Command::Add { region, topology } => {
+            let control = control.context("only the launcher adds regions; omit --endpoints")?;
+            add::run(&shop, &control, region.as_str(), &topology)?;
+        }
         Command::Evacuate {
             region,
             to,

@@ -1,22 +1,15 @@
 //! `replace`: puts a new inventory node in the place of one that has lost its data.
 
-use std::{
-    slice, thread,
-    time::{Duration, Instant},
-};
+use std::slice;
 
-use anyhow::{Context, ensure};
+use anyhow::Context;
 use deploy_api::{Control, ProcessKind, installation::launcher};
-use test_servers::readiness::LIMIT;
 
 use crate::{
-    inventory_node::retire,
-    node_ids::NodeIds,
+    inventory_node::{retire, wait_until_voter},
     region::Shop,
     show::{say, step},
 };
-
-const POLL: Duration = Duration::from_millis(100);
 
 pub(crate) fn run(control: &Control, name: &str) -> anyhow::Result<u8> {
     let topology = control.status()?;
@@ -32,19 +25,7 @@ pub(crate) fn run(control: &Control, name: &str) -> anyhow::Result<u8> {
     let id = retire(control, node)?;
     step("Starting", format_args!("{name} as node {id}"));
     control.start(slice::from_ref(&node.name))?;
-    let data = node.data_dir.as_ref().and_then(|own| own.parent());
-    let began = Instant::now();
-    while NodeIds::read(data.context("the node has no data")?)?
-        .joining
-        .contains(&node.region)
-    {
-        ensure!(
-            began.elapsed() < LIMIT,
-            "node {id} is no voter yet, and goes on trying; see `{} logs {name}`",
-            launcher()
-        );
-        thread::sleep(POLL);
-    }
+    wait_until_voter(node)?;
     say(format_args!("{name} is a voter, with the id {id}"));
     Ok(0)
 }

@@ -1,11 +1,13 @@
 //! Starts and stops the processes of a topology.
 
+mod growth;
+mod layout;
+
 use std::{
     collections::BTreeMap,
     fs, io,
-    path::PathBuf,
     sync::{
-        Arc, Mutex, OnceLock, PoisonError,
+        Arc, Mutex, MutexGuard, OnceLock, PoisonError,
         atomic::{AtomicBool, Ordering},
         mpsc,
     },
@@ -13,21 +15,22 @@ use std::{
 };
 
 use anyhow::{Context, bail};
-use deploy_api::{Link, Process, ProcessKind, TlsFiles, Topology, installation::launcher};
+use deploy_api::{Process, ProcessKind, TlsFiles, Topology, installation::launcher};
 use test_servers::{ensure_installed, ensure_replication_installed};
 
 use crate::{
     build::Programs,
     certificates::Certificates,
-    commands::{self, Plan},
+    commands,
     database::{self, Member},
-    process_runner::{Kind, ProcessRunner, Service, Until},
+    process_runner::{ProcessRunner, Until},
     quorum,
-    secrets::{Secrets, TokenKeys},
+    secrets::Secrets,
     show::step,
     topology::{LATE, Spec},
-    topology_dir::TopologyDir,
+    topology_dir::{Assigned, TopologyDir},
 };
+use layout::{Layout, ManagedProcess};
 
 const POLL: Duration = Duration::from_millis(50);
 
@@ -62,6 +65,13 @@ struct Starting {
 }
 
 impl Starting {
+    fn begin(managed: &ManagedProcess, until: Until) -> Self {
+        Self {
+            name: managed.process.name.clone(),
+            started: managed.runner.start(until),
+        }
+    }
+
     fn wait(self) -> anyhow::Result<()> {
         self.started
             .recv()?
@@ -69,25 +79,16 @@ impl Starting {
     }
 }
 
-struct ManagedProcess {
-    process: Process,
-    runner: ProcessRunner,
-}
-
 type BeforeStop = Box<dyn Fn(&Supervisor) + Send + Sync>;
 
 struct Inner {
     dir: TopologyDir,
     secrets: Secrets,
-    processes: BTreeMap<String, ManagedProcess>,
-    /// In the order of `status`.
-    order: Vec<String>,
+    /// A new region replaces it.
+    layout: Mutex<Arc<Layout>>,
     databases: BTreeMap<String, String>,
     programs: Programs,
-    locations: Vec<String>,
     inventory_tls: Option<TlsFiles>,
-    links: Vec<Link>,
-    has_fault_points: bool,
     before_stop: OnceLock<BeforeStop>,
     stopping: AtomicBool,
     /// Only one caller at a time may start or stop processes.
@@ -116,21 +117,11 @@ impl Supervisor {
             );
         }
         let secrets = Secrets::load_or_make(&dir.data_of(""))?;
-        let token_keys = TokenKeys::load_or_make(&dir.data_of(""))?;
-        let certificates = Certificates::open(&dir, spec.inventory.plaintext)?;
-        let plan = commands::plan(&dir, spec, &secrets, &certificates, &token_keys)?;
-        let inner = Inner {
-            inventory_tls: certificates.operator()?,
-            ..managed_processes(dir, spec, secrets, plan, programs)?
-        };
-        let supervisor = Self(Arc::new(inner));
-        step(
-            "Starting",
-            format!(
-                "{} processes",
-                supervisor.0.order.len() - supervisor.wave(Wave::Late).count()
-            ),
-        );
+        let supervisor = Self(Arc::new(Inner::plan(dir, spec, secrets, programs)?));
+        let first = supervisor
+            .layout()
+            .names(|managed| Wave::of(managed.process.kind) != Wave::Late);
+        step("Starting", format!("{} processes", first.len()));
         supervisor.or_stop(supervisor.start_first())?;
         supervisor.write_topology()?;
         supervisor.0.dir.write_environment(&supervisor.topology())?;
@@ -143,44 +134,41 @@ impl Supervisor {
         step.inspect_err(|_| self.stop())
     }
 
-    /// The names of the processes of a wave.
-    fn wave(&self, wanted: Wave) -> impl Iterator<Item = &String> {
-        self.0
-            .order
-            .iter()
-            .filter(move |name| Wave::of(self.0.processes[*name].process.kind) == wanted)
+    fn layout(&self) -> Arc<Layout> {
+        let layout = self.0.layout.lock();
+        layout.unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    fn lock_changes(&self) -> MutexGuard<'_, ()> {
+        let changing = self.0.changing.lock();
+        changing.unwrap_or_else(PoisonError::into_inner)
     }
 
     fn start_first(&self) -> anyhow::Result<()> {
-        for name in self.wave(Wave::First) {
-            self.begin(name, Until::Ready).wait()?;
+        let layout = self.layout();
+        let wave = |wanted: Wave| {
+            let all = layout.processes.iter();
+            all.filter(move |managed| Wave::of(managed.process.kind) == wanted)
+        };
+        let begin = |managed| Starting::begin(managed, Until::Ready);
+        for managed in wave(Wave::First) {
+            begin(managed).wait()?;
         }
-        let mut waiting: Vec<Starting> = self
-            .wave(Wave::Alone)
-            .map(|name| self.begin(name, Until::Ready))
-            .collect();
-        let members: Vec<Member> = self
-            .wave(Wave::Postgres)
-            .map(|name| Member::of(&self.0.processes[name].process))
+        let mut waiting: Vec<Starting> = wave(Wave::Alone).map(begin).collect();
+        let members: Vec<Member> = wave(Wave::Postgres)
+            .map(|managed| Member::of(&managed.process))
             .collect();
         database::wait_for_etcd(&self.topology().http_of(ProcessKind::Etcd), &members)?;
-        let mut servers = self.wave(Wave::Postgres);
+        let mut servers = wave(Wave::Postgres);
         if members.len() == 1 || members.iter().all(Member::is_new) {
             // A single server says why it cannot start. In a new cluster, the first member must
             // become the primary. Later, the members agree on the last primary.
-            self.begin(
-                servers.next().context("no PostgreSQL in the plan")?,
-                Until::Ready,
-            )
-            .wait()?;
+            begin(servers.next().context("no PostgreSQL in the plan")?).wait()?;
         }
-        waiting.extend(servers.map(|name| self.begin(name, Until::Ready)));
+        waiting.extend(servers.map(begin));
         let primary = database::wait_for_primary(&members, &self.0.secrets.postgres)?;
         database::create_databases(primary, &members, &self.0.secrets, &self.0.dir.data_of(""))?;
-        waiting.extend(
-            self.wave(Wave::NeedsDatabase)
-                .map(|name| self.begin(name, Until::Ready)),
-        );
+        waiting.extend(wave(Wave::NeedsDatabase).map(begin));
         for starting in waiting {
             starting.wait()?;
         }
@@ -190,35 +178,25 @@ impl Supervisor {
     /// Starts the processes that the first order does not need, except those that a user has
     /// already started.
     pub(crate) fn start_late(&self) -> anyhow::Result<()> {
-        let stopped = self
-            .wave(Wave::Late)
-            .filter(|name| self.0.processes[*name].runner.pid().is_none());
-        self.start_all_of(&stopped.cloned().collect::<Vec<_>>())
-            .map(drop)
-    }
-
-    fn begin(&self, name: &str, until: Until) -> Starting {
-        Starting {
-            name: name.to_owned(),
-            started: self.0.processes[name].runner.start(until),
-        }
+        let stopped = self.layout().names(|managed| {
+            Wave::of(managed.process.kind) == Wave::Late && managed.runner.pid().is_none()
+        });
+        self.start_all_of(&stopped).map(drop)
     }
 
     /// The current state of all processes.
     pub fn topology(&self) -> Topology {
-        let process = |name: &String| {
-            let managed = &self.0.processes[name];
-            Process {
-                pid: managed.runner.pid(),
-                ..managed.process.clone()
-            }
+        let layout = self.layout();
+        let process = |managed: &ManagedProcess| Process {
+            pid: managed.runner.pid(),
+            ..managed.process.clone()
         };
         Topology {
             name: self.0.dir.name.clone(),
             supervisor_pid: std::process::id(),
             supervisor_started: deploy_api::started(std::process::id()).unwrap_or_default(),
-            processes: self.0.order.iter().map(process).collect(),
-            links: self.0.links.clone(),
+            processes: layout.processes.iter().map(process).collect(),
+            links: layout.links.clone(),
             databases: self.0.databases.clone(),
             inventory_tls: self.0.inventory_tls.clone(),
         }
@@ -229,14 +207,6 @@ impl Supervisor {
         let temporary = file.with_extension("tmp");
         crate::secrets::write_private(&temporary, &serde_json::to_vec_pretty(&self.topology())?)?;
         fs::rename(&temporary, &file).with_context(|| file.display().to_string())
-    }
-
-    fn managed(&self, name: &str) -> anyhow::Result<&ManagedProcess> {
-        let known = || self.0.order.join(", ");
-        self.0
-            .processes
-            .get(name)
-            .with_context(|| format!("unknown process {name:?}. Available processes: {}", known()))
     }
 
     /// Sends SIGKILL.
@@ -259,15 +229,9 @@ impl Supervisor {
         names: &[String],
         end: fn(&ProcessRunner) -> mpsc::Receiver<Result<(), String>>,
     ) -> anyhow::Result<()> {
-        let _one = self
-            .0
-            .changing
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
-        let processes = names
-            .iter()
-            .map(|name| self.managed(name))
-            .collect::<anyhow::Result<Vec<_>>>()?;
+        let _one = self.lock_changes();
+        let layout = self.layout();
+        let processes = layout.all_of(names)?;
         let ended: Vec<_> = processes
             .iter()
             .map(|managed| end(&managed.runner))
@@ -288,54 +252,35 @@ impl Supervisor {
     /// Starts stopped processes at the same time, and waits until they are ready. Returns those for
     /// which it does not wait, because processes that they need are down.
     pub fn start_all_of(&self, names: &[String]) -> anyhow::Result<Vec<String>> {
-        let _one = self
-            .0
-            .changing
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
-        let mut running = Vec::new();
-        for name in names {
-            running.push(self.managed(name)?.process.kind);
+        let _one = self.lock_changes();
+        let layout = self.layout();
+        let kind = |managed: &ManagedProcess| managed.process.kind;
+        let will_run = |managed: &&ManagedProcess| {
+            names.contains(&managed.process.name) || managed.runner.pid().is_some()
+        };
+        let running: Vec<_> = layout.processes.iter().filter(will_run).map(kind).collect();
+        let all: Vec<_> = layout.processes.iter().map(kind).collect();
+        let mut waiting = Vec::new();
+        let mut early = Vec::new();
+        for managed in layout.all_of(names)? {
+            if quorum::can_work(kind(managed), &running, &all) {
+                waiting.push(Starting::begin(managed, Until::Ready));
+            } else {
+                waiting.push(Starting::begin(managed, Until::Alive));
+                early.push(managed.process.name.clone());
+            }
         }
-        let runs = |name: &&String| {
-            !names.contains(name) && self.0.processes[*name].runner.pid().is_some()
-        };
-        running.extend(
-            self.0
-                .order
-                .iter()
-                .filter(runs)
-                .map(|name| self.0.processes[name].process.kind),
-        );
-        let all: Vec<ProcessKind> = self
-            .0
-            .processes
-            .values()
-            .map(|managed| managed.process.kind)
-            .collect();
-        let can_work =
-            |name: &&String| quorum::can_work(self.0.processes[*name].process.kind, &running, &all);
-        let (ready, early): (Vec<&String>, Vec<&String>) = names.iter().partition(can_work);
-        let until = |names: &[&String], until| {
-            names
-                .iter()
-                .map(|name| self.begin(name, until))
-                .collect::<Vec<_>>()
-        };
-        let waiting = until(&ready, Until::Ready)
-            .into_iter()
-            .chain(until(&early, Until::Alive))
-            .collect::<Vec<_>>();
         let started: Vec<anyhow::Result<()>> = waiting.into_iter().map(Starting::wait).collect();
         self.write_topology()?;
         started.into_iter().collect::<anyhow::Result<()>>()?;
-        Ok(early.into_iter().cloned().collect())
+        Ok(early)
     }
 
     /// Starts stopped processes without waiting for them.
     pub(crate) fn begin_all(&self, names: &[String]) -> anyhow::Result<()> {
         names.iter().try_for_each(|name| {
-            self.managed(name)
+            self.layout()
+                .managed(name)
                 .map(|managed| drop(managed.runner.start(Until::Alive)))
         })
     }
@@ -365,11 +310,11 @@ impl Supervisor {
             &[ProcessKind::Etcd],
             &[ProcessKind::Links],
         ];
+        let layout = self.layout();
         for wave in waves {
-            let of_wave = self
-                .0
+            let of_wave = layout
                 .processes
-                .values()
+                .iter()
                 .filter(|managed| wave.contains(&managed.process.kind));
             let stopping: Vec<_> = of_wave.map(|managed| managed.runner.stop()).collect();
             for stopped in stopping {
@@ -395,7 +340,7 @@ impl Supervisor {
 
     /// True if the inventory nodes support disk and clock faults.
     pub(crate) fn has_fault_points(&self) -> bool {
-        self.0.has_fault_points
+        self.layout().spec.fault_points
     }
 
     pub(crate) fn secrets(&self) -> &Secrets {
@@ -407,8 +352,10 @@ impl Supervisor {
     }
 
     /// Stock locations, one for each region.
-    pub(crate) fn locations(&self) -> &[String] {
-        &self.0.locations
+    pub(crate) fn locations(&self) -> Vec<String> {
+        let layout = self.layout();
+        let regions = layout.spec.regions.iter();
+        regions.map(|region| region.location.clone()).collect()
     }
 }
 
@@ -422,95 +369,42 @@ pub(crate) fn install_servers(spec: &Spec) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn managed_processes(
-    dir: TopologyDir,
-    spec: &Spec,
-    secrets: Secrets,
-    plan: Plan,
-    programs: Programs,
-) -> anyhow::Result<Inner> {
-    let mut processes = BTreeMap::new();
-    let mut order = Vec::new();
-    let mut add = |process: Process, kind: Kind| -> anyhow::Result<()> {
-        let runner = ProcessRunner::new(&process.name, kind, dir.log_of(&process.name))?;
-        order.push(process.name.clone());
-        processes.insert(process.name.clone(), ManagedProcess { process, runner });
-        Ok(())
-    };
-    let server = |name: &str, kind, region: &str, port: u16, data: &PathBuf| Process {
-        name: name.to_owned(),
-        kind,
-        region: region.to_owned(),
-        pid: None,
-        http: format!("127.0.0.1:{port}"),
-        admin: None,
-        data_dir: Some(data.clone()),
-    };
-    for (process, kind) in plan.database.processes(&dir, &secrets)? {
-        add(process, kind)?;
-    }
-    for (region, port) in plan.redis {
-        let name = format!("redis-{region}");
-        let data = dir.data_of(&name);
-        add(
-            server(&name, ProcessKind::Redis, &region, port, &data),
-            Kind::Redis {
-                directory: data.clone(),
-                port,
-            },
-        )?;
-    }
-    for service in plan.services {
-        add(
-            process_of(&service),
-            Kind::Service(Box::new(service), programs.clone()),
-        )?;
-    }
-    // Drills stop the first regions, which have the PostgreSQL servers. The tools must still reach
-    // the primary.
-    let port = plan
-        .database
-        .port_for(spec.regions.last().map_or("", |region| &region.name));
-    let url = |(name, password): (&str, String)| {
-        (
-            name.to_owned(),
-            format!("postgres://{name}:{password}@127.0.0.1:{port}/{name}"),
-        )
-    };
-    let databases = secrets.databases(&dir.data_of(""))?.map(url).into();
-    let locations = spec
-        .regions
-        .iter()
-        .map(|region| region.location.clone())
-        .collect();
-    let stopping = AtomicBool::new(false);
-    let changing = Mutex::new(());
-    Ok(Inner {
-        dir,
-        secrets,
-        processes,
-        order,
-        databases,
-        programs,
-        locations,
-        inventory_tls: None,
-        links: plan.links,
-        has_fault_points: spec.fault_points,
-        before_stop: OnceLock::new(),
-        stopping,
-        changing,
-    })
-}
-
-fn process_of(service: &Service) -> Process {
-    Process {
-        name: service.name.clone(),
-        kind: service.kind,
-        region: service.region.clone(),
-        pid: None,
-        http: service.http.clone(),
-        admin: Some(service.admin.clone()),
-        data_dir: service.data_dir.clone(),
+impl Inner {
+    fn plan(
+        dir: TopologyDir,
+        spec: &Spec,
+        secrets: Secrets,
+        programs: Programs,
+    ) -> anyhow::Result<Self> {
+        let plan = commands::plan(&dir, spec, &secrets, Assigned::new())?;
+        // Drills stop the first regions, which have the PostgreSQL servers. The tools must still reach
+        // the primary.
+        let port = plan
+            .database
+            .port_for(spec.regions.last().map_or("", |region| &region.name));
+        let url = |(name, password): (&str, String)| {
+            (
+                name.to_owned(),
+                format!("postgres://{name}:{password}@127.0.0.1:{port}/{name}"),
+            )
+        };
+        let databases = secrets.databases(&dir.data_of(""))?.map(url).into();
+        let mut layout = Layout::new(spec.clone());
+        for (process, kind) in plan.database.processes(&dir, &secrets)? {
+            layout.put(&dir, process, kind)?;
+        }
+        layout.apply(&dir, plan, &programs)?;
+        Ok(Self {
+            inventory_tls: Certificates::open(&dir, spec.inventory.plaintext)?.operator()?,
+            dir,
+            secrets,
+            layout: Mutex::new(Arc::new(layout)),
+            databases,
+            programs,
+            before_stop: OnceLock::new(),
+            stopping: AtomicBool::new(false),
+            changing: Mutex::new(()),
+        })
     }
 }
 

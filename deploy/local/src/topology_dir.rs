@@ -29,7 +29,7 @@ pub(crate) fn without_other_shop(command: &mut Command) -> &mut Command {
 }
 
 /// The directories of one topology.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TopologyDir {
     pub(crate) name: String,
     root: PathBuf,
@@ -161,17 +161,22 @@ impl TopologyDir {
     }
 }
 
+/// The ports of a plan, by process and purpose.
+pub(crate) type Assigned = BTreeMap<String, u16>;
+
 /// Assigns a port to each process and purpose, and remembers it for the next start.
 pub(crate) struct Ports {
     file: PathBuf,
-    known: BTreeMap<String, u16>,
+    known: Assigned,
+    assigned: Assigned,
     any: bool,
     /// These listeners reserve the ports until all are assigned.
     held: Vec<TcpListener>,
 }
 
 impl Ports {
-    pub(crate) fn load(dir: &TopologyDir) -> anyhow::Result<Self> {
+    /// The ports that are already `assigned` stay, although they are not free.
+    pub(crate) fn load(dir: &TopologyDir, assigned: Assigned) -> anyhow::Result<Self> {
         let file = dir.data.join("ports.json");
         let known = match fs::read(&file) {
             Ok(bytes) => serde_json::from_slice(&bytes)
@@ -181,6 +186,7 @@ impl Ports {
         Ok(Self {
             file,
             known,
+            assigned,
             any: dir.any_ports,
             held: Vec::new(),
         })
@@ -214,20 +220,30 @@ impl Ports {
     }
 
     fn take_wanted(&mut self, name: &str, wanted: Option<u16>) -> anyhow::Result<u16> {
+        if let Some(port) = self.assigned.get(name) {
+            return Ok(*port);
+        }
         let mut choices = self.known.get(name).copied().into_iter().chain(wanted);
-        let free = choices.find_map(free_at);
-        let listener = free
-            .map_or_else(free_listener, Ok)
-            .context("the loopback interface has no free port")?;
-        let port = listener.local_addr()?.port();
-        self.held.push(listener);
-        self.known.insert(name.to_owned(), port);
-        Ok(port)
+        loop {
+            let free = choices.find_map(free_at);
+            let listener = free
+                .map_or_else(free_listener, Ok)
+                .context("the loopback interface has no free port")?;
+            let port = listener.local_addr()?.port();
+            self.held.push(listener);
+            // The port of a stopped process only looks free. It is held now, so it cannot come again.
+            if !self.assigned.values().any(|other| *other == port) {
+                self.known.insert(name.to_owned(), port);
+                self.assigned.insert(name.to_owned(), port);
+                return Ok(port);
+            }
+        }
     }
 
-    pub(crate) fn save(self) -> anyhow::Result<()> {
+    pub(crate) fn save(self) -> anyhow::Result<Assigned> {
         fs::write(&self.file, serde_json::to_vec_pretty(&self.known)?)
-            .with_context(|| self.file.display().to_string())
+            .with_context(|| self.file.display().to_string())?;
+        Ok(self.assigned)
     }
 }
 

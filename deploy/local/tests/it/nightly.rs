@@ -12,6 +12,7 @@ mod machine;
 mod marketplace;
 mod merchant;
 mod monday;
+mod new_region;
 mod packages;
 mod passkeys;
 mod postgres_versions;

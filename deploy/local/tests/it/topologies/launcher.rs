@@ -18,7 +18,7 @@ use crate::{
     shop::{Api, address},
 };
 
-fn run(name: &str, arguments: &[&str]) -> Output {
+pub(crate) fn run(name: &str, arguments: &[&str]) -> Output {
     Command::new(env!("CARGO_BIN_EXE_deploy"))
         .args(arguments)
         .args(["--name", name])
@@ -28,7 +28,7 @@ fn run(name: &str, arguments: &[&str]) -> Output {
         .unwrap()
 }
 
-fn status(name: &str) -> Option<Topology> {
+pub(crate) fn status(name: &str) -> Option<Topology> {
     serde_json::from_slice(&run(name, &["status", "--output", "json"]).stdout).ok()
 }
 
