@@ -1,8 +1,9 @@
 //! Starts an election early if the leader's process has ended.
 //!
 //! The operating system closes the connections of a killed process, and refuses new ones to its
-//! port. Each follower that sees this ends the leader's lease, and starts a pre-vote. That succeeds
-//! only if a majority has seen it, so it cannot depose a live leader. Reads do not rely on the lease.
+//! port. A proxy in between, such as a load balancer, accepts them and closes them. Each follower
+//! that sees either ends the leader's lease, and starts a pre-vote. That succeeds only if a majority
+//! has seen it, so it cannot depose a live leader. Reads do not rely on the lease.
 //! If the machine or the network fails, the election timeout decides.
 
 use std::{io::ErrorKind, sync::Arc, time::Duration};
@@ -10,35 +11,31 @@ use std::{io::ErrorKind, sync::Arc, time::Duration};
 use openraft::{async_runtime::WatchReceiver, raft::TransferLeaderRequest};
 use tokio::{
     net::TcpStream,
-    sync::Notify,
-    time::{Instant, sleep, sleep_until, timeout},
+    sync::{Mutex, Notify},
+    time::{Instant, sleep_until, timeout},
 };
 
 use super::state_machine::Raft;
 use crate::storage::Vote;
 
-/// Attempts to connect to a leader whose stream has ended. A process that stops may keep its port
-/// for a moment.
-const ATTEMPTS: u32 = 5;
-const PAUSE: Duration = Duration::from_millis(10);
-
-/// Connect timeout. If only the process died, its machine refuses at once.
-const ATTEMPT_LIMIT: Duration = Duration::from_millis(200);
-
-/// Followers start elections in turn, to avoid split votes. A turn lasts the election timeout
-/// divided by this number, which is the longest round trip if the timeout is as short as allowed.
-const TURNS_PER_TIMEOUT: u32 = 5;
+/// Followers start elections in turn, to avoid split votes. A turn lasts this share of the election
+/// timeout: the two round trips of an election, if the timeout is as short as allowed. A connection
+/// that stays open for as long has reached a live process.
+const TURN_PERCENT: u32 = 40;
 
 /// Gets a notification when a leader's stream ends.
 #[derive(Clone, Debug, Default)]
-pub(super) struct LeaderFailureDetector(Arc<Notify>);
+pub(super) struct LeaderFailureDetector {
+    stream_ended: Arc<Notify>,
+    probing: Arc<Mutex<()>>,
+}
 
 /// Notifies the detector when it is dropped.
 pub(super) struct StreamGuard(LeaderFailureDetector);
 
 impl Drop for StreamGuard {
     fn drop(&mut self) {
-        self.0.0.notify_one();
+        self.0.stream_ended.notify_one();
     }
 }
 
@@ -48,12 +45,19 @@ impl LeaderFailureDetector {
         StreamGuard(self.clone())
     }
 
+    /// Waits for the result of a running probe. The voter nearest to the leader sees its end first,
+    /// and the others would refuse its pre-vote a moment before they see it too.
+    pub(super) async fn settled(&self) {
+        drop(self.probing.lock().await);
+    }
+
     /// Runs until Raft stops.
     pub(super) async fn run(self, raft: Raft, node_id: u64, election_timeout: Duration) {
+        let turn_length = election_timeout * TURN_PERCENT / 100;
         let mut alive = raft.server_metrics();
         loop {
             tokio::select! {
-                () = self.0.notified() => {}
+                () = self.stream_ended.notified() => {}
                 changed = alive.changed() => match changed {
                     Ok(()) => continue,
                     Err(_) => return,
@@ -62,15 +66,17 @@ impl LeaderFailureDetector {
             let Some(leader) = LeaderInfo::of(&raft, node_id) else {
                 continue;
             };
-            if !is_refused(&leader.address).await {
+            let probing = self.probing.lock().await;
+            if !has_ended(&leader.address, turn_length).await {
                 continue;
             }
             // A transfer to another node ends the lease on this one, and does nothing else.
             let end_lease = TransferLeaderRequest::new(leader.vote, leader.id, None);
             let _ = raft.handle_transfer_leader(end_lease).await;
+            drop(probing);
             let seen = Instant::now();
             for turn in leader.turns {
-                sleep_until(seen + turn * (election_timeout / TURNS_PER_TIMEOUT)).await;
+                sleep_until(seen + turn * turn_length).await;
                 if LeaderInfo::of(&raft, node_id).is_none_or(|now| now.vote != leader.vote) {
                     break;
                 }
@@ -118,16 +124,17 @@ impl LeaderInfo {
     }
 }
 
-/// Returns true if the other machine refuses connections to the port.
-async fn is_refused(address: &str) -> bool {
-    for _ in 0..ATTEMPTS {
-        match timeout(ATTEMPT_LIMIT, TcpStream::connect(address)).await {
-            Ok(Err(error)) if error.kind() == ErrorKind::ConnectionRefused => return true,
-            Ok(Ok(_)) => sleep(PAUSE).await,
-            Ok(Err(_)) | Err(_) => return false,
-        }
+/// Returns true if a new connection is refused or closed. A live node waits for the first request.
+async fn has_ended(address: &str, limit: Duration) -> bool {
+    let probe = async { TcpStream::connect(address).await?.peek(&mut [0]).await };
+    match timeout(limit, probe).await {
+        Ok(Ok(received)) => received == 0,
+        Ok(Err(error)) => matches!(
+            error.kind(),
+            ErrorKind::ConnectionRefused | ErrorKind::ConnectionReset
+        ),
+        Err(_) => false,
     }
-    false
 }
 
 #[cfg(test)]
@@ -140,16 +147,24 @@ mod tests {
     async fn a_port_without_a_listener_is_refused() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap().to_string();
-        assert!(!is_refused(&address).await);
+        assert!(!has_ended(&address, Duration::from_millis(50)).await);
         drop(listener);
-        assert!(is_refused(&address).await);
+        assert!(has_ended(&address, Duration::from_secs(10)).await);
+    }
+
+    #[tokio::test]
+    async fn a_proxy_that_closes_the_connection_has_no_process_behind_it() {
+        let proxy = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = proxy.local_addr().unwrap().to_string();
+        tokio::spawn(async move { while proxy.accept().await.is_ok() {} });
+        assert!(has_ended(&address, Duration::from_secs(10)).await);
     }
 
     #[tokio::test]
     async fn the_end_of_a_stream_wakes_the_detector() {
         let detector = LeaderFailureDetector::default();
         drop(detector.guard());
-        timeout(Duration::from_secs(10), detector.0.notified())
+        timeout(Duration::from_secs(10), detector.stream_ended.notified())
             .await
             .unwrap();
     }

@@ -25,7 +25,11 @@ use axum::{
     routing::post,
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
-use futures_util::{Stream, StreamExt, TryStreamExt, future::BoxFuture, stream::BoxStream};
+use futures_util::{
+    Stream, StreamExt, TryStreamExt,
+    future::{BoxFuture, join_all},
+    stream::BoxStream,
+};
 use http::{Request as Sent, StatusCode, request::Builder};
 use http_body_util::{BodyExt, Full, Limited, StreamBody, combinators::UnsyncBoxBody};
 use hyper::body::{Frame, Incoming};
@@ -129,12 +133,13 @@ impl NetworkFactory {
         }
     }
 
-    /// Sends a request to each member, and records its data directory and its report. Called every
-    /// second, this keeps a connection open between followers. An election needs it at once, and a
+    /// Sends `connections` concurrent requests to each member, and records its data directory and its
+    /// report. This keeps connections open between followers. An election needs them at once, and a
     /// new one takes several round trips.
-    pub(super) async fn ping(&self, members: impl Iterator<Item = (u64, Peer)>) {
+    pub(super) async fn ping(&self, members: &[(u64, Peer)], connections: usize) {
         let ours = self.auth.known_peers.ours.0;
-        for (id, peer) in members.filter(|(id, _)| *id != ours) {
+        let others = members.iter().filter(|(id, _)| *id != ours);
+        let ping = |(id, peer): (u64, Peer)| async move {
             let link = self.link(id, &peer);
             let sent = link
                 .clone()
@@ -145,7 +150,12 @@ impl NetworkFactory {
             {
                 tracing::debug!(id, %error, "a member does not respond");
             }
+        };
+        let mut pings = Vec::new();
+        for member in others {
+            pings.extend((0..connections).map(|_| ping(member.clone())));
         }
+        join_all(pings).await;
     }
 }
 
@@ -280,7 +290,7 @@ impl PeerLink {
         // The task keeps its connection after the RPC timeout. Otherwise, a handshake that takes
         // longer than the timeout would never succeed.
         let asked = tokio::spawn(async move { timeout(EXCHANGE_LIMIT, link.ask(request)).await? });
-        let answer = timeout(option.soft_ttl(), asked)
+        let answer = timeout(option.hard_ttl(), asked)
             .await
             .map_err(|late| unreachable_peer(&late))?;
         answer
@@ -445,13 +455,17 @@ pub(super) fn raft_router(
     detector: LeaderFailureDetector,
     auth: PeerAuth,
 ) -> Router {
+    let for_pre_votes = detector.clone();
     Router::new()
         .route(
             "/raft/v1/append-stream",
             post(|server, request| stream_append(server, request, detector)),
         )
         .route("/raft/v1/vote", post(vote))
-        .route("/raft/v1/pre-vote", post(pre_vote))
+        .route(
+            "/raft/v1/pre-vote",
+            post(|server, request| pre_vote(server, request, for_pre_votes)),
+        )
         .route("/raft/v1/transfer-leader", post(transfer_leader))
         .route("/raft/v1/snapshot", post(snapshot))
         .route("/raft/v1/meet", post(|| async { StatusCode::OK }))
@@ -504,7 +518,9 @@ async fn vote(State(server): State<PeerServer>, request: Request) -> Result<Resp
 async fn pre_vote(
     State(server): State<PeerServer>,
     request: Request,
+    detector: LeaderFailureDetector,
 ) -> Result<Response, Response> {
+    detector.settled().await;
     answer(
         server
             .raft

@@ -48,6 +48,11 @@ const KEEP_ENTRIES: u64 = 2_000;
 /// Pause between two requests to the other members. Connections close after 30 s without a request.
 const PING_EVERY: Duration = Duration::from_secs(1);
 
+/// A new leader needs a connection for entries and one for heartbeats, while a ping may have a third.
+/// Every tenth round of pings uses that many.
+const WARM_CONNECTIONS: usize = 3;
+const WARM_EVERY: usize = 10;
+
 /// Entries in one append request, which also has a limit in bytes.
 const MAX_APPEND_ENTRIES: u64 = 64;
 
@@ -516,7 +521,7 @@ impl RaftNode {
 /// Runs until Raft stops.
 async fn ping_members(raft: Raft, network: NetworkFactory) {
     let mut metrics = raft.server_metrics();
-    loop {
+    for round in (0..WARM_EVERY).cycle() {
         let members: Vec<(u64, Peer)> = {
             let seen = metrics.borrow_watched();
             seen.membership_config
@@ -524,7 +529,8 @@ async fn ping_members(raft: Raft, network: NetworkFactory) {
                 .map(|(id, peer)| (*id, peer.clone()))
                 .collect()
         };
-        network.ping(members.into_iter()).await;
+        let connections = if round == 0 { WARM_CONNECTIONS } else { 1 };
+        network.ping(&members, connections).await;
         if let Ok(Err(_)) = time::timeout(PING_EVERY, metrics.changed()).await {
             return;
         }

@@ -56,6 +56,15 @@ impl PreferredLeader {
         let Some(to) = self.due(candidate, Instant::now()) else {
             return;
         };
+        // Without an answer to the transfer, the cluster has no leader for an election timeout.
+        if !node
+            .answers_now(to, self.heartbeat * MAX_MISSED_HEARTBEATS)
+            .await
+        {
+            self.candidate = None;
+            self.last_attempt = None;
+            return;
+        }
         tracing::info!(to, "transferring the leadership to the preferred region");
         if let Err(error) = node.transfer_leader(to).await {
             tracing::warn!(error, "cannot transfer the leadership");
@@ -144,6 +153,22 @@ impl RaftNode {
         {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
+    }
+
+    /// Returns true as soon as the voter has answered a heartbeat that was sent after this call.
+    async fn answers_now(&self, voter: u64, limit: Duration) -> bool {
+        let asked = Instant::now();
+        while asked.elapsed() < limit {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+            if self
+                .healthy_voters(asked.elapsed())
+                .iter()
+                .any(|(id, _)| *id == voter)
+            {
+                return true;
+            }
+        }
+        false
     }
 
     /// This node and the voters that could lead at once, with their regions. Empty if this node does

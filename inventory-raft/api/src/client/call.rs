@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use futures_util::{StreamExt, stream::FuturesUnordered};
 use http::{Request, StatusCode, header::HeaderMap};
 use http_body_util::{BodyExt, Full, Limited};
 use serde::{Serialize, de::DeserializeOwned};
@@ -24,9 +25,8 @@ const LONGEST_PAUSE: Duration = Duration::from_millis(160);
 /// its connections.
 const SLOW: Duration = Duration::from_millis(500);
 
-/// How long the search waits for a node to name the leader, and the pause before the next node.
-const SEARCH_TIMEOUT: Duration = Duration::from_millis(300);
-const SEARCH_PAUSE: Duration = Duration::from_millis(30);
+/// Pause between two questions to one node during the search.
+const SEARCH_PAUSE: Duration = Duration::from_millis(50);
 
 /// Time limit for one node's view of the cluster. A new connection to another continent takes half
 /// a second.
@@ -217,25 +217,37 @@ impl InventoryClient {
         }
     }
 
-    /// Asks one node after the other for the leader, and never returns. Only one call at a time
-    /// searches, because many would slow down the election.
+    /// Asks all nodes for the leader, and never returns. So a silent node delays nobody, and the
+    /// connection to the next leader opens during its election. Only one call at a time searches,
+    /// because many would slow down the election.
     async fn search(&self, context: &CallContext) {
         let _search = self.members.search.lock().await;
-        for nth in 0.. {
-            let address = self.members.nth(nth);
-            // A late answer still counts. Otherwise, the client would never find a leader that is
-            // busy or far away, because each question would abandon its new connection.
-            let question = self
-                .clone()
-                .ask_for_leader(context.clone(), address.clone());
-            if timeout(SEARCH_TIMEOUT, tokio::spawn(question))
-                .await
-                .is_err()
-            {
-                self.members.failed(&address);
+        let mut questions = FuturesUnordered::new();
+        let mut asked = 0;
+        loop {
+            // An answer can name further nodes.
+            for address in self.members.after(asked) {
+                questions.push(self.ask_and_pause(context, address));
+                asked += 1;
             }
-            tokio::time::sleep(SEARCH_PAUSE).await;
+            match questions.next().await {
+                Some(address) => questions.push(self.ask_and_pause(context, address)),
+                None => std::future::pending().await,
+            }
         }
+    }
+
+    async fn ask_and_pause(&self, context: &CallContext, address: String) -> String {
+        // A late answer still counts. Otherwise, the client would never find a leader that is
+        // busy or far away, because each question would abandon its new connection.
+        let question = self
+            .clone()
+            .ask_for_leader(context.clone(), address.clone());
+        if timeout(VIEW_TIMEOUT, tokio::spawn(question)).await.is_err() {
+            self.members.failed(&address);
+        }
+        tokio::time::sleep(SEARCH_PAUSE).await;
+        address
     }
 
     async fn ask_for_leader(self, context: CallContext, address: String) {

@@ -82,17 +82,13 @@ impl Members {
 
     /// The node for requests that every node answers.
     pub(super) fn any(&self) -> String {
-        self.nth(0)
+        let inner = self.lock();
+        inner.addresses.get(inner.next).cloned().unwrap_or_default()
     }
 
-    /// The node that is `nth` positions later in the list.
-    pub(super) fn nth(&self, nth: usize) -> String {
-        let inner = self.lock();
-        inner
-            .addresses
-            .get((inner.next + nth) % inner.addresses.len().max(1))
-            .cloned()
-            .unwrap_or_default()
+    /// All nodes except the first `known`. The list only grows.
+    pub(super) fn after(&self, known: usize) -> Vec<String> {
+        self.lock().addresses.iter().skip(known).cloned().collect()
     }
 
     pub(super) fn rotate(&self) {
