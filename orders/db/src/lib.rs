@@ -22,6 +22,7 @@ use storefront_service::{
     in_database_span,
     jobs::Job,
 };
+use tokio::sync::Notify;
 
 use circuit_breaker::{CircuitBreaker, PROBE_EVERY};
 
@@ -58,6 +59,9 @@ const NOTICED_WHEN_GONE: [(&str, &str); 1] = [("tcp_user_timeout", "20000")];
 
 /// All calls of this process share one circuit breaker.
 static CIRCUIT_BREAKER: Mutex<CircuitBreaker> = Mutex::new(CircuitBreaker::new());
+
+/// Notified when the circuit breaker opens.
+static OUTAGE: Notify = Notify::const_new();
 
 /// The circuit breaker measures time from here.
 static PROCESS_START: LazyLock<Instant> = LazyLock::new(Instant::now);
@@ -174,8 +178,22 @@ pub async fn within<T>(
     });
     if has_opened {
         tracing::warn!("PostgreSQL does not answer; checkouts continue without it");
+        OUTAGE.notify_waiters();
     }
     result
+}
+
+/// Stops waiting for a call as soon as another one has found PostgreSQL down. For shoppers, who can
+/// go on without it. As after a timeout, the call may still take effect.
+pub async fn until_outage<T>(
+    call: impl Future<Output = Result<T, DatabaseError>>,
+) -> Result<T, DatabaseError> {
+    let began = Instant::now();
+    tokio::select! {
+        biased;
+        result = call => result,
+        () = OUTAGE.notified() => Err(DatabaseError::NoAnswer { after: began.elapsed() }),
+    }
 }
 
 /// Runs a statement for a batch, and returns a result for each item. If PostgreSQL refuses the batch,
@@ -216,4 +234,26 @@ fn circuit_breaker<T>(call: impl FnOnce(&mut CircuitBreaker) -> T) -> T {
             .lock()
             .unwrap_or_else(PoisonError::into_inner),
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use std::{future::pending, io::ErrorKind, pin::pin};
+
+    use futures_util::FutureExt;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_shopper_stops_waiting_when_another_call_finds_postgresql_down() {
+        let mut waiting = pin!(until_outage::<()>(pending()));
+        assert!(waiting.as_mut().now_or_never().is_none());
+        let refused = within::<()>(async { Err(sqlx::Error::RowNotFound) });
+        assert!(refused.await.is_err());
+        assert!(waiting.as_mut().now_or_never().is_none());
+        let broken = within::<()>(async { Err(sqlx::Error::Io(ErrorKind::BrokenPipe.into())) });
+        assert!(broken.await.is_err());
+        assert!(waiting.now_or_never().unwrap().unwrap_err().is_outage());
+        circuit_breaker(|breaker| breaker.answered(PROCESS_START.elapsed()));
+    }
 }

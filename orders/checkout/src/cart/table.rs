@@ -6,7 +6,7 @@ use std::{
 };
 
 use async_trait::async_trait;
-use orders_db::{Batched, Batcher, Connections, DatabaseError, bisecting, within};
+use orders_db::{Batched, Batcher, Connections, DatabaseError, bisecting, until_outage, within};
 use sqlx::types::Json;
 use storefront_types::{OrderId, Region, ShopperId, Sku};
 use time::OffsetDateTime;
@@ -76,7 +76,7 @@ impl CartTable {
 #[async_trait]
 impl CartRows for CartTable {
     async fn read(&self, shopper: ShopperId) -> Result<Option<CartRecord>, DatabaseError> {
-        self.reads.load(shopper).await
+        until_outage(self.reads.load(shopper)).await
     }
 
     async fn read_all(&self, shoppers: &[ShopperId]) -> Batched<Option<CartRecord>> {

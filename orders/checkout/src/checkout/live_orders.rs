@@ -2,7 +2,7 @@
 
 use async_trait::async_trait;
 use orders_api::{Contact, Order};
-use orders_db::{Connections, DatabaseError, fault};
+use orders_db::{Connections, DatabaseError, fault, until_outage};
 use orders_records::{EnteredCard, NewOrder, OrderStore, Settlement, gift_cards};
 use storefront_types::{IdempotencyKey, OrderId, ShopperId};
 use tokio::sync::watch;
@@ -26,7 +26,7 @@ impl Orders for LiveOrders {
         let reference = order.reference.clone();
         let payment = order.content.payment.as_ref();
         let captures_now = payment.is_some_and(|payment| !payment.waits_for_shipment);
-        self.store.record(order).await?;
+        until_outage(self.store.record(order)).await?;
         fault::after("record");
         self.acknowledger.recorded(id.into());
         fault::after("acknowledge");
@@ -53,7 +53,7 @@ impl Orders for LiveOrders {
         ids: &[OrderId],
         shopper: ShopperId,
     ) -> Result<Option<Order>, DatabaseError> {
-        self.store.find(ids, shopper).await
+        until_outage(self.store.find(ids, shopper)).await
     }
 
     async fn find_by_key(
@@ -61,7 +61,7 @@ impl Orders for LiveOrders {
         key: &IdempotencyKey,
         shopper: ShopperId,
     ) -> Result<Option<Order>, DatabaseError> {
-        self.store.find_by_key(key, shopper).await
+        until_outage(self.store.find_by_key(key, shopper)).await
     }
 
     async fn owns(
@@ -70,14 +70,14 @@ impl Orders for LiveOrders {
         placed_by: ShopperId,
         contact: Option<&Contact>,
     ) -> Result<bool, DatabaseError> {
-        self.store.owns(shopper, placed_by, contact).await
+        until_outage(self.store.owns(shopper, placed_by, contact)).await
     }
 
     async fn has_ordered(&self, shopper: ShopperId) -> Result<bool, DatabaseError> {
-        self.store.has_ordered(shopper).await
+        until_outage(self.store.has_ordered(shopper)).await
     }
 
     async fn gift_card(&self, code: &str) -> Result<Option<EnteredCard>, DatabaseError> {
-        gift_cards::find(&self.sql, code).await
+        until_outage(gift_cards::find(&self.sql, code)).await
     }
 }
