@@ -145,12 +145,9 @@ async fn insert(sql: &mut PgConnection, batch: &[NewOrder]) -> Result<(), sqlx::
     .fetch_all(&mut *sql)
     .await?;
     // The inventory keeps the memo until this is done, so a crash loses no sub-order.
-    for order in batch {
-        let has_sellers = !order.content.priced.quote.parts.is_empty();
-        if has_sellers && others.iter().all(|other| other.id != order.id.uuid()) {
-            sub_order_store::begin(sql, order).await?;
-        }
-    }
+    let is_first_sale = |order: &&NewOrder| others.iter().all(|other| other.id != order.id.uuid());
+    let first_sales: Vec<&NewOrder> = batch.iter().filter(is_first_sale).collect();
+    sub_order_store::begin(sql, &first_sales).await?;
     for first in others {
         let is_second = |sale: &&NewOrder| {
             sale.id.uuid() == first.id && sale.content.placed_at() != first.placed_at

@@ -1,14 +1,39 @@
 //! Stores the status of each sub-order, for the lists of its seller.
 
 use orders_api::{OrderStatus, ReturnState};
-use sqlx::{AssertSqlSafe, PgConnection};
+use serde::Serialize;
+use sqlx::{AssertSqlSafe, PgConnection, types::Json};
+use storefront_types::OrderId;
+use time::OffsetDateTime;
 
 use crate::{aggregate::OrderAggregate, columns::NewOrder};
 
-/// Notes the sub-orders of a new order. Safe to repeat, also after the order has changed.
-pub(crate) async fn begin(sql: &mut PgConnection, order: &NewOrder) -> sqlx::Result<()> {
-    let order = OrderAggregate::placed(order.id, &order.content);
-    write(sql, &order, "nothing").await
+#[derive(Serialize)]
+struct Row {
+    order_id: OrderId,
+    seller: String,
+    name: String,
+    number: String,
+    #[serde(with = "time::serde::rfc3339")]
+    placed_at: OffsetDateTime,
+    status: &'static str,
+    total: i64,
+    units: i64,
+    title: String,
+    #[serde(with = "time::serde::rfc3339::option")]
+    due_at: Option<OffsetDateTime>,
+    expects_return: bool,
+    shop_ships: bool,
+}
+
+/// Notes the sub-orders of new orders. Safe to repeat, also after an order has changed.
+pub(crate) async fn begin(sql: &mut PgConnection, orders: &[&NewOrder]) -> sqlx::Result<()> {
+    let rows = orders
+        .iter()
+        .filter(|order| !order.content.priced.quote.parts.is_empty())
+        .flat_map(|order| rows(&OrderAggregate::placed(order.id, &order.content)))
+        .collect();
+    write(sql, rows, "nothing").await
 }
 
 /// Notes the state of the sub-orders after a change.
@@ -16,15 +41,31 @@ pub(crate) async fn follow(sql: &mut PgConnection, order: &OrderAggregate) -> sq
     if order.state.sub_orders.is_empty() {
         return Ok(());
     }
-    let upsert = "update set status = $6, due_at = $10, expects_return = $11, shop_ships = $12";
-    write(sql, order, upsert).await
+    let upsert = "update set status = excluded.status, due_at = excluded.due_at,
+                      expects_return = excluded.expects_return, shop_ships = excluded.shop_ships";
+    write(sql, rows(order), upsert).await
 }
 
+/// One statement for all rows, because each one costs a round trip and the wait for the standby.
 async fn write(
     sql: &mut PgConnection,
-    aggregate: &OrderAggregate,
+    rows: Vec<Row>,
     on_conflict: &'static str,
 ) -> sqlx::Result<()> {
+    if rows.is_empty() {
+        return Ok(());
+    }
+    let insert = format!(
+        "insert into seller_part (order_id, seller, name, number, placed_at, status, total, units, title, due_at, expects_return, shop_ships)
+         select order_id, seller, name, number, placed_at, status, total, units, title, due_at, expects_return, shop_ships
+         from jsonb_populate_recordset(null::seller_part, $1) on conflict (order_id, seller) do {on_conflict}"
+    );
+    let insert = sqlx::query(AssertSqlSafe(insert)).bind(Json(rows));
+    insert.execute(sql).await.map(drop)
+}
+
+fn rows(aggregate: &OrderAggregate) -> Vec<Row> {
+    let mut rows = Vec::new();
     let order = aggregate.order();
     let mut parts = order.cost.parts.iter();
     let shop_ships =
@@ -41,25 +82,20 @@ async fn write(
         });
         let units: i64 = lines().map(|line| i64::from(line.quantity)).sum();
         let title = lines().next().map_or("", |line| line.title.as_str());
-        let insert = format!(
-            "insert into seller_part (order_id, seller, name, number, placed_at, status, total, units, title, due_at, expects_return, shop_ships)
-             values ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12) on conflict (order_id, seller) do {on_conflict}"
-        );
-        sqlx::query(AssertSqlSafe(insert))
-            .bind(order.id.uuid())
-            .bind(seller.as_str())
-            .bind(sub_order.goods.name.as_deref().unwrap_or_default())
-            .bind(&order.number)
-            .bind(order.placed_at)
-            .bind(sub_order.status.unwrap_or(OrderStatus::Placed).as_str())
-            .bind(sub_order.total.amount())
-            .bind(units)
-            .bind(title)
-            .bind(sub_order.due_at)
-            .bind(expects_return)
-            .bind(shop_ships)
-            .execute(&mut *sql)
-            .await?;
+        rows.push(Row {
+            order_id: order.id,
+            seller: seller.as_str().to_owned(),
+            name: sub_order.goods.name.clone().unwrap_or_default(),
+            number: order.number.clone(),
+            placed_at: order.placed_at,
+            status: sub_order.status.unwrap_or(OrderStatus::Placed).as_str(),
+            total: sub_order.total.amount(),
+            units,
+            title: title.to_owned(),
+            due_at: sub_order.due_at,
+            expects_return,
+            shop_ships,
+        });
     }
-    Ok(())
+    rows
 }
