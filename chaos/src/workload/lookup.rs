@@ -28,8 +28,8 @@ use super::{
 };
 use crate::history::{FinalState, Found, Level, Line, Op, Operation, Out, ShopLine, Writer};
 
-/// Concurrent lookups. One node answers this many without a queue.
-const AT_ONCE: usize = 16;
+/// Concurrent lookups. They share the leader's round trip to its quorum.
+const AT_ONCE: usize = 64;
 
 /// Time limit for open reservations to expire, and for the reconciler to record orders. It runs
 /// every second.
@@ -228,10 +228,11 @@ pub(super) async fn shop(
     for found in found {
         writer.write(ShopLine::Found(found)).await;
     }
-    for sku in skus {
-        levels(client, &Sku::parse(&sku)?, began_at, writer).await?;
-    }
-    Ok(())
+    stream::iter(skus)
+        .map(|sku| async move { levels(client, &Sku::parse(&sku)?, began_at, writer).await })
+        .buffer_unordered(AT_ONCE)
+        .try_collect()
+        .await
 }
 
 fn of_order(
