@@ -244,8 +244,12 @@ mod tests {
 
     use super::*;
 
+    /// The tests of one process share the circuit breaker.
+    pub(crate) static BREAKER_IN_USE: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
+
     #[tokio::test]
     async fn a_shopper_stops_waiting_when_another_call_finds_postgresql_down() {
+        let _alone = BREAKER_IN_USE.lock().await;
         let mut waiting = pin!(until_outage::<()>(pending()));
         assert!(waiting.as_mut().now_or_never().is_none());
         let refused = within::<()>(async { Err(sqlx::Error::RowNotFound) });

@@ -94,6 +94,7 @@ mod tests {
             sleep(10 * Duration::from_millis(220)).await;
             Ok(())
         };
+        let _alone = crate::tests::BREAKER_IN_USE.lock().await;
         as_job(crate::within(transaction)).await.unwrap();
     }
 
