@@ -244,6 +244,7 @@ order-refunded-before-parcel = Es wurde Geld erstattet, aber diese Ware ist noch
 order-cancelled-goods = Die Ware
 order-restock-them = Wieder einlagern
 order-write-them-off = Nicht einlagern: Sie ist beschädigt oder fehlt
+order-ships-from = Versand ab
 order-change-location = Lagerort ändern …
 order-backordered = { $units } im Lieferrückstand
 order-stock-moves-with-order = Der Verkauf wechselt zum neuen Lagerort, und die Ware des alten steht wieder zum Verkauf.

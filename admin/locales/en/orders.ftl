@@ -244,6 +244,7 @@ order-refunded-before-parcel = Money has been refunded, but these goods are stil
 order-cancelled-goods = The goods
 order-restock-them = Restock them
 order-write-them-off = Do not restock: they are broken or missing
+order-ships-from = Ships from
 order-change-location = Change the location…
 order-backordered = { $units } on backorder
 order-stock-moves-with-order = The sale moves to the new location, and the units of the old one are for sale again.

@@ -2,12 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use futures_util::future::try_join_all;
 use orders_api::messages;
-use orders_http::{database_failed, inventory_refused, no_such_order, unavailable};
+use orders_http::{database_failed, failed, inventory_refused, no_such_order, unavailable};
 use orders_outbox::UnitsAt;
 use orders_records::{
-    Allocation, OrderAggregate, OrderCommand, Refused, TransitionError, TransitionRequest, origins,
-    places,
+    NotTaken, OrderAggregate, OrderCommand, Refused, Relocation, TransitionError,
+    TransitionRequest, origins,
+    places::{self, units_at},
 };
 use storefront_service::{ProblemResponse, background_context, invalid_field};
 use storefront_types::{OrderId, Problem, ProblemType, Sku};
@@ -18,12 +20,24 @@ use crate::{
     transition::{carry_out, recorded, refusal},
 };
 
-fn units_at(sku: &Sku, places: Vec<Allocation>) -> impl Iterator<Item = UnitsAt> {
-    places.into_iter().map(|(location, quantity)| UnitsAt {
-        sku: sku.clone(),
-        quantity,
-        location,
-    })
+/// The new allocation of an order, and what it changes in the inventory.
+struct Move {
+    to: Vec<UnitsAt>,
+    relocations: Vec<Relocation>,
+}
+
+fn not_taken(error: NotTaken) -> ProblemResponse {
+    match error {
+        NotTaken::TooFew {
+            sku,
+            location,
+            free,
+        } => Problem::new(ProblemType::InsufficientStock)
+            .detail(messages::too_few_units_at(location, free, sku))
+            .into(),
+        NotTaken::Inventory(error) => inventory_refused(error),
+        NotTaken::Refused(_) => failed(&error, messages::allocation_unavailable()),
+    }
 }
 
 /// Refuses units that the order does not have.
@@ -86,12 +100,12 @@ impl App {
         })
     }
 
-    /// Completes a request to allocate the `named` units. If they are elsewhere, it becomes a move.
-    pub(crate) async fn with_locations(
+    /// Allocates the `named` units, and moves those that are elsewhere.
+    pub(crate) async fn allocate_named(
         &self,
         request: TransitionRequest,
         named: &[UnitsAt],
-    ) -> Result<TransitionRequest, ProblemResponse> {
+    ) -> Result<OrderAggregate, ProblemResponse> {
         let id = request.order;
         let mut found = self.states.read(id).await.map_err(database_failed)?;
         if found.is_none() && recorded(self, &background_context(), id).await? {
@@ -107,19 +121,45 @@ impl App {
             true => self.moved(&order, &known, named).await?,
             false => None,
         };
-        Ok(match moved {
-            Some(command) => TransitionRequest {
-                command,
-                seen: Some(order.state.version),
-                ..request
+        if let Some(moved) = moved {
+            return self.move_order(&order, request, moved).await;
+        }
+        let request = TransitionRequest {
+            command: OrderCommand::Allocate { lines: known },
+            // The retry of a move has nothing left to move.
+            key: request.key.filter(|_| order.state.allocated.is_none()),
+            ..request
+        };
+        carry_out(self, &background_context(), &request).await
+    }
+
+    async fn move_order(
+        &self,
+        order: &OrderAggregate,
+        request: TransitionRequest,
+        Move { to, relocations }: Move,
+    ) -> Result<OrderAggregate, ProblemResponse> {
+        let effects: Vec<_> = relocations.iter().map(|one| one.effect).collect();
+        let request = TransitionRequest {
+            command: OrderCommand::Move {
+                to,
+                effects: effects.clone(),
             },
-            None => TransitionRequest {
-                command: OrderCommand::Allocate { lines: known },
-                // The retry of a move has nothing left to move.
-                key: request.key.filter(|_| order.state.allocated.is_none()),
-                ..request
-            },
-        })
+            seen: Some(order.state.version),
+            ..request
+        };
+        let moved = async {
+            for relocation in &relocations {
+                let begun = self.states.begin_move(order, relocation).await;
+                begun.map_err(database_failed)?;
+            }
+            let takes = relocations.iter().map(|one| one.take(&self.inventory));
+            try_join_all(takes).await.map_err(not_taken)?;
+            carry_out(self, &background_context(), &request).await
+        };
+        let moved = moved.await;
+        self.states.end_move(&effects).await;
+        moved
     }
 
     /// `None` if the units are there already.
@@ -128,7 +168,7 @@ impl App {
         order: &OrderAggregate,
         known: &[UnitsAt],
         named: &[UnitsAt],
-    ) -> Result<Option<OrderCommand>, ProblemResponse> {
+    ) -> Result<Option<Move>, ProblemResponse> {
         let skus: Vec<Sku> = order
             .state
             .lines
@@ -139,7 +179,7 @@ impl App {
         let shelves = shelves.map_err(inventory_refused)?;
         let mut from = Vec::new();
         let mut to = Vec::new();
-        let mut moves_stock = false;
+        let mut relocations = Vec::new();
         for line in &order.state.lines {
             let sku = &line.sku;
             let stock = shelves.items.iter().find(|item| item.stock.sku == *sku);
@@ -150,24 +190,28 @@ impl App {
                 true => before.clone(),
                 false => places::reallocated(&before, &places::of_sku(named, sku)),
             };
-            for (location, gain) in places::gains(&before, &after) {
-                moves_stock = true;
-                // Units that are kept back for this very order are free for it.
-                let level = levels.iter().find(|at| at.location == location);
+            let gains = places::gains(&before, &after);
+            // The inventory decides. Refusing here keeps a hopeless move out of the stock's history.
+            for (location, gain) in &gains {
+                let level = levels.iter().find(|at| at.location == *location);
                 let free = level.map_or(0, |at| at.on_hand.saturating_sub(at.reserved));
-                if gain < 0 && free < gain.unsigned_abs() {
-                    let detail = messages::too_few_units_at(&location, free, sku);
-                    return Err(Problem::new(ProblemType::InsufficientStock)
-                        .detail(detail)
-                        .into());
+                if *gain < 0 && free < gain.unsigned_abs() {
+                    return Err(not_taken(NotTaken::TooFew {
+                        sku: sku.clone(),
+                        location: location.clone(),
+                        free,
+                    }));
                 }
+            }
+            if !gains.is_empty() {
+                relocations.push(Relocation::new(sku.clone(), gains));
             }
             from.extend(units_at(sku, before));
             to.extend(units_at(sku, after));
         }
-        if moves_stock && !shelves.can_correct {
+        if !relocations.is_empty() && !shelves.can_correct {
             return Err(unavailable(messages::inventory_not_upgraded()));
         }
-        Ok((from != to).then_some(OrderCommand::Move { from, to }))
+        Ok((from != to).then_some(Move { to, relocations }))
     }
 }

@@ -19,7 +19,7 @@ use storefront_service::{
     jobs::{Job, Progress, skip_failed},
 };
 use storefront_token::Permission;
-use storefront_types::{Message, OrderId, Problem, ProblemType};
+use storefront_types::{LocationId, Message, OrderId, Problem, ProblemType};
 use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
@@ -118,15 +118,19 @@ pub(crate) struct Item {
     /// shipped.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) parcel: Option<u32>,
+    /// For `ship`: the parcel has only units of this location.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    location: Option<LocationId>,
 }
 
 impl Item {
-    const fn of(id: OrderId) -> Self {
+    const fn of(id: OrderId, location: Option<LocationId>) -> Self {
         Self {
             id,
             tracking: None,
             carrier: None,
             parcel: None,
+            location,
         }
     }
 }
@@ -167,7 +171,8 @@ impl Action {
                         carrier: carrier.to_owned(),
                         tracking: tracking.cloned(),
                         ..said.clone()
-                    })?,
+                    })?
+                    .at_location(item.location.clone()),
                 };
                 (said.reason.as_deref(), command)
             }
@@ -243,12 +248,13 @@ impl App {
         id: &str,
         headers: &HeaderMap,
         action: Action,
+        location: Option<LocationId>,
         delay_s: u32,
     ) -> Answer {
         let order: OrderId = id
             .parse()
             .map_err(|_| invalid_field("id", messages::invalid_order_id()))?;
-        let item = Item::of(order);
+        let item = Item::of(order, location);
         let request = action.transition_request(&item, headers)?;
         let mut batch = new_batch(headers, &action, &[item], delay_s)?;
         let known = self.states.batch(batch.id).await;
@@ -270,7 +276,7 @@ impl App {
         &self,
         request: &TransitionRequest,
     ) -> Result<OrderAggregate, ProblemResponse> {
-        if matches!(request.command, OrderCommand::Ship { .. }) {
+        if matches!(request.command.plain(), OrderCommand::Ship { .. }) {
             self.allocate_as(&request.order.to_string(), &request.actor)
                 .await?;
         }
@@ -284,7 +290,7 @@ impl App {
             carrier,
             tracking: Some(tracking),
             ..
-        } = &request.command
+        } = request.command.plain()
         else {
             return Ok(false);
         };

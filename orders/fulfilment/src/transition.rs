@@ -59,7 +59,9 @@ pub(crate) fn refusal(order: OrderId, error: TransitionError) -> ProblemResponse
                 .member("version", version)
                 .into()
         }
-        TransitionError::NotWithheld(_) => unavailable(messages::transition_unavailable()),
+        TransitionError::NotWithheld(_) | TransitionError::MoveExpired => {
+            unavailable(messages::transition_unavailable())
+        }
         TransitionError::Database(error) => {
             let _order = tracing::warn_span!("transition", %order).entered();
             failed(&error, messages::transition_unavailable())

@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use orders_api::{Address, Contact, OrderStatus};
 use orders_outbox::{ReturnedUnits, Units, UnitsAt};
 use serde::{Deserialize, Serialize};
-use storefront_types::{Currency, Money, SellerId, Sku};
+use storefront_types::{Currency, LocationId, Money, SellerId, Sku};
+use uuid::Uuid;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
@@ -33,8 +34,10 @@ pub enum Command {
     },
     /// Allocates the units that are left to other locations, and moves their sale in the inventory.
     Move {
-        from: Vec<UnitsAt>,
         to: Vec<UnitsAt>,
+        /// The tentative effects that have taken the units. A retry has other ones.
+        #[serde(skip)]
+        effects: Vec<Uuid>,
     },
     /// The order waits where its shopper picks it up.
     Ready,
@@ -49,6 +52,11 @@ pub enum Command {
         carrier: String,
         tracking: Option<String>,
         lines: Vec<Units>,
+    },
+    /// A parcel with units of only this location.
+    AtLocation {
+        location: LocationId,
+        command: Box<Command>,
     },
     /// Gives a parcel that has left another tracking number.
     Track {
@@ -139,10 +147,30 @@ impl Command {
         }
     }
 
+    pub fn at_location(self, location: Option<LocationId>) -> Self {
+        match location {
+            Some(location) => Self::AtLocation {
+                location,
+                command: Box::new(self),
+            },
+            None => self,
+        }
+    }
+
+    pub(crate) fn location(&self) -> Option<&LocationId> {
+        match self {
+            Self::ForSeller { command, .. } => command.location(),
+            Self::AtLocation { location, .. } => Some(location),
+            _ => None,
+        }
+    }
+
     /// What the command does, for whichever sub-order.
     pub fn plain(&self) -> &Self {
         match self {
-            Self::ForSeller { command, .. } | Self::WithoutRestock { command } => command.plain(),
+            Self::ForSeller { command, .. }
+            | Self::WithoutRestock { command }
+            | Self::AtLocation { command, .. } => command.plain(),
             _ => self,
         }
     }
@@ -156,7 +184,9 @@ impl Command {
 
     pub fn name(&self) -> &'static str {
         match self {
-            Self::ForSeller { command, .. } | Self::WithoutRestock { command } => command.name(),
+            Self::ForSeller { command, .. }
+            | Self::WithoutRestock { command }
+            | Self::AtLocation { command, .. } => command.name(),
             Self::Pay { .. } | Self::Receive { .. } => "pay",
             Self::PayBack { .. } => "pay-back",
             Self::Expire => "expire",

@@ -60,6 +60,9 @@ pub(crate) struct StockDetail {
     /// See [`places::gains`].
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) gains: Vec<(LocationId, i64)>,
+    /// The order has not moved yet. See [`crate::relocation`].
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_tentative: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -218,31 +221,10 @@ pub(crate) fn effects(
 /// the change.
 pub(crate) fn with_stock_details(
     mut effects: Vec<Effect>,
-    order: OrderId,
     state: &OrderState,
     command: &Command,
     change: &Change,
 ) -> Vec<Effect> {
-    if let Command::Move { from, to } = command {
-        let moves = state.lines.iter().enumerate().filter_map(|(nth, line)| {
-            let [before, after] = [from, to].map(|lines| places::of_sku(lines, &line.sku));
-            let gains = places::gains(&before, &after);
-            (!gains.is_empty()).then(|| Effect {
-                id: effect_id(order, state.version, nth),
-                body: EffectBody::Restock {
-                    sku: line.sku.clone(),
-                    quantity: 0,
-                    location: None,
-                    plan: None,
-                    detail: StockDetail {
-                        gains,
-                        ..StockDetail::default()
-                    },
-                },
-            })
-        });
-        return moves.collect();
-    }
     if !matches!(
         change,
         Change::Cancelled { .. } | Change::CancelledInPart { .. }

@@ -24,6 +24,7 @@ mod publish;
 mod record_error;
 mod recorder;
 mod recovery;
+mod relocation;
 mod routes;
 mod rows;
 mod shares;
@@ -64,6 +65,7 @@ pub use recovery::{
     effects::look_again,
     orders::{OrderRecovery, Pass, record_now},
 };
+pub use relocation::{NotTaken, Relocation};
 pub use routes::routes;
 pub use shares::Amounts;
 pub use state::OrderState;

@@ -13,6 +13,14 @@ pub fn of_sku(lines: &[UnitsAt], sku: &Sku) -> Vec<Allocation> {
         .collect()
 }
 
+pub fn units_at(sku: &Sku, places: Vec<Allocation>) -> impl Iterator<Item = UnitsAt> {
+    places.into_iter().map(|(location, quantity)| UnitsAt {
+        sku: sku.clone(),
+        quantity,
+        location,
+    })
+}
+
 fn first<'a>(places: impl Iterator<Item = &'a Allocation>, mut units: u32) -> Vec<Allocation> {
     let taken = places.map(|(at, here)| {
         let here = units.min(*here);

@@ -27,6 +27,7 @@ use crate::{
     gift_cards::Balances,
     provision,
     publish::event_of,
+    relocation,
     state::may_confirm_to,
     sub_order_store, unpaid,
 };
@@ -69,6 +70,9 @@ pub enum TransitionError {
     /// Repeat the command.
     #[error("the inventory has not withheld the balance of the refunded gift cards")]
     NotWithheld(Claim),
+    /// Repeat the command.
+    #[error("the move took too long, and its units are free again")]
+    MoveExpired,
     #[error(transparent)]
     Database(#[from] DatabaseError),
 }
@@ -283,7 +287,7 @@ async fn decide(
     request: &TransitionRequest,
 ) -> Result<Decided<OrderAggregate>, sqlx::Error> {
     lock(sql, request.order).await?;
-    let Some(aggregate) = aggregate::read(sql, request.order).await? else {
+    let Some(mut aggregate) = aggregate::read(sql, request.order).await? else {
         return Ok(Err(TransitionError::NotFound));
     };
     match judge(sql, request, &aggregate).await? {
@@ -293,7 +297,23 @@ async fn decide(
             if let Err(claim) = book_refund(sql, &aggregate, &change).await? {
                 return Ok(Err(TransitionError::NotWithheld(claim)));
             }
+            if let Command::Move { effects, .. } = &request.command
+                && !relocation::confirm(sql, effects).await?
+            {
+                return Ok(Err(TransitionError::MoveExpired));
+            }
             let fingerprint = fingerprint(request);
+            if let Some(location) = request.command.location()
+                && let Some(allocation) = aggregate.state.with_first(location)
+            {
+                let request = TransitionRequest {
+                    key: None,
+                    ..request.clone()
+                };
+                let recorded = record(sql, &request, &aggregate, &allocation, &fingerprint, None);
+                Box::pin(recorded).await?;
+                aggregate.state.apply(&allocation, aggregate.placed_at);
+            }
             let after = record_by_sub_order(sql, request, aggregate, change, &fingerprint, None);
             Ok(after.await?.ok_or(TransitionError::NotFound))
         }
@@ -599,7 +619,7 @@ async fn record(
         provision::want_keys_back(sql, request.order).await?;
     }
     let effects = effects(request.order, &aggregate.priced, &aggregate.state, change);
-    let effects = with_stock_details(effects, request.order, &after, &request.command, change);
+    let effects = with_stock_details(effects, &after, &request.command, change);
     write_effects(sql, request.order, version, &effects).await?;
     if let Some(event) = event_of(
         request.order,

@@ -181,12 +181,12 @@ impl App {
             .unrecorded(read.unacknowledged.unwrap_or_default())
             .await?;
         let names: Vec<&str> = skus.iter().map(Sku::as_str).collect();
+        // A move changes the stock before its order, and a cancellation afterwards.
+        let mut restocking = self.restocking(&names).await?;
         let open = sqlx::query_as::<_, OpenLine>(OPEN_LINES).persistent(false);
         let open = within(open.bind(&names).bind(began).fetch_all(&self.sql)).await?;
-        let restocking = sqlx::query_scalar::<_, String>(
-            "select distinct body ->> 'sku' from order_effect where done_at is null and kind = 'restock' and body ->> 'sku' = any($1)",
-        );
-        for sku in within(restocking.bind(&names).fetch_all(&self.sql)).await? {
+        restocking.extend(self.restocking(&names).await?);
+        for sku in restocking {
             if let Some(shelf) = Sku::parse(&sku).ok().and_then(|sku| by_sku.get_mut(&sku)) {
                 shelf.is_settled = false;
             }
@@ -230,6 +230,14 @@ impl App {
             by_sku,
             can_correct: read.can_correct,
         })
+    }
+
+    /// The SKUs with an unfinished restock, write-off or move.
+    async fn restocking(&self, skus: &[&str]) -> Result<Vec<String>, RecordError> {
+        let restocking = sqlx::query_scalar(
+            "select distinct body ->> 'sku' from order_effect where done_at is null and kind = 'restock' and body ->> 'sku' = any($1)",
+        );
+        Ok(within(restocking.bind(skus).fetch_all(&self.sql)).await?)
     }
 
     /// Leaves out the sales that PostgreSQL has.

@@ -22,6 +22,7 @@ mod failover;
 mod incoming;
 mod invoices;
 mod jobs;
+mod locations;
 mod lost_plans;
 mod many_orders;
 mod nightly;

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use axum::extract::{Path, State};
-use http::HeaderMap;
+use axum::extract::{FromRequestParts, Path, State};
+use http::{HeaderMap, request::Parts};
 use orders_api::{
     AllocateCommand, CancelCommand, Order, OrderBatch, OrderDetail, PayCommand, PlainCommand,
     RefundCommand, ReturnCommand, ReturnLine, ReturnState, ShipCommand, TrackCommand, messages,
@@ -15,7 +15,8 @@ use storefront_service::{
     ProblemResponse, Staff, StrictJson, background_context, invalid, missing_permission,
 };
 use storefront_token::Permission;
-use storefront_types::{IdempotencyKey, OrderId, Problem};
+use storefront_types::{IdempotencyKey, LocationId, OrderId, Problem};
+use utoipa::IntoParams;
 
 use crate::{
     app::App,
@@ -110,30 +111,59 @@ pub(crate) async fn allocate(
     let named = commands::units_at(body.lines)?;
     let command = OrderCommand::Allocate { lines: Vec::new() };
     let request = transition_request(&id, &headers, body.reason.as_deref(), command)?;
-    app.done(&app.with_locations(request, &named).await?).await
+    Ok(for_staff(
+        &app.allocate_named(request, &named).await?.detail(),
+    ))
+}
+
+#[derive(Debug, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct ShipsFrom {
+    /// The parcel has only units of this location: without `lines`, all of them. By default, units leave
+    /// in the order of `places`.
+    location: Option<LocationId>,
+}
+
+impl<S: Send + Sync> FromRequestParts<S> for ShipsFrom {
+    type Rejection = ProblemResponse;
+
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, ProblemResponse> {
+        let mut pairs = parts.uri.query().unwrap_or_default().split('&');
+        let name = pairs.find_map(|pair| pair.strip_prefix("location="));
+        let location = name.map(str::parse).transpose();
+        let location = location.map_err(|_| invalid("location", "use the name of a location"))?;
+        Ok(Self { location })
+    }
 }
 
 /// Records a parcel. Its units come from the locations that the inventory chose, unless `allocate`
 /// named others.
 #[utoipa::path(post, path = admin::SHIP, extensions(("x-permission" = json!("ship")), ("x-seller" = json!(true))), request_body = ShipCommand,
-    params(("id" = OrderId, Path), ("Idempotency-Key" = inline(IdempotencyKey), Header), Delay),
+    params(("id" = OrderId, Path), ("Idempotency-Key" = inline(IdempotencyKey), Header), Delay, ShipsFrom),
     responses((status = 200, body = OrderDetail), (status = 202, body = OrderBatch), (status = 409, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn ship(
     State(app): State<Arc<App>>,
     Path(id): Path<String>,
     headers: HeaderMap,
     Delay { delay_s }: Delay,
+    ShipsFrom { location }: ShipsFrom,
     StrictJson(body): StrictJson<ShipCommand>,
 ) -> Answer {
     if let Some(delay_s) = own_delay(delay_s) {
-        return app.later(&id, &headers, Action::Ship(body), delay_s).await;
+        if location.is_some() {
+            // So that units of another location are refused at once.
+            app.allocate_first(&id).await?;
+        }
+        return app
+            .later(&id, &headers, Action::Ship(body), location, delay_s)
+            .await;
     }
     // An invalid command changes nothing.
     let request = transition_request(
         &id,
         &headers,
         body.reason.as_deref(),
-        commands::ship(&body)?,
+        commands::ship(&body)?.at_location(location),
     )?;
     if calling_seller().is_some() {
         // The allocation changes the whole order, so a refused parcel must not lead to one.
@@ -201,7 +231,7 @@ pub(crate) async fn cancel(
 ) -> Answer {
     if let Some(delay_s) = own_delay(delay_s) {
         return app
-            .later(&id, &headers, Action::Cancel(body), delay_s)
+            .later(&id, &headers, Action::Cancel(body), None, delay_s)
             .await;
     }
     app.done(&transition_request(
@@ -269,7 +299,7 @@ pub(crate) async fn refund(
 ) -> Answer {
     if let Some(delay_s) = own_delay(delay_s) {
         return app
-            .later(&id, &headers, Action::Refund(body), delay_s)
+            .later(&id, &headers, Action::Refund(body), None, delay_s)
             .await;
     }
     app.done(&transition_request(

@@ -24,8 +24,8 @@ use super::{
     refund::{self, RefundDue, Refunds},
 };
 use crate::{
-    Allocation, EffectBody, Plan, SECOND_SALE, StateStore, StockDetail, allocation_id, origins,
-    places, receipt_id, spread,
+    Allocation, EffectBody, Plan, Relocation, SECOND_SALE, StateStore, StockDetail, allocation_id,
+    origins, places, receipt_id, spread,
 };
 
 /// Pause between two passes, unless a new effect wakes the task earlier.
@@ -266,8 +266,23 @@ impl Effects {
         (sku, detail): (&Sku, &StockDetail),
         plan: Option<Plan>,
     ) -> Result<(), NotDone> {
-        let gains = detail.gains.iter();
-        let gains = gains.map(|(at, units)| (at.clone(), Correction::By { units: *units }));
+        let plan = match plan {
+            Some(plan) => plan,
+            None => {
+                let made_at_ms = plan_time_ms(&self.states.sql, effect).await?;
+                let parts = Vec::new();
+                keep_plan(&self.states.sql, effect.id, &Plan { parts, made_at_ms }).await?
+            }
+        };
+        let relocation = Relocation {
+            effect: effect.id,
+            sku: sku.clone(),
+            gains: detail.gains.clone(),
+            plan: plan.clone(),
+        };
+        let gains = relocation.outstanding(&self.inventory, detail.is_tentative);
+        let gains = gains.await.map_err(later)?.into_iter();
+        let gains = gains.map(|(at, units)| (at, Correction::By { units }));
         let mut corrections: Vec<_> = gains.collect();
         let shelves = self.inventory.shelves(context, std::slice::from_ref(sku));
         // An older inventory has no shortfall.
@@ -288,16 +303,11 @@ impl Effects {
             };
             corrections.extend(parts.into_iter().map(write_off));
         }
-        let plan = match plan {
-            Some(plan) => plan,
-            None => {
-                let made_at_ms = plan_time_ms(&self.states.sql, effect).await?;
-                let parts = Vec::new();
-                keep_plan(&self.states.sql, effect.id, &Plan { parts, made_at_ms }).await?
-            }
-        };
         // One after the other, so that a location gains units only after the other one has lost them.
         for (nth, (location, correction)) in corrections.into_iter().enumerate() {
+            if matches!(correction, Correction::By { units: 0 }) {
+                continue;
+            }
             let id = receipt_id(effect.id, nth, &plan);
             let commands = vec![CommandRequest::Correct(CorrectRequest {
                 id,

@@ -197,6 +197,9 @@ impl OrderState {
         let sub_order = self.of_part(Some(seller)).ok_or(Refused::NoSuchSubOrder)?;
         match command {
             Command::WithoutRestock { command } => return self.decide_for(seller, command),
+            Command::AtLocation { location, command } => {
+                return self.only_from(location, command, self.decide_for(seller, command)?);
+            }
             // The shop may have packed the goods of several sellers together.
             Command::Track { parcel, .. } | Command::Deliver { parcel } => {
                 let is_own =

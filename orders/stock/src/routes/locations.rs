@@ -1,6 +1,9 @@
 //! Staff close a location.
 
-use std::sync::Arc;
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
 
 use axum::extract::{Path, State};
 use http::StatusCode;
@@ -14,19 +17,30 @@ use storefront_types::{LocationId, MAX_PAGE_LIMIT, Problem, ProblemType, Sku};
 
 use crate::app::App;
 
+/// The inventory lists stock only by SKU, so a large shop cannot be searched within a request. Closing
+/// only hides a location, and the job that copies the stock's history opens one that has units.
+const SEARCH_TIME: Duration = Duration::from_secs(3);
+
+enum Search {
+    Empty,
+    Found { sku: String },
+    TimedOut,
+}
+
 impl App {
-    /// Returns a SKU that has units, reservations, orders or deliveries at the location.
-    async fn first_sku_at(&self, location: &LocationId) -> Result<Option<String>, ProblemResponse> {
+    /// Looks for a SKU that has units, reservations, orders or deliveries at the location.
+    async fn first_sku_at(&self, location: &LocationId) -> Result<Search, ProblemResponse> {
         let expected = sqlx::query_scalar(
             "select sku from incoming_delivery where location = $1 and state = 'expected' limit 1",
         );
         let expected = within(expected.bind(location.as_str()).fetch_optional(&self.sql)).await;
         if let Some(sku) = expected.map_err(database_failed)? {
-            return Ok(Some(sku));
+            return Ok(Search::Found { sku });
         }
         let context = background_context();
         let mut cursor = None;
-        loop {
+        let began = Instant::now();
+        while began.elapsed() < SEARCH_TIME {
             let page = self.inventory.stock_page_of(
                 &context,
                 MAX_PAGE_LIMIT,
@@ -49,19 +63,23 @@ impl App {
                     .iter()
                     .find(|sku| !shelves.by_sku[*sku].is_empty_at(location))
                 {
-                    return Ok(Some(used.to_string()));
+                    return Ok(Search::Found {
+                        sku: used.to_string(),
+                    });
                 }
             }
             cursor = page.next_cursor;
             if cursor.is_none() {
-                return Ok(None);
+                return Ok(Search::Empty);
             }
         }
+        Ok(Search::TimedOut)
     }
 }
 
 /// Closes an empty location, so that lists and forms leave it out. It opens again when it gets units.
-/// Safe to repeat.
+/// Safe to repeat. `is_verified` is `false` if three seconds were not enough to look at every SKU; the
+/// location then opens again if the shop finds units there.
 #[utoipa::path(delete, path = "/admin/v1/locations/{name}", params(("name" = LocationId, Path)), extensions(("x-permission" = json!("stock"))),
     responses((status = 200, body = Object), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(super) async fn close_location(
@@ -69,13 +87,15 @@ pub(super) async fn close_location(
     Path(name): Path<String>,
 ) -> Answer {
     let location: LocationId = name.parse().map_err(|_| ProblemType::NotFound)?;
-    if let Some(sku) = app.first_sku_at(&location).await? {
+    let search = app.first_sku_at(&location).await?;
+    if let Search::Found { sku } = &search {
         let detail = messages::location_not_empty(&location, sku);
         return Err(Problem::new(ProblemType::InsufficientStock)
             .detail(detail)
             .into());
     }
-    let answer = json!({"location": location, "kind": "close"});
+    let is_verified = matches!(search, Search::Empty);
+    let answer = json!({"location": location, "kind": "close", "is_verified": is_verified});
     let closed = within(async {
         let mut sql = app.sql.acquire().await?;
         let close = sqlx::query("update stock_location set is_closed = true where name = $1");
