@@ -174,9 +174,12 @@ pub(super) async fn reservation(State(api): State<Arc<Api>>, id: ReservationPath
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(super) struct LookupQuery {
-    /// Up to 200 ids, separated by commas.
+    /// Up to 50 ids, separated by commas.
     ids: String,
 }
+
+/// They fit into a query of 2,048 bytes, also with encoded commas.
+const MAX_LOOKUP_IDS: usize = 50;
 
 /// The known ones of several reservations, in the order of `ids`. Linearizable.
 #[utoipa::path(get, path = inventory_api::paths::RESERVATION_LOOKUP, params(LookupQuery), responses((status = 200, body = Vec<Reservation>)))]
@@ -185,8 +188,8 @@ pub(super) async fn look_up_reservations(
     StrictQuery(query): StrictQuery<LookupQuery>,
 ) -> Answer {
     let ids: Option<Vec<ReservationId>> = query.ids.split(',').map(|id| id.parse().ok()).collect();
-    let ids = ids.filter(|ids| ids.len() <= MAX_PAGE_LIMIT as usize);
-    let ids = ids.ok_or_else(|| invalid("ids", "give up to 200 ids, separated by commas"))?;
+    let ids = ids.filter(|ids| ids.len() <= MAX_LOOKUP_IDS);
+    let ids = ids.ok_or_else(|| invalid("ids", "give up to 50 ids, separated by commas"))?;
     api.linearize().await?;
     let view = api.node.view();
     let applied = api.node.shared.read();
