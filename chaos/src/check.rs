@@ -14,6 +14,7 @@ mod no_oversell;
 mod orders;
 mod recovered;
 mod recovery_phases;
+mod shelf;
 mod sold_out;
 mod stale;
 
@@ -31,6 +32,7 @@ pub use no_lost_ack::{NO_LOST_ACK, no_lost_ack};
 pub use no_oversell::{NO_OVERSELL, no_oversell};
 pub use orders::{OrderRecord, ReservationSummary, compare, lines};
 pub use recovered::{Observed, RECOVERED, RecoveryLimits, recovered};
+pub use shelf::{SHELF, shelf};
 pub use sold_out::{SOLD_OUT, sold_out};
 pub(crate) use stale::with_later_leaders;
 pub use stale::{BOUNDED_STALENESS, bounded_staleness};

@@ -4,7 +4,7 @@ use crate::{
     check::{
         Observed, RecoveryLimits, StoreTotals, Verdict, as_confirmed, balance, bounded_staleness,
         cart_changes, exactly_once, linearizable, no_lost_ack, no_oversell, one_order, recovered,
-        with_later_leaders,
+        shelf, with_later_leaders,
     },
     experiment::{Experiment, Invariant},
     history::{Operation, ShopLine},
@@ -99,6 +99,7 @@ pub fn prove(evidence: &Evidence<'_>, run: &Run, expected: &Expected) -> Proof {
         as_confirmed(shop),
         one_order(shop),
         cart_changes(shop, faults),
+        shelf(shop),
         balance(history, totals),
         linearizable(history),
         bounded_staleness(
@@ -152,7 +153,7 @@ mod tests {
 
     #[test]
     fn checks_without_data_are_skipped() {
-        assert_eq!(skipped(&[], &[]).len(), 10, "all of them");
+        assert_eq!(skipped(&[], &[]).len(), 11, "all of them");
         let asked = |op, out, ret| {
             let sku = "cup".to_owned();
             let id = "a".to_owned();

@@ -18,6 +18,7 @@ mod seller;
 mod shop;
 mod shopper;
 mod staff;
+mod stockroom;
 pub(crate) mod test_products;
 mod visit;
 mod watch;

@@ -9,6 +9,7 @@ pub mod limits;
 pub mod money;
 pub mod one_order;
 pub mod restocks;
+pub mod shelf;
 
 use std::{collections::BTreeMap, fmt};
 

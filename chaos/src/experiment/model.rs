@@ -8,7 +8,7 @@ use rand_chacha::ChaCha8Rng;
 use crate::{
     check::{
         AS_CONFIRMED, BOUNDED_STALENESS, CART_CHANGES, CONSERVATION, EXACTLY_ONCE, LIMITS,
-        LINEARIZABLE, MONEY, NO_LOST_ACK, NO_OVERSELL, ONE_ORDER, RESTOCKS,
+        LINEARIZABLE, MONEY, NO_LOST_ACK, NO_OVERSELL, ONE_ORDER, RESTOCKS, SHELF,
     },
     fault::{Entry, Fault, Target},
 };
@@ -166,10 +166,11 @@ pub enum Invariant {
     Money,
     Limits,
     Restocks,
+    Shelf,
 }
 
 impl Invariant {
-    pub(super) const NAMES: [(&'static str, Self); 11] = [
+    pub(super) const NAMES: [(&'static str, Self); 12] = [
         (NO_OVERSELL, Self::NoOversell),
         (NO_LOST_ACK, Self::NoLostAck),
         (CONSERVATION, Self::Conservation),
@@ -181,6 +182,7 @@ impl Invariant {
         (MONEY, Self::Money),
         (LIMITS, Self::Limits),
         (RESTOCKS, Self::Restocks),
+        (SHELF, Self::Shelf),
     ];
 
     /// The check that decides about this invariant.

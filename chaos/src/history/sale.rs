@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use guarantees::{Units, cart::Edit, confirmed::Terms};
+use guarantees::{Units, cart::Edit, confirmed::Terms, shelf::Shelf};
 use serde::{Deserialize, Serialize};
 
 /// The answer to a checkout, as the shopper understands it.
@@ -65,6 +65,9 @@ pub struct Request {
     /// The lines of the cart in the response.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shown: Option<Units>,
+    /// The locations of a SKU after staff have counted its shelf.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub shelves: Vec<Shelf>,
 }
 
 impl fmt::Display for Request {

@@ -33,10 +33,10 @@ use crate::{
 };
 
 /// Pause between two tasks.
-const PAUSE: Duration = Duration::from_secs(1);
+pub(super) const PAUSE: Duration = Duration::from_secs(1);
 
 /// After this time without a response, staff go on with the next task.
-const PATIENCE: Duration = Duration::from_secs(5);
+pub(super) const PATIENCE: Duration = Duration::from_secs(5);
 
 /// In minor units. It pays for about two carts.
 const CARD_BALANCE: i64 = 5 * PRICE;
@@ -68,7 +68,7 @@ pub(super) struct BackOffice {
     /// With the region of each instance.
     orders: Vec<(String, Staff)>,
     catalog: Staff,
-    inventory: InventoryClient,
+    pub(super) inventory: InventoryClient,
     currency: Currency,
     shipped: OrderQueue,
 }
@@ -119,7 +119,7 @@ impl BackOffice {
     }
 
     /// Like a dashboard, staff avoid the instances on another continent than the primary.
-    async fn instances(&self) -> Vec<&Staff> {
+    pub(super) async fn instances(&self) -> Vec<&Staff> {
         let mut instances: Vec<&(String, Staff)> = self.orders.iter().collect();
         if self
             .topology
@@ -146,7 +146,8 @@ impl BackOffice {
     ) -> anyhow::Result<Option<u16>> {
         let instances = self.instances().await;
         let staff = instances[random.random_range(0..instances.len())];
-        let offer = &shop.offers[random.random_range(0..shop.offers.len())];
+        // The last product is that of the stockroom.
+        let offer = &shop.offers[random.random_range(0..shop.offers.len() - 1)];
         let price = PRICE / 2 * random.random_range(1..=3);
         let response = match task {
             Task::IssueGiftCard => return self.issue_gift_card(staff, shop).await.map(Some),

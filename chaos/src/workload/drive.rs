@@ -8,7 +8,7 @@ use std::{
 
 use anyhow::{Context, ensure};
 use deploy_api::{Process, ProcessKind, Topology};
-use futures_util::future::{join, join4};
+use futures_util::future::{join, join5};
 use indicatif::ProgressBar;
 use inventory_api::InventoryClient;
 use storefront_types::Sku;
@@ -32,6 +32,7 @@ use super::{
     lookup, node_reads,
     sale::Sale,
     shop::Shop,
+    stockroom::Stockroom,
     test_products,
     visit::visit,
     watch,
@@ -142,10 +143,12 @@ pub(crate) async fn drive_with(
     let (end, ended) = signal::channel(false);
     let nodes = nodes(topology)?;
     let back_office = BackOffice::open(topology).await?;
+    let stockroom = Stockroom::open(&shop, &back_office).await?;
     progress.set_length(plan.time.as_secs());
     let clients = async {
         let mut stops = extra.stop.clone();
-        let arrivals = join4(
+        let arrivals = join5(
+            stockroom.work(plan.time, extra.stop.clone()),
             back_office.work(&shop, plan.time, plan.seed, extra.stop.clone()),
             visits(&shop, plan, extra.stop.clone(), progress),
             inventory_tasks(&pool, meter, plan, extra.stop.clone()),
@@ -158,7 +161,7 @@ pub(crate) async fn drive_with(
                 plan.time,
             ),
         );
-        let ((), visits, tasks, ()) = arrivals.await;
+        let ((), (), visits, tasks, ()) = arrivals.await;
         // Open requests have their own timeouts.
         join(visits.join_all(), tasks.join_all()).await;
         let _ = end.send(true);
@@ -292,6 +295,7 @@ async fn open_shop(
             mailbox: topology.http_of(ProcessKind::Mailbox).pop(),
             codes,
             to_ship: Default::default(),
+            to_pick: Default::default(),
             writer,
             meter: meter.clone(),
             began_at,

@@ -31,6 +31,8 @@ pub(super) struct Shop {
     pub(super) mailbox: Option<String>,
     pub(super) codes: Codes,
     pub(super) to_ship: OrderQueue,
+    /// Orders with the product of the stockroom.
+    pub(super) to_pick: OrderQueue,
     pub(super) writer: Writer<ShopLine>,
     pub(super) meter: Arc<Meter>,
     /// When the run began, by the system clock.
@@ -38,6 +40,21 @@ pub(super) struct Shop {
 }
 
 impl Shop {
+    /// Only the stockroom ships and counts this product. It does not sell out.
+    pub(super) fn shelved(&self) -> &Offer {
+        &self.offers[self.offers.len() - 1]
+    }
+
+    /// Hands an order that its shopper keeps to the staff.
+    pub(super) fn fulfil(&self, order: Uuid, mut lines: Units, awaits_parcel: bool) {
+        if let Some(line) = lines.remove_entry(self.shelved().sku.as_str()) {
+            self.to_pick.push(order, Units::from([line]));
+        }
+        if awaits_parcel && !lines.is_empty() {
+            self.to_ship.push(order, lines);
+        }
+    }
+
     pub(super) fn since_began(&self, at: OffsetDateTime) -> u64 {
         u64::try_from((at - self.began_at).whole_nanoseconds()).unwrap_or_default()
     }

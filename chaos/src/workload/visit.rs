@@ -65,8 +65,8 @@ pub(super) async fn visit(shop: &Shop, nth: u64, due: Instant, seed: u64) {
         return;
     };
     match habits.afterwards {
-        Afterwards::Leaves => {}
-        Afterwards::AwaitsParcel => shop.to_ship.push(order, lines),
+        Afterwards::Leaves => shop.fulfil(order, lines, false),
+        Afterwards::AwaitsParcel => shop.fulfil(order, lines, true),
         Afterwards::Cancels => visitor.cancel(order).await,
         Afterwards::BuysMore(pause) => {
             visitor.wanted = Units::from([(other.sku.to_string(), 1)]);
@@ -138,6 +138,7 @@ mod tests {
             mailbox: None,
             codes: Default::default(),
             to_ship: Default::default(),
+            to_pick: Default::default(),
             writer,
             meter: Arc::new(Meter::new(Instant::now())),
             began_at: OffsetDateTime::now_utc(),

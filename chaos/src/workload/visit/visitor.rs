@@ -211,8 +211,7 @@ impl<'a> Visitor<'a> {
             call: exchange.call,
             ret: exchange.ret,
             status: exchange.status(),
-            change: None,
-            shown: None,
+            ..Request::default()
         }
     }
 

@@ -107,6 +107,7 @@ async fn a_drill_uses_the_whole_shop_cleans_up_and_finds_wrong_orders() {
         "money",
         "limits",
         "restocks",
+        "shelf",
     ];
 
     let (run, history) = drill(&running, "rate = 6, seller = true", "5s", &invariants);

@@ -1,10 +1,24 @@
-//! What a drill leaves behind in a merchant's shop.
+//! What a drill leaves behind in a merchant's shop, and what it finds there.
 
-use chaos::audit;
+use std::{
+    path::Path,
+    process::{Child, Command, Stdio},
+};
+
+use chaos::{
+    audit,
+    check::{Outcome, SHELF, shelf},
+    history::ShopLine,
+    run::Run,
+};
 use deploy_api::ProcessKind;
+use reqwest::Method;
+use serde_json::{Value, json};
 
+use super::ways_to_pay::ask;
 use crate::{
     running::{Running, eventually, lamps, text},
+    shop::Api,
     stores::{receive, stores_agree},
 };
 
@@ -61,4 +75,101 @@ async fn a_drill_buys_only_its_own_products_and_warns_of_its_orders() {
         })
         .await;
     }
+}
+
+/// The test ends the run before its fault.
+const STOCKTAKE: &str = r#"
+experiment = { name = "stocktake", hypothesis = "the shop offers what the shelf has", seed = 1 }
+load = { rate = 4, inventory_rate = 1 }
+steady = { window = "1s", checkout_success = ">= 50%" }
+step = [{ at = "600s", fault = "process.pause", target = "random(follower)", for = "1s" }]
+expect = { invariants = ["shelf"] }
+"#;
+
+/// Interrupts the run when it is dropped, and waits for its report.
+struct Drill(Child);
+
+impl Drop for Drill {
+    fn drop(&mut self) {
+        let _ = Command::new("kill")
+            .args(["-INT", &self.0.id().to_string()])
+            .status();
+        let _ = self.0.wait();
+    }
+}
+
+/// The last line may be incomplete.
+fn history_so_far(run: &Path) -> Vec<ShopLine> {
+    let text = std::fs::read(run.join("shop.jsonl")).unwrap();
+    let lines = serde_json::Deserializer::from_slice(&text).into_iter();
+    lines.map_while(Result::ok).collect()
+}
+
+fn sku_counted_after_a_parcel(history: Vec<ShopLine>) -> Option<String> {
+    let mut requests = history.into_iter().filter_map(|line| match line {
+        ShopLine::Request(request) if request.status == Some(200) => Some(request),
+        _ => None,
+    });
+    requests.find(|request| request.what == "ship-from-shelf")?;
+    requests.find_map(|mut request| Some(request.shelves.pop()?.sku))
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_drill_finds_a_sold_unit_that_a_count_offers_again() {
+    let running = Running::shared().await;
+    let folder = tempfile::tempdir().unwrap();
+    let out = folder.path().to_str().unwrap();
+    let file = format!("{out}/stocktake.toml");
+    std::fs::write(&file, STOCKTAKE).unwrap();
+    let mut command = running.chaos(&["run", &file, "--out", out]);
+    let drill = Drill(command.stdout(Stdio::null()).spawn().unwrap());
+    let run = eventually("the folder of the run", async || {
+        let mut paths = std::fs::read_dir(out)
+            .unwrap()
+            .map(|entry| entry.unwrap().path());
+        paths.find(|path| path.join("shop.jsonl").exists())
+    })
+    .await;
+    let sku = eventually("a count after a parcel", async || {
+        sku_counted_after_a_parcel(history_so_far(&run))
+    })
+    .await;
+    let sound = shelf(&history_so_far(&run));
+    assert_eq!(sound.outcome, Outcome::Pass, "{sound:?}");
+
+    // The shop forgets a committed unit: it books a parcel that nobody takes off the shelf.
+    let api = Api::new(&running);
+    let shopper = api.register_at(0, "").await;
+    api.add_at(0, &shopper, &sku, 1).await;
+    let bought = api.checkout(0, &shopper, &sku, "Berlin").send().await;
+    let order: Value = bought.unwrap().json().await.unwrap();
+    for (command, body) in [
+        ("allocate", json!({})),
+        ("ship", json!({"carrier": "Post"})),
+    ] {
+        let path = format!("orders/{}/{command}", order["id"].as_str().unwrap());
+        ask(
+            &running,
+            (ProcessKind::Orders, Method::POST),
+            &path,
+            Some(&body),
+        )
+        .await;
+    }
+    eventually("the next count", async || {
+        shelf(&history_so_far(&run)).violations.pop()
+    })
+    .await;
+    drop(drill);
+
+    let checks = Run::read(&run.join("run.json")).unwrap().checks;
+    let verdict = checks.iter().find(|of| of.check == SHELF).unwrap();
+    assert_eq!(verdict.outcome, Outcome::Fail);
+    assert!(
+        verdict.violations[0]
+            .what
+            .starts_with("offered_beyond_shelf"),
+        "{verdict:?}"
+    );
+    stores_agree(&running).await;
 }

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use deploy_api::ProcessKind;
+use guarantees::shelf::{self, Shelf};
 use inventory_api::{InventoryClient, ReserveRequest};
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -132,21 +133,23 @@ impl<'a> Model<'a> {
             async || {
                 let stock = self.get(&format!("stock/{}", self.sku)).await;
                 let mut agrees = true;
-                let mut offered = 0;
+                let mut shelves = Vec::new();
                 for level in stock["locations"].as_array().unwrap() {
                     let at = level["location"].as_str().unwrap();
-                    let available = level["available"].as_u64().unwrap();
-                    assert!(
-                        available <= self.free(at),
-                        "{at} has {} free units after {story}: {stock}",
-                        self.free(at)
-                    );
-                    offered += available;
+                    shelves.push(Shelf {
+                        sku: self.sku.clone(),
+                        location: at.to_owned(),
+                        physical: self.shelves[at],
+                        committed: self.committed(at),
+                        reserved: self.reserved(at),
+                        offered: level["available"].as_u64().unwrap(),
+                    });
                     agrees &= level["shelf"] == self.shelves[at]
                         && level["committed"] == self.committed(at);
                 }
-                assert!(offered <= self.all_free(), "after {story}: {stock}");
-                (agrees && offered == self.all_free()).then_some(())
+                assert_eq!(shelves.len(), LOCATIONS.len(), "{stock}");
+                assert_eq!(shelf::excess(&shelves), None, "after {story}: {stock}");
+                (agrees && shelf::check(&shelves).is_none()).then_some(())
             },
         )
         .await;
@@ -457,6 +460,29 @@ async fn staff_see_which_order_a_count_leaves_uncovered() {
         answer["warnings"][0].as_str().unwrap().contains('2'),
         "{answer}"
     );
+    model.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn staff_choose_the_location_of_a_parcel() {
+    let running = Running::shared().await;
+    let mut model = Model::new(&running).await;
+    model.buy(0, 7).await;
+    let path = format!("/orders/{}", model.orders[0].id);
+    let page = model.dashboard.page(&path).await;
+    assert!(
+        page.contains(r#""delay_s=30&amp;location=us-1">us-1: 2 × Vase"#),
+        "{page}"
+    );
+    let typed = [
+        ("_query", "delay_s=0%26location=us-1"),
+        ("carrier", "Post"),
+        ("lines/#0/sku", model.sku.as_str()),
+        ("lines/#0/quantity:number!", "2"),
+    ];
+    model.dashboard.submit(&path, "ship", &typed).await;
+    model.orders[0].waiting.pop();
+    *model.shelf("us-1") -= 2;
     model.end().await;
 }
 
