@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use http::Method;
-use inventory_api::Stock;
 use serde::Deserialize;
 use serde_json::json;
 use storefront_service::ProblemResponse;
@@ -31,6 +30,41 @@ struct Imported {
 #[derive(Deserialize)]
 struct Known {
     locations: Vec<String>,
+}
+
+#[derive(Deserialize)]
+struct Stock {
+    sku: String,
+    locations: Vec<Level>,
+}
+
+#[derive(Deserialize)]
+struct Level {
+    location: String,
+    available: u64,
+    /// Includes committed units. Missing if `orders` cannot read them now.
+    shelf: Option<u64>,
+}
+
+/// Asks about all unknown locations at once. It suggests no others, because the form cannot change
+/// the names in the file.
+fn check_locations(used: &[&str], known: &[String]) -> Result<(), Refused> {
+    let mut unknown = used.to_vec();
+    unknown.retain(|id| !known.iter().any(|name| name == id));
+    if unknown.is_empty() {
+        return Ok(());
+    }
+    let reason = t!(
+        "refused-unknown-locations",
+        names = unknown.join(", "),
+        known = known.join(", ")
+    );
+    let problem = Problem::new(ProblemType::InvalidRequest)
+        .detail(reason.clone())
+        .invalid_param("location", reason)
+        .member("like", json!([]))
+        .member("confirm", "is_new");
+    Err(ProblemResponse::from(problem).into())
 }
 
 fn refused(kind: ProblemType, detail: String) -> Refused {
@@ -75,7 +109,11 @@ impl Sender<'_> {
             };
             ids.insert(name.as_str(), id);
         }
-        self.check_sums(&mut file, chosen).await?;
+        for (name, id) in &ids {
+            if location_id(name).as_ref() != Some(id) {
+                self.check_sums(&mut file, name, chosen).await?;
+            }
+        }
         let mut shelves: BTreeMap<&str, BTreeMap<&str, u64>> = BTreeMap::new();
         for (sku, imported) in &file {
             for (name, units) in &imported.locations {
@@ -89,6 +127,9 @@ impl Sender<'_> {
         // The answer to the question about an unknown location. The first ones of a shop need none.
         let is_new = form.get("is_new:flag") == Some("true")
             || (known.locations.is_empty() && shelves.len() > 1);
+        if !is_new && names.len() > 1 && !known.locations.is_empty() {
+            check_locations(&Vec::from_iter(shelves.keys().copied()), &known.locations)?;
+        }
         for (location, shelf) in shelves {
             let shelf: Vec<_> = shelf.into_iter().collect();
             for (nth, part) in shelf.chunks(MAX_COUNTS).enumerate() {
@@ -104,14 +145,17 @@ impl Sender<'_> {
         Ok(())
     }
 
-    /// A number without a location may be the sum of all, so it must not be set at one while others have
+    /// A number without a known location may be the sum of all, so it must not be set at one while others have
     /// units. Removes the numbers of our own export that have not changed.
     async fn check_sums(
         &self,
         file: &mut BTreeMap<String, Imported>,
+        name: &str,
         chosen: &str,
     ) -> Result<(), Refused> {
-        let sums = file.iter().filter(|(_, of)| of.locations.contains_key(""));
+        let sums = file
+            .iter()
+            .filter(|(_, of)| of.locations.contains_key(name));
         let sums: Vec<&str> = sums.map(|(sku, _)| sku.as_str()).collect();
         let mut spread = Vec::new();
         for query in sku_queries(&sums) {
@@ -126,7 +170,7 @@ impl Sender<'_> {
                 } else if stock
                     .locations
                     .iter()
-                    .any(|at| at.on_hand > 0 && at.location.as_str() != chosen)
+                    .any(|at| at.shelf != Some(0) && at.location != chosen)
                 {
                     spread.push(sku.to_owned());
                 }

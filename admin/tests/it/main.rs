@@ -28,5 +28,6 @@ mod reports;
 mod routes;
 mod sellers;
 mod shop;
+mod stock_files;
 mod sub_orders;
 mod texts;

@@ -106,10 +106,12 @@ pub(crate) async fn answer(
     services
         .got
         .push((request, serde_json::from_slice(&body).unwrap_or_default()));
+    // The units of a file have no version, which would look like one more SKU.
+    let etag = (!path.starts_with("products/import/stock")).then_some([("etag", "\"3\"")]);
     let sellers = services.has_sellers.then_some([("has-sellers", "true")]);
     (
         StatusCode::from_u16(status).unwrap(),
-        [("etag", "\"3\"")],
+        etag,
         sellers,
         answer.to_string(),
     )
