@@ -7,7 +7,7 @@ use orders_db::Connections;
 use orders_finance::Documents;
 use orders_records::{OrderLinks, OrderStore, Settlement, StateStore};
 use orders_settings::{BusinessStore, SettingStore};
-use orders_stock::Digital;
+use orders_stock::{Digital, ShelfReader};
 
 /// Cheap to clone.
 #[derive(Clone)]
@@ -25,4 +25,13 @@ pub struct App {
     pub digital: Digital,
     pub settlement: Settlement,
     pub checkouts: Checkouts,
+}
+
+impl App {
+    pub(crate) fn shelves(&self) -> ShelfReader {
+        ShelfReader {
+            sql: self.sql.clone(),
+            inventory: self.inventory.clone(),
+        }
+    }
 }

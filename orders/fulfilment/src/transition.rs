@@ -2,7 +2,9 @@
 
 use orders_api::messages;
 use orders_http::{failed, no_such_order, unavailable};
-use orders_records::{OrderAggregate, Refused, TransitionError, TransitionRequest, record_now};
+use orders_records::{
+    OrderAggregate, OrderCommand, Refused, TransitionError, TransitionRequest, record_now,
+};
 use serde_json::json;
 use storefront_service::{ProblemResponse, invalid, invalid_field};
 use storefront_types::{CallContext, Message, OrderId, Problem, ProblemType};
@@ -22,7 +24,16 @@ pub(crate) async fn carry_out(
     context: &CallContext,
     request: &TransitionRequest,
 ) -> Result<OrderAggregate, ProblemResponse> {
-    let mut done = app.states.transition(request).await;
+    let mut uncovered = Vec::new();
+    if let OrderCommand::CancelUnits { lines } = request.command.plain() {
+        let skus: Vec<_> = lines.iter().map(|line| line.sku.clone()).collect();
+        uncovered = app
+            .shelves()
+            .uncovered(request.order, &skus)
+            .await
+            .unwrap_or_default();
+    }
+    let mut done = app.states.transition_uncovered(request, &uncovered).await;
     if matches!(done, Err(TransitionError::NotFound))
         && recorded(app, context, request.order).await?
     {

@@ -21,7 +21,10 @@ pub fn units_at(sku: &Sku, places: Vec<Allocation>) -> impl Iterator<Item = Unit
     })
 }
 
-fn first<'a>(places: impl Iterator<Item = &'a Allocation>, mut units: u32) -> Vec<Allocation> {
+pub(crate) fn first<'a>(
+    places: impl Iterator<Item = &'a Allocation>,
+    mut units: u32,
+) -> Vec<Allocation> {
     let taken = places.map(|(at, here)| {
         let here = units.min(*here);
         units -= here;
@@ -77,6 +80,57 @@ pub fn reallocated(current: &[Allocation], named: &[Allocation]) -> Vec<Allocati
         }
     }
     first(named.iter().chain(&staying), units(current))
+}
+
+/// Joins neighbours with the same location, and drops empty entries.
+fn joined(places: &[Allocation]) -> Vec<Allocation> {
+    let mut places = places.to_vec();
+    places.retain(|(_, here)| *here > 0);
+    let runs = places.chunk_by(|a, b| a.0 == b.0);
+    runs.map(|run| (run[0].0.clone(), units(run))).collect()
+}
+
+/// Puts up to `cancelled` of the `uncovered` units first, so that a cancellation takes them.
+pub(crate) fn uncovered_first(
+    current: &[Allocation],
+    uncovered: &[Allocation],
+    cancelled: u32,
+) -> Vec<Allocation> {
+    let after = reallocated(current, &first(uncovered.iter(), cancelled));
+    // The order may have moved since `uncovered` was read.
+    if gains(current, &after).is_empty() {
+        joined(&after)
+    } else {
+        current.to_vec()
+    }
+}
+
+/// Leaves at most `staying` units at `from`. The others go to `to`, and leave first.
+pub(crate) fn shifted(
+    current: &[Allocation],
+    (from, to): (&LocationId, &LocationId),
+    mut staying: u32,
+) -> Vec<Allocation> {
+    let mut after = current.to_vec();
+    for (_, here) in after.iter_mut().filter(|(at, _)| at == from) {
+        *here = staying.min(*here);
+        staying -= *here;
+    }
+    after.push((to.clone(), units(current) - units(&after)));
+    after.sort_by_key(|(at, _)| at != to);
+    joined(&after)
+}
+
+/// Rearranges the units that are `left`. Those that are gone keep their positions, on which an
+/// unfinished restock relies.
+pub(crate) fn rearranged(
+    places: &[Allocation],
+    left: u32,
+    arrange: impl FnOnce(&[Allocation]) -> Vec<Allocation>,
+) -> Vec<Allocation> {
+    let mut after = first(places.iter(), units(places).saturating_sub(left));
+    after.extend(arrange(&remaining(places, left, None)));
+    joined(&after)
 }
 
 /// The free units that each location gains if a line moves, the losses first.

@@ -120,6 +120,8 @@ pub struct OrderState {
     pub parcels: Vec<Parcel>,
     pub returns: Vec<ReturnRequest>,
     pub allocated: Option<Vec<UnitsAt>>,
+    /// Where the units of the parcels came from. A later allocation may have only the others.
+    pub(crate) shipped_from: Vec<UnitsAt>,
     pub is_paid: bool,
     pub is_cancelled: bool,
     /// The price that the shopper accepted.
@@ -163,6 +165,7 @@ impl OrderState {
             parcels: Vec::new(),
             returns: Vec::new(),
             allocated: None,
+            shipped_from: Vec::new(),
             is_paid: false,
             is_cancelled: false,
             total: priced.total(),
@@ -601,7 +604,7 @@ impl OrderState {
                 tracking,
                 lines,
             } => {
-                self.each(lines, |line, units| line.shipped += units);
+                self.ship(lines);
                 self.parcels.push(Parcel {
                     number: *parcel,
                     carrier: carrier.clone(),

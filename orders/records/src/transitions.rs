@@ -10,11 +10,11 @@ use catalog_api::Supply;
 use inventory_api::InventoryClient;
 use orders_api::{Contact, UnitsOf, Withdrawal};
 use orders_db::{Connections, DatabaseError, within};
-use orders_outbox::{OutboxRow, Units};
+use orders_outbox::{OutboxRow, Units, UnitsAt};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use sqlx::{Connection, PgConnection, Row, types::Json};
-use storefront_types::{Money, OrderId, Quantity, Sku};
+use storefront_types::{LocationId, Money, OrderId, Quantity, Sku};
 use time::OffsetDateTime;
 use tokio::sync::Notify;
 
@@ -25,6 +25,7 @@ use crate::{
     effect::{Effect, effects, with_stock_details},
     gift_card_refunds::{Claim, book_refund},
     gift_cards::Balances,
+    places::{self, Allocation},
     provision,
     publish::event_of,
     relocation,
@@ -115,12 +116,21 @@ impl StateStore {
 
     /// Executes a command, unless it was executed before. Returns the order afterwards.
     pub async fn transition(&self, request: &TransitionRequest) -> Decided<OrderAggregate> {
-        let claim = match self.try_transition(request).await {
+        self.transition_uncovered(request, &[]).await
+    }
+
+    /// Like [`Self::transition`], but a partial cancellation takes the `uncovered` units first.
+    pub async fn transition_uncovered(
+        &self,
+        request: &TransitionRequest,
+        uncovered: &[UnitsAt],
+    ) -> Decided<OrderAggregate> {
+        let claim = match self.try_transition(request, uncovered).await {
             Err(TransitionError::NotWithheld(claim)) => claim,
             decided => return decided,
         };
         // Few commands need this, and the box keeps the state of the others small.
-        Box::pin(self.transition_with(claim, request)).await
+        Box::pin(self.transition_with(claim, request, uncovered)).await
     }
 
     /// Takes the balance of gift cards out of the inventory, and then refunds them.
@@ -128,6 +138,7 @@ impl StateStore {
         &self,
         claim: Claim,
         request: &TransitionRequest,
+        uncovered: &[UnitsAt],
     ) -> Decided<OrderAggregate> {
         let Some(inventory) = &self.inventory else {
             return Err(TransitionError::NotWithheld(claim));
@@ -139,7 +150,7 @@ impl StateStore {
             tracing::warn!(%error, %order, "the balance of a gift card is not withheld");
             return Err(TransitionError::NotWithheld(claim));
         }
-        let decided = self.try_transition(request).await;
+        let decided = self.try_transition(request, uncovered).await;
         if let Err(error) = claim.end(balances).await {
             tracing::info!(%error, %order, "a gift card gets back later what was not refunded");
         }
@@ -152,11 +163,15 @@ impl StateStore {
         }
     }
 
-    async fn try_transition(&self, request: &TransitionRequest) -> Decided<OrderAggregate> {
+    async fn try_transition(
+        &self,
+        request: &TransitionRequest,
+        uncovered: &[UnitsAt],
+    ) -> Decided<OrderAggregate> {
         let decided = within(async {
             let mut sql = self.sql.acquire().await?;
             let mut transaction = sql.begin().await?;
-            let decided = decide(&mut transaction, request).await?;
+            let decided = decide(&mut transaction, request, uncovered).await?;
             // A commit also releases the lock of an order that did not change.
             transaction.commit().await?;
             Ok(decided)
@@ -165,6 +180,35 @@ impl StateStore {
         orders_db::fault::after("transition");
         self.wanted.notify_one();
         Ok(aggregate)
+    }
+
+    /// Commits the units of a line at `from`, except for `staying` ones, at `to`. The inventory has
+    /// moved the sale already. Safe to repeat.
+    pub async fn shift(
+        &self,
+        id: OrderId,
+        sku: &Sku,
+        (from, to): (&LocationId, &LocationId),
+        staying: u32,
+    ) -> Result<(), DatabaseError> {
+        let arrange = |of: &Sku, current: &[Allocation]| {
+            if of == sku {
+                places::shifted(current, (from, to), staying)
+            } else {
+                current.to_vec()
+            }
+        };
+        within(async {
+            let mut sql = self.sql.acquire().await?;
+            let mut transaction = sql.begin().await?;
+            lock(&mut transaction, id).await?;
+            let found = aggregate::read(&mut transaction, id).await?;
+            if let Some(mut aggregate) = found.filter(|order| !order.state.is_cancelled) {
+                Box::pin(rearrange(&mut transaction, &mut aggregate, arrange)).await?;
+            }
+            transaction.commit().await
+        })
+        .await
     }
 
     /// Books what the ledger lacks of an order. Each change does this by itself.
@@ -282,9 +326,71 @@ async fn has_lost_payment(sql: &mut PgConnection, id: OrderId) -> Result<bool, s
     .await
 }
 
+/// Changes the locations of the unshipped units of a locked order, but no stock. An order without an
+/// allocation gets another origin instead, so that it keeps its status.
+async fn rearrange(
+    sql: &mut PgConnection,
+    aggregate: &mut OrderAggregate,
+    arrange: impl Fn(&Sku, &[Allocation]) -> Vec<Allocation>,
+) -> Result<(), sqlx::Error> {
+    let id = aggregate.id.uuid();
+    let mut known = aggregate.state.allocated.clone().unwrap_or_default();
+    let is_allocated = !known.is_empty();
+    if !is_allocated {
+        let origin = sqlx::query_scalar::<_, Json<Vec<UnitsAt>>>(
+            "select lines from order_origin where order_id = $1",
+        );
+        let origin = origin.bind(id).fetch_optional(&mut *sql).await?;
+        known = origin.map(|Json(lines)| lines).unwrap_or_default();
+    }
+    let mut lines: Vec<UnitsAt> = Vec::new();
+    let mut is_changed = false;
+    for line in &aggregate.state.lines {
+        let before = places::of_sku(&known, &line.sku);
+        let after = places::rearranged(&before, line.left(), |left| arrange(&line.sku, left));
+        is_changed |= after != before;
+        lines.extend(places::units_at(&line.sku, after));
+    }
+    if !is_changed {
+        return Ok(());
+    }
+    if !is_allocated {
+        let update = sqlx::query("update order_origin set lines = $2 where order_id = $1");
+        return update
+            .bind(id)
+            .bind(Json(lines))
+            .execute(sql)
+            .await
+            .map(drop);
+    }
+    let request = TransitionRequest {
+        order: aggregate.id,
+        command: Command::Allocate {
+            lines: lines.clone(),
+        },
+        actor: "shop".to_owned(),
+        reason: None,
+        key: None,
+        seen: None,
+    };
+    let change = Change::Allocated { lines };
+    record(
+        sql,
+        &request,
+        aggregate,
+        &change,
+        &fingerprint(&request),
+        None,
+    )
+    .await?;
+    aggregate.state.apply(&change, aggregate.placed_at);
+    Ok(())
+}
+
 async fn decide(
     sql: &mut PgConnection,
     request: &TransitionRequest,
+    uncovered: &[UnitsAt],
 ) -> Result<Decided<OrderAggregate>, sqlx::Error> {
     lock(sql, request.order).await?;
     let Some(mut aggregate) = aggregate::read(sql, request.order).await? else {
@@ -313,6 +419,16 @@ async fn decide(
                 let recorded = record(sql, &request, &aggregate, &allocation, &fingerprint, None);
                 Box::pin(recorded).await?;
                 aggregate.state.apply(&allocation, aggregate.placed_at);
+            }
+            if let Change::CancelledInPart { lines, .. } = &change
+                && !uncovered.is_empty()
+            {
+                let arrange = |sku: &Sku, current: &[Allocation]| {
+                    let named = lines.iter().find(|units| units.sku == *sku);
+                    let cancelled = named.map_or(0, |units| units.quantity);
+                    places::uncovered_first(current, &places::of_sku(uncovered, sku), cancelled)
+                };
+                Box::pin(rearrange(sql, &mut aggregate, arrange)).await?;
             }
             let after = record_by_sub_order(sql, request, aggregate, change, &fingerprint, None);
             Ok(after.await?.ok_or(TransitionError::NotFound))

@@ -10,6 +10,7 @@ use crate::{
     digital::Digital,
     history::StockHistory,
     incoming::{Deliveries, Receipts},
+    shelf::ShelfReader,
 };
 
 /// Cheap to clone.
@@ -24,4 +25,13 @@ pub struct App {
     pub stock: StockHistory,
     pub incoming: Deliveries,
     pub receipts: Receipts,
+}
+
+impl App {
+    pub(crate) fn shelves(&self) -> ShelfReader {
+        ShelfReader {
+            sql: self.sql.clone(),
+            inventory: self.inventory.clone(),
+        }
+    }
 }

@@ -147,7 +147,7 @@ impl App {
         open: Vec<(&Count, &mut Counted)>,
     ) -> Result<(), ProblemResponse> {
         let skus: Vec<Sku> = open.iter().map(|(count, _)| count.sku.clone()).collect();
-        let shelves = self.shelves(&skus).await;
+        let shelves = self.shelves().read(&skus).await;
         let shelves = shelves.map_err(|error| failed(&error, messages::shelf_not_settled()))?;
         let mut commands = Vec::new();
         let mut sent = Vec::new();
@@ -156,7 +156,7 @@ impl App {
             match command(count, (location, measure), shelf, shelves.can_correct) {
                 Ok(command) => {
                     commands.push(command);
-                    sent.push((count, result, shelf.committed(location)));
+                    sent.push((count, result, shelf));
                 }
                 Err(known) => *result = known,
             }
@@ -166,9 +166,13 @@ impl App {
         }
         let batch = BatchRequest { commands };
         let outcomes = self.inventory.batch(&background_context(), &batch).await;
-        for ((count, result, committed), outcome) in
+        for ((count, result, shelf), outcome) in
             sent.into_iter().zip(outcomes.map_err(inventory_refused)?)
         {
+            if outcome.outcome == OutcomeCode::Ok {
+                self.shelves().follow_goods(shelf, count.id, location).await;
+            }
+            let committed = shelf.committed(location);
             let warns = measure == Measure::OnHand && committed > 0;
             *result = match outcome.outcome {
                 OutcomeCode::Ok => Counted::Done {

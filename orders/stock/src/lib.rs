@@ -2,6 +2,7 @@
 //! inventory behind coupons and gift cards.
 
 mod app;
+mod backorders;
 mod counting;
 mod coupons;
 mod digital;
@@ -20,3 +21,4 @@ pub use history::StockHistory;
 pub use incoming::{Deliveries, Receipts, book_again_since};
 pub use jobs::start_jobs;
 pub use routes::routes;
+pub use shelf::ShelfReader;

@@ -4,12 +4,15 @@
 //! inventory, so an upgraded or restored shop has them too. The reads below are ordered so that the
 //! result holds for the version of the stock, although orders are placed and shipped meanwhile.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::{
+    collections::{BTreeMap, HashMap, HashSet},
+    time::Duration,
+};
 
 use futures_util::{StreamExt, TryStreamExt};
-use inventory_api::{Reservation, ShelfStock, Stock};
+use inventory_api::{InventoryClient, Reservation, ShelfStock, Stock};
 use orders_api::order_number;
-use orders_db::within;
+use orders_db::{Connections, within};
 use orders_outbox::UnitsAt;
 use orders_records::{
     RecordError,
@@ -23,7 +26,8 @@ use storefront_types::{LocationId, OrderId, Sku};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-use crate::app::App;
+/// Cancellations, deliveries and picking lists also work without the inventory, so they wait only this long.
+pub(crate) const OPTIONAL_READ_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Requests to the inventory for the origins of orders, at the same time.
 const LOOK_UPS: usize = 4;
@@ -58,10 +62,10 @@ struct OpenLine {
 /// Sold units that have not left a location.
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct Commitment {
-    order_id: OrderId,
+    pub(crate) order_id: OrderId,
     order_number: String,
-    location: LocationId,
-    units: u32,
+    pub(crate) location: LocationId,
+    pub(crate) units: u32,
 }
 
 /// One SKU at all of its locations.
@@ -70,7 +74,7 @@ pub(crate) struct Shelf {
     pub(crate) stock: Stock,
     shortfall: BTreeMap<LocationId, u64>,
     /// The oldest order first.
-    commitments: Vec<Commitment>,
+    pub(crate) commitments: Vec<Commitment>,
     /// `false` while a restock is on its way, or while very many orders wait for PostgreSQL.
     pub(crate) is_settled: bool,
 }
@@ -156,10 +160,36 @@ pub(crate) struct Shelves {
     pub(crate) can_correct: bool,
 }
 
-impl App {
+pub struct ShelfReader {
+    pub sql: Connections,
+    pub inventory: InventoryClient,
+}
+
+impl ShelfReader {
+    /// The units of an order that the shelves lack. `None` if that is unknown now.
+    pub async fn uncovered(&self, order: OrderId, skus: &[Sku]) -> Option<Vec<UnitsAt>> {
+        let mut units = Vec::new();
+        if skus.is_empty() {
+            return Some(units);
+        }
+        let read = tokio::time::timeout(OPTIONAL_READ_TIMEOUT, Box::pin(self.read(skus))).await;
+        for (sku, shelf) in read.ok()?.ok()?.by_sku {
+            let own = shelf
+                .uncovered()
+                .into_iter()
+                .filter(|one| one.order_id == order);
+            units.extend(own.map(|one| UnitsAt {
+                sku: sku.clone(),
+                quantity: one.units,
+                location: one.location,
+            }));
+        }
+        Some(units)
+    }
+
     /// Reads up to [`inventory_api::MAX_SHELVES`] SKUs. A restock that ends during the call changes the
     /// version of its SKU afterwards, so the inventory refuses a count that relies on the result.
-    pub(crate) async fn shelves(&self, skus: &[Sku]) -> Result<Shelves, RecordError> {
+    pub(crate) async fn read(&self, skus: &[Sku]) -> Result<Shelves, RecordError> {
         let began = sqlx::query_scalar::<_, OffsetDateTime>("select clock_timestamp()");
         let began = within(began.fetch_one(&self.sql)).await?;
         let read = self.inventory.shelves(&background_context(), skus).await?;

@@ -80,6 +80,11 @@ impl Shop {
         )
     }
 
+    async fn ship(&self, order: &str, lamps: u32) {
+        let parcel = json!({"carrier": "DHL", "lines": [{"sku": "LAMP", "quantity": lamps}]});
+        expect(200, self.post(&format!("orders/{order}/ship"), &parcel)).await;
+    }
+
     /// One figure of each location.
     async fn lamps(&self, figure: &str) -> Vec<Value> {
         let stock = self.get("stock/LAMP").await;
@@ -309,4 +314,53 @@ async fn a_count_does_not_sell_the_orders_again_that_wait_for_postgresql() {
     let mut sql = shop.running.sql().await;
     assert_eq!(recorded.fetch_one(&mut sql).await.unwrap(), 1);
     stop(&mut server);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_partial_cancellation_takes_the_uncovered_units_first() {
+    for is_allocated in [false, true] {
+        let shop = Shop::open(None).await;
+        let order = shop.buy(6).await;
+        if is_allocated {
+            expect(
+                200,
+                shop.post(&format!("orders/{order}/allocate"), &json!({})),
+            )
+            .await;
+        }
+        expect(200, shop.count("us-1", 2)).await;
+        let one = json!({"lines": [{"sku": "LAMP", "quantity": 1}], "restock": false});
+        expect(200, shop.post(&format!("orders/{order}/cancel"), &one)).await;
+        shop.settle(&order).await;
+        assert_eq!(shop.lamps("shelf").await, [3, 2]);
+        assert_eq!(shop.lamps("shortfall").await, [0, 0]);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn returns_go_to_the_locations_of_their_parcels() {
+    let shop = Shop::open(None).await;
+    let order = shop.buy(3).await;
+    shop.ship(&order, 1).await;
+    expect(200, shop.move_to_us(&order, 2)).await;
+    shop.ship(&order, 2).await;
+    for lamps in [2, 1] {
+        let back = json!({"lines": [{"sku": "LAMP", "quantity": lamps, "restock": true}]});
+        expect(200, shop.post(&format!("orders/{order}/return"), &back)).await;
+        shop.settle(&order).await;
+    }
+    assert_eq!(shop.lamps("shelf").await, [3, 3]);
+}
+
+/// The parcel may have had units of the delivery, so only a count can end the shortfall.
+#[tokio::test(flavor = "multi_thread")]
+async fn units_that_ship_before_their_receipt_are_not_sold_again() {
+    let shop = Shop::open(None).await;
+    let order = shop.buy(3).await;
+    expect(200, shop.count("eu-1", 0)).await;
+    shop.ship(&order, 3).await;
+    shop.running.receive("LAMP", "eu-1", 5).await;
+    assert_eq!(shop.lamps("available").await, [2, 3]);
+    expect(200, shop.count("eu-1", 5)).await;
+    assert_eq!(shop.lamps("available").await, [5, 3]);
 }

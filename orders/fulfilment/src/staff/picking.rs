@@ -22,19 +22,6 @@ impl App {
         Some(first.location)
     }
 
-    /// The backordered units of all orders that have not arrived. Without an answer, all may be missing.
-    async fn still_missing(&self, sku: &Sku) -> u32 {
-        let context = background_context();
-        let stock = self
-            .inventory
-            .stock(&context, sku, Consistency::Linearizable);
-        let Ok(Some(stock)) = stock.await else {
-            return u32::MAX;
-        };
-        let missing: u64 = stock.locations.iter().map(|at| at.missing).sum();
-        u32::try_from(missing).unwrap_or(u32::MAX)
-    }
-
     async fn to_fetch(&self, id: &str) -> Result<Vec<UnitsToFetch>, ProblemResponse> {
         let order: OrderId = id
             .parse()
@@ -55,6 +42,8 @@ impl App {
             // The list also helps without the places.
             known = self.as_taken(order.id).await.unwrap_or_default();
         }
+        let awaited: Vec<Sku> = order.priced.backordered.keys().cloned().collect();
+        let uncovered = self.shelves().uncovered(order.id, &awaited).await;
         let lines = order.priced.quote.lines.iter().zip(&order.state.lines);
         for ((line, state), title) in lines.zip(&order.titles) {
             // Staff fetch no goods that sellers have.
@@ -72,11 +61,15 @@ impl App {
                 here.insert(0, (self.first_place(&line.sku).await, unknown));
             }
             let mut backordered = order.priced.backordered_units(&line.sku);
-            if backordered > 0 {
-                backordered = backordered.min(self.still_missing(&line.sku).await);
-            }
             for (location, quantity) in here {
-                let later = backordered.min(quantity);
+                // Without an answer, all may be missing.
+                let missing = uncovered.as_ref().map_or(quantity, |all| {
+                    let own = all.iter().filter(|one| {
+                        one.sku == line.sku && Some(&one.location) == location.as_ref()
+                    });
+                    own.map(|one| one.quantity).sum()
+                });
+                let later = backordered.min(quantity).min(missing);
                 backordered -= later;
                 units.push(UnitsToFetch {
                     backordered: later,

@@ -329,8 +329,8 @@ impl Effects {
         Ok(())
     }
 
-    /// The units of a SKU that each location gave: from the order's allocation, else from the
-    /// inventory.
+    /// The units of a SKU that each location gave: from the order's parcels or allocation, else
+    /// from the inventory.
     async fn gave(
         &self,
         context: &CallContext,
@@ -344,7 +344,10 @@ impl Effects {
             if detail.left.is_none()
                 && let Some(order) = self.states.read(effect.order).await?
             {
-                known = places::of_sku(&order.state.allocated.unwrap_or_default(), sku);
+                known = places::of_sku(&order.state.shipped_from, sku);
+                if known.is_empty() {
+                    known = places::of_sku(&order.state.allocated.unwrap_or_default(), sku);
+                }
             }
             if known.is_empty() {
                 let origin = origins::of_order(&self.states.sql, &self.inventory, effect.order);
@@ -466,7 +469,7 @@ async fn keep_plan(sql: &Connections, id: Uuid, plan: &Plan) -> Result<Plan, Dat
     .await
 }
 
-/// The units of a SKU that other effects of the same sale already return.
+/// The units of a SKU that other effects of the same sale already return. Cancelled units never left.
 async fn came_back(
     sql: &Connections,
     effect: &Claimed,
@@ -481,7 +484,7 @@ async fn came_back(
         );
         let bodies = planned.fetch_all(sql).await?.into_iter();
         let parts = bodies.filter_map(|body| match body.0 {
-            EffectBody::Restock { sku: own, plan: Some(plan), .. } if own == *sku => Some(plan.parts),
+            EffectBody::Restock { sku: own, plan: Some(plan), detail, .. } if own == *sku && detail.left.is_none() => Some(plan.parts),
             _ => None,
         });
         Ok(parts.flatten().collect())

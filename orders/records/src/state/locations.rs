@@ -1,6 +1,6 @@
 //! Parcels from one of an order's locations.
 
-use orders_outbox::UnitsAt;
+use orders_outbox::{Units, UnitsAt};
 use storefront_types::LocationId;
 
 use super::{LineState, OrderState};
@@ -18,6 +18,15 @@ impl OrderState {
             places::units_at(&line.sku, places::remaining(&known, line.left(), None))
         });
         lines.collect()
+    }
+
+    pub(super) fn ship(&mut self, lines: &[Units]) {
+        let waiting = self.waiting();
+        for Units { sku, quantity } in lines {
+            let leaving = places::first(places::of_sku(&waiting, sku).iter(), *quantity);
+            self.shipped_from.extend(places::units_at(sku, leaving));
+        }
+        self.each(lines, |line, units| line.shipped += units);
     }
 
     /// Limits a parcel to the units at `location`. Refuses others if the command names them.

@@ -45,7 +45,7 @@ impl OrderState {
     /// Goods that the shopper picked up are a parcel that arrived at once, so that they can come
     /// back like others.
     pub(super) fn handed_over(&mut self, number: u32, lines: &[Units], at: OffsetDateTime) {
-        self.each(lines, |line, units| line.shipped += units);
+        self.ship(lines);
         self.parcels.push(Parcel {
             number,
             carrier: PICKED_UP.to_owned(),

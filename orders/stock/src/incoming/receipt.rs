@@ -16,6 +16,8 @@ use storefront_types::{CommandId, Quantity, Sku};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
+use crate::shelf::ShelfReader;
+
 /// Pause between two looks for receipts that a crash or an outage has left.
 const PAUSE: Duration = Duration::from_secs(2);
 
@@ -129,8 +131,20 @@ impl Receipts {
     }
 
     async fn attempt(&self, request: &ReceiveRequest) -> Result<Booking, DatabaseError> {
+        let shelves = ShelfReader {
+            sql: self.sql.clone(),
+            inventory: self.inventory.clone(),
+        };
+        let before = shelves
+            .before_receipt(&request.sku, &request.location)
+            .await;
         let booking = send(&self.inventory, request).await;
         let booking = skip_failed(&request.sku, booking).unwrap_or(Booking::Waiting);
+        if let Some(before) = before.filter(|_| booking == Booking::Done) {
+            shelves
+                .follow_goods(&before, request.id, &request.location)
+                .await;
+        }
         if booking != Booking::Waiting {
             let answered = sqlx::query(ANSWERED).bind(request.id.uuid());
             let answered = answered.bind(booking == Booking::Refused);

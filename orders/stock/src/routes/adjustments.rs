@@ -163,6 +163,14 @@ async fn carry_out<T: Serialize>(
         commands: vec![command(CommandId::new(id))],
     };
     let is_new = is_new_sku(app, sku).await;
+    let shelves = app.shelves();
+    let arrival = match &batch.commands[..] {
+        [CommandRequest::Receive(receipt)] => shelves
+            .before_receipt(sku, &receipt.location)
+            .await
+            .zip(Some(receipt)),
+        _ => None,
+    };
     let outcomes = app.inventory.batch(&background_context(), &batch).await;
     match outcomes
         .map_err(inventory_refused)?
@@ -170,6 +178,11 @@ async fn carry_out<T: Serialize>(
         .map(|outcome| outcome.outcome)
     {
         Some(OutcomeCode::Ok) => {
+            if let Some((before, receipt)) = arrival {
+                shelves
+                    .follow_goods(&before, receipt.id, &receipt.location)
+                    .await;
+            }
             record(app, &[id], sku.as_str(), &content).await?;
             Ok(private(StatusCode::OK, &stock_now(app, sku, is_new).await?))
         }

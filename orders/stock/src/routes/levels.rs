@@ -248,7 +248,7 @@ impl App {
         let skus: Vec<Sku> = stocks.iter().map(|stock| stock.sku.clone()).collect();
         let read = async {
             anyhow::Ok((
-                self.shelves(&skus).await?,
+                self.shelves().read(&skus).await?,
                 self.stock.closed_locations().await?,
             ))
         };

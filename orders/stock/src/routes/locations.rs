@@ -56,7 +56,7 @@ impl App {
                 .map(|stock| stock.sku)
                 .collect();
             if !skus.is_empty() {
-                let shelves = self.shelves(&skus).await;
+                let shelves = self.shelves().read(&skus).await;
                 let shelves =
                     shelves.map_err(|error| failed(&error, messages::shelf_not_settled()))?;
                 if let Some(used) = skus

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use deploy_api::ProcessKind;
 use guarantees::shelf::{self, Shelf};
-use inventory_api::{InventoryClient, ReserveRequest};
+use inventory_api::{Consistency, InventoryClient, ReserveRequest};
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use reqwest::Method;
@@ -262,11 +262,20 @@ impl<'a> Model<'a> {
         *self.shelf(to) += 1;
     }
 
-    /// Takes the next unit off an order, and returns its location.
-    fn take(&mut self, order: usize) -> String {
+    /// Older orders get their units first.
+    fn first_uncovered(&self, order: usize) -> Option<usize> {
+        self.orders[order].waiting.iter().position(|(location, _)| {
+            let waiting = self.orders[..=order].iter().flat_map(|one| &one.waiting);
+            let here = waiting.filter(|(at, _)| at == location);
+            here.map(|(_, units)| units).sum::<u64>() > self.shelves[location]
+        })
+    }
+
+    /// Takes a unit off the `nth` location of an order, and returns that location.
+    fn take(&mut self, order: usize, nth: usize) -> String {
         let waiting = &mut self.orders[order].waiting;
-        let location = waiting[0].0.clone();
-        waiting[0].1 -= 1;
+        let location = waiting[nth].0.clone();
+        waiting[nth].1 -= 1;
         waiting.retain(|(_, units)| *units > 0);
         location
     }
@@ -275,7 +284,7 @@ impl<'a> Model<'a> {
         let parcel = json!({"carrier": "Post", "lines": [{"sku": self.sku, "quantity": 1}]});
         self.post(&format!("orders/{}/ship", self.orders[order].id), parcel)
             .await;
-        let location = self.take(order);
+        let location = self.take(order, 0);
         *self.shelf(&location) -= 1;
         self.orders[order].returnable += 1;
     }
@@ -290,7 +299,7 @@ impl<'a> Model<'a> {
             ("reason", "Model"),
         ];
         self.dashboard.submit(&page, "cancel", &typed).await;
-        let location = self.take(order);
+        let location = self.take(order, self.first_uncovered(order).unwrap_or(0));
         if !restock && self.shelves[&location] > self.committed(&location) {
             *self.shelf(&location) -= 1;
         }
@@ -470,10 +479,9 @@ async fn staff_choose_the_location_of_a_parcel() {
     model.buy(0, 7).await;
     let path = format!("/orders/{}", model.orders[0].id);
     let page = model.dashboard.page(&path).await;
-    assert!(
-        page.contains(r#""delay_s=30&amp;location=us-1">us-1: 2 × Vase"#),
-        "{page}"
-    );
+    let (_, form) = page.split_once("delay_s=30&amp;location=us-1").unwrap();
+    let (form, _) = form.split_once("</form>").unwrap();
+    assert!(form.contains("value=\"2\""), "{form}");
     let typed = [
         ("_query", "delay_s=0%26location=us-1"),
         ("carrier", "Post"),
@@ -516,4 +524,78 @@ async fn counts_stay_right_while_shoppers_buy_in_all_regions() {
     };
     assert_eq!(bought.iter().sum::<u32>(), 45);
     stores_agree(&running).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn backorders_follow_their_goods_and_the_oldest_is_first() {
+    const SKU: &str = "TRESTLE";
+    let running = Running::shared().await;
+    let model = Model::new(&running).await;
+    running.sell("Handle,Title,Variant SKU,Variant Inventory Qty,Variant Price,Variant Supply\ntrestle,Trestle,TRESTLE,0,20,on_order 6\n").await;
+    let sku = SKU.parse().unwrap();
+    eventually("the backorder limit", async || {
+        let stock = model
+            .inventory
+            .stock(&context(), &sku, Consistency::Linearizable)
+            .await;
+        (stock.ok()??.available() == 6).then_some(())
+    })
+    .await;
+    let mut orders = Vec::new();
+    for _ in 0..3 {
+        let shopper = model.api.register_at(0, "").await;
+        model.api.add_at(0, &shopper, SKU, 2).await;
+        let checkout = model
+            .api
+            .checkout(0, &shopper, &Uuid::new_v4().to_string(), "Berlin")
+            .send()
+            .await;
+        let order: Value = checkout.unwrap().json().await.unwrap();
+        stores_have(&running, &order).await;
+        orders.push(format!("orders/{}", order["id"].as_str().unwrap()));
+    }
+    let places = async |nth: usize| model.get(&format!("{}/places", orders[nth])).await;
+    let count = async |units: u32| {
+        model
+            .post(
+                "stock/count",
+                json!({"sku": SKU, "location": "us-1", "shelf": units}),
+            )
+            .await
+    };
+    model
+        .post(&format!("{}/allocate", orders[1]), json!({}))
+        .await;
+
+    model
+        .post(
+            "stock/receive",
+            json!({"sku": SKU, "location": "us-1", "quantity": 3}),
+        )
+        .await;
+    count(3).await;
+    assert_eq!(places(0).await[0]["backordered"].as_u64().unwrap_or(0), 0);
+    assert_eq!(places(1).await[1]["backordered"], 1);
+    assert_eq!(places(2).await[0]["backordered"], 2);
+
+    count(4).await;
+    let delivery =
+        json!({"sku": SKU, "location": "us-1", "quantity": 2, "expected_on": "2027-01-15"});
+    let delivery = model.post("deliveries", delivery).await;
+    let id = delivery["id"].to_string().replace('"', "");
+    model
+        .dashboard
+        .submit_to(
+            &format!("/deliveries?sku={SKU}"),
+            &format!("/deliveries/{id}/receive"),
+            &[],
+        )
+        .await;
+    for nth in 0..3 {
+        assert_eq!(located(&places(nth).await), [("us-1".to_owned(), 2)]);
+    }
+    for level in count(6).await["locations"].as_array().unwrap() {
+        assert_eq!(level["available"], 0, "{level}");
+    }
+    model.end().await;
 }

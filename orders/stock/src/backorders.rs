@@ -1,0 +1,120 @@
+//! Backorders follow their goods.
+//!
+//! When units arrive, the inventory at once moves their balance to the locations with backorders. The
+//! goods stay where they arrived, so the orders must be committed there.
+
+use inventory_api::{Consistency, Movement, MovementKind, Stock};
+use orders_records::StateStore;
+use storefront_service::background_context;
+use storefront_types::{CommandId, LocationId, MAX_PAGE_LIMIT, OrderId, Sku};
+
+use crate::shelf::{OPTIONAL_READ_TIMEOUT, Shelf, ShelfReader};
+
+fn has_backorders_elsewhere(stock: &Stock, location: &LocationId) -> bool {
+    let mut levels = stock.locations.iter();
+    levels.any(|at| at.missing > 0 && at.location != *location)
+}
+
+fn gain(movements: &[Movement], location: &LocationId) -> u32 {
+    let changes = movements.iter().flat_map(|movement| &movement.changes);
+    let here = changes.filter(|change| change.location == *location);
+    let units: i64 = here.map(|change| change.on_hand.max(0)).sum();
+    u32::try_from(units).unwrap_or(u32::MAX)
+}
+
+/// The orders at a location that get `units` after `earlier` ones have arrived, each with the units that
+/// stay committed there.
+fn served(
+    before: &Shelf,
+    location: &LocationId,
+    mut earlier: u32,
+    mut units: u32,
+) -> Vec<(OrderId, u32)> {
+    let mut orders = Vec::new();
+    for waiting in before
+        .uncovered()
+        .iter()
+        .filter(|one| one.location == *location)
+    {
+        let had = earlier.min(waiting.units);
+        let gets = units.min(waiting.units - had);
+        earlier -= had;
+        units -= gets;
+        if gets > 0 {
+            let all = before.commitments.iter();
+            let own =
+                all.filter(|one| one.order_id == waiting.order_id && one.location == *location);
+            let committed: u32 = own.map(|one| one.units).sum();
+            orders.push((waiting.order_id, committed - had - gets));
+        }
+    }
+    orders
+}
+
+impl ShelfReader {
+    /// The shelf before a receipt at `location`, if other locations have backorders.
+    pub(crate) async fn before_receipt(&self, sku: &Sku, location: &LocationId) -> Option<Shelf> {
+        let context = background_context();
+        let stock = self
+            .inventory
+            .stock(&context, sku, Consistency::Linearizable);
+        let stock = tokio::time::timeout(OPTIONAL_READ_TIMEOUT, stock)
+            .await
+            .ok()?;
+        if !has_backorders_elsewhere(&stock.ok()??, location) {
+            return None;
+        }
+        let read = Box::pin(self.read(std::slice::from_ref(sku))).await;
+        let read = read
+            .inspect_err(|error| tracing::warn!(%error, %sku, "backorders keep their location"));
+        read.ok()?.by_sku.remove(sku)
+    }
+
+    /// Commits the backorders that a receipt or count has served at its `location`.
+    pub(crate) async fn follow_goods(
+        &self,
+        before: &Shelf,
+        command: CommandId,
+        location: &LocationId,
+    ) {
+        if has_backorders_elsewhere(&before.stock, location)
+            && let Err(error) = Box::pin(self.shift_served(before, command, location)).await
+        {
+            tracing::warn!(%error, sku = %before.stock.sku, "backorders keep their location");
+        }
+    }
+
+    async fn shift_served(
+        &self,
+        before: &Shelf,
+        command: CommandId,
+        location: &LocationId,
+    ) -> anyhow::Result<()> {
+        let sku = &before.stock.sku;
+        let context = background_context();
+        let latest =
+            self.inventory
+                .ledger(&context, sku, MAX_PAGE_LIMIT.into(), MAX_PAGE_LIMIT, None);
+        let mut movements = latest.await?.map(|page| page.items).unwrap_or_default();
+        movements.retain(|one| one.version > before.stock.version);
+        // A retry has no new movement.
+        let Some(nth) = movements.iter().position(|one| one.id == command.uuid()) else {
+            return Ok(());
+        };
+        let (earlier, later) = movements.split_at(nth + 1);
+        // The inventory's own moves belong to the same log entry.
+        let caused = later.iter().take_while(|one| {
+            one.at == movements[nth].at
+                && matches!(one.kind, MovementKind::Moved | MovementKind::Adjusted)
+        });
+        let caused = &later[..caused.count()];
+        let states = StateStore::new(self.sql.clone());
+        for level in &before.stock.locations {
+            let from = &level.location;
+            for (order, staying) in served(before, from, gain(earlier, from), gain(caused, from)) {
+                states.shift(order, sku, (from, location), staying).await?;
+            }
+        }
+        Ok(())
+    }
+}
