@@ -4,13 +4,14 @@ mod chunks;
 mod gtin;
 mod prices;
 
-use std::io::Write;
+use std::{io::Write, time::Duration};
 
 use anyhow::Context;
-use catalog_api::{ProductState, feed_id};
+use catalog_api::{ProductState, Supply, feed_id};
 use catalog_products::record::{ProductRecord, VariantRecord};
 pub use chunks::{FeedState, routes};
 pub(crate) use prices::Prices;
+use sqlx::types::time::OffsetDateTime;
 use storefront_types::Money;
 use texts::html::plain;
 use url::Url;
@@ -132,6 +133,10 @@ impl<W: Write> Writer<W> {
                 .get(&variant.sku)
                 .is_some_and(|units| units.available > 0)
         });
+        let units = stock.and_then(|stock| stock.get(&variant.sku));
+        let is_backorder = is_available
+            && variant.supply == Supply::OnOrder
+            && units.is_some_and(|units| units.in_stock == 0);
         let money = |price: Money| format!("{} {}", decimal(price), price.currency());
         // With a former price, Google calls the current one the sale price.
         let full = former.unwrap_or(price);
@@ -145,7 +150,9 @@ impl<W: Write> Writer<W> {
             ("link", link.unwrap_or_default()),
             (
                 "availability",
-                if is_available {
+                if is_backorder {
+                    "backorder"
+                } else if is_available {
                     "in_stock"
                 } else {
                     "out_of_stock"
@@ -155,6 +162,8 @@ impl<W: Write> Writer<W> {
             ("price", money(full)),
             ("condition", "new".to_owned()),
         ];
+        let days = variant.backorder_days.filter(|_| is_backorder);
+        elements.extend(days.map(|days| ("availability_date", ready_at(days))));
         elements.extend(image.map(|image| ("image_link", image)));
         elements.extend(sale.map(|sale| ("sale_price", money(sale))));
         elements.extend(product.vendor.clone().map(|brand| ("brand", brand)));
@@ -210,6 +219,13 @@ impl<W: Write> ProductWriter for Writer<W> {
         writeln!(self.out, "</channel></rss>")?;
         Ok(self.out.flush()?)
     }
+}
+
+/// Rounds working days up to whole weeks, so that the date holds on any weekday.
+fn ready_at(working_days: u32) -> String {
+    const WEEK: Duration = Duration::from_secs(7 * 24 * 60 * 60);
+    let ready = OffsetDateTime::now_utc() + WEEK * working_days.div_ceil(5);
+    format!("{}T23:59Z", ready.date())
 }
 
 #[cfg(test)]

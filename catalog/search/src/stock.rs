@@ -3,7 +3,7 @@
 //! A bitmap marks the products with units, so a sale changes no document of the search index.
 
 use std::{
-    collections::HashMap,
+    collections::{HashMap, HashSet},
     sync::{
         Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard,
         atomic::{
@@ -24,6 +24,8 @@ use crate::documents::{Columns, Snapshot};
 struct Units {
     /// By the key of the SKU. A number takes a quarter of the memory of the text.
     by_sku: HashMap<u64, u32>,
+    /// The keys of the SKUs that are for sale without stock.
+    made_later: HashSet<u64>,
     /// Time for which the units are known. `None` until the inventory has sent all of them.
     as_of: Option<OffsetDateTime>,
 }
@@ -127,9 +129,16 @@ impl Stock {
     }
 
     /// Stores the units of a SKU. Returns whether it sold out or came back.
-    pub(crate) fn set(&self, sku: &Sku, units: u64) -> bool {
+    pub(crate) fn set(&self, sku: &Sku, units: u64, is_in_stock: bool) -> bool {
         let units = u32::try_from(units).unwrap_or(u32::MAX);
-        let before = self.write().by_sku.insert(key(sku.as_str()), units);
+        let sku = key(sku.as_str());
+        let mut known = self.write();
+        if units > 0 && !is_in_stock {
+            known.made_later.insert(sku);
+        } else {
+            known.made_later.remove(&sku);
+        }
+        let before = known.by_sku.insert(sku, units);
         (before.unwrap_or_default() > 0) != (units > 0)
     }
 
@@ -151,7 +160,7 @@ impl Stock {
             .unwrap_or_default();
         units.as_of.map(|as_of| VariantStock {
             available: available.into(),
-            made_later: false,
+            made_later: units.made_later.contains(&key(sku.as_str())),
             as_of,
         })
     }

@@ -44,7 +44,8 @@ async fn stock(catalog: &Catalog, client: &InventoryClient, job: &Job) -> anyhow
         let page = client.stock_page(&context, PAGE, cursor.as_deref()).await?;
         token.get_or_insert(page.changes_token);
         for stock in &page.items {
-            touched.extend(set(catalog, &stock.sku, stock.available()));
+            let is_in_stock = stock.on_hand() > stock.reserved();
+            touched.extend(set(catalog, &stock.sku, stock.available(), is_in_stock));
         }
         cursor = page.next_cursor;
         if cursor.is_none() {
@@ -60,7 +61,7 @@ async fn stock(catalog: &Catalog, client: &InventoryClient, job: &Job) -> anyhow
             change = stream.next() => {
                 alive = Instant::now();
                 match change {
-                    Some(Ok(StockChange::Stock { sku, available, .. })) => touched.extend(set(catalog, &sku, available)),
+                    Some(Ok(StockChange::Stock { sku, available, on_hand, reserved, .. })) => touched.extend(set(catalog, &sku, available, on_hand > reserved)),
                     // The node does not know yet how old its stock is.
                     Some(Ok(StockChange::Heartbeat { as_of: None, .. })) => {}
                     Some(Ok(StockChange::Heartbeat { as_of: Some(as_of), .. })) => {
@@ -91,8 +92,8 @@ async fn stock(catalog: &Catalog, client: &InventoryClient, job: &Job) -> anyhow
 }
 
 /// Stores the units of a SKU. Returns its products if it sold out or came back.
-fn set(catalog: &Catalog, sku: &Sku, units: u64) -> Vec<ProductId> {
-    let changed = catalog.stock.set(sku, units);
+fn set(catalog: &Catalog, sku: &Sku, units: u64, is_in_stock: bool) -> Vec<ProductId> {
+    let changed = catalog.stock.set(sku, units, is_in_stock);
     let Some(snapshot) = catalog.index.get().filter(|_| changed) else {
         return Vec::new();
     };

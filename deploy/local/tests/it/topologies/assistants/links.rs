@@ -101,6 +101,14 @@ async fn google_reads_the_feed_at_a_secret_address() {
         assert!(items[0].contains(availability), "{}", items[0]);
     }
     ids_name_their_goods(&market, &feed.html).await;
+    let file = "Handle,Title,Variant SKU,Variant Inventory Qty,Variant Price,Variant Supply,Variant Backorder Days\nlectern,Lectern,LECTERN,0,20,on_order 5,10\n";
+    market.running.sell(file).await;
+    eventually("the backorder in the feed", async || {
+        let feed = google.get(address).await.html;
+        let item = feed.lines().find(|item| item.contains(">LECTERN<"))?;
+        (item.contains(">backorder<") && item.contains("<g:availability_date>")).then_some(())
+    })
+    .await;
     assert_eq!(google.get("/feeds/0123/google.xml").await.status, 404);
 
     Market::set(&market.running, &json!({"has_feed": false})).await;
