@@ -2,6 +2,7 @@
 order-placed-subject = Wir haben Ihre Bestellung { $number } erhalten
 order-placed-lead = Vielen Dank für Ihre Bestellung. Wir schreiben Ihnen wieder, sobald wir sie verschicken.
 order-placed-pick-up = Vielen Dank für Ihre Bestellung. Wir schreiben Ihnen wieder, sobald sie bereitliegt.
+order-placed-no-shipping = Vielen Dank für Ihre Bestellung. Es ist kein Versand nötig.
 order-unpaid = Es kam rechtzeitig kein Geld, deshalb bereiten wir diese Artikel nicht vor. Falls Sie bezahlt haben, schreiben Sie uns bitte.
 order-ready-subject = Ihre Bestellung { $number } liegt bereit
 order-ready-lead = Sie können sie hier abholen:

@@ -2,6 +2,7 @@
 order-placed-subject = We have your order { $number }
 order-placed-lead = Thank you for your order. We will write again when it ships.
 order-placed-pick-up = Thank you for your order. We will write again when it is ready.
+order-placed-no-shipping = Thank you for your order. Nothing needs shipping.
 order-unpaid = No money came in time, so we will not prepare these items. If you have paid, please write to us.
 order-ready-subject = Your order { $number } is ready
 order-ready-lead = You can pick it up here:

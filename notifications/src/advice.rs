@@ -1,6 +1,8 @@
 //! What a message says about the payment and the pick-up of an order.
 
-use orders_api::{Order, OrderDetail, OrderPart, OrderPayment, PickUpPlace, TIME_LIMIT};
+use orders_api::{
+    NO_SHIPPING, Order, OrderDetail, OrderPart, OrderPayment, PickUpPlace, TIME_LIMIT,
+};
 use storefront_types::Sku;
 use texts::zone::Zone;
 
@@ -11,6 +13,7 @@ use crate::{kind::Kind, texts::Texts};
 pub(crate) struct Advice {
     pub(crate) payment: Option<OrderPayment>,
     pub(crate) place: Option<PickUpPlace>,
+    pub(crate) has_no_shipping: bool,
     /// The shop cancelled the order, because no money came in time.
     pub(crate) is_unpaid: bool,
     /// Where the shopper sends goods back, in lines. Empty if the merchant has not entered it.
@@ -52,11 +55,25 @@ fn address(place: &PickUpPlace) -> String {
     format!("{}\n{}", lines.join("\n"), place.hours)
 }
 
+fn has_no_shipping(order: &Order) -> bool {
+    order.cost.parts.is_empty() && order.cost.shipping_method == NO_SHIPPING
+}
+
+/// Digital goods are not handed over: they reach the shopper in the message about their delivery.
+pub(crate) fn is_handed_over(order: &Order) -> bool {
+    let has_digital = order
+        .parcels
+        .iter()
+        .any(|parcel| parcel.carrier == NO_SHIPPING);
+    order.pick_up.is_some() || (has_no_shipping(order) && !has_digital)
+}
+
 impl Advice {
     pub(crate) fn of(detail: &OrderDetail, return_address: &str) -> Self {
         Self {
             payment: detail.order.payment.clone(),
             place: detail.order.pick_up.clone().map(|pick_up| pick_up.place),
+            has_no_shipping: has_no_shipping(&detail.order),
             is_unpaid: detail.history.iter().any(|entry| entry.by == TIME_LIMIT),
             return_address: return_address.to_owned(),
             parts: Vec::new(),
@@ -85,6 +102,7 @@ impl Advice {
     pub(crate) fn lead(&self, kind: Kind) -> String {
         match kind {
             Kind::Placed if self.place.is_some() => "order-placed-pick-up".to_owned(),
+            Kind::Placed if self.has_no_shipping => "order-placed-no-shipping".to_owned(),
             Kind::Cancelled if self.is_unpaid => "order-unpaid".to_owned(),
             kind => format!("{}-lead", kind.as_str()),
         }

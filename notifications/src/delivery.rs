@@ -9,6 +9,7 @@ use serde::Deserialize;
 use storefront_types::Money;
 
 use crate::{
+    advice::is_handed_over,
     alert::ProductData,
     bank_account::NEW_IBAN,
     batch::Batch,
@@ -166,8 +167,8 @@ impl Delivery {
         else {
             return Ok("no-order");
         };
-        // Who picks up an order knows that it has arrived.
-        if kind == Some(Kind::Delivered) && detail.order.pick_up.is_some() {
+        // Who picks up an order knows that it has arrived, and without shipping nothing arrives.
+        if kind == Some(Kind::Delivered) && is_handed_over(&detail.order) {
             return Ok("picked-up");
         }
         // Colleagues choose the language of what they write.

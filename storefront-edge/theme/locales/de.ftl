@@ -474,6 +474,7 @@ order-is-allocated = Wir bereiten Ihre Bestellung vor
 order-is-partly_shipped = Ein Teil Ihrer Bestellung ist unterwegs
 order-is-shipped = Ihre Bestellung ist unterwegs
 order-is-delivered = Ihre Bestellung ist angekommen
+order-complete = Ihre Bestellung ist abgeschlossen
 order-is-cancelled = Diese Bestellung wurde storniert
 order-is-partly_returned = Sie haben einen Teil dieser Bestellung zurückgeschickt
 order-is-returned = Sie haben diese Bestellung zurückgeschickt

@@ -485,6 +485,7 @@ order-is-allocated = We are preparing your order
 order-is-partly_shipped = Part of your order is on its way
 order-is-shipped = Your order is on its way
 order-is-delivered = Your order has arrived
+order-complete = Your order is complete
 order-is-cancelled = This order was canceled
 order-is-partly_returned = You returned part of this order
 order-is-returned = You returned this order

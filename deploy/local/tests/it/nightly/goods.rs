@@ -153,7 +153,7 @@ async fn shoppers_buy_each_kind_of_goods_and_pay_in_each_way() {
     for (handle, way, told) in [
         ("download", "online", "guide.json"),
         ("licence-key", "online", "AAAA-1111"),
-        ("gift-card", "online", "Your order has arrived"),
+        ("gift-card", "online", "Your order is complete"),
         ("on-order", "bank_transfer", "IBAN DE02 1203"),
         ("calm-1", "invoice", "Within 14 days"),
         ("calm-1", "cash_on_delivery", "$11.88"),

@@ -61,6 +61,7 @@ async fn backordered_units_are_named_from_the_cart_to_the_picking_list() {
     ];
     let page = browser.post("/checkout/update", &typed).await.2;
     assert!(page.contains(NOTE), "{page}");
+    assert!(!page.contains("<small>With you in"), "{page}");
     let priced =
         ["cart_id", "quote_id", "quoted_method", "seen"].map(|name| (name, field(&page, name)));
     let (status, order, page) = browser
@@ -74,7 +75,11 @@ async fn backordered_units_are_named_from_the_cart_to_the_picking_list() {
 
     let dashboard = Dashboard::open(&running).await;
     let order = order.split('?').next().unwrap();
-    assert!(dashboard.page(order).await.contains(NOTE));
+    let page = dashboard.page(order).await;
+    let (_, form) = page.split_once("id=\"ship-title\"").unwrap();
+    let (form, _) = form.split_once("</form>").unwrap();
+    assert!(form.contains(NOTE), "{form}");
+    assert!(form.contains("value=\"1\""), "{form}");
     receive(&running, "STOOL", 2).await;
     assert!(!dashboard.page(order).await.contains(NOTE));
     stores_agree(&running).await;
@@ -216,7 +221,14 @@ async fn a_course_needs_no_shipping_and_keeps_its_limit() {
     let page = buy(&checkouts[1]).await.2;
     assert!(page.contains("Course is sold out."), "{page}");
 
-    message(&running, &contact, "our order").await;
+    let mail = message(&running, &contact, "our order").await;
+    assert!(
+        mail["text"]
+            .as_str()
+            .unwrap()
+            .contains("Nothing needs shipping"),
+        "{mail}"
+    );
     let order = order.split('?').next().unwrap();
     let dashboard = Dashboard::open(&running).await;
     dashboard.submit(order, "hand-over", &[]).await;
@@ -228,5 +240,7 @@ async fn a_course_needs_no_shipping_and_keeps_its_limit() {
     )
     .await;
     assert_eq!(detail["order"]["status"], "delivered", "{detail}");
+    let page = checkouts[0].0.get(order).await;
+    assert!(page.contains("Your order is complete"), "{page}");
     stores_agree(&running).await;
 }
