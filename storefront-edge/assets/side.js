@@ -1,4 +1,4 @@
-// Keeps the shopper on the page after "Add to cart", with the cart at the side, and after "Remember it". Without this script, another page follows.
+// Keeps the shopper on the page after "Add to cart", with the cart at the side, and after "Add to wish list". Without this script, another page follows.
 (() => {
   const { base } = document.documentElement.dataset;
   const side = document.createElement("dialog");

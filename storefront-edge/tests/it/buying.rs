@@ -298,8 +298,8 @@ async fn the_cart_says_which_goods_need_a_consent() {
 async fn an_amount_that_no_card_can_pay_is_named() {
     let browser = Browser::start(&[]).await;
     for (reason, words) in [
-        ("amount_too_small", "too small for a payment by card"),
-        ("amount_too_large", "too large for one payment by card"),
+        ("amount_too_small", "too small for a card payment"),
+        ("amount_too_large", "too large for one card payment"),
         ("insufficient_funds", "Your payment was declined"),
     ] {
         browser.will_say(402, "payment-declined", &json!({"reason": reason}));

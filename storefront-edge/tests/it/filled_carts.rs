@@ -69,7 +69,7 @@ async fn the_address_of_a_form_leads_back_to_its_page() {
 async fn no_form_of_the_cart_is_beyond_understanding() {
     let browser = Browser::start(&[]).await;
     for (form, words) in [
-        ("quantity=1", "choose on the page of the product"),
+        ("quantity=1", "choose your options on the product page"),
         ("sku=LAMP-S&quantity=", "a quantity from 1"),
         ("sku=LAMP-S&quantity=-1", "a quantity from 1"),
         ("sku=LAMP-S&quantity=99999999999", "a quantity from 1"),
@@ -126,8 +126,5 @@ async fn everybody_finds_an_order_by_its_number_and_where_it_goes() {
         browser.last(),
         json!({"number": "7K2M9-4XQ0D", "postal_code": "Central"})
     );
-    assert!(
-        page.contains("T-77") && page.contains("On its way"),
-        "{page}"
-    );
+    assert!(page.contains("T-77") && page.contains("Shipped"), "{page}");
 }

@@ -73,7 +73,7 @@ async fn goods_that_are_made_after_the_sale_are_ordinary_while_some_are_in_stock
     *shop.catalog.supply.lock().unwrap() = "on_order";
     shop.until_available(100).await;
     let page = shop.text("/products/lamp").await;
-    assert!(page.contains("Made for you after your order"), "{page}");
+    assert!(page.contains("Made to order"), "{page}");
     assert!(!page.contains("In stock</b>"), "{page}");
     inventory.receive("LAMP-S", 2).await;
     shop.until_available(102).await;

@@ -83,7 +83,7 @@ async fn the_form_for_the_newsletter_says_what_to_do() {
     let (status, page) = enter("same-origin").await;
     assert_eq!(status, 200);
     assert!(
-        page.contains("we have sent an e-mail to ada@example.org"),
+        page.contains("we have sent an email to ada@example.org"),
         "{page}"
     );
     let asked = notifications.asked("/v1/newsletter");
@@ -97,7 +97,7 @@ async fn the_form_for_the_newsletter_says_what_to_do() {
     let (status, page) = enter("same-origin").await;
     assert_eq!(status, 400);
     assert!(page.contains("value=\"ada@example.org\""), "{page}");
-    assert!(page.contains("Please enter an e-mail address"), "{page}");
+    assert!(page.contains("Please enter an email address"), "{page}");
     notifications.say(
         429,
         r#"{"type": "about:blank", "title": "", "status": 429}"#,

@@ -119,7 +119,7 @@ async fn every_page_has_its_address_in_each_language() {
     };
     assert!(
         from("none").await.contains("Hier ist nichts")
-            && from("same-origin").await.contains("There is nothing here")
+            && from("same-origin").await.contains("Page not found")
     );
     assert!(
         shop.text("/robots.txt")

@@ -101,14 +101,14 @@ async fn links_of_a_list_keep_the_words_and_the_order_and_begin_at_the_first_pag
     assert!(
         page.contains("“salt &amp; C++”")
             && page.contains("Sort: Name")
-            && page.contains("Best match")
+            && page.contains("Relevance")
     );
     let all = shop.text("/products").await;
     assert!(
-        !all.contains("Best match"),
+        !all.contains("Relevance"),
         "without words nothing matches better"
     );
-    assert!(all.contains("Sort: Popular first"), "the catalog's order");
+    assert!(all.contains("Sort: Best selling"), "the catalog's order");
     no_link_is_dead(&shop, &page).await;
 }
 
@@ -179,7 +179,7 @@ async fn browsers_get_a_page_about_an_error_and_programs_a_problem_document() {
     };
     let (status, kind, _, page) = ask("/nothing/here", BROWSER).await;
     assert!(
-        status == 404 && kind.starts_with("text/html") && page.contains("There is nothing here"),
+        status == 404 && kind.starts_with("text/html") && page.contains("Page not found"),
         "{status} {kind}: {page}"
     );
     for (path, accept) in [("/nothing/here", "*/*"), ("/v1/nothing", BROWSER)] {
@@ -252,7 +252,7 @@ async fn an_order_says_where_it_stands_and_can_be_canceled_while_that_is_possibl
     let placed = shop.text(&format!("{ID}0")).await;
     assert!(
         placed.contains("Thank you, Ann")
-            && placed.contains("Cancel this order")
+            && placed.contains("Cancel order")
             && placed.contains("Norway"),
         "{placed}"
     );
@@ -279,14 +279,14 @@ async fn an_order_says_where_it_stands_and_can_be_canceled_while_that_is_possibl
         "{canceled}"
     );
     assert!(
-        !canceled.contains("Thank you") && !canceled.contains("Cancel this order"),
+        !canceled.contains("Thank you") && !canceled.contains("Cancel order"),
         "{canceled}"
     );
     let shipped = shop.text(&format!("{ID}2")).await;
     assert!(
         shipped.contains("is on its way")
             && shipped.contains("T-77")
-            && !shipped.contains("Cancel this order"),
+            && !shipped.contains("Cancel order"),
         "{shipped}"
     );
     let cancel = async |nth: u8| {

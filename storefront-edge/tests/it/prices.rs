@@ -18,7 +18,7 @@ async fn the_total_follows_the_address_and_the_shopper_buys_at_that_price() {
     let browser = Browser::start(&[]).await;
     // The edge cannot know the price before the shopper chooses a country.
     let page = browser.get("/checkout", "").await.text().await.unwrap();
-    has(&page, &["Show the total", "Before delivery", "$40.00"]);
+    has(&page, &["Calculate total", "Subtotal", "$40.00"]);
     assert!(!page.contains("Buy now"), "{page}");
 
     let updated = browser
@@ -81,7 +81,7 @@ async fn nobody_buys_at_a_price_that_the_page_did_not_show() {
         &page,
         &[
             "The price has changed",
-            "Delivery now costs $12.95, not $5.00",
+            "Shipping now costs $12.95, not $5.00",
             "Buy now for $50.95",
             "value=\"Street 1\"",
         ],
@@ -107,7 +107,7 @@ async fn nobody_buys_at_a_price_that_the_page_did_not_show() {
         ],
     );
     has(&page, &["value=\"Street 1\"", "value=\"0150\""]);
-    assert!(!page.contains("Delivery now costs"), "{page}");
+    assert!(!page.contains("Shipping now costs"), "{page}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -123,9 +123,9 @@ async fn an_address_without_delivery_keeps_the_form() {
     has(
         &page,
         &[
-            "We cannot deliver your cart to this address",
+            "We cannot ship your cart to this address",
             "value=\"Street 1\"",
-            "Show the total",
+            "Calculate total",
         ],
     );
     assert!(!page.contains("Buy now for"), "{page}");
@@ -137,7 +137,7 @@ async fn a_refused_code_stays_in_its_field_with_the_reason() {
     for (reason, words) in [
         (
             json!({"kind": "subtotal_too_low", "missing": 1200}),
-            "Add products for $12.00 more to use this code",
+            "Spend $12.00 more to use this code",
         ),
         (
             json!({"kind": "quantity_too_low", "missing": 1}),
@@ -147,7 +147,10 @@ async fn a_refused_code_stays_in_its_field_with_the_reason() {
             json!({"kind": "customer_limit"}),
             "only for customers with an account",
         ),
-        (json!({"kind": "unknown_code"}), "We do not know this code"),
+        (
+            json!({"kind": "unknown_code"}),
+            "We could not find this code",
+        ),
         (
             json!({"kind": "not_combined", "would_save": 1, "with": ["x"]}),
             "cannot be combined",

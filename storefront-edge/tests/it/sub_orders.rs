@@ -160,8 +160,5 @@ async fn the_shopper_chooses_the_delivery_of_each_seller() {
         Some("country=AQ&method.oilmill=oilmill_post"),
     )
     .await;
-    has(
-        &html,
-        &["Oil &lt;Mill&gt; does not deliver to this address."],
-    );
+    has(&html, &["Oil &lt;Mill&gt; does not ship to this address."]);
 }

@@ -221,7 +221,7 @@ async fn a_guest_enters_the_postcode_and_the_address_of_the_page_reveals_nothing
     let other = Browser::new(&shop);
     let page = other.open(&track()).await;
     assert_eq!(page.status, 404);
-    assert!(page.text.contains("open the link in our e-mail again"));
+    assert!(page.text.contains("open the link in our email again"));
     assert_eq!(other.open(&invoice).await.status, 404);
 }
 

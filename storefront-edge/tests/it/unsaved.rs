@@ -86,8 +86,11 @@ async fn a_full_list_says_so_instead_of_thanking() {
     let form = "sku=LAMP&handle=lamp&email=ann%40example.org";
     let page = post(&edge, "/stock-alerts", form).await;
     let page = page.text().await.unwrap();
-    assert!(page.contains("already waits for 100 products"), "{page}");
-    assert!(!page.contains("We will write"), "{page}");
+    assert!(
+        page.contains("already has alerts for 100 products"),
+        "{page}"
+    );
+    assert!(!page.contains("We will notify"), "{page}");
 
     let wishes: Vec<String> = (1..=50).map(|nth| format!("{nth:032}")).collect();
     let wish = edge.http.post(format!("{}/wish-list", edge.base));

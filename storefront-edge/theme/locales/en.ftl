@@ -17,9 +17,9 @@ items = items
 suggestions = Suggestions
 all-goods = All products
 footer-shop = Shop
-footer-new = New products
+footer-new = New arrivals
 footer-help = Help
-footer-orders = Where is my order?
+footer-orders = Track your order
 footer-cart = Your cart
 footer-about = About us
 footer-language = Language
@@ -39,20 +39,20 @@ play-at = Play “{ $title }” at { $site }
 
 # Newsletter
 newsletter = Newsletter
-newsletter-email = Your e-mail address
+newsletter-email = Your email address
 newsletter-send = Subscribe
-newsletter-terms = We send you an e-mail first, and write again only if you confirm it. You can stop the newsletter at any time.
-newsletter-sent = Please open your mailbox: we have sent an e-mail to { $email }. You get the newsletter as soon as you confirm it there.
-newsletter-late = Nothing there after a few minutes? Look into the folder for spam. An address that has the newsletter already gets no e-mail.
-see-new = See what is new
-see-all = See all { $count }
-see-more = See more
+newsletter-terms = We will email you a link to confirm your subscription. You can unsubscribe at any time.
+newsletter-sent = Check your inbox: we have sent an email to { $email }. Open its link to confirm your subscription.
+newsletter-late = No email after a few minutes? Check your spam folder. If you are already subscribed, we do not send one.
+see-new = Shop new arrivals
+see-all = View all { $count }
+see-more = View more
 
 # Lists
 you-are-here = You are here
 all = All
 quoted = “{ $text }”
-price-and-stock = Price and stock
+price-and-stock = Price and availability
 price-from = From
 price-to = To
 from-price = From { $price }
@@ -61,15 +61,15 @@ wrong-price = Please enter prices such as 25 or 25.50.
 show-goods = Show products
 filter-and-sort = Filter and sort
 clear-filters = Clear all
-first-page = Back to the first products
+first-page = Back to first page
 sort-by = Sort: { $order }
-sort-relevance = Best match
-sort-popular = Popular first
+sort-relevance = Relevance
+sort-popular = Best selling
 sort-newest = Newest
-sort-price_asc = Price, lowest first
-sort-price_desc = Price, highest first
+sort-price_asc = Price, low to high
+sort-price_desc = Price, high to low
 sort-title = Name
-sort-rating = Best rating
+sort-rating = Top rated
 brand = Brand
 rating = Rating
 stars-and-more = { $stars } stars or more
@@ -79,11 +79,11 @@ goods-found =
         [one] 1 product
        *[other] { $count } products
     }
-remove-filter = Remove the filter
+remove-filter = Remove filter
 show-more = Show more
 did-you-mean = Did you mean
-found-similar = We found nothing with exactly these words. These products are similar.
-found-in-descriptions = These products have your words only in their description.
+found-similar = No exact matches. These products are similar.
+found-in-descriptions = These products match your search only in their description.
 only-in-stock = In stock
 nothing-found = No products match. Try fewer words, or browse all products.
 see-everything = Browse all products
@@ -94,7 +94,7 @@ catalog-unavailable = Our catalog is temporarily unavailable. This page shows it
 
 # Products. The page's script replaces "#" by the current number or time.
 product-description = { $title }, { $price }. { $text }
-pictures = Pictures
+pictures = Images
 enlarge = { $picture }. Enlarge
 close = Close
 stars = { $average } of 5 stars, { $count ->
@@ -108,12 +108,12 @@ stars-given = { $stars ->
 lowest-price = Lowest price in the 30 days before: { $price }
 unit-price = { $price } per { $unit }
 sold-by = Sold by { $seller }
-bought-together = Often bought together
+bought-together = Frequently bought together
 similar-goods = Similar products
 recently-viewed = Recently viewed
 reviews = Reviews
 all-reviews = All reviews
-no-reviews = Nobody has reviewed this product yet.
+no-reviews = No reviews yet.
 reviews-of = Reviews of { $title }
 write-review = Write a review
 helpful = Helpful ({ $count })
@@ -123,19 +123,19 @@ vote-not-counted = We did not count this, because the review is your own or is n
 review-of = Your review of { $title }
 your-rating = Your rating
 wrong-stars = Please choose 1 to 5 stars.
-review-title = Headline (optional)
+review-title = Title (optional)
 review-text = What should others know? (optional)
 wrong-review-text = Please enter at most 5,000 characters.
-review-author = Your name, as others see it
+review-author = Display name
 wrong-review-author = Please enter a name with at most 80 characters.
-send-review = Publish the review
+send-review = Submit review
 review-published = Thank you. Your review is published. You can change it here.
 review-pending = Thank you. We check your review before we publish it.
 review-rejected = We have not published this review, because it breaks our rules. You can change it here.
-verified-purchase = Bought here
-picture-of-review = Picture by { $author }
-reply-of-seller = Answer of the seller:
-reply-of-shop = Answer of the shop:
+verified-purchase = Verified purchase
+picture-of-review = Photo by { $author }
+reply-of-seller = Seller’s reply:
+reply-of-shop = Our reply:
 made-by = by { $maker }
 stock-left = { $count } left
 stock-unknown = Stock is unknown right now
@@ -148,57 +148,57 @@ choose-option = { $option ->
    *[other] Please choose: { $option }
 }
 choice-sold-out = { $choice } is sold out here. Please choose another one.
-choice-not-made = We do not make { $choice } here. Please choose another one.
+choice-not-made = { $choice } is unavailable in this combination. Please choose another one.
 quantity = Quantity
 add-to-cart = Add to cart
-add-wish = Remember it
-delivery-days = With you in { $from } to { $to } working days
-delivery-is-free = Free delivery ({ $country })
-delivery-costs = Delivery costs { $price } ({ $country })
-delivery-free-from = Delivery costs { $price }, and is free from { $from } ({ $country })
+add-wish = Add to wish list
+delivery-days = Arrives in { $from } to { $to } business days
+delivery-is-free = Free shipping ({ $country })
+delivery-costs = Shipping costs { $price } ({ $country })
+delivery-free-from = Shipping costs { $price }, and is free from { $from } ({ $country })
 price-with-tax = Including VAT,
 price-without-tax = Plus tax,
-price-delivery = plus delivery
-price-no-delivery = no delivery costs
+price-delivery = shipping calculated at checkout
+price-no-delivery = no shipping costs
 no-withdrawal = You cannot withdraw from the purchase of this product.
 
 # What delivery costs
 delivery-show = Show
 delivery-free = Free from { $from }
-delivery-heavy = Heavy goods can cost more. The checkout shows the exact price before you buy.
-delivery-nowhere = We do not deliver to this country yet: { $country }.
+delivery-heavy = Heavy items can cost more. The exact shipping cost is calculated at checkout.
+delivery-nowhere = We do not ship to this country yet: { $country }.
 
 # Wish list, and the page for a lost connection
 wish-list = Wish list
-no-wishes = Your wish list is empty. Press “Remember it” on a product’s page.
+no-wishes = Your wish list is empty. Select “Add to wish list” on a product page.
 wish-list-full = Your wish list is full, so we did not add the product. Please remove another one first. With an account, the list is longer.
 offline = No connection
 offline-help = We cannot load this page, because your device is offline. Your cart is saved. Please try again when you have a connection.
 
 # Sign-in and the account
 sign-in = Sign in
-sign-in-why = You need no password. We send you a code. If you are new here, the code opens an account.
-sign-in-later = We cannot sign you in right now. Please wait a few seconds and try again. You can also buy without an account.
+sign-in-why = No password needed: we will send you a code. If you are new here, this creates your account.
+sign-in-later = We cannot sign you in right now. Please wait a few seconds and try again. You can also check out as a guest.
 sign-in-too-late = The sign-in took too long, or it began in another browser. Please start the sign-in again.
 send-code = Send me a code
 sign-in-with = Sign in with { $provider }
 use-passkey = Use a passkey
 passkey-failed = This passkey did not work. Please try again, or get a code.
-without-account = Without an account
-without-account-why = You can buy without signing in. This browser lists the orders that you made with it.
-orders-here = Show these orders
+without-account = Guest orders
+without-account-why = You can check out as a guest. Orders that you placed in this browser are listed here.
+orders-here = View guest orders
 enter-code = Enter your code
-code-sent = We sent six digits to { $contact }.
-long-code-sent = Our newest message to { $contact } has a code with twelve digits. It works for an hour.
-no-sms-there = We send no SMS to this number. Please check it, or use your e-mail address.
-number-unused = This phone number was not used for a long time, so it may have a new owner. Please enter the postcode of an earlier order.
+code-sent = We sent a 6-digit code to { $contact }.
+long-code-sent = Our latest message to { $contact } has a 12-digit code. It is valid for an hour.
+no-sms-there = We cannot send text messages to this number. Please check it, or use your email address.
+number-unused = This phone number was not used for a long time, so it may have a new owner. Please enter the postal code of an earlier order.
 as-new-customer = I am a new customer
-change-contact = Change the address
+change-contact = Change email or phone
 new-code = Send a new code
 sign-in-code = Code
 code-is-wrong = This code does not match. Please check it, or get a new one.
 too-many-codes = You have requested many codes. Please use the last one, or wait an hour.
-email-needed = This phone number alone does not open your account. Please sign in with your e-mail address.
+email-needed = This phone number alone does not open your account. Please sign in with your email address.
 
 hello = Hello, { $name }
 your-account = Your account
@@ -207,12 +207,12 @@ all-orders = All orders
 orders-later = We cannot show your orders right now. Please reload this page in a few seconds.
 your-name = Your name
 save = Save
-ways-to-sign-in = Ways to sign in
-add-way = Add this address
-remove-way-why = If you remove an address, we send it a message, and sign you out on your other devices.
-address-taken = This address opens another account. Please sign in with it, and remove it there first.
-too-many-addresses = Your account has ten addresses and phone numbers. Please remove one first.
-passkey-of = Passkey of { $device }, { $date }
+ways-to-sign-in = Sign-in methods
+add-way = Add email or phone
+remove-way-why = If you remove an email or phone number, we notify it and sign you out on your other devices.
+address-taken = This email or phone number belongs to another account. Please sign in with it, and remove it there first.
+too-many-addresses = Your account has ten email addresses and phone numbers. Please remove one first.
+passkey-of = Passkey for { $device }, { $date }
 add-passkey = Add a passkey
 passkey-not-added = The passkey was not added. Please try again.
 devices = Signed-in devices
@@ -222,26 +222,26 @@ your-data = Your data
 download-data = Download your data
 delete-why = This deletes your name, addresses and devices. We keep orders and invoices as long as tax law requires.
 delete-sure = Yes, delete my account
-delete-account = Delete the account
+delete-account = Delete account
 
 your-addresses = Your addresses
 new-address = New address
-first-address = The checkout begins with this address.
+first-address = Default address
 no-addresses = You have no addresses yet.
 addresses-full = We have not saved this address, because your account has no room for another one. Please remove one in a new tab, and then save again.
 
 # Sold-out products
-alert-question = Sold out? We can write to you
+alert-question = Sold out? Get notified when it is back
 alert-title = Back in stock
-alert-email = We write once, when it is back
-alert-send = Tell me
-alert-noted = We will write to { $email } once, when it is back in stock.
-alert-full = { $email } already waits for 100 products. Open a message about one of them to stop these messages, or use another address.
-wrong-email = Please enter an e-mail address such as ada@example.com.
-back-to-product = Back to the product
+alert-email = Email for a one-time notification
+alert-send = Notify me
+alert-noted = We will notify { $email } once, when it is back in stock.
+alert-full = { $email } already has alerts for 100 products. Open a message about one of them to stop these messages, or use another address.
+wrong-email = Please enter an email address such as ada@example.com.
+back-to-product = Back to product
 
 # Cart and checkout
-goes-with-cart = Goes well with it
+goes-with-cart = You may also like
 cart-empty = Your cart is empty
 cart-lines = Items in your cart
 cart-short = There is not enough stock, so we did not place your order. Please change the quantity or remove the product.
@@ -265,17 +265,17 @@ cart-other-currency = We could not add { $title }, because it has no price in th
 cart-not-in = { $title } is no longer in your cart.
 cart-unconfirmed = { $title }: part of our shop did not confirm your change. Please check your cart, and try again if it is not right.
 cart-wrong-quantity = { $title }: please enter a quantity from 1 to 10,000.
-cart-choose-first = Please choose on the page of the product what you want, and add it again.
-see-cart = See the cart
+cart-choose-first = Please choose your options on the product page, and add it again.
+see-cart = View cart
 cart-mixed-currencies = Your cart has prices in more than one currency. Please place a separate order for each currency.
 price-each = { $price } each
 one-less = Remove one { $title }
 one-more = Add one { $title }
 remove = Remove
-take-fewer = Take { $count } instead
+take-fewer = Change quantity to { $count }
 total = Total
-before-delivery = Before delivery
-total-later = The checkout shows delivery and tax before you buy.
+before-delivery = Subtotal
+total-later = Taxes and shipping calculated at checkout.
 check-out = Check out
 
 # Discounts and gift cards. `count` and `price` say what the cart still needs for a code.
@@ -284,7 +284,7 @@ apply = Apply
 discount = Discount
 gift-card = Gift card
 code-entered = Code { $code }
-code-unknown = We do not know this code. Please check it and try again.
+code-unknown = We could not find this code. Please check it and try again.
 code-used-up = This code has already been used.
 code-not-started = This code is not valid yet.
 code-ended = This code has expired.
@@ -299,61 +299,61 @@ code-more-units =
         [one] Add one more product to use this code.
        *[other] Add { $count } more products to use this code.
     }
-code-more-goods = Add products for { $price } more to use this code.
-code-other-goods = This code is not for the products in your cart.
+code-more-goods = Spend { $price } more to use this code.
+code-other-goods = This code does not apply to the products in your cart.
 code-not-combined = You already have a better discount, and this code cannot be combined with it.
 code-adds-nothing = Your other discounts already save at least as much on these products.
 code-refused = This code does not lower the price of your cart.
 code-invalid = Please check the code. A cart can have at most 10 codes.
 code-later = We could not check this code. Please wait a few seconds and try again.
 link-title = Your cart
-link-fills = We put the products of this link into your cart.
-link-go-on = Go to the cart
+link-fills = We are adding the products from this link to your cart.
+link-go-on = Continue to cart
 link-not-sold = We do not sell { $title }.
-link-damaged = This link is not complete. Please open it again from where you got it, or look for the products here.
-link-ended = This cart was cancelled, or is too old. Please ask your assistant for a new one, or look for the products here.
-link-bought = This cart has already been ordered. We sent the confirmation by e-mail or text message.
+link-damaged = This link is incomplete. Please open it again from where you got it, or look for the products here.
+link-ended = This cart was canceled, or has expired. Please ask your assistant for a new one, or look for the products here.
+link-bought = This cart has already been ordered. We sent the confirmation by email or text message.
 link-paying = This cart is being paid for in another browser. Please finish the payment there.
-link-elsewhere = This cart is already open in another browser. You can go on there. A new cart with the same products is a separate order.
-link-copy = Put the same products into a new cart
-link-orders = See your orders
-link-products = See all products
+link-elsewhere = This cart is already open in another browser. You can continue there. A new cart with the same products is a separate order.
+link-copy = Copy these products to a new cart
+link-orders = View your orders
+link-products = View all products
 assistant-subtotal = Subtotal
 assistant-total-with-tax = Total, including { $tax } VAT
-assistant-estimate = Estimated total. Delivery and tax depend on the address.
-assistant-cheapest = Cheapest delivery
-assistant-fastest = Fastest delivery
-assistant-code-unknown = We know no discount with this code. You can enter a gift card in the shop.
+assistant-estimate = Estimated total. Shipping and tax depend on the address.
+assistant-cheapest = Cheapest shipping
+assistant-fastest = Fastest shipping
+assistant-code-unknown = We could not find this discount code. You can enter a gift card in the shop.
 assistant-code-unchecked = Too many codes were wrong, so we did not check this one. You can enter it in the shop.
 assistant-wrong-region = Please enter the state or region, such as CA or California.
-assistant-wrong-country = Please enter the country with two letters, such as DE or US.
-assistant-not-delivered = We cannot deliver these products to this address.
-assistant-other-method = We do not deliver like this to this address. The total is for the cheapest way. Please choose one of the options.
+assistant-wrong-country = Please enter a two-letter country code, such as DE or US.
+assistant-not-delivered = We cannot ship these products to this address.
+assistant-other-method = This shipping method is not available for this address. The total uses the cheapest method. Please choose one of the options.
 assistant-pay-in-shop = Everything is ready. Please check the order and pay in the shop.
 
 checkout = Checkout
-change-cart = Change the cart
-delivery-address = Delivery address
+change-cart = Edit cart
+delivery-address = Shipping address
 choose-country = Choose a country
 contact = Contact
 contact-why = For the receipt, and if there is a question about your order.
-delivery = Delivery
-delivery-later = Complete the address to see how we deliver, and the total.
+delivery = Shipping
+delivery-later = Enter your shipping address to see shipping methods and the total.
 free = Free
 tax = Tax
 tax-included = Includes { $tax } VAT
 update-total = Update total
-show-total = Show the total
+show-total = Calculate total
 total-now = The total is { $price }.
 your-order = Your order
-deliver-to = To
+deliver-to = Ship to
 legal = When you buy, these apply:
 to-pay = Total to pay
 buy-now = Buy now
 buy-now-for = Buy now for { $price }
 
 payment = Payment
-payment-elsewhere = You pay on the page of our payment provider. Then you come back here.
+payment-elsewhere = You will be redirected to our payment provider, and return here after you pay.
 payment-continue = Continue to payment
 
 # Ways to pay. The merchant switches them on
@@ -361,37 +361,37 @@ pay-online = Pay online
 pay-bank_transfer = Bank transfer
 pay-invoice = Invoice
 pay-cash_on_delivery = Cash on delivery
-pay-at_pick_up = Pay at pick-up
-pay-how-online = You pay on the page of our payment provider.
-pay-how-bank_transfer = You get our account with the order. We begin when the money has arrived.
-pay-how-invoice = You pay when you have the goods.
+pay-at_pick_up = Pay at pickup
+pay-how-online = You will be redirected to our payment provider.
+pay-how-bank_transfer = We will send our bank details. We ship once we receive payment.
+pay-how-invoice = You pay when you receive the items.
 pay-how-cash_on_delivery = You pay the carrier.
-pay-how-at_pick_up = You pay when you pick up the goods.
+pay-how-at_pick_up = You pay when you pick up the items.
 pay-fee = Fee: { $way }
-pay-title = How to pay
-pay-now-bank_transfer = Please transfer { $amount } with this reference. We begin when the money has arrived.
-pay-now-invoice = Please pay { $amount } when you have the goods.
+pay-title = Payment instructions
+pay-now-bank_transfer = Please transfer { $amount } with this reference. We ship once we receive payment.
+pay-now-invoice = Please pay { $amount } when you receive the items.
 pay-now-cash_on_delivery = Please pay { $amount } to the carrier.
-pay-now-at_pick_up = Please pay { $amount } when you pick up the goods.
+pay-now-at_pick_up = Please pay { $amount } when you pick up the items.
 pay-until =
     { $way ->
-        [invoice] If we cannot send the goods by { $date }, we cancel the order.
-        [cash_on_delivery] If we cannot send the goods by { $date }, we cancel the order.
-       *[other] If no money has come by { $date }, we cancel the order.
+        [invoice] If we cannot ship the items by { $date }, we will cancel the order.
+        [cash_on_delivery] If we cannot ship the items by { $date }, we will cancel the order.
+       *[other] If we do not receive payment by { $date }, we will cancel the order.
     }
 pay-amount = Amount
 pay-reference = Reference
-pay-excess = We are sending { $amount } back to you.
+pay-excess = We are refunding { $amount } to you.
 
 # Orders that shoppers pick up
 pick-up = Pick up your order
-pick-up-at = Pick up: { $place }
+pick-up-at = Pickup: { $place }
 pick-up-days =
     { $to ->
-        [one] Ready within a working day
-       *[other] Ready within { $to } working days
+        [one] Ready within a business day
+       *[other] Ready within { $to } business days
     }
-pick-up-later = We write to you as soon as your order is ready.
+pick-up-later = We will notify you as soon as your order is ready.
 pick-up-ready = Your order has been ready since { $date }.
 picked-up = You have picked up your order
 
@@ -399,8 +399,8 @@ waiting-title = You are in line
 waiting-you = You
 waiting-drawing = Four bags stand in line at a counter with a bell. The last one is yours.
 waiting-position = You are number { $position } in line
-waiting-seconds = Your turn comes in about { $seconds } seconds. Then your order goes through by itself.
-waiting-minutes = Your turn comes in about { $minutes } minutes. Then your order goes through by itself.
+waiting-seconds = Your turn comes in about { $seconds } seconds. Then your order is placed automatically.
+waiting-minutes = Your turn comes in about { $minutes } minutes. Then your order is placed automatically.
 waiting-check = Check my place now
 waiting-fair = First come, first served
 waiting-fair-why = A second tab or another phone does not change your place. Keep this page open.
@@ -409,8 +409,8 @@ waiting-pay-why = If something sells out before your turn, we tell you here at o
 
 field-country = Country
 field-name = Full name
-field-line1 = Street and number
-field-line2 = Apartment, floor (optional)
+field-line1 = Street address
+field-line2 = Apartment, suite, etc. (optional)
 field-postal_code = Postal code
 field-city = City
 field-region = State or region (optional)
@@ -420,16 +420,16 @@ prefecture = Prefecture
 emirate = Emirate
 choose-region = Please choose
 region-from-list = Please choose it from the list.
-region-like = We do not know this one. Did you mean { $names }?
-field-contact = E-mail or phone number
+region-like = We could not find this region. Did you mean { $names }?
+field-contact = Email or phone number
 wrong-country = Please choose a country from the list.
 wrong-name = Please enter the recipient’s name, with at most 120 characters.
-wrong-line1 = Please enter the street and number, with at most 120 characters.
+wrong-line1 = Please enter the street address, with at most 120 characters.
 wrong-line2 = Please enter at most 120 characters.
 wrong-postal_code = Please enter the postal code.
 wrong-city = Please enter the city.
 wrong-region = Please enter the state or region, with at most 120 characters.
-wrong-contact = Please enter an e-mail address such as ada@example.com, or a phone number that starts with + and the country code.
+wrong-contact = Please enter an email address such as ada@example.com, or a phone number that starts with + and the country code.
 
 # Shown when a checkout ends without an order
 checkout-not-placed = This attempt did not place an order, because our stock system is not responding. Your cart is saved. Please wait a few seconds and press “Buy now” again. This cannot create a second order.
@@ -438,37 +438,37 @@ checkout-busy = Many people are buying right now, so this attempt did not place 
 checkout-price-changed = The price has changed, so we have not placed your order yet. Please check the new price and press “Buy now” to accept it.
 now-goods = The products now cost { $to }, not { $from }.
 now-discounts = You now save { $to }, not { $from }.
-now-shipping = Delivery now costs { $to }, not { $from }.
+now-shipping = Shipping now costs { $to }, not { $from }.
 now-tax = The tax is now { $to }, not { $from }.
 now-gift-cards = Gift cards now pay { $to }, not { $from }.
-now-fee = The fee for this way to pay is now { $to }, not { $from }.
+now-fee = The fee for this payment method is now { $to }, not { $from }.
 now-total = The total to pay is now { $to }, not { $from }.
 checkout-no-price = We cannot show the total right now. Please wait a few seconds and try again.
-checkout-not-delivered = We cannot deliver your cart to this address. Please choose another country or region.
-checkout-not-payable = We offer no way to pay for this delivery. Please choose another delivery.
+checkout-not-delivered = We cannot ship your cart to this address. Please choose another country or region.
+checkout-not-payable = No payment method is available for this shipping method. Please choose another shipping method.
 checkout-declined = Your payment was declined, so we did not place your order. Your cart is saved. Press “Buy now” to try again.
-checkout-too-little = We have not placed your order, because this amount is too small for a payment by card. Your cart is saved. Add another product, or choose another way to pay if there is one.
-checkout-too-much = We have not placed your order, because this amount is too large for one payment by card. Your cart is saved. Order fewer products at a time, or choose another way to pay if there is one.
+checkout-too-little = We have not placed your order, because this amount is too small for a card payment. Your cart is saved. Add another product, or choose another payment method if there is one.
+checkout-too-much = We have not placed your order, because this amount is too large for one card payment. Your cart is saved. Order fewer products at a time, or choose another payment method if there is one.
 checkout-given-up = We did not place this order, because the payment took too long or you started another checkout. Your cart is saved. Press “Buy now” to try again.
-checkout-signed-out = We have not placed your order, because you signed out or your visit was too long ago. What you typed is still here. Sign in to get your cart back. Without an account, please fill your cart again.
+checkout-signed-out = We have not placed your order, because you signed out or your session expired. What you typed is still here. Sign in to get your cart back. Without an account, please fill your cart again.
 checkout-wrong-fields = We have not placed your order yet. Please correct the marked fields.
 
 # Orders
 order = Order
 your-orders = Your orders
 order-number = { $number }, placed on { $date }
-order-next = We have your order and are preparing it. This page shows each parcel as soon as it ships.
+order-next = We have your order and are preparing it. This page shows each package as soon as it ships.
 confirmation-to = Your confirmation goes to
-ordered-goods = What you ordered
-add-again = Add to cart again
+ordered-goods = Items ordered
+add-again = Buy again
 ordered-on = Order { $number }, { $date }
 older-orders = Older orders
-archived-orders = Orders from before { $date } are in our archive. Please write to us if you need one.
+archived-orders = Orders from before { $date } are in our archive. Please contact us if you need one.
 no-orders = You have no orders yet.
 after-gift-cards = After gift cards
 backorder-days = { $days ->
-    [one] Ready 1 working day after your order
-   *[other] Ready { $days } working days after your order
+    [one] Ready 1 business day after your order
+   *[other] Ready { $days } business days after your order
 }
 units-backordered = { $count } on backorder, to follow later
 units-canceled =
@@ -493,70 +493,70 @@ order-is-returned = You returned this order
 # Status of an order in the list of orders
 status-accepted = Ordered
 status-placed = Ordered
-status-paid = Ordered and paid
-status-allocated = In preparation
-status-partly_shipped = Partly shipped
-status-shipped = On its way
+status-paid = Paid
+status-allocated = Processing
+status-partly_shipped = Partially shipped
+status-shipped = Shipped
 status-delivered = Delivered
 status-cancelled = Canceled
-status-partly_returned = Partly returned
+status-partly_returned = Partially returned
 status-returned = Returned
 
-parcel = Parcel { $number }
+parcel = Package { $number }
 step-ordered = Ordered
-step-preparing = In preparation
-step-sent = On its way
+step-preparing = Processing
+step-sent = Shipped
 step-delivered = Delivered
-refund-pending = Refund on its way
+refund-pending = Refund pending
 refund-done = Refunded
 refund-by_hand = Refund in progress
 refund-nothing_taken = Not charged
-cancel-order = Cancel this order
-cancel-rest = Cancel the items that have not shipped
-cancel-why = You cannot undo this. We send back what you have paid for these items.
+cancel-order = Cancel order
+cancel-rest = Cancel unshipped items
+cancel-why = You cannot undo this. We will refund what you paid for these items.
 cancel-sure = Yes, cancel
 order-with-number = Order { $number }
-postcode-why = Enter the postcode of the delivery address to see the whole order, and to cancel or withdraw.
-show-order = Show the order
-track-why = Enter the number from our message, and where the parcel goes.
+postcode-why = Enter the postal code of the shipping address to see the whole order, and to cancel or withdraw.
+show-order = View order
+track-why = Enter the order number from your confirmation, and the postal code of the shipping address.
 track-other = Find another order by its number
 track-place = Postal code, or the city if the address has no postal code
-track-wrong = This is not where the order goes. Please check it and try again.
-track-unknown = We know no order with this number that goes there. Please check both.
+track-wrong = This does not match the shipping address. Please check it and try again.
+track-unknown = We could not find an order with this number and destination. Please check both.
 track-more = To see the whole order, open the link in our message.
 track-sign-in = Sign in to see all orders of your account.
-open-link = Please open the link in our e-mail again
+open-link = Please open the link in our email again
 open-link-why = This browser does not know the link to your order yet, or has forgotten it.
 guess-wait =
     { $count ->
-        [one] This was wrong several times. Please check it, and try again in a minute.
-       *[other] This was wrong several times. Please check it, and try again in { $count } minutes.
+        [one] Too many failed attempts. Please check your details, and try again in a minute.
+       *[other] Too many failed attempts. Please check your details, and try again in { $count } minutes.
     }
 invoice = Invoice
-invoice-pdf = Invoice as PDF
+invoice-pdf = Download invoice (PDF)
 order-not-canceled = This order can no longer be canceled.
-return-goods = Return something
-return-why = Choose what you want to send back. We write to you with the address for the parcel.
+return-goods = Return items
+return-why = Select the items to return. We will send you the return address.
 return-reason = Reason (optional)
-request-return = Request the return
-return-requested = Return { $number }: we wait for the products. Our message has the address for the parcel.
-return-to = Send the parcel to this address, and put the number of your order into it:
+request-return = Request return
+return-requested = Return { $number }: we are waiting for the items. Our message has the return address.
+return-to = Send the package to this address, and put your order number in it:
 return-declined = Return { $number }: we could not accept it.
 return-received = Return { $number }: the products have arrived.
 return-refused = This return is not possible. Please choose at least one product that you have received.
 
 # Goods that the shop does not count, on the product page
-supply-on_order = Made for you after your order
+supply-on_order = Made to order
 supply-ready = In stock
 supply-download = Download after payment
-supply-licence_key = You get the key right after payment
-supply-gift_card = You get the code by e-mail after payment
+supply-licence_key = License key sent right after payment
+supply-gift_card = Code sent by email after payment
 
 # Digital goods of an order
 digital-goods = Your digital products
-digital-delivery = Nothing needs shipping. You get any downloads, keys and gift cards on the page of your order and by e-mail, right after payment.
+digital-delivery = No shipping required. You get any downloads, keys and gift cards on your order page and by email, right after payment.
 download = Download { $name }
-download-until = This link works until { $date }. Then load this page again, and it has a new one.
+download-until = This link works until { $date }. Then reload this page, and it has a new one.
 download-expired = This link has expired
 download-expired-why = Your order has a new link to the same file.
 
@@ -564,61 +564,61 @@ download-expired-why = Your order has a new link to the same file.
 seller = Seller
 manufacturer = Manufacturer
 warnings = Warnings and safety
-seller-is-trader = This company sells here as a trader. If you buy its products, your contract is with it, and it sends your parcel.
+seller-is-trader = This company sells here as a trader. If you buy its products, your contract is with it, and it sends your package.
 seller-is-away = This company does not sell here at the moment. Your rights from earlier orders stay as they are.
 seller-rating = { $count ->
         [one] from one review of its products
        *[other] from { $count } reviews of its products
     }
-seller-imprint = Imprint
-seller-register = Register: { $number }
+seller-imprint = Legal notice
+seller-register = Registration number: { $number }
 seller-vat = VAT number: { $number }
-seller-promise = The seller has promised to offer only products that comply with the law of the EU.
-seller-returns = Address for returns
-seller-goods = Products of this seller
+seller-promise = The seller has promised to offer only products that comply with EU law.
+seller-returns = Return address
+seller-goods = Products from this seller
 ranking-title = How we sort products
 ranking-lead = Unless you choose another order, these things decide, the most important one first:
-ranking-words = In a search, how well the title, brand, category and description fit your words.
+ranking-words = In a search, how well the title, brand, category and description match your search terms.
 ranking-orders = How often people ordered the product in the last 90 days.
 ranking-boosts = We can move single products, brands or categories up or down. This can count more than orders.
 ranking-new = Among equal products, newer ones come first.
 ranking-own = The same rules apply to our own products and to those of sellers. Sellers cannot buy a higher place.
 ranking-who = Who sells here
-ranking-traders = All sellers are traders in the EU, so your rights as a consumer apply to each purchase. The page of a product names its seller. If it names no contract partner, you buy from us.
+ranking-traders = All sellers are traders in the EU, so your rights as a consumer apply to each purchase. Each product page names its seller. If it names no contract partner, you buy from us.
 ranking-duties = The seller delivers its products, takes them back, and is liable for defects. { $shop } takes your payment for the seller, and pays refunds.
 
 # Carts and orders with goods of sellers
 part-contract = Your contract is with { $seller }.
 part-about = About the seller
 part-due = Expected by { $date }
-part-not-delivered = { $seller } does not deliver to this address. Please remove these products from your cart, or choose another address.
-part-return-to = Send the products of { $seller } to this address, and put the number of your order into the parcel:
+part-not-delivered = { $seller } does not ship to this address. Please remove these products from your cart, or choose another address.
+part-return-to = Send the products of { $seller } to this address, and put your order number in the package:
 cart-many-sellers = We could not add { $title }, because your cart has products of 20 sellers. Please buy these first, or remove those of one seller.
 
 # Withdrawal from the contract
 withdraw-here = Withdraw from contract here
 withdraw-until = You can withdraw before { $date }.
 withdraw-open = You can withdraw until 14 days after the last delivery.
-withdraw-by-part = For the goods of each seller, you can withdraw until 14 days after its last delivery.
+withdraw-by-part = For the items of each seller, you can withdraw until 14 days after its last delivery.
 withdrawn = We received your withdrawal on { $date }, and sent you a confirmation.
 withdraw-title = Withdraw from the contract
 withdraw-why = You need no reason. We cancel and refund what we have not sent yet. Please send back the rest within 14 days, and we refund it when it is here.
 withdraw-goods = What do you withdraw from?
-withdraw-contact = E-mail for the confirmation, or the phone number of the order
+withdraw-contact = Email for the confirmation, or the phone number of the order
 withdraw-confirm = Confirm withdrawal
 withdraw-refused = This withdrawal is not possible. Please choose at least one product.
 withdraw-over = There is nothing left in this order that you can withdraw from.
 withdraw-from-list = Open one of your orders, and choose it there.
 withdraw-as-guest = Find an order without signing in
 order-number-field = Order number
-order-contact = E-mail or phone number of the order
-order-unknown = We know no order with this number, contact and postal code. Please check all three.
-wrong-number = Please enter the number from our e-mail, such as 7K2M9-4XQ0D.
-no-withdrawal-consent = I agree that I cannot withdraw from the purchase of these products. For downloads and licence keys, this begins when I open them.
+order-contact = Email or phone number of the order
+order-unknown = We could not find an order with this number, contact and postal code. Please check all three.
+wrong-number = Please enter the number from our email, such as 7K2M9-4XQ0D.
+no-withdrawal-consent = I agree that I cannot withdraw from the purchase of these products. For downloads and license keys, this begins when I open them.
 
-push-offer = Show me news about this order in this browser
-push-on = This browser will show you when the order is on its way.
-push-failed = This browser did not allow messages. We still write to your contact address.
+push-offer = Get order updates in this browser
+push-on = This browser will notify you when your order ships.
+push-failed = This browser has blocked notifications. We will still send updates by email or text message.
 
 # Error pages, by HTTP status: what happened, and what to do next
 error-title = Something went wrong
@@ -628,26 +628,26 @@ sign-in-beside = Sign in in a new tab
 form-later = We have not saved this, because part of our shop is not responding. What you typed is still here. Please wait a few seconds and send it again.
 form-too-often = We have not saved this, because you sent many forms in a short time. What you typed is still here. Please send it again later.
 error-400 = This link or form is out of date or incomplete
-help-400 = Nothing was changed. Please go back, load the page again, and check what you entered.
+help-400 = Nothing was changed. Please go back, reload the page, and check what you entered.
 error-401 = This page is private
 help-401 = Please open it in the browser that you used to place your order.
 error-403 = This form came from another website
 help-403 = For your security, we accept forms only from our own pages. Please open the page again and send the form from there.
-error-404 = There is nothing here
-help-404 = The address may be wrong, or we no longer sell this product.
+error-404 = Page not found
+help-404 = The URL may be wrong, or we no longer sell this product.
 error-409 = This is not possible right now
 help-409 = Something has changed in the meantime. Please go back and check again.
 error-413 = Your text is too long
 help-413 = Please go back and enter a shorter text.
 error-429 = Too many requests
-help-429 = Please wait a few seconds and load the page again.
+help-429 = Please wait a few seconds and reload the page.
 wait =
     { $count ->
         [one] Please try again in a minute.
        *[other] Please try again in { $count } minutes.
     }
 error-503 = We cannot show this page right now
-help-503 = Part of our shop is not responding. Please wait a few seconds and load the page again. Your cart is saved.
+help-503 = Part of our shop is not responding. Please wait a few seconds and reload the page. Your cart is saved.
 error-other = Something went wrong on our side
 help-other = Please try again in a minute. If you were placing an order, check your orders first.
 

@@ -57,7 +57,7 @@ async fn a_passkey_opens_the_account_from_the_form() {
     page.run("document.querySelector('[data-passkey=add]').click()");
     page.wait(
         "the new passkey",
-        "document.body.innerText.includes('Passkey of')",
+        "document.body.innerText.includes('Passkey for')",
     );
     page.run("document.querySelector('form[action=\"/sign-out\"] button').click()");
     page.wait("the sign-out", "location.pathname == '/'");

@@ -268,7 +268,7 @@ async fn a_gift_card_does_not_wait_for_the_chair_that_is_made_after_the_sale() {
     is_for_sale(&api, "PRESENT").await;
     let page = api.get(0, "/products/chair", "").await.text().await;
     let page = page.unwrap();
-    assert!(page.contains("Made for you after your order"), "{page}");
+    assert!(page.contains("Made to order"), "{page}");
     let shopper = api.register().await;
     api.add(&shopper, "CHAIR", 1).await;
     api.add(&shopper, "PRESENT", 1).await;

@@ -141,11 +141,12 @@ async fn a_shopper_enters_a_code_and_buys_at_the_total_that_the_page_shows() {
     let refused = eventually("every instance to know the code", async || {
         tokio::time::sleep(BETWEEN_GUESSES).await;
         let (status, _, page) = browser.post("/cart/codes", &[("code", "forms10")]).await;
-        (status == StatusCode::CONFLICT && !page.contains("do not know this code")).then_some(page)
+        (status == StatusCode::CONFLICT && !page.contains("could not find this code"))
+            .then_some(page)
     });
     let refused = refused.await;
     assert!(
-        refused.contains("Add products for $9.50 more") && refused.contains("value=\"forms10\""),
+        refused.contains("Spend $9.50 more") && refused.contains("value=\"forms10\""),
         "{refused}"
     );
     browser

@@ -57,7 +57,7 @@ async fn the_review_of_a_buyer_appears_on_the_page_and_a_strangers_waits_for_sta
                 .ok()?;
             assert!(!page.contains("Buy pills"));
             (page.contains("It lights my desk.")
-                && page.contains("Bought here")
+                && page.contains("Verified purchase")
                 && page.contains("AggregateRating"))
             .then_some(())
         })

@@ -174,7 +174,7 @@ async fn a_guest_signs_in_with_a_code_and_keeps_the_cart() {
         .ask("/sign-in", Some(&format!("contact={address}")))
         .await;
     assert!(
-        status == StatusCode::OK && page.contains("six digits") && page.contains(&address),
+        status == StatusCode::OK && page.contains("6-digit code") && page.contains(&address),
         "{status} {page}"
     );
 

@@ -73,7 +73,7 @@ async fn a_link_adds_the_units_that_the_cart_lacks() {
     for damaged in ["/buy/VASE:0", "/buy/VASE:1,", "/continue/co_eu_AAAA"] {
         let page = browser.get(damaged).await;
         assert_eq!(page.status, 404, "{damaged}");
-        page.has("This link is not complete.");
+        page.has("This link is incomplete.");
     }
 }
 
