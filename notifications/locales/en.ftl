@@ -1,39 +1,39 @@
 # Messages about orders
-order-placed-subject = We have your order { $number }
-order-placed-lead = Thank you for your order. We will write again when it ships.
-order-placed-pick-up = Thank you for your order. We will write again when it is ready.
-order-placed-no-shipping = Thank you for your order. Nothing needs shipping.
-order-unpaid = No money came in time, so we will not prepare these items. If you have paid, please write to us.
+order-placed-subject = We received your order { $number }
+order-placed-lead = Thank you for your order. We will notify you when it ships.
+order-placed-pick-up = Thank you for your order. We will notify you when it is ready.
+order-placed-no-shipping = Thank you for your order. No shipping required.
+order-unpaid = We did not receive payment in time, so we will not prepare these items. If you have paid, please contact us.
 order-ready-subject = Your order { $number } is ready
 order-ready-lead = You can pick it up here:
-pay-bank_transfer = Please transfer { $amount } with the reference { $number }. We begin when the money has arrived.
-pay-invoice = Please pay { $amount } with the reference { $number } when you have the items.
+pay-bank_transfer = Please transfer { $amount } with the reference { $number }. We ship once we receive payment.
+pay-invoice = Please pay { $amount } with the reference { $number } when you receive the items.
 pay-cash_on_delivery = Please pay { $amount } to the carrier.
 pay-at_pick_up = Please pay { $amount } when you pick up the items.
 pay-until =
     { $way ->
-        [invoice] If we cannot send the items by { $date }, we cancel the order.
-        [cash_on_delivery] If we cannot send the items by { $date }, we cancel the order.
-       *[other] If no money has come by { $date }, we cancel the order.
+        [invoice] If we cannot ship the items by { $date }, we will cancel the order.
+        [cash_on_delivery] If we cannot ship the items by { $date }, we will cancel the order.
+       *[other] If we do not receive payment by { $date }, we will cancel the order.
     }
 order-shipped-subject = Your order { $number } is on its way
-order-shipped-lead = These items have left our warehouse.
-parcel-tracked-subject = You can follow your order { $number }
-parcel-tracked-lead = The parcel with these items has a new tracking number. The page of your order shows it.
+order-shipped-lead = These items have shipped.
+parcel-tracked-subject = Tracking update for order { $number }
+parcel-tracked-lead = The package with these items has a new tracking number. Your order page shows it.
 order-delivered-subject = Your order { $number } has arrived
 order-delivered-lead = These items were delivered.
 order-cancelled-subject = Your order { $number } was canceled
-order-cancelled-lead = We will not send these items.
+order-cancelled-lead = We will not ship these items.
 order-partly-cancelled-subject = Part of your order { $number } was canceled
-order-partly-cancelled-lead = We will not send these items. The rest of your order does not change.
+order-partly-cancelled-lead = We will not ship these items. The rest of your order does not change.
 return-requested-subject = Your return for order { $number }
-return-requested-lead = You want to send these items back. Please put the number of your order into the parcel.
-return-address = Address for the parcel:
-return-address-later = We will write to you with the address for the parcel.
-order-returned-subject = We have your return for order { $number }
+return-requested-lead = You requested a return for these items. Please put your order number in the package.
+return-address = Return address:
+return-address-later = We will send you the return address.
+order-returned-subject = We received your return for order { $number }
 order-returned-lead = These items have arrived at our warehouse.
 order-refunded-subject = A refund for your order { $number }
-order-refunded-lead = We are returning a part of the price to you.
+order-refunded-lead = We are issuing a partial refund.
 withdrawal-received-subject = We received your withdrawal from order { $number } on { $date }
 withdrawal-received-lead = You withdrew from the contract about these items. If you already have them, please send them back within 14 days. We refund them as soon as they are here, and at once if they were never sent.
 withdrawn-at = Received
@@ -44,8 +44,8 @@ order-sms = { $shop }: { $subject }. { $link }
 order = Order
 total = Total
 discount = Discount
-delivery = Delivery
-fee = Fee for the way to pay
+delivery = Shipping
+fee = Payment fee
 tax = Tax
 tax-included = Included VAT
 gift-cards = Gift cards
@@ -56,98 +56,98 @@ tracking = Tracking number
 status = Status
 refund = Refund
 not-charged = Not charged
-show-order = Show the order
-why = You get this message because someone entered your address for an order.
-stop = This was not me: send no more messages about orders
+show-order = View order
+why = You received this message because someone entered your address for an order.
+stop = This was not me: unsubscribe from order notifications
 
 # Status of an order
 status-accepted = Ordered
 status-placed = Ordered
-status-paid = Ordered and paid
-status-allocated = In preparation
-status-partly_shipped = Partly shipped
-status-shipped = On its way
+status-paid = Paid
+status-allocated = Processing
+status-partly_shipped = Partially shipped
+status-shipped = Shipped
 status-delivered = Delivered
 status-cancelled = Canceled
-status-partly_returned = Partly returned
+status-partly_returned = Partially returned
 status-returned = Returned
 
 # Messages about accounts
 code-subject = Your code for { $shop }
 code-lead = Enter this code on our page. It is valid for { $minutes } minutes.
-code-note = Give this code to nobody, not even to us. If you did not request it, you can ignore this message.
+code-note = Do not share this code with anyone, not even with us. If you did not request it, you can ignore this message.
 code-sms = { $code } is your code for { $shop }. It is valid for { $minutes } minutes.
 new-device-subject = New sign-in with { $device }
 new-device-lead = Someone signed in to your account with { $device } on { $date }.
-new-device-note = If this was you, you can ignore this message. Otherwise, open your account and end all other sessions.
-new-device-sms = { $shop }: someone signed in to your account with { $device } on { $date }. If this was not you, end all other sessions in your account.
-way-added-subject = A new way to sign in to your account
+new-device-note = If this was you, you can ignore this message. Otherwise, open your account and sign out all other devices.
+new-device-sms = { $shop }: someone signed in to your account with { $device } on { $date }. If this was not you, sign out all other devices in your account.
+way-added-subject = A new sign-in method for your account
 way-added-lead = { $way } can now sign in to your account. It was added with { $device } on { $date }.
-way-added-note = If this was not you, open your account, remove it, and end all other sessions.
-way-added-sms = { $shop }: { $way } can now sign in to your account. If this was not you, open your account, remove it, and end all other sessions.
-way-removed-subject = A way to sign in to your account was removed
+way-added-note = If this was not you, open your account, remove it, and sign out all other devices.
+way-added-sms = { $shop }: { $way } can now sign in to your account. If this was not you, open your account, remove it, and sign out all other devices.
+way-removed-subject = A sign-in method for your account was removed
 way-removed-lead = { $way } can no longer sign in to your account. It was removed with { $device } on { $date }.
-way-removed-note = If this was not you, write to us.
-way-removed-sms = { $shop }: { $way } can no longer sign in to your account. If this was not you, write to us.
+way-removed-note = If this was not you, contact us.
+way-removed-sms = { $shop }: { $way } can no longer sign in to your account. If this was not you, contact us.
 message-subject = A message from { $shop }
 message-lead = { $text }
-message-note = We wrote this message for you. You can answer it.
+message-note = You can reply to this message.
 message-sms = { $shop }: { $text }
 
 back-in-stock-subject = { $title } is back in stock
-back-in-stock-lead = You asked us to tell you. We cannot reserve it for you, so it may sell out again.
+back-in-stock-lead = You asked us to notify you. We cannot reserve it for you, so it may sell out again.
 back-in-stock-note = This is the only message about this product.
 back-in-stock-sms = { $shop }: { $title } is back in stock. { $link }
-show-product = Show the product
-stop-alerts = Send me no more messages about products
+show-product = View product
+stop-alerts = Unsubscribe from back-in-stock alerts
 
-newsletter-subject = Do you want the newsletter of { $shop }?
+newsletter-subject = Confirm your subscription to the { $shop } newsletter
 newsletter-lead = Someone entered your address for our newsletter. You get it only if you confirm.
 newsletter-note = If this was not you, you can ignore this message. We delete the address after 30 days.
-stop-newsletter = Send me no newsletter
+stop-newsletter = Unsubscribe
 
 # The page behind "this was not me"
-stop-title = Messages about orders
-stop-question = Do you want to stop all messages about orders to { $address }?
-stop-button = Stop these messages
-stop-done = We send no more messages about orders to { $address }.
-stop-alerts-title = Messages about products
-stop-alerts-question = Do you want to stop all messages about products to { $address }?
-stop-alerts-done = We send no more messages about products to { $address }.
-stop-alerts-wrong = This link is not complete. Please open it again from the message.
+stop-title = Order notifications
+stop-question = Do you want to stop all order notifications to { $address }?
+stop-button = Unsubscribe
+stop-done = We will no longer send order notifications to { $address }.
+stop-alerts-title = Back-in-stock alerts
+stop-alerts-question = Do you want to stop all back-in-stock alerts to { $address }?
+stop-alerts-done = We will no longer send back-in-stock alerts to { $address }.
+stop-alerts-wrong = This link is incomplete. Please open it again from the message.
 stop-newsletter-title = Newsletter
-stop-newsletter-question = Do you want to stop the newsletter to { $address }?
-stop-newsletter-done = We send no more newsletters to { $address }.
-stop-newsletter-wrong = This link is not complete. Please open it again from the message.
-stop-wrong = This link is not complete. Please open it again from the message.
+stop-newsletter-question = Unsubscribe { $address } from the newsletter?
+stop-newsletter-done = We will no longer send newsletters to { $address }.
+stop-newsletter-wrong = This link is incomplete. Please open it again from the message.
+stop-wrong = This link is incomplete. Please open it again from the message.
 
 # The page that confirms an address for the newsletter
 confirm-title = Newsletter
-confirm-question = Do you want our newsletter at { $address }?
-confirm-button = Yes, send me the newsletter
-confirm-done = { $address } is confirmed. You get our newsletter, and can stop it at any time.
+confirm-question = Subscribe { $address } to our newsletter?
+confirm-button = Confirm subscription
+confirm-done = { $address } is confirmed. You are subscribed to our newsletter, and can unsubscribe at any time.
 confirm-late = We have deleted { $address }, because nobody confirmed it within 30 days. Please enter it in the shop once more.
-confirm-wrong = This link is not complete. Please open it again from the message.
+confirm-wrong = This link is incomplete. Please open it again from the message.
 
 # Orders with goods of sellers, for the shopper
-contract-with-seller = { $goods }: your contract is with { $seller }, who sends the parcel.
+contract-with-seller = { $goods }: your contract is with { $seller }, who sends the package.
 contract-with-shop = { $goods }: your contract is with us.
-return-address-for = Address for the parcel with { $goods }:
+return-address-for = Return address for { $goods }:
 
 # Messages to a seller about its part of an order
 part-ordered-subject = New order { $number } at { $shop }
 part-ordered-lead = A customer has ordered these items from you. Please ship them.
-part-ordered-note = The dashboard has the delivery address and the packing slip.
-part-waits = A customer has ordered these items from you, and pays by bank transfer. Please ship them only after we have written that the money is here.
+part-ordered-note = The dashboard has the shipping address and the packing slip.
+part-waits = A customer has ordered these items from you, and pays by bank transfer. Please ship them only after we confirm the payment.
 part-paid-subject = Order { $number } at { $shop } is paid
-part-paid-lead = The money for these items has come. Please ship them now.
-part-paid-note = The dashboard has the delivery address and the packing slip.
+part-paid-lead = We received payment for these items. Please ship them now.
+part-paid-note = The dashboard has the shipping address and the packing slip.
 part-cancelled-subject = Items of order { $number } at { $shop } were canceled
 part-cancelled-lead = Please do not ship these items. They are back in your stock.
 part-cancelled-note = The dashboard shows what is left of the order.
 part-return-requested-subject = A return for order { $number } at { $shop }
-part-return-requested-lead = A customer sends these items back to your return address.
-part-return-requested-note = Record them in the dashboard when they arrive. The customer then gets the money back.
+part-return-requested-lead = A customer is sending these items back to your return address.
+part-return-requested-note = Record them in the dashboard when they arrive. The customer is then refunded.
 part-due = Promised to arrive by
 
 # Messages to a seller about a decision of the shop
@@ -157,13 +157,13 @@ seller-active-lead = We have lifted all limits on the sales of { $seller }. The 
 seller-active-note = The dashboard shows whether anything else is missing.
 seller-paused-subject = Your sales at { $shop } are paused
 seller-paused-lead = We have paused the sales of { $seller }, so shoppers no longer see your products.
-seller-paused-note = Please finish your open orders. If you disagree, write to us, and we will look at it again.
+seller-paused-note = Please finish your open orders. If you disagree, contact us, and we will look at it again.
 seller-blocked-subject = Your sales at { $shop } are blocked
 seller-blocked-lead = We have blocked the sales of { $seller }, so shoppers no longer see your products.
-seller-blocked-note = You can still sign in, and see your orders and your balance. If you disagree, write to us, and we will look at it again.
+seller-blocked-note = You can still sign in, and see your orders and your balance. If you disagree, contact us, and we will look at it again.
 seller-closed-subject = Your contract with { $shop } ends on { $day }
 seller-closed-lead = We end the contract with { $seller }. Its last day is { $day }.
-seller-closed-note = Please finish your open orders. If you disagree, write to us, and we will look at it again.
+seller-closed-note = Please finish your open orders. If you disagree, contact us, and we will look at it again.
 
 # A message to a shopper who paid after the hold had ended
 payment-voided-subject = Your payment to { $shop } was canceled
@@ -174,4 +174,4 @@ payment-voided-sms = { $shop }: your payment of { $amount } arrived after your c
 # A message to a seller about its bank account
 new-iban-subject = A new IBAN for your payouts from { $shop }
 new-iban-lead = Somebody has entered the IBAN that ends with { $ending } for { $seller }. It gets your payouts after { $days } days.
-new-iban-note = If this was not you, correct the IBAN in the dashboard at once, check your colleagues and API keys there, and write to us.
+new-iban-note = If this was not you, correct the IBAN in the dashboard at once, check your staff and API keys there, and contact us.

@@ -747,7 +747,7 @@ mod tests {
             .unwrap()
             .text()
             .unwrap();
-        let expected = "Your order 7K2M9-4XQ0D was canceled\n\nWe will not send these items.\n\n  2 × Desk Lamp\n\n\
+        let expected = "Your order 7K2M9-4XQ0D was canceled\n\nWe will not ship these items.\n\n  2 × Desk Lamp\n\n\
             Order: 7K2M9-4XQ0D\nStatus: Canceled\nTotal: €39.98\nRefund: €19.99\n\n";
         assert!(text.starts_with(expected), "{text}");
     }

@@ -32,7 +32,10 @@ async fn an_event_leads_to_one_message_even_if_it_arrives_again() {
     let message = &messages[0];
     let html = messages[0].html.as_deref().unwrap();
     assert_eq!(messages.len(), 1);
-    assert_eq!(message.subject.as_str(), "We have your order 7K2M9-4XQ0D");
+    assert_eq!(
+        message.subject.as_str(),
+        "We received your order 7K2M9-4XQ0D"
+    );
     assert!(
         message.text.contains("2 × Desk <Lamp>") && message.text.contains("Total: $39.98"),
         "{}",
@@ -292,8 +295,8 @@ async fn an_address_gets_ten_messages_a_day_until_its_owner_stops_them() {
     );
     let forged = link.replace("eve%40", "ada%40");
     for (link, answer) in [
-        (forged.as_str(), "not complete"),
-        (link, "We send no more messages"),
+        (forged.as_str(), "incomplete"),
+        (link, "We will no longer send order notifications"),
     ] {
         let page = running
             .http
@@ -413,7 +416,7 @@ async fn the_merchant_changes_a_text_and_a_mistake_never_stops_a_message() {
     let message = running.first(ADA).await;
     assert_eq!(message.subject, "Thanks for 7K2M9-4XQ0D");
     assert!(
-        message.text.contains("We will write again when it ships."),
+        message.text.contains("We will notify you when it ships."),
         "{}",
         message.text
     );
@@ -428,7 +431,7 @@ async fn the_merchant_changes_a_text_and_a_mistake_never_stops_a_message() {
         .await;
     assert_eq!(
         running.first("bob@example.org").await.subject,
-        "We have your order 7K2M9-4XQ0D"
+        "We received your order 7K2M9-4XQ0D"
     );
 }
 
@@ -530,7 +533,7 @@ async fn a_requested_return_gets_the_address_for_the_parcel() {
     running.publish("return-requested", &order, 3).await;
     let message = running.first(ADA).await;
     assert_eq!(message.subject, "Your return for order 7K2M9-4XQ0D");
-    let address = "Address for the parcel:\nLamps & Co\nMain Street 1\n10115 Berlin";
+    let address = "Return address:\nLamps & Co\nMain Street 1\n10115 Berlin";
     let text = message.text.replace("\r\n", "\n");
     assert!(text.contains(address), "{text}");
     // The name keeps its own direction beside the number of units.

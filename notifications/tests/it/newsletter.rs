@@ -59,7 +59,7 @@ async fn only_the_owner_of_an_address_gets_the_newsletter_and_ends_it_with_one_c
     let message = running.first(ADA).await;
     assert_eq!(
         message.subject,
-        "Do you want the newsletter of Common Goods?"
+        "Confirm your subscription to the Common Goods newsletter"
     );
     assert_eq!(subscribers(&running, &service).await, Vec::<Value>::new());
 
@@ -107,7 +107,7 @@ async fn nobody_confirms_or_floods_the_address_of_a_stranger() {
     let wrong = wrong.replace("&about=newsletter", "");
     let page = running.http.post(wrong).send().await.unwrap();
     let page = page.text().await.unwrap();
-    assert!(page.contains("This link is not complete"), "{page}");
+    assert!(page.contains("This link is incomplete"), "{page}");
     assert_eq!(subscribers(&running, &service).await, Vec::<Value>::new());
 
     // Each network can enter 20 addresses in an hour.

@@ -61,7 +61,7 @@ async fn a_seller_hears_of_its_own_goods_and_the_shopper_where_they_go_back() {
         .await;
     let text = text_with(&running, "oilmill@example.org", "Eine Rücksendung").await;
     assert!(text.contains("1 × Olive oil"), "{text}");
-    let address = "Address for the parcel with Olive oil:\nOil Mill\nMill Lane 1";
+    let address = "Return address for Olive oil:\nOil Mill\nMill Lane 1";
     text_with(&running, "ada@example.org", address).await;
 
     // The lamps are no business of the seller.

@@ -25,7 +25,7 @@ async fn the_confirmation_adds_up_and_the_parcel_has_its_number() {
     running.publish("order-placed", &order, 1).await;
     let message = running.first("ada@example.org").await;
     let text = message.text.replace("\r\n", "\n");
-    let rows = "2 × Desk <Lamp>: $39.98\nDiscount: −$4.00\nDelivery: $5.00\nTax: $3.02\n\
+    let rows = "2 × Desk <Lamp>: $39.98\nDiscount: −$4.00\nShipping: $5.00\nTax: $3.02\n\
         Total: $44.00\nGift cards: −$10.00\nAfter gift cards: $34.00\n";
     assert!(text.contains(rows), "{text}");
     let html = message.html.unwrap();

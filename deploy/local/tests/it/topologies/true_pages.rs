@@ -32,7 +32,7 @@ async fn page_with(api: &Api, path: &str, text: &str, is_there: bool) -> String 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn backordered_units_are_named_from_the_cart_to_the_picking_list() {
     const NOTE: &str = "2 on backorder";
-    const TIME: &str = "Ready 15 working days after your order";
+    const TIME: &str = "Ready 15 business days after your order";
     let running = Running::shared().await;
     let file = "Handle,Title,Variant SKU,Variant Inventory Qty,Variant Price,Variant Supply,Variant Backorder Days\nstool,Stool,STOOL,1,20,on_order 10,15\n";
     running.sell(file).await;
@@ -61,7 +61,7 @@ async fn backordered_units_are_named_from_the_cart_to_the_picking_list() {
     ];
     let page = browser.post("/checkout/update", &typed).await.2;
     assert!(page.contains(NOTE), "{page}");
-    assert!(!page.contains("<small>With you in"), "{page}");
+    assert!(!page.contains("<small>Arrives in"), "{page}");
     let priced =
         ["cart_id", "quote_id", "quoted_method", "seen"].map(|name| (name, field(&page, name)));
     let (status, order, page) = browser
@@ -198,7 +198,7 @@ async fn a_course_needs_no_shipping_and_keeps_its_limit() {
             .post("/cart/add", &[("sku", "COURSE"), ("quantity", "2")])
             .await;
         let page = browser.post("/checkout/update", &typed).await.2;
-        assert!(page.contains("Nothing needs shipping"), "{page}");
+        assert!(page.contains("No shipping required"), "{page}");
         assert!(!page.contains("value=\"standard\""), "{page}");
         assert!(page.contains("Buy now for $120.00"), "{page}");
         checkouts.push((browser, page));
@@ -226,7 +226,7 @@ async fn a_course_needs_no_shipping_and_keeps_its_limit() {
         mail["text"]
             .as_str()
             .unwrap()
-            .contains("Nothing needs shipping"),
+            .contains("No shipping required"),
         "{mail}"
     );
     let order = order.split('?').next().unwrap();
