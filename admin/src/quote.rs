@@ -66,7 +66,7 @@ mod tests {
                 "newer does not combine with Winter sale, old.",
                 "big needs \u{a5}1,250 more.",
                 "pair needs 1 more item.",
-                "NO SUCH is no known code."
+                "NO SUCH is not a valid code."
             ])
         );
         assert_eq!(shown["rows"][1], json!(["Discount", "\u{2212}\u{a5}500"]));

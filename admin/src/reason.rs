@@ -164,7 +164,7 @@ mod tests {
             (messages::invalid_order_id(), "this link is not complete"),
             (
                 messages::command_not_allowed("shipped", "cancel", "refund"),
-                "The order has left already.",
+                "The order has already shipped.",
             ),
         ] {
             assert_eq!(translated(&message), expected);

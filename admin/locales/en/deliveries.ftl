@@ -1,44 +1,44 @@
 ## After a form
 
-done-expected = The delivery is on the way
-done-delivery-cancelled = Delivery cancelled
+done-expected = Incoming delivery added
+done-delivery-cancelled = Delivery canceled
 
 ## Lists
 
-deliveries = On the way
-deliveries-none = No delivery is on the way.
+deliveries = Incoming
+deliveries-none = No incoming deliveries.
 deliveries-all = Show all
 delivery-expected = Expected
 delivery-late = Late
-delivery-received-before = { $units } came before
+delivery-received-before = { $units } already received
 delivery-receive-all = Receive { $units }
-delivery-change = Change
+delivery-change = Edit
 delivery-unconfirmed = The stock may lack the last units that you received. Look at the history of the SKU, and then receive or cancel them.
 
 ## A new delivery
 
-delivery-expect = Expect a delivery
-delivery-expect-short = Expect
-delivery-expected-units = Expected units
+delivery-expect = Add incoming delivery
+delivery-expect-short = Add incoming
+delivery-expected-units = Expected quantity
 delivery-expected-on = Expected on
 delivery-note = Supplier or order number
 delivery-note-example = PO-1190
-delivery-add = Add the delivery
+delivery-add = Add delivery
 delivery-not-for-sale = The units are for sale as soon as you receive them.
 
 ## delivery.html
 
 delivery-of = Delivery of { $sku }
-delivery-state-expected = On the way
+delivery-state-expected = Incoming
 delivery-state-received = Received
-delivery-state-cancelled = Cancelled
-delivery-show-stock = Show the stock
-delivery-has-come = It has come
-delivery-arrived-at = Units that arrived at { $location }
+delivery-state-cancelled = Canceled
+delivery-show-stock = View inventory
+delivery-has-come = Receive delivery
+delivery-arrived-at = Quantity received at { $location }
 delivery-if-missing = If units are missing
-delivery-rest-comes = They come later
-delivery-rest-never = They will not come
-delivery-change-plan = Change the delivery
-delivery-cancel = Cancel the delivery
+delivery-rest-comes = Expect them later
+delivery-rest-never = Cancel the rest
+delivery-change-plan = Edit delivery
+delivery-cancel = Cancel delivery
 delivery-cancel-help = Units that you have received stay in stock.
 delivery-missing-units = Units that have not arrived

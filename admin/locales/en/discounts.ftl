@@ -6,73 +6,73 @@ discount-class-shipping = shipping discounts
 
 ## discount.html
 
-discount-other-skus-one = Other SKUs, one in each line
-discount-others-one-in-each = Others, one in each line
-discount-part-of-this-discount = A part of this discount fits nothing that shoppers can buy now:
+discount-other-skus-one = Other SKUs, one per line
+discount-others-one-in-each = Others, one per line
+discount-part-of-this-discount = A part of this discount matches nothing that customers can buy now:
 discount-find-more = Find more products
 discount-discount = Discount
 discount-name-example = Winter 2026
-discount-kind-of-discount = Kind of discount
-discount-whole-order = Whole order
+discount-kind-of-discount = Discount type
+discount-whole-order = Entire order
 discount-buy-x-get-y = Buy X, get Y
 discount-free-shipping = Free shipping
 discount-percent-off = Percent off
 discount-or-amount-off = or an amount off
-discount-amount-comes-off = The amount comes off
+discount-amount-comes-off = Apply the amount to
 discount-each-unit = each unit
 discount-each-product-once = each product once
-discount-only-some-products-none = Only some products (none: all)
+discount-only-some-products-none = Specific products (leave empty for all)
 discount-buy = Buy
-discount-buy-only-some-products = Buy only some products (none: all)
+discount-buy-only-some-products = Buy specific products (leave empty for all)
 discount-get = Get
-discount-get-only-some-products = Get only some products (none: all)
+discount-get-only-some-products = Get specific products (leave empty for all)
 discount-percent-off-what-they = Percent off what they get
 discount-or-amount-off-each = or an amount off each of them
-discount-at-most-this-often = At most this often in one order
-discount-only-methods-up-to = Only methods up to
+discount-at-most-this-often = Maximum uses per order
+discount-only-methods-up-to = Maximum shipping rate
 discount-conditions = Conditions
 discount-code = Code
 discount-automatic = automatic
 discount-currency-of-amounts = Currency of the amounts
 discount-any = any
-discount-order-of-at-least = Order of at least
-discount-at-least-this-many = At least this many units
-discount-only-some-products-count = Only some products count for the minimum
-discount-from = From ({ $zone })
-discount-until = Until ({ $zone })
-discount-markets-none-all = Markets (none: all)
-discount-only-for-first-order = Only for the first order
-discount-limits = Limits
-discount-uses-in-total = Uses in total
-discount-uses-for-each-customer = Uses for each customer
+discount-order-of-at-least = Minimum purchase amount
+discount-at-least-this-many = Minimum quantity
+discount-only-some-products-count = Only specific products count toward the minimum
+discount-from = Start date ({ $zone })
+discount-until = End date ({ $zone })
+discount-markets-none-all = Markets (leave empty for all)
+discount-only-for-first-order = First order only
+discount-limits = Usage limits
+discount-uses-in-total = Maximum total uses
+discount-uses-for-each-customer = Maximum uses per customer
 discount-combines-with = Combines with
-discount-create-discount = Create the discount
+discount-create-discount = Create discount
 discount-test-cart = Test cart
-discount-what-shopper-pays = What a shopper pays with the discount as you typed it, before you save it.
+discount-what-shopper-pays = What a customer pays with the discount as you typed it, before you save it.
 discount-products-of-real-order = Products of a real order, by its number
 discount-calculate = Calculate
-discount-end-discount = End the discount…
-discount-shoppers-can-no-longer = Shoppers can no longer use it. Orders keep their price.
-discount-end-it-now = End it now
+discount-end-discount = End discount…
+discount-shoppers-can-no-longer = Customers can no longer use it. Orders keep their price.
+discount-end-it-now = End now
 
 ## discounts.html
 
 discount-gift-cards = Gift cards
-discount-what-it-does = What it does
+discount-what-it-does = Summary
 discount-your-discounts-appear-here = Your discounts appear here.
 
 ## gift_card.html
 
 card-title = Gift card { $id }
 card-heading = Gift card <span class="mono">{ $id }</span>
-card-blocked = Blocked
+card-blocked = Deactivated
 card-issued-on = { $amount }, issued on { $time }
 card-balance = Balance: { $balance }
-card-card-pays-nothing-until = The card pays nothing until you allow it again.
-card-allow-it-again = Allow it again
-card-block-card-if = Block the card if it was lost or stolen.
-card-block-card = Block the card
-card-uses = Uses
+card-card-pays-nothing-until = The card cannot be redeemed until you reactivate it.
+card-allow-it-again = Reactivate
+card-block-card-if = Deactivate the card if it was lost or stolen.
+card-block-card = Deactivate gift card
+card-uses = Transactions
 card-change = Change
 card-by = By
 
@@ -81,7 +81,7 @@ card-by = By
 card-card = Card
 card-issued = Issued
 card-gift-cards-that-you = The gift cards that you issue appear here.
-card-issue-gift-card = Issue a gift card
+card-issue-gift-card = Issue gift card
 card-issue = Issue
 
 ## What a discount does. A sentence lists its effect and its conditions
@@ -90,7 +90,7 @@ says-off-goods = { $off } off { $goods }
 says-off-order = { $off } off the order
 says-get-free = Buy { $buy }, get { $get } free
 says-get-off = Buy { $buy }, get { $get } with { $off } off
-says-shipping-up-to = Free shipping by methods up to { $most }
+says-shipping-up-to = Free shipping for rates up to { $most }
 says-unknown = A discount
 says-units-of = { $units } of { $goods }
 says-all-products = all products
@@ -120,7 +120,7 @@ weekday-7 = Sunday
 quote-discount = Discount
 quote-shipping = Shipping
 quote-tax = Tax
-quote-to-pay = Shopper pays
+quote-to-pay = Customer pays
 quote-saved = With the saved discounts
 quote-by-phone = The customer pays { $price }, with tax and shipping by { $method }.
 
@@ -128,8 +128,8 @@ quote-by-phone = The customer pays { $price }, with tax and shipping by { $metho
 
 why-applies = { $name } applies.
 why-saves = { $name } applies. It saves { $amount }.
-why-used-up = { $name } is used up.
-why-not-started = { $name } has not begun yet.
+why-used-up = { $name } has reached its usage limit.
+why-not-started = { $name } has not started yet.
 why-ended = { $name } has ended.
 why-other-market = { $name } is for another market.
 why-other-currency = { $name } is for another currency.
@@ -140,10 +140,10 @@ why-more-units = { $count ->
    *[other] { $name } needs { $count } more items.
 }
 why-more-goods = { $name } needs { $amount } more.
-why-other-goods = { $name } fits no item of the cart.
+why-other-goods = { $name } applies to no item in the cart.
 why-not-combined = { $name } does not combine with { $others }.
 why-adds-nothing = { $name } saves less than the others.
-why-unknown-code = { $name } is no known code.
+why-unknown-code = { $name } is not a valid code.
 
 ## The names of its fields, in refusals and in the history
 
@@ -151,7 +151,7 @@ field-combines_with = Combines with
 field-conditions = Conditions
 field-effect = Effect
 field-first_order = First order
-field-max_uses = At most this often in one order
-field-max_uses_per_customer = Uses for each customer
-field-min_quantity = At least this many units
-field-min_subtotal = Order of at least
+field-max_uses = Maximum uses per order
+field-max_uses_per_customer = Maximum uses per customer
+field-min_quantity = Minimum quantity
+field-min_subtotal = Minimum purchase amount

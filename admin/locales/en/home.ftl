@@ -1,16 +1,16 @@
 ## Tasks. `shown` is the count as the page writes it, such as 1,000+
 
 home-failed-payments = { $count ->
-    [one] { $shown } payment was not collected
-   *[other] { $shown } payments were not collected
+    [one] { $shown } payment was not captured
+   *[other] { $shown } payments were not captured
  }
 home-to-ship = { $count ->
     [one] { $shown } order to ship
    *[other] { $shown } orders to ship
  }
 home-returns = { $count ->
-    [one] { $shown } return waits for your decision
-   *[other] { $shown } returns wait for your decision
+    [one] { $shown } return request to review
+   *[other] { $shown } return requests to review
  }
 home-low-stock = { $count ->
     [one] { $shown } SKU to reorder
@@ -36,7 +36,7 @@ home-there-are-new-orders = There are new orders.
 home-show-them = Show them
 home-total-last-week = { $total_before } by this time last week
 home-orders-last-week = { $orders_before } by this time last week
-home-average-order = Average order
+home-average-order = Average order value
 home-sales-by-hour = Sales by hour
 home-same-day-last-week = The same day last week
 home-orders-in-are-not = Orders in { $other_currencies } are not included.
@@ -46,20 +46,20 @@ home-sales-by-hour-today = { $orders ->
  }
 home-show-as-table = Show as a table
 home-hour = Hour
-home-sales-of-today-appear = The sales of today appear here after the first order.
+home-sales-of-today-appear = Today’s sales appear here after the first order.
 home-sales-are-not-available = The sales are not available now.
 home-needs-attention = Needs attention
 home-tasks-are-not-available = The tasks are not available now.
-home-orders-are-accepted-but = The orders are accepted, but the shop does not have the money.
+home-orders-are-accepted-but = The orders are accepted, but their payments have not been captured.
 home-review = Review
 home-oldest-is-from = The oldest is from { $time }.
-home-ship-them = Ship them
+home-ship-them = Ship orders
 home-decide = Decide
-home-show-it = Show it
-home-other-programs-get-no = Other programs get no events.
+home-show-it = View
+home-other-programs-get-no = Connected apps are not receiving events.
 home-read = Read
-home-nothing-needs-you-now = Nothing needs you now.
-home-latest-orders = Latest orders
+home-nothing-needs-you-now = Nothing needs your attention.
+home-latest-orders = Recent orders
 home-all-orders = All orders
 home-new-orders-appear-here = New orders appear here.
 
@@ -68,4 +68,4 @@ home-new-orders-appear-here = New orders appear here.
 results-results-for = Results for “{ $q }”
 results-part-of-search-took = A part of the search took too long, so results may be missing.
 results-search-again = Search again
-results-nothing-fits-try-order = Nothing fits. Try an order number, the first letters of a name, a complete e-mail address, or an SKU.
+results-nothing-fits-try-order = No results found. Try an order number, the first letters of a name, a complete email address, or an SKU.

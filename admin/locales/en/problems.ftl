@@ -40,17 +40,17 @@ problem-expected_boolean = choose yes or no
 problem-expected_unsigned = use a whole number that is not negative
 problem-expected_nonzero = use a number of at least 1
 problem-expected_integer = use a whole number
-problem-invalid_value = this does not fit here; change it, and try again
+problem-invalid_value = this value is not valid; change it, and try again
 problem-invalid_id = this link is not complete
 problem-invalid_cursor = This list has changed. Open it again from its first page.
 problem-amount_out_of_range = this amount is too high
-problem-invalid_currency_code = use the code of a currency, such as EUR
+problem-invalid_currency_code = use a currency code, such as EUR
 problem-invalid_country_code = use the name or the code of a country, such as DE
-problem-invalid_name = use small letters, digits and hyphens
-problem-invalid_seller_id = use 2 to { $max } small letters, digits and hyphens, such as oilmill
-problem-invalid_idempotency_key = Load the page again, and repeat your change.
+problem-invalid_name = use lowercase letters, digits and hyphens
+problem-invalid_seller_id = use 2 to { $max } lowercase letters, digits and hyphens, such as oilmill
+problem-invalid_idempotency_key = Reload the page, and repeat your change.
 problem-version_required = { problem-invalid_idempotency_key }
-problem-database_unavailable = The database of the shop does not answer now. Try again in a moment.
+problem-database_unavailable = The database of the shop is not responding. Try again in a moment.
 problem-deadline_exceeded = This took too long. Look at the result before you repeat a change.
 problem-expired_on_arrival = { problem-deadline_exceeded }
 problem-body_too_large = This is more than the shop takes at once. Divide it into parts.
@@ -75,15 +75,15 @@ problem-invalid_text = this text is too long
 problem-invalid_setting_id = { typed-short-name }
 problem-batch_not_stoppable = It is too late to stop this. Open the order to see what has happened.
 problem-idempotency_key_required = { problem-invalid_idempotency_key }
-problem-idempotency_key_reused = This page was already used for another change. Load it again, and look whether that one was made.
-problem-end_before_start = choose a time after the beginning
+problem-idempotency_key_reused = This page was already used for another change. Reload it, and look whether that one was made.
+problem-end_before_start = choose a time after the start
 problem-balance_too_low = use an amount above 0
 problem-balance_too_high = { problem-amount_out_of_range }
 problem-command_not_allowed = { $state ->
-    [cancelled] The order is cancelled.
-    [shipped] The order has left already.
-    [delivered] The order has left already.
-   *[other] The order does not allow this now. Open it to see why; for example, it may wait for a bank transfer or for pick-up.
+    [cancelled] The order is canceled.
+    [shipped] The order has already shipped.
+    [delivered] The order has already shipped.
+   *[other] The order does not allow this now. Open it to see why; for example, it may wait for a bank transfer or for pickup.
   }
 problem-invalid_purchase_limit = use 1 to 10,000, or leave it empty for no limit
 problem-value_taken = something else has this name or code already; use another one

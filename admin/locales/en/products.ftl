@@ -7,64 +7,64 @@ state-archived = Archived
 
 ## Where units come from
 
-supply-counted = In stock
-supply-on_order = Made or ordered after the sale
+supply-counted = Tracked inventory
+supply-on_order = Made to order or backordered
 supply-download = Download
-supply-licence_key = Licence key from a list
+supply-licence_key = License key from a list
 supply-gift_card = Gift card
 
 ## Several pages
 
-product-picture-undescribed = Picture { $number } without a description
+product-picture-undescribed = Image { $number } without alt text
 
 ## product.html
 
 product-product-is-saved-but = The product is saved, but the shop could not save its stock. Enter the units again below.
-product-pictures = Pictures
+product-pictures = Images
 product-first-one-is-cover = The first one is the cover.
-product-description-of-picture = Description of picture { $number }
-product-describe-it = Describe it
-product-keep = Keep
-product-move-picture-forward = Move picture { $number } forward
-product-add-pictures = Add pictures
-product-texts = Texts
+product-description-of-picture = Alt text of image { $number }
+product-describe-it = Alt text
+product-keep = Keep image
+product-move-picture-forward = Move image { $number } forward
+product-add-pictures = Add images
+product-texts = Content
 product-this-is-html-you = This is HTML. You can also write plain text: an empty line begins a paragraph, “## ” a heading, and “- ” an item of a list.
 product-missing = missing
-product-address-in-shop = Address in the shop
+product-address-in-shop = URL handle
 product-publishing = Publishing
 product-published = Published
-product-on-date = On a date
+product-on-date = Scheduled
 product-draft = Draft
 product-archived = Archived
 product-publish-at = Publish at ({ $zone })
-product-organisation = Organisation
+product-organisation = Organization
 product-none = None
 product-vendor = Vendor
-product-tags-one-in-each = Tags, one in each line
+product-tags-one-in-each = Tags, one per line
 product-tax-category = Tax category
 product-made-to-measure-no = Made to measure: no right to withdraw
 product-variants = Variants
 product-options = Options
 product-option = Option { $number }
 product-size = Size
-product-colour = Colour
+product-colour = Color
 product-material = Material
 product-variant = Variant
 product-price-column = Price, { $own }
-product-before-column = Before, { $own }
+product-before-column = Compare-at price, { $own }
 product-weight-g = Weight, g
-product-supply = Supply
-product-in-advance = In advance
+product-supply = Inventory type
+product-in-advance = Backorders
 product-option-of = { $options } of { $sku }
 product-new-option-of = New option of { $sku }
 product-new-option = New option
 product-own-price-of = { $title }, price in { $of }
-product-before = Before
-product-earlier-price-in = { $title }, earlier price in { $of }
+product-before = Compare-at price
+product-earlier-price-in = { $title }, compare-at price in { $of }
 product-price-of = { $title }, price in { $currency }
 product-weight-in-grams = { $title }, weight in grams
-product-supply-of = { $title }, supply
-product-most-units-sold-before = { $title }, most units sold before the shop has them
+product-supply-of = { $title }, inventory type
+product-most-units-sold-before = { $title }, backorder limit
 product-no-limit = no limit
 product-option-of-new = { $options } of a new variant
 product-new-option-of-new = New option of a new variant
@@ -74,19 +74,19 @@ product-new-sku = New SKU
 product-units-of-new-variant = Units of a new variant
 product-price-of-new-variant = Price of a new variant
 product-backorder-days-of = Backorder days: { $title }
-product-backorder-days-help = “Backorder days” are the working days until such units are ready.
+product-backorder-days-help = “Backorder days” are the business days until such units are ready.
 product-no-shipping-of = No shipping: { $title }
-product-in-advance-is-largest = “In advance” is the largest number of units that the shop sells before it has them. Goods in stock and licence keys have none.
+product-in-advance-is-largest = “Backorders” is the maximum number of units that can be sold while out of stock. It does not apply to tracked inventory or license keys.
 product-stock-is-not-available = The stock is not available now.
-product-load-it-again = Load it again
+product-load-it-again = Reload
 product-many-variants = Many variants
-product-make-all-variants = Make all variants at once
-product-options-and-their-values = Options and their values, one option in each line
-product-options-example = Size: S, M, L&#10;Colour: Blue, Sand
-product-skus-begin-with = SKUs begin with
-product-price-of-each = Price of each, { $own }
-product-units-of-each = Units of each
-product-make-variants = Make the variants
+product-make-all-variants = Generate all variants
+product-options-and-their-values = Options and their values, one option per line
+product-options-example = Size: S, M, L&#10;Color: Blue, Sand
+product-skus-begin-with = SKU prefix
+product-price-of-each = Price per variant, { $own }
+product-units-of-each = Quantity per variant
+product-make-variants = Generate variants
 product-variants-that-you-have = The variants that you have keep their SKU, price and stock. Save your other changes first.
 product-created-product = <b>{ $by }</b> created the product
 
@@ -94,27 +94,27 @@ product-created-product = <b>{ $by }</b> created the product
 
 product-empty-line-begins-paragraph = An empty line begins a paragraph, “## ” a heading, and “- ” an item of a list.
 product-sku-names-product = The SKU names the product in your stock. It cannot change later.
-product-units-on-hand = Units on hand
-product-it-has-several-variants = It has several variants, such as sizes or colours
+product-units-on-hand = Quantity on hand
+product-it-has-several-variants = It has several variants, such as sizes or colors
 product-each-combination-becomes-variant = Each combination becomes a variant with this price and these units. Its SKU begins with the one above, such as DRESS-S-BLUE.
-product-create-draft = Create a draft
-product-add-pictures-on-next = Add pictures on the next page, and publish it when it is ready.
+product-create-draft = Create draft
+product-add-pictures-on-next = Add images on the next page, and publish it when it is ready.
 
 ## product_table.html
 
 product-prices-and-stock = Prices and stock
 product-filter-products = Filter products
 product-title-or-sku = Title or SKU
-product-all-states = All states
+product-all-states = All statuses
 product-scheduled = Scheduled
-product-state-of = { $title }, state
-product-no-product-fits = No product fits.
+product-state-of = { $title }, status
+product-no-product-fits = No products found.
 product-show-all-products = Show all products
 
 ## products.html
 
 product-import = Import
-product-edit-as-table = Edit as a table
+product-edit-as-table = Bulk edit
 product-select = Select { $title }
 product-your-products-appear-here = Your products appear here.
 product-selected-products = Selected products
@@ -129,23 +129,23 @@ product-clear = Clear
 
 categories-path = Path
 categories-position = Position
-categories-new-path-such = A new path, such as Garden &gt; Lighting, moves the products and the categories below. It also changes the address in the shop, and discounts for the category need the new one.
+categories-new-path-such = A new path, such as Garden &gt; Lighting, moves the products and the categories below. It also changes the URL, and discounts for the category need the new one.
 categories-name = Name, { $language }
 categories-names = Names
 categories-categories-appear-here-when = Categories appear here when products have them.
-categories-add-category = Add a category
+categories-add-category = Add category
 categories-path-example = Home &gt; Lighting
 
 ## reviews.html
 
-reviews-to-publish = To publish
+reviews-to-publish = Pending
 reviews-rejected = Rejected
 reviews-review = Review
 reviews-of-5-stars = { $stars } of 5 stars
-reviews-bought-it = bought it
-reviews-picture-of-review = Picture { $number } of the review
+reviews-bought-it = verified purchase
+reviews-picture-of-review = Image { $number } of the review
 reviews-reader-reported-it = A reader reported it: { $reason }
-reviews-your-public-answer = Your public answer
+reviews-your-public-answer = Your public reply
 reviews-reject = Reject
-reviews-no-review-waits = No review waits for you.
+reviews-no-review-waits = No pending reviews.
 reviews-no-reviews = No reviews.

@@ -1,9 +1,9 @@
 ## admin.js
 
-script-failed = This did not work
+script-failed = Something went wrong
 script-try-again = Please try again in a few seconds.
 script-keep-yours = Save again to keep yours.
-script-no-answer = The dashboard does not answer
+script-no-answer = The dashboard is not responding
 script-check-connection = Your changes are still here. Check the connection, and try again.
 
 ## product.js
@@ -13,15 +13,15 @@ script-heading = Heading
 script-text = Text
 script-bold = Bold
 script-list = List
-script-numbers = Numbers
+script-numbers = Numbered list
 script-link = Link
-script-link-address = Address of the link
+script-link-address = Link URL
 script-link-example = https://... and Enter
 script-done = Done
-script-not-taken = The shop did not take it. Try again.
-script-upload-later = The shop does not answer. Open this page again to continue.
-script-uploaded = The pictures are uploaded. You see them after you save.
+script-not-taken = The upload failed. Try again.
+script-upload-later = The shop is not responding. Open this page again to continue.
+script-uploaded = The images are uploaded. You see them after you save.
 
 ## discount.js
 
-script-no-product = No product fits.
+script-no-product = No products found.

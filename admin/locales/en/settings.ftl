@@ -10,16 +10,16 @@ settings-all = all
 
 event-order-placed = Order placed
 event-order-paid = Order paid
-event-order-allocated = Warehouse chosen
-event-order-ready = Ready for pick-up
-event-order-shipped = Parcel shipped
+event-order-allocated = Order allocated
+event-order-ready = Ready for pickup
+event-order-shipped = Package shipped
 event-parcel-tracked = New tracking number
-event-order-delivered = Parcel delivered
-event-order-cancelled = Order cancelled
-event-order-partly-cancelled = Part of an order cancelled
+event-order-delivered = Package delivered
+event-order-cancelled = Order canceled
+event-order-partly-cancelled = Order partially canceled
 event-return-requested = Return requested
 event-return-declined = Return declined
-event-order-returned = Goods returned
+event-order-returned = Items returned
 event-order-refunded = Refund
 event-test = Test
 
@@ -40,27 +40,27 @@ settings-markets = Markets
 settings-taxes = Taxes
 settings-shipping = Shipping
 settings-staff = Staff
-settings-messages = Messages
+settings-messages = Notifications
 settings-webhooks = Webhooks
 
 ## shop.html
 
-settings-name-and-look = Name and look
-settings-name-of-shop = Name of the shop
-settings-colour = Colour
-settings-address-of-logo = Address of the logo
+settings-name-and-look = Branding
+settings-name-of-shop = Shop name
+settings-colour = Color
+settings-address-of-logo = Logo URL
 settings-languages = Languages
 settings-headline-in = Headline, { $language }
-settings-text-below-it = Text below it
+settings-text-below-it = Subheading
 settings-menu = Menu
 settings-title-in = Title, { $language }
 settings-link-empty-no-entry = Link (empty: no entry)
 settings-text-html = Text (HTML)
-settings-add-page = Add a page
+settings-add-page = Add page
 settings-add-your-terms = Add your terms
-settings-customers-in-eu-get = Customers in the EU get them with the e-mail about each order, and everybody finds them at /pages/terms.
+settings-customers-in-eu-get = Customers in the EU get them with the email about each order, and everybody finds them at /pages/terms.
 settings-confirm-right-of-withdrawal = Confirm the right of withdrawal
-settings-customers-in-eu-get-this = Customers in the EU get this text with the e-mail about each order. It is the model of Directive 2011/83/EU. Replace what is in brackets, and let a lawyer confirm the text. Without it, customers can withdraw for another twelve months.
+settings-customers-in-eu-get-this = Customers in the EU get this text with the email about each order. It is the model of Directive 2011/83/EU. Replace what is in brackets, and let a lawyer confirm the text. Without it, customers can withdraw for another twelve months.
 settings-html-in = Text (HTML), { $language }
 settings-publish = Publish
 
@@ -68,65 +68,65 @@ settings-publish = Publish
 
 settings-block = Block { $number }
 settings-new-block = New block
-settings-kind = Kind
+settings-kind = Type
 settings-remove-this-block = Remove this block
 settings-none = None
-settings-picture-with-text = Picture with text
+settings-picture-with-text = Image with text
 settings-columns = Columns
 settings-collage = Collage
 settings-video = Video
-settings-form-for-newsletter = Form for the newsletter
+settings-form-for-newsletter = Newsletter signup
 settings-position = Position
 settings-headline = Headline
 settings-part = Part { $number }
-settings-address-of-picture = Address of a picture
-settings-link-or-address = Link, or the address of the video
+settings-address-of-picture = Image URL
+settings-link-or-address = Link or video URL
 settings-text = Text
-settings-blocks-of-home-page = Blocks of the home page, and the newsletter
+settings-blocks-of-home-page = Home page blocks and newsletter
 settings-home-page-shows-these = The home page shows these blocks below the new products. Empty parts disappear. Save to get room for more.
-settings-picture-for-block = Picture for a block
-settings-copy-this-address-into = Copy this address into a block
-settings-blocks-of-home-page-text = Blocks of the home page
-settings-show-form-for-newsletter = Show the form for the newsletter at the end of each page
+settings-picture-for-block = Image for a block
+settings-copy-this-address-into = Copy this URL into a block
+settings-blocks-of-home-page-text = Home page blocks
+settings-show-form-for-newsletter = Show the newsletter signup in the footer
 settings-save-blocks = Save blocks
-settings-addresses-for-newsletter = Addresses for the newsletter
+settings-addresses-for-newsletter = Newsletter subscribers
 
 ## assistants.html
 
 settings-assistants = Assistants
 settings-assistants-explained = Assistants such as Gemini search your shop, fill a cart and show exact totals. The buyer then pays on your pages. They speak the Universal Commerce Protocol (UCP).
 settings-assistants-on = Sell through assistants
-settings-assistants-without-proof = Give checkouts also to assistants that cannot prove their name
+settings-assistants-without-proof = Allow checkout for unverified assistants
 settings-assistants-without-proof-explained = Every assistant can search and fill carts. A checkout has the buyer’s address, so it otherwise needs a signature or an API key.
-settings-assistants-hidden-tags = Hide products with these tags from assistants, one tag in each line
+settings-assistants-hidden-tags = Hide products with these tags from assistants, one tag per line
 settings-assistants-feed = Feed for Google Merchant Center
-settings-assistants-feed-on = Offer the feed at a secret address
-settings-assistants-feed-url = Address of the feed
-settings-assistants-feed-explained = Enter it in Merchant Center as a data source. For a new address, switch the feed off, save, and switch it on again.
+settings-assistants-feed-on = Offer the feed at a secret URL
+settings-assistants-feed-url = Feed URL
+settings-assistants-feed-explained = Enter it in Merchant Center as a data source. For a new URL, switch the feed off, save, and switch it on again.
 settings-assistants-platforms = Platforms
 settings-assistants-platforms-explained = Orders from a platform in this list get its name as a tag. So do orders from links that end with ?via= and the name.
 settings-assistants-has-key = Has an API key
 settings-assistants-create-key = Create an API key for { $name }
 settings-assistants-replace-key = Replace the API key of { $name }
 settings-assistants-remove = Remove { $name }
-settings-assistants-add = Add a platform
-settings-assistants-name = Name, in small letters
-settings-assistants-profile = Address of its profile (not needed for links)
+settings-assistants-add = Add platform
+settings-assistants-name = Name, in lowercase letters
+settings-assistants-profile = Profile URL (not needed for links)
 
 ## business.html
 
 settings-new-invoices-show-these = New invoices show these lines. Earlier ones do not change.
-settings-name-of-business = Name of the business
+settings-name-of-business = Business name
 settings-tax-number = Tax number
-settings-email-address-and-phone = E-mail address and phone number
-settings-time-zone-of-shop = Time zone of the shop
+settings-email-address-and-phone = Email address and phone number
+settings-time-zone-of-shop = Time zone
 settings-follow-default-market = Follow the default market
 settings-days-discounts-publications = Days, discounts, publications and invoices follow the clocks of this zone.
 
 ## search.html
 
 settings-synonyms = Synonyms, { $language }
-settings-one-rule-in-each = One rule in each line: <code>sofa, couch</code> finds both words. With <code>tee =&gt; t-shirt</code>, a search for the first word finds the second.
+settings-one-rule-in-each = One rule per line: <code>sofa, couch</code> finds both words. With <code>tee =&gt; t-shirt</code>, a search for the first word finds the second.
 
 ## changes.html
 
@@ -144,33 +144,33 @@ settings-webhooks-and-messages = Webhooks and messages
 
 settings-new-market = New market
 settings-market = Market
-settings-main-country = Main country
+settings-main-country = Default country
 settings-de-or-germany = DE or Germany
-settings-countries-none-all-others = Countries (none: all others)
-settings-rules-for-consumers = Rules for consumers
-settings-as-main-country-eu = As the main country: EU rules in the EU and the EEA
+settings-countries-none-all-others = Countries (leave empty for all others)
+settings-rules-for-consumers = Consumer rules
+settings-as-main-country-eu = As the default country: EU rules in the EU and the EEA
 settings-prices-include-tax = Prices include tax
-settings-ways-to-pay-without = Ways to pay without the payment provider
+settings-ways-to-pay-without = Manual payment methods
 settings-checkout-offers-them-beside = The checkout offers them beside the provider, or alone if the shop has none.
 settings-payment-bank_transfer = Bank transfer
-settings-payment-help-bank_transfer = You send the goods after the money. Write your account into the text.
+settings-payment-help-bank_transfer = You ship after payment. Add your bank details to the payment instructions.
 settings-payment-invoice = Invoice
-settings-payment-help-invoice = You send the goods before the money. Write your account into the text.
+settings-payment-help-invoice = You ship before payment. Add your bank details to the payment instructions.
 settings-payment-cash_on_delivery = Cash on delivery
-settings-payment-help-cash_on_delivery = The carrier takes the money. Only for orders that you ship.
-settings-payment-at_pick_up = Payment at pick-up
+settings-payment-help-cash_on_delivery = The carrier collects payment. Only for orders that you ship.
+settings-payment-at_pick_up = Payment at pickup
 settings-payment-help-at_pick_up = Only for orders that the customer picks up.
-settings-on = On
+settings-on = Enabled
 settings-offer-it-in-this = Offer it in this market
-settings-text-for-customer-after = Text for the customer, after the purchase
+settings-text-for-customer-after = Payment instructions, shown after checkout
 settings-fee = Fee
-settings-days-until-shop-cancels = Days until the shop cancels an order without money or parcel (empty: never)
-settings-delete-market = Delete the market…
-settings-shoppers-in-its-countries = Shoppers in its countries can then buy only if another market has them.
+settings-days-until-shop-cancels = Days until an unpaid, unshipped order is canceled (empty: never)
+settings-delete-market = Delete market…
+settings-shoppers-in-its-countries = Customers in its countries can then buy only if another market has them.
 
 ## markets.html
 
-settings-add-market = Add a market
+settings-add-market = Add market
 settings-prices = Prices
 settings-all-others = all others
 settings-include-tax = include tax
@@ -178,66 +178,66 @@ settings-without-tax = without tax
 
 ## tax.html
 
-settings-new-tax = New tax
+settings-new-tax = New tax rate
 settings-tax = Tax
-settings-only-this-region = Only this region, or this postcode
+settings-only-this-region = Only this region, or this postal code
 settings-rate-for-products = Rate for { $category } products
 settings-another-tax-category = Another tax category
-settings-its-rate = Its rate
-settings-delete-tax = Delete the tax…
+settings-its-rate = Rate for this category
+settings-delete-tax = Delete tax rate…
 settings-new-orders-to-this = New orders to this country then have no tax.
 
 ## taxes.html
 
-settings-add-tax = Add a tax
+settings-add-tax = Add tax rate
 settings-rates = Rates
 
 ## method.html
 
-settings-new-place-for-pick = New place for pick-up
+settings-new-place-for-pick = New pickup location
 settings-new-shipping-method = New shipping method
 settings-shipping-method = Shipping method
-settings-working-days-until-order = Working days until an order is ready
-settings-working-days = Working days
+settings-working-days-until-order = Business days until an order is ready
+settings-working-days = Business days
 settings-where-customers-pick-up = Where customers pick up their orders
-settings-name-of-place = Name of the place
+settings-name-of-place = Location name
 settings-opening-hours = Opening hours
 settings-stock-locations = Stock locations
-settings-stock-locations-hint = Orders take their goods from these first, in this order.
-settings-hours-example = Mo to Fr 9:00 to 18:00
-settings-countries-none-all = Countries (none: all)
+settings-stock-locations-hint = Orders take their items from these first, in this order.
+settings-hours-example = Mon to Fri, 9 AM to 6 PM
+settings-countries-none-all = Countries (leave empty for all)
 settings-country = Country { $number }
-settings-for-orders-from = For orders from
-settings-up-to-grams = Up to, grams
+settings-for-orders-from = Minimum order amount
+settings-up-to-grams = Maximum weight (g)
 settings-price = Price { $number }
-settings-price-for-orders-from = Price { $number }, for orders from
-settings-price-up-to-grams = Price { $number }, up to grams
-settings-delete-method = Delete the method…
-settings-shoppers-can-no-longer = Shoppers can no longer choose it.
+settings-price-for-orders-from = Price { $number }, minimum order amount
+settings-price-up-to-grams = Price { $number }, maximum weight (g)
+settings-delete-method = Delete method…
+settings-shoppers-can-no-longer = Customers can no longer choose it.
 
 ## methods.html
 
-settings-add-place-for-pick = Add a place for pick-up
-settings-add-method = Add a method
+settings-add-place-for-pick = Add pickup location
+settings-add-method = Add shipping method
 settings-shipping-methods = Shipping methods
 settings-method = Method
 settings-days = Days
-settings-pick-up-in = Pick-up in { $city }
+settings-pick-up-in = Pickup in { $city }
 settings-days-range = { $from } to { $to }
 
 ## webhook.html
 
 settings-new-webhook = New webhook
-settings-send-test = Send a test
+settings-send-test = Send test
 settings-this-webhook-is-paused = This webhook is paused.
 settings-events-wait = { $waiting ->
-    [one] { $waiting } event waits.
-   *[other] { $waiting } events wait.
+    [one] { $waiting } event is pending.
+   *[other] { $waiting } events are pending.
  }
-settings-continue = Continue
+settings-continue = Resume
 settings-webhook = Webhook
-settings-address-of-other-program = Address of the other program
-settings-events-none-all = Events (none: all)
+settings-address-of-other-program = Endpoint URL
+settings-events-none-all = Events (leave empty for all)
 settings-there-is-no-such = there is no such event
 settings-create = Create
 settings-latest-requests = Latest requests
@@ -246,23 +246,23 @@ settings-response = Response
 settings-duration = Duration
 settings-requests-appear-here-send = Requests appear here. Send a test to see the first one.
 settings-log-is-not-available = The log is not available now.
-settings-send-all-events-again = Send all events again
+settings-send-all-events-again = Resend all events
 settings-since = Since ({ $zone })
-settings-for-example-after-other = For example, after the other program lost data. Each event has the same <code>webhook-id</code> as before.
-settings-replace-secret = Replace the secret…
-settings-old-secret-stays-valid = The old secret stays valid for a day, so that you can change it in the other program.
-settings-replace-secret-text = Replace the secret
-settings-delete-webhook = Delete the webhook…
-settings-other-program-gets-no = The other program gets no more events.
+settings-for-example-after-other = For example, after the receiving app lost data. Each event has the same <code>webhook-id</code> as before.
+settings-replace-secret = Rotate secret…
+settings-old-secret-stays-valid = The old secret stays valid for a day, so that you can change it in the receiving app.
+settings-replace-secret-text = Rotate secret
+settings-delete-webhook = Delete webhook…
+settings-other-program-gets-no = The receiving app gets no more events.
 
 ## webhooks.html
 
-settings-add-webhook = Add a webhook
+settings-add-webhook = Add webhook
 settings-events = Events
-settings-waiting = Waiting
+settings-waiting = Pending
 settings-paused = Paused
 settings-active = Active
-settings-webhook-sends-each-event = A webhook sends each event, such as a new order, to another program: your accounting or your warehouse.
+settings-webhook-sends-each-event = A webhook sends each event, such as a new order, to another app: your accounting or your warehouse.
 
 ## Kinds of things in the log of changes
 

@@ -6,49 +6,49 @@ staff-everything = everything
 ## staff.html
 
 staff-staff = Staff
-staff-colleagues = Colleagues
+staff-colleagues = Staff members
 staff-roles = Roles
 staff-sign-ins = Sign-ins
 staff-role = Role
 staff-role-of = Role of { $name }
 staff-change = Change
 staff-devices-keys-remove = Devices, keys, remove…
-staff-invite-colleague = Invite a colleague
-staff-email = E-mail
+staff-invite-colleague = Invite staff member
+staff-email = Email
 staff-invite = Invite
 staff-packers-ship-orders = Packers ship orders and count stock, and see no sales. Support answers customers and refunds. Marketing edits products and discounts. Managers do all of this.
 staff-api-keys = API keys
-staff-for-programs-such = For programs, such as your accounting
-staff-made-by = Made by
+staff-for-programs-such = For apps, such as your accounting
+staff-made-by = Created by
 staff-last-used = Last used
-staff-ends = Ends
+staff-ends = Expires
 staff-revoke = Revoke
 staff-never = never
 staff-revoke-text = Revoke…
 staff-revoke-text-text = Revoke { $name }
-staff-create-api-key = Create an API key
+staff-create-api-key = Create API key
 staff-key-example = Warehouse
-staff-valid-for-days = Valid for days
+staff-valid-for-days = Expires after (days)
 staff-create = Create
 
 ## roles.html
 
-staff-see-dashboard-as-your = See the dashboard as your colleagues see it
-staff-may = May
+staff-see-dashboard-as-your = See the dashboard as your staff see it
+staff-may = Permissions
 staff-see-dashboard = See the dashboard
-staff-only-what-every-colleague = only what every colleague may
-staff-see-as = See as { $name }
-staff-change-text = Change { $name }…
+staff-only-what-every-colleague = basic access only
+staff-see-as = View as { $name }
+staff-change-text = Edit { $name }…
 staff-delete = Delete { $name }
-staff-add-role = Add a role
+staff-add-role = Add role
 staff-role-example = night-shift
-staff-small-letters-digits = Small letters, digits and hyphens
+staff-small-letters-digits = Lowercase letters, digits and hyphens
 
 ## colleague.html
 
 staff-where-is-signed-in = Where { $name } is signed in
 staff-device = Device
-staff-network-address = Network address
+staff-network-address = IP address
 staff-signed-in = Signed in
 staff-unknown-device = Unknown device
 staff-is-not-signed-in = { $name } is not signed in.
@@ -56,22 +56,22 @@ staff-all-sessions = All sessions
 staff-if-device-was-lost = If a device was lost, sign { $name } out everywhere.
 staff-sign-out-on-all = Sign out on all devices
 staff-made-api-keys-programs = { $count ->
-    [one] { $name } made { $count } API key. Programs that use it can still read and change the shop:
-   *[other] { $name } made { $count } API keys. Programs that use them can still read and change the shop:
+    [one] { $name } created { $count } API key. Apps that use it can still read and change the shop:
+   *[other] { $name } created { $count } API keys. Apps that use them can still read and change the shop:
  }
 staff-no-permissions = no permissions
 staff-last-used-at = last used { $time }
 staff-never-used = never used
 staff-what-happens-to-api = What happens to the API keys?
-staff-they-stop-working = They stop working
+staff-they-stop-working = Revoke them
 staff-may-know-them = { $name } may know them
-staff-they-continue = They continue
+staff-they-continue = Keep them active
 staff-replace-them-soon = Replace them soon
-staff-you-cannot-see-api = You cannot see the API keys that { $name } made. They continue to work.
+staff-you-cannot-see-api = You cannot see the API keys that { $name } created. They continue to work.
 
 ## sign_ins.html
 
-staff-sign-ins-and-refusals = Sign-ins and refusals
+staff-sign-ins-and-refusals = Sign-in history
 staff-kept-for-90-days = Kept for 90 days
 staff-who = Who
 staff-what = What
@@ -89,7 +89,7 @@ staff-it-works-once = It works once, for a day. Only this page shows it.
 staff-gift-card-of = A gift card of { $balance }
 staff-give-this-code = Give this code to the customer. Only this page shows it.
 staff-secret-of = The secret of { $url }
-staff-copy-it-into-other = Copy it into the other program, which verifies the signatures with it. Only this page shows it.
+staff-copy-it-into-other = Copy it into the receiving app, which verifies the signatures with it. Only this page shows it.
 staff-key-of = The key of { $name }
 staff-copy-it-now-only = Copy it now. Only this page shows it.
 staff-back = Back

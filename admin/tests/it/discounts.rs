@@ -49,7 +49,7 @@ async fn the_list_says_what_each_discount_does() {
 async fn a_rule_chooses_products_from_lists() {
     let shop = shop().await;
     let page = shop.open("/discounts/weekend-sale").await;
-    for part in ["fits nothing", "Desk lamp", "Home &gt; Lamps"] {
+    for part in ["matches nothing", "Desk lamp", "Home &gt; Lamps"] {
         assert!(page.html.contains(part), "{part}: {}", page.html);
     }
     let form = "/do/discounts/weekend-sale";
@@ -91,7 +91,7 @@ async fn a_refused_discount_is_explained_to_people() {
         (
             "conditions.until",
             messages::end_before_start(),
-            "Until: choose a time after the beginning",
+            "End date: choose a time after the start",
         ),
         (
             "draft.id",

@@ -273,7 +273,7 @@ async fn nobody_reads_messages_for_programs() {
     let got = shop.got("POST markets").unwrap();
     assert_eq!(got["default_country"], "DE");
     assert_eq!(got["language"], "de");
-    assert!(page.html.contains("Main country: this"), "{}", page.html);
+    assert!(page.html.contains("Default country: this"), "{}", page.html);
     for word in ["struct", "expected", "column", "invalid type"] {
         assert!(!page.html.contains(word), "{word}: {}", page.html);
     }
@@ -321,6 +321,7 @@ async fn a_wrong_product_file_is_no_dead_end() {
     assert!(page.contains("The shop cannot read this file"), "{page}");
     assert!(page.contains("The file is a picture."), "{page}");
     assert!(!page.contains("The import"), "nothing was imported: {page}");
+    assert!(!page.contains("Import complete"), "{page}");
 
     let target = "/do/products/import";
     let empty = shop.upload(target, "shop.csv", "").await;
@@ -346,8 +347,8 @@ async fn an_import_is_only_done_when_it_is() {
         shop.open("/products/import").await.html
     };
     let running = page(import("applying", &report)).await;
-    assert!(running.contains("The shop changes the products."));
-    assert!(!running.contains("The import is done"), "{running}");
+    assert!(running.contains("Importing products."));
+    assert!(!running.contains("Import complete"), "{running}");
     let preview = page(import("preview", &report)).await;
     assert!(preview.contains("Import 1 product<"), "{preview}");
     let nothing = json!({"new": 0, "changed": 0, "unchanged": 3, "refused_total": 0});

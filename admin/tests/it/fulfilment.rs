@@ -62,7 +62,7 @@ async fn the_goods_of_all_orders_are_fetched_once_and_then_packed() {
         .await
         .html;
     for part in [
-        "To fetch for 2 orders",
+        "Pick list for 2 orders",
         "eu-1",
         "<b>4</b>",
         "N-1 (2), N-2 (2)",
@@ -71,7 +71,7 @@ async fn the_goods_of_all_orders_are_fetched_once_and_then_packed() {
     }
     assert_eq!(print.matches("class=\"slip\"").count(), 2, "{print}");
     let one = shop.open("/orders/packing-slips?items=1").await.html;
-    assert!(!one.contains("To fetch"), "{one}");
+    assert!(!one.contains("Pick list for"), "{one}");
 }
 
 #[tokio::test]
@@ -261,7 +261,7 @@ async fn an_order_names_its_digital_goods_and_its_discounts() {
     sent["order"]["discounts"] = json!([{"id": "ended-sale", "amount": off}]);
     let shop = Shop::start(&[("GET orders/1", 200, sent)]).await;
     let page = shop.open("/orders/1").await.html;
-    for part in ["sent the digital goods.", "<b>ended-sale</b>"] {
+    for part in ["sent the digital items.", "<b>ended-sale</b>"] {
         assert!(page.contains(part), "{part}: {page}");
     }
 }

@@ -70,7 +70,7 @@ async fn the_switch_overrides_the_browser_and_stays_on_the_page() {
     shop.headers.push(("cookie", cookie.to_owned()));
     let html = shop.open("/products").await.html;
     assert!(html.contains("<html lang=\"en\">"), "{html}");
-    assert!(html.contains("Add a product"), "{html}");
+    assert!(html.contains("Add product"), "{html}");
 
     let elsewhere = [("language", "de"), ("next", "//shop.example")];
     let switched = shop.submit("/products", "/language", &elsewhere).await;

@@ -53,7 +53,7 @@ async fn stock_is_found_by_words_changed_in_the_list_and_undone() {
         .submit_on(&page, form, &[("_units/MUG/eu-1/2", "many")])
         .await;
     assert_eq!(wrong.status, 400);
-    assert!(wrong.html.contains("Units of MUG"), "{}", wrong.html);
+    assert!(wrong.html.contains("Quantity of MUG"), "{}", wrong.html);
 }
 
 #[tokio::test]
@@ -89,7 +89,11 @@ async fn only_a_backorder_limit_of_the_merchant_is_shown_as_a_number() {
         let shop = Shop::start(&[("GET stock/LAMP", 200, lamp)]).await;
         let html = shop.open("/stock/LAMP").await.html;
         assert!(html.contains("<b class=\"warn\">4</b>"), "{html}");
-        assert_eq!(!html.contains("any number"), is_shown, "{html}");
+        assert_eq!(
+            !html.contains("Backorders are unlimited"),
+            is_shown,
+            "{html}"
+        );
     }
 }
 
@@ -120,7 +124,7 @@ async fn each_variant_has_its_number_and_a_refused_one_is_not_lost() {
     let answer = shop.submit_on(&page, "/do/products/7", &typed).await;
     assert_eq!(answer.status, 422);
     assert!(shop.got("PATCH products/7").is_some());
-    for part in ["Units of SHIRT-249", "units were sold", "value=\"4\""] {
+    for part in ["Quantity of SHIRT-249", "units were sold", "value=\"4\""] {
         assert!(answer.html.contains(part), "{part}: {}", answer.html);
     }
 }

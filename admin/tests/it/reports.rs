@@ -20,7 +20,11 @@ async fn a_discount_ends_by_the_clocks_of_the_shop() {
     ];
     let shop = Shop::start(&answers).await;
     let page = shop.open("/discounts/sale").await;
-    assert!(page.html.contains("Until (Europe/Berlin)"), "{}", page.html);
+    assert!(
+        page.html.contains("End date (Europe/Berlin)"),
+        "{}",
+        page.html
+    );
     assert!(
         page.html.contains("value=\"2026-12-27T23:59:00\""),
         "{}",
@@ -160,8 +164,8 @@ async fn orders_are_compared_with_the_visits_of_their_period() {
         .await;
     for part in [
         "1,200",
-        "7.5 for 100 visits",
-        "2.5 for 100 visits",
+        "7.5% conversion rate",
+        "2.5% conversion rate",
         "4,321",
         "an estimate",
     ] {

@@ -302,8 +302,8 @@ async fn two_sellers_sell_in_one_cart_ship_get_paid_and_take_back_a_return() {
         seller.fill(&[("#tracking", "JD01")]);
         seller.press("form[action$='/ship'] .primary");
     }
-    shopper.sees(&order, "Parcel 2").await;
-    owner.sees(&order, "Who ships").await;
+    shopper.sees(&order, "Package 2").await;
+    owner.sees(&order, "Fulfilled by").await;
     owner.look();
 
     // A new IBAN counts three days after its seller got a message about it.
@@ -337,20 +337,20 @@ async fn two_sellers_sell_in_one_cart_ship_get_paid_and_take_back_a_return() {
     assert_eq!(
         statement(&mut oilmill, "oilmill"),
         [
-            "Paid by shoppers €50.00",
+            "Paid by customers €50.00",
             "Refunds -€50.00",
             "Payouts -€44.05",
-            "Balance at the end -€44.05"
+            "Closing balance -€44.05"
         ]
     );
     assert_eq!(
         statement(&mut potter, "potter"),
         [
-            "Paid by shoppers €20.99",
+            "Paid by customers €20.99",
             "Commission -€2.62",
-            "Tax on the commission -€0.50",
+            "Commission tax -€0.50",
             "Payouts -€17.87",
-            "Balance at the end €0.00"
+            "Closing balance €0.00"
         ]
     );
     block(&running, &mut owner, &mut oilmill, &mut shopper).await;

@@ -280,7 +280,7 @@ async fn a_merchant_adds_a_product_sells_it_ships_it_and_takes_back_half() {
     end_the_delay(&mut page);
     page.wait(
         "the refund",
-        "document.readyState == 'complete' && document.body.innerText.includes('took back 1 × Tall Ladder')",
+        "document.readyState == 'complete' && document.body.innerText.includes('received the return of 1 × Tall Ladder')",
     );
     check(&mut page);
     print_packing_slips(&mut page, &dashboard);

@@ -199,7 +199,7 @@ fn pack(merchant: &mut Merchant) {
     let stay = format!("document.querySelector({print:?}).formTarget = '_self'");
     merchant.page.run(&stay);
     merchant.follow(print);
-    merchant.sees(".picking", "To fetch for 30 orders");
+    merchant.sees(".picking", "Pick list for 30 orders");
     let units = "[...document.querySelectorAll('.picking td b')].map((units) => units.innerText)";
     assert_eq!(merchant.page.run(units), json!(["15", "15"]));
     let slips = "document.querySelectorAll('.slip').length";
@@ -310,7 +310,7 @@ fn refund_for_a_late_parcel(merchant: &mut Merchant) {
     merchant.sees("#done", "Stopped");
     refund(merchant, "1.50");
     merchant.follow("form[action$='/start'] button");
-    merchant.sees(".timeline", "1.50 goes back");
+    merchant.sees(".timeline", "1.50 will be refunded");
     merchant.needed("stop it, and refund another one at once", 4, 1);
 }
 

@@ -60,7 +60,7 @@ async fn a_paid_order_is_in_the_month_of_the_tax_adviser() {
         .page(&format!("/accounting?month={}", &today[..7]))
         .await;
     assert!(
-        accounting.contains("Table for the tax adviser"),
+        accounting.contains("Export for your accountant"),
         "{accounting}"
     );
     let sales = dashboard.page("/sales").await;

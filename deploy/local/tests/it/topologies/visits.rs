@@ -52,5 +52,5 @@ async fn visits_of_all_edges_outlast_a_restart() {
     assert_eq!(counted(&dashboard, earlier, "visits").await, 0);
     assert!(counted(&dashboard, always, "filled_carts").await >= carts + 2);
     let page = dashboard.page("/sales").await;
-    assert!(page.contains("for 100 visits"), "{page}");
+    assert!(page.contains("% conversion rate"), "{page}");
 }

@@ -163,12 +163,12 @@ async fn shoppers_buy_in_each_way_without_javascript() {
     ] {
         let bought = buy(&api, "ways", way, method).await;
         let page = &bought.page;
-        assert!(page.contains("How to pay"), "{way}: {page}");
+        assert!(page.contains("Payment instructions"), "{way}: {page}");
         assert!(page.contains(price), "{way}: {page}");
         assert!(page.contains(told), "{way}: {page}");
         let is_picked_up = page.contains("Rua do Carmo 2");
         assert_eq!(is_picked_up, way == "at_pick_up", "{way}: {page}");
-        let mail = message(&running, &bought.contact, "We have your order").await;
+        let mail = message(&running, &bought.contact, "We received your order").await;
         let mail = mail["text"].as_str().unwrap();
         assert!(mail.contains(told), "{way}: {mail}");
         assert!(mail.contains(price), "{way}: {mail}");
@@ -341,16 +341,16 @@ async fn staff_record_too_little_too_much_and_late_money() {
     assert!(list.contains(&format!("{order}#money")), "{list}");
     let some = [(amount, "9.00"), ("reference", "bank 1")];
     let page = dashboard.submit(order, "pay", &some).await;
-    assert!(page.contains("$0.50 is missing"), "{page}");
+    assert!(page.contains("Balance due: $0.50"), "{page}");
     assert!(page.contains("Ask the customer for the rest"), "{page}");
     let page = bought.browser.get(order).await;
     assert!(page.contains("Please transfer $0.50"), "{page}");
     let much = [(amount, "1.00"), ("reference", "bank 2")];
     let page = dashboard.submit(order, "pay", &much).await;
-    assert!(page.contains("$0.50 has to go back"), "{page}");
+    assert!(page.contains("Refund owed: $0.50"), "{page}");
     let back = [(amount, "0.50"), ("reference", "bank 3")];
     let page = dashboard.submit(order, "pay-back", &back).await;
-    assert!(page.contains("The money has come"), "{page}");
+    assert!(page.contains("Payment received"), "{page}");
 
     // The time limit passes, and the money comes afterwards.
     let bought = buy(&api, "money", "bank_transfer", "standard").await;
@@ -362,13 +362,16 @@ async fn staff_record_too_little_too_much_and_late_money() {
     sql(&running, "orders", &expire);
     let told = message(&running, &bought.contact, "was canceled").await;
     let told = told["text"].as_str().unwrap();
-    assert!(told.contains("No money came in time"), "{told}");
+    assert!(
+        told.contains("We did not receive payment in time"),
+        "{told}"
+    );
     let late = [(amount, "9.50"), ("reference", "bank 4")];
     let page = dashboard.submit(order, "pay", &late).await;
-    assert!(page.contains("$9.50 has to go back"), "{page}");
-    assert!(page.contains("The order was cancelled"), "{page}");
+    assert!(page.contains("Refund owed: $9.50"), "{page}");
+    assert!(page.contains("The order was canceled"), "{page}");
     let page = bought.browser.get(order).await;
-    assert!(page.contains("We are sending $9.50 back"), "{page}");
+    assert!(page.contains("We are refunding $9.50"), "{page}");
     stores_agree(&running).await;
 }
 
@@ -379,7 +382,7 @@ async fn staff_say_that_an_order_is_ready_and_hand_it_over() {
     let bought = buy(&api, "pick-up", "at_pick_up", "lisbon").await;
     let order = &bought.order;
     let page = dashboard.submit(order, "ready", &[]).await;
-    assert!(page.contains("The customer knows since"), "{page}");
+    assert!(page.contains("The customer was notified on"), "{page}");
     let told = message(&running, &bought.contact, "is ready").await;
     let told = told["text"].as_str().unwrap();
     assert!(told.contains("Rua do Carmo 2"), "{told}");
@@ -389,6 +392,6 @@ async fn staff_say_that_an_order_is_ready_and_hand_it_over() {
     let money = [("amount:price.USD", "9.50"), ("reference", "")];
     dashboard.submit(order, "pay", &money).await;
     let page = dashboard.submit(order, "hand-over", &[]).await;
-    assert!(page.contains("handed the order over"), "{page}");
+    assert!(page.contains("marked the order as picked up"), "{page}");
     stores_agree(&running).await;
 }
