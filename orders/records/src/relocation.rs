@@ -8,7 +8,7 @@
 
 use inventory_api::{AdjustRequest, ClientError, InventoryClient, OutcomeCode};
 use orders_db::{DatabaseError, within};
-use sqlx::{PgConnection, types::Json};
+use sqlx::types::Json;
 use storefront_service::background_context;
 use storefront_types::{LocationId, Sku};
 use time::OffsetDateTime;
@@ -159,15 +159,4 @@ impl StateStore {
             Err(error) => tracing::info!(%error, "the units of a move become free later"),
         }
     }
-}
-
-/// Confirms all effects, or none if the recovery has begun to undo one.
-pub(crate) async fn confirm(sql: &mut PgConnection, effects: &[Uuid]) -> Result<bool, sqlx::Error> {
-    let update = sqlx::query(
-        "with unclaimed as (select from order_effect where id = any($1) and attempts = 0 for update)
-         update order_effect set body = body - 'is_tentative'
-         where id = any($1) and (select count(*) from unclaimed) = cardinality($1)",
-    );
-    let confirmed = update.bind(effects).execute(sql).await?.rows_affected();
-    Ok(confirmed == effects.len() as u64)
 }

@@ -17,6 +17,7 @@ use sqlx::{Connection, PgConnection, Row, types::Json};
 use storefront_types::{LocationId, Money, OrderId, Quantity, Sku};
 use time::OffsetDateTime;
 use tokio::sync::Notify;
+use uuid::Uuid;
 
 use crate::{
     aggregate::{self, OrderAggregate},
@@ -28,7 +29,6 @@ use crate::{
     places::{self, Allocation},
     provision,
     publish::event_of,
-    relocation,
     state::may_confirm_to,
     sub_order_store, unpaid,
 };
@@ -404,7 +404,7 @@ async fn decide(
                 return Ok(Err(TransitionError::NotWithheld(claim)));
             }
             if let Command::Move { effects, .. } = &request.command
-                && !relocation::confirm(sql, effects).await?
+                && !confirm_move(sql, effects).await?
             {
                 return Ok(Err(TransitionError::MoveExpired));
             }
@@ -434,6 +434,17 @@ async fn decide(
             Ok(after.await?.ok_or(TransitionError::NotFound))
         }
     }
+}
+
+/// Confirms all effects of a [move](crate::relocation), or none if the recovery has begun to undo one.
+async fn confirm_move(sql: &mut PgConnection, effects: &[Uuid]) -> Result<bool, sqlx::Error> {
+    let update = sqlx::query(
+        "with unclaimed as (select from order_effect where id = any($1) and attempts = 0 for update)
+         update order_effect set body = body - 'is_tentative'
+         where id = any($1) and (select count(*) from unclaimed) = cardinality($1)",
+    );
+    let confirmed = update.bind(effects).execute(sql).await?.rows_affected();
+    Ok(confirmed == effects.len() as u64)
 }
 
 /// Records a change, or one for each sub-order that it concerns. The last one has the key and completes
