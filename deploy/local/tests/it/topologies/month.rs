@@ -63,6 +63,7 @@ async fn a_paid_order_is_in_the_month_of_the_tax_adviser() {
         accounting.contains("Export for your accountant"),
         "{accounting}"
     );
-    let sales = dashboard.page("/sales").await;
+    // The page lists the 20 best sellers, and other tests sell more than this one.
+    let sales = dashboard.page("/sales.csv").await;
     assert!(sales.contains("CALM-month"), "{sales}");
 }
