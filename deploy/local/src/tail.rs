@@ -12,6 +12,9 @@ use std::{
 /// Room for the names and messages of a few failed tests.
 const MAX_LINES: usize = 60;
 
+/// The first lines of one failure name the test and the assertion. A whole page can follow them.
+const MAX_LINES_OF_TEST: usize = 25;
+
 /// A process that the command left behind can keep the output open.
 const MAX_WAIT: Duration = Duration::from_secs(5);
 
@@ -22,9 +25,17 @@ pub(crate) fn of_failure(mut command: Command) -> io::Result<Option<String>> {
     let (sender, receiver) = mpsc::channel();
     thread::spawn(move || {
         let mut lines = VecDeque::new();
+        let mut room = usize::MAX;
         for line in BufReader::new(output).split(b'\n').map_while(Result::ok) {
             let line = String::from_utf8_lossy(&line).into_owned();
             eprintln!("{line}");
+            if line.trim_start().starts_with("FAIL [") {
+                room = MAX_LINES_OF_TEST;
+            }
+            if room == 0 {
+                continue;
+            }
+            room -= 1;
             if lines.len() == MAX_LINES {
                 lines.pop_front();
             }
@@ -53,5 +64,12 @@ mod tests {
         let tail = run("seq 100 >&2; exit 1").unwrap();
         assert_eq!(tail.lines().next(), Some("41"));
         assert_eq!(tail.lines().last(), Some("100"));
+    }
+
+    #[test]
+    fn a_long_message_does_not_hide_the_name_of_its_test() {
+        let script = "for test in a b; do echo \"  FAIL [1s] $test\"; seq 500; done >&2; exit 1";
+        let tail = run(script).unwrap();
+        assert!(tail.contains("] a\n1\n") && tail.contains("] b\n1\n"));
     }
 }
