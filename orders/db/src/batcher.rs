@@ -1,6 +1,14 @@
 //! Joins concurrent calls into batches: calls that arrive while a batch runs go into the next one.
 
-use std::{future::Future, panic::AssertUnwindSafe, sync::Arc, time::Duration};
+use std::{
+    future::Future,
+    panic::AssertUnwindSafe,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
 
 use futures_util::FutureExt;
 use storefront_service::in_database_span;
@@ -17,6 +25,9 @@ const QUEUE: usize = 4_096;
 
 /// Longest wait of a call. It covers the running batch and the call's own batch.
 const PATIENCE: Duration = Duration::from_millis(2_500);
+
+/// Longest wait of an optional call after a batch has timed out.
+const PATIENCE_IF_STALLED: Duration = Duration::from_millis(300);
 
 /// What each call of a batch adds to the distance to the next one. So batches grow until they reach
 /// [`Timing::spacing`] if more than 500 calls a second arrive, and shrink otherwise.
@@ -65,12 +76,15 @@ impl<Q, A> Turn<Q, A> {
 /// Cheap to clone. The tasks that run batches end after the last clone is dropped.
 pub struct Batcher<Q, A> {
     queue: mpsc::Sender<Waiting<Q, A>>,
+    /// The last batch has timed out.
+    is_stalled: Arc<AtomicBool>,
 }
 
 impl<Q, A> Clone for Batcher<Q, A> {
     fn clone(&self) -> Self {
         Self {
             queue: self.queue.clone(),
+            is_stalled: self.is_stalled.clone(),
         }
     }
 }
@@ -96,14 +110,32 @@ impl<Q: Send + Sync + 'static, A: Send + 'static> Batcher<Q, A> {
             waiting,
             not_before: None,
         }));
+        let is_stalled = Arc::<AtomicBool>::default();
         for _ in 0..lanes {
-            tokio::spawn(lane(name, max, timing, turn.clone(), run.clone()));
+            tokio::spawn(lane(
+                name,
+                max,
+                timing,
+                turn.clone(),
+                is_stalled.clone(),
+                run.clone(),
+            ));
         }
-        Self { queue }
+        Self { queue, is_stalled }
     }
 
     pub async fn load(&self, call: Q) -> Result<A, DatabaseError> {
         in_database_span(self.load_within(call, PATIENCE)).await
+    }
+
+    /// For a caller who can go on without the result, and so hardly waits while batches time out. The
+    /// circuit breaker misses that case: a primary that has lost its synchronous standby still reads.
+    pub async fn load_optional(&self, call: Q) -> Result<A, DatabaseError> {
+        let patience = match self.is_stalled.load(Ordering::Relaxed) {
+            true => PATIENCE_IF_STALLED,
+            false => PATIENCE,
+        };
+        in_database_span(self.load_within(call, patience)).await
     }
 
     pub async fn load_within(&self, call: Q, patience: Duration) -> Result<A, DatabaseError> {
@@ -125,6 +157,7 @@ async fn lane<Q, A, F, W>(
     max: usize,
     timing: Timing,
     turn: Arc<Mutex<Turn<Q, A>>>,
+    is_stalled: Arc<AtomicBool>,
     run: F,
 ) where
     Q: Send + Sync + 'static,
@@ -154,6 +187,8 @@ async fn lane<Q, A, F, W>(
                 .map(|_| Err(DatabaseError::Unavailable))
                 .collect()
         });
+        let has_timed_out = matches!(results.first(), Some(Err(DatabaseError::NoAnswer { .. })));
+        is_stalled.store(has_timed_out, Ordering::Relaxed);
         for (answer, result) in answers.into_iter().zip(results) {
             // Some callers may have given up.
             let _ = answer.send(result);
@@ -169,6 +204,26 @@ mod tests {
     use tokio::sync::Semaphore;
 
     use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn after_a_timeout_optional_calls_hardly_wait_until_a_batch_works() {
+        let after = Duration::from_secs(1);
+        let run = move |works: Arc<Vec<bool>>| async move {
+            tokio::time::sleep(after).await;
+            vec![
+                works[0]
+                    .then_some(())
+                    .ok_or(DatabaseError::NoAnswer { after }),
+            ]
+        };
+        let batcher = Batcher::start("stalling", 1, 1, run);
+        assert!(batcher.load_optional(false).await.is_err());
+        let began = Instant::now();
+        assert!(batcher.load_optional(true).await.is_err());
+        assert_eq!(began.elapsed(), PATIENCE_IF_STALLED);
+        tokio::time::sleep(after).await;
+        assert!(batcher.load_optional(true).await.is_ok());
+    }
 
     #[tokio::test]
     async fn calls_that_arrive_during_a_batch_form_the_next_one() {

@@ -25,9 +25,13 @@ const CAPTURE_AFTER: Duration = Duration::from_secs(10);
 /// milliseconds.
 pub(crate) const MAX_BATCH: usize = 256;
 
-/// A statement costs PostgreSQL as much as several orders in it do.
+/// Batches that run at once.
+pub(crate) const LANES: usize = 4;
+
+/// A statement costs PostgreSQL as much as several orders in it do. So batches overlap only if they
+/// wait for a primary or a standby on another continent.
 pub(crate) const TIMING: Timing = Timing {
-    overlap_after: Duration::ZERO,
+    overlap_after: Duration::from_millis(60),
     spacing: Duration::from_millis(25),
 };
 

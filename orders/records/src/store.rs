@@ -37,10 +37,15 @@ impl OrderStore {
             let sql = recording.clone();
             async move { recorder::record(&sql, &batch).await }
         };
-        // One batch at a time. A second one at the same time would halve the batches.
         Self {
             sql,
-            new: Batcher::timed("record", recorder::MAX_BATCH, 1, recorder::TIMING, record),
+            new: Batcher::timed(
+                "record",
+                recorder::MAX_BATCH,
+                recorder::LANES,
+                recorder::TIMING,
+                record,
+            ),
         }
     }
 
@@ -48,7 +53,7 @@ impl OrderStore {
     pub async fn record(&self, order: NewOrder) -> Result<(), DatabaseError> {
         let is_awaited = order.content.priced.quote.pay_later.is_some();
         let awaited = is_awaited.then(|| order.clone());
-        self.new.load(order).await?;
+        self.new.load_optional(order).await?;
         // The inventory keeps the order until both are done.
         match awaited {
             Some(order) => unpaid::begin(&self.sql, &order).await,
