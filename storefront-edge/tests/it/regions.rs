@@ -85,6 +85,21 @@ async fn a_checkout_that_waited_in_vain_for_the_leader_goes_to_another_region() 
 }
 
 #[tokio::test]
+async fn an_isolated_edge_does_not_trust_a_report_from_before_the_partition() {
+    let (edge, [eu, us]) = start(&[]).await;
+    eu.report(without_leader("eu"));
+    us.report(Report {
+        is_steady: true,
+        ..report("us", 1)
+    });
+    eventually(async || edge.check_out("before").await.unwrap().2 == "us").await;
+    let _partition = us.probes.lock().await;
+    // The circuit breaker opens only after two probes of 2 s.
+    tokio::time::sleep(Duration::from_secs(3)).await;
+    assert_eq!(edge.check_out("after").await.unwrap().2, "eu");
+}
+
+#[tokio::test]
 async fn a_region_is_healthy_while_it_reaches_an_instance_that_sells_and_is_not_drained() {
     let (edge, [eu, us]) = start(&[]).await;
     health_becomes(&edge, (200, "sells")).await;

@@ -50,6 +50,8 @@ pub(crate) struct Scripted {
     script: Arc<Mutex<Script>>,
     /// `None`: the service is of an earlier release.
     report: Arc<Mutex<Option<Report>>>,
+    /// Probes wait while this is locked.
+    pub(crate) probes: Arc<tokio::sync::Mutex<()>>,
 }
 
 impl Scripted {
@@ -65,9 +67,12 @@ impl Scripted {
             asked: Arc::default(),
             script: Arc::new(Mutex::new(script)),
             report: Arc::default(),
+            probes: Arc::default(),
         };
         let report = service.report.clone();
+        let probes = service.probes.clone();
         let report = move || async move {
+            drop(probes.lock().await);
             let report = report.lock().unwrap().clone();
             report.map(Json).ok_or(StatusCode::NOT_FOUND)
         };

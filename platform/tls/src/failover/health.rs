@@ -5,7 +5,7 @@ use std::{
         Arc, Mutex, MutexGuard, PoisonError,
         atomic::{AtomicBool, Ordering},
     },
-    time::Instant,
+    time::{Duration, Instant},
 };
 
 use tokio::sync::Notify;
@@ -22,7 +22,8 @@ pub struct Health {
     breaker: Mutex<Breaker>,
     /// The log says that the instance fails.
     is_logged: AtomicBool,
-    report: Mutex<Option<Arc<Report>>>,
+    /// With the time of its arrival.
+    report: Mutex<Option<(Arc<Report>, Instant)>>,
     /// When a request last succeeded.
     worked_at: Mutex<Option<Instant>>,
     /// A request has failed.
@@ -59,7 +60,13 @@ impl Health {
 
     /// The response to the last probe that had one.
     pub fn report(&self) -> Option<Arc<Report>> {
-        lock(&self.report).clone()
+        self.report_within(Duration::MAX)
+    }
+
+    /// Like [`Self::report`], but `None` if the report is older than `max_age`.
+    pub fn report_within(&self, max_age: Duration) -> Option<Arc<Report>> {
+        let (report, at) = lock(&self.report).clone()?;
+        (at.elapsed() < max_age).then_some(report)
     }
 
     pub(super) fn probe_in_background(&self) {
@@ -67,7 +74,7 @@ impl Health {
     }
 
     pub(super) fn probe_succeeded(&self, report: Option<Report>) -> Option<State> {
-        *lock(&self.report) = report.map(Arc::new);
+        *lock(&self.report) = report.map(|report| (Arc::new(report), Instant::now()));
         self.change(|breaker| breaker.probed(self.created.elapsed(), true))
     }
 

@@ -47,11 +47,12 @@ impl Upstream {
 
     /// Moves the instances of `orders` that cannot reach the inventory's leader to the end, if another
     /// one is steady. When the leader is gone for all, they notice it at different times, and that must
-    /// move no cart.
+    /// move no cart. Old reports do not count: an isolated edge still has those from before the partition.
     pub fn selling_first<'a>(&self, mut addresses: Vec<&'a str>) -> Vec<&'a str> {
         let says = |address: &str, what: fn(&Report) -> bool| {
             let health = self.health(address);
-            health.report().is_some_and(|report| what(&report)) && !health.looks_bad()
+            let report = health.report_within(2 * PROBE_OFTEN);
+            report.is_some_and(|report| what(&report)) && !health.looks_bad()
         };
         if addresses
             .iter()
