@@ -3,8 +3,11 @@
 use std::collections::BTreeMap;
 
 use anyhow::Context;
-use futures_util::TryStreamExt;
-use guarantees::restocks::{self, Restock};
+use futures_util::{StreamExt, TryStreamExt, stream::FuturesOrdered};
+use guarantees::{
+    Violation,
+    restocks::{self, Restock},
+};
 use inventory_api::MovementKind;
 use sqlx::{FromRow, PgConnection};
 use storefront_types::{MAX_PAGE_LIMIT, Sku};
@@ -18,6 +21,9 @@ use crate::audit::Inventory;
 
 /// The inventory shows at most this many movements of a SKU, so more restocks cannot be compared at once.
 const MAX_MOVEMENTS: usize = 100_000;
+
+/// Concurrent SKUs. They share the leader's round trip to its quorum.
+const AT_ONCE: usize = 16;
 
 /// How far the clock of `orders` may be ahead of the inventory's.
 const SKEW_MS: i64 = 60 * 60 * 1_000;
@@ -51,23 +57,28 @@ pub(super) async fn check(
 ) -> anyhow::Result<()> {
     let mut rows = sqlx::query_as::<_, Done>(DONE).fetch(sql);
     let mut of_sku: Vec<Done> = Vec::new();
+    let mut comparisons = FuturesOrdered::new();
     while let Some(done) = rows.try_next().await.context("cannot read the restocks")? {
         let is_other = of_sku.first().is_some_and(|first| first.sku != done.sku);
         if is_other || of_sku.len() == MAX_MOVEMENTS {
-            compare(inventory, &std::mem::take(&mut of_sku), report).await?;
+            comparisons.push_back(compare(inventory, std::mem::take(&mut of_sku)));
         }
         of_sku.push(done);
+        if comparisons.len() == AT_ONCE
+            && let Some(found) = comparisons.next().await
+        {
+            report.add(Guarantee::Restocks, found?);
+        }
     }
-    compare(inventory, &of_sku, report).await
+    comparisons.push_back(compare(inventory, of_sku));
+    report.add(Guarantee::Restocks, comparisons.try_concat().await?);
+    Ok(())
 }
 
-async fn compare(
-    inventory: Inventory<'_>,
-    of_sku: &[Done],
-    report: &mut SaleReport,
-) -> anyhow::Result<()> {
+async fn compare(inventory: Inventory<'_>, of_sku: Vec<Done>) -> anyhow::Result<Vec<Violation>> {
+    let mut found = Vec::new();
     let Some(first) = of_sku.first() else {
-        return Ok(());
+        return Ok(found);
     };
     let receipts = |done: &Done| {
         let id = done.id;
@@ -79,17 +90,20 @@ async fn compare(
         Ok(sku) => count(inventory, &sku, &mut received).await?,
         Err(_) => i64::MIN,
     };
-    for done in of_sku {
+    for done in &of_sku {
         let restock = Restock {
             due: done.quantity.unsigned_abs(),
             restocked: receipts(done).filter_map(|id| received.get(&id)).sum(),
         };
         if restock.restocked > restock.due || done.planned_at_ms >= complete_from_ms {
-            let found = restocks::check(&done.order_id.to_string(), &done.sku, restock);
-            report.add(Guarantee::Restocks, found);
+            found.extend(restocks::check(
+                &done.order_id.to_string(),
+                &done.sku,
+                restock,
+            ));
         }
     }
-    Ok(())
+    Ok(found)
 }
 
 /// Adds up the units of these receipts. Returns the time from which no movement is missing.
