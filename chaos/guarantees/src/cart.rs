@@ -75,15 +75,14 @@ impl Line {
         let changed = self.after(edit);
         match durability {
             Durability::Saved => self.possible = changed,
-            Durability::MayBeLost => self.possible.extend(changed),
-            Durability::Unanswered => {
-                self.possible.extend(changed);
-                return self.unanswered.push(edit);
-            }
+            Durability::MayBeLost | Durability::Unanswered => self.possible.extend(changed),
         }
         for late in &self.unanswered {
             let changed = self.after(*late);
             self.possible.extend(changed);
+        }
+        if durability == Durability::Unanswered {
+            self.unanswered.push(edit);
         }
     }
 }
@@ -154,5 +153,6 @@ mod tests {
         assert!(may_show(&changes, 3));
         assert!(may_show(&changes, 4));
         assert!(!may_show(&changes, 1));
+        assert!(may_show(&[(Buy(1), Unanswered), (Set(3), Unanswered)], 2));
     }
 }
