@@ -5,11 +5,12 @@ use std::time::Duration;
 use async_trait::async_trait;
 use inventory_api::{
     BatchRequest, ClientError, Consistency, LineRequest, Memo, Outcome, OutcomeCode, OutcomeLine,
-    Reservation, Stock, StockAt,
+    Reservation, ReservationState, Stock, StockAt,
 };
 use inventory_raft::ledger::{self, Inventory as Ledger, Line, LogTime};
 use orders_checkout::ports::{Command, Inventory};
 use storefront_types::{CallContext, ReservationId, Sku};
+use uuid::Uuid;
 
 use crate::{
     process::{Connection, Lost},
@@ -23,8 +24,18 @@ pub(crate) fn apply(
 ) -> ledger::Outcome {
     let now = LogTime(world.unix_ms());
     let mut commands = ledger.expire_due(now);
+    let name = match command {
+        ledger::Command::Confirm { .. } => "confirm",
+        ledger::Command::Release { .. } => "release",
+        _ => "command",
+    };
+    let id = command.id();
     commands.push(command);
-    ledger.apply_entry(now, &commands).pop().unwrap()
+    let outcome = ledger.apply_entry(now, &commands).pop().unwrap();
+    if let Some(id) = id {
+        world.note(format_args!("inventory: {name} {id}: {:?}", outcome.code));
+    }
+    outcome
 }
 
 pub(crate) fn reservation(ledger: &Ledger, id: ReservationId) -> Option<Reservation> {
@@ -119,6 +130,24 @@ impl Inventory for Connection<Ledger> {
             found.collect()
         });
         found.await.map_err(error)
+    }
+
+    async fn open_reservations(
+        &self,
+        _: &CallContext,
+        since_ms: u64,
+    ) -> Result<Option<Vec<Reservation>>, ClientError> {
+        let first = ReservationId::new(Uuid::from_u128(u128::from(since_ms) << 80));
+        let mut open = Vec::new();
+        for state in [ReservationState::Reserved, ReservationState::Confirmed] {
+            let page = self.call(move |ledger, _| {
+                let (found, _) = ledger.reservations(Some(state), Some(first), usize::MAX);
+                let found = found.iter().filter_map(|(id, _)| reservation(ledger, *id));
+                found.collect::<Vec<_>>()
+            });
+            open.extend(page.await.map_err(error)?);
+        }
+        Ok(Some(open))
     }
 
     async fn stock(

@@ -2,7 +2,9 @@
 
 use std::{sync::Arc, time::Duration};
 
-use orders_checkout::{CartRows, Clock, Owner};
+use orders_api::CheckoutRequest;
+use orders_checkout::{Bought, CartRows, Clock, Owner};
+use serde_json::json;
 use storefront_token::Claims;
 use storefront_types::Sku;
 use tokio::time::sleep;
@@ -10,6 +12,7 @@ use tokio::time::sleep;
 use crate::{
     faults::{Fault, Kind, Region, Schedule, Store},
     merchant,
+    provider::GOOD_CARD,
     shop::{Shop, name_of},
     world::World,
 };
@@ -43,4 +46,35 @@ async fn a_cart_that_changes_all_the_time_is_saved_again_after_a_stall() {
     let row = rows.read(owner.shopper).await.unwrap().unwrap();
     let unsaved = added - row.lines[0].quantity;
     assert!(unsaved <= 10, "{unsaved} of {added} changes are unsaved");
+}
+
+/// The other region has only the cart that the shopper emptied, and PostgreSQL lacks the order.
+#[tokio::test(start_paused = true)]
+async fn a_key_finds_the_order_of_a_cart_that_was_never_saved() {
+    let mut world = World::calm();
+    world.faults = Schedule(vec![Fault {
+        kind: Kind::Down(Store::Postgres(Region::Home)),
+        from: 3_000,
+        to: 60_000,
+    }]);
+    let world = Arc::new(world);
+    let shop = Shop::open(&world);
+    let guest = Claims::new_guest(&name_of(Region::Home), world.date()).unwrap();
+    let owner = Owner::from(&guest);
+    let at = |instance| shop.instance(instance).1.for_shopper(&guest);
+    let [lamp, cup] = ["lamp", "cup"].map(|sku| merchant::price(&world, &Sku::parse(sku).unwrap()));
+    at(0).add(&owner, &lamp, 1, None).await.unwrap();
+    world.wait_until(3_100).await;
+    at(0).update(&owner, &lamp.sku, 0).await.unwrap();
+    at(0).add(&owner, &cup, 1, None).await.unwrap();
+
+    let address = json!({"name": "Ada", "line1": "1 Main Street", "city": "Berlin", "postal_code": "10115", "country": "DE"});
+    let request = json!({"delivery_address": address, "payment_method": GOOD_CARD});
+    let request: CheckoutRequest = serde_json::from_value(request).unwrap();
+    let buy = async |instance| {
+        let bought = at(instance).run(&owner, "k".parse().ok(), request.clone());
+        let (Bought::Placed(order) | Bought::Accepted(order)) = bought.await.unwrap();
+        order.id
+    };
+    assert_eq!(buy(0).await, buy(2).await);
 }

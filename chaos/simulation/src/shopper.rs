@@ -181,6 +181,8 @@ impl Shopper {
         handler: Handler<T>,
     ) -> Result<Response<T>, Unanswered> {
         let began = self.shop.world.elapsed();
+        // The way to the edge. Clocks cannot order the requests of one millisecond.
+        sleep(Duration::from_millis(5)).await;
         let response = edge::request(&self.shop, repeat, handler).await;
         self.allow_for_limits(began).await;
         response

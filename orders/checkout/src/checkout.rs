@@ -11,6 +11,7 @@ mod estimate;
 mod hold;
 mod join;
 mod live_orders;
+mod lost_cart;
 mod own_units;
 mod price;
 mod purchase;

@@ -53,6 +53,13 @@ pub trait Inventory: Send + Sync {
         ids: &[ReservationId],
     ) -> Result<Vec<Reservation>, ClientError>;
 
+    /// See [`inventory_api::InventoryClient::open_reservations`].
+    async fn open_reservations(
+        &self,
+        context: &CallContext,
+        since_ms: u64,
+    ) -> Result<Option<Vec<Reservation>>, ClientError>;
+
     async fn stock(
         &self,
         context: &CallContext,

@@ -143,6 +143,16 @@ async fn a_key_that_the_home_region_may_have_used_buys_nothing_elsewhere() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_key_that_the_inventory_does_not_know_needs_a_confirmation_elsewhere() {
+    let mut regions = Regions::start().await;
+    regions.home.kill();
+    let request = regions.away.checkout(json!({}));
+    let (status, refusal) = answer(request.header("idempotency-key", "k")).await;
+    assert_eq!(status, 409, "{refusal}");
+    assert!(is(&refusal, "price-changed"), "{refusal}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn without_the_home_region_and_postgresql_a_shopper_starts_a_cart_and_buys() {
     let mut regions = Regions::start().await;
     regions.home.kill();

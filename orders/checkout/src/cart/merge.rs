@@ -99,6 +99,17 @@ impl CartRecord {
         self.timestamps.get(&register).copied().unwrap_or(0)
     }
 
+    /// Returns whether this record differs from `written` only by the store that it came from.
+    pub(super) fn is_copy_of(&self, written: &Self) -> bool {
+        *self
+            == Self {
+                version: self.version,
+                synced_at_ms: self.synced_at_ms,
+                away: self.away.clone(),
+                ..written.clone()
+            }
+    }
+
     /// Lets a request win against older changes in another copy, even if it changes nothing here.
     pub(crate) fn touch(&mut self, register: Register) {
         self.timestamps.insert(register, TOUCHED);

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use storefront_types::{IdempotencyKey, OrderId};
 use uuid::Uuid;
 
-use super::CartRecord;
+use super::{CartRecord, id::follows};
 
 /// Checkouts that a cart remembers. A client repeats a lost request within minutes.
 const MAX_CHECKOUTS: usize = 16;
@@ -130,6 +130,11 @@ impl CartRecord {
         }
     }
 
+    /// Notes the cart that a request has turned out to mean.
+    pub(crate) fn bind(&mut self, names: Names<'_>, cart: OrderId) {
+        self.remember(names, cart);
+    }
+
     /// The home region knows the carts of all requests that it got.
     pub(super) fn forget_uncertain(&mut self) {
         self.checkouts.retain(|known| known.cart != NO_CART);
@@ -219,10 +224,11 @@ impl CartRecord {
 
     /// Returns whether a checkout of this cart began and its outcome is not in the record yet.
     pub fn is_undecided(&self) -> bool {
-        !self.lines.is_empty()
-            && self
-                .checkouts
-                .iter()
-                .any(|checkout| checkout.cart == self.id)
+        // A running checkout goes on under the id to which another one has moved the cart.
+        let may_buy = |checkout: &NamedCheckout| {
+            checkout.cart == self.id
+                || (!checkout.running.is_none() && follows(self.id, checkout.cart))
+        };
+        !self.lines.is_empty() && self.checkouts.iter().any(may_buy)
     }
 }

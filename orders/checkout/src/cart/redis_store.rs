@@ -252,16 +252,16 @@ impl RedisStore {
     }
 
     /// Returns whether Redis has stored the record in the place of the expected version. With a
-    /// stamp, replaces only what was written with this one.
+    /// stamp, replaces only what was written with this one. After an error, it may be stored.
     pub(super) async fn replace(
         &self,
         shopper: ShopperId,
         expected: (i64, Option<u64>),
         record: &CartRecord,
-    ) -> bool {
+    ) -> Result<bool, RedisUnavailable> {
         let stamp = self.next_stamp.fetch_add(1, Ordering::Relaxed);
         match self.try_write(shopper, expected, record, None, stamp).await {
-            Ok(is_stored) => is_stored,
+            Ok(is_stored) => Ok(is_stored),
             // Redis may have stored the cart, although its response was lost. Equal content would
             // not prove that: another request may have made the same change.
             Err(RedisUnavailable) => self.has_written(shopper, stamp).await,
@@ -270,9 +270,9 @@ impl RedisStore {
 
     /// Returns whether one of the last writes of a cart had this stamp. Other requests may have
     /// changed the cart since.
-    async fn has_written(&self, shopper: ShopperId, stamp: u64) -> bool {
-        let cached = self.cached(shopper).await.ok().flatten();
-        cached.is_some_and(|cached| cached.stamps.contains(&stamp))
+    async fn has_written(&self, shopper: ShopperId, stamp: u64) -> Result<bool, RedisUnavailable> {
+        let cached = self.cached(shopper).await?;
+        Ok(cached.is_some_and(|cached| cached.stamps.contains(&stamp)))
     }
 
     async fn try_write(
@@ -435,7 +435,10 @@ mod tests {
         let shopper = ShopperId::new(Uuid::new_v4());
         let change = async |store: &RedisStore| {
             let stamp = store.written.get(shopper).unwrap().stamp;
-            store.replace(shopper, (1, Some(stamp)), &cart(2)).await
+            store
+                .replace(shopper, (1, Some(stamp)), &cart(2))
+                .await
+                .unwrap()
         };
         assert!(one.write(shopper, 0, &cart(1), None).await.unwrap());
         ask::<()>(&redis, "FLUSHALL").await;
@@ -455,11 +458,11 @@ mod tests {
         let other = store_of(killer.clone());
         let shopper = ShopperId::new(Uuid::new_v4());
         assert!(one.write(shopper, 0, &cart(1), None).await.unwrap());
-        assert!(other.replace(shopper, (1, None), &cart(2)).await);
+        assert!(other.replace(shopper, (1, None), &cart(2)).await.unwrap());
 
         let killed: i64 = ask(&killer, "CLIENT KILL TYPE normal").await;
         assert!(killed > 0);
-        assert!(!one.replace(shopper, (1, None), &cart(2)).await);
+        assert!(!one.replace(shopper, (1, None), &cart(2)).await.unwrap());
     }
 
     #[tokio::test]
@@ -472,7 +475,7 @@ mod tests {
         assert!(store.write(shopper, 0, &cart(1), None).await.unwrap());
 
         ask::<()>(&redis, "CLIENT PAUSE 700").await;
-        assert!(store.replace(shopper, (1, None), &cart(2)).await);
+        assert!(store.replace(shopper, (1, None), &cart(2)).await.unwrap());
     }
 
     /// One tab waits in vain for its response, while another one goes on shopping.
@@ -487,11 +490,16 @@ mod tests {
         let stamp = one.written.get(shopper).unwrap().stamp;
         for version in 1..=20 {
             let next = cart(version + 1);
-            assert!(other.replace(shopper, (version, None), &next).await);
-            assert!(version > 8 || one.has_written(shopper, stamp).await);
+            assert!(
+                other
+                    .replace(shopper, (version, None), &next)
+                    .await
+                    .unwrap()
+            );
+            assert!(version > 8 || one.has_written(shopper, stamp).await.unwrap());
         }
         assert!(
-            !one.has_written(shopper, stamp).await,
+            !one.has_written(shopper, stamp).await.unwrap(),
             "the list is bounded"
         );
     }

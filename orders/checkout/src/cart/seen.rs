@@ -5,7 +5,7 @@
 use serde::{Deserialize, Serialize};
 use storefront_types::Region;
 
-use super::CartRecord;
+use super::{CartRecord, Decision};
 
 /// The mark of a copy that serves the shopper in the place of the home region's Redis.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -33,6 +33,15 @@ impl CartRecord {
         self.seen_at_ms = Some(0);
         if let Some(away) = &mut self.away {
             away.is_seen = false;
+        }
+    }
+
+    /// For a sale that the shopper may not know of.
+    pub(crate) fn settle_unseen(&mut self, decision: &Decision) {
+        let before = self.id;
+        self.settle(decision);
+        if self.id != before && !self.lines.is_empty() {
+            self.mark_unseen();
         }
     }
 

@@ -75,6 +75,15 @@ impl Loaded {
     }
 }
 
+/// The result of a write.
+enum Write {
+    Stored,
+    /// Another request has changed the cart since it was loaded.
+    Conflict,
+    /// Redis does not answer, and may have the cart.
+    Unknown,
+}
+
 /// Cheap to clone.
 #[derive(Clone)]
 pub struct Carts {
@@ -84,8 +93,19 @@ pub struct Carts {
     pub clock: Arc<dyn Clock>,
     pub region: Region,
     is_of_new_guest: bool,
-    /// The shopper sent the request, so it reaches another region only in a failover.
-    pub(crate) is_for_shopper: bool,
+    /// When the request arrived, if the shopper sent it. Such a request reaches another region only in a
+    /// failover.
+    pub(crate) shopper_asked_at: Option<i64>,
+}
+
+impl Write {
+    fn of(is_stored: Option<bool>) -> Self {
+        match is_stored {
+            Some(true) => Self::Stored,
+            Some(false) => Self::Conflict,
+            None => Self::Unknown,
+        }
+    }
 }
 
 fn changes_all_the_time() -> CartError {
@@ -106,7 +126,7 @@ impl Carts {
             clock,
             region,
             is_of_new_guest: false,
-            is_for_shopper: false,
+            shopper_asked_at: None,
         }
     }
 
@@ -170,7 +190,7 @@ impl Carts {
         let mut record = self.rows.read(owner.shopper).await?.unwrap_or_default();
         let place = Place::Database(record.version);
         record.version = record.version.max(NO_ROW);
-        if self.is_for_shopper || owner.home == self.region {
+        if self.shopper_asked_at.is_some() || owner.home == self.region {
             record.go_away(&owner.home);
         }
         Ok(Loaded { record, place })
@@ -192,7 +212,9 @@ impl Carts {
             Err(_) => None,
         };
         match (self.load_row(owner).await, expected) {
-            (Err(error), Some(expected)) if self.is_for_shopper && error.is_temporary() => {
+            (Err(error), Some(expected))
+                if self.shopper_asked_at.is_some() && error.is_temporary() =>
+            {
                 let mut record = CartRecord {
                     // No earlier second cart had this version.
                     version: self.clock.now_ms(),
@@ -294,29 +316,32 @@ impl Carts {
         Ok(Some(record))
     }
 
-    /// The next version of a changed cart.
+    /// The next version of a changed cart. A request that was paused loses against the shopper's later ones.
     fn next_version(&self, before: &CartRecord, mut record: CartRecord) -> CartRecord {
-        record.stamp_changes(before, self.clock.now_ms());
+        let at = self.shopper_asked_at.unwrap_or_else(|| self.clock.now_ms());
+        record.stamp_changes(before, at);
         record.version = before.version + 1;
         record
     }
 
-    /// Writes a cart if it changed. Returns `None` if another request changed the cart since it was
-    /// loaded.
+    /// Writes a cart if it changed.
     async fn store(
         &self,
         owner: &Owner,
         loaded: &Loaded,
         record: CartRecord,
-    ) -> Result<Option<CartRecord>, CartError> {
+    ) -> Result<(Write, CartRecord), CartError> {
         if record == loaded.record {
-            return Ok(Some(record));
+            return Ok((Write::Stored, record));
         }
         let record = self.next_version(&loaded.record, record);
         let is_stored = match loaded.place {
             Place::Redis(version) => {
                 let expected = (version, None);
-                self.redis.replace(owner.shopper, expected, &record).await
+                self.redis
+                    .replace(owner.shopper, expected, &record)
+                    .await
+                    .ok()
             }
             Place::Database(version) => {
                 let save = Save {
@@ -328,10 +353,10 @@ impl Carts {
                 if owner.home == self.region {
                     self.failovers().changed_at = self.clock.now_ms();
                 }
-                saved.unwrap_or(Ok(false))?
+                Some(saved.unwrap_or(Ok(false))?)
             }
         };
-        Ok(is_stored.then_some(record))
+        Ok((Write::of(is_stored), record))
     }
 
     /// Loads and changes a cart until no other change comes in between. `change` may run several
@@ -341,28 +366,39 @@ impl Carts {
         owner: &Owner,
         mut change: impl FnMut(&mut CartRecord) -> Result<T, CartRefusal>,
     ) -> Result<(CartRecord, T), CartError> {
-        if let Some(changed) = self.change_unread(owner, &mut change).await {
-            return Ok(changed);
-        }
-        for _ in 0..ATTEMPTS {
+        let mut tried = self.change_unread(owner, &mut change).await;
+        let mut unknown = None;
+        for attempt in 0..=ATTEMPTS {
+            match tried {
+                Some((Write::Stored, record, result)) => return Ok((record, result)),
+                Some((Write::Unknown, record, result)) => {
+                    unknown = Some(Box::new((record, result)))
+                }
+                Some((Write::Conflict, ..)) | None => {}
+            }
+            if attempt == ATTEMPTS {
+                break;
+            }
             let loaded = self.load(owner).await?;
+            // Another instance may have saved what Redis did not confirm. Its units must not be added twice.
+            if let Some(done) = unknown.take_if(|write| loaded.record.is_copy_of(&write.0)) {
+                return Ok((loaded.record, done.1));
+            }
             let mut record = loaded.record.clone();
             let result = change(&mut record)?;
-            if let Some(record) = self.store(owner, &loaded, record).await? {
-                return Ok((record, result));
-            }
+            let (write, record) = self.store(owner, &loaded, record).await?;
+            tried = Some((write, record, result));
         }
         Err(changes_all_the_time())
     }
 
-    /// Changes the cart as this instance wrote it last, without reading it. Returns `None` if Redis
-    /// has another cart by now. Only a write finds that out, so a refusal and a change without an
-    /// effect also return `None`.
+    /// Changes the cart as this instance wrote it last, without reading it. Only a write finds out
+    /// whether Redis has another cart by now, so a refusal and a change without an effect return `None`.
     async fn change_unread<T>(
         &self,
         owner: &Owner,
         change: impl FnOnce(&mut CartRecord) -> Result<T, CartRefusal>,
-    ) -> Option<(CartRecord, T)> {
+    ) -> Option<(Write, CartRecord, T)> {
         let written = self.redis.written.get(owner.shopper)?;
         if self.is_away(owner) || !self.is_current(written.record.synced_at_ms) {
             return None;
@@ -375,7 +411,7 @@ impl Carts {
         let record = self.next_version(&written.record, record);
         let expected = (written.record.version, Some(written.stamp));
         let is_stored = self.redis.replace(owner.shopper, expected, &record);
-        is_stored.await.then_some((record, result))
+        Some((Write::of(is_stored.await.ok()), record, result))
     }
 
     /// Returns whether this instance reads the cart from PostgreSQL, which gets changes half a
@@ -400,6 +436,16 @@ impl Carts {
         !self.is_away(owner)
             && cart.seen_at() > self.redis.lost_data_at()
             && (cart.synced_at_ms >= changed_at || cart.seen_at() > changed_at)
+    }
+
+    /// Returns whether a fault since this time may have kept a checkout from this copy.
+    pub(crate) fn may_lack_checkout(
+        &self,
+        owner: &Owner,
+        cart: &CartRecord,
+        since_ms: i64,
+    ) -> bool {
+        !self.has_seen(owner, cart) && (self.is_away(owner) || self.doubts_until() > since_ms)
     }
 
     /// Returns whether a view must be stored. Without PostgreSQL, each cart stores one, so that a
@@ -431,7 +477,7 @@ impl Carts {
             let ids = |orders: &_| ids_to_check(loaded.record.id, orders);
             record.remove_sold(&sold_orders(&*self.rows, ids).await?);
             record.checked_at = self.clock.now_s();
-            if let Some(record) = self.store(owner, &loaded, record).await? {
+            if let (Write::Stored, record) = self.store(owner, &loaded, record).await? {
                 return Ok(record);
             }
         }

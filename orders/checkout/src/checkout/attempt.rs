@@ -7,7 +7,8 @@ use orders_api::CheckoutRequest;
 use storefront_types::{IdempotencyKey, OrderId};
 
 use super::{
-    checkouts::{Bought, Checkouts, Found, NotBought},
+    checkouts::{Bought, Checkouts, NotBought},
+    lost_cart::LostCart,
     purchase::{Closed, Holds, close_cart},
     quotes,
     run::Outcome,
@@ -27,17 +28,36 @@ impl Checkouts {
             quote: request.quote_id.as_deref(),
             key: key.as_ref(),
         };
-        let may_mean_another = names.cart.is_none()
-            && self.carts.is_away(owner)
-            && Box::pin(self.may_mean_another_cart(owner, names)).await?;
-        let named = self.carts.change(owner, |cart| {
-            let before = (cart.is_undecided(), cart.running(names));
-            if may_mean_another {
-                cart.leave_to_home(names);
+        // Most requests need no search, and so no read before the write.
+        let mut search = None;
+        let (cart, named, is_undecided, running) = loop {
+            let named = self.carts.change(owner, |cart| {
+                match search {
+                    None if self.may_mean_lost_cart(owner, names, cart) => return Ok(None),
+                    Some(LostCart::Possible) => cart.leave_to_home(names),
+                    _ => {}
+                }
+                let before = (cart.is_undecided(), cart.running(names));
+                Ok(Some((cart.name_checkout(names), before)))
+            });
+            let (cart, named) = named.await?;
+            if let Some((named, (is_undecided, running))) = named {
+                break (cart, named, is_undecided, running);
             }
-            Ok((cart.name_checkout(names), before))
-        });
-        let (cart, (named, (is_undecided, running))) = named.await?;
+            match Box::pin(self.find_lost_cart(owner, names, &cart)).await? {
+                LostCart::Found(id) => {
+                    return match Box::pin(self.finish_lost(owner, &request, id)).await {
+                        Err(refusal) if refusal.is_final() => {
+                            Box::pin(self.make_final(owner, names, (id, Holds::Release), refusal))
+                                .await
+                        }
+                        Ok(bought) => Ok(Box::pin(self.bind(owner, names, bought)).await),
+                        result => result,
+                    };
+                }
+                result => search = Some(result),
+            }
+        };
         // The first attempt at an unknown request may have gone to another copy.
         let is_only_copy = cart.away.is_none() && self.carts.has_seen(owner, &cart);
         let is_raced =
@@ -58,7 +78,11 @@ impl Checkouts {
             Named::Nothing => return Err(NotBought::Unnamed),
         };
         match result {
-            Ok(_) | Err(NotBought::Unknown) => result,
+            // A payment can still turn the hold into an order, so the attempt has not ended.
+            Ok(_)
+            | Err(NotBought::Unknown | NotBought::ActionNeeded(_) | NotBought::PaymentPending) => {
+                result
+            }
             Err(refusal) if is_raced && refusal.is_final() && id != NO_CART => {
                 Box::pin(self.make_final(owner, names, (id, holds), refusal)).await
             }
@@ -73,28 +97,6 @@ impl Checkouts {
                 }
                 Err(reason)
             }
-        }
-    }
-
-    /// A request without `cart_id` means the cart that the home region has. Returns whether that may
-    /// be another one than the row has, and an attempt may have bought it.
-    async fn may_mean_another_cart(
-        &self,
-        owner: &Owner,
-        names: Names<'_>,
-    ) -> Result<bool, NotBought> {
-        let cart = self.carts.load(owner).await?.record;
-        let is_unnamed = names.key.is_none() && names.quote.is_none();
-        if is_unnamed || !cart.is_away_unseen() || cart.known_cart(names).is_some() {
-            return Ok(false);
-        }
-        if self.follows_attempt || cart.lines.is_empty() {
-            return Ok(true);
-        }
-        match self.find_and_settle(owner, cart.id).await.0 {
-            Found::Recorded(_) | Found::Accepted(_) => Ok(true),
-            Found::Held | Found::Nothing => Ok(false),
-            Found::Unknown => Err(NotBought::Unknown),
         }
     }
 

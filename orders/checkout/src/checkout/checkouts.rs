@@ -160,14 +160,23 @@ impl Checkouts {
     /// customers.
     pub fn for_shopper(mut self, claims: &Claims) -> Self {
         self.quotes.customer = (claims.kind == Kind::Shopper).then_some(claims.sub);
-        self.carts.is_for_shopper = true;
+        self.carts.shopper_asked_at = Some(self.carts.clock.now_ms());
         self
     }
 
     /// Continues the cart without the lines of a decided checkout.
     pub(super) async fn settle(&self, owner: &Owner, decision: Decision) -> Option<CartRecord> {
+        self.settle_by(owner, decision, CartRecord::settle).await
+    }
+
+    async fn settle_by(
+        &self,
+        owner: &Owner,
+        decision: Decision,
+        settle: fn(&mut CartRecord, &Decision),
+    ) -> Option<CartRecord> {
         let change = self.carts.change(owner, |cart| {
-            cart.settle(&decision);
+            settle(cart, &decision);
             Ok(())
         });
         let settled = change.await.inspect_err(|error| {
@@ -276,6 +285,7 @@ impl Checkouts {
             last: order.id,
             sold: Some(sold.collect()),
         };
-        (found, self.settle(owner, decision).await)
+        let settled = self.settle_by(owner, decision, CartRecord::settle_unseen);
+        (found, settled.await)
     }
 }

@@ -102,6 +102,14 @@ impl Inventory for Commands {
         self.client.look_up(context, ids).await
     }
 
+    async fn open_reservations(
+        &self,
+        context: &CallContext,
+        since_ms: u64,
+    ) -> Result<Option<Vec<Reservation>>, ClientError> {
+        self.client.open_reservations(context, since_ms).await
+    }
+
     async fn stock(
         &self,
         context: &CallContext,

@@ -9,9 +9,11 @@ use tokio::time::timeout;
 
 use super::{
     checkouts::{Checkouts, ids},
+    lost_cart::created_at_ms,
     own_units::{LEADER_TIMEOUT, OwnUnits},
     purchase::{Attempts, release_hold},
     quotes,
+    run::CHECK_AFTER_S,
 };
 use crate::cart::{CartRecord, Owner};
 
@@ -31,15 +33,7 @@ pub(super) fn is_retry(
     cart: &CartRecord,
     held: &AcceptedOrder,
 ) -> bool {
-    let CheckoutRequest {
-        delivery_address,
-        cart_id: _,
-        quote_id,
-        contact,
-        payment_method,
-        way_to_pay,
-    } = request;
-    let names_its_price = match (quote_id, key) {
+    let names_its_price = match (&request.quote_id, key) {
         (Some(id), _) => *id == quotes::id_of(cart.id, &held.priced),
         (None, Some(key)) => Some(key) == held.key.as_ref(),
         (None, None) => {
@@ -53,7 +47,20 @@ pub(super) fn is_retry(
     names_its_price
         && covers(cart, held)
         && owner.shopper == held.shopper
-        && *delivery_address == held.address
+        && has_details(request, held)
+}
+
+/// Returns whether a request has the address, contact and payment of the held order.
+pub(super) fn has_details(request: &CheckoutRequest, held: &AcceptedOrder) -> bool {
+    let CheckoutRequest {
+        delivery_address,
+        cart_id: _,
+        quote_id: _,
+        contact,
+        payment_method,
+        way_to_pay,
+    } = request;
+    *delivery_address == held.address
         && *contact == held.contact
         && held
             .payment
@@ -83,7 +90,12 @@ impl Checkouts {
             if reservation.state == ReservationState::Reserved {
                 attempts.held = AcceptedOrder::of(reservation).map(Box::new);
             }
-            break;
+            return Ok(attempts);
+        }
+        // The inventory's next command may make it forget old ids. Then a concurrent attempt would
+        // buy under one that this attempt skips.
+        if self.carts.clock.now_ms() - created_at_ms(first.uuid()) > CHECK_AFTER_S * 1_000 {
+            attempts.ended = 0;
         }
         Ok(attempts)
     }

@@ -18,7 +18,7 @@ impl Checkouts {
     pub async fn take_over(&self, guest: &Owner, account: &Owner) -> Result<(), CartError> {
         let mut of_guest = self.carts.clone();
         // The guest may have another home region than the account, which is no failover.
-        of_guest.is_for_shopper = false;
+        of_guest.shopper_asked_at = None;
         let mut new = of_guest.load(guest).await?.record;
         if new.is_undecided() {
             match self.release_foreign(account, &new).await {

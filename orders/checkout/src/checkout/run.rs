@@ -13,10 +13,10 @@ use super::{
     price::Accepted,
     purchase::{Attempts, Finished, Purchase, Service, finish_paid, purchase},
 };
-use crate::cart::{CartLine, CartRecord, Decision, Owner, Shortage};
+use crate::cart::{CartLine, CartRecord, Decision, Names, Owner, Shortage};
 
 /// PostgreSQL must confirm older carts, because the inventory forgets a sale after two days.
-const CHECK_AFTER_S: i64 = 24 * 60 * 60;
+pub(super) const CHECK_AFTER_S: i64 = 24 * 60 * 60;
 
 pub(super) type Outcome = Result<Bought, NotBought>;
 
@@ -64,7 +64,9 @@ impl Checkouts {
             && !self.quotes.has_blocked_card(&held.priced).await
         {
             let result = self.purchase(owner, &earlier, held).await;
-            return self.finish(owner, request, &cart, result).await;
+            return self
+                .finish(owner, request, (cart.id, &cart.lines), result)
+                .await;
         }
         self.confirm(owner, key.cloned(), request, cart, earlier)
             .await
@@ -120,11 +122,17 @@ impl Checkouts {
         }
         let result = self.purchase(owner, &earlier, &order).await;
         self.follow_unpaid(earlier.id(), &order, &result).await;
-        self.finish(owner, request, &cart, result).await
+        self.finish(owner, request, (cart.id, &cart.lines), result)
+            .await
     }
 
     /// Buys from the locations that the merchant prefers, and otherwise from the shopper's region.
-    async fn purchase(&self, owner: &Owner, earlier: &Attempts, order: &AcceptedOrder) -> Purchase {
+    pub(super) async fn purchase(
+        &self,
+        owner: &Owner,
+        earlier: &Attempts,
+        order: &AcceptedOrder,
+    ) -> Purchase {
         let settings = self.quotes.settings.get().await;
         let country = order.address.country.parse().ok();
         let named = settings.map(|settings| settings.locations(&order.priced.quote, country));
@@ -206,14 +214,13 @@ impl Checkouts {
     }
 
     /// Records the order, and continues the cart without it.
-    async fn finish(
+    pub(super) async fn finish(
         &self,
         owner: &Owner,
         request: &CheckoutRequest,
-        cart: &CartRecord,
+        (first, wanted): (OrderId, &[CartLine]),
         result: Purchase,
     ) -> Outcome {
-        let first = cart.id;
         let settle = |last, sold| self.settle(owner, Decision { first, last, sold });
         Err(match result {
             Purchase::Sold {
@@ -254,7 +261,7 @@ impl Checkouts {
             Purchase::Refused { last, lines } => {
                 let (coupons, lines): (Vec<Shortage>, Vec<Shortage>) = lines
                     .into_iter()
-                    .map(|line| shortage(line, &cart.lines))
+                    .map(|line| shortage(line, wanted))
                     .partition(|line| is_redemption(&line.sku));
                 if lines.is_empty() && !coupons.is_empty() {
                     settle(last, None).await;
@@ -338,7 +345,13 @@ impl Checkouts {
     ) -> Outcome {
         let key = key.ok_or(NotBought::EmptyCart)?;
         match self.orders.find_by_key(key, owner.shopper).await {
-            Ok(Some(order)) => Ok(Bought::Placed(Box::new(order))),
+            Ok(Some(order)) => {
+                let names = Names {
+                    key: Some(key),
+                    ..Names::default()
+                };
+                Ok(Box::pin(self.bind(owner, names, Bought::Placed(Box::new(order)))).await)
+            }
             // The cart was filled, and perhaps bought, moments ago.
             Ok(None) if self.carts.is_away(owner) => Err(NotBought::Unknown),
             Ok(None) => Err(NotBought::EmptyCart),
