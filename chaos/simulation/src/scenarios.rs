@@ -76,5 +76,8 @@ async fn a_key_finds_the_order_of_a_cart_that_was_never_saved() {
         let (Bought::Placed(order) | Bought::Accepted(order)) = bought.await.unwrap();
         order.id
     };
-    assert_eq!(buy(0).await, buy(2).await);
+    let first = buy(0).await;
+    // A view of the older cart does not free the key.
+    at(2).add(&owner, &lamp, 1, None).await.unwrap();
+    assert_eq!(buy(2).await, first);
 }

@@ -445,7 +445,7 @@ impl Carts {
         cart: &CartRecord,
         since_ms: i64,
     ) -> bool {
-        !self.has_seen(owner, cart) && (self.is_away(owner) || self.doubts_until() > since_ms)
+        cart.away.is_some() || (!self.has_seen(owner, cart) && self.doubts_until() > since_ms)
     }
 
     /// Returns whether a view must be stored. Without PostgreSQL, each cart stores one, so that a

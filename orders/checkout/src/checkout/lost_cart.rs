@@ -94,7 +94,12 @@ impl Checkouts {
             .services
             .inventory
             .open_reservations(&self.services.context, since_ms);
-        let open = open.await.ok().flatten().ok_or(NotBought::Unknown)?;
+        let open = match open.await {
+            Ok(Some(open)) => open,
+            // Otherwise, such a client could buy nothing during a long outage.
+            Ok(None) if self.carts.has_seen(owner, cart) => return Ok(None),
+            Ok(None) | Err(_) => return Err(NotBought::Unknown),
+        };
         let is_own = |order: AcceptedOrder| {
             order.shopper == owner.shopper && order.key.as_ref() == Some(key)
         };
