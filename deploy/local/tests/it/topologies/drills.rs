@@ -12,10 +12,9 @@ use chaos::{
     run::Run,
 };
 use deploy_api::ProcessKind;
-use reqwest::Method;
+use reqwest::RequestBuilder;
 use serde_json::{Value, json};
 
-use super::ways_to_pay::ask;
 use crate::{
     running::{Running, eventually, lamps, text},
     shop::Api,
@@ -80,7 +79,7 @@ async fn a_drill_buys_only_its_own_products_and_warns_of_its_orders() {
 /// The test ends the run before its fault.
 const STOCKTAKE: &str = r#"
 experiment = { name = "stocktake", hypothesis = "the shop offers what the shelf has", seed = 1 }
-load = { rate = 4, inventory_rate = 1 }
+load = { rate = 2, inventory_rate = 1 }
 steady = { window = "1s", checkout_success = ">= 50%" }
 step = [{ at = "600s", fault = "process.pause", target = "random(follower)", for = "1s" }]
 expect = { invariants = ["shelf"] }
@@ -114,6 +113,22 @@ fn sku_counted_after_a_parcel(history: Vec<ShopLine>) -> Option<String> {
     requests.find_map(|mut request| Some(request.shelves.pop()?.sku))
 }
 
+/// Repeats an idempotent request until PostgreSQL has its result. A drill keeps a debug build so busy
+/// that some statements miss their deadline.
+async fn recorded(request: impl Fn() -> RequestBuilder) -> Value {
+    eventually("a recorded change", async || {
+        let response = request().send().await.unwrap();
+        let status = response.status().as_u16();
+        let body: Value = response.json().await.unwrap();
+        match status {
+            200 | 201 => Some(body),
+            202 | 503 | 504 => None,
+            _ => panic!("{status}: {body}"),
+        }
+    })
+    .await
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_drill_finds_a_sold_unit_that_a_count_offers_again() {
     let running = Running::shared().await;
@@ -141,19 +156,20 @@ async fn a_drill_finds_a_sold_unit_that_a_count_offers_again() {
     let api = Api::new(&running);
     let shopper = api.register_at(0, "").await;
     api.add_at(0, &shopper, &sku, 1).await;
-    let bought = api.checkout(0, &shopper, &sku, "Berlin").send().await;
-    let order: Value = bought.unwrap().json().await.unwrap();
+    let order = recorded(|| api.checkout(0, &shopper, &sku, "Berlin")).await;
+    let id = order["id"].as_str().unwrap();
+    let orders = &running.topology().http_of(ProcessKind::Orders)[0];
     for (command, body) in [
         ("allocate", json!({})),
         ("ship", json!({"carrier": "Post"})),
     ] {
-        let path = format!("orders/{}/{command}", order["id"].as_str().unwrap());
-        ask(
-            &running,
-            (ProcessKind::Orders, Method::POST),
-            &path,
-            Some(&body),
-        )
+        recorded(|| {
+            api.http
+                .post(format!("http://{orders}/admin/v1/orders/{id}/{command}"))
+                .header("idempotency-key", format!("{command}-{id}"))
+                .bearer_auth(running.staff_token())
+                .json(&body)
+        })
         .await;
     }
     eventually("the next count", async || {
