@@ -30,8 +30,8 @@ pub use error::CartError;
 pub use failovers::{LEASE_MS, POLL_EVERY};
 pub use holds::{HoldShares, Holds};
 pub(crate) use holds::{Holder, TooMuchHeld};
-pub(crate) use id::MAX_SUCCESSORS;
 pub use id::successor;
+pub(crate) use id::{MAX_SUCCESSORS, created_at_ms};
 pub(crate) use line::CartLine;
 #[cfg(test)]
 pub(crate) use line::tests;

@@ -5,7 +5,7 @@
 
 use sha2::{Digest, Sha256};
 use storefront_types::OrderId;
-use uuid::{Builder, Variant, Version};
+use uuid::{Builder, Uuid, Variant, Version};
 
 /// Successors of an id that a checkout tries, or that `orders` looks for in PostgreSQL, before it
 /// gives up.
@@ -18,6 +18,11 @@ pub(super) fn version_8(bytes: [u8; 16]) -> OrderId {
             .with_variant(Variant::RFC4122)
             .into_uuid(),
     )
+}
+
+/// The ids of carts and guests begin with the time of their creation.
+pub(crate) fn created_at_ms(id: Uuid) -> i64 {
+    i64::try_from(id.as_u128() >> 80).unwrap_or_default()
 }
 
 /// The id under which a cart continues after the inventory decided about `id`. Every region

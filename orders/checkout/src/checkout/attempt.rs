@@ -87,7 +87,7 @@ impl Checkouts {
                 Box::pin(self.make_final(owner, names, (id, holds), refusal)).await
             }
             Err(reason) => {
-                if named == Named::Live && !self.follows_attempt {
+                if named == Named::Live && !is_raced {
                     // Otherwise, a refusal of the next attempt closes the id.
                     let ended = self.carts.change(owner, |cart| {
                         cart.end_attempts(names, Running::One);

@@ -17,6 +17,9 @@ use crate::{
     ports::{Orders, Prices},
 };
 
+/// PostgreSQL must confirm older carts, because the inventory forgets a sale after two days.
+pub(super) const CHECK_AFTER_S: i64 = 24 * 60 * 60;
+
 /// Everything that a checkout uses. Cheap to clone.
 #[derive(Clone)]
 pub struct Checkouts {

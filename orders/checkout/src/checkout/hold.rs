@@ -8,14 +8,12 @@ use storefront_types::{IdempotencyKey, OrderId};
 use tokio::time::timeout;
 
 use super::{
-    checkouts::{Checkouts, ids},
-    lost_cart::created_at_ms,
+    checkouts::{CHECK_AFTER_S, Checkouts, ids},
     own_units::{LEADER_TIMEOUT, OwnUnits},
     purchase::{Attempts, release_hold},
     quotes,
-    run::CHECK_AFTER_S,
 };
-use crate::cart::{CartRecord, Owner};
+use crate::cart::{CartRecord, Owner, created_at_ms};
 
 /// Returns whether the shopper has removed nothing from the cart that the held order has.
 fn covers(cart: &CartRecord, held: &AcceptedOrder) -> bool {

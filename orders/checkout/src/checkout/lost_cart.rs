@@ -4,14 +4,13 @@
 use orders_api::CheckoutRequest;
 use orders_records::AcceptedOrder;
 use storefront_types::OrderId;
-use uuid::Uuid;
 
 use super::{
     checkouts::{Bought, Checkouts, Found, NotBought, ids},
     hold::has_details,
     run::Outcome,
 };
-use crate::cart::{CartRecord, Names, Owner};
+use crate::cart::{CartRecord, Names, Owner, created_at_ms};
 
 /// A client repeats a request, or pays, within this time.
 const RETRIED_WITHIN_MS: i64 = 30 * 60 * 1_000;
@@ -26,11 +25,6 @@ pub(super) enum LostCart {
     /// Only the home region can tell.
     Possible,
     None,
-}
-
-/// The ids of carts and guests begin with the time of their creation.
-pub(super) fn created_at_ms(id: Uuid) -> i64 {
-    i64::try_from(id.as_u128() >> 80).unwrap_or_default()
 }
 
 impl Checkouts {

@@ -8,15 +8,12 @@ use storefront_types::{IdempotencyKey, OrderId};
 
 use super::{
     LiveServices,
-    checkouts::{Bought, Checkouts, Found, NotBought},
+    checkouts::{Bought, CHECK_AFTER_S, Checkouts, Found, NotBought},
     hold::is_retry,
     price::Accepted,
     purchase::{Attempts, Finished, Purchase, Service, finish_paid, purchase},
 };
 use crate::cart::{CartLine, CartRecord, Decision, Names, Owner, Shortage};
-
-/// PostgreSQL must confirm older carts, because the inventory forgets a sale after two days.
-pub(super) const CHECK_AFTER_S: i64 = 24 * 60 * 60;
 
 pub(super) type Outcome = Result<Bought, NotBought>;
 
