@@ -3,18 +3,19 @@
 
 use std::time::Duration;
 
-use futures_util::{future::BoxFuture, stream::BoxStream};
+use futures_util::{TryStreamExt, future::BoxFuture, stream::BoxStream};
 use sqlx::{
     Describe, Either, Error, Execute, Executor, PgConnection, Postgres, SqlStr,
     pool::PoolConnectionMetadata,
     postgres::{PgConnectOptions, PgQueryResult, PgRow, PgStatement, PgTypeInfo},
 };
+use sqlx_core::try_stream;
 use storefront_service::database::{
     Held, Pool, ReturnLimit, Session, pool_options, refuse_standby,
 };
 use tokio::time::timeout;
 
-use crate::{DEADLINE, priority::is_after_sale};
+use crate::{DEADLINE, priority::is_after_sale, warm_pool::WarmPool};
 
 /// Connections of one instance. Few are enough, because the batcher combines concurrent requests.
 /// With one instance in each of three regions, most of PostgreSQL's 300 connections remain free for
@@ -48,8 +49,8 @@ const RETURN: ReturnLimit = ReturnLimit {
 /// Cheap to clone. Clones share the connections.
 #[derive(Clone, Debug)]
 pub struct Connections {
-    sale: Pool,
-    after_sale: Pool,
+    sale: WarmPool,
+    after_sale: WarmPool,
 }
 
 impl Connections {
@@ -58,15 +59,14 @@ impl Connections {
         let pool = pool_options(session)
             .acquire_timeout(ACQUIRE_TIMEOUT)
             .before_acquire(|connection, metadata| Box::pin(is_usable(connection, metadata)));
-        let sale = pool.clone().max_connections(MAX_CONNECTIONS);
-        let after_sale = pool.max_connections(AFTER_SALE_CONNECTIONS);
-        Self {
-            sale: Pool::new(sale.connect_lazy_with(options.clone()), RETURN),
-            after_sale: Pool::new(after_sale.connect_lazy_with(options), RETURN),
-        }
+        let [sale, after_sale] = [MAX_CONNECTIONS, AFTER_SALE_CONNECTIONS].map(|most| {
+            let pool = pool.clone().max_connections(most);
+            WarmPool::new(Pool::new(pool.connect_lazy_with(options.clone()), RETURN))
+        });
+        Self { sale, after_sale }
     }
 
-    fn pool(&self) -> &Pool {
+    fn pool(&self) -> &WarmPool {
         if is_after_sale() {
             &self.after_sale
         } else {
@@ -79,12 +79,18 @@ impl Connections {
         self.pool().acquire().await
     }
 
+    /// Returns a connection without the checks that follow its drop. All of its statements must have
+    /// succeeded, and none may have begun a transaction.
+    pub fn keep_warm(&self, held: Held) {
+        self.pool().keep(held);
+    }
+
     /// Opens connections in the background. From another continent, a new one takes longer than a
     /// call may, so the first calls would open the circuit breaker.
     pub fn warm_up(&self) {
         for pool in [&self.sale, &self.after_sale] {
             for _ in 0..WARM_CONNECTIONS {
-                let pool = pool.clone();
+                let pool = pool.pool.clone();
                 tokio::spawn(async move { pool.acquire().await });
             }
         }
@@ -92,9 +98,7 @@ impl Connections {
 
     /// Returns the number of the sale's connections that are in use or still returning to the pool.
     pub(crate) fn busy(&self) -> usize {
-        usize::try_from(self.sale.inner().size())
-            .unwrap_or(usize::MAX)
-            .saturating_sub(self.sale.inner().num_idle())
+        self.sale.busy()
     }
 }
 
@@ -111,7 +115,7 @@ async fn is_usable(
     }
 }
 
-/// Runs each statement on its own connection.
+/// Runs each statement on its own connection, so none may begin a transaction.
 impl<'p> Executor<'p> for &'_ Connections {
     type Database = Postgres;
 
@@ -122,14 +126,30 @@ impl<'p> Executor<'p> for &'_ Connections {
     where
         E: 'q + Execute<'q, Postgres>,
     {
-        self.pool().fetch_many(query)
+        let pool = self.pool().clone();
+        Box::pin(try_stream! {
+            let mut held = pool.acquire().await?;
+            let mut rows = held.fetch_many(query);
+            while let Some(row) = rows.try_next().await? {
+                r#yield!(row);
+            }
+            drop(rows);
+            pool.keep(held);
+            Ok(())
+        })
     }
 
     fn fetch_optional<'e, 'q: 'e, E>(self, query: E) -> BoxFuture<'e, Result<Option<PgRow>, Error>>
     where
         E: 'q + Execute<'q, Postgres>,
     {
-        self.pool().fetch_optional(query)
+        let pool = self.pool().clone();
+        Box::pin(async move {
+            let mut held = pool.acquire().await?;
+            let row = held.fetch_optional(query).await?;
+            pool.keep(held);
+            Ok(row)
+        })
     }
 
     fn prepare_with<'e>(
@@ -140,14 +160,16 @@ impl<'p> Executor<'p> for &'_ Connections {
     where
         'p: 'e,
     {
-        self.pool().prepare_with(sql, parameters)
+        let pool = self.pool().clone();
+        Box::pin(async move { pool.acquire().await?.prepare_with(sql, parameters).await })
     }
 
     fn describe<'e>(self, sql: SqlStr) -> BoxFuture<'e, Result<Describe<Postgres>, Error>>
     where
         'p: 'e,
     {
-        self.pool().describe(sql)
+        let pool = self.pool().clone();
+        Box::pin(async move { pool.acquire().await?.describe(sql).await })
     }
 }
 
@@ -177,6 +199,26 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn statements_reuse_a_warm_connection_and_starve_no_waiter() {
+        let url = test_servers::database("warm").await;
+        let connections = Connections::new(url.parse().unwrap(), Session::new([]));
+        let backend = async || -> i32 {
+            let pid = sqlx::query_scalar("select pg_backend_pid()");
+            pid.fetch_one(&connections).await.unwrap()
+        };
+        let mut held = Vec::new();
+        for _ in 1..MAX_CONNECTIONS {
+            held.push(connections.acquire().await.unwrap());
+        }
+        let (first, second) = tokio::join!(backend(), backend());
+        assert_eq!(first, second, "both share the last free connection");
+        drop(held);
+        for _ in 0..MAX_CONNECTIONS {
+            assert_eq!(backend().await, first);
+        }
+    }
+
+    #[tokio::test]
     async fn no_pool_reuses_a_connection_inside_a_transaction() {
         let url = test_servers::database("leak").await;
         let limits = PoolLimits {
@@ -187,7 +229,7 @@ mod tests {
         let of_others = storefront_service::database::pool(&url, "test", limits).unwrap();
         let Connections { sale, after_sale } =
             Connections::new(url.parse().unwrap(), Session::new([]));
-        for pool in [sale.inner(), after_sale.inner(), &of_others] {
+        for pool in [sale.pool.inner(), after_sale.pool.inner(), &of_others] {
             // The driver does not count these transactions.
             for (statements, reused) in [
                 ("begin; commit", 1),

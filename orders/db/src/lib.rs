@@ -9,6 +9,7 @@ pub mod fault;
 mod months;
 mod priority;
 mod timeouts;
+mod warm_pool;
 
 use std::{
     future::Future,

@@ -39,7 +39,9 @@ pub(crate) const TIMING: Timing = Timing {
 /// reference.
 pub(crate) async fn record(sql: &Connections, batch: &[NewOrder]) -> Batched<()> {
     bisecting(batch, |orders| async move {
-        insert(&mut *sql.acquire().await?, orders).await?;
+        let mut held = sql.acquire().await?;
+        insert(&mut held, orders).await?;
+        sql.keep_warm(held);
         Ok(vec![(); orders.len()])
     })
     .await

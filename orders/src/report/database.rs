@@ -50,9 +50,10 @@ pub(super) async fn measure_regularly((sql, readiness): (Connections, Readiness)
 
 async fn measure(sql: &Connections) -> anyhow::Result<DatabaseReport> {
     ensure!(!orders_db::is_unavailable(), DatabaseError::Unavailable);
-    let mut sql = sql.acquire().await?;
-    let round_trip = round_trip(&mut sql).await?;
-    let rows: Vec<Row> = sqlx::query_as(STANDBYS).fetch_all(&mut *sql).await?;
+    let mut held = sql.acquire().await?;
+    let round_trip = round_trip(&mut held).await?;
+    let rows: Vec<Row> = sqlx::query_as(STANDBYS).fetch_all(&mut *held).await?;
+    sql.keep_warm(held);
     let primary_region = rows.first().and_then(|(region, ..)| region.clone());
     let standby = |(_, name, is_synchronous, bytes, ms): Row| {
         Some(Standby {

@@ -3,10 +3,13 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
+    time::Duration,
 };
 
 use async_trait::async_trait;
-use orders_db::{Batched, Batcher, Connections, DatabaseError, bisecting, until_outage, within};
+use orders_db::{
+    Batched, Batcher, Connections, DatabaseError, Timing, bisecting, until_outage, within,
+};
 use sqlx::types::Json;
 use storefront_types::{OrderId, Region, ShopperId, Sku};
 use time::OffsetDateTime;
@@ -16,6 +19,13 @@ use super::{CartRecord, Units};
 
 /// Carts in one statement. 256 carts of at most 12 KiB are 3 MiB; typical ones are 100 KiB.
 pub(super) const MAX_BATCH: usize = 256;
+
+/// Reads overlap only if the primary is on another continent.
+const READ_LANES: usize = 4;
+const READ_TIMING: Timing = Timing {
+    overlap_after: Duration::from_millis(30),
+    spacing: Duration::ZERO,
+};
 
 /// Idle carts end after 30 days, like the tokens that open them.
 const IDLE_DAYS: i64 = 30;
@@ -68,7 +78,7 @@ impl CartTable {
         };
         Self {
             sql,
-            reads: Batcher::start("cart-read", MAX_BATCH, 1, read),
+            reads: Batcher::timed("cart-read", MAX_BATCH, READ_LANES, READ_TIMING, read),
         }
     }
 }

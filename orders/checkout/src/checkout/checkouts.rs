@@ -203,11 +203,19 @@ impl Checkouts {
     }
 
     pub(super) async fn look_up(&self, owner: &Owner, ids: &[OrderId]) -> Found {
-        let recorded = self.orders.find(ids, owner.shopper).await;
-        if let Ok(Some(order)) = recorded {
-            return Found::Recorded(Box::new(order));
-        }
-        let Ok(reservations) = self.services.reservations(ids).await else {
+        // Both may be on another continent. A recorded order ends the wait for the inventory.
+        let unrecorded = async {
+            match self.orders.find(ids, owner.shopper).await {
+                Ok(Some(order)) => Err(Box::new(order)),
+                other => Ok(other.map(drop)),
+            }
+        };
+        let reservations = async { Ok(self.services.reservations(ids).await) };
+        let (recorded, reservations) = match tokio::try_join!(unrecorded, reservations) {
+            Ok(both) => both,
+            Err(order) => return Found::Recorded(order),
+        };
+        let Ok(reservations) = reservations else {
             return Found::Unknown;
         };
         for (id, reservation) in ids.iter().zip(reservations) {
