@@ -311,6 +311,26 @@ async fn a_void_closes_the_payment_page() {
     }
 }
 
+/// It knows no reference, and its request has another `return_url`.
+#[tokio::test]
+async fn another_region_continues_or_closes_an_open_payment_page() {
+    let provider = Provider::start(&[]).await;
+    let elsewhere = provider.payments.clone().remembering(References::default());
+    let first = charge(None);
+    let page = provider.page_of(&first).await;
+    provider.page_of(&charge(None)).await;
+    let retry = Charge {
+        return_url: Some("http://us.shop.example/return".to_owned()),
+        ..first
+    };
+    assert_eq!(
+        elsewhere.authorise(&retry, false).await,
+        Authorisation::ActionNeeded { url: page.clone() }
+    );
+    assert_eq!(elsewhere.void(retry.order, None).await, Ok(Voided::Done));
+    assert_eq!(provider.show(&page).await.status(), 410);
+}
+
 #[tokio::test]
 async fn the_bank_confirms_the_card_of_an_api_client() {
     let provider = Provider::start(&[]).await;

@@ -1,7 +1,7 @@
 //! Begins the payment of an order, and finds out what became of it.
 
 use serde::de::DeserializeOwned;
-use storefront_types::{Money, OrderId};
+use storefront_types::Money;
 
 use super::{
     INTENTS, SESSIONS, Stripe, is_page, is_repeated, path, read,
@@ -116,14 +116,14 @@ impl Stripe {
             let refusal = Refusal::read(&answer);
             let authorisation = refusal.authorisation();
             // Stripe repeats a stored error for a day. It also refuses another form than the first
-            // one, which an earlier version of the shop may have sent.
+            // one, which another region or version of the shop may have sent.
             let is_final = match authorisation {
                 Authorisation::Unknown => is_repeated(&answer),
                 Authorisation::Unusable => true,
                 _ => false,
             };
             return Err(if is_final {
-                self.look_for(charge.order, charge.amount).await
+                self.look_for(charge).await.unwrap_or_else(not_read)
             } else {
                 authorisation
             });
@@ -142,12 +142,16 @@ impl Stripe {
 
     /// Finds out whether a request that failed has created a payment. If not, the purchase goes on
     /// with another id. Stripe may list a payment too late for this; then the recovery voids it.
-    async fn look_for(&self, order: OrderId, amount: Money) -> Authorisation {
-        match self.find_by_order(order).await {
-            Ok(Some(intent)) => intent.begun(amount).authorisation,
-            Ok(None) => Authorisation::Unusable,
-            Err(error) => not_read(error),
+    async fn look_for(&self, charge: &Charge) -> Result<Authorisation, PaymentError> {
+        if charge.method.is_none()
+            && let Some(page) = self.find_open_page(charge.order).await?
+        {
+            return Ok(page.begun(charge.amount).authorisation);
         }
+        Ok(match self.find_by_order(charge.order).await? {
+            Some(intent) => intent.begun(charge.amount).authorisation,
+            None => Authorisation::Unusable,
+        })
     }
 }
 

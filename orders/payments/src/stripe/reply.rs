@@ -47,6 +47,8 @@ struct Metadata {
 #[derive(Clone, Debug, Deserialize)]
 pub(super) struct Session {
     pub(super) id: String,
+    /// The id of the order.
+    pub(super) client_reference_id: Option<String>,
     /// The payment page, while the shopper can pay there.
     url: Option<String>,
     /// The payment itself, if the request asked for it, or else its id.

@@ -9,8 +9,8 @@ use storefront_types::OrderId;
 use time::OffsetDateTime;
 
 use super::{
-    INTENTS, Stripe,
-    reply::{Intent, Payments},
+    INTENTS, SESSIONS, Stripe,
+    reply::{Intent, Payments, Session},
 };
 use crate::{
     messages::{PaymentError, Uncaptured},
@@ -48,6 +48,14 @@ impl Stripe {
         let since = (OffsetDateTime::now_utc() - past).unix_timestamp();
         let is_same = |intent: &Intent| intent.order() == Some(order);
         self.find_in_list(INTENTS, ("created[gte]", &since.to_string()), is_same)
+            .await
+    }
+
+    /// Finds the page on which the shopper can still pay an order. It has no payment before the first card.
+    pub(super) async fn find_open_page(&self, order: OrderId) -> Called<Option<Session>> {
+        let order = Some(order.to_string());
+        let is_same = |page: &Session| page.client_reference_id == order;
+        self.find_in_list(SESSIONS, ("status", "open"), is_same)
             .await
     }
 

@@ -49,8 +49,10 @@ impl Stripe {
                 self.session(page).await?.into_intent()
             }
             Some(reference) => return self.cancel(reference).await,
-            // A page that nobody knows closes by itself.
-            None => self.find_by_order(order).await?,
+            None => match self.find_open_page(order).await? {
+                Some(page) => return Box::pin(self.release(order, Some(&page.id))).await,
+                None => self.find_by_order(order).await?,
+            },
         };
         match payment {
             Some(payment) => self.cancel(&payment.id).await,
