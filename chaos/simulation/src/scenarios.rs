@@ -3,16 +3,17 @@
 use std::{sync::Arc, time::Duration};
 
 use orders_api::CheckoutRequest;
-use orders_checkout::{Bought, CartRows, Clock, Owner};
+use orders_checkout::{Bought, CartRows, Checkouts, Clock, Owner};
 use serde_json::json;
 use storefront_token::Claims;
-use storefront_types::Sku;
+use storefront_types::{OrderId, ShopperId, Sku};
 use tokio::time::sleep;
 
 use crate::{
     faults::{Fault, Kind, Region, Schedule, Store},
     merchant,
     provider::GOOD_CARD,
+    redis::Data,
     shop::{Shop, name_of},
     world::World,
 };
@@ -48,36 +49,94 @@ async fn a_cart_that_changes_all_the_time_is_saved_again_after_a_stall() {
     assert!(unsaved <= 10, "{unsaved} of {added} changes are unsaved");
 }
 
-/// The other region has only the cart that the shopper emptied, and PostgreSQL lacks the order.
-#[tokio::test(start_paused = true)]
-async fn a_key_finds_the_order_of_a_cart_that_was_never_saved() {
-    let mut world = World::calm();
-    world.faults = Schedule(vec![Fault {
-        kind: Kind::Down(Store::Postgres(Region::Home)),
-        from: 3_000,
-        to: 60_000,
-    }]);
-    let world = Arc::new(world);
-    let shop = Shop::open(&world);
-    let guest = Claims::new_guest(&name_of(Region::Home), world.date()).unwrap();
-    let owner = Owner::from(&guest);
-    let at = |instance| shop.instance(instance).1.for_shopper(&guest);
-    let [lamp, cup] = ["lamp", "cup"].map(|sku| merchant::price(&world, &Sku::parse(sku).unwrap()));
-    at(0).add(&owner, &lamp, 1, None).await.unwrap();
-    world.wait_until(3_100).await;
-    at(0).update(&owner, &lamp.sku, 0).await.unwrap();
-    at(0).add(&owner, &cup, 1, None).await.unwrap();
+/// A guest who names carts only by a key.
+struct Guest {
+    shop: Arc<Shop>,
+    claims: Claims,
+}
 
-    let address = json!({"name": "Ada", "line1": "1 Main Street", "city": "Berlin", "postal_code": "10115", "country": "DE"});
-    let request = json!({"delivery_address": address, "payment_method": GOOD_CARD});
-    let request: CheckoutRequest = serde_json::from_value(request).unwrap();
-    let buy = async |instance| {
-        let bought = at(instance).run(&owner, "k".parse().ok(), request.clone());
+impl Guest {
+    fn facing(faults: Vec<Fault>) -> Self {
+        let mut world = World::calm();
+        world.faults = Schedule(faults);
+        let claims = Claims {
+            sub: ShopperId::new(world.new_uuid()),
+            ..Claims::new_guest(&name_of(Region::Home), world.date()).unwrap()
+        };
+        let shop = Shop::open(&Arc::new(world));
+        Self { shop, claims }
+    }
+
+    fn at(&self, instance: usize) -> (Checkouts, Owner) {
+        let (_, checkouts) = self.shop.instance(instance);
+        (
+            checkouts.for_shopper(&self.claims),
+            Owner::from(&self.claims),
+        )
+    }
+
+    async fn add(&self, instance: usize, sku: &str) {
+        let (mut checkouts, owner) = self.at(instance);
+        let price = merchant::price(&self.shop.world, &Sku::parse(sku).unwrap());
+        checkouts.add(&owner, &price, 1, None).await.unwrap();
+    }
+
+    /// Replaces a saved cart, and buys the new one before it is saved.
+    async fn buy_unsaved_cart(&self) -> OrderId {
+        self.add(0, "lamp").await;
+        self.shop.world.wait_until(3_100).await;
+        let (mut checkouts, owner) = self.at(0);
+        let lamp = Sku::parse("lamp").unwrap();
+        checkouts.update(&owner, &lamp, 0).await.unwrap();
+        self.add(0, "cup").await;
+        self.buy(0).await
+    }
+
+    async fn buy(&self, instance: usize) -> OrderId {
+        let address = json!({"name": "Ada", "line1": "1 Main Street", "city": "Berlin", "postal_code": "10115", "country": "DE"});
+        let request = json!({"delivery_address": address, "payment_method": GOOD_CARD});
+        let request: CheckoutRequest = serde_json::from_value(request).unwrap();
+        let (checkouts, owner) = self.at(instance);
+        let bought = checkouts.run(&owner, "k".parse().ok(), request);
         let (Bought::Placed(order) | Bought::Accepted(order)) = bought.await.unwrap();
         order.id
-    };
-    let first = buy(0).await;
-    // A view of the older cart does not free the key.
-    at(2).add(&owner, &lamp, 1, None).await.unwrap();
-    assert_eq!(buy(2).await, first);
+    }
+}
+
+fn down(store: Store, from: u64, to: u64) -> Fault {
+    let kind = Kind::Down(store);
+    Fault { kind, from, to }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_key_finds_its_order_after_a_view_of_an_older_cart_in_another_region() {
+    for is_recorded in [false, true] {
+        let guest = Guest::facing(vec![down(Store::Postgres(Region::Home), 3_000, 60_000)]);
+        let first = guest.buy_unsaved_cart().await;
+        if is_recorded {
+            guest.shop.recover().await;
+        }
+        guest.add(2, "lamp").await;
+        assert_eq!(guest.buy(2).await, first, "recorded: {is_recorded}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_key_finds_its_order_after_redis_has_lost_the_cart() {
+    for is_recorded in [false, true] {
+        let guest = Guest::facing(vec![down(Store::Postgres(Region::Home), 3_000, 6_000)]);
+        let first = guest.buy_unsaved_cart().await;
+        let shop = &guest.shop;
+        let redis = &shop.redis[Region::Home as usize];
+        redis
+            .lock()
+            .unwrap()
+            .restart(Data::default(), shop.world.elapsed());
+        shop.world.wait_until(30_000).await;
+        if is_recorded {
+            shop.recover().await;
+        }
+        guest.add(0, "lamp").await;
+        assert_eq!(guest.buy(0).await, first, "recorded: {is_recorded}");
+    }
 }

@@ -33,7 +33,7 @@ const QUARTER_HOUR: Duration = Duration::from_secs(15 * 60);
 pub(crate) struct Shop {
     pub(crate) world: Arc<World>,
     pub(crate) takes_payments: bool,
-    redis: [Arc<Mutex<Redis>>; 2],
+    pub(crate) redis: [Arc<Mutex<Redis>>; 2],
     pub(crate) tables: Arc<Mutex<Tables>>,
     ledger: Arc<Mutex<Inventory>>,
     pub(crate) accounts: Arc<Mutex<Accounts>>,

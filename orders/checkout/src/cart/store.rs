@@ -417,7 +417,11 @@ impl Carts {
     /// Returns whether this instance reads the cart from PostgreSQL, which gets changes half a
     /// second later.
     pub(crate) fn is_away(&self, owner: &Owner) -> bool {
-        owner.home != self.region || self.redis.is_lost()
+        owner.home != self.region || self.lacks_redis()
+    }
+
+    pub fn lacks_redis(&self) -> bool {
+        self.redis.is_lost()
     }
 
     /// The time of a view, which follows every loss that this instance knows.
@@ -445,7 +449,9 @@ impl Carts {
         cart: &CartRecord,
         since_ms: i64,
     ) -> bool {
-        cart.away.is_some() || (!self.has_seen(owner, cart) && self.doubts_until() > since_ms)
+        cart.away.is_some()
+            || self.redis.lost_data_at() > since_ms
+            || (!self.has_seen(owner, cart) && self.doubts_until() > since_ms)
     }
 
     /// Returns whether a view must be stored. Without PostgreSQL, each cart stores one, so that a

@@ -3,7 +3,7 @@
 
 use orders_api::CheckoutRequest;
 use orders_records::AcceptedOrder;
-use storefront_types::OrderId;
+use storefront_types::{IdempotencyKey, OrderId};
 
 use super::{
     checkouts::{Bought, Checkouts, Found, NotBought, ids},
@@ -20,7 +20,7 @@ const SKEW_MS: i64 = 5_000;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum LostCart {
-    /// The inventory has a hold or a sale with the request's key.
+    /// A hold or an order has the request's key.
     Found(OrderId),
     /// Only the home region can tell.
     Possible,
@@ -28,11 +28,11 @@ pub(super) enum LostCart {
 }
 
 impl Checkouts {
-    /// A lost cart is younger than its guest, and than the cart that this copy has.
-    fn lost_since_ms(&self, owner: &Owner, cart: &CartRecord) -> i64 {
+    /// A lost cart is younger than its guest.
+    fn lost_since_ms(&self, owner: &Owner) -> i64 {
         let guest = Some(owner.shopper.uuid()).filter(|id| id.get_timestamp().is_some());
-        let known = created_at_ms(cart.id.uuid()).max(guest.map_or(0, created_at_ms));
-        (known - SKEW_MS).max(self.carts.clock.now_ms() - RETRIED_WITHIN_MS)
+        let oldest = self.carts.clock.now_ms() - RETRIED_WITHIN_MS;
+        guest.map_or(0, created_at_ms).max(oldest)
     }
 
     pub(super) fn may_mean_lost_cart(
@@ -45,10 +45,9 @@ impl Checkouts {
             && cart.known_cart(names).is_none()
             && self
                 .carts
-                .may_lack_checkout(owner, cart, self.lost_since_ms(owner, cart))
+                .may_lack_checkout(owner, cart, self.lost_since_ms(owner))
     }
 
-    /// Leaves out the orders that the inventory knows to be in PostgreSQL. A refusal looks for them.
     pub(super) async fn find_lost_cart(
         &self,
         owner: &Owner,
@@ -65,7 +64,7 @@ impl Checkouts {
                 false => Found::Nothing,
             }
         };
-        match tokio::join!(self.open_with_key(owner, names, cart), own) {
+        match tokio::join!(self.cart_with_key(owner, names, cart), own) {
             // The usual path continues the hold of this copy's own cart.
             (Ok(Some(id)), _) if !ids(cart.id).contains(&id) => Ok(LostCart::Found(id)),
             (_, Found::Recorded(_) | Found::Accepted(_)) => Ok(LostCart::Possible),
@@ -74,7 +73,8 @@ impl Checkouts {
         }
     }
 
-    async fn open_with_key(
+    /// Asks the inventory first, which lists an order until PostgreSQL has it.
+    async fn cart_with_key(
         &self,
         owner: &Owner,
         names: Names<'_>,
@@ -83,7 +83,23 @@ impl Checkouts {
         let Some(key) = names.key else {
             return Ok(None);
         };
-        let since_ms = self.lost_since_ms(owner, cart).unsigned_abs();
+        let open = self.open_with_key(owner, key, cart).await?;
+        // A cart that the shopper has not seen is refused, and that looks for recorded orders.
+        if open.is_some() || !self.carts.has_seen(owner, cart) {
+            return Ok(open);
+        }
+        let recorded = self.orders.find_by_key(key, owner.shopper).await;
+        // The shop sells without PostgreSQL too.
+        Ok(recorded.ok().flatten().map(|order| order.id))
+    }
+
+    async fn open_with_key(
+        &self,
+        owner: &Owner,
+        key: &IdempotencyKey,
+        cart: &CartRecord,
+    ) -> Result<Option<OrderId>, NotBought> {
+        let since_ms = (self.lost_since_ms(owner) - SKEW_MS).unsigned_abs();
         let open = self
             .services
             .inventory
