@@ -1,7 +1,7 @@
 //! `orders serve`.
 
 use axum::Router;
-use orders_checkout::Sessions;
+use orders_checkout::{Carts, Sessions};
 use storefront_service::{Listeners, PortAccess, Readiness, jobs::Jobs};
 use storefront_token::Verifier;
 use tokio_util::sync::CancellationToken;
@@ -16,19 +16,25 @@ pub async fn serve(
     shutdown: CancellationToken,
 ) -> anyhow::Result<()> {
     let readiness = Readiness::new(&["database"]);
-    let (routes, _jobs) = assemble(&args, &readiness)?;
-    storefront_service::serve(
+    let (routes, _jobs, carts) = start(&args, &readiness)?;
+    let served = storefront_service::serve(
         PortAccess::of_services(),
         listeners,
         routes,
         readiness,
         shutdown,
     )
-    .await
+    .await;
+    carts.flush().await;
+    served
 }
 
 /// Starts the jobs, and returns them with the routes. Tests poll the routes without a server.
 pub fn assemble(args: &ServeArgs, readiness: &Readiness) -> anyhow::Result<(Router, Jobs)> {
+    start(args, readiness).map(|(routes, jobs, _)| (routes, jobs))
+}
+
+fn start(args: &ServeArgs, readiness: &Readiness) -> anyhow::Result<(Router, Jobs, Carts)> {
     args.service.install()?;
     let readiness = &readiness.clone().in_region(args.region.as_str());
     begin_counters();
@@ -68,7 +74,12 @@ pub fn assemble(args: &ServeArgs, readiness: &Readiness) -> anyhow::Result<(Rout
     jobs.wait_for(keeper.is_migrated.cancelled_owned());
     orders_outbox::start_jobs(&mut jobs, relays);
     features.start_jobs(&mut jobs);
-    Ok((routes::router(features.into_routes(), verifier), jobs))
+    let carts = features.checkout.checkouts.carts.clone();
+    Ok((
+        routes::router(features.into_routes(), verifier),
+        jobs,
+        carts,
+    ))
 }
 
 /// Shows the counters of failed orders before their first event. Otherwise Prometheus would see no

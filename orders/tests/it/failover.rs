@@ -1,5 +1,7 @@
 //! A cart that two regions serve, one after the other.
 
+use std::process::Command;
+
 use redis::AsyncCommands;
 use serde_json::{Value, json};
 use test_servers::{ServiceProcess, TestRedis};
@@ -92,6 +94,17 @@ async fn a_returning_home_region_sells_what_the_shopper_saw_last() {
     let (status, order) = regions.at_home.check_out().await;
     assert_eq!(status, 201, "{order}");
     assert_eq!(units(&order), "1 MUG");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_graceful_shutdown_saves_the_last_change() {
+    let mut regions = Regions::start().await;
+    change(&regions.at_home, "update", "LAMP", 0).await;
+    let pid = regions.home.pid().to_string();
+    let terminated = Command::new("sh").args(["-c", "kill $0", &pid]).status();
+    assert!(terminated.unwrap().success());
+    eventually("the shutdown", async || regions.home.exit_status()).await;
+    assert_eq!(units(&regions.away.get("/v1/cart").await), "2 MUG");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -18,6 +18,9 @@ use super::{
 /// Pause between two rounds. If a region is lost, its shoppers lose the changes of this time.
 pub const SAVE_EVERY: Duration = Duration::from_millis(500);
 
+/// Longest delay of a shutdown. Redis keeps the rest for the next instance.
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
+
 type Failed = Vec<(ShopperId, DatabaseError)>;
 
 impl Carts {
@@ -27,6 +30,12 @@ impl Carts {
             job.every(SAVE_EVERY, || self.save_round()),
             self.redis.written.clone().keep_forgetting()
         );
+    }
+
+    /// Saves the last changes before a shutdown, because another region may continue the carts.
+    pub async fn flush(&self) {
+        let rounds = async { while let Ok(Progress::More) = self.save_round().await {} };
+        let _ = tokio::time::timeout(FLUSH_TIMEOUT, rounds).await;
     }
 
     /// Several instances may save the same carts.
