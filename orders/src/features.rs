@@ -164,7 +164,8 @@ impl Features {
         readiness: &Readiness,
     ) {
         let inventory = (&self.records.inventory, self.tls.clone());
-        report::start_jobs(jobs, readiness, &self.stock.sql, inventory);
+        let stores = (&self.checkout.sql, &self.checkout.checkouts.carts);
+        report::start_jobs(jobs, readiness, stores, inventory);
         orders_settings::start_early_jobs(jobs, &self.settings);
         orders_checkout::start_early_jobs(jobs, &self.checkout);
         orders_records::start_early_jobs(

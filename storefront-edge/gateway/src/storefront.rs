@@ -49,7 +49,10 @@ impl Storefront {
     pub(crate) fn orders_for(&self, headers: &HeaderMap) -> Vec<&str> {
         let session = self.sessions.of(headers);
         let home = session.as_ref().map_or(&self.region, |claims| &claims.home);
-        self.upstream.selling_first(self.orders_in(home))
+        let nearest = self
+            .upstream
+            .nearest_to_cart(home.as_str(), self.orders_in(home));
+        self.upstream.selling_first(nearest)
     }
 
     /// Instances of `orders`, with the region of PostgreSQL's primary first.

@@ -85,6 +85,19 @@ async fn a_checkout_that_waited_in_vain_for_the_leader_goes_to_another_region() 
 }
 
 #[tokio::test]
+async fn without_redis_checkouts_run_beside_the_primary_until_it_is_back() {
+    let (edge, [eu, us]) = start(&[]).await;
+    us.report(report("us", 1));
+    for (lacks_redis, region) in [(true, "us"), (false, "eu")] {
+        eu.report(Report {
+            lacks_redis,
+            ..report("eu", 80)
+        });
+        eventually(async || edge.check_out("key").await.unwrap().2 == region).await;
+    }
+}
+
+#[tokio::test]
 async fn an_isolated_edge_does_not_trust_a_report_from_before_the_partition() {
     let (edge, [eu, us]) = start(&[]).await;
     eu.report(without_leader("eu"));

@@ -25,12 +25,21 @@ pub struct Report {
     pub cannot_sell: Option<String>,
     /// The inventory's leader has responded to it quickly for some seconds, and still does.
     pub is_steady: bool,
+    /// Redis is down, so each step of a cart is a round trip to the primary.
+    pub lacks_redis: bool,
     /// The regions that an operator has evacuated.
     pub drained: BTreeSet<String>,
     /// Expiry of the certificate for the inventory, in seconds since 1970.
     pub certificate_not_after: Option<u64>,
     /// The same for the CA that signed it.
     pub ca_not_after: Option<u64>,
+}
+
+impl Report {
+    /// `None` while the primary does not answer.
+    pub fn is_beside_primary(&self) -> Option<bool> {
+        Some(self.database.as_ref()?.round_trip_us < MARGIN_US)
+    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -92,10 +101,7 @@ pub fn primary_region(reports: &[Report]) -> Option<&str> {
     if let Some(database) = named {
         return database.primary_region.as_deref();
     }
-    let is_beside = |report: &&Report| {
-        let database = report.database.as_ref();
-        database.is_some_and(|database| database.round_trip_us < MARGIN_US)
-    };
+    let is_beside = |report: &&Report| report.is_beside_primary() == Some(true);
     let beside = reports.iter().filter(is_beside);
     let regions: BTreeSet<&str> = beside.map(|report| report.region.as_str()).collect();
     regions.first().copied().filter(|_| regions.len() == 1)

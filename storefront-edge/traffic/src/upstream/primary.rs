@@ -45,20 +45,37 @@ impl Upstream {
         addresses
     }
 
+    /// Only the Redis of `home` has a cart. Every other instance reads and writes its row several times
+    /// for a request. So one that is far from the primary gives its place to one beside it.
+    pub fn nearest_to_cart<'a>(&self, home: &str, mut addresses: Vec<&'a str>) -> Vec<&'a str> {
+        let is_far = |report: &Report| {
+            report.is_beside_primary() == Some(false)
+                && (report.lacks_redis || report.region != home)
+        };
+        let is_beside = |report: &Report| report.is_beside_primary() == Some(true);
+        if let Some(far) = addresses.iter().position(|at| self.reports(at, is_far)) {
+            addresses[far..].sort_by_cached_key(|at| !self.reports(at, is_beside));
+        }
+        addresses
+    }
+
+    /// Old reports do not count: an isolated edge still has those from before the partition.
+    fn reports(&self, address: &str, what: impl Fn(&Report) -> bool) -> bool {
+        let health = self.health(address);
+        let report = health.report_within(2 * PROBE_OFTEN);
+        report.is_some_and(|report| what(&report)) && !health.looks_bad()
+    }
+
     /// Moves the instances of `orders` that cannot reach the inventory's leader to the end, if another
     /// one is steady. When the leader is gone for all, they notice it at different times, and that must
-    /// move no cart. Old reports do not count: an isolated edge still has those from before the partition.
+    /// move no cart.
     pub fn selling_first<'a>(&self, mut addresses: Vec<&'a str>) -> Vec<&'a str> {
-        let says = |address: &str, what: fn(&Report) -> bool| {
-            let health = self.health(address);
-            let report = health.report_within(2 * PROBE_OFTEN);
-            report.is_some_and(|report| what(&report)) && !health.looks_bad()
-        };
         if addresses
             .iter()
-            .any(|at| says(at, |report| report.is_steady))
+            .any(|at| self.reports(at, |report| report.is_steady))
         {
-            addresses.sort_by_cached_key(|at| says(at, |report| report.cannot_sell.is_some()));
+            addresses
+                .sort_by_cached_key(|at| self.reports(at, |report| report.cannot_sell.is_some()));
         }
         addresses
     }
