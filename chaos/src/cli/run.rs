@@ -138,7 +138,10 @@ pub(crate) async fn run(args: RunArgs) -> anyhow::Result<ExitCode> {
             .await
             .map(|()| None)
     } else {
-        all(&experiment, &args, &running, &below).await.map(Some)
+        match running.fit(experiment).await {
+            Ok(experiment) => all(&experiment, &args, &running, &below).await.map(Some),
+            Err(error) => Err(error),
+        }
     };
     // Stop the topology even after an error, if this command started it.
     running.stop().await?;
@@ -267,6 +270,20 @@ async fn open(args: &RunArgs, experiment: &Experiment) -> anyhow::Result<Running
 }
 
 impl RunningTopology {
+    /// Selects the limits for the distance between the regions.
+    async fn fit(&self, experiment: Experiment) -> anyhow::Result<Experiment> {
+        let topology = Injector::open(&self.topology_file)
+            .await?
+            .topology()
+            .await?;
+        Ok(
+            match topology.links.iter().any(|link| link.round_trip_ms > 0) {
+                true => experiment.over_wan()?,
+                false => experiment,
+            },
+        )
+    }
+
     async fn stop(self) -> anyhow::Result<()> {
         let Some((deploy, name)) = self.started else {
             return Ok(());

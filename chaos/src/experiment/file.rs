@@ -13,7 +13,7 @@ use super::{
         Steady, Step,
     },
     time::{length, show, time},
-    write::{with_parameters, with_value},
+    write::{with_parameters, with_value, with_wan_limits},
 };
 use crate::fault::{CATALOG, Entry, Fault, Target};
 
@@ -131,7 +131,16 @@ struct ExpectPart {
     #[serde(default)]
     rpo_ops: u64,
     max_unavailable: Option<Text>,
+    #[serde(default)]
+    wan: WanPart,
     invariants: Vec<Text>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct WanPart {
+    rto: Option<Text>,
+    max_unavailable: Option<Text>,
 }
 
 /// Reads a file. `given` replaces the defaults of its parameters.
@@ -192,6 +201,11 @@ impl Experiment {
             &with_value(&self.text, "load", "rate", rate),
             &BTreeMap::new(),
         )
+    }
+
+    /// The same experiment with its limits for distant regions.
+    pub(crate) fn over_wan(&self) -> Result<Self, ExperimentError> {
+        parse(&self.name, &with_wan_limits(&self.text), &BTreeMap::new())
     }
 }
 
@@ -507,6 +521,9 @@ impl Reader<'_> {
             self.of(text, time)
                 .map(|time| u64::try_from(time.as_millis()).unwrap_or(u64::MAX))
         };
+        for limit in of.wan.rto.iter().chain(&of.wan.max_unavailable) {
+            ms(limit)?;
+        }
         Ok(Expect {
             checkout_success_ppm: of
                 .checkout_success

@@ -40,6 +40,16 @@ fn read_it(text: &str) -> Result<Experiment, ExperimentError> {
 }
 
 #[test]
+fn distance_replaces_only_the_limits_that_name_it() {
+    let near = read_it(&format!("{WHOLE}wan = {{ rto = \"3s\" }}")).unwrap();
+    assert_eq!(near.expect.rto_ms, Some(2_000));
+    let replayed = read_it(&near.over_wan().unwrap().text).unwrap();
+    assert_eq!(replayed.expect.rto_ms, Some(3_000));
+    assert_eq!(replayed.expect.max_unavailable_ms, Some(2_500));
+    assert!(read_it(&format!("{WHOLE}wan = {{ rto = \"soon\" }}")).is_err());
+}
+
+#[test]
 fn reads_all_parts_of_a_file() {
     let found = read_it(WHOLE).unwrap();
     assert_eq!(found.name.as_str(), "region-cut-leader");

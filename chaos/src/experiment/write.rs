@@ -19,6 +19,16 @@ pub(super) fn with_parameters(text: &str, given: &BTreeMap<String, String>) -> S
     })
 }
 
+/// Copies the values of `expect.wan` into `[expect]`.
+pub(super) fn with_wan_limits(text: &str) -> String {
+    let file: Table = toml::from_str(text).unwrap_or_default();
+    let wan = file.get("expect").and_then(|of| of.get("wan")?.as_table());
+    let limits = wan.into_iter().flatten();
+    limits.fold(text.to_owned(), |text, (name, limit)| {
+        with_value(&text, "expect", name, limit.clone())
+    })
+}
+
 /// Sets a value in a section of the file, and creates the section if it is missing.
 pub(super) fn with_value(text: &str, part: &str, name: &str, value: impl Into<Value>) -> String {
     // The text was parsed before, so this cannot fail.
