@@ -79,6 +79,11 @@ impl Connections {
         self.pool().acquire().await
     }
 
+    /// Takes the connection that was used last. Return it with [`Self::keep_warm`].
+    pub async fn acquire_warm(&self) -> Result<Held, Error> {
+        self.pool().acquire_warm().await
+    }
+
     /// Returns a connection without the checks that follow its drop. All of its statements must have
     /// succeeded, and none may have begun a transaction.
     pub fn keep_warm(&self, held: Held) {
@@ -128,7 +133,7 @@ impl<'p> Executor<'p> for &'_ Connections {
     {
         let pool = self.pool().clone();
         Box::pin(try_stream! {
-            let mut held = pool.acquire().await?;
+            let mut held = pool.acquire_warm().await?;
             let mut rows = held.fetch_many(query);
             while let Some(row) = rows.try_next().await? {
                 r#yield!(row);
@@ -145,7 +150,7 @@ impl<'p> Executor<'p> for &'_ Connections {
     {
         let pool = self.pool().clone();
         Box::pin(async move {
-            let mut held = pool.acquire().await?;
+            let mut held = pool.acquire_warm().await?;
             let row = held.fetch_optional(query).await?;
             pool.keep(held);
             Ok(row)

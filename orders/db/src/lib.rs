@@ -167,6 +167,9 @@ pub async fn within<T>(
         Ok(result) => result.map_err(DatabaseError::from),
         Err(_) => Err(DatabaseError::NoAnswer { after: deadline }),
     };
+    if matches!(&result, Err(error) if error.is_timeout() || error.is_disconnect()) {
+        warm_pool::note_failure();
+    }
     let now = PROCESS_START.elapsed();
     let has_opened = circuit_breaker(|breaker| {
         let was_open = breaker.is_open();

@@ -12,7 +12,15 @@ use sqlx::Error;
 use storefront_service::database::{Held, Pool};
 
 /// After this time without a statement, a connection goes through the checks of the pool.
-const WARM_FOR: Duration = Duration::from_secs(2);
+const WARM_FOR: Duration = Duration::from_secs(30);
+
+/// When a call last timed out or lost its connection.
+static FAILED_AT: Mutex<Option<Instant>> = Mutex::new(None);
+
+/// Sends all warm connections through the checks of the pool, because they may be broken too.
+pub(crate) fn note_failure() {
+    *FAILED_AT.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+}
 
 /// Cheap to clone. Clones share the connections.
 #[derive(Clone, Debug)]
@@ -34,30 +42,43 @@ impl WarmPool {
     }
 
     fn warm(&self) -> MutexGuard<'_, Vec<(Held, Instant)>> {
-        self.warm.lock().unwrap_or_else(PoisonError::into_inner)
+        let failed_at = *FAILED_AT.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut warm = self.warm.lock().unwrap_or_else(PoisonError::into_inner);
+        warm.retain(|(_, since)| since.elapsed() < WARM_FOR && Some(*since) > failed_at);
+        warm
     }
 
+    /// For a caller who returns the connection to [`Self::keep`].
+    pub(crate) async fn acquire_warm(&self) -> Result<Held, Error> {
+        self.take(true).await
+    }
+
+    /// Takes a warm connection only if there is no other.
     pub(crate) async fn acquire(&self) -> Result<Held, Error> {
-        let _waiter = {
-            let mut warm = self.warm();
-            warm.retain(|(_, since)| since.elapsed() < WARM_FOR);
-            if let Some((held, _)) = warm.pop() {
-                return Ok(held);
-            }
-            Arc::clone(&*self.waiters)
-        };
-        self.pool.acquire().await
+        self.take(false).await
+    }
+
+    async fn take(&self, prefers_warm: bool) -> Result<Held, Error> {
+        let _waiter = Arc::clone(&*self.waiters);
+        let warm = self.warm().pop_if(|_| prefers_warm || self.is_exhausted());
+        match warm {
+            Some((held, _)) => Ok(held),
+            None => self.pool.acquire().await,
+        }
     }
 
     /// Takes back a connection whose statements have all succeeded, outside of a transaction.
     pub(crate) fn keep(&self, held: Held) {
         let mut warm = self.warm();
-        let waiters = Arc::strong_count(&*self.waiters) - 1;
-        let most = self.pool.inner().options().get_max_connections() as usize;
-        // Waiters see only the connections that return to the pool.
-        if self.taken() + waiters <= most {
+        if !self.is_exhausted() {
             warm.push((held, Instant::now()));
         }
+    }
+
+    /// Returns whether a waiter gets no connection until one returns to `pool`.
+    fn is_exhausted(&self) -> bool {
+        let waiters = Arc::strong_count(&*self.waiters) - 1;
+        self.taken() + waiters > self.pool.inner().options().get_max_connections() as usize
     }
 
     fn taken(&self) -> usize {

@@ -1,13 +1,13 @@
 //! Writes accepted orders to PostgreSQL, many in one transaction.
 //!
-//! One statement writes orders, items, payments and events, so PostgreSQL has all of an order or
+//! One statement writes orders, items, sub-orders, payments and events, so PostgreSQL has all of an order or
 //! nothing. An order that PostgreSQL refuses does not keep the others out.
 
 use std::time::Duration;
 
 use orders_db::{Batched, Connections, Timing, bisecting};
 use orders_outbox::ORDER_PLACED;
-use sqlx::{PgConnection, PgExecutor};
+use sqlx::{PgConnection, PgExecutor, types::Json};
 use storefront_types::OrderId;
 use uuid::Uuid;
 
@@ -39,7 +39,7 @@ pub(crate) const TIMING: Timing = Timing {
 /// reference.
 pub(crate) async fn record(sql: &Connections, batch: &[NewOrder]) -> Batched<()> {
     bisecting(batch, |orders| async move {
-        let mut held = sql.acquire().await?;
+        let mut held = sql.acquire_warm().await?;
         insert(&mut held, orders).await?;
         sql.keep_warm(held);
         Ok(vec![(); orders.len()])
@@ -108,6 +108,12 @@ async fn insert(sql: &mut PgConnection, batch: &[NewOrder]) -> Result<(), sqlx::
              from unnest($9::uuid[], $10::integer[], $11::text[], $12::text[], $13::bigint[], $14::bigint[])
                  as line (order_id, position, sku, title, quantity, unit_amount)
              join placed on placed.id = line.order_id
+         ), sub_orders as (
+             insert into seller_part (order_id, seller, name, number, placed_at, status, total, units, title, due_at, expects_return, shop_ships)
+             select order_id, seller, name, number, placed_at, status, total, units, title, due_at, expects_return, shop_ships
+             from jsonb_populate_recordset(null::seller_part, $25)
+             where order_id not in (select id from other)
+             on conflict do nothing
          ), events as (
              insert into outbox (topic, key, payload)
              select $15, placed.id::text, payload::jsonb
@@ -147,13 +153,10 @@ async fn insert(sql: &mut PgConnection, batch: &[NewOrder]) -> Result<(), sqlx::
         CAPTURE_AFTER.as_secs_f64(),
         &orders.prices,
         &payments.waiting,
+        Json(sub_order_store::placed(batch)) as _,
     )
     .fetch_all(&mut *sql)
     .await?;
-    // The inventory keeps the memo until this is done, so a crash loses no sub-order.
-    let is_first_sale = |order: &&NewOrder| others.iter().all(|other| other.id != order.id.uuid());
-    let first_sales: Vec<&NewOrder> = batch.iter().filter(is_first_sale).collect();
-    sub_order_store::begin(sql, &first_sales).await?;
     for first in others {
         let is_second = |sale: &&NewOrder| {
             sale.id.uuid() == first.id && sale.content.placed_at() != first.placed_at

@@ -2,14 +2,14 @@
 
 use orders_api::{OrderStatus, ReturnState};
 use serde::Serialize;
-use sqlx::{AssertSqlSafe, PgConnection, types::Json};
+use sqlx::{PgConnection, types::Json};
 use storefront_types::OrderId;
 use time::OffsetDateTime;
 
 use crate::{aggregate::OrderAggregate, columns::NewOrder};
 
 #[derive(Serialize)]
-struct Row {
+pub(crate) struct Row {
     order_id: OrderId,
     seller: String,
     name: String,
@@ -26,14 +26,13 @@ struct Row {
     shop_ships: bool,
 }
 
-/// Notes the sub-orders of new orders. Safe to repeat, also after an order has changed.
-pub(crate) async fn begin(sql: &mut PgConnection, orders: &[&NewOrder]) -> sqlx::Result<()> {
-    let rows = orders
+/// The rows of new orders.
+pub(crate) fn placed(orders: &[NewOrder]) -> Vec<Row> {
+    orders
         .iter()
         .filter(|order| !order.content.priced.quote.parts.is_empty())
         .flat_map(|order| rows(&OrderAggregate::placed(order.id, &order.content)))
-        .collect();
-    write(sql, rows, "nothing").await
+        .collect()
 }
 
 /// Notes the state of the sub-orders after a change.
@@ -41,27 +40,14 @@ pub(crate) async fn follow(sql: &mut PgConnection, order: &OrderAggregate) -> sq
     if order.state.sub_orders.is_empty() {
         return Ok(());
     }
-    let upsert = "update set status = excluded.status, due_at = excluded.due_at,
-                      expects_return = excluded.expects_return, shop_ships = excluded.shop_ships";
-    write(sql, rows(order), upsert).await
-}
-
-/// One statement for all rows, because each one costs a round trip and the wait for the standby.
-async fn write(
-    sql: &mut PgConnection,
-    rows: Vec<Row>,
-    on_conflict: &'static str,
-) -> sqlx::Result<()> {
-    if rows.is_empty() {
-        return Ok(());
-    }
-    let insert = format!(
+    let upsert = sqlx::query(
         "insert into seller_part (order_id, seller, name, number, placed_at, status, total, units, title, due_at, expects_return, shop_ships)
          select order_id, seller, name, number, placed_at, status, total, units, title, due_at, expects_return, shop_ships
-         from jsonb_populate_recordset(null::seller_part, $1) on conflict (order_id, seller) do {on_conflict}"
+         from jsonb_populate_recordset(null::seller_part, $1)
+         on conflict (order_id, seller) do update set status = excluded.status, due_at = excluded.due_at,
+             expects_return = excluded.expects_return, shop_ships = excluded.shop_ships",
     );
-    let insert = sqlx::query(AssertSqlSafe(insert)).bind(Json(rows));
-    insert.execute(sql).await.map(drop)
+    upsert.bind(Json(rows(order))).execute(sql).await.map(drop)
 }
 
 fn rows(aggregate: &OrderAggregate) -> Vec<Row> {

@@ -50,7 +50,7 @@ pub(super) async fn measure_regularly((sql, readiness): (Connections, Readiness)
 
 async fn measure(sql: &Connections) -> anyhow::Result<DatabaseReport> {
     ensure!(!orders_db::is_unavailable(), DatabaseError::Unavailable);
-    let mut held = sql.acquire().await?;
+    let mut held = sql.acquire_warm().await?;
     let round_trip = round_trip(&mut held).await?;
     let rows: Vec<Row> = sqlx::query_as(STANDBYS).fetch_all(&mut *held).await?;
     sql.keep_warm(held);
