@@ -42,6 +42,10 @@ const DEADLINE: Duration = Duration::from_millis(1_500);
 /// transaction needs up to twenty round trips.
 const JOB_DEADLINE: Duration = Duration::from_secs(6);
 
+/// Longest wait of a probe for its connection. From another continent, a new one and a commit together
+/// take longer than [`DEADLINE`].
+const PROBE_CONNECT: Duration = Duration::from_millis(2_500);
+
 /// PostgreSQL cancels a statement before our deadline. Its error message proves that the server is
 /// slow, and not down.
 const STATEMENT_MS: &str = "1200";
@@ -130,8 +134,13 @@ pub async fn watch(sql: Connections, job: Job) {
     let probe = || async {
         metrics::gauge!("orders_database_connections_busy").set(sql.busy() as f64);
         if is_unavailable() {
-            let committed = tokio::time::timeout(DEADLINE, probe_commit(&sql)).await;
-            committed.map_err(|_| DatabaseError::NoAnswer { after: DEADLINE })??;
+            let late = |after| move |_| DatabaseError::NoAnswer { after };
+            let held = tokio::time::timeout(PROBE_CONNECT, sql.acquire()).await;
+            let mut held = held.map_err(late(PROBE_CONNECT))??;
+            let committed = tokio::time::timeout(DEADLINE, probe_commit(&mut held)).await;
+            committed.map_err(late(DEADLINE))??;
+            sql.keep_warm(held);
+            sql.warm_up();
             tracing::info!("PostgreSQL answers again");
             circuit_breaker(|breaker| breaker.answered(PROCESS_START.elapsed()));
         }
@@ -140,10 +149,9 @@ pub async fn watch(sql: Connections, job: Job) {
     job.every(PROBE_EVERY, probe).await;
 }
 
-/// Commits a small transaction, as recording an order does. This proves that the pool has a free
-/// connection, and that commits reach the disk and the synchronous standby. A server can accept
-/// connections and still fail at both.
-async fn probe_commit(sql: &Connections) -> Result<(), sqlx::Error> {
+/// Commits a small transaction, as recording an order does. A server can accept connections while no
+/// commit reaches its disk or its synchronous standby.
+async fn probe_commit(sql: &mut sqlx::PgConnection) -> Result<(), sqlx::Error> {
     let message = sqlx::query_scalar!(
         r#"select pg_logical_emit_message(true, 'orders', 'is it there?')::text as "at!""#
     );
@@ -167,9 +175,6 @@ pub async fn within<T>(
         Ok(result) => result.map_err(DatabaseError::from),
         Err(_) => Err(DatabaseError::NoAnswer { after: deadline }),
     };
-    if matches!(&result, Err(error) if error.is_timeout() || error.is_disconnect()) {
-        warm_pool::note_failure();
-    }
     let now = PROCESS_START.elapsed();
     let has_opened = circuit_breaker(|breaker| {
         let was_open = breaker.is_open();
@@ -182,6 +187,7 @@ pub async fn within<T>(
     });
     if has_opened {
         tracing::warn!("PostgreSQL does not answer; checkouts continue without it");
+        warm_pool::note_outage();
         OUTAGE.notify_waiters();
     }
     result

@@ -8,17 +8,22 @@ use std::{
     time::{Duration, Instant},
 };
 
+use futures_util::future::BoxFuture;
 use sqlx::Error;
 use storefront_service::database::{Held, Pool};
+use tokio::{sync::Notify, time::timeout};
 
 /// After this time without a statement, a connection goes through the checks of the pool.
 const WARM_FOR: Duration = Duration::from_secs(30);
 
-/// When a call last timed out or lost its connection.
+/// sqlx does not signal that a connection has returned, so the first waiter polls.
+const POLL_EVERY: Duration = Duration::from_millis(2);
+
+/// When the last outage began.
 static FAILED_AT: Mutex<Option<Instant>> = Mutex::new(None);
 
 /// Sends all warm connections through the checks of the pool, because they may be broken too.
-pub(crate) fn note_failure() {
+pub(crate) fn note_outage() {
     *FAILED_AT.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
 }
 
@@ -26,59 +31,79 @@ pub(crate) fn note_failure() {
 #[derive(Clone, Debug)]
 pub(crate) struct WarmPool {
     pub(crate) pool: Pool,
+    shared: Arc<Shared>,
+}
+
+#[derive(Debug, Default)]
+struct Shared {
     /// Each with the end of its last statement, oldest first.
-    warm: Arc<Mutex<Vec<(Held, Instant)>>>,
-    /// Each caller that waits for `pool` holds a clone of the inner value.
-    waiters: Arc<Arc<()>>,
+    warm: Mutex<Vec<(Held, Instant)>>,
+    kept: Notify,
+    /// Callers wait here in order. In the queue of sqlx, they would miss the warm connections.
+    queue: tokio::sync::Mutex<()>,
+    /// Each caller that is getting a connection from sqlx holds a clone.
+    claims: Arc<()>,
 }
 
 impl WarmPool {
     pub(crate) fn new(pool: Pool) -> Self {
-        Self {
-            pool,
-            warm: Arc::default(),
-            waiters: Arc::default(),
-        }
+        let shared = Arc::default();
+        Self { pool, shared }
     }
 
     fn warm(&self) -> MutexGuard<'_, Vec<(Held, Instant)>> {
         let failed_at = *FAILED_AT.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut warm = self.warm.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut warm = self
+            .shared
+            .warm
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
         warm.retain(|(_, since)| since.elapsed() < WARM_FOR && Some(*since) > failed_at);
         warm
     }
 
     /// For a caller who returns the connection to [`Self::keep`].
-    pub(crate) async fn acquire_warm(&self) -> Result<Held, Error> {
-        self.take(true).await
+    pub(crate) fn acquire_warm(&self) -> BoxFuture<'_, Result<Held, Error>> {
+        Box::pin(self.take(true))
     }
 
     /// Takes a warm connection only if there is no other.
-    pub(crate) async fn acquire(&self) -> Result<Held, Error> {
-        self.take(false).await
+    pub(crate) fn acquire(&self) -> BoxFuture<'_, Result<Held, Error>> {
+        Box::pin(self.take(false))
     }
 
     async fn take(&self, prefers_warm: bool) -> Result<Held, Error> {
-        let _waiter = Arc::clone(&*self.waiters);
-        let warm = self.warm().pop_if(|_| prefers_warm || self.is_exhausted());
-        match warm {
-            Some((held, _)) => Ok(held),
-            None => self.pool.acquire().await,
-        }
+        let taken = async {
+            let turn = self.shared.queue.lock().await;
+            let _claim = loop {
+                let has_room = self.has_room();
+                if let Some((held, _)) = self.warm().pop_if(|_| prefers_warm || !has_room) {
+                    return Ok(held);
+                }
+                if has_room {
+                    break self.shared.claims.clone();
+                }
+                let _ = timeout(POLL_EVERY, self.shared.kept.notified()).await;
+            };
+            drop(turn);
+            self.pool.acquire().await
+        };
+        let limit = self.pool.inner().options().get_acquire_timeout();
+        timeout(limit, taken)
+            .await
+            .unwrap_or(Err(Error::PoolTimedOut))
     }
 
     /// Takes back a connection whose statements have all succeeded, outside of a transaction.
     pub(crate) fn keep(&self, held: Held) {
-        let mut warm = self.warm();
-        if !self.is_exhausted() {
-            warm.push((held, Instant::now()));
-        }
+        self.warm().push((held, Instant::now()));
+        self.shared.kept.notify_one();
     }
 
-    /// Returns whether a waiter gets no connection until one returns to `pool`.
-    fn is_exhausted(&self) -> bool {
-        let waiters = Arc::strong_count(&*self.waiters) - 1;
-        self.taken() + waiters > self.pool.inner().options().get_max_connections() as usize
+    /// Returns whether sqlx certainly has a connection, or may open one.
+    fn has_room(&self) -> bool {
+        let claims = Arc::strong_count(&self.shared.claims) - 1;
+        self.taken() + claims < self.pool.inner().options().get_max_connections() as usize
     }
 
     fn taken(&self) -> usize {
