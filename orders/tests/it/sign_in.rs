@@ -2,7 +2,10 @@
 
 use serde_json::{Value, json};
 
-use super::running::{Operator, Running, Shopper, TOKEN, answer, eventually};
+use super::{
+    running::{Operator, Running, Shopper, TOKEN, answer, eventually},
+    silence::Proxy,
+};
 
 pub(crate) async fn join(guest: &Shopper, account: &Shopper, address: &str) -> u16 {
     let body = json!({"guest_token": guest.token, "address": address});
@@ -67,6 +70,38 @@ async fn the_guests_cart_joins_the_older_cart_and_is_bought_once() {
     assert!(status >= 400, "{answer}");
     assert_eq!(running.stock("LAMP").await.on_hand(), 98);
     assert_eq!(running.stock("MUG").await.on_hand(), 97);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn if_postgresql_fails_during_a_sign_in_the_cart_moves_now_and_the_orders_later() {
+    let mut running = Running::start().await;
+    let proxy = Proxy::start(&running.database_url).await;
+    running.timeout_scale = 1;
+    running.database_url = proxy.url(&running.database_url);
+    running.receive("LAMP", "eu-1", 100).await;
+    let orders = running.orders(None, &[]).await;
+    let guest = Shopper::guest(&running, &orders);
+    let account = Shopper {
+        token: running.account_token(),
+        ..guest.clone()
+    };
+    guest.fill(&[("LAMP", 1)]).await;
+    let cart = guest.get("/v1/cart").await["id"].clone();
+    let request = json!({"cart_id": cart, "contact": {"email": "ada@example.org"}});
+    let (status, order) = answer(guest.checkout(request)).await;
+    assert!(status < 300, "{order}");
+    guest.fill(&[("LAMP", 2)]).await;
+
+    proxy.drop_packets();
+    assert_eq!(join(&guest, &account, "ada@example.org").await, 204);
+    assert!(is(&units(&account).await, &[("LAMP", 2)]));
+    proxy.heal();
+    eventually("the order in the account", async || {
+        let list = account.http.get(format!("{}/v1/orders", account.base));
+        let (_, list) = answer(list.bearer_auth(&account.token)).await;
+        (list["items"][0]["id"] == order["id"]).then_some(())
+    })
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -1,6 +1,6 @@
 //! A guest signed in: the guest's cart and orders belong to the account now.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use axum::{
     extract::State,
@@ -9,11 +9,16 @@ use axum::{
 use http::{HeaderMap, StatusCode};
 use orders_api::JoinRequest;
 use orders_http::failed;
+use orders_records::OrderStore;
 use storefront_service::{Context, ProblemResponse, StrictJson};
 use storefront_token::Kind;
-use storefront_types::{Problem, ProblemType};
+use storefront_types::{Problem, ProblemType, ShopperId};
 
 use crate::{app::App, cart::Owner};
+
+/// A sign-in needs PostgreSQL, so few links wait for it. They wait for a quarter of an hour.
+const LINK_ATTEMPTS: u32 = 900;
+const LINK_PAUSE: Duration = Duration::from_secs(1);
 
 /// Gives the cart of a guest to the account that sends the request, and the guest's orders whose
 /// contact is the proved address.
@@ -35,19 +40,36 @@ pub(super) async fn join(
             .detail("a guest's cart can only move to an account")
             .into());
     }
-    app.orders
-        .link(guest.sub, account.sub, &address)
-        .await
-        .map_err(|error| {
-            failed(
-                &error,
-                "the shop cannot link orders now; try again in a few seconds",
-            )
-        })?;
+    match app.orders.link(guest.sub, account.sub, &address).await {
+        Ok(()) => {}
+        // The shopper has the new session already, so the cart cannot wait.
+        Err(error) if error.is_outage() => {
+            tokio::spawn(link_later(
+                app.orders.clone(),
+                guest.sub,
+                account.sub,
+                address,
+            ));
+        }
+        Err(error) => {
+            let advice = "the shop cannot link orders now; try again in a few seconds";
+            return Err(failed(&error, advice));
+        }
+    }
     app.checkouts
         .with_context(context)
         .for_shopper(&account)
         .take_over(&Owner::from(&*guest), &Owner::from(&*account))
         .await?;
     Ok(StatusCode::NO_CONTENT.into_response())
+}
+
+async fn link_later(orders: OrderStore, guest: ShopperId, account: ShopperId, address: String) {
+    for _ in 0..LINK_ATTEMPTS {
+        tokio::time::sleep(LINK_PAUSE).await;
+        if orders.link(guest, account, &address).await.is_ok() {
+            return;
+        }
+    }
+    tracing::error!(%guest, %account, "an account lacks its guest orders; their links still open them");
 }
