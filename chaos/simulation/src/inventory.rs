@@ -5,7 +5,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use inventory_api::{
     BatchRequest, ClientError, Consistency, LineRequest, Memo, Outcome, OutcomeCode, OutcomeLine,
-    Reservation, ReservationState, Stock, StockAt,
+    Reservation, ReservationLine, ReservationState, Stock, StockAt,
 };
 use inventory_raft::ledger::{self, Inventory as Ledger, Line, LogTime};
 use orders_checkout::ports::{Command, Inventory};
@@ -39,10 +39,15 @@ pub(crate) fn apply(
 }
 
 pub(crate) fn reservation(ledger: &Ledger, id: ReservationId) -> Option<Reservation> {
+    let line = |line: &ledger::ReservedLine| ReservationLine {
+        sku: line.sku.clone(),
+        quantity: line.quantity(),
+        allocations: line.allocations.to_vec(),
+    };
     ledger.reservation(id).map(|found| Reservation {
         id,
         state: found.state,
-        lines: Vec::new(),
+        lines: found.lines.iter().map(line).collect(),
         changes: Vec::new(),
         expires_at: None,
         memo: found.memo.as_deref().cloned().map(Memo),

@@ -2,7 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use orders_api::CheckoutRequest;
+use orders_api::{Cart, CheckoutRequest};
 use orders_checkout::{Bought, CartRows, Checkouts, Clock, Owner};
 use serde_json::json;
 use storefront_token::Claims;
@@ -75,10 +75,10 @@ impl Guest {
         )
     }
 
-    async fn add(&self, instance: usize, sku: &str) {
+    async fn add(&self, instance: usize, sku: &str) -> Cart {
         let (mut checkouts, owner) = self.at(instance);
         let price = merchant::price(&self.shop.world, &Sku::parse(sku).unwrap());
-        checkouts.add(&owner, &price, 1, None).await.unwrap();
+        checkouts.add(&owner, &price, 1, None).await.unwrap()
     }
 
     /// Replaces a saved cart, and buys the new one before it is saved.
@@ -139,4 +139,18 @@ async fn a_key_finds_its_order_after_redis_has_lost_the_cart() {
         guest.add(0, "lamp").await;
         assert_eq!(guest.buy(0).await, first, "recorded: {is_recorded}");
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_home_region_without_postgresql_drops_what_another_region_has_sold() {
+    let guest = Guest::facing(vec![down(Store::Postgres(Region::Home), 3_000, 60_000)]);
+    guest.add(0, "lamp").await;
+    guest.shop.world.wait_until(6_000).await;
+    guest.add(2, "lamp").await;
+    let order = guest.buy(2).await;
+    guest.shop.recover().await;
+    let cart = guest.add(0, "cup").await;
+    let skus: Vec<_> = cart.lines.iter().map(|line| line.sku.as_str()).collect();
+    assert_eq!(skus, ["cup"]);
+    assert_ne!(cart.id, Some(order));
 }

@@ -11,7 +11,8 @@ use super::{
     CartRecord,
     clock::Clock,
     error::CartError,
-    failovers::Failovers,
+    failovers::{Failovers, LEASE_MS},
+    id::created_at_ms,
     record::ids_to_check,
     redis_scripts::CartCache,
     redis_store::{LiveCart, RedisStore},
@@ -452,6 +453,19 @@ impl Carts {
         cart.away.is_some()
             || self.redis.lost_data_at() > since_ms
             || (!self.has_seen(owner, cart) && self.doubts_until() > since_ms)
+    }
+
+    /// Returns whether another region may have sold this cart while this one lacks PostgreSQL. It cannot
+    /// know a cart that began during the outage.
+    pub(crate) fn may_miss_sale(&self, cart: &CartRecord) -> bool {
+        let failovers = *self.failovers();
+        let now = self.clock.now_ms();
+        let saved_until = failovers.polled_at.max(failovers.changed_at) + LEASE_MS;
+        !failovers.has_lease(now)
+            && cart.away.is_none()
+            && !cart.lines.is_empty()
+            && now - cart.synced_at_ms > LEASE_MS
+            && created_at_ms(cart.id.uuid()) < saved_until
     }
 
     /// Returns whether a view must be stored. Without PostgreSQL, each cart stores one, so that a

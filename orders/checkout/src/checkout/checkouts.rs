@@ -7,8 +7,9 @@ use orders_api::{CheckoutQuote, Order, OrderStatus, PartGoods};
 use orders_records::{AcceptedOrder, NewOrder};
 use storefront_token::{Claims, Kind};
 use storefront_types::{CallContext, OrderId};
+use tokio::time::timeout;
 
-use super::{LiveServices, purchase::Service, quotes::Quotes};
+use super::{LiveServices, own_units::LEADER_TIMEOUT, purchase::Service, quotes::Quotes};
 use crate::{
     cart::{
         CartError, CartLine, CartRecord, Carts, Decision, MAX_SUCCESSORS, Owner, Shortage,
@@ -275,6 +276,27 @@ impl Checkouts {
     /// died.
     pub(crate) async fn settle_undecided(&self, owner: &Owner, cart: CartRecord) -> CartRecord {
         self.find_and_settle(owner, cart.id).await.1.unwrap_or(cart)
+    }
+
+    /// Returns the cart without its sold units, if the inventory knows of a sale. Needs no PostgreSQL.
+    pub(super) async fn settle_by_inventory(
+        &self,
+        owner: &Owner,
+        first: OrderId,
+    ) -> Option<CartRecord> {
+        let found = timeout(LEADER_TIMEOUT, self.services.reservations(&ids(first))).await;
+        let states = [ReservationState::Confirmed, ReservationState::Acknowledged];
+        let mut found = found.ok()?.ok()?.into_iter().flatten();
+        let sale = found.find(|found| states.contains(&found.state))?;
+        let sold = sale.lines.into_iter();
+        let sold = sold.map(|line| (line.sku, line.quantity.try_into().unwrap_or(u32::MAX)));
+        let decision = Decision {
+            first,
+            last: OrderId::new(sale.id.uuid()),
+            sold: Some(sold.collect()),
+        };
+        self.settle_by(owner, decision, CartRecord::settle_unseen)
+            .await
     }
 
     /// Like [`Self::find`]. If there is an order, also returns the cart without its units.

@@ -10,7 +10,7 @@ use tokio::time::timeout;
 use super::{
     checkouts::{CHECK_AFTER_S, Checkouts, ids},
     own_units::{LEADER_TIMEOUT, OwnUnits},
-    purchase::{Attempts, release_hold},
+    purchase::{Attempts, release_hold, sale_of},
     quotes,
 };
 use crate::cart::{CartRecord, Owner, created_at_ms};
@@ -85,6 +85,7 @@ impl Checkouts {
                 continue;
             }
             attempts.ended = nth;
+            attempts.sold = sale_of(reservation);
             if reservation.state == ReservationState::Reserved {
                 attempts.held = AcceptedOrder::of(reservation).map(Box::new);
             }

@@ -144,6 +144,8 @@ pub(super) struct Attempts {
     pub(super) ended: usize,
     /// The order that waits for its payment under the next id.
     pub(super) held: Option<Box<AcceptedOrder>>,
+    /// The purchase under the next id, if it is complete.
+    pub(super) sold: Option<Purchase>,
 }
 
 impl Attempts {
@@ -152,6 +154,7 @@ impl Attempts {
             first,
             ended: 0,
             held: None,
+            sold: None,
         }
     }
 
@@ -172,6 +175,10 @@ pub(super) async fn purchase(
     earlier: &Attempts,
     order: &AcceptedOrder,
 ) -> Purchase {
+    // Usual after the payment page, because the provider's webhook is faster than the shopper.
+    if let Some(sold) = &earlier.sold {
+        return sold.clone();
+    }
     let mut held = earlier.held.as_deref();
     for nth in earlier.ended..MAX_SUCCESSORS {
         let id = earlier.nth_id(nth);
@@ -227,6 +234,19 @@ fn sold(id: OrderId, order: &AcceptedOrder, reference: Option<String>) -> Step {
     })
 }
 
+pub(super) fn sale_of(reservation: &Reservation) -> Option<Purchase> {
+    let id = OrderId::new(reservation.id.uuid());
+    match reservation.state {
+        ReservationState::Acknowledged => Some(Purchase::Recorded { id }),
+        ReservationState::Confirmed => Some(Purchase::Sold {
+            id,
+            order: Box::new(AcceptedOrder::of(reservation)?),
+            reference: None,
+        }),
+        ReservationState::Reserved | ReservationState::Released | ReservationState::Expired => None,
+    }
+}
+
 /// Finds out what an earlier purchase under this id led to.
 async fn look_up(
     services: &impl Services,
@@ -245,11 +265,9 @@ async fn look_up(
     };
     match found.state {
         ReservationState::Released | ReservationState::Expired => Ok(Step::NextId),
-        ReservationState::Acknowledged => Ok(Step::Done(Purchase::Recorded { id })),
-        ReservationState::Confirmed => match AcceptedOrder::of(&found) {
-            Some(first) => Ok(sold(id, &first, None)),
-            None => Err(Purchase::Unknown),
-        },
+        ReservationState::Confirmed | ReservationState::Acknowledged => {
+            sale_of(&found).map(Step::Done).ok_or(Purchase::Unknown)
+        }
         ReservationState::Reserved => match AcceptedOrder::of(&found) {
             Some(held) => continue_or_replace(services, id, &held, order).await,
             None => release(services, id, order).await,

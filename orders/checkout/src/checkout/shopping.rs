@@ -16,6 +16,10 @@ impl Checkouts {
         owner: &Owner,
         mut cart: CartRecord,
     ) -> CartRecord {
+        if self.carts.may_miss_sale(&cart) {
+            let settled = Box::pin(self.settle_by_inventory(owner, cart.id));
+            cart = settled.await.unwrap_or(cart);
+        }
         // A copy that may lack changes may also lack its checkout.
         let may_be_sold = !cart.lines.is_empty() && !self.carts.has_seen(owner, &cart);
         // A far region can need longer than the shopper waits. The next look then has the result.
