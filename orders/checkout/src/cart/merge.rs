@@ -168,7 +168,9 @@ impl CartRecord {
         let mut merged = lead.merge_contents(other);
         merged.checkouts.clone_from(&row.checkouts);
         merged.learn_checkouts(self);
-        if !follows(lead.id, other.id) && other.is_undecided() {
+        // A second cart began while the home region could not save a checkout of the row.
+        let may_lack_checkout = self.away.is_some() && other.id == row.id;
+        if !follows(lead.id, other.id) && (other.is_undecided() || may_lack_checkout) {
             merged.park(other);
         }
         // An empty copy does not lead, but may know that the cart was sold.

@@ -382,6 +382,12 @@ impl CartRecord {
             self.quote = None;
             if let Some(sold) = &decision.sold {
                 line::subtract(&mut self.lines, sold);
+                // The home region may have a sold line that never reached this copy.
+                if self.away.is_some() {
+                    for (sku, _) in sold {
+                        self.touch(Register::of_sku(sku));
+                    }
+                }
                 self.shown_price = None;
                 self.codes.clear();
                 self.gift_cards.clear();

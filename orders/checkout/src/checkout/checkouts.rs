@@ -295,7 +295,11 @@ impl Checkouts {
             last: OrderId::new(sale.id.uuid()),
             sold: Some(sold.collect()),
         };
-        self.settle_by(owner, decision, CartRecord::settle_unseen)
+        // The oldest possible timestamp loses against what the shopper has added elsewhere since.
+        let mut earlier = self.clone();
+        earlier.carts.shopper_asked_at = Some(0);
+        earlier
+            .settle_by(owner, decision, CartRecord::settle_unseen)
             .await
     }
 

@@ -117,6 +117,31 @@ fn a_second_cart_gets_the_lines_of_the_first_unless_they_may_be_sold() {
     assert_eq!(paying.merge(&merged).parked, merged.parked);
 }
 
+fn away(cart: &CartRecord) -> CartRecord {
+    changed(cart, 0, |cart| cart.go_away(&"eu".parse().unwrap()))
+}
+
+#[test]
+fn a_second_cart_in_another_region_does_not_trust_a_row_without_a_checkout() {
+    let row = lamp_and_sofa();
+    let merged = away(&set(&CartRecord::default(), 3, "cup", 1)).merge(&row);
+    assert_eq!(text(&merged), "1 cup");
+    assert_eq!(merged.parked[0].lines, row.lines);
+}
+
+#[test]
+fn a_sale_that_ends_elsewhere_also_takes_its_unsaved_lines() {
+    let saved = lamp_and_sofa();
+    let home = begin_checkout(&set(&saved, 3, "cup", 1));
+    let decision = Decision {
+        first: home.id,
+        last: home.id,
+        sold: Some(home.units()),
+    };
+    let row = changed(&away(&saved), 4, |cart| cart.settle(&decision));
+    assert_eq!(text(&home.merge(&row)), "");
+}
+
 #[test]
 fn copies_of_released_versions_merge_as_they_did() {
     let released = |cart: &CartRecord| CartRecord {
