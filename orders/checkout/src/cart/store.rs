@@ -167,6 +167,11 @@ impl Carts {
         has_lease && synced_at_ms > self.doubts_until()
     }
 
+    /// Returns whether another region may have served this cart lately.
+    pub(crate) fn is_in_doubt(&self, cart: &CartRecord) -> bool {
+        !self.is_current(cart.synced_at_ms)
+    }
+
     /// Reads a cart. Somebody without a cart has an empty one.
     pub async fn load(&self, owner: &Owner) -> Result<Loaded, CartError> {
         if owner.home != self.region {
