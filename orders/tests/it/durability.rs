@@ -18,6 +18,7 @@ fn recording() -> (String, String) {
     let nothing = |kind: &serde_json::Value| match kind.as_str().unwrap() {
         array if array.ends_with("Array") => "'{}'",
         "Text" => "''",
+        "Jsonb" => "'[]'",
         _ => "'0'",
     };
     (
