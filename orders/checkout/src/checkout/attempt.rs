@@ -60,10 +60,11 @@ impl Checkouts {
         };
         // The first attempt at an unknown request may have gone to another copy.
         let own_quote = cart.quote.as_ref().map(|quote| quote.id.as_str());
-        let may_be_quoted_elsewhere =
-            names.quote.is_some() && names.quote != own_quote && self.carts.is_in_doubt(&cart);
-        let is_only_copy =
-            cart.away.is_none() && self.carts.has_seen(owner, &cart) && !may_be_quoted_elsewhere;
+        let names_other_copy =
+            named != Named::Live || (names.quote.is_some() && names.quote != own_quote);
+        let is_only_copy = cart.away.is_none()
+            && self.carts.has_seen(owner, &cart)
+            && !(names_other_copy && self.carts.is_in_doubt(&cart));
         let is_raced =
             self.follows_attempt || running.map_or(!is_only_copy, |running| !running.is_none());
         let (id, holds, result) = match named {
