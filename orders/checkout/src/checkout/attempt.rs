@@ -115,9 +115,6 @@ impl Checkouts {
     ) -> Outcome {
         let mut open = first;
         if names.cart.is_none() {
-            // An older copy can have a closed id, while the first attempt holds a later one.
-            let attempts = self.attempts(first).await;
-            open = attempts.map_err(|_| NotBought::Unknown)?.id();
             let may_be_other_cart =
                 names.quote.is_none() && matches!(refusal, NotBought::PriceChanged { .. });
             match self.bought_with_key(owner, names.key).await {
@@ -128,6 +125,9 @@ impl Checkouts {
                 }
                 _ => {}
             }
+            // An older copy can have a closed id, while the first attempt holds a later one.
+            let attempts = self.attempts(first).await;
+            open = attempts.map_err(|_| NotBought::Unknown)?.id();
         }
         let last = match close_cart(&self.services, open, holds).await {
             Ok(Closed::Unsold { last }) => last,
