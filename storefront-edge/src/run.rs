@@ -179,8 +179,8 @@ pub async fn run(
         "instances that failed get no requests",
         &(shop.services.clone(), others.map(Vec::clone).concat()),
         |(shop, others), _| {
-            let orders = shop.orders.iter().map(|at| at.address.clone());
-            shop.upstream.clone().probe(orders.collect(), others)
+            let upstream = shop.upstream.clone();
+            upstream.probe(shop.region.clone(), shop.orders.clone(), others)
         },
     );
     jobs.start(

@@ -3,7 +3,11 @@
 
 use std::time::Duration;
 
-use futures_util::{TryStreamExt, future::BoxFuture, stream::BoxStream};
+use futures_util::{
+    TryStreamExt,
+    future::{BoxFuture, try_join_all},
+    stream::BoxStream,
+};
 use sqlx::{
     Describe, Either, Error, Execute, Executor, PgConnection, Postgres, SqlStr,
     pool::PoolConnectionMetadata,
@@ -27,6 +31,9 @@ const AFTER_SALE_CONNECTIONS: u32 = 8;
 
 /// Connections of each pool that the jobs need at their start.
 const WARM_CONNECTIONS: u32 = 8;
+
+/// Fewer than [`WARM_CONNECTIONS`], so that a transaction needs no new one.
+const REHEARSED_CONNECTIONS: u32 = 6;
 
 /// A connection that was idle for less than this needs no question before its next use. Otherwise,
 /// these questions would be a third of all round trips.
@@ -99,6 +106,22 @@ impl Connections {
                 tokio::spawn(async move { pool.acquire().await });
             }
         }
+    }
+
+    /// Runs `statements` on several connections, and keeps these warm. So the same statements take one
+    /// round trip in the next seconds, instead of three. They must leave no transaction open.
+    pub async fn rehearse(
+        &self,
+        statements: for<'c> fn(&'c mut PgConnection) -> BoxFuture<'c, Result<(), Error>>,
+    ) -> Result<(), Error> {
+        let rehearse = |_| async move {
+            let mut held = self.acquire().await?;
+            statements(&mut held).await?;
+            Ok::<_, Error>(held)
+        };
+        let all = try_join_all((0..REHEARSED_CONNECTIONS).map(rehearse)).await?;
+        all.into_iter().for_each(|held| self.keep_warm(held));
+        Ok(())
     }
 
     /// Returns the number of the sale's connections that are in use or still returning to the pool.
@@ -220,6 +243,25 @@ mod tests {
         drop(held);
         for _ in 0..MAX_CONNECTIONS {
             assert_eq!(backend().await, first);
+        }
+    }
+
+    #[tokio::test]
+    async fn concurrent_callers_find_a_rehearsed_statement_prepared() {
+        let _alone = crate::tests::BREAKER_IN_USE.lock().await;
+        let url = test_servers::database("rehearse").await;
+        let connections = Connections::new(url.parse().unwrap(), Session::new([]));
+        let rehearsed = connections.rehearse(|sql| {
+            Box::pin(async { sqlx::query("select 'cart'").execute(sql).await.map(drop) })
+        });
+        rehearsed.await.unwrap();
+        let mut busy = Vec::new();
+        for _ in 0..REHEARSED_CONNECTIONS {
+            let mut held = connections.acquire_warm().await.unwrap();
+            let prepared = sqlx::query("select from pg_prepared_statements where statement = $1");
+            let prepared = prepared.bind("select 'cart'").fetch_all(&mut *held).await;
+            assert_eq!(prepared.unwrap().len(), 1);
+            busy.push(held);
         }
     }
 

@@ -88,9 +88,9 @@ async fn a_checkout_that_waited_in_vain_for_the_leader_goes_to_another_region() 
 async fn without_redis_checkouts_run_beside_the_primary_until_it_is_back() {
     let (edge, [eu, us]) = start(&[]).await;
     us.report(report("us", 1));
-    for (lacks_redis, region) in [(true, "us"), (false, "eu")] {
+    for (has_slow_carts, region) in [(true, "us"), (false, "eu")] {
         eu.report(Report {
-            lacks_redis,
+            has_slow_carts,
             ..report("eu", 80)
         });
         eventually(async || edge.check_out("key").await.unwrap().2 == region).await;
@@ -100,12 +100,10 @@ async fn without_redis_checkouts_run_beside_the_primary_until_it_is_back() {
 #[tokio::test]
 async fn checkouts_avoid_an_instance_that_is_still_connecting() {
     let (edge, [eu, us]) = start(&[]).await;
-    us.report(Report {
-        is_steady: true,
-        ..report("us", 1)
-    });
+    us.report(report("us", 1));
     let cold = Report {
         database: None,
+        has_slow_carts: true,
         ..report("eu", 80)
     };
     for (report, region) in [(cold, "us"), (report("eu", 80), "eu")] {

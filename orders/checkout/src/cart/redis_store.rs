@@ -23,9 +23,14 @@ use super::{
 /// carts. Then carts come from PostgreSQL, which may lack the last changes.
 const LOST_AFTER: Duration = Duration::from_secs(1);
 
+/// The same if new connections break too. Waiting longer would save no change, because nobody can read it.
+const DEAD_AFTER: Duration = Duration::from_millis(200);
+
 /// Pause between two attempts. While Redis is lost, callers do not wait for it in between.
 const PAUSE: Duration = Duration::from_millis(500);
 const SHORT_PAUSE: Duration = Duration::from_millis(50);
+
+const NEVER: u64 = u64::MAX;
 
 /// Redis does not answer, or refuses to write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -51,11 +56,11 @@ pub(super) struct RedisStore {
     redis: Arc<dyn CartCache>,
     clock: Arc<dyn Clock>,
     started: Instant,
-    /// The first of the latest failures, in milliseconds after `started`. 0 while Redis answers.
-    failing_since_ms: Arc<AtomicU64>,
-    /// The first of the latest refusals to write. 0 after a successful write. A server without
-    /// memory and a replica answer reads, which therefore prove nothing.
-    refusing_since_ms: Arc<AtomicU64>,
+    /// When the latest failures make Redis lost, in milliseconds after `started`. [`NEVER`] while it answers.
+    silent_at_ms: Arc<AtomicU64>,
+    /// The same for refusals to write. A server without memory and a replica answer reads, which
+    /// therefore prove nothing.
+    refusing_at_ms: Arc<AtomicU64>,
     /// The next attempt while Redis is lost, in milliseconds after `started`.
     next_attempt_ms: Arc<AtomicU64>,
     /// When the connection last broke or was refused, in milliseconds since the Unix epoch. Redis may
@@ -74,8 +79,8 @@ impl RedisStore {
         Self {
             redis,
             started: Instant::now(),
-            failing_since_ms: Arc::default(),
-            refusing_since_ms: Arc::default(),
+            silent_at_ms: Arc::new(NEVER.into()),
+            refusing_at_ms: Arc::new(NEVER.into()),
             next_attempt_ms: Arc::default(),
             broken_at_ms: Arc::default(),
             up_since_ms: Arc::new(AtomicI64::new(-clock.now_ms())),
@@ -86,7 +91,11 @@ impl RedisStore {
     }
 
     fn now_ms(&self) -> u64 {
-        u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX)
+        self.ms_after(Duration::ZERO)
+    }
+
+    fn ms_after(&self, pause: Duration) -> u64 {
+        u64::try_from((self.started.elapsed() + pause).as_millis()).unwrap_or(NEVER)
     }
 
     /// Redis may lack changes from before this time, in milliseconds since the Unix epoch.
@@ -101,29 +110,32 @@ impl RedisStore {
     }
 
     fn is_silent(&self) -> bool {
-        self.lasts(&self.failing_since_ms)
+        self.has_come(&self.silent_at_ms)
     }
 
     pub(super) fn refuses_writes(&self) -> bool {
-        self.lasts(&self.refusing_since_ms)
+        self.has_come(&self.refusing_at_ms)
     }
 
-    fn lasts(&self, since_ms: &AtomicU64) -> bool {
-        let since = since_ms.load(Ordering::Relaxed);
-        since > 0 && u128::from(self.now_ms().saturating_sub(since)) >= LOST_AFTER.as_millis()
+    fn has_come(&self, at_ms: &AtomicU64) -> bool {
+        self.now_ms() >= at_ms.load(Ordering::Relaxed)
     }
 
     /// Gives a lost Redis another [`LOST_AFTER`]. The first call after its restart fails, because
     /// it uses an old connection.
     pub(super) fn try_again(&self) {
-        self.failing_since_ms.store(0, Ordering::Relaxed);
-        self.refusing_since_ms.store(0, Ordering::Relaxed);
+        self.silent_at_ms.store(NEVER, Ordering::Relaxed);
+        self.refusing_at_ms.store(NEVER, Ordering::Relaxed);
     }
 
-    /// Notes a failure that began now or earlier.
-    fn failed(&self, since_ms: &AtomicU64, error: &RedisError) {
-        let now_ms = self.now_ms().max(1);
-        let _ = since_ms.compare_exchange(0, now_ms, Ordering::Relaxed, Ordering::Relaxed);
+    fn failed(&self, lost_at_ms: &AtomicU64, error: &RedisError) {
+        // A proxy in front of a dead Redis refuses no connection, but closes each one.
+        let is_again = lost_at_ms.load(Ordering::Relaxed) != NEVER;
+        let patience = match is_again && error.is_io_error() && !error.is_timeout() {
+            true => DEAD_AFTER,
+            false => LOST_AFTER,
+        };
+        lost_at_ms.fetch_min(self.ms_after(patience), Ordering::Relaxed);
         if !error.is_timeout() {
             self.broken_at_ms
                 .store(self.clock.now_ms(), Ordering::Relaxed);
@@ -139,15 +151,14 @@ impl RedisStore {
         }
         match call.await {
             Ok(answer) => {
-                self.failing_since_ms.store(0, Ordering::Relaxed);
+                self.silent_at_ms.store(NEVER, Ordering::Relaxed);
                 Ok(answer)
             }
             Err(error) => {
                 tracing::debug!(%error, "Redis does not answer");
-                let pause = u64::try_from(PAUSE.as_millis()).unwrap_or(u64::MAX);
                 self.next_attempt_ms
-                    .store(self.now_ms() + pause, Ordering::Relaxed);
-                self.failed(&self.failing_since_ms, &error);
+                    .store(self.ms_after(PAUSE), Ordering::Relaxed);
+                self.failed(&self.silent_at_ms, &error);
                 Err(RedisUnavailable)
             }
         }
@@ -166,12 +177,12 @@ impl RedisStore {
         };
         match self.call(answer).await? {
             Ok(changed) => {
-                self.refusing_since_ms.store(0, Ordering::Relaxed);
+                self.refusing_at_ms.store(NEVER, Ordering::Relaxed);
                 Ok(changed)
             }
             Err(error) => {
                 tracing::debug!(%error, "Redis refuses to write");
-                self.failed(&self.refusing_since_ms, &error);
+                self.failed(&self.refusing_at_ms, &error);
                 Err(RedisUnavailable)
             }
         }
@@ -347,14 +358,20 @@ mod tests {
         RedisStore::new(Arc::new(RedisScripts(redis)), Arc::new(SystemClock))
     }
 
-    /// The drill `redis-loss` allows an outage of 2 s, and a checkout needs some of this time.
+    /// The drill `redis-loss` allows an outage of 2 s, and a purchase from another continent needs most of it.
     #[tokio::test]
-    async fn redis_counts_as_lost_before_shoppers_have_waited_for_two_seconds() {
-        let redis = storefront_service::connect_redis("redis://127.0.0.1:1", PAUSE).unwrap();
-        let mut store = store_of(redis);
-        assert_eq!(store.unsaved(1).await, Err(RedisUnavailable));
-        store.started -= Duration::from_millis(1_500);
-        assert!(store.is_lost());
+    async fn a_dead_redis_counts_as_lost_within_a_quarter_of_a_second() {
+        let proxy = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let closing = format!("redis://{}", proxy.local_addr().unwrap());
+        tokio::spawn(async move { while proxy.accept().await.is_ok() {} });
+        for url in ["redis://127.0.0.1:1", &closing] {
+            let redis = storefront_service::connect_redis(url, Duration::from_secs(60));
+            let mut store = store_of(redis.unwrap());
+            assert_eq!(store.unsaved(1).await, Err(RedisUnavailable));
+            assert_eq!(store.unsaved(1).await, Err(RedisUnavailable));
+            store.started -= Duration::from_millis(250);
+            assert!(store.is_lost(), "{url}");
+        }
     }
 
     async fn ask<T: FromRedisValue>(redis: &ConnectionManager, command: &str) -> T {

@@ -471,6 +471,11 @@ impl Carts {
         owner.home != self.region || self.lacks_redis()
     }
 
+    /// Prepares for a failback, in which each cart is compared with its row.
+    pub async fn warm_up(&self) -> Result<(), DatabaseError> {
+        self.rows.warm_up().await
+    }
+
     pub fn lacks_redis(&self) -> bool {
         self.redis.is_lost()
     }

@@ -11,7 +11,7 @@ use orders_db::{
     Batched, Batcher, Connections, DatabaseError, Timing, after_sale, bisecting, until_outage,
     within,
 };
-use sqlx::types::Json;
+use sqlx::{PgExecutor, types::Json};
 use storefront_service::database::Held;
 use storefront_types::{OrderId, Region, ShopperId, Sku};
 use time::OffsetDateTime;
@@ -49,6 +49,11 @@ pub trait CartRows: Send + Sync {
 
     /// The time since the last failover of a region.
     async fn failover_age_ms(&self, region: &Region) -> Result<Option<i64>, DatabaseError>;
+
+    /// Makes the next reads and saves take one round trip each.
+    async fn warm_up(&self) -> Result<(), DatabaseError> {
+        Ok(())
+    }
 
     /// The units of the orders with these ids.
     async fn ordered_units(
@@ -135,6 +140,16 @@ impl CartRows for CartTable {
         .await
     }
 
+    async fn warm_up(&self) -> Result<(), DatabaseError> {
+        let rehearsed = self.sql.rehearse(|sql| {
+            Box::pin(async {
+                read(&mut *sql, &[]).await?;
+                save(sql, &[]).await.map(drop)
+            })
+        });
+        Ok(rehearsed.await?)
+    }
+
     async fn ordered_units(
         &self,
         ids: &[OrderId],
@@ -166,7 +181,7 @@ async fn read_each(sql: &Connections, shoppers: &[ShopperId]) -> Batched<Option<
 }
 
 async fn read(
-    sql: &Connections,
+    sql: impl PgExecutor<'_>,
     shoppers: &[ShopperId],
 ) -> Result<BTreeMap<ShopperId, CartRecord>, sqlx::Error> {
     let ids: Vec<Uuid> = shoppers.iter().map(|shopper| shopper.uuid()).collect();
@@ -188,7 +203,10 @@ async fn read(
         .collect())
 }
 
-async fn save(sql: &Connections, carts: &[Save]) -> Result<BTreeSet<ShopperId>, sqlx::Error> {
+async fn save(
+    sql: impl PgExecutor<'_>,
+    carts: &[Save],
+) -> Result<BTreeSet<ShopperId>, sqlx::Error> {
     // Instances that save the same carts lock them in the same order.
     let mut carts: Vec<&Save> = carts.iter().collect();
     carts.sort_by_key(|cart| cart.shopper);

@@ -29,8 +29,9 @@ pub struct Report {
     pub lacks_leader: bool,
     /// The inventory's leader is in this region.
     pub is_beside_leader: bool,
-    /// Redis is down, so each step of a cart is a round trip to the primary.
-    pub lacks_redis: bool,
+    /// Each step of a cart takes round trips to the primary: Redis is down, or the connections are cold
+    /// after a start.
+    pub has_slow_carts: bool,
     /// The regions that an operator has evacuated.
     pub drained: BTreeSet<String>,
     /// Expiry of the certificate for the inventory, in seconds since 1970.

@@ -18,17 +18,24 @@ use crate::region_address::RegionAddress;
 /// opens only some seconds later.
 const SILENT_AFTER: Duration = PROBE_OFTEN.saturating_mul(2);
 
+/// The pause for the `orders` of the edge's own region. They have its shoppers' carts, which wait until the
+/// edge learns of a fault.
+const PROBE_OWN: Duration = Duration::from_millis(250);
+
 impl Upstream {
     pub fn health(&self, address: &str) -> Arc<Health> {
         self.instances.get(address).health.clone()
     }
 
     /// Probes the instances of `orders` and of the other services. Never returns.
-    pub async fn probe(self, orders: Vec<String>, others: Vec<String>) {
-        let measured = orders.iter().map(|address| self.health(address));
+    pub async fn probe(self, region: Region, orders: Vec<RegionAddress>, others: Vec<String>) {
+        let measured = orders.iter().map(|at| self.health(&at.address));
         self.primary.get_or_init(|| Primary::measured_by(measured));
         let http = HttpClient::new(service_connector());
-        let orders = orders.into_iter().map(|address| (address, PROBE_OFTEN));
+        let orders = orders.into_iter().map(|at| match at.region == region {
+            true => (at.address, PROBE_OWN),
+            false => (at.address, PROBE_OFTEN),
+        });
         let others = others.into_iter().map(|address| (address, PROBE_RARELY));
         let probe = |(address, pause): (String, _)| {
             let instance = self.instances.get(&address);
@@ -54,9 +61,10 @@ impl Upstream {
     /// Only the Redis of `home` has a cart. Every other instance reads and writes its row several times
     /// for a request. So one that is far from the primary gives its place to one beside it.
     pub fn nearest_to_cart<'a>(&self, home: &str, mut addresses: Vec<&'a str>) -> Vec<&'a str> {
-        let is_far = |report: &Report| {
-            report.is_beside_primary() == Some(false)
-                && (report.lacks_redis || report.region != home)
+        let is_far = |report: &Report| match report.is_beside_primary() {
+            Some(true) => false,
+            Some(false) => report.has_slow_carts || report.region != home,
+            None => report.has_slow_carts,
         };
         let is_beside = |report: &Report| report.is_beside_primary() == Some(true);
         if let Some(far) = addresses.iter().position(|at| self.reports(at, is_far)) {
@@ -98,14 +106,6 @@ impl Upstream {
     /// if another one is steady. When the leader is gone for all, they notice it at different times, and that must
     /// move no cart.
     pub fn selling_first<'a>(&self, mut addresses: Vec<&'a str>) -> Vec<&'a str> {
-        // After its start, an instance on another continent needs seconds to connect to both stores.
-        // Only one beside the primary serves its carts faster meanwhile.
-        let is_cold = |report: &Report| !report.is_steady && report.database.is_none();
-        let is_warm =
-            |report: &Report| report.is_steady && report.is_beside_primary() == Some(true);
-        if addresses.iter().any(|at| self.reports(at, is_warm)) {
-            addresses.sort_by_cached_key(|at| self.reports(at, is_cold));
-        }
         if addresses
             .iter()
             .any(|at| self.reports(at, |report| report.is_steady))
