@@ -277,7 +277,12 @@ impl Writer {
                 .collect();
             merged = self.merge_batch(&mut sql, listings, report).await?;
         }
-        let records = merged.iter().map(|(outcome, _)| &outcome.record);
+        // An unchanged product already has its SKUs.
+        let records = merged.iter().filter_map(|(outcome, product)| {
+            product
+                .differs_from(&outcome.record)
+                .then_some(&outcome.record)
+        });
         let sellers = store::sellers(&mut sql, records).await?;
 
         let mut changes: Vec<(Option<Stored>, ProductRecord)> = Vec::new();

@@ -2,6 +2,8 @@
 
 #![cfg_attr(not(test), deny(clippy::disallowed_methods, clippy::disallowed_types))]
 
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 use storefront_types::{IdempotencyKey, OrderId};
 use uuid::Uuid;
@@ -137,7 +139,7 @@ impl CartRecord {
 
     /// The home region knows the carts of all requests that it got.
     pub(super) fn forget_uncertain(&mut self) {
-        self.checkouts.retain(|known| known.cart != NO_CART);
+        Arc::make_mut(&mut self.checkouts).retain(|known| known.cart != NO_CART);
     }
 
     fn remember(&mut self, names: Names<'_>, cart: OrderId) -> &mut NamedCheckout {
@@ -145,25 +147,26 @@ impl CartRecord {
             cart: Some(cart),
             ..names
         };
-        let known = self.checkouts.iter().position(|known| known.is(names));
+        let checkouts = Arc::make_mut(&mut self.checkouts);
+        let known = checkouts.iter().position(|known| known.is(names));
         let at = known.unwrap_or_else(|| {
-            let excess = (self.checkouts.len() + 1).saturating_sub(MAX_CHECKOUTS);
-            self.checkouts.drain(..excess);
-            self.checkouts.push(NamedCheckout {
+            let excess = (checkouts.len() + 1).saturating_sub(MAX_CHECKOUTS);
+            checkouts.drain(..excess);
+            checkouts.push(NamedCheckout {
                 key: names.key.cloned(),
                 quote: names.quote.map(str::to_owned),
                 cart,
                 order: None,
                 running: Running::None,
             });
-            self.checkouts.len() - 1
+            checkouts.len() - 1
         });
-        &mut self.checkouts[at]
+        &mut checkouts[at]
     }
 
     /// Adds the checkouts that another copy knows.
     pub(super) fn learn_checkouts(&mut self, other: &Self) {
-        for theirs in &other.checkouts {
+        for theirs in other.checkouts.iter() {
             let ours = self.remember(theirs.names(), theirs.cart);
             ours.order = ours.order.or(theirs.order);
             ours.running = ours.running.max(theirs.running);
@@ -178,7 +181,7 @@ impl CartRecord {
 
     /// Notes that up to this many attempts at a request can buy nothing any more.
     pub(crate) fn end_attempts(&mut self, names: Names<'_>, ended: Running) {
-        for known in &mut self.checkouts {
+        for known in Arc::make_mut(&mut self.checkouts) {
             if known.is(names) && known.running <= ended {
                 known.running = Running::None;
             }
@@ -186,7 +189,8 @@ impl CartRecord {
     }
 
     pub(super) fn note_order(&mut self, cart: OrderId, order: OrderId) {
-        for known in self.checkouts.iter_mut().filter(|known| known.cart == cart) {
+        let checkouts = Arc::make_mut(&mut self.checkouts).iter_mut();
+        for known in checkouts.filter(|known| known.cart == cart) {
             known.order = Some(order);
             known.running = Running::None;
         }

@@ -5,7 +5,10 @@
 #[cfg(test)]
 mod tests;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use catalog_api::PriceQuote;
 use orders_api::{Cart, CartChange, CartLine as ShownLine, CartRefusal, Draft, PartGoods};
@@ -62,8 +65,10 @@ pub struct CartRecord {
     /// When PostgreSQL last confirmed that this cart is not sold, in seconds since the Unix epoch.
     #[serde(default)]
     pub(crate) checked_at: i64,
+    /// Most of a regular customer's record, so its copies share them. Released versions read them here,
+    /// and would take a repeated request for a new one without them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub checkouts: Vec<NamedCheckout>,
+    pub checkouts: Arc<Vec<NamedCheckout>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refusal: Option<Refusal>,
     /// Codes of discounts, as the shopper entered them.
@@ -181,7 +186,7 @@ impl Default for CartRecord {
             lines: Vec::new(),
             priced_at: 0,
             checked_at: 0,
-            checkouts: Vec::new(),
+            checkouts: Arc::default(),
             refusal: None,
             codes: Vec::new(),
             gift_cards: Vec::new(),
