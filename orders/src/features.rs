@@ -23,8 +23,9 @@ use storefront_tls::Tls;
 
 use crate::{config::ServeArgs, provider_status, report, routes::PerFeature, webhook};
 
-/// Redis normally answers within a millisecond. After this time, a command has failed.
-const REDIS_TIMEOUT: Duration = Duration::from_millis(250);
+/// Redis normally answers within a millisecond. After this time, a command has failed. That costs
+/// further round trips, so it allows for a slow link and one retransmission.
+const REDIS_TIMEOUT: Duration = Duration::from_millis(400);
 
 pub(crate) struct Features {
     pub(crate) settings: orders_settings::App,
@@ -263,6 +264,7 @@ fn checkouts(
         language: None,
         time_zone: None,
         follows_attempt: false,
+        only_attempt: None,
         responds_async: false,
     }
 }

@@ -176,6 +176,7 @@ impl Shop {
             language: None,
             time_zone: None,
             follows_attempt: false,
+            only_attempt: None,
             responds_async: false,
         }
     }

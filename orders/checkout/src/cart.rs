@@ -36,7 +36,7 @@ pub(crate) use line::CartLine;
 #[cfg(test)]
 pub(crate) use line::tests;
 pub(crate) use merge::Register;
-pub(crate) use named::{NO_CART, Named, Names, Running};
+pub(crate) use named::{NO_CART, Named, NamedCheckout, Names, Running};
 pub(crate) use record::{CartQuote, Decision, Registered, Shortage, ShownPrice};
 pub use record::{CartRecord, Units, WantedCurrency};
 pub use redis_scripts::{CachedCart, CartCache, CartWrite, RedisScripts};

@@ -56,7 +56,17 @@ pub struct NamedCheckout {
 }
 
 impl NamedCheckout {
-    fn names(&self) -> Names<'_> {
+    pub(crate) fn new(names: Names<'_>, cart: OrderId) -> Self {
+        Self {
+            key: names.key.cloned(),
+            quote: names.quote.map(str::to_owned),
+            cart,
+            order: None,
+            running: Running::None,
+        }
+    }
+
+    pub(crate) fn names(&self) -> Names<'_> {
         Names {
             cart: Some(self.cart),
             quote: self.quote.as_deref(),
@@ -152,13 +162,7 @@ impl CartRecord {
         let at = known.unwrap_or_else(|| {
             let excess = (checkouts.len() + 1).saturating_sub(MAX_CHECKOUTS);
             checkouts.drain(..excess);
-            checkouts.push(NamedCheckout {
-                key: names.key.cloned(),
-                quote: names.quote.map(str::to_owned),
-                cart,
-                order: None,
-                running: Running::None,
-            });
+            checkouts.push(NamedCheckout::new(names, cart));
             checkouts.len() - 1
         });
         &mut checkouts[at]

@@ -13,7 +13,7 @@ use super::{
     quotes,
     run::Outcome,
 };
-use crate::cart::{CartRecord, Decision, NO_CART, Named, Names, Owner, Running};
+use crate::cart::{CartRecord, Decision, NO_CART, Named, NamedCheckout, Names, Owner, Running};
 
 impl Checkouts {
     /// Buys the cart that the request names, at most once.
@@ -70,6 +70,7 @@ impl Checkouts {
         let (id, holds, result) = match named {
             Named::Live => {
                 let id = cart.id;
+                self.only_attempt = (!is_raced).then(|| NamedCheckout::new(names, id));
                 let may_hold = is_undecided || !is_only_copy;
                 let result = self.buy(owner, (key.as_ref(), &request), cart, may_hold);
                 (id, Holds::Release, result.await)
@@ -92,10 +93,9 @@ impl Checkouts {
                 Box::pin(self.make_final(owner, names, (id, holds), refusal)).await
             }
             Err(reason) => {
-                if named == Named::Live && !is_raced {
-                    // Otherwise, a refusal of the next attempt closes the id.
+                if self.only_attempt.is_some() && !matches!(reason, NotBought::Declined(_)) {
                     let ended = self.carts.change(owner, |cart| {
-                        cart.end_attempts(names, Running::One);
+                        self.end_only_attempt(cart);
                         Ok(())
                     });
                     let _ = Box::pin(ended).await;

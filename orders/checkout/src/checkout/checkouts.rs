@@ -15,8 +15,8 @@ use super::{
 };
 use crate::{
     cart::{
-        CartError, CartLine, CartRecord, Carts, Decision, MAX_SUCCESSORS, Owner, Shortage,
-        TooMuchHeld, successor,
+        CartError, CartLine, CartRecord, Carts, Decision, MAX_SUCCESSORS, NamedCheckout, Owner,
+        Running, Shortage, TooMuchHeld, successor,
     },
     ports::{Orders, Prices},
 };
@@ -45,6 +45,8 @@ pub struct Checkouts {
     pub time_zone: Option<texts::zone::Zone>,
     /// An earlier attempt at this request got no clear answer.
     pub follows_attempt: bool,
+    /// The request, once it is known that no other attempt at it runs.
+    pub only_attempt: Option<NamedCheckout>,
     /// The client does not wait until PostgreSQL has the order.
     pub responds_async: bool,
 }
@@ -190,11 +192,29 @@ impl Checkouts {
         self.settle_by(owner, decision, CartRecord::settle).await
     }
 
+    /// Like [`Self::settle`] without a sale. The same write ends the attempt.
+    pub(super) async fn settle_declined(&self, owner: &Owner, first: OrderId, last: OrderId) {
+        let settle = |cart: &mut CartRecord, decision: &Decision| {
+            cart.settle(decision);
+            self.end_only_attempt(cart);
+        };
+        let sold = None;
+        self.settle_by(owner, Decision { first, last, sold }, settle)
+            .await;
+    }
+
+    /// Otherwise, a refusal of the next attempt closes the id.
+    pub(super) fn end_only_attempt(&self, cart: &mut CartRecord) {
+        if let Some(attempt) = &self.only_attempt {
+            cart.end_attempts(attempt.names(), Running::One);
+        }
+    }
+
     async fn settle_by(
         &self,
         owner: &Owner,
         decision: Decision,
-        settle: fn(&mut CartRecord, &Decision),
+        settle: impl Fn(&mut CartRecord, &Decision),
     ) -> Option<CartRecord> {
         let change = self.carts.change(owner, |cart| {
             settle(cart, &decision);

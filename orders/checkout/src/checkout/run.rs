@@ -317,7 +317,7 @@ impl Checkouts {
                 NotBought::Refused(lines)
             }
             Purchase::Declined { last, reason } => {
-                settle(last, None).await;
+                self.settle_declined(owner, first, last).await;
                 NotBought::Declined(reason)
             }
             Purchase::PaidTooLate { last } => {
