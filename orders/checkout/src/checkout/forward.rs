@@ -87,7 +87,12 @@ impl Checkouts {
         };
         // Only this region's Redis counts the hold, whoever has ended it.
         if has_hold && ends_hold(&step) {
-            services.holds.free(id).await;
+            let holds = services.holds.clone();
+            let freed = tokio::spawn(async move { holds.free(id).await });
+            // Otherwise, the cart's write follows on the same connection, and the shopper waits for both once.
+            if matches!(step, Step::NextId) {
+                let _ = freed.await;
+            }
         }
         step
     }
