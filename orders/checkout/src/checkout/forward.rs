@@ -89,7 +89,7 @@ impl Checkouts {
         if has_hold && ends_hold(&step) {
             let holds = services.holds.clone();
             let freed = tokio::spawn(async move { holds.free(id).await });
-            // Otherwise, the cart's write follows on the same connection, and the shopper waits for both once.
+            // The next id's hold must not count against this one. A finished purchase does not wait.
             if matches!(step, Step::NextId) {
                 let _ = freed.await;
             }
