@@ -316,7 +316,10 @@ impl RaftNode {
         &self,
         commands: &[Command],
     ) -> Result<(u64, Vec<Outcome>), SubmitError> {
-        let entry = Entry::new(self.log_time(), commands);
+        self.replicate(Entry::new(self.log_time(), commands)).await
+    }
+
+    async fn replicate(&self, entry: Entry) -> Result<(u64, Vec<Outcome>), SubmitError> {
         match time::timeout(PROPOSAL_TIMEOUT, self.raft.client_write(entry)).await {
             Ok(Ok(written)) => Ok((written.log_id.index, written.data)),
             Ok(Err(RaftError::APIError(ClientWriteError::ForwardToLeader(_)))) => {
@@ -347,7 +350,9 @@ impl RaftNode {
         let by_log = async {
             time::sleep(heartbeat * READ_HEARTBEATS).await;
             metrics::counter!("inventory_reads_through_log_total").increment(1);
-            self.submit(&[]).await
+            // The ledger's clock is part of the state, and a read must not advance it.
+            let clock = self.shared.read().inventory.clock();
+            self.replicate(Entry::new(clock, &[])).await
         };
         tokio::select! {
             biased;

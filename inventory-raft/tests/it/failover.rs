@@ -319,6 +319,27 @@ async fn the_state_survives_clean_stops_and_kills_of_all() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_read_through_the_log_changes_no_state() {
+    let mut cluster = Cluster::start().await;
+    receive(&cluster.client(), "book", 7).await;
+    let before = cluster.level().await;
+    let leader = cluster.leader().await;
+    let follower = (leader + 1) % 3;
+    cluster.kill(follower);
+    cluster.kill((leader + 2) % 3);
+    let read = "/v1/stock/book?consistency=linearizable";
+    assert!(cluster.ask::<Stock>(leader, read).await.is_none());
+    assert!(
+        cluster
+            .counted(leader, "inventory_reads_through_log_total")
+            .await
+    );
+    // Only the node with the read's entry can win an election between the two.
+    cluster.start_node(follower);
+    assert_eq!(cluster.level().await, before);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_leader_goes_to_its_region_and_comes_back_there_after_a_loss() {
     let mut cluster = Cluster::with(&["--leader-region", "r3"], false).await;
     let in_its_region = async |cluster: &Cluster| {
