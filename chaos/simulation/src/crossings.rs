@@ -1,18 +1,19 @@
 //! Counts how often each step of a purchase crosses the distance to the leader and PostgreSQL, one
 //! after the other. Only a crossing takes simulated time here, so the count is exact.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use orders_api::CheckoutRequest;
 use orders_checkout::{Bought, Checkouts, Clock, NotBought, Owner, WantedCurrency};
 use orders_payments::PaymentState;
-use serde_json::{from_value, json};
+use serde_json::{Value, from_value, json};
 use storefront_token::Claims;
 use storefront_types::{OrderId, ShopperId, Sku};
+use tokio::time::timeout;
 
 use crate::{
     faults::Region,
-    merchant,
+    merchant::{self, COUPON, GIFT_CARD},
     provider::{DECLINED_CARD, GOOD_CARD, advance},
     shop::{Shop, name_of},
     world::World,
@@ -20,6 +21,10 @@ use crate::{
 
 /// Counted in simulated time, in which a local call can take a tick of 1 ms.
 const ROUND_TRIP_MS: u64 = 200;
+
+fn address() -> Value {
+    json!({"name": "Ada", "line1": "1 Main Street", "city": "Berlin", "postal_code": "10115", "country": "DE"})
+}
 
 struct FarShopper {
     shop: Arc<Shop>,
@@ -72,8 +77,7 @@ impl FarShopper {
             let cart = checkouts.current(&owner, WantedCurrency::AsItIs).await.unwrap();
             let wanted = from_value(json!({"delivery_address": {"country": "DE"}})).unwrap();
             let quote = checkouts.quote(&owner, cart, wanted).await.unwrap();
-            let address = json!({"name": "Ada", "line1": "1 Main Street", "city": "Berlin", "postal_code": "10115", "country": "DE"});
-            let request = json!({"delivery_address": address, "cart_id": quote.cart_id, "quote_id": quote.quote_id, "payment_method": card});
+            let request = json!({"delivery_address": address(), "cart_id": quote.cart_id, "quote_id": quote.quote_id, "payment_method": card});
             from_value(request).unwrap()
         })
         .await
@@ -144,6 +148,38 @@ async fn a_declined_card_crosses_once() {
         "{refused:?}"
     );
     assert_eq!(crossings, 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_retry_reads_all_its_codes_in_one_crossing() {
+    // It reads the hold, reads the codes, and buys. A refusal then looks for an order, and closes
+    // the cart.
+    for (card, expected) in [(GOOD_CARD, 3), (DECLINED_CARD, 5)] {
+        let shopper = FarShopper::arrive(true, ROUND_TRIP_MS / 2).await;
+        let sofa = merchant::price(&shopper.shop.world, &Sku::parse("sofa").unwrap());
+        let filled = shopper.count(0, async |mut checkouts, owner| {
+            checkouts.add(&owner, &sofa, 1, None).await.unwrap();
+            checkouts.add_code(&owner, COUPON).await.unwrap();
+            let cart = checkouts.add_code(&owner, GIFT_CARD).await.unwrap();
+            checkouts.show(&owner, &cart).await;
+        });
+        filled.await;
+        let request = json!({"delivery_address": address(), "payment_method": card});
+        let attempt = async |checkouts: Checkouts, owner| {
+            let key = "repeated".parse().unwrap();
+            let request = from_value(request.clone()).unwrap();
+            checkouts.run(&owner, Some(key), request).await
+        };
+        let disconnect = Duration::from_millis(ROUND_TRIP_MS / 4);
+        let first = timeout(disconnect, shopper.count(0, attempt)).await;
+        assert!(first.is_err());
+        let (result, crossings) = shopper.count(0, attempt).await;
+        match card {
+            GOOD_CARD => assert!(result.is_ok(), "{result:?}"),
+            _ => assert!(matches!(result, Err(NotBought::Declined(_))), "{result:?}"),
+        }
+        assert_eq!(crossings, expected, "{card}");
+    }
 }
 
 #[tokio::test(start_paused = true)]

@@ -212,7 +212,7 @@ pub fn not_bought(reason: NotBought) -> ProblemResponse {
             unavailable("the shop does not know its prices now; nothing was bought, try again")
         }
         NotBought::Unavailable(Service::Inventory) => {
-            unavailable("the inventory has no leader now; repeat the same request")
+            unavailable("the inventory has no leader now, or waits to be reconciled; repeat the same request")
         }
         NotBought::Unavailable(Service::Payments) => {
             let detail = "the shop cannot take payments now, whatever the card; repeat the same request later";

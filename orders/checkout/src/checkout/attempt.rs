@@ -117,7 +117,9 @@ impl Checkouts {
         if names.cart.is_none() {
             let may_be_other_cart =
                 names.quote.is_none() && matches!(refusal, NotBought::PriceChanged { .. });
-            match self.bought_with_key(owner, names.key).await {
+            let (bought, attempts) =
+                tokio::join!(self.bought_with_key(owner, names.key), self.attempts(first));
+            match bought {
                 Ok(bought @ Bought::Placed(_)) => return Ok(bought),
                 // Only PostgreSQL knows whether the key has named a cart that this copy lacks.
                 Err(NotBought::Unavailable(_)) if may_be_other_cart => {
@@ -126,7 +128,6 @@ impl Checkouts {
                 _ => {}
             }
             // An older copy can have a closed id, while the first attempt holds a later one.
-            let attempts = self.attempts(first).await;
             open = attempts.map_err(|_| NotBought::Unknown)?.id();
         }
         let last = match close_cart(&self.services, open, holds).await {

@@ -3,6 +3,7 @@
 //! The inventory counts the uses of each customer, as it counts those of all customers together. So
 //! two checkouts at the same time cannot use a discount twice, also while PostgreSQL is stopped.
 
+use futures_util::future::join_all;
 use inventory_api::{InAdvanceRequest, Stock};
 use orders_pricing::{
     Customer, Discount, Id, customer_sku, discount_of_customer_sku, virtual_location,
@@ -71,17 +72,21 @@ impl Quotes {
             return (guest(discounts), Vec::new());
         };
         let limits = limits(discounts, shopper);
-        let mut customer = Customer::default();
+        let mut reads = Vec::new();
         for limit in &limits {
-            let used = match refused.iter().any(|refused| refused.sku == limit.sku) {
-                true => limit.uses,
-                false => {
-                    let stock = self.own.stock(&*self.inventory, context, &limit.sku).await;
-                    // Without an answer, the purchase decides.
-                    let used = stock.map_or(0, |stock| used(&stock, &self.own));
-                    u32::try_from(used).unwrap_or(u32::MAX)
+            reads.push(async move {
+                if refused.iter().any(|refused| refused.sku == limit.sku) {
+                    return limit.uses;
                 }
-            };
+                let stock = self.own.stock(&*self.inventory, context, &limit.sku).await;
+                // Without an answer, the purchase decides.
+                let used = stock.map_or(0, |stock| used(&stock, &self.own));
+                u32::try_from(used).unwrap_or(u32::MAX)
+            });
+        }
+        let uses = join_all(reads).await;
+        let mut customer = Customer::default();
+        for (limit, used) in limits.iter().zip(uses) {
             if limit.is_first_order {
                 customer.orders = customer.orders.max(used);
             } else {

@@ -1,6 +1,10 @@
 //! Stock as one cart sees it: what the cart holds is available to that cart.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
 
 use inventory_api::{ClientError, Consistency, Stock};
 use storefront_types::{CallContext, Sku};
@@ -17,11 +21,28 @@ pub(crate) const LEADER_TIMEOUT: Duration = Duration::from_secs(1);
 /// The goods, uses of discounts and money of gift cards that a cart holds. `None` before its first
 /// checkout.
 #[derive(Clone, Debug, Default)]
-pub struct OwnUnits(Option<BTreeMap<Sku, u32>>);
+pub struct OwnUnits(Option<Arc<Hold>>);
+
+/// What one request has learned from the leader.
+#[derive(Debug)]
+struct Hold {
+    units: BTreeMap<Sku, u32>,
+    /// A request prices its cart up to three times, and the leader can be far.
+    stocks: Mutex<BTreeMap<Sku, Stock>>,
+}
+
+impl Hold {
+    fn stocks(&self) -> MutexGuard<'_, BTreeMap<Sku, Stock>> {
+        self.stocks.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
 
 impl OwnUnits {
     pub(super) fn new(units: impl IntoIterator<Item = (Sku, u32)>) -> Self {
-        Self(Some(units.into_iter().collect()))
+        Self(Some(Arc::new(Hold {
+            units: units.into_iter().collect(),
+            stocks: Mutex::default(),
+        })))
     }
 
     pub(crate) fn timeout(&self) -> Duration {
@@ -40,14 +61,22 @@ impl OwnUnits {
         context: &CallContext,
         sku: &Sku,
     ) -> Result<Stock, ClientError> {
-        let consistency = match self.0 {
+        let hold = self.0.as_deref();
+        if let Some(known) = hold.and_then(|hold| hold.stocks().get(sku).cloned()) {
+            return Ok(known);
+        }
+        let consistency = match hold {
             Some(_) => Consistency::Linearizable,
             None => Consistency::Local,
         };
         let stock = inventory
             .stock(context, sku, consistency, self.timeout())
             .await?;
-        Ok(stock.unwrap_or_else(|| Stock::none(sku.clone())))
+        let stock = stock.unwrap_or_else(|| Stock::none(sku.clone()));
+        if let Some(hold) = hold {
+            hold.stocks().insert(sku.clone(), stock.clone());
+        }
+        Ok(stock)
     }
 
     pub fn available(&self, stock: &Stock) -> u64 {
@@ -62,7 +91,7 @@ impl OwnUnits {
     }
 
     fn held(&self, sku: &Sku) -> u64 {
-        let held = self.0.as_ref().and_then(|units| units.get(sku));
+        let held = self.0.as_ref().and_then(|hold| hold.units.get(sku));
         held.copied().unwrap_or(0).into()
     }
 }

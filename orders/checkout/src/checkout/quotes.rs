@@ -6,6 +6,7 @@ use std::{
     time::Duration,
 };
 
+use futures_util::future::join_all;
 use orders_api::{CheckoutQuote, Deduction, PartGoods, PaymentOffer, QuotedLine, ShippingOffer};
 use orders_payments::Payments;
 use orders_pricing::{
@@ -105,46 +106,50 @@ impl Quotes {
             input.ways_to_pay = WaysToPay::default();
         }
         // The units with which the inventory counts the uses of discounts.
-        let mut limited: Vec<(Id, Sku)> = Vec::new();
-        for discount in input
+        let mut limited: Vec<(Id, Sku)> = input
             .discounts
-            .iter_mut()
+            .iter()
             .filter(|discount| discount.max_redemptions.is_some())
-        {
-            let Some(sku) = coupon_sku(&discount.id) else {
-                continue;
-            };
-            discount.used_up = self.units(context, &sku, &choice.refused).await == Some(0);
-            limited.push((discount.id.clone(), sku));
-        }
-        let (customer, limits) = self
-            .customer(
-                context,
-                (cart.id, choice.is_preview),
-                &input.discounts,
-                &choice.refused,
-            )
-            .await;
-        input.customer = customer;
-        limited.extend(limits.into_iter().map(|limit| (limit.discount, limit.sku)));
+            .filter_map(|discount| Some((discount.id.clone(), coupon_sku(&discount.id)?)))
+            .collect();
         let is_usable = |card: &&EnteredCard| {
             card.currency == input.market.currency
                 && !settings.is_blocked(&card.id)
                 && card.is_test() == is_test
         };
-        for card in cart.gift_cards.iter().filter(is_usable) {
-            let Some(sku) = gift_card_sku(&card.id) else {
-                continue;
-            };
-            let balance = self
-                .units(context, &sku, &choice.refused)
-                .await
-                .and_then(|units| i64::try_from(units).ok());
-            input.gift_cards.push(GiftCard {
-                id: card.id.clone(),
-                balance: balance.unwrap_or(0),
-            });
+        let cards: Vec<(Id, Sku)> = cart
+            .gift_cards
+            .iter()
+            .filter(is_usable)
+            .filter_map(|card| Some((card.id.clone(), gift_card_sku(&card.id)?)))
+            .collect();
+        // All at once, because each read can cross an ocean.
+        let refused = &choice.refused;
+        let (uses, balances, (customer, limits), backordered) = tokio::join!(
+            self.units(context, &limited, refused),
+            self.units(context, &cards, refused),
+            self.customer(
+                context,
+                (cart.id, choice.is_preview),
+                &input.discounts,
+                refused
+            ),
+            self.backordered(context, cart),
+        );
+        for discount in &mut input.discounts {
+            discount.used_up = uses.get(&discount.id) == Some(&0);
         }
+        input.customer = customer;
+        limited.extend(limits.into_iter().map(|limit| (limit.discount, limit.sku)));
+        input.gift_cards.extend(cards.into_iter().map(|(id, _)| {
+            let balance = balances
+                .get(&id)
+                .and_then(|units| i64::try_from(*units).ok());
+            GiftCard {
+                id,
+                balance: balance.unwrap_or(0),
+            }
+        }));
         let quote = orders_pricing::quote(&input).map_err(|error| no_quote(error, &input, cart))?;
         let is_applied = |id: &Id| {
             let used = |why: &orders_pricing::Explanation| {
@@ -179,7 +184,7 @@ impl Quotes {
             redeemed,
             sellers,
             no_withdrawal,
-            backordered: self.backordered(context, cart).await,
+            backordered,
             language: None,
             time_zone: None,
             billing: None,
@@ -240,17 +245,27 @@ impl Quotes {
                 (units > 0).then(|| (line.sku.clone(), units))
             });
         }
-        let found = futures_util::future::join_all(reads).await;
-        found.into_iter().flatten().collect()
+        join_all(reads).await.into_iter().flatten().collect()
     }
 
-    /// The remaining uses or balance, with what the cart holds.
-    async fn units(&self, context: &CallContext, sku: &Sku, refused: &[Shortage]) -> Option<u64> {
-        if let Some(refused) = refused.iter().find(|refused| refused.sku == *sku) {
-            return Some(refused.available);
+    /// The remaining uses or balances, with what the cart holds. Leaves out those that are not known.
+    async fn units(
+        &self,
+        context: &CallContext,
+        counted: &[(Id, Sku)],
+        refused: &[Shortage],
+    ) -> BTreeMap<Id, u64> {
+        let mut reads = Vec::new();
+        for (id, sku) in counted {
+            reads.push(async move {
+                if let Some(refused) = refused.iter().find(|refused| refused.sku == *sku) {
+                    return Some((id.clone(), refused.available));
+                }
+                let stock = self.own.stock(&*self.inventory, context, sku).await.ok()?;
+                Some((id.clone(), self.own.available(&stock)))
+            });
         }
-        let stock = self.own.stock(&*self.inventory, context, sku).await.ok()?;
-        Some(self.own.available(&stock))
+        join_all(reads).await.into_iter().flatten().collect()
     }
 }
 
