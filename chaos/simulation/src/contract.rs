@@ -2,10 +2,11 @@
 
 use std::{sync::Arc, time::Duration};
 
+use futures_util::future::join_all;
 use orders_checkout::{CartCache, CartRecord, CartRows, CartTable, CartWrite, RedisScripts, Save};
 use orders_db::Connections;
 use serde_json::json;
-use sqlx::{Connection, PgConnection};
+use sqlx::{Connection, Executor, PgConnection};
 use storefront_service::database::Session;
 use storefront_types::{OrderId, ShopperId};
 use uuid::Uuid;
@@ -125,14 +126,56 @@ async fn redis_keeps_the_contract() {
     check_cache(&RedisScripts(redis.unwrap())).await;
 }
 
-#[tokio::test]
-async fn postgresql_keeps_the_contract() {
-    let url = test_servers::database("cart_contract").await;
+const AT_ONCE: u128 = 6;
+
+async fn postgresql(name: &'static str) -> (CartTable, PgConnection) {
+    let url = test_servers::database(name).await;
     let mut connection = PgConnection::connect(&url).await.unwrap();
     let migrations = sqlx::migrate!("../../orders/migrations");
     migrations.run(&mut connection).await.unwrap();
     let sql = Connections::new(url.parse().unwrap(), Session::new([]));
     // A handshake on a busy machine would use up the timeout of the first statement.
-    drop(sql.acquire().await.unwrap());
-    check_rows(&CartTable::new(sql)).await;
+    let mut opened = Vec::new();
+    for _ in 0..AT_ONCE {
+        opened.push(sql.acquire().await.unwrap());
+    }
+    drop(opened);
+    (CartTable::new(sql), connection)
+}
+
+#[tokio::test]
+async fn postgresql_keeps_the_contract() {
+    check_rows(&postgresql("cart_contract").await.0).await;
+}
+
+/// Each note locks the region's row until the standby has it, so the others would form a queue.
+#[tokio::test]
+async fn concurrent_carts_share_one_note_of_their_failover() {
+    let (rows, mut connection) = postgresql("cart_failover").await;
+    let slow_commit = "create table note (second timestamptz);
+        create function slow() returns trigger language plpgsql as $$ begin
+            insert into note values (date_trunc('second', new.at));
+            perform pg_sleep(0.1);
+            return new;
+        end $$;
+        create trigger slow after insert or update on cart_failover for each row execute function slow()";
+    connection.execute(slow_commit).await.unwrap();
+    let save = async |shopper| {
+        let away = json!({"home": "us", "is_seen": true});
+        let record = json!({"id": Uuid::nil(), "version": 2, "away": away});
+        let save = Save {
+            shopper: ShopperId::new(Uuid::from_u128(shopper)),
+            base: 0,
+            record: serde_json::from_value(record).unwrap(),
+        };
+        assert!(rows.save(&[save]).await.remove(0).unwrap());
+    };
+    join_all((0..AT_ONCE).map(save)).await;
+    let most = "select max(notes) from (select count(*) notes from note group by second) seconds";
+    let most: i64 = sqlx::query_scalar(most)
+        .fetch_one(&mut connection)
+        .await
+        .unwrap();
+    // A statement that is descheduled for a whole commit writes a second one.
+    assert!((1..=2).contains(&most), "{most} notes in one second");
 }

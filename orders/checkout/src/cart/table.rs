@@ -230,11 +230,13 @@ async fn save(
                on conflict do nothing
                returning shopper_id
            ), failover as (
-               -- Most saves skip this, and so take no lock on the region's row.
+               -- One save a second does this. Its lock on the region's row lasts until the standby has it.
                insert into cart_failover (region, at)
-               select distinct record->'away'->>'home', now() from line
-               where record->'away' is not null and not exists (
-                   select from cart_failover where region = record->'away'->>'home' and at > now() - interval '1 second')
+               select home, now() from (select distinct record->'away'->>'home' as home from line) homes
+               where case
+                   when home is null or exists (select from cart_failover where region = home and at > now() - interval '1 second') then false
+                   else pg_try_advisory_xact_lock(hashtextextended('cart failover ' || home, floor(extract(epoch from now()))::bigint))
+               end
                on conflict (region) do update set at = excluded.at
            )
            select shopper_id as "shopper_id!" from changed union all select shopper_id from added"#,
