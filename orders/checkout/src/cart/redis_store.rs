@@ -26,8 +26,7 @@ const LOST_AFTER: Duration = Duration::from_secs(1);
 /// The same if new connections break too. Waiting longer would save no change, because nobody can read it.
 const DEAD_AFTER: Duration = Duration::from_millis(200);
 
-/// Pause between two attempts. While Redis is lost, callers do not wait for it in between.
-const PAUSE: Duration = Duration::from_millis(500);
+/// Pause between two attempts of a request, until Redis answers or is lost.
 const SHORT_PAUSE: Duration = Duration::from_millis(50);
 
 const NEVER: u64 = u64::MAX;
@@ -61,8 +60,6 @@ pub(super) struct RedisStore {
     /// The same for refusals to write. A server without memory and a replica answer reads, which
     /// therefore prove nothing.
     refusing_at_ms: Arc<AtomicU64>,
-    /// The next attempt while Redis is lost, in milliseconds after `started`.
-    next_attempt_ms: Arc<AtomicU64>,
     /// When the connection last broke or was refused, in milliseconds since the Unix epoch. Redis may
     /// have restarted then, or a replica may have taken over. A timeout loses nothing.
     broken_at_ms: Arc<AtomicI64>,
@@ -81,7 +78,6 @@ impl RedisStore {
             started: Instant::now(),
             silent_at_ms: Arc::new(NEVER.into()),
             refusing_at_ms: Arc::new(NEVER.into()),
-            next_attempt_ms: Arc::default(),
             broken_at_ms: Arc::default(),
             up_since_ms: Arc::new(AtomicI64::new(-clock.now_ms())),
             written: WrittenCarts::new(),
@@ -142,13 +138,21 @@ impl RedisStore {
         }
     }
 
+    /// No request waits for a lost Redis. [`Self::unsaved`] finds out in the background that it is back.
     async fn call<T>(
         &self,
         call: impl Future<Output = Result<T, RedisError>>,
     ) -> Result<T, RedisUnavailable> {
-        if self.is_silent() && self.now_ms() < self.next_attempt_ms.load(Ordering::Relaxed) {
+        if self.is_silent() {
             return Err(RedisUnavailable);
         }
+        self.attempt(call).await
+    }
+
+    async fn attempt<T>(
+        &self,
+        call: impl Future<Output = Result<T, RedisError>>,
+    ) -> Result<T, RedisUnavailable> {
         match call.await {
             Ok(answer) => {
                 self.silent_at_ms.store(NEVER, Ordering::Relaxed);
@@ -156,8 +160,6 @@ impl RedisStore {
             }
             Err(error) => {
                 tracing::debug!(%error, "Redis does not answer");
-                self.next_attempt_ms
-                    .store(self.ms_after(PAUSE), Ordering::Relaxed);
                 self.failed(&self.silent_at_ms, &error);
                 Err(RedisUnavailable)
             }
@@ -325,7 +327,7 @@ impl RedisStore {
 
     /// Some of the carts that PostgreSQL does not have yet, at random.
     pub(super) async fn unsaved(&self, limit: usize) -> Result<Vec<ShopperId>, RedisUnavailable> {
-        self.call(self.redis.unsaved(limit)).await
+        self.attempt(self.redis.unsaved(limit)).await
     }
 
     /// PostgreSQL has these versions now.
@@ -353,6 +355,8 @@ mod tests {
 
     use super::*;
     use crate::cart::{RedisScripts, SystemClock};
+
+    const TIMEOUT: Duration = Duration::from_millis(500);
 
     fn store_of(redis: ConnectionManager) -> RedisStore {
         RedisStore::new(Arc::new(RedisScripts(redis)), Arc::new(SystemClock))
@@ -395,12 +399,25 @@ mod tests {
         }
     }
 
+    #[tokio::test]
+    async fn only_the_background_asks_a_lost_redis() {
+        let folder = tempfile::tempdir().unwrap();
+        let server = start_redis(folder.path());
+        let redis = storefront_service::connect_redis(&server.url(), Duration::from_secs(60));
+        let store = store_of(redis.unwrap());
+        let shopper = ShopperId::new(Uuid::new_v4());
+        store.silent_at_ms.store(0, Ordering::Relaxed);
+        assert_eq!(store.read(shopper).await, Err(RedisUnavailable));
+        assert_eq!(store.unsaved(1).await, Ok(Vec::new()));
+        assert_eq!(store.read(shopper).await, Ok(None));
+    }
+
     /// After a failover, the old primary can continue as a replica.
     #[tokio::test]
     async fn a_redis_that_only_reads_counts_as_lost_until_it_writes_again() {
         let folder = tempfile::tempdir().unwrap();
         let server = start_redis(folder.path());
-        let redis = storefront_service::connect_redis(&server.url(), PAUSE).unwrap();
+        let redis = storefront_service::connect_redis(&server.url(), TIMEOUT).unwrap();
         let mut store = store_of(redis.clone());
         let shopper = ShopperId::new(Uuid::new_v4());
         assert!(store.write(shopper, 0, &cart(1), Some(0)).await.unwrap());
@@ -430,7 +447,7 @@ mod tests {
     async fn a_full_redis_can_evict_carts_that_postgresql_has() {
         let folder = tempfile::tempdir().unwrap();
         let server = start_redis(folder.path());
-        let redis = storefront_service::connect_redis(&server.url(), PAUSE).unwrap();
+        let redis = storefront_service::connect_redis(&server.url(), TIMEOUT).unwrap();
         let store = store_of(redis.clone());
         let shopper = ShopperId::new(Uuid::new_v4());
         assert!(store.write(shopper, 0, &cart(1), Some(0)).await.unwrap());
@@ -447,7 +464,7 @@ mod tests {
     async fn a_remembered_cart_replaces_no_other_one_with_the_same_version() {
         let folder = tempfile::tempdir().unwrap();
         let server = start_redis(folder.path());
-        let redis = storefront_service::connect_redis(&server.url(), PAUSE).unwrap();
+        let redis = storefront_service::connect_redis(&server.url(), TIMEOUT).unwrap();
         let [one, other] = [(); 2].map(|()| store_of(redis.clone()));
         let shopper = ShopperId::new(Uuid::new_v4());
         let change = async |store: &RedisStore| {
@@ -469,7 +486,7 @@ mod tests {
     async fn a_failed_write_does_not_take_an_equal_change_of_another_request_as_its_own() {
         let folder = tempfile::tempdir().unwrap();
         let server = start_redis(folder.path());
-        let connect = || storefront_service::connect_redis(&server.url(), PAUSE).unwrap();
+        let connect = || storefront_service::connect_redis(&server.url(), TIMEOUT).unwrap();
         let killer = connect();
         let one = store_of(connect());
         let other = store_of(killer.clone());
@@ -486,7 +503,7 @@ mod tests {
     async fn a_write_counts_although_its_response_came_too_late() {
         let folder = tempfile::tempdir().unwrap();
         let server = start_redis(folder.path());
-        let redis = storefront_service::connect_redis(&server.url(), PAUSE).unwrap();
+        let redis = storefront_service::connect_redis(&server.url(), TIMEOUT).unwrap();
         let store = store_of(redis.clone());
         let shopper = ShopperId::new(Uuid::new_v4());
         assert!(store.write(shopper, 0, &cart(1), None).await.unwrap());
@@ -500,7 +517,7 @@ mod tests {
     async fn a_write_is_still_known_after_eight_others() {
         let folder = tempfile::tempdir().unwrap();
         let server = start_redis(folder.path());
-        let redis = storefront_service::connect_redis(&server.url(), PAUSE).unwrap();
+        let redis = storefront_service::connect_redis(&server.url(), TIMEOUT).unwrap();
         let [one, other] = [(); 2].map(|()| store_of(redis.clone()));
         let shopper = ShopperId::new(Uuid::new_v4());
         assert!(one.write(shopper, 0, &cart(1), None).await.unwrap());
