@@ -286,18 +286,21 @@ impl Checkouts {
         }
         // An earlier checkout of this cart may have bought it at the old price, or taken the last
         // coupon, and its response was lost.
-        match self.find_and_settle(owner, cart.id).await.0 {
+        let lines = cart.lines.clone();
+        let ((found, _), quote) = tokio::join!(
+            Box::pin(self.find_and_settle(owner, cart.id)),
+            Box::pin(self.new_quote(owner, cart, choice)),
+        );
+        match found {
             Found::Recorded(order) => return Ok(Accepted::Bought(Bought::Placed(order))),
             Found::Accepted(order) => return Ok(Accepted::Bought(Bought::Accepted(order))),
             // The price lacks what the cart holds. The retry knows the hold.
             Found::Held if earlier.held.is_none() => return Err(NotBought::PaymentPending),
             Found::Held | Found::Nothing | Found::Unknown => {}
         }
-        let before = cart.clone();
-        let quote = self.new_quote(owner, cart, choice).await?;
         Err(NotBought::PriceChanged {
-            lines: before.lines,
-            quote: Box::new(quote),
+            lines,
+            quote: Box::new(quote?),
             used_up: Vec::new(),
         })
     }
