@@ -164,9 +164,18 @@ impl Supervisor {
             begin(managed).wait()?;
         }
         let mut waiting: Vec<Starting> = wave(Wave::Alone).map(begin).collect();
+        let mut servers = wave(Wave::Postgres).map(|managed| &managed.process);
+        let is_new = servers.clone().all(|server| Member::of(server).is_new());
+        let new_primary = servers.next().filter(|_| is_new);
         let (members, standbys) = self.start_primary()?;
         waiting.extend(standbys);
-        waiting.extend(wave(Wave::NeedsDatabase).map(begin));
+        // The first instance creates the schema, which takes a minute from another continent.
+        let (near, others): (Vec<_>, Vec<_>) = wave(Wave::NeedsDatabase).partition(|managed| {
+            new_primary.is_some_and(|primary| primary.region == managed.process.region)
+        });
+        let near: Vec<Starting> = near.into_iter().map(begin).collect();
+        near.into_iter().try_for_each(Starting::wait)?;
+        waiting.extend(others.into_iter().map(begin));
         for starting in waiting {
             starting.wait()?;
         }
