@@ -154,3 +154,23 @@ async fn a_home_region_without_postgresql_drops_what_another_region_has_sold() {
     assert_eq!(skus, ["cup"]);
     assert_ne!(cart.id, Some(order));
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_saved_cart_survives_the_loss_of_redis_right_after_a_sign_in() {
+    let mut shopper = Guest::facing(Vec::new());
+    shopper.add(0, "lamp").await;
+    let shop = shopper.shop.clone();
+    shop.world.wait_until(3_100).await;
+    let (_, guest) = shopper.at(0);
+    shopper.claims.sub = ShopperId::new(shop.world.new_uuid());
+    let (checkouts, account) = shopper.at(0);
+    checkouts.take_over(&guest, &account).await.unwrap();
+    shop.redis[Region::Home as usize]
+        .lock()
+        .unwrap()
+        .restart(Data::default(), shop.world.elapsed());
+    shop.world.wait_until(30_000).await;
+    let cart = shopper.add(0, "cup").await;
+    let skus: Vec<_> = cart.lines.iter().map(|line| line.sku.as_str()).collect();
+    assert_eq!(skus, ["lamp", "cup"]);
+}

@@ -11,7 +11,7 @@ use super::{
     CartRecord,
     error::CartError,
     redis_store::LiveCart,
-    store::Carts,
+    store::{Carts, Owner},
     table::{MAX_BATCH, Save},
 };
 
@@ -55,6 +55,17 @@ impl Carts {
             skip_failed::<()>(format_args!("cart:{shopper}"), Err(error));
         }
         Ok(Progress::more_if(has_more))
+    }
+
+    /// Saves a change before the response. Without PostgreSQL, a later round does it.
+    ///
+    /// # Errors
+    /// Redis is lost, and the change perhaps with it.
+    pub(crate) async fn save_now(&self, owner: &Owner, cart: &CartRecord) -> Result<(), CartError> {
+        if cart.away.is_none() {
+            self.save(&[owner.shopper]).await?;
+        }
+        Ok(())
     }
 
     /// Saves the last versions of some carts. Returns the carts that PostgreSQL did not take, which

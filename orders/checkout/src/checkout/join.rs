@@ -36,9 +36,12 @@ impl Checkouts {
                 }
                 Ok(has_room)
             });
-            if !taken.await?.1 {
+            let (cart, has_room) = taken.await?;
+            if !has_room {
                 return Ok(());
             }
+            // Otherwise, a crash of Redis in the next half second would lose lines of any age.
+            self.carts.save_now(account, &cart).await?;
             // A crash before this leaves two copies with one id, and the inventory sells each id
             // once.
             let given = of_guest.change(guest, |cart| {
