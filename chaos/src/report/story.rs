@@ -76,6 +76,7 @@ pub fn sentences(run: &Run) -> Vec<String> {
     }
     sentences.push(match run.rpo_ops {
         0 => "No acknowledged operation is lost.".to_owned(),
+        1 => "1 acknowledged operation is lost.".to_owned(),
         lost => format!("{lost} acknowledged operations are lost."),
     });
     sentences
