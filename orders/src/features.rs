@@ -265,6 +265,7 @@ fn checkouts(
         time_zone: None,
         follows_attempt: false,
         only_attempt: None,
+        last_ended: None,
         responds_async: false,
     }
 }

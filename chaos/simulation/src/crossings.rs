@@ -153,7 +153,7 @@ async fn a_declined_card_crosses_once() {
 #[tokio::test(start_paused = true)]
 async fn a_retry_reads_all_its_codes_in_one_crossing() {
     // It reads the hold, reads the codes, and buys. A refusal then looks for an order, and closes
-    // the cart.
+    // the next id.
     for (card, expected) in [(GOOD_CARD, 3), (DECLINED_CARD, 5)] {
         let shopper = FarShopper::arrive(true, ROUND_TRIP_MS / 2).await;
         let sofa = merchant::price(&shopper.shop.world, &Sku::parse("sofa").unwrap());
@@ -180,6 +180,21 @@ async fn a_retry_reads_all_its_codes_in_one_crossing() {
         }
         assert_eq!(crossings, expected, "{card}");
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_refused_retry_closes_its_cart_in_one_crossing() {
+    let (shopper, request) = FarShopper::at_checkout(true, Some(DECLINED_CARD)).await;
+    let retry = shopper.count(0, async |mut checkouts, owner| {
+        checkouts.follows_attempt = true;
+        checkouts.run(&owner, None, request).await
+    });
+    let (refused, crossings) = retry.await;
+    assert!(
+        matches!(refused, Err(NotBought::Declined(_))),
+        "{refused:?}"
+    );
+    assert_eq!(crossings, 2);
 }
 
 #[tokio::test(start_paused = true)]

@@ -177,6 +177,7 @@ impl Shop {
             time_zone: None,
             follows_attempt: false,
             only_attempt: None,
+            last_ended: None,
             responds_async: false,
         }
     }

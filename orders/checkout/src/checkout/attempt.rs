@@ -13,7 +13,9 @@ use super::{
     quotes,
     run::Outcome,
 };
-use crate::cart::{CartRecord, Decision, NO_CART, Named, NamedCheckout, Names, Owner, Running};
+use crate::cart::{
+    CartRecord, Decision, NO_CART, Named, NamedCheckout, Names, Owner, Running, successor,
+};
 
 impl Checkouts {
     /// Buys the cart that the request names, at most once.
@@ -113,12 +115,12 @@ impl Checkouts {
         (first, holds): (OrderId, Holds),
         refusal: NotBought,
     ) -> Outcome {
-        let mut open = first;
+        let mut open = self.last_ended.map_or(first, successor);
         if names.cart.is_none() {
             let may_be_other_cart =
                 names.quote.is_none() && matches!(refusal, NotBought::PriceChanged { .. });
             let (bought, attempts) =
-                tokio::join!(self.bought_with_key(owner, names.key), self.attempts(first));
+                tokio::join!(self.bought_with_key(owner, names.key), self.attempts(open));
             match bought {
                 Ok(bought @ Bought::Placed(_)) => return Ok(bought),
                 // Only PostgreSQL knows whether the key has named a cart that this copy lacks.

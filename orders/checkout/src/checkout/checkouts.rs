@@ -47,6 +47,8 @@ pub struct Checkouts {
     pub follows_attempt: bool,
     /// The request, once it is known that no other attempt at it runs.
     pub only_attempt: Option<NamedCheckout>,
+    /// The request's purchase has found that no id of its cart up to this one can be bought.
+    pub last_ended: Option<OrderId>,
     /// The client does not wait until PostgreSQL has the order.
     pub responds_async: bool,
 }

@@ -134,7 +134,7 @@ impl Checkouts {
 
     /// Continues the purchase that the earlier attempt began.
     pub(super) async fn finish_lost(
-        &self,
+        &mut self,
         owner: &Owner,
         request: &CheckoutRequest,
         id: OrderId,

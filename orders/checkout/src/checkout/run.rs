@@ -77,7 +77,7 @@ impl Checkouts {
 
     /// Prices a new confirmation of the shopper, and buys it in the place of an earlier one.
     async fn confirm(
-        &self,
+        &mut self,
         owner: &Owner,
         key: Option<IdempotencyKey>,
         request: &CheckoutRequest,
@@ -241,12 +241,18 @@ impl Checkouts {
 
     /// Records the order, and continues the cart without it.
     pub(super) async fn finish(
-        &self,
+        &mut self,
         owner: &Owner,
         request: &CheckoutRequest,
         (first, wanted): (OrderId, &[CartLine]),
         result: Purchase,
     ) -> Outcome {
+        if let Purchase::Refused { last, .. }
+        | Purchase::Declined { last, .. }
+        | Purchase::PaidTooLate { last } = result
+        {
+            self.last_ended = Some(last);
+        }
         let settle = |last, sold| self.settle(owner, Decision { first, last, sold });
         Err(match result {
             Purchase::Sold {
