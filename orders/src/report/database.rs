@@ -20,11 +20,12 @@ const SAMPLES: usize = 3;
 const NEAR: Duration = Duration::from_millis(5);
 const SLOW: Duration = Duration::from_millis(400);
 
-/// Without the role `pg_read_all_stats`, all columns but the name are null.
+/// Without the role `pg_read_all_stats`, all columns but the name are null. With it, a backup and a
+/// standby that is still connecting have no `flush_lsn`.
 const STANDBYS: &str = "
     select nullif(current_setting('storefront.region', true), ''), application_name, coalesce(sync_state in ('sync', 'quorum'), false),
         pg_wal_lsn_diff(pg_current_wal_flush_lsn(), flush_lsn)::bigint, (extract(epoch from flush_lag) * 1000)::bigint
-    from (select) one left join pg_stat_replication on state is distinct from 'backup'
+    from (select) one left join pg_stat_replication on state is null or flush_lsn is not null
     order by application_name limit 16";
 
 type Row = (
