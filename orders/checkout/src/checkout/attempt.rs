@@ -119,18 +119,23 @@ impl Checkouts {
         if names.cart.is_none() {
             let may_be_other_cart =
                 names.quote.is_none() && matches!(refusal, NotBought::PriceChanged { .. });
-            let (bought, attempts) =
-                tokio::join!(self.bought_with_key(owner, names.key), self.attempts(open));
-            match bought {
-                Ok(bought @ Bought::Placed(_)) => return Ok(bought),
-                // Only PostgreSQL knows whether the key has named a cart that this copy lacks.
-                Err(NotBought::Unavailable(_)) if may_be_other_cart => {
-                    return Err(NotBought::Unknown);
+            // An answer of PostgreSQL ends the wait for the inventory.
+            let unrecorded = async {
+                match self.bought_with_key(owner, names.key).await {
+                    Ok(bought @ Bought::Placed(_)) => Err(Ok(bought)),
+                    // Only PostgreSQL knows whether the key has named a cart that this copy lacks.
+                    Err(NotBought::Unavailable(_)) if may_be_other_cart => {
+                        Err(Err(NotBought::Unknown))
+                    }
+                    _ => Ok(()),
                 }
-                _ => {}
-            }
+            };
             // An older copy can have a closed id, while the first attempt holds a later one.
-            open = attempts.map_err(|_| NotBought::Unknown)?.id();
+            let attempts = async { Ok(self.attempts(open).await) };
+            open = match tokio::try_join!(unrecorded, attempts) {
+                Ok(((), attempts)) => attempts.map_err(|_| NotBought::Unknown)?.id(),
+                Err(outcome) => return outcome,
+            };
         }
         let last = match close_cart(&self.services, open, holds).await {
             Ok(Closed::Unsold { last }) => last,
