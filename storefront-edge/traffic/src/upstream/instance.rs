@@ -29,6 +29,7 @@ const QUEUED_AT_ONCE: usize = 256;
 /// requests than this at the same time.
 const CART_QUEUE: QueueLimits = QueueLimits {
     longest: Duration::from_secs(10),
+    longest_in_overload: Duration::from_secs(10),
     most_waiting: 20_000,
 };
 
@@ -36,6 +37,7 @@ const CART_QUEUE: QueueLimits = QueueLimits {
 /// small catalog answers in that time.
 const PAGE_QUEUE: QueueLimits = QueueLimits {
     longest: Duration::from_secs(1),
+    longest_in_overload: Duration::from_millis(250),
     most_waiting: 512,
 };
 

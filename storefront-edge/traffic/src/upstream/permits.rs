@@ -15,6 +15,9 @@ use crate::limits::concurrency::{Class, ConcurrencyLimit, Permit};
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct QueueLimits {
     pub(crate) longest: Duration,
+    /// From a timeout until the queue is empty again. A standing queue would make every request as
+    /// late as it may be, and serve no more of them.
+    pub(crate) longest_in_overload: Duration,
     pub(crate) most_waiting: usize,
 }
 
@@ -36,6 +39,7 @@ impl Waiting {
 struct FairQueue {
     clients: VecDeque<(u128, VecDeque<Waiting>)>,
     length: usize,
+    is_overloaded: bool,
 }
 
 impl FairQueue {
@@ -81,6 +85,7 @@ impl FairQueue {
         };
         requests.remove(index);
         self.length -= 1;
+        self.is_overloaded &= self.length > 0;
         if requests.is_empty() {
             self.clients.remove(nth);
         }
@@ -192,7 +197,7 @@ impl Permits {
         let request = Waiting {
             turn: Arc::default(),
         };
-        {
+        let usual = {
             let queue = &mut self.queues()[class as usize];
             if queue.length == 0
                 && let Some(permit) = self.running.enter(class)
@@ -202,7 +207,11 @@ impl Permits {
             if !queue.join(client, &request, self.queue_limits.most_waiting) {
                 return None;
             }
-        }
+            match queue.is_overloaded {
+                true => self.queue_limits.longest_in_overload,
+                false => self.queue_limits.longest,
+            }
+        };
         let waiting = Queued {
             permits: self,
             class,
@@ -211,11 +220,12 @@ impl Permits {
         };
         // A permit may have become free before the request was in the queue.
         self.call_next();
-        timeout(longest.unwrap_or(self.queue_limits.longest), waiting.wait())
-            .await
-            .ok()
-            .flatten()
-            .map(fair)
+        let waited = timeout(longest.unwrap_or(usual), waiting.wait()).await;
+        if waited.is_err() {
+            let queue = &mut self.queues()[class as usize];
+            queue.is_overloaded = queue.length > 0;
+        }
+        waited.ok().flatten().map(fair)
     }
 }
 
@@ -243,6 +253,7 @@ mod tests {
 
     const LIMITS: QueueLimits = QueueLimits {
         longest: Duration::from_secs(5),
+        longest_in_overload: Duration::from_secs(1),
         most_waiting: 100,
     };
 
@@ -303,6 +314,32 @@ mod tests {
         assert_eq!(began.elapsed(), LIMITS.longest);
         drop(held);
         assert!(permits.enter(Class::Browse, OTHER, None).await.is_some());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_lasting_overload_shortens_the_wait_until_the_queue_is_empty() {
+        let permits = Arc::new(Permits::new(1, LIMITS));
+        // Returns the waits of the requests that are served.
+        let offer = async |count: u128, pause_ms| {
+            let mut requests = tokio::task::JoinSet::new();
+            for client in 0..count {
+                let permits = permits.clone();
+                requests.spawn(async move {
+                    let began = tokio::time::Instant::now();
+                    let _permit = permits.enter(Class::Browse, client, None).await?;
+                    let waited = began.elapsed();
+                    tokio::time::sleep(Duration::from_millis(200)).await;
+                    Some(waited)
+                });
+                tokio::time::sleep(Duration::from_millis(pause_ms)).await;
+            }
+            Vec::from_iter(requests.join_all().await.into_iter().flatten())
+        };
+        let waits = offer(600, 100).await;
+        assert!(waits.len() >= 300, "{waits:?}");
+        let is_short = |wait: &Duration| *wait <= LIMITS.longest_in_overload;
+        assert!(waits[100..].iter().all(is_short), "{waits:?}");
+        assert_eq!(offer(20, 0).await.len(), 20, "a burst");
     }
 
     #[tokio::test(start_paused = true)]
