@@ -59,6 +59,8 @@ pub mod paths {
     pub const REVIEWS: &str = "/v1/products/{id_or_handle}/reviews";
     /// The review of the shopper who sends the request.
     pub const OWN_REVIEW: &str = "/v1/products/{id_or_handle}/review";
+    /// `PUT` like [`OWN_REVIEW`], but the review keeps its pictures. From an edge.
+    pub const OWN_REVIEW_TEXT: &str = "/internal/v1/products/{id_or_handle}/review-text";
     pub const REVIEW_HELPFUL: &str = "/v1/reviews/{id}/helpful";
     pub const REVIEW_REPORT: &str = "/v1/reviews/{id}/report";
     pub const REVIEW_PICTURES: &str = "/v1/review-pictures";

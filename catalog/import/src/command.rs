@@ -12,7 +12,7 @@ use storefront_types::Currency;
 
 use crate::{
     file::Products, read_ahead::ReadAhead, report::Report, source::assigned, stock::Stock,
-    write::Writer,
+    unchanged::Recognizer, write::Writer,
 };
 
 /// The object of imports in the audit log. Each import has one entry for all of its products.
@@ -104,13 +104,11 @@ pub async fn run(args: ImportArgs) -> anyhow::Result<u8> {
         let style = ProgressStyle::with_template("{wide_msg} {pos}/{len} products {bar:30}")?;
         let progress = ProgressBar::new(products.count as u64).with_style(style);
         progress.set_message(format!("importing {shown}"));
-        let mut products = ReadAhead::of(products);
+        let mut products = ReadAhead::of(Recognizer::new(products, pool.clone()).await?);
         while let Some(some) = products.next().await? {
             progress.inc(some.len() as u64);
-            for listing in some {
-                writer
-                    .take(path.clone(), listing, &mut report, &mut stock)
-                    .await?;
+            for product in some {
+                writer.take(path, product, &mut report, &mut stock).await?;
             }
         }
         progress.finish_and_clear();

@@ -4,12 +4,13 @@
 use std::{
     collections::{HashMap, HashSet},
     io,
-    io::{BufReader, BufWriter, Read, Seek, SeekFrom, Write},
+    io::{BufWriter, Read, Seek},
+    sync::Arc,
 };
 
 use catalog_api::messages;
 use catalog_products::rules::shorten;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use storefront_types::{Currency, Message};
 use tables::{StringRecord, Table, TableError};
 use tempfile::SpooledTempFile;
@@ -20,16 +21,10 @@ use crate::{
     damage, frame,
     header::{Cells, Header},
     listing::{Listing, Numbers},
-    row::{Damage, Row},
+    parser::{Parser, RawProduct, Spool},
     source,
     source::{ABOVE, Source},
 };
-
-/// Limit of rows for one product. It allows several images for every variant.
-const MAX_ROWS: usize = 10_000;
-
-/// Size limit of the rows of one product. Some files repeat the description for every variant.
-const MAX_PRODUCT_BYTES: usize = 64 * 1024 * 1024;
 
 /// Files up to this size stay in memory. Larger ones are in a temporary file.
 const MAX_IN_MEMORY: usize = 32 * 1024 * 1024;
@@ -141,9 +136,7 @@ fn unknown(columns: &[Column], looks_like: Option<&str>) -> Message {
 /// The products of one file.
 #[derive(Debug)]
 pub(crate) struct Products {
-    source: &'static Source,
-    header: Header,
-    numbers: Numbers,
+    pub(crate) parser: Arc<Parser>,
     rows: Spool,
     /// The product and the place of each row, in the order of the products.
     places: std::iter::Peekable<std::vec::IntoIter<Place>>,
@@ -279,7 +272,7 @@ impl Products {
             numbers.extend(cells.numbers().take(room));
             let damage = damage::find(&cells, separator);
             lacks_names |= damage.is_some();
-            offset += Spooled::write(&row, damage, &mut spool)?;
+            offset += Spool::write(&row, damage, &mut spool)?;
         }
         for place in &mut places {
             place.product = groups.root(place.product);
@@ -290,12 +283,14 @@ impl Products {
         let spool = spool.into_inner().map_err(io::IntoInnerError::into_error)?;
         let separators = separators(&numbers, separator);
         Ok(Self {
-            source,
-            header,
-            numbers: Numbers {
-                currency,
-                separators,
-            },
+            parser: Arc::new(Parser {
+                source,
+                header,
+                numbers: Numbers {
+                    currency,
+                    separators,
+                },
+            }),
             rows: Spool::new(spool)?,
             places: places.into_iter().peekable(),
             handles: HashMap::new(),
@@ -321,12 +316,12 @@ impl Products {
 
     /// For people, such as `a product export of Etsy`.
     pub(crate) fn source(&self) -> &'static Message {
-        &self.source.name
+        &self.parser.source.name
     }
 
     /// What the merchant should know about the whole file.
     pub(crate) fn remark(&self) -> Option<&'static str> {
-        self.source.remark
+        self.parser.source.remark
     }
 
     /// Why the file cannot tell which products a shop has.
@@ -338,41 +333,38 @@ impl Products {
     }
 
     pub(crate) fn unknown_columns(&self) -> &[String] {
-        &self.header.unknown
+        &self.parser.header.unknown
     }
 
     /// The next product, or `None` at the end.
-    pub(crate) fn next(&mut self) -> Result<Option<Listing>, FileError> {
-        let Some(first) = self.places.next() else {
+    #[cfg(test)]
+    pub(crate) fn next(&mut self) -> io::Result<Option<Listing>> {
+        self.next_raw()?.map(|raw| self.parse(&raw)).transpose()
+    }
+
+    pub(crate) fn next_raw(&mut self) -> io::Result<Option<RawProduct>> {
+        let Some(product) = self.places.peek().map(|first| first.product) else {
             return Ok(None);
         };
-        let (mut rows, mut bytes) = self.read(first.offset)?;
-        let mut count = 1;
-        while let Some(place) = self.places.next_if(|next| next.product == first.product) {
-            count += 1;
-            if count <= MAX_ROWS && bytes <= MAX_PRODUCT_BYTES {
-                let (more, size) = self.read(place.offset)?;
-                rows.extend(more);
-                bytes += size;
-            }
+        let mut raw = RawProduct::default();
+        while let Some(place) = self.places.next_if(|next| next.product == product) {
+            raw.add(&mut self.rows, place.offset)?;
         }
-        let number = rows.first().map_or(0, |row| row.number);
-        let mut listing = Listing::new((self.source.join)(rows), self.numbers);
-        listing.bytes = bytes;
-        let row = Row {
-            number,
-            ..Row::default()
-        };
-        if bytes > MAX_PRODUCT_BYTES {
-            let limit = MAX_PRODUCT_BYTES / 1024 / 1024;
-            let reason = messages::product_rows_too_large(limit);
-            listing.refused.push(row.refuse("Handle", reason));
-        } else if count > MAX_ROWS {
-            let reason = messages::too_many_product_rows(MAX_ROWS, count);
-            listing.refused.push(row.refuse("Handle", reason));
-        }
+        Ok(Some(raw))
+    }
+
+    pub(crate) fn parse(&mut self, raw: &RawProduct) -> io::Result<Listing> {
+        let mut listing = self.parser.parse(raw)?;
         self.keep_apart(&mut listing);
-        Ok(Some(listing))
+        Ok(listing)
+    }
+
+    /// Gives a handle to a product that is not parsed. Returns `false` if an earlier one has it.
+    pub(crate) fn claim(&mut self, handle: &str) -> bool {
+        let count = self.handles.entry(key(handle)).or_default();
+        let is_free = *count == 0;
+        *count += u32::from(is_free);
+        is_free
     }
 
     /// In PrestaShop and others, two products can have the same handle. Here, the second one would
@@ -390,98 +382,6 @@ impl Products {
             listing.remarks.extend(remark);
             *handle = unique;
         }
-    }
-
-    /// Also returns the estimated memory of the rows.
-    fn read(&mut self, offset: u64) -> io::Result<(Vec<Row>, usize)> {
-        let (row, damage) = self.rows.read(offset)?.into_row();
-        let cells = Cells {
-            header: &self.header,
-            row: &row,
-        };
-        let mut rows = (self.source.rows)(&cells);
-        for made in &mut rows {
-            made.number = row.number;
-            made.damage.clone_from(&damage);
-        }
-        let bytes = row.cells.as_slice().len() + size_of_val(rows.as_slice());
-        Ok((rows, bytes))
-    }
-}
-
-/// A row in the temporary file.
-#[derive(Serialize, Deserialize)]
-struct Spooled<'a> {
-    number: u64,
-    #[serde(borrow)]
-    cells: Vec<&'a str>,
-    damage: Option<Damage>,
-}
-
-impl<'a> Spooled<'a> {
-    /// Returns the number of bytes.
-    fn write(
-        row: &'a tables::Row,
-        damage: Option<Damage>,
-        out: &mut impl Write,
-    ) -> io::Result<u64> {
-        let spooled = Self {
-            number: row.number,
-            cells: row.cells.iter().collect(),
-            damage,
-        };
-        let bytes = Vec::with_capacity(2 * row.cells.as_slice().len());
-        let bytes = postcard::to_extend(&spooled, bytes).map_err(io::Error::other)?;
-        let length = bytes.len() as u64;
-        out.write_all(&length.to_le_bytes())?;
-        out.write_all(&bytes)?;
-        Ok(length + size_of::<u64>() as u64)
-    }
-
-    fn into_row(self) -> (tables::Row, Option<Damage>) {
-        let bytes = self.cells.iter().map(|cell| cell.len()).sum();
-        let mut cells = StringRecord::with_capacity(bytes, self.cells.len());
-        cells.extend(self.cells);
-        let row = tables::Row {
-            number: self.number,
-            cells,
-            is_damaged: false,
-        };
-        (row, self.damage)
-    }
-}
-
-/// The temporary file with the rows of an import.
-#[derive(Debug)]
-struct Spool {
-    file: BufReader<SpooledTempFile>,
-    position: i64,
-    /// The row that was read last.
-    row: Vec<u8>,
-}
-
-impl Spool {
-    fn new(mut file: SpooledTempFile) -> io::Result<Self> {
-        file.seek(SeekFrom::Start(0))?;
-        Ok(Self {
-            file: BufReader::new(file),
-            position: 0,
-            row: Vec::new(),
-        })
-    }
-
-    /// Rows that follow each other are read from the buffer.
-    fn read(&mut self, offset: u64) -> io::Result<Spooled<'_>> {
-        let offset = i64::try_from(offset).map_err(io::Error::other)?;
-        self.file.seek_relative(offset - self.position)?;
-        let mut length = [0; size_of::<u64>()];
-        self.file.read_exact(&mut length)?;
-        let length = usize::try_from(u64::from_le_bytes(length)).map_err(io::Error::other)?;
-        self.row.resize(length, 0);
-        self.file.read_exact(&mut self.row)?;
-        let read = i64::try_from(size_of::<u64>() + length).map_err(io::Error::other)?;
-        self.position = offset + read;
-        postcard::from_bytes(&self.row).map_err(io::Error::other)
     }
 }
 

@@ -1,6 +1,10 @@
 //! Maps the columns of a file to the English names of its format.
 
-use std::{borrow::Cow, collections::HashMap, sync::Arc};
+use std::{
+    borrow::Cow,
+    collections::{BTreeMap, HashMap},
+    sync::Arc,
+};
 
 use catalog_products::rules::shorten;
 use tables::StringRecord;
@@ -290,6 +294,26 @@ impl Header {
         for text in self.dates.iter().filter_map(|at| cells.get(*at)) {
             self.date_order.learn(text);
         }
+    }
+
+    /// All that decides what the cells of a row mean.
+    pub(crate) fn describe(&self) -> String {
+        let Self {
+            columns,
+            by_name,
+            is_used,
+            unknown: _,
+            places,
+            today,
+            date_order,
+            dates,
+        } = self;
+        let by_name = BTreeMap::from_iter(by_name);
+        let today = dates.iter().any(|at| is_used[*at]).then_some(today);
+        format!(
+            "{:?}",
+            (columns, by_name, is_used, places, today, date_order)
+        )
     }
 
     /// The names in the file.

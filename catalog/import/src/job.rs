@@ -3,7 +3,7 @@
 use std::{
     collections::{BTreeMap, HashMap},
     io::{Cursor, Read, Seek},
-    path::PathBuf,
+    path::Path,
     time::Duration,
 };
 
@@ -22,6 +22,7 @@ use crate::{
     read_ahead::ReadAhead,
     report::Report,
     stock::Stock,
+    unchanged::Recognizer,
     units::Units,
     write::Writer,
 };
@@ -161,14 +162,14 @@ async fn upload(
         ..Report::default()
     };
     let today = price_rules::today(&pool).await?;
-    let mut writer = Writer::new(pool, owner, dry_run, false, may_uncount);
+    let mut writer = Writer::new(pool.clone(), owner, dry_run, false, may_uncount);
     let products = Products::open(file, currency, today, columns)?;
     report.begin(&products, None);
-    let mut products = ReadAhead::of(products);
+    let mut products = ReadAhead::of(Recognizer::new(products, pool).await?);
     while let Some(some) = products.next().await? {
-        for listing in some {
+        for product in some {
             writer
-                .take(PathBuf::from("file"), listing, &mut report, &mut stock)
+                .take(Path::new("file"), product, &mut report, &mut stock)
                 .await?;
         }
     }

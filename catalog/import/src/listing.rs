@@ -14,6 +14,7 @@ use texts::number::Separators;
 use crate::{
     MoreFields,
     header::Cell,
+    memo::Origin,
     row::{Goods, Row, RowKind},
     units::Units,
     values,
@@ -87,6 +88,10 @@ pub(crate) struct Listing {
     pub(crate) rows: Vec<Row>,
     /// Estimated memory of the rows, which limits the size of batches.
     pub(crate) bytes: usize,
+    /// Its place among the products of the import.
+    pub(crate) position: u64,
+    /// Only if a later import can recognize the rows.
+    pub(crate) origin: Option<Origin>,
     pub(crate) title: Option<String>,
     /// HTML without active content.
     pub(crate) description: Option<String>,

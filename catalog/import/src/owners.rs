@@ -27,7 +27,7 @@ pub(crate) struct Owners {
     left_out: HashSet<Key>,
 }
 
-fn sold(record: &ProductRecord) -> impl Iterator<Item = &Sku> {
+pub(crate) fn sold(record: &ProductRecord) -> impl Iterator<Item = &Sku> {
     let variants = record
         .variants
         .iter()
@@ -75,6 +75,12 @@ impl Owners {
             }
         }
         moved
+    }
+
+    /// Remembers the SKUs of a product that stays as it is.
+    pub(crate) fn keep(&mut self, handle: Key, sold: &[Sku]) {
+        let claims = sold.iter().map(|sku| (key(sku.as_str()), handle));
+        self.claimed.extend(claims);
     }
 
     /// Remembers the SKUs of a product that the import writes. `left_out`: those that its rows lack.

@@ -2,10 +2,7 @@
 
 use tokio::{sync::mpsc, task::JoinHandle};
 
-use crate::{
-    file::{FileError, Products},
-    listing::Listing,
-};
+use crate::unchanged::{Read, Recognizer};
 
 /// Products that the thread hands over at once.
 const SOME: usize = 100;
@@ -17,19 +14,17 @@ const BATCH_BYTES: usize = 1024 * 1024;
 const WAITING: usize = 10;
 
 pub(crate) struct ReadAhead {
-    read: mpsc::Receiver<Vec<Listing>>,
-    reader: JoinHandle<Result<(), FileError>>,
+    read: mpsc::Receiver<Vec<Read>>,
+    reader: JoinHandle<anyhow::Result<()>>,
 }
 
 impl ReadAhead {
     /// The thread ends when this value is dropped.
-    pub(crate) fn of(mut products: Products) -> Self {
+    pub(crate) fn of(mut products: Recognizer) -> Self {
         Self::start(std::iter::from_fn(move || products.next().transpose()))
     }
 
-    fn start(
-        mut products: impl Iterator<Item = Result<Listing, FileError>> + Send + 'static,
-    ) -> Self {
+    fn start(mut products: impl Iterator<Item = anyhow::Result<Read>> + Send + 'static) -> Self {
         let (sender, read) = mpsc::channel(WAITING);
         let reader = tokio::task::spawn_blocking(move || {
             loop {
@@ -37,10 +32,10 @@ impl ReadAhead {
                 let mut bytes = 0;
                 while some.len() < SOME
                     && bytes < BATCH_BYTES
-                    && let Some(listing) = products.next().transpose()?
+                    && let Some(product) = products.next().transpose()?
                 {
-                    bytes += listing.bytes;
-                    some.push(listing);
+                    bytes += product.bytes();
+                    some.push(product);
                 }
                 if some.is_empty() || sender.blocking_send(some).is_err() {
                     return Ok(());
@@ -51,7 +46,7 @@ impl ReadAhead {
     }
 
     /// The next products, or `None` after the last one of the file. Do not call it again then.
-    pub(crate) async fn next(&mut self) -> anyhow::Result<Option<Vec<Listing>>> {
+    pub(crate) async fn next(&mut self) -> anyhow::Result<Option<Vec<Read>>> {
         let some = self.read.recv().await;
         if some.is_none() {
             // A failure must not look like the end, or the import would archive the other products.
@@ -66,15 +61,16 @@ mod tests {
     use std::io;
 
     use super::*;
+    use crate::listing::Listing;
 
     #[tokio::test]
     async fn a_failure_is_not_the_end_of_the_file() {
-        let failures: [fn() -> Result<Listing, FileError>; 2] = [
+        let failures: [fn() -> anyhow::Result<Read>; 2] = [
             || Err(io::Error::other("a broken disk").into()),
             || panic!("a mistake of the reader"),
         ];
         for failure in failures {
-            let good = std::iter::repeat_with(|| Ok(Listing::default())).take(SOME);
+            let good = std::iter::repeat_with(|| Ok(Read::Parsed(Box::default()))).take(SOME);
             let mut products = ReadAhead::start(good.chain(std::iter::once_with(failure)));
             assert_eq!(products.next().await.unwrap().unwrap().len(), SOME);
             assert!(products.next().await.is_err());
@@ -84,10 +80,10 @@ mod tests {
     #[tokio::test]
     async fn large_products_make_short_batches() {
         let large = || {
-            Ok(Listing {
+            Ok(Read::Parsed(Box::new(Listing {
                 bytes: BATCH_BYTES / 2,
                 ..Listing::default()
-            })
+            })))
         };
         let mut products = ReadAhead::start(std::iter::repeat_with(large).take(SOME));
         assert_eq!(products.next().await.unwrap().unwrap().len(), 2);

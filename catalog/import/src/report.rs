@@ -11,7 +11,7 @@ use catalog_products::{
     rules::{MAX_TEXT, shorten},
 };
 use comfy_table::Table;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use storefront_types::{Currency, Message, Money};
 
 use crate::{
@@ -114,6 +114,31 @@ pub(crate) struct Report {
     /// A remark already says that images come from another shop.
     #[serde(skip)]
     pub(crate) names_foreign_pictures: bool,
+}
+
+/// What a product adds to the counts of a report, whether it has changed or not.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct Tally {
+    variants: u64,
+    is_on_sale: bool,
+    uncounted: u64,
+}
+
+impl Tally {
+    pub(crate) fn of(record: &ProductRecord) -> Self {
+        let sold = || {
+            record
+                .variants
+                .iter()
+                .filter(|variant| record.sells(variant))
+        };
+        let uncounted = sold().filter(|variant| variant.supply != Supply::Counted);
+        Self {
+            variants: record.variants.len() as u64,
+            is_on_sale: sold().next().is_some(),
+            uncounted: uncounted.count() as u64,
+        }
+    }
 }
 
 /// Names the fields that differ, and the prices.
@@ -254,6 +279,12 @@ impl Report {
         report
     }
 
+    pub(crate) fn add(&mut self, tally: Tally) {
+        self.variants += tally.variants;
+        self.off_sale += u64::from(!tally.is_on_sale);
+        self.uncounted += tally.uncounted;
+    }
+
     /// Counts a product that the import accepts. A preview also describes some of them.
     pub(crate) fn count(
         &mut self,
@@ -261,12 +292,7 @@ impl Report {
         after: &ProductRecord,
         is_changed: bool,
     ) {
-        self.variants += after.variants.len() as u64;
-        let is_on_sale = after.variants.iter().any(|variant| after.sells(variant));
-        self.off_sale += u64::from(!is_on_sale);
-        let sold = after.variants.iter().filter(|variant| after.sells(variant));
-        let uncounted = sold.filter(|variant| variant.supply != Supply::Counted);
-        self.uncounted += uncounted.count() as u64;
+        self.add(Tally::of(after));
         if is_changed {
             self.note_pictures(after);
         }

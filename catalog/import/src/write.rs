@@ -3,7 +3,7 @@
 
 use std::{
     collections::{HashMap, HashSet, hash_map::Entry},
-    path::PathBuf,
+    path::{Path, PathBuf},
 };
 
 use anyhow::Context;
@@ -14,7 +14,7 @@ use catalog_products::{
     rules::MAX_HANDLE_BYTES,
     seller::{Categories, goods},
     store,
-    store::{ProductBatch, Stored},
+    store::{ImportMemo, ProductBatch, Stored},
 };
 use futures_util::TryStreamExt;
 use sqlx::{PgConnection, Row as _};
@@ -26,12 +26,14 @@ use uuid::Uuid;
 use crate::{
     file::{Key, key},
     listing::{Listing, Refused, Remark},
+    memo::Memo,
     merge::{Lost, Shop, merge},
     owners::{Conflict, Owners},
     report::Report,
     row::Row,
     seller,
     stock::Stock,
+    unchanged::{Read, Unchanged},
     units::Units,
     write_behind::WriteBehind,
 };
@@ -62,6 +64,10 @@ pub(crate) struct Writer {
     /// They stay on, so that at most one batch is merged twice.
     locks: bool,
     waiting: Vec<(PathBuf, Listing)>,
+    /// The other products of the same batch, each with its position.
+    unchanged: Vec<(u64, PathBuf, Box<Unchanged>)>,
+    waiting_bytes: usize,
+    taken: u64,
     /// Products with a SKU that another product sells. That product may give it up later in the same
     /// import.
     conflicting: Vec<(PathBuf, Listing)>,
@@ -133,6 +139,20 @@ impl Product {
         outcome
     }
 
+    /// `None` if the next import must merge the product again: to repeat a remark, or because the result
+    /// depends on its options, on other rows or on a seller's categories.
+    fn memo(&self, outcome: &Outcome) -> Option<Vec<u8>> {
+        let [(_, listing)] = &self.listings[..] else {
+            return None;
+        };
+        let origin = listing.origin.as_ref()?;
+        let is_plain = outcome.remarks.is_empty()
+            && outcome.left_out.is_empty()
+            && outcome.kept_counted == 0
+            && outcome.record.owner.is_none();
+        is_plain.then(|| Memo::encode(origin, &outcome.record, &outcome.stock, &outcome.lost))?
+    }
+
     fn differs_from(&self, record: &ProductRecord) -> bool {
         self.stored
             .as_ref()
@@ -179,6 +199,9 @@ impl Writer {
             may_uncount,
             locks: false,
             waiting: Vec::with_capacity(BATCH_SIZE),
+            unchanged: Vec::new(),
+            waiting_bytes: 0,
+            taken: 0,
             conflicting: Vec::new(),
             behind: WriteBehind::default(),
             owners: Owners::default(),
@@ -189,20 +212,34 @@ impl Writer {
 
     pub(crate) async fn take(
         &mut self,
-        file: PathBuf,
-        mut listing: Listing,
+        file: &Path,
+        product: Read,
         report: &mut Report,
         stock: &mut Stock,
     ) -> anyhow::Result<()> {
-        if let Some(owner) = &self.owner {
-            seller::complete_skus(&mut listing, owner);
+        self.taken += 1;
+        self.waiting_bytes += product.bytes();
+        match product {
+            Read::Parsed(listing) => self.push(self.taken, file.to_owned(), *listing),
+            // A seller's product has no memo, and the seller must not import another one.
+            Read::Unchanged(product) if self.owner.is_some() => {
+                self.push(self.taken, file.to_owned(), product.parse()?);
+            }
+            Read::Unchanged(product) => self.unchanged.push((self.taken, file.to_owned(), product)),
         }
-        self.waiting.push((file, listing));
-        let bytes: usize = self.waiting.iter().map(|(_, listing)| listing.bytes).sum();
-        if self.waiting.len() == BATCH_SIZE || bytes > MAX_WAITING_BYTES {
+        let count = self.waiting.len() + self.unchanged.len();
+        if count == BATCH_SIZE || self.waiting_bytes > MAX_WAITING_BYTES {
             self.flush(false, report, stock).await?;
         }
         Ok(())
+    }
+
+    fn push(&mut self, position: u64, file: PathBuf, mut listing: Listing) {
+        if let Some(owner) = &self.owner {
+            seller::complete_skus(&mut listing, owner);
+        }
+        listing.position = position;
+        self.waiting.push((file, listing));
     }
 
     /// Writes the rest. If `archives`, takes every product of the shop off sale that no file has.
@@ -246,7 +283,8 @@ impl Writer {
         stock: &mut Stock,
     ) -> anyhow::Result<()> {
         let mut listings = std::mem::take(&mut self.waiting);
-        if listings.is_empty() {
+        self.waiting_bytes = 0;
+        if listings.is_empty() && self.unchanged.is_empty() {
             return Ok(());
         }
         let may_be_unstored = |(_, listing): &(PathBuf, Listing)| {
@@ -267,6 +305,7 @@ impl Writer {
             .execute(&mut *sql)
             .await?;
         self.name(&mut sql, &mut listings).await?;
+        let mut unchanged = self.still_unchanged(&mut listings)?.into_iter().peekable();
         let mut merged = self.merge_batch(&mut sql, listings, report).await?;
         if !self.dry_run && !self.locks && needs_locks(&merged) {
             // Staff may have edited a product since it was read.
@@ -287,7 +326,13 @@ impl Writer {
 
         let mut changes: Vec<(Option<Stored>, ProductRecord)> = Vec::new();
         let mut moved: Vec<(String, Sku)> = Vec::new();
+        let mut memos: HashMap<String, Vec<u8>> = HashMap::new();
+        let mut renewed: Vec<ImportMemo> = Vec::new();
         for (outcome, product) in merged {
+            let position = product.listings.first().map(|(_, first)| first.position);
+            while let Some((_, earlier)) = unchanged.next_if(|(at, _)| Some(*at) < position) {
+                self.skip(*earlier, report, stock)?;
+            }
             self.handles.insert(key(&outcome.record.handle));
             if !outcome.refused.is_empty() {
                 report.refuse(outcome.refused);
@@ -321,6 +366,14 @@ impl Writer {
                 stock.take(sku, units, is_on_sale)?;
             }
             let is_changed = product.differs_from(&outcome.record);
+            match (product.memo(&outcome), &product.stored) {
+                (Some(bytes), Some(stored)) if !is_changed => renewed.push(ImportMemo {
+                    product: stored.id,
+                    version: stored.version,
+                    bytes,
+                }),
+                (memo, _) => memos.extend(memo.map(|memo| (product.handle.clone(), memo))),
+            }
             report.count(before, &outcome.record, is_changed);
             report.remark(outcome.remarks);
             report.lose(outcome.lost);
@@ -329,10 +382,70 @@ impl Writer {
                 changes.push((product.stored, outcome.record));
             }
         }
-        if self.dry_run || changes.is_empty() {
+        for (_, later) in unchanged {
+            self.skip(*later, report, stock)?;
+        }
+        if self.dry_run {
             return Ok(());
         }
-        self.write(sql, changes, &moved).await
+        store::save_import_memos(&mut sql, &renewed).await?;
+        if changes.is_empty() {
+            return sql.commit().await.map_err(query_failed);
+        }
+        self.write(sql, changes, &moved, memos).await
+    }
+
+    /// Returns the unchanged products of the batch that no other rows of the import name. The others
+    /// join `listings`.
+    fn still_unchanged(
+        &mut self,
+        listings: &mut Vec<(PathBuf, Listing)>,
+    ) -> anyhow::Result<Vec<(u64, Box<Unchanged>)>> {
+        let parsed = listings
+            .iter()
+            .filter_map(|(_, listing)| listing.handle.as_deref());
+        let skipped = self.unchanged.iter().map(|(.., product)| &*product.handle);
+        let mut times: HashMap<Key, usize> = HashMap::new();
+        for handle in parsed.chain(skipped) {
+            *times.entry(key(handle)).or_default() += 1;
+        }
+        let mut unchanged = Vec::new();
+        for (position, file, product) in std::mem::take(&mut self.unchanged) {
+            let handle = key(&product.handle);
+            if !self.handles.contains(&handle) && times[&handle] == 1 {
+                unchanged.push((position, product));
+            } else {
+                listings.push((
+                    file,
+                    Listing {
+                        position,
+                        ..product.parse()?
+                    },
+                ));
+            }
+        }
+        listings.sort_by_key(|(_, listing)| listing.position);
+        Ok(unchanged)
+    }
+
+    /// Notes what a merge of the product would have found.
+    fn skip(
+        &mut self,
+        mut product: Unchanged,
+        report: &mut Report,
+        stock: &mut Stock,
+    ) -> anyhow::Result<()> {
+        let handle = key(&product.handle);
+        self.handles.insert(handle);
+        self.owners.keep(handle, &product.memo.sold);
+        report.unchanged += 1;
+        report.add(product.memo.tally);
+        report.lose(product.memo.losses(&product.origin));
+        let is_published = product.memo.is_published;
+        for (sku, units) in product.memo.take_stock() {
+            stock.take(&sku, &units, is_published)?;
+        }
+        Ok(())
     }
 
     /// Reports and leaves out the products of other owners.
@@ -381,10 +494,12 @@ impl Writer {
         mut sql: Transaction,
         mut changes: Vec<(Option<Stored>, ProductRecord)>,
         moved: &[(String, Sku)],
+        memos: HashMap<String, Vec<u8>>,
     ) -> anyhow::Result<()> {
         if moved.is_empty() && changes.iter().all(|(stored, _)| stored.is_none()) {
             let records = changes.into_iter().map(|(_, record)| record);
-            let batch = ProductBatch::of_new(records.collect())?;
+            let mut batch = ProductBatch::of_new(records.collect())?;
+            batch.memos = memos;
             return self.behind.begin(sql, batch).await;
         }
         self.behind.finish().await?;
@@ -408,7 +523,8 @@ impl Writer {
                 give_up(record, sku);
             }
         }
-        let batch = ProductBatch::of_changes(&mut sql, changes).await?;
+        let mut batch = ProductBatch::of_changes(&mut sql, changes).await?;
+        batch.memos = memos;
         let written = batch.write(&mut sql).await;
         written.context("cannot write products")?;
         sql.commit().await.map_err(query_failed)
@@ -486,6 +602,7 @@ impl Writer {
             let now = listing.handle.as_ref().and_then(|handle| moved.get(handle));
             if let Some(now) = now {
                 listing.handle = Some(now.clone());
+                listing.origin = None;
             }
         }
         Ok(())

@@ -1,11 +1,14 @@
 //! Whole products in PostgreSQL. Each change gets a sequence number and notifies the servers.
 
 mod batch;
+mod import_memos;
+mod words;
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
 pub use batch::ProductBatch;
 use catalog_api::{AdminListItem, Image, ProductState, Revision, ShopProfile};
+pub use import_memos::{ImportMemo, import_memos, save_import_memos};
 use serde_json::json;
 use sqlx::{Connection, PgConnection, Row, postgres::PgRow, types::Json};
 use storefront_service::audit;
@@ -206,6 +209,7 @@ async fn claim(
 #[derive(Debug)]
 pub struct Stored {
     pub id: Uuid,
+    pub version: i64,
     pub record: ProductRecord,
     /// An import archived the product, because no file had it. So a file that has it puts it back on
     /// sale.
@@ -246,10 +250,10 @@ pub async fn by_handles(
 ) -> Result<HashMap<String, Stored>, sqlx::Error> {
     let find = match locks {
         true => {
-            "select id, content, content_hash = '' as is_open from product where handle = any($1) order by id for update"
+            "select id, version, content, content_hash = '' as is_open from product where handle = any($1) order by id for update"
         }
         false => {
-            "select id, content, content_hash = '' as is_open from product where handle = any($1)"
+            "select id, version, content, content_hash = '' as is_open from product where handle = any($1)"
         }
     };
     let rows = sqlx::query(find).bind(handles).fetch_all(sql).await?;
@@ -262,6 +266,7 @@ pub async fn by_handles(
         let id = row.try_get("id")?;
         let stored = Stored {
             id,
+            version: row.try_get("version")?,
             comes_back,
             record,
         };
@@ -520,7 +525,7 @@ fn revision(row: &PgRow) -> Result<Revision, sqlx::Error> {
 
 pub async fn delete(sql: &mut PgConnection, id: ProductId) -> Result<(), sqlx::Error> {
     release_skus(sql, &[id.uuid()]).await?;
-    sqlx::query("delete from product where id = $1")
+    sqlx::query("with memo as (delete from import_memo where product_id = $1) delete from product where id = $1")
         .bind(id.uuid())
         .execute(sql)
         .await

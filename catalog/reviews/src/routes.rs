@@ -5,7 +5,7 @@ use std::time::Duration;
 use axum::{
     extract::{FromRef, Path, Request, State},
     response::IntoResponse,
-    routing::{get, post},
+    routing::{get, post, put},
 };
 use catalog_api::{
     OwnReview, ReviewFields, ReviewPage, ReviewReport, UploadedPicture, messages, paths,
@@ -76,6 +76,7 @@ pub fn routes() -> OpenApiRouter<Reviews> {
         .routes(routes!(helpful, not_helpful))
         .routes(routes!(report))
         .routes(routes!(add_picture))
+        .route(paths::OWN_REVIEW_TEXT, put(write_text))
         .route(paths::ERASURES, post(privacy::erase))
         .route(CUSTOMER_DATA, get(privacy::customer_data))
 }
@@ -253,6 +254,21 @@ async fn write(
         .await
         .map_err(database_error)?;
     Ok(private(StatusCode::OK, &own.ok_or(ProblemType::NotFound)?))
+}
+
+async fn write_text(
+    State(reviews): State<Reviews>,
+    headers: HeaderMap,
+    Path(name): Path<String>,
+    StrictJson(mut fields): StrictJson<ReviewFields>,
+) -> Answer {
+    let shopper = signed_in(&reviews.verifier, &headers)?;
+    let (product, _) = product(&reviews, name.clone()).await?;
+    let own = store::own(&reviews.pool, product, shopper).await;
+    let own = own.map_err(|error| database_error(&error))?;
+    let pictures = own.into_iter().flat_map(|own| own.review.pictures);
+    fields.pictures = pictures.map(|picture| picture.src).collect();
+    write(State(reviews), headers, Path(name), StrictJson(fields)).await
 }
 
 #[utoipa::path(delete, path = paths::OWN_REVIEW, params(("id_or_handle" = String, Path)),

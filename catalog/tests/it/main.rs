@@ -7,6 +7,7 @@ mod brand;
 mod demo;
 mod export;
 mod import;
+mod import_again;
 mod import_in_parts;
 mod import_limits;
 mod index;

@@ -6,12 +6,15 @@ use sqlx::{Connection, PgConnection};
 use storefront_types::SellerId;
 use uuid::Uuid;
 
-use super::{NOT_MISSING, Stored, claim_skus, publish, release_skus};
+use super::{
+    ImportMemo, NOT_MISSING, Stored, claim_skus, publish, release_skus, save_import_memos,
+    words::words,
+};
 use crate::{price_history, record::ProductRecord};
 
-const INSERT: &str = "insert into product (id, content_hash, content, owner)
-     select id, $2, content::jsonb, owner
-     from unnest($1::uuid[], $3::text[], $4::text[]) as listed (id, content, owner)";
+const INSERT: &str = "insert into product (id, content_hash, content, owner, words)
+     select id, $2, content::jsonb, owner, words::tsvector
+     from unnest($1::uuid[], $3::text[], $4::text[], $5::text[]) as listed (id, content, owner, words)";
 
 const OR_REPLACE: &str = "on conflict (handle) do update
      set content_hash = excluded.content_hash, content = product.content || excluded.content, version = product.version + 1, updated_at = now()
@@ -21,7 +24,10 @@ const OR_REPLACE: &str = "on conflict (handle) do update
 pub struct ProductBatch {
     records: Vec<ProductRecord>,
     contents: Vec<String>,
+    words: Vec<Option<String>>,
     are_new: bool,
+    /// The memos of the import, by handle.
+    pub memos: HashMap<String, Vec<u8>>,
 }
 
 impl ProductBatch {
@@ -30,8 +36,10 @@ impl ProductBatch {
         let contents = records.iter().map(serde_json::to_string);
         Ok(Self {
             contents: contents.collect::<Result<_, _>>()?,
+            words: records.iter().map(words).collect(),
             records,
             are_new: true,
+            memos: HashMap::new(),
         })
     }
 
@@ -60,15 +68,26 @@ impl ProductBatch {
     }
 
     /// Creates or replaces the products, and publishes the change. Fails if others sell their SKUs.
-    pub async fn write(&self, sql: &mut PgConnection) -> anyhow::Result<()> {
+    pub async fn write(mut self, sql: &mut PgConnection) -> anyhow::Result<()> {
         let inserted = match self.are_new {
             true => self.insert(sql).await?,
             false => None,
         };
-        let ids = match inserted {
-            Some(ids) => ids,
+        let written = match inserted {
+            Some(written) => written,
             None => self.send(sql, OR_REPLACE).await?,
         };
+        let memo = |(&(product, version), record): (&(Uuid, i64), &ProductRecord)| {
+            let bytes = self.memos.remove(&record.handle)?;
+            Some(ImportMemo {
+                product,
+                version,
+                bytes,
+            })
+        };
+        let memos: Vec<_> = written.iter().zip(&self.records).filter_map(memo).collect();
+        save_import_memos(sql, &memos).await?;
+        let ids: Vec<Uuid> = written.iter().map(|(id, _)| *id).collect();
         let products: Vec<_> = ids.iter().copied().zip(&self.records).collect();
         let taken = claim_skus(sql, &products).await?;
         // The import has looked before, so a colleague was faster.
@@ -80,7 +99,10 @@ impl ProductBatch {
 
     /// Takes a tenth less time than a statement that can also replace. Returns `None` if a colleague
     /// has just created one of the products.
-    async fn insert(&self, sql: &mut PgConnection) -> Result<Option<Vec<Uuid>>, sqlx::Error> {
+    async fn insert(
+        &self,
+        sql: &mut PgConnection,
+    ) -> Result<Option<Vec<(Uuid, i64)>>, sqlx::Error> {
         let mut attempt = sql.begin().await?;
         match self.send(&mut attempt, "").await {
             Ok(ids) => attempt.commit().await.map(|()| Some(ids)),
@@ -91,24 +113,28 @@ impl ProductBatch {
         }
     }
 
-    /// Returns the ids in the order of the products.
+    /// Returns the ids and versions in the order of the products.
     async fn send(
         &self,
         sql: &mut PgConnection,
         on_conflict: &'static str,
-    ) -> Result<Vec<Uuid>, sqlx::Error> {
+    ) -> Result<Vec<(Uuid, i64)>, sqlx::Error> {
         let fresh: Vec<Uuid> = self.records.iter().map(|_| Uuid::now_v7()).collect();
         let owners = self.records.iter().map(|record| record.owner.as_ref());
         let owners: Vec<Option<&str>> = owners.map(|owner| owner.map(SellerId::as_str)).collect();
-        let statement = format!("{INSERT} {on_conflict} returning handle, id");
-        let written: Vec<(String, Uuid)> = sqlx::query_as(sqlx::AssertSqlSafe(statement))
+        let statement = format!("{INSERT} {on_conflict} returning handle, id, version");
+        let written: Vec<(String, Uuid, i64)> = sqlx::query_as(sqlx::AssertSqlSafe(statement))
             .bind(fresh)
             .bind(NOT_MISSING)
             .bind(&self.contents)
             .bind(owners)
+            .bind(&self.words)
             .fetch_all(sql)
             .await?;
-        let mut ids: HashMap<String, Uuid> = written.into_iter().collect();
+        let written = written
+            .into_iter()
+            .map(|(handle, id, version)| (handle, (id, version)));
+        let mut ids: HashMap<String, (Uuid, i64)> = written.collect();
         let id = |handle| ids.remove(handle).ok_or(sqlx::Error::RowNotFound);
         self.handles().map(id).collect()
     }

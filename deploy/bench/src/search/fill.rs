@@ -30,6 +30,7 @@ const WRITERS: usize = 2;
 /// Removes what only staff and imports need. It would take most of the time of the copies.
 const ONLY_FOR_SHOPPERS: &str =
     "alter table product drop words cascade, drop constraint product_handle_key;
+     drop function if exists set_product_words cascade;
      drop index product_by_sku, product_by_tag, product_by_state";
 
 /// What a subcommand of the catalog has needed.
