@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use accounts_api::paths;
+use accounts_api::{AddressChange, ListChange, WishChange, paths};
 use axum::{
     Json, Router,
     routing::{get, post},
@@ -12,7 +12,7 @@ use storefront_types::Problem;
 use utoipa::{Modify, OpenApi};
 use utoipa_axum::{router::OpenApiRouter, routes};
 
-use crate::{identity, passkey, profile, session, staff, state::Accounts};
+use crate::{identity, imported_orders, lists, passkey, profile, session, staff, state::Accounts};
 
 /// The routes for shoppers. `routes!` registers no route without documenting it.
 fn public() -> OpenApiRouter<Arc<Accounts>> {
@@ -34,8 +34,8 @@ fn public() -> OpenApiRouter<Arc<Accounts>> {
         .routes(routes!(session::list))
         .routes(routes!(session::end))
         .routes(routes!(profile::show, profile::change, profile::erase))
-        .routes(routes!(profile::addresses, profile::set_addresses))
-        .routes(routes!(profile::wish_list, profile::set_wish_list))
+        .routes(routes!(lists::addresses, lists::set_addresses))
+        .routes(routes!(lists::wish_list, lists::set_wish_list))
         .routes(routes!(profile::export))
         .routes(routes!(identity::alert::push_key))
         .routes(routes!(identity::alert::add))
@@ -45,6 +45,9 @@ pub(crate) fn router(accounts: Arc<Accounts>) -> Router {
     Router::from(public())
         .route(paths::RENEW, post(session::renew))
         .route(paths::ENDED_SESSIONS, get(session::ended))
+        .route(paths::IMPORTED_ORDERS, post(imported_orders::list))
+        .route(AddressChange::PATH, post(lists::change_addresses))
+        .route(WishChange::PATH, post(lists::change_wish_list))
         .route("/openapi.json", get(|| async { Json(openapi()) }))
         .merge(staff::router(accounts.verifier.clone()))
         .with_state(accounts)

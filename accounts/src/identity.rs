@@ -116,5 +116,7 @@ pub(crate) async fn verify(
             .link_pending(profile.id, &contact, identity)
             .await?;
     }
-    accounts.begin_session(&context, &headers, profile).await
+    accounts
+        .begin_session(&context, &headers, profile, Some(contact.as_str()))
+        .await
 }

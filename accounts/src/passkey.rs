@@ -175,7 +175,9 @@ pub(crate) async fn finish_sign_in(
         .await
         .map_err(|error| database_error(&error))?
         .ok_or_else(refused)?;
-    accounts.begin_session(&context, &headers, profile).await
+    accounts
+        .begin_session(&context, &headers, profile, None)
+        .await
 }
 
 /// Begins to add a passkey to the account.

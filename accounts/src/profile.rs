@@ -1,23 +1,22 @@
-//! The shopper's profile, address book, wish list, export and erasure.
+//! The shopper's profile, export and erasure.
 
 use std::sync::Arc;
 
-use accounts_api::{
-    AddressBook, Export, MAX_ADDRESSES, MAX_WISHES, Profile, ProfileChange, WishList, messages,
-};
+use accounts_api::{Export, Profile, ProfileChange, messages};
 use axum::{extract::State, response::IntoResponse};
 use http::{HeaderMap, StatusCode};
-use orders_api::Address;
-use sqlx::{PgConnection, types::Json};
+use sqlx::PgConnection;
 use storefront_service::database::Transaction;
 use storefront_service::{ProblemResponse, StrictJson, invalid, invalid_field, private};
-use storefront_types::{Problem, ProblemType, ProductId, ShopperId};
+use storefront_types::{Problem, ProblemType, ShopperId};
 use texts::clean;
 use time::OffsetDateTime;
 use uuid::Uuid;
 
 use crate::{
-    erasure, session,
+    erasure,
+    lists::{read_addresses, read_wishes},
+    session,
     state::{Accounts, Answer, database_error},
 };
 
@@ -134,117 +133,6 @@ pub(crate) async fn change(
         StatusCode::OK,
         &accounts.profile(claims.sub).await?,
     ))
-}
-
-pub(crate) async fn read_addresses(
-    accounts: &Accounts,
-    id: ShopperId,
-) -> Result<Vec<Address>, ProblemResponse> {
-    let read =
-        sqlx::query_scalar::<_, Json<Vec<Address>>>("select addresses from account where id = $1");
-    let found = read
-        .bind(id.uuid())
-        .fetch_optional(&accounts.sql)
-        .await
-        .map_err(|error| database_error(&error))?;
-    Ok(found.map(|Json(addresses)| addresses).unwrap_or_default())
-}
-
-/// Returns the address book.
-#[utoipa::path(get, path = accounts_api::paths::ADDRESSES,
-    responses((status = 200, body = AddressBook), (status = 401, body = Problem)))]
-pub(crate) async fn addresses(State(accounts): State<Arc<Accounts>>, headers: HeaderMap) -> Answer {
-    let claims = accounts.shopper(&headers)?;
-    Ok(private(
-        StatusCode::OK,
-        &AddressBook {
-            items: read_addresses(&accounts, claims.sub).await?,
-        },
-    ))
-}
-
-/// Replaces the address book.
-#[utoipa::path(put, path = accounts_api::paths::ADDRESSES, request_body = AddressBook,
-    responses((status = 200, body = AddressBook), (status = 400, body = Problem), (status = 401, body = Problem)))]
-pub(crate) async fn set_addresses(
-    State(accounts): State<Arc<Accounts>>,
-    headers: HeaderMap,
-    StrictJson(mut book): StrictJson<AddressBook>,
-) -> Answer {
-    let claims = accounts.shopper(&headers)?;
-    if book.items.len() > MAX_ADDRESSES {
-        return Err(invalid("items", "an address book has at most 20 addresses"));
-    }
-    let known = read_addresses(&accounts, claims.sub).await?;
-    for (nth, address) in book.items.iter_mut().enumerate() {
-        // An address of an earlier release stays, so that a shopper can add another one to it.
-        if known.contains(address) {
-            continue;
-        }
-        match address.clone().validated() {
-            Ok(checked) => *address = checked,
-            Err(mistakes) => {
-                let (field, reason) = mistakes.into_iter().next().unwrap_or_default();
-                return Err(invalid_field(&format!("items[{nth}].{field}"), reason));
-            }
-        }
-    }
-    let save = sqlx::query("update account set addresses = $2 where id = $1")
-        .bind(claims.sub.uuid())
-        .bind(Json(&book.items));
-    save.execute(&accounts.sql)
-        .await
-        .map_err(|error| database_error(&error))?;
-    Ok(private(StatusCode::OK, &book))
-}
-
-async fn read_wishes(
-    accounts: &Accounts,
-    id: ShopperId,
-) -> Result<Vec<ProductId>, ProblemResponse> {
-    let read = sqlx::query_scalar::<_, Json<Vec<ProductId>>>(
-        "select wish_list from account where id = $1",
-    );
-    let found = read
-        .bind(id.uuid())
-        .fetch_optional(&accounts.sql)
-        .await
-        .map_err(|error| database_error(&error))?;
-    Ok(found.map(|Json(products)| products).unwrap_or_default())
-}
-
-/// Returns the wish list.
-#[utoipa::path(get, path = accounts_api::paths::WISH_LIST,
-    responses((status = 200, body = WishList), (status = 401, body = Problem)))]
-pub(crate) async fn wish_list(State(accounts): State<Arc<Accounts>>, headers: HeaderMap) -> Answer {
-    let claims = accounts.shopper(&headers)?;
-    Ok(private(
-        StatusCode::OK,
-        &WishList {
-            products: read_wishes(&accounts, claims.sub).await?,
-        },
-    ))
-}
-
-/// Replaces the wish list.
-#[utoipa::path(put, path = accounts_api::paths::WISH_LIST, request_body = WishList,
-    responses((status = 200, body = WishList), (status = 400, body = Problem), (status = 401, body = Problem)))]
-pub(crate) async fn set_wish_list(
-    State(accounts): State<Arc<Accounts>>,
-    headers: HeaderMap,
-    StrictJson(list): StrictJson<WishList>,
-) -> Answer {
-    let claims = accounts.shopper(&headers)?;
-    if list.products.len() > MAX_WISHES {
-        return Err(invalid("products", "a wish list has at most 100 products"));
-    }
-    let save = sqlx::query("update account set wish_list = $2 where id = $1")
-        .bind(claims.sub.uuid())
-        .bind(Json(&list.products));
-    save.execute(&accounts.sql)
-        .await
-        .map_err(|error| database_error(&error))?;
-    Ok(private(StatusCode::OK, &list))
 }
 
 impl Accounts {

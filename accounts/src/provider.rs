@@ -139,6 +139,9 @@ pub(crate) struct Attempt {
     pub(crate) provider: String,
     nonce: Nonce,
     verifier: PkceCodeVerifier,
+    /// An instance with another URL of the shop may finish the sign-in. Released versions store none.
+    #[serde(default)]
+    redirect: Option<RedirectUrl>,
 }
 
 /// A person, as the provider knows them.
@@ -289,6 +292,7 @@ impl Provider {
                 provider: self.settings.id.clone(),
                 nonce,
                 verifier,
+                redirect: Some(self.redirect.clone()),
             },
         ))
     }
@@ -296,7 +300,8 @@ impl Provider {
     /// Exchanges the code for an ID token. The crate checks signature, issuer, audience, expiry and
     /// nonce.
     pub(crate) async fn finish(&self, attempt: Attempt, code: String) -> anyhow::Result<Identity> {
-        let client = self.client().await?;
+        let redirect = attempt.redirect.unwrap_or_else(|| self.redirect.clone());
+        let client = self.client().await?.set_redirect_uri(redirect);
         let exchange = client
             .exchange_code(AuthorizationCode::new(code))?
             .set_pkce_verifier(attempt.verifier);

@@ -2,6 +2,7 @@
 
 mod begin;
 pub(crate) mod device;
+mod join;
 mod store;
 
 use std::sync::Arc;

@@ -1,5 +1,6 @@
 //! The HTTP contract of `accounts`: sign-in, sessions and profiles.
 
+mod changes;
 pub mod messages;
 mod staff;
 
@@ -12,6 +13,7 @@ use time::OffsetDateTime;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
+pub use changes::{AddressChange, ListChange, WishChange};
 pub use staff::{
     AccessEntry, AccessOutcome, ApiKey, ApiKeyRequest, ApiKeys, Colleague, ColleagueRequest,
     ColleagueSession, ColleagueSessions, Colleagues, InvitationRequest, InvitationResponse,
@@ -112,6 +114,8 @@ pub mod paths {
     pub const RENEW: &str = "/internal/v1/sessions/renew";
     /// `GET`.
     pub const ENDED_SESSIONS: &str = "/internal/v1/ended-sessions";
+    /// `POST` [`crate::ImportedOrdersRequest`].
+    pub const IMPORTED_ORDERS: &str = "/internal/v1/me/imported-orders";
 }
 
 /// From an edge: the client that the request counts for.
@@ -287,6 +291,14 @@ pub struct WishList {
     /// The newest first.
     #[schema(max_items = 100)]
     pub products: Vec<ProductId>,
+}
+
+/// Asks for a page of the shopper's orders in the merchant's former shop.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ImportedOrdersRequest {
+    pub limit: u32,
+    pub cursor: Option<String>,
 }
 
 /// A device on which the shopper is signed in.

@@ -99,7 +99,9 @@ pub(crate) async fn finish(
         .await;
     if let Some(account) = known.map_err(|error| database_error(&error))? {
         let profile = accounts.profile(ShopperId::new(account)).await?;
-        return accounts.begin_session(&context, &headers, profile).await;
+        return accounts
+            .begin_session(&context, &headers, profile, None)
+            .await;
     }
     let missing = || {
         Problem::new(ProblemType::Forbidden)
@@ -116,7 +118,9 @@ pub(crate) async fn finish(
             .link(profile.id, &identity)
             .await
             .map_err(|error| database_error(&error))?;
-        return accounts.begin_session(&context, &headers, profile).await;
+        return accounts
+            .begin_session(&context, &headers, profile, None)
+            .await;
     }
     let pending = Uuid::new_v4();
     accounts.remember(pending, &identity).await?;

@@ -8,7 +8,7 @@ use storefront_types::{CallContext, Problem, ProblemType, ShopperId};
 
 use super::contact::Contact;
 use crate::{
-    profile,
+    lists,
     state::{Accounts, database_error},
 };
 
@@ -35,7 +35,7 @@ impl Accounts {
         contact: &Contact,
         entered: Option<&str>,
     ) -> Result<(), ProblemResponse> {
-        let mut known = profile::read_addresses(self, account).await?;
+        let mut known = lists::read_addresses(self, account).await?;
         known.extend(self.ordered_to(context, account).await?);
         let Some(entered) = entered.filter(|_| !known.is_empty()) else {
             return if known.is_empty() {

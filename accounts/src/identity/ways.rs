@@ -67,7 +67,7 @@ impl Accounts {
         }
     }
 
-    async fn ways(&self, account: ShopperId) -> Result<SignInWays, ProblemResponse> {
+    pub(crate) async fn ways(&self, account: ShopperId) -> Result<SignInWays, ProblemResponse> {
         let read = async { read(&mut *self.sql.acquire().await?, account).await };
         let rows = read.await.map_err(|error| database_error(&error))?;
         Ok(SignInWays {

@@ -4,7 +4,7 @@ use accounts_api::{Profile, SignInResponse};
 use axum::response::Response;
 use http::{HeaderMap, HeaderValue, StatusCode};
 use notifications_api::{NoticeDetails, NoticeKind, NoticeRequest, Recipient};
-use orders_api::SESSION_TOKEN_HEADER;
+use orders_api::{PREPARED_JOIN_HEADER, SESSION_TOKEN_HEADER};
 use storefront_service::private;
 use storefront_token::Claims;
 use storefront_types::CallContext;
@@ -21,12 +21,13 @@ pub(super) fn set_token(response: &mut Response, token: &str) {
 }
 
 impl Accounts {
-    /// Signs a shopper in who has proved an address or a passkey.
+    /// Signs a shopper in who has proved the address `proved`, a passkey or an identity at a provider.
     pub(crate) async fn begin_session(
         &self,
         context: &CallContext,
         headers: &HeaderMap,
         profile: Profile,
+        proved: Option<&str>,
     ) -> Answer {
         let device = device::of(headers);
         let session = store::begin(&self.sql, profile.id, &device)
@@ -42,6 +43,14 @@ impl Accounts {
             OffsetDateTime::now_utc(),
         );
         let session_token = self.keys.sign(&claims);
+        let main = profile.email.as_deref().or(profile.phone_number.as_deref());
+        let prepared = match proved.or(main) {
+            Some(address) => {
+                self.prepare_join(context, headers, &session_token, address)
+                    .await
+            }
+            None => None,
+        };
         let mut response = private(
             StatusCode::OK,
             &SignInResponse {
@@ -50,6 +59,11 @@ impl Accounts {
             },
         );
         set_token(&mut response, &session_token);
+        if let Some(prepared) = prepared {
+            response
+                .headers_mut()
+                .insert(PREPARED_JOIN_HEADER, prepared);
+        }
         Ok(response)
     }
 

@@ -22,7 +22,7 @@ use utoipa::IntoParams;
 use uuid::Uuid;
 
 use crate::{
-    erasure, profile, session,
+    erasure, lists, profile, session,
     state::{Accounts, Answer, database_error},
 };
 
@@ -122,7 +122,7 @@ pub(crate) async fn show(State(accounts): State<Arc<Accounts>>, Path(id): Path<S
         .await
         .map_err(|error| database_error(&error))?
         .ok_or(ProblemType::NotFound)?;
-    let addresses = profile::read_addresses(&accounts, id).await?;
+    let addresses = lists::read_addresses(&accounts, id).await?;
     Ok(private(StatusCode::OK, &Customer { profile, addresses }))
 }
 

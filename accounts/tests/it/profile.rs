@@ -117,3 +117,34 @@ async fn an_address_of_any_script_has_one_spelling() {
     assert_eq!(problem["invalid_params"][0]["name"], "items[0].region");
     assert!(problem.to_string().contains("Did you mean California?"));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn concurrent_changes_of_a_list_lose_nothing() {
+    let running = Running::start().await;
+    let (_, token) = running.sign_in("ada@example.org", 1).await;
+    let mut changes = tokio::task::JoinSet::new();
+    for nth in 0..8 {
+        let address = json!({"name": "Ada", "line1": format!("{nth} Main St"), "city": "Berlin", "postal_code": "10115", "country": "DE"});
+        let wish = json!({"of_guest": [], "add": uuid::Uuid::new_v4()});
+        for (list, change) in [("address", json!({"add": address})), ("wish", wish)] {
+            let path = format!("/internal/v1/me/{list}-changes");
+            changes.spawn(
+                running
+                    .request(Method::POST, &path, &token)
+                    .json(&change)
+                    .send(),
+            );
+        }
+    }
+    for answer in changes.join_all().await {
+        assert_eq!(answer.unwrap().status(), 200);
+    }
+    for (path, field) in [
+        ("/v1/me/addresses", "items"),
+        ("/v1/me/wish-list", "products"),
+    ] {
+        let list = running.request(Method::GET, path, &token).send().await;
+        let list: Value = list.unwrap().json().await.unwrap();
+        assert_eq!(list[field].as_array().unwrap().len(), 8, "{list}");
+    }
+}

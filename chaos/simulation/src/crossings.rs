@@ -235,3 +235,48 @@ async fn after_a_failover_a_request_compares_its_cart_once() {
     shopper.shop.world.wait_until(19_000).await;
     assert_eq!(shopper.open_checkout(None).await.1, 1);
 }
+
+#[tokio::test(start_paused = true)]
+async fn the_home_region_moves_a_cart_to_an_account_without_a_crossing() {
+    for (of_guest, of_account) in [(0, 0), (1, 0), (0, 1), (1, 1)] {
+        for is_evicted in [false, true] {
+            let account = FarShopper::arrive(false, ROUND_TRIP_MS / 2).await;
+            let shop = &account.shop;
+            let claims = Claims {
+                sub: ShopperId::new(shop.world.new_uuid()),
+                ..account.claims.clone()
+            };
+            let guest = FarShopper {
+                shop: shop.clone(),
+                claims,
+            };
+            for (shopper, cups) in [(&guest, of_guest), (&account, of_account)] {
+                for _ in 0..cups {
+                    shopper.add(0).await;
+                }
+            }
+            shop.world.wait_until(40_000).await;
+            if is_evicted {
+                let mut redis = shop.redis[Region::Home as usize].lock().unwrap();
+                redis.evict(account.claims.sub);
+            }
+            let guest = Owner::from(&guest.claims);
+            let (_, beside_primary) = shop.instance(2);
+            let prepared = beside_primary
+                .prepare_join(&guest, &Owner::from(&account.claims))
+                .await
+                .unwrap();
+            let signed_in = account.count(0, async |checkouts, owner| {
+                checkouts
+                    .take_over(&guest, &owner, Some(&prepared))
+                    .await
+                    .unwrap();
+                checkouts.carts.load(&owner).await.unwrap().record
+            });
+            let (cart, crossings) = signed_in.await;
+            let case = format!("{of_guest} and {of_account}, evicted: {is_evicted}");
+            assert_eq!(crossings, 0, "{case}");
+            assert_eq!(cart.lines.is_empty(), of_guest + of_account == 0, "{case}");
+        }
+    }
+}

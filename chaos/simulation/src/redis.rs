@@ -34,6 +34,11 @@ impl Redis {
         self.data = data;
         self.started_at = now;
     }
+
+    pub(crate) fn evict(&mut self, shopper: ShopperId) {
+        assert!(!self.data.unsaved.contains(&shopper));
+        self.data.carts.remove(&shopper);
+    }
 }
 
 pub(crate) struct RedisClient {

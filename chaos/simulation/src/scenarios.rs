@@ -157,20 +157,69 @@ async fn a_home_region_without_postgresql_drops_what_another_region_has_sold() {
 
 #[tokio::test(start_paused = true)]
 async fn a_saved_cart_survives_the_loss_of_redis_right_after_a_sign_in() {
-    let mut shopper = Guest::facing(Vec::new());
-    shopper.add(0, "lamp").await;
-    let shop = shopper.shop.clone();
-    shop.world.wait_until(3_100).await;
-    let (_, guest) = shopper.at(0);
-    shopper.claims.sub = ShopperId::new(shop.world.new_uuid());
-    let (checkouts, account) = shopper.at(0);
-    checkouts.take_over(&guest, &account).await.unwrap();
-    shop.redis[Region::Home as usize]
-        .lock()
-        .unwrap()
-        .restart(Data::default(), shop.world.elapsed());
-    shop.world.wait_until(30_000).await;
-    let cart = shopper.add(0, "cup").await;
-    let skus: Vec<_> = cart.lines.iter().map(|line| line.sku.as_str()).collect();
-    assert_eq!(skus, ["lamp", "cup"]);
+    for is_prepared in [false, true] {
+        let mut shopper = Guest::facing(Vec::new());
+        let shop = shopper.shop.clone();
+        shop.world.wait_until(15_000).await;
+        shopper.add(0, "lamp").await;
+        shop.world.wait_until(18_100).await;
+        let (_, guest) = shopper.at(0);
+        shopper.claims.sub = ShopperId::new(shop.world.new_uuid());
+        let (checkouts, account) = shopper.at(0);
+        let prepared = match is_prepared {
+            true => Some(
+                shop.instance(2)
+                    .1
+                    .prepare_join(&guest, &account)
+                    .await
+                    .unwrap(),
+            ),
+            false => None,
+        };
+        checkouts
+            .take_over(&guest, &account, prepared.as_ref())
+            .await
+            .unwrap();
+        shop.redis[Region::Home as usize]
+            .lock()
+            .unwrap()
+            .restart(Data::default(), shop.world.elapsed());
+        shop.world.wait_until(45_000).await;
+        let cart = shopper.add(0, "cup").await;
+        let skus: Vec<_> = cart.lines.iter().map(|line| line.sku.as_str()).collect();
+        assert_eq!(skus, ["lamp", "cup"]);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_sign_in_moves_the_cart_without_what_the_guest_has_just_removed() {
+    for removed in [&["lamp"][..], &["lamp", "sofa"]] {
+        let mut shopper = Guest::facing(Vec::new());
+        let shop = shopper.shop.clone();
+        shop.world.wait_until(15_000).await;
+        shopper.add(0, "lamp").await;
+        shopper.add(0, "sofa").await;
+        shop.world.wait_until(18_100).await;
+        let (mut checkouts, guest) = shopper.at(0);
+        for sku in removed {
+            let sku = Sku::parse(sku).unwrap();
+            checkouts.update(&guest, &sku, 0).await.unwrap();
+        }
+        shopper.claims.sub = ShopperId::new(shop.world.new_uuid());
+        let (checkouts, account) = shopper.at(0);
+        let prepared = shop
+            .instance(2)
+            .1
+            .prepare_join(&guest, &account)
+            .await
+            .unwrap();
+        checkouts
+            .take_over(&guest, &account, Some(&prepared))
+            .await
+            .unwrap();
+        // Another region reads the row.
+        let cart = shopper.add(2, "cup").await;
+        let skus: Vec<_> = cart.lines.iter().map(|line| line.sku.as_str()).collect();
+        assert_eq!(skus, ["sofa", "cup"][removed.len() - 1..]);
+    }
 }

@@ -12,12 +12,12 @@ use guarantees::{
 };
 use http::StatusCode;
 use orders_api::Cart;
-use orders_checkout::{CartError, Checkouts, Clock, LEASE_MS, Owner, WantedCurrency};
+use orders_checkout::{CartError, Checkouts, Clock, LEASE_MS, Owner, PreparedJoin, WantedCurrency};
 use storefront_edge_traffic::checkout_retries::Unanswered;
 use storefront_tls::failover::Repeat;
 use storefront_token::Claims;
 use storefront_types::{OrderId, ShopperId, Sku};
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 use crate::{
     edge::{self, BREAKER_MS, Handler, Response},
@@ -347,6 +347,20 @@ impl Shopper {
         self.note_view(&format!("code {code} {enters}"), began, response);
     }
 
+    /// As `accounts` does it. A released version does not, and the result can get lost.
+    async fn prepare_join(&self, guest: &Owner) -> Option<PreparedJoin> {
+        let world = &self.shop.world;
+        if world.percent(15) {
+            return None;
+        }
+        let (_, checkouts) = self.shop.instance(world.choose(&[1, 2, 2, 2]));
+        let (guest, account) = (guest.clone(), Owner::from(&self.claims));
+        let work = tokio::spawn(async move { checkouts.prepare_join(&guest, &account).await });
+        let prepared = timeout(Duration::from_millis(1_500), work).await;
+        sleep(Duration::from_millis(world.distance_ms)).await;
+        prepared.ok()?.unwrap().ok().filter(|_| world.percent(85))
+    }
+
     /// Tries until it works. A sign-in needs PostgreSQL.
     async fn sign_in(&mut self) {
         let began = self.shop.world.elapsed();
@@ -363,9 +377,16 @@ impl Shopper {
             .unwrap()
             .accounts
             .insert(guest.shopper, self.claims.sub);
+        let prepared = self.prepare_join(&guest).await;
         let handler = self.handler(move |checkouts, account| {
-            let guest = guest.clone();
-            async move { with_status(checkouts.take_over(&guest, &account).await) }
+            let (guest, prepared) = (guest.clone(), prepared.clone());
+            async move {
+                with_status(
+                    checkouts
+                        .take_over(&guest, &account, prepared.as_ref())
+                        .await,
+                )
+            }
         });
         loop {
             let response = self.request(Repeat::IfUnsent, handler.clone()).await;

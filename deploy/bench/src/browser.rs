@@ -1,4 +1,4 @@
-//! A guest who buys in each way, and staff who open the order. Times each click up to the page that
+//! A guest who buys in each way and then signs in, and staff who open the order. Times each click up to the page that
 //! follows its redirect.
 
 use std::{
@@ -6,12 +6,13 @@ use std::{
     time::{Duration, Instant},
 };
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, bail, ensure};
 use deploy_api::{ProcessKind, Topology};
 use orders_api::paths;
 use reqwest::{Client, RequestBuilder, header, redirect::Policy};
 use serde_json::{Value, json};
 use tokio::time::sleep;
+use uuid::Uuid;
 
 use crate::lamp_shop::{COUPON, SKU, sellers_sku};
 
@@ -54,6 +55,7 @@ pub(super) struct Browser {
     http: Client,
     site: String,
     provider: String,
+    mailbox: String,
     cookies: BTreeMap<String, String>,
     clicks: Vec<Click>,
 }
@@ -86,6 +88,10 @@ impl Browser {
             http: Client::builder().redirect(Policy::none()).build()?,
             site: address(topology, ProcessKind::Edge, region)?,
             provider: provider.context("the shop has no payment provider")?,
+            mailbox: topology
+                .http_of(ProcessKind::Mailbox)
+                .pop()
+                .unwrap_or_default(),
             cookies: BTreeMap::new(),
             clicks: Vec::new(),
         })
@@ -165,6 +171,9 @@ impl Browser {
         let (own, of_sellers) = methods.split_once(' ').unwrap_or((&methods, ""));
         form.push(("shipping_method", own.to_owned()));
         form.push(("seller_methods", of_sellers.to_owned()));
+        if page.contains("save_address") {
+            form.push(("save_address", "true".to_owned()));
+        }
         with_form(self.post("/checkout"), &form)
     }
 
@@ -205,6 +214,49 @@ impl Browser {
             .map(drop)
     }
 
+    async fn code_for(&self, address: &str) -> anyhow::Result<String> {
+        let url = format!("http://{}/v1/messages?to={address}", self.mailbox);
+        for _ in 0..20 {
+            sleep(IDLE).await;
+            let found: Value = self.http.get(&url).send().await?.json().await?;
+            let text = found["items"][0]["text"].as_str().unwrap_or_default();
+            let is_code = |word: &&str| word.len() >= 6 && word.parse::<u64>().is_ok();
+            if let Some(code) = text.split_whitespace().find(is_code) {
+                return Ok(code.to_owned());
+            }
+        }
+        bail!("the mailbox has no code for {address}")
+    }
+
+    /// Signs in with a cart, and buys it.
+    async fn buy_with_account(&mut self) -> anyhow::Result<()> {
+        self.add(SKU).await?;
+        self.open(self.get("/sign-in?next=/cart")).await?;
+        let contact = (
+            "contact",
+            format!("{}@shopper.example", Uuid::now_v7().simple()),
+        );
+        self.open(with_form(
+            self.post("/sign-in"),
+            std::slice::from_ref(&contact),
+        )?)
+        .await?;
+        let code = ("code", self.code_for(&contact.1).await?);
+        let verify = with_form(self.post("/sign-in/code"), &[contact, code])?;
+        self.click(("sign in, back to the cart", Floor::Crossing), verify, SKU)
+            .await?;
+        let click = ("signed-in checkout page", Floor::Crossing);
+        self.click(click, self.get("/checkout"), "save_address")
+            .await?;
+        let buy = self.fill_in("bank_transfer").await?;
+        let click = ("buy now, and save the address", Floor::Commit);
+        self.click(click, buy, "/cancel").await?;
+        let click = ("account page", Floor::Crossing);
+        self.click(click, self.get("/account"), "/sign-out")
+            .await
+            .map(drop)
+    }
+
     pub(super) async fn buy_in_a_hurry(mut self) -> anyhow::Result<()> {
         self.buy_by_card(Duration::ZERO).await
     }
@@ -240,6 +292,7 @@ pub(super) async fn visit(
             "/cancel",
         )
         .await?;
+    browser.buy_with_account().await?;
 
     browser.site = address(topology, ProcessKind::Admin, region)?;
     browser.cookies = [("staff".to_owned(), format!("staff={staff}"))].into();

@@ -142,6 +142,8 @@ pub mod paths {
     pub const CONTRACT_TEXTS: &str = "/internal/v1/contract-texts/{language}";
     /// `POST` [`crate::JoinRequest`] with the token of an account, from an edge.
     pub const JOIN: &str = "/internal/v1/guests/join";
+    /// The same request from `accounts`. The response has [`crate::PREPARED_JOIN_HEADER`].
+    pub const PREPARE_JOIN: &str = "/internal/v1/guests/prepare-join";
     /// `POST` [`crate::VisitReport`], from an edge.
     pub const VISITS: &str = "/internal/v1/visits";
     /// `GET` [`crate::StoredAssistants`].
@@ -287,6 +289,10 @@ pub const RESPOND_ASYNC: &str = "respond-async";
 
 /// On a checkout from an edge: an earlier attempt got no clear answer, and may still buy the cart.
 pub const EARLIER_ATTEMPT_HEADER: &str = "earlier-attempt";
+
+/// What `orders` beside the primary has done for a sign-in. `accounts` and the edge pass it on to
+/// [`paths::JOIN`]. On the sign-in itself, it says that the edge does so.
+pub const PREPARED_JOIN_HEADER: &str = "prepared-join";
 
 /// On a response: the token of the shopper's new session.
 pub const SESSION_TOKEN_HEADER: &str = "session-token";

@@ -31,6 +31,7 @@ pub use acknowledger::Acknowledger;
 pub use checkouts::{Bought, Checkouts, Found, NotBought};
 pub use commands::Commands;
 pub use forwarder::{ForwardedPurchase, ForwardedResult, Forwarder, NotForwarded};
+pub use join::PreparedJoin;
 pub use known_customers::KnownCustomers;
 pub(crate) use live_forwarder::FORWARD_PATH;
 pub use live_forwarder::LiveForwarder;

@@ -22,7 +22,7 @@ pub use cart::{
 pub use checkout::{
     Acknowledger, Bought, Checkouts, Commands, Finished, ForwardedPurchase, ForwardedResult,
     Forwarder, Found, KnownCustomers, LiveForwarder, LiveOrders, LiveServices, NotBought,
-    NotForwarded, OwnUnits, Quotes, Refused, lines, purchase_lines,
+    NotForwarded, OwnUnits, PreparedJoin, Quotes, Refused, lines, purchase_lines,
 };
 pub use hold_contacts::{HoldContacts, UnsavedContacts, erase_hold_contacts};
 pub use jobs::{start_early_jobs, start_jobs};

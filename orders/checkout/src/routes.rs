@@ -36,6 +36,7 @@ pub fn routes() -> Routes<Arc<App>> {
         .routes(routes!(status::checkout_state));
     let internal = Router::new()
         .route(FORWARD_PATH, post(forwarded::purchase))
+        .route(paths::PREPARE_JOIN, post(sign_in::prepare))
         .route(paths::JOIN, post(sign_in::join))
         .route(
             paths::DRAFT,

@@ -30,7 +30,7 @@ use storefront_edge_traffic::{
         concurrency::{CLASSES, Class, ConcurrencyLimit},
         rate_limit::Limit,
     },
-    upstream::Caller,
+    upstream::{Caller, count_remote_calls},
 };
 use storefront_service::{
     DEADLINE_HEADER, ProblemResponse,
@@ -285,8 +285,13 @@ pub async fn admit(
         }
         Caller::run_as(client, next.run(request))
     };
-    let mut response = control.run(class, request, named).await;
+    let (mut response, calls) = count_remote_calls(control.run(class, request, named)).await;
     let headers = response.headers_mut();
+    if calls > 0
+        && let Ok(timing) = HeaderValue::try_from(format!("remote-calls;desc={calls}"))
+    {
+        headers.append("server-timing", timing);
+    }
     headers.insert("x-edge-region", control.region.clone());
     headers.insert(
         header::X_CONTENT_TYPE_OPTIONS,

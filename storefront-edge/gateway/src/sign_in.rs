@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use accounts_api::{CLIENT_HEADER, SignInResponse, StartRequest, VerifyRequest, paths};
 use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, Method, header};
-use orders_api::{JoinRequest, SESSION_TOKEN_HEADER};
+use orders_api::{JoinRequest, PREPARED_JOIN_HEADER, SESSION_TOKEN_HEADER};
 use serde::Serialize;
 use storefront_edge_traffic::upstream::Answer;
 use storefront_token::{Kind, bearer};
@@ -60,18 +60,22 @@ impl Storefront {
         headers: &HeaderMap,
         body: Bytes,
     ) -> Result<Answer, Problem> {
-        let answer = self
+        let claims = self.sessions.of(headers);
+        let is_guest = claims.is_some_and(|claims| claims.kind == Kind::Guest);
+        let mut sent = headers.clone();
+        sent.remove(PREPARED_JOIN_HEADER);
+        if is_guest {
+            sent.insert(PREPARED_JOIN_HEADER, HeaderValue::from_static("wanted"));
+        }
+        let mut answer = self
             .accounts
-            .ask(context, (Method::POST, path), headers, body.clone())
+            .ask(context, (Method::POST, path), &sent, body.clone())
             .await?;
+        let prepared = answer.headers.remove(PREPARED_JOIN_HEADER);
         let token = answer
             .headers
             .get(SESSION_TOKEN_HEADER)
             .and_then(|token| token.to_str().ok());
-        let is_guest = self
-            .sessions
-            .of(headers)
-            .is_some_and(|claims| claims.kind == Kind::Guest);
         let address = address_of(&body, &answer.body);
         if let (Some(token), Some(guest), Some(address), true) =
             (token, bearer(headers), address, is_guest)
@@ -83,16 +87,26 @@ impl Storefront {
                     guest_token: guest.to_owned(),
                     address,
                 },
+                prepared,
             )
             .await;
         }
         Ok(answer)
     }
 
-    async fn join(&self, context: &CallContext, token: &str, request: JoinRequest) {
+    async fn join(
+        &self,
+        context: &CallContext,
+        token: &str,
+        request: JoinRequest,
+        prepared: Option<HeaderValue>,
+    ) {
         let mut headers = json_headers(&HeaderMap::new());
         if let Ok(value) = HeaderValue::try_from(format!("Bearer {token}")) {
             headers.insert(header::AUTHORIZATION, value);
+        }
+        if let Some(prepared) = prepared {
+            headers.insert(PREPARED_JOIN_HEADER, prepared);
         }
         for _ in 0..JOIN_ATTEMPTS {
             match self

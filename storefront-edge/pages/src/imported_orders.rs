@@ -1,29 +1,23 @@
 //! A shopper's orders in the merchant's former shop.
 
-use accounts_api::{SignInWays, WayKind};
-use http::HeaderMap;
-use shopify::history::{HistoryRequest, ImportedOrder, LOOKUP_PATH};
+use accounts_api::{ImportedOrdersRequest, paths};
+use http::{HeaderMap, Method};
+use shopify::history::ImportedOrder;
 use storefront_types::{CallContext, Page, Problem};
 
-use crate::{Shop, forms};
+use crate::{Shop, account::account_pages};
 
-/// Only the e-mail addresses that open the account count. A phone number may have had another owner,
-/// and nobody has proved the address at a sign-in provider.
 pub(crate) async fn page(
     shop: &Shop,
     context: &CallContext,
     headers: &HeaderMap,
-    ways: &SignInWays,
     limit: u32,
     cursor: Option<String>,
 ) -> Result<Page<ImportedOrder>, Problem> {
-    let emails = ways.items.iter().filter(|way| way.kind == WayKind::Email);
-    let request = HistoryRequest {
-        contacts: emails.map(|way| way.name.clone()).collect(),
-        limit,
-        cursor,
-    };
-    match forms::parse(&forms::post(shop, context, LOOKUP_PATH, headers, &request).await?) {
+    let target = (Method::POST, paths::IMPORTED_ORDERS);
+    let request = ImportedOrdersRequest { limit, cursor };
+    let answer = account_pages::ask(shop, context, headers, target, &request).await?;
+    match answer.read() {
         // An instance of an earlier release lacks the route.
         Err(problem) if problem.status == 404 => Ok(Page {
             items: Vec::new(),

@@ -38,6 +38,11 @@ const WITH_PASSKEY: [&str; 4] = [
     account_paths::ADD_PASSKEY_FINISH,
 ];
 
+/// An instance that reports its domain also finishes the sign-ins that others began.
+fn needs_domain(path: &str) -> bool {
+    WITH_PASSKEY.contains(&path) || path.starts_with(account_paths::PROVIDERS)
+}
+
 /// These requests need at most one query, or the instance that knows the shop's URL in this region,
 /// to which a sign-in provider leads the browser back.
 fn stays_in_region(path: &str) -> bool {
@@ -47,7 +52,8 @@ fn stays_in_region(path: &str) -> bool {
         catalog_api::paths::PRODUCTS,
         catalog_api::paths::GOODS,
     ];
-    simple.contains(&path) || path.starts_with(account_paths::PROVIDERS)
+    simple.contains(&path)
+        || (path.starts_with(account_paths::PROVIDERS) && !path.ends_with("/finish"))
 }
 
 impl Service {
@@ -70,7 +76,7 @@ impl Service {
 
     fn addresses_for(&self, target: &str) -> Vec<&str> {
         let path = target.split_once('?').map_or(target, |(path, _)| path);
-        if stays_in_region(path) || (WITH_PASSKEY.contains(&path) && !self.has_one_domain()) {
+        if stays_in_region(path) || (needs_domain(path) && !self.has_one_domain()) {
             return self.addresses.iter().map(String::as_str).collect();
         }
         let guess = self.by_database.iter().map(String::as_str);
@@ -116,7 +122,8 @@ impl Service {
     ) -> Result<Answer, Problem> {
         let addresses = self.addresses_for(target.1);
         // All instances use the same database, so another one would send the same error.
-        let only_reads = target.0.is_safe() || target.1 == catalog_api::paths::GOODS;
+        let only_reads = target.0.is_safe()
+            || [catalog_api::paths::GOODS, account_paths::IMPORTED_ORDERS].contains(&target.1);
         let repeat = if only_reads {
             Repeat::IfUnanswered
         } else {

@@ -8,6 +8,7 @@ mod health_probe;
 mod instance;
 mod permits;
 mod primary;
+mod remote_calls;
 mod upload;
 
 use std::{
@@ -28,11 +29,13 @@ use storefront_tls::{
     failover::{BreakerSettings, Failure, Primary, Reached},
     keep_resolved, service_connector,
 };
+use storefront_types::Region;
 use tower::retry::budget::{Budget, TpsBudget};
 
 pub use answer::Answer;
 pub use caller::Caller;
 use instance::{Instance, Instances, LIMITS};
+pub use remote_calls::count_remote_calls;
 pub use storefront_tls::failover::Repeat;
 use upload::Upload;
 
@@ -140,6 +143,8 @@ pub struct Upstream {
     client: Client<Connector, Body>,
     instances: Arc<Instances>,
     primary: Arc<OnceLock<Primary>>,
+    /// That of this edge.
+    region: Arc<OnceLock<Region>>,
     retries: Arc<TpsBudget>,
     /// Send the remaining time along, so that a service does not work for clients that have given
     /// up.
@@ -163,6 +168,7 @@ impl Upstream {
             sends_deadline: protection.limits.is_some(),
             instances: Arc::new(Instances::new(protection)),
             primary: Arc::default(),
+            region: Arc::default(),
             retries: Arc::new(TpsBudget::new(
                 RETRY_WINDOW,
                 RETRIES_PER_SECOND,

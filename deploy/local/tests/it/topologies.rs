@@ -35,6 +35,7 @@ mod region_outage;
 mod regions;
 mod released_answers;
 mod released_shop;
+mod remote_calls;
 mod reviews;
 mod shelves;
 mod shopify;

@@ -29,6 +29,9 @@ use super::{
 /// The record notes confirmed prices once a minute.
 const NOTE_PRICES_EVERY_S: i64 = 60;
 
+/// Older carts that wait to join the live one. With more, the guest's cart stays with the guest.
+const MAX_PARKED: usize = 4;
+
 /// Units of an order.
 pub type Units = Vec<(Sku, u32)>;
 
@@ -107,6 +110,9 @@ pub struct CartRecord {
     pub(super) seen_at_ms: Option<i64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub away: Option<Away>,
+    /// Only in an account's row: the cart of a guest who has just signed in.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) guest_backup: Option<Box<CartRecord>>,
 }
 
 /// Missing units of a line.
@@ -201,6 +207,7 @@ impl Default for CartRecord {
             synced_at_ms: 0,
             seen_at_ms: None,
             away: None,
+            guest_backup: None,
         }
     }
 }
@@ -402,6 +409,10 @@ impl CartRecord {
         if decision.sold.is_some() {
             self.note_order(decision.first, decision.last);
         }
+    }
+
+    pub(crate) fn has_room_for_guest(&self) -> bool {
+        self.parked.len() < MAX_PARKED
     }
 
     /// Continues with the cart of a guest who signed in. The guest's cart keeps its id, because a

@@ -37,7 +37,7 @@ const CHECK_AFTER_S: i64 = 60;
 
 /// The version with which Redis remembers that PostgreSQL has no row. No other writer creates a row
 /// with this version.
-const NO_ROW: i64 = 1;
+pub(super) const NO_ROW: i64 = 1;
 
 /// The shopper who owns a cart.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -195,7 +195,7 @@ impl Carts {
         failover.max(self.redis.lost_data_at())
     }
 
-    fn is_current(&self, synced_at_ms: i64) -> bool {
+    pub(super) fn is_current(&self, synced_at_ms: i64) -> bool {
         let has_lease = self.failovers().has_lease(self.clock.now_ms());
         has_lease && synced_at_ms > self.doubts_until()
     }
@@ -225,8 +225,16 @@ impl Carts {
         }
     }
 
+    pub(super) async fn read_row(
+        &self,
+        shopper: ShopperId,
+    ) -> Result<Option<CartRecord>, DatabaseError> {
+        let row = self.rows.read(shopper).await?;
+        Ok(row.map(CartRecord::with_guest_restored))
+    }
+
     async fn load_row(&self, owner: &Owner) -> Result<Loaded, DatabaseError> {
-        let mut record = self.rows.read(owner.shopper).await?.unwrap_or_default();
+        let mut record = self.read_row(owner.shopper).await?.unwrap_or_default();
         let place = Place::Database(record.version);
         record.version = record.version.max(NO_ROW);
         if self.shopper_asked_at.is_some() || owner.home == self.region {
@@ -327,7 +335,18 @@ impl Carts {
         live: Option<&LiveCart>,
     ) -> Result<Option<CartRecord>, DatabaseError> {
         let began = self.clock.now_ms();
-        let row = self.rows.read(shopper).await?;
+        let row = self.read_row(shopper).await?;
+        Ok(self.sync_with(shopper, live, row, began).await)
+    }
+
+    /// The read of the row began at the given time.
+    pub(super) async fn sync_with(
+        &self,
+        shopper: ShopperId,
+        live: Option<&LiveCart>,
+        row: Option<CartRecord>,
+        began: i64,
+    ) -> Option<CartRecord> {
         let was_away = row.as_ref().is_some_and(|row| row.away.is_some());
         let (mut record, base) = match (live, row) {
             (None, None) => {
@@ -356,7 +375,7 @@ impl Carts {
         if base.is_some() || ends_doubt {
             let expected = live.map_or(0, |live| live.record.version);
             if self.redis.write(shopper, expected, &record, base).await != Ok(true) {
-                return Ok(None);
+                return None;
             }
         }
         if was_away {
@@ -364,7 +383,7 @@ impl Carts {
             // fails, the worker does it.
             let _ = self.save(&[shopper]).await;
         }
-        Ok(Some(record))
+        Some(record)
     }
 
     /// The next version of a changed cart. A request that was paused loses against the shopper's later ones.

@@ -137,7 +137,7 @@ impl Carts {
                 continue;
             };
             let version = record.version;
-            let (merged, base) = match row {
+            let (merged, base) = match row.map(|row| row.map(CartRecord::with_guest_restored)) {
                 Err(error) => {
                     failed.push((shopper, error));
                     continue;

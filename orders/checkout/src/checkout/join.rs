@@ -1,6 +1,10 @@
 //! Sign-in: the guest's cart becomes the account's cart.
 
-use storefront_types::Sku;
+use std::time::Duration;
+
+use orders_db::DatabaseError;
+use serde::{Deserialize, Serialize};
+use storefront_types::OrderId;
 use tokio::time::timeout;
 
 use super::{
@@ -8,14 +12,56 @@ use super::{
     own_units::LEADER_TIMEOUT,
     purchase::{Closed, Holds, close_cart, release_hold},
 };
-use crate::cart::{CartError, CartRecord, Owner};
+use crate::cart::{CartError, CartRecord, Owner, SignInRows, Units};
 
-/// Older carts that wait to join the live one. With more, the guest's cart stays with the guest.
-const MAX_PARKED: usize = 4;
+/// A few commits. The rows must still be recent when they reach the home region.
+const CLOSE_TIMEOUT: Duration = Duration::from_millis(600);
+
+/// The work of a sign-in that needs PostgreSQL or the inventory's leader.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct PreparedJoin {
+    rows: SignInRows,
+    /// The account's older cart, which nobody can buy any more, and the units that it has bought.
+    closed: Option<(OrderId, Units)>,
+}
 
 impl Checkouts {
+    /// For the instance beside the primary. Safe to repeat, and to leave at that.
+    pub async fn prepare_join(
+        &self,
+        guest: &Owner,
+        account: &Owner,
+    ) -> Result<PreparedJoin, DatabaseError> {
+        let rows = self.carts.read_sign_in_rows(guest.shopper, account.shopper);
+        let mut rows = rows.await?;
+        let older = match (&rows.guest, &rows.account) {
+            (Some(new), Some(old)) if !new.lines.is_empty() && !old.lines.is_empty() => {
+                (old.id != new.id && !old.is_undecided()).then_some(old.id)
+            }
+            _ => None,
+        };
+        let close = async {
+            let id = older?;
+            let sold = timeout(CLOSE_TIMEOUT, self.close_older(account, id, Holds::Keep));
+            Some((id, sold.await.ok()??))
+        };
+        let (closed, ()) =
+            tokio::join!(close, self.carts.back_up_guest(account.shopper, &mut rows));
+        Ok(PreparedJoin { rows, closed })
+    }
+
     /// Gives the guest's cart to an account. Safe to repeat.
-    pub async fn take_over(&self, guest: &Owner, account: &Owner) -> Result<(), CartError> {
+    pub async fn take_over(
+        &self,
+        guest: &Owner,
+        account: &Owner,
+        prepared: Option<&PreparedJoin>,
+    ) -> Result<(), CartError> {
+        let prepared = prepared.filter(|prepared| self.carts.trusts(&prepared.rows));
+        let rows = prepared.map(|prepared| &prepared.rows);
+        if let Some(rows) = rows {
+            self.carts.adopt(guest, account, rows).await;
+        }
         let mut of_guest = self.carts.clone();
         // The guest may have another home region than the account, which is no failover.
         of_guest.shopper_asked_at = None;
@@ -28,29 +74,46 @@ impl Checkouts {
                 }
             }
         }
-        if !new.lines.is_empty() {
-            let taken = self.carts.change(account, |cart| {
-                let has_room = cart.parked.len() < MAX_PARKED;
-                if has_room {
-                    cart.take_over(&new, of_guest.has_seen(guest, &new));
-                }
-                Ok(has_room)
-            });
-            let (cart, has_room) = taken.await?;
-            if !has_room {
-                return Ok(());
+        if new.lines.is_empty() {
+            let cart = self.carts.load(account).await?.record;
+            if rows.is_some_and(|rows| rows.has_backup) {
+                // The guest has emptied the cart since its last save.
+                self.carts.save_now(account, &cart).await?;
             }
-            // Otherwise, a crash of Redis in the next half second would lose lines of any age.
-            self.carts.save_now(account, &cart).await?;
-            // A crash before this leaves two copies with one id, and the inventory sells each id
-            // once.
-            let given = of_guest.change(guest, |cart| {
-                cart.give_away(&new);
-                Ok(())
-            });
-            given.await?;
+            self.join_parked(account, cart).await;
+            return Ok(());
         }
-        let cart = self.carts.load(account).await?.record;
+        let taken = self.carts.change(account, |cart| {
+            let older = cart.has_room_for_guest().then(|| cart.clone());
+            if older.is_some() {
+                cart.take_over(&new, of_guest.has_seen(guest, &new));
+            }
+            Ok(older)
+        });
+        let (mut cart, Some(older)) = taken.await? else {
+            return Ok(());
+        };
+        // Otherwise, a crash of Redis in the next half second would lose lines of any age.
+        if !rows.is_some_and(|rows| rows.backs_up(&older, &new)) {
+            self.carts.save_now(account, &cart).await?;
+        }
+        // A crash before this leaves two copies with one id, and the inventory sells each id once.
+        let given = of_guest.change(guest, |cart| {
+            cart.give_away(&new);
+            Ok(())
+        });
+        given.await?;
+        if let Some(PreparedJoin {
+            rows,
+            closed: Some((id, sold)),
+        }) = prepared
+            // No checkout of the older cart has begun since it was closed.
+            && older.id == *id
+            && !older.is_undecided()
+            && self.carts.trusts(rows)
+        {
+            cart = self.join_older(account, *id, sold).await.unwrap_or(cart);
+        }
         self.join_parked(account, cart).await;
         Ok(())
     }
@@ -74,35 +137,45 @@ impl Checkouts {
     /// later look at the cart does it.
     pub(crate) async fn join_parked(&self, owner: &Owner, mut cart: CartRecord) -> CartRecord {
         for parked in cart.parked.clone() {
-            let closed = close_cart(&self.services, parked.id, Holds::Release).await;
-            // PostgreSQL also knows sales that the inventory has forgotten.
-            let sold: Vec<(Sku, u32)> = match (closed, self.find(owner, parked.id).await) {
-                (
-                    Ok(Closed::Unsold { .. } | Closed::Sold),
-                    Found::Recorded(order) | Found::Accepted(order),
-                ) => order
-                    .lines
-                    .into_iter()
-                    .map(|line| (line.sku, line.quantity))
-                    .collect(),
-                (Ok(Closed::Unsold { .. }), Found::Nothing) => Vec::new(),
-                // A checkout may be running, or a service does not answer.
-                (closed, _) => {
-                    tracing::info!(?closed, cart = %parked.id, "an older cart joins the live one later");
-                    continue;
-                }
-            };
-            let joined = self.carts.change(owner, |cart| {
-                cart.join_parked(parked.id, &sold, self.carts.clock.moment());
-                Ok(())
-            });
-            match joined.await {
-                Ok((joined, ())) => cart = joined,
-                Err(error) => {
-                    tracing::info!(%error, cart = %parked.id, "an older cart joins the live one later")
-                }
+            if let Some(sold) = self.close_older(owner, parked.id, Holds::Release).await {
+                cart = self
+                    .join_older(owner, parked.id, &sold)
+                    .await
+                    .unwrap_or(cart);
             }
         }
         cart
+    }
+
+    /// Returns the units that the cart has bought, or `None` if it may still buy some.
+    async fn close_older(&self, owner: &Owner, id: OrderId, holds: Holds) -> Option<Units> {
+        let closed = close_cart(&self.services, id, holds).await;
+        // PostgreSQL also knows sales that the inventory has forgotten.
+        match (closed, self.find(owner, id).await) {
+            (
+                Ok(Closed::Unsold { .. } | Closed::Sold),
+                Found::Recorded(order) | Found::Accepted(order),
+            ) => {
+                let lines = order.lines.into_iter();
+                Some(lines.map(|line| (line.sku, line.quantity)).collect())
+            }
+            (Ok(Closed::Unsold { .. }), Found::Nothing) => Some(Vec::new()),
+            // A checkout may be running, or a service does not answer.
+            (closed, _) => {
+                tracing::info!(?closed, cart = %id, "an older cart joins the live one later");
+                None
+            }
+        }
+    }
+
+    async fn join_older(&self, owner: &Owner, id: OrderId, sold: &Units) -> Option<CartRecord> {
+        let joined = self.carts.change(owner, |cart| {
+            cart.join_parked(id, sold, self.carts.clock.moment());
+            Ok(())
+        });
+        let joined = joined.await.inspect_err(
+            |error| tracing::info!(%error, cart = %id, "an older cart joins the live one later"),
+        );
+        Some(joined.ok()?.0)
     }
 }

@@ -1,7 +1,7 @@
 //! The account: name, orders, devices and data.
 
 use accounts_api::{
-    Passkeys, Profile, ProfileChange, Sessions, SignInWay, SignInWays, WayKind, paths,
+    ListChange, Passkeys, Profile, ProfileChange, Sessions, SignInWay, SignInWays, WayKind, paths,
 };
 use axum::{
     extract::{Path, Request, State},
@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value;
 use shopify::history::ImportedOrder;
 use storefront_edge_gateway::{session, sign_in::json_headers};
+use storefront_edge_traffic::upstream::Answer;
 use storefront_service::Context;
 use storefront_types::{CallContext, MAX_PAGE_LIMIT, Page, Problem, ProblemType};
 
@@ -62,6 +63,18 @@ pub(crate) async fn get<T: DeserializeOwned>(
     serde_json::from_slice(&answer.body).map_err(|_| Problem::new(ProblemType::BadGateway))
 }
 
+pub(crate) async fn ask(
+    shop: &Shop,
+    context: &CallContext,
+    headers: &HeaderMap,
+    target: (Method, &str),
+    body: &impl Serialize,
+) -> Result<Answer, Problem> {
+    let body = Bytes::from(serde_json::to_vec(body).unwrap_or_default());
+    let headers = json_headers(headers);
+    shop.accounts.ask(context, target, &headers, body).await
+}
+
 pub(super) async fn send(
     shop: &Shop,
     context: &CallContext,
@@ -69,16 +82,30 @@ pub(super) async fn send(
     target: (Method, &str),
     body: &impl Serialize,
 ) -> Result<(), Problem> {
-    let body = Bytes::from(serde_json::to_vec(body).unwrap_or_default());
-    let answer = shop
-        .accounts
-        .ask(context, target, &json_headers(headers), body)
-        .await?;
+    let answer = ask(shop, context, headers, target, body).await?;
     if answer.status.is_success() {
         Ok(())
     } else {
         Err(forms::problem_of(&answer))
     }
+}
+
+/// Returns the changed list.
+pub(super) async fn change_list<C: ListChange>(
+    shop: &Shop,
+    context: &CallContext,
+    headers: &HeaderMap,
+    change: &C,
+) -> Result<C::List, Problem> {
+    let answer = ask(shop, context, headers, (Method::POST, C::PATH), change).await?;
+    if answer.status != StatusCode::NOT_FOUND {
+        return answer.read();
+    }
+    // An instance of an earlier release.
+    let mut list = get(shop, context, headers, C::LIST_PATH).await?;
+    change.apply(&mut list);
+    send(shop, context, headers, (Method::PUT, C::LIST_PATH), &list).await?;
+    Ok(list)
 }
 
 /// A guest signs in first, and then sees this page.
@@ -102,12 +129,13 @@ pub(super) async fn account(
     headers: HeaderMap,
 ) -> Response {
     let newest = format!("/v1/orders?limit={NEWEST_ORDERS}");
-    let (profile, ways, passkeys, sessions, orders) = tokio::join!(
+    let (profile, ways, passkeys, sessions, orders, imported) = tokio::join!(
         get::<Profile>(&shop, &context, &headers, paths::ME),
         get::<SignInWays>(&shop, &context, &headers, paths::SIGN_IN_WAYS),
         get::<Passkeys>(&shop, &context, &headers, paths::PASSKEYS),
         get::<Sessions>(&shop, &context, &headers, paths::SESSIONS),
         forms::get::<Page<Order>>(&shop, &context, &newest, &headers),
+        imported_orders::page(&shop, &context, &headers, NEWEST_ORDERS, None),
     );
     let profile = match profile {
         Ok(profile) => profile,
@@ -120,14 +148,8 @@ pub(super) async fn account(
     let ways_of = ways.iter().flat_map(|ways| &ways.items);
     let has_one_address = ways_of.filter(is_contact).count() == 1;
     let orders = orders.ok();
-    let imported = match (&orders, &ways) {
-        (Some(orders), Some(ways)) if orders.items.is_empty() => {
-            imported_orders::page(&shop, &context, &headers, ways, NEWEST_ORDERS, None)
-                .await
-                .ok()
-        }
-        _ => None,
-    };
+    let has_none = orders.as_ref().is_some_and(|page| page.items.is_empty());
+    let imported = imported.ok().filter(|_| has_none);
     let first = orders
         .iter()
         .flat_map(|page| &page.items)
@@ -245,12 +267,10 @@ async fn all_imported_orders(
     context: &CallContext,
     headers: &HeaderMap,
 ) -> Result<Vec<ImportedOrder>, Problem> {
-    let ways = get(shop, context, headers, paths::SIGN_IN_WAYS).await?;
     let mut orders = Vec::new();
     let mut cursor = None;
     for _ in 0..MAX_PAGES {
-        let page =
-            imported_orders::page(shop, context, headers, &ways, MAX_PAGE_LIMIT, cursor).await?;
+        let page = imported_orders::page(shop, context, headers, MAX_PAGE_LIMIT, cursor).await?;
         orders.extend(page.items);
         cursor = page.next_cursor;
         if cursor.is_none() {

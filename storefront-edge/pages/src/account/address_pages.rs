@@ -1,28 +1,23 @@
 //! The address book of the account.
 
-use std::time::Duration;
-
-use accounts_api::{AddressBook, paths};
+use accounts_api::{AddressBook, AddressChange, paths};
 use axum::{
     extract::{Path, Request, State},
     response::Response,
 };
-use http::{HeaderMap, Method, StatusCode};
+use http::{HeaderMap, StatusCode};
 use minijinja::{context, value::Serde};
 use orders_api::Address;
 use storefront_service::Context;
 use storefront_types::{CallContext, Problem};
 
-use super::account_pages::{get, refused, send};
+use super::account_pages::{change_list, get, refused};
 use crate::{
     Shop,
     forms::{self, CheckoutForm, PlainForm},
     html,
     theme::texts::Text,
 };
-
-/// Longest wait of a buyer for the address book: twice what the farthest region needs.
-const SAVE_TIMEOUT: Duration = Duration::from_secs(1);
 
 fn page(
     shop: &Shop,
@@ -53,44 +48,25 @@ pub(super) async fn show(
     }
 }
 
-/// Changes the address book. Two browsers that change it at the same time can lose one of the
-/// changes.
-async fn change(
-    shop: &Shop,
-    context: &CallContext,
-    headers: &HeaderMap,
-    change: impl FnOnce(&mut AddressBook),
-) -> Result<(), (AddressBook, Problem)> {
-    let book = get::<AddressBook>(shop, context, headers, paths::ADDRESSES).await;
-    let mut book = book.map_err(|problem| (AddressBook::default(), problem))?;
-    let before = book.clone();
-    change(&mut book);
-    send(
-        shop,
-        context,
-        headers,
-        (Method::PUT, paths::ADDRESSES),
-        &book,
-    )
-    .await
-    .map_err(|problem| (before, problem))
-}
-
-/// Saves the address of an order for the next checkout. The order stands even if that fails.
-pub(crate) async fn make_default(
+/// Saves the address of an order for the next checkout. The buyer does not wait, and the order stands
+/// even if that fails.
+pub(crate) fn make_default(
     shop: &Shop,
     context: &CallContext,
     headers: &HeaderMap,
     address: Address,
 ) {
-    let saved = change(shop, context, headers, |book| {
-        book.items.retain(|known| *known != address);
-        book.items.insert(0, address);
+    let work = shop.work.clone();
+    let (shop, context, headers) = (shop.clone(), context.clone(), headers.clone());
+    work.spawn(async move {
+        let change = AddressChange::MakeDefault(address);
+        if let Err(problem) = change_list(&shop, &context, &headers, &change).await {
+            tracing::warn!(
+                problem.title,
+                "the address of an order was not saved in the account"
+            );
+        }
     });
-    let saved = tokio::time::timeout(SAVE_TIMEOUT, saved).await;
-    if !matches!(saved, Ok(Ok(()))) {
-        tracing::warn!("the address of an order was not saved in the account");
-    }
 }
 
 pub(super) async fn add(
@@ -102,13 +78,18 @@ pub(super) async fn add(
         Ok(read) => read,
         Err(problem) => return html::problem(&shop, &problem),
     };
-    let address = form.address();
-    match change(&shop, &context, &headers, |book| book.items.push(address)).await {
-        Ok(()) => html::see_other("/account/addresses"),
-        Err((book, problem)) if problem.status == 400 || forms::why_unsaved(&problem).is_some() => {
-            page(&shop, &book, &form, Some(&problem))
+    let change = AddressChange::Add(form.address());
+    // The page of a refusal shows the book.
+    let (added, book) = tokio::join!(
+        change_list(&shop, &context, &headers, &change),
+        get::<AddressBook>(&shop, &context, &headers, paths::ADDRESSES)
+    );
+    match added {
+        Ok(_) => html::see_other("/account/addresses"),
+        Err(problem) if problem.status == 400 || forms::why_unsaved(&problem).is_some() => {
+            page(&shop, &book.unwrap_or_default(), &form, Some(&problem))
         }
-        Err((_, problem)) => refused(&shop, &problem),
+        Err(problem) => refused(&shop, &problem),
     }
 }
 
@@ -123,13 +104,8 @@ pub(super) async fn remove(
         Ok((headers, _)) => headers,
         Err(problem) => return html::problem(&shop, &problem),
     };
-    let removed = change(&shop, &context, &headers, |book| {
-        if nth < book.items.len() {
-            book.items.remove(nth);
-        }
-    });
-    match removed.await {
-        Ok(()) => html::see_other("/account/addresses"),
-        Err((_, problem)) => refused(&shop, &problem),
+    match change_list(&shop, &context, &headers, &AddressChange::Remove(nth)).await {
+        Ok(_) => html::see_other("/account/addresses"),
+        Err(problem) => refused(&shop, &problem),
     }
 }

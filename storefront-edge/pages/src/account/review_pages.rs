@@ -100,15 +100,18 @@ pub(super) async fn form(
     Path(handle): Path<String>,
     headers: HeaderMap,
 ) -> Response {
-    match ask(
-        &shop,
-        &context,
-        &headers,
-        (Method::GET, &own(&handle)),
-        Bytes::new(),
-    )
-    .await
-    {
+    let path = own(&handle);
+    let (review, profile) = tokio::join!(
+        ask(
+            &shop,
+            &context,
+            &headers,
+            (Method::GET, &path),
+            Bytes::new()
+        ),
+        account_pages::get::<Profile>(&shop, &context, &headers, account_paths::ME)
+    );
+    match review {
         Ok(body) => {
             let review: Option<OwnReview> = serde_json::from_slice(&body).ok();
             let form = review.as_ref().map(|OwnReview { review, .. }| ReviewForm {
@@ -127,8 +130,6 @@ pub(super) async fn form(
             .await
         }
         Err(problem) if problem.kind() == Some(ProblemType::NotFound) => {
-            let profile =
-                account_pages::get::<Profile>(&shop, &context, &headers, account_paths::ME).await;
             let author = profile.map(|profile| profile.name).unwrap_or_default();
             page(
                 &shop,
@@ -149,6 +150,34 @@ pub(super) async fn form(
     }
 }
 
+/// The form has no pictures, so those of the last version stay.
+async fn save(
+    shop: &Shop,
+    context: &CallContext,
+    headers: &HeaderMap,
+    handle: &str,
+    mut fields: ReviewFields,
+) -> Result<Bytes, Problem> {
+    let json = |fields: &ReviewFields| Bytes::from(serde_json::to_vec(fields).unwrap_or_default());
+    let text = paths::OWN_REVIEW_TEXT.replace("{id_or_handle}", &encode(handle));
+    match ask(shop, context, headers, (Method::PUT, &text), json(&fields)).await {
+        // A catalog of an earlier release lacks the route.
+        Err(problem) if problem.status == 404 => {}
+        saved => return saved,
+    }
+    let path = own(handle);
+    match ask(shop, context, headers, (Method::GET, &path), Bytes::new()).await {
+        Ok(body) => {
+            let before = serde_json::from_slice::<OwnReview>(&body).into_iter();
+            let pictures = before.flat_map(|own| own.review.pictures);
+            fields.pictures = pictures.map(|picture| picture.src).collect();
+        }
+        Err(problem) if problem.status == 404 => {}
+        Err(problem) => return Err(problem),
+    }
+    ask(shop, context, headers, (Method::PUT, &path), json(&fields)).await
+}
+
 pub(super) async fn write(
     State(shop): State<Shop>,
     Context(context): Context,
@@ -159,22 +188,6 @@ pub(super) async fn write(
         Ok(read) => read,
         Err(problem) => return html::problem(&shop, &problem),
     };
-    // The form has no images, so those of the last version stay.
-    let before = ask(
-        &shop,
-        &context,
-        &headers,
-        (Method::GET, &own(&handle)),
-        Bytes::new(),
-    )
-    .await
-    .ok();
-    let before = before.and_then(|body| serde_json::from_slice::<OwnReview>(&body).ok());
-    let pictures = before
-        .into_iter()
-        .flat_map(|own| own.review.pictures)
-        .map(|picture| picture.src)
-        .collect();
     let ReviewForm {
         stars,
         title,
@@ -186,19 +199,10 @@ pub(super) async fn write(
         title: title.trim().to_owned(),
         text: text.trim().to_owned(),
         author: author.trim().to_owned(),
-        pictures,
+        pictures: Vec::new(),
     };
-    let body = Bytes::from(serde_json::to_vec(&fields).unwrap_or_default());
     let here = format!("/products/{}/review", encode(&handle));
-    match ask(
-        &shop,
-        &context,
-        &headers,
-        (Method::PUT, &own(&handle)),
-        body,
-    )
-    .await
-    {
+    match save(&shop, &context, &headers, &handle, fields).await {
         Ok(_) => html::see_other(&here),
         Err(problem) if problem.status == 400 || forms::why_unsaved(&problem).is_some() => {
             page(&shop, &context, &handle, (form, Some(&problem)), None).await

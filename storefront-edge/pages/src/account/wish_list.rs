@@ -1,6 +1,6 @@
 //! Products that a shopper wants to remember. The account keeps them, or the browser of a guest.
 
-use accounts_api::{MAX_WISHES, WishList, paths};
+use accounts_api::{WishChange, WishList, paths};
 use axum::{
     extract::{Query, Request, State},
     response::Response,
@@ -56,40 +56,26 @@ async fn update(
     shop: &Shop,
     context: &CallContext,
     headers: &HeaderMap,
-    change: impl FnOnce(&mut Vec<ProductId>),
+    mut change: WishChange,
 ) -> Result<(Vec<ProductId>, Option<CookieBuilder<'static>>), Problem> {
-    let mut products = in_cookie(headers);
+    let of_guest = in_cookie(headers);
     if shop
         .sessions
         .of(headers)
         .is_none_or(|claims| claims.kind != Kind::Shopper)
     {
-        let before = products.clone();
-        change(&mut products);
-        let changed = (products != before).then(|| cookie(&products));
+        let mut products = of_guest.clone();
+        change.apply_up_to(MAX_OF_GUEST, &mut products);
+        let changed = (products != of_guest).then(|| cookie(&products));
         return Ok((products, changed));
     }
-    let moved = !products.is_empty();
-    let WishList { products: known } =
-        account_pages::get(shop, context, headers, paths::WISH_LIST).await?;
-    products.retain(|id| !known.contains(id));
-    products.extend(&known);
-    change(&mut products);
-    products.truncate(MAX_WISHES);
-    if products != known {
-        let list = WishList {
-            products: products.clone(),
-        };
-        account_pages::send(
-            shop,
-            context,
-            headers,
-            (Method::PUT, paths::WISH_LIST),
-            &list,
-        )
-        .await?;
-    }
-    Ok((products, moved.then(|| cookie(&[]))))
+    let emptied = (!of_guest.is_empty()).then(|| cookie(&[]));
+    change.of_guest = of_guest;
+    let list: WishList = match change == WishChange::default() {
+        true => account_pages::get(shop, context, headers, paths::WISH_LIST).await?,
+        false => account_pages::change_list(shop, context, headers, &change).await?,
+    };
+    Ok((list.products, emptied))
 }
 
 fn with_cookie(mut response: Response, cookie: Option<CookieBuilder<'static>>) -> Response {
@@ -112,7 +98,7 @@ pub(super) async fn show(
     Query(query): Query<WishQuery>,
     headers: HeaderMap,
 ) -> Response {
-    let (products, cookie) = match update(&shop, &context, &headers, |_| {}).await {
+    let (products, cookie) = match update(&shop, &context, &headers, WishChange::default()).await {
         Ok(updated) => updated,
         Err(problem) => return account_pages::refused(&shop, &problem),
     };
@@ -166,29 +152,20 @@ pub(super) async fn change(
         Ok(read) => read,
         Err(problem) => return html::problem(&shop, &problem),
     };
-    let claims = shop.sessions.of(&headers);
-    let most = match claims.is_some_and(|claims| claims.kind == Kind::Shopper) {
-        true => MAX_WISHES,
-        false => MAX_OF_GUEST,
+    let is_added = remove.is_empty();
+    let change = WishChange {
+        of_guest: Vec::new(),
+        add: is_added.then_some(product),
+        remove: (!is_added).then_some(product),
     };
-    let mut is_full = false;
-    let changed = update(&shop, &context, &headers, |products| {
-        is_full = remove.is_empty() && products.len() >= most && !products.contains(&product);
-        if is_full {
-            return;
+    match update(&shop, &context, &headers, change).await {
+        Ok((products, cookie)) => {
+            let list = match is_added && !products.contains(&product) {
+                true => "/wish-list?full=1",
+                false => "/wish-list",
+            };
+            with_cookie(html::see_other(list), cookie)
         }
-        products.retain(|known| *known != product);
-        if remove.is_empty() {
-            products.insert(0, product);
-        }
-    });
-    let changed = changed.await;
-    let list = match is_full {
-        true => "/wish-list?full=1",
-        false => "/wish-list",
-    };
-    match changed {
-        Ok((_, cookie)) => with_cookie(html::see_other(list), cookie),
         Err(problem) => account_pages::refused(&shop, &problem),
     }
 }

@@ -433,7 +433,7 @@ fn declined(problem: &Problem) -> Text {
 }
 
 /// Leads to the order. The cart is empty now.
-async fn bought(
+fn bought(
     shop: &Shop,
     context: &CallContext,
     headers: &HeaderMap,
@@ -442,7 +442,7 @@ async fn bought(
 ) -> Response {
     if !form.save_address.is_empty() {
         let address = order.delivery_address.clone();
-        address_pages::make_default(shop, context, headers, address).await;
+        address_pages::make_default(shop, context, headers, address);
     }
     let response = html::see_other(&format!("/orders/{}", order.id));
     let response = receipt::remember(response, order.id.uuid(), &form.contact);
@@ -472,7 +472,7 @@ async fn buy(
                 if let Some(session) = shop.sessions.of(headers) {
                     shop.confirmations.keep(session.sid, &order).await;
                 }
-                return bought(shop, context, headers, &order, &form).await;
+                return bought(shop, context, headers, &order, &form);
             }
             let problem = forms::problem_of(&answer);
             if problem.kind() == Some(ProblemType::WaitingLine) {
@@ -491,7 +491,7 @@ async fn buy(
         return payment(shop, &form, &url, !was_at_provider);
     }
     if let Some(order) = member::<Order>(&problem, "order") {
-        return bought(shop, context, headers, &order, &form).await;
+        return bought(shop, context, headers, &order, &form);
     }
     let feedback = Feedback {
         status: html::status_of(&problem),

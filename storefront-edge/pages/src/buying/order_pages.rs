@@ -5,7 +5,6 @@
 
 use std::collections::BTreeMap;
 
-use accounts_api::paths::SIGN_IN_WAYS;
 use axum::{
     extract::{Path, Query, Request, State},
     response::{IntoResponse, Response},
@@ -27,10 +26,7 @@ use time::{Duration, OffsetDateTime};
 use uuid::Uuid;
 
 use super::{cart_pages, receipt};
-use crate::{
-    Shop, account::account_pages, catalog::goods, forms, html, imported_orders, theme::texts::Text,
-    view,
-};
+use crate::{Shop, catalog::goods, forms, html, imported_orders, theme::texts::Text, view};
 
 /// The browser forgets the proof after 30 days, like the session. The link in the mail still works.
 const PROOF_MAX_AGE: Duration = Duration::days(30);
@@ -165,9 +161,8 @@ pub(super) async fn orders(
         if session.is_none_or(|session| session.kind != Kind::Shopper) {
             return Ok(None);
         }
-        let ways = account_pages::get(&shop, &context, &headers, SIGN_IN_WAYS).await?;
         let cursor = older.imported.clone();
-        imported_orders::page(&shop, &context, &headers, &ways, DEFAULT_PAGE_LIMIT, cursor)
+        imported_orders::page(&shop, &context, &headers, DEFAULT_PAGE_LIMIT, cursor)
             .await
             .map(Some)
     };

@@ -13,6 +13,7 @@ use tower::retry::budget::Budget;
 
 use super::{
     DEADLINE, INTERNAL_HEADERS, SILENCE, Target, Upstream, UpstreamError, failure, left_ms,
+    remote_calls::RemoteCall,
 };
 use crate::limits::concurrency::Class;
 
@@ -66,6 +67,7 @@ impl Upstream {
         let instance = self.instances.get(address);
         let class = Class::of_request(&method, path);
         let mut call = instance.start(class, path, target).await?;
+        let _counted = self.is_remote(&instance.health).then(RemoteCall::begin);
         let no_answer = || UpstreamError::NoAnswer {
             address: address.to_owned(),
             timeout,

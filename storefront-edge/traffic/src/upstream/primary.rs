@@ -31,6 +31,7 @@ impl Upstream {
     pub async fn probe(self, region: Region, orders: Vec<RegionAddress>, others: Vec<String>) {
         let measured = orders.iter().map(|at| self.health(&at.address));
         self.primary.get_or_init(|| Primary::measured_by(measured));
+        self.region.get_or_init(|| region.clone());
         let http = HttpClient::new(service_connector());
         let orders = orders.into_iter().map(|at| match at.region == region {
             true => (at.address, PROBE_OWN),
@@ -47,6 +48,11 @@ impl Upstream {
         };
         let probes: JoinSet<()> = orders.chain(others).map(probe).collect();
         probes.join_all().await;
+    }
+
+    pub(super) fn is_remote(&self, health: &Health) -> bool {
+        let regions = self.region.get().zip(health.report());
+        regions.is_some_and(|(own, report)| report.region != own.as_str())
     }
 
     /// Moves the instances that are nearest to the primary to the front. The given order is the first

@@ -38,6 +38,11 @@ async fn checkout(api: &Api, sku: &str) -> RequestBuilder {
 }
 
 async fn forwarded(running: &Running, outcome: &str) -> u64 {
+    let name = format!("orders_forwarded_purchases_total{{outcome=\"{outcome}\"}}");
+    counter_of_ap(running, &name).await
+}
+
+pub(super) async fn counter_of_ap(running: &Running, name: &str) -> u64 {
     let mut processes = running.topology().processes.into_iter();
     let admin = processes
         .find(|process| process.name == "orders-ap")
@@ -47,10 +52,9 @@ async fn forwarded(running: &Running, outcome: &str) -> u64 {
     let metrics = reqwest::get(format!("http://{admin}/metrics"))
         .await
         .unwrap();
-    let name = format!("orders_forwarded_purchases_total{{outcome=\"{outcome}\"}} ");
     let metrics = metrics.text().await.unwrap();
-    let count = metrics.lines().find_map(|line| line.strip_prefix(&name));
-    count.map_or(0, |count| count.parse().unwrap())
+    let count = metrics.lines().find_map(|line| line.strip_prefix(name));
+    count.map_or(0, |count| count.trim().parse().unwrap())
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -16,24 +16,31 @@ use crate::{
 };
 
 /// A browser without JavaScript.
-struct Browser {
+pub(super) struct Browser {
     http: Client,
-    base: String,
+    pub(super) base: String,
     cookies: BTreeMap<String, String>,
+    /// `Server-Timing` of the last response.
+    pub(super) timing: String,
 }
 
 impl Browser {
-    fn new(edge: &str) -> Self {
+    pub(super) fn new(edge: &str) -> Self {
         let http = Client::builder().redirect(Policy::none()).build().unwrap();
         Self {
             http,
             base: format!("http://{edge}"),
             cookies: BTreeMap::new(),
+            timing: String::new(),
         }
     }
 
     /// Returns status, target of a redirect, and page.
-    async fn ask(&mut self, path: &str, form: Option<&str>) -> (StatusCode, String, String) {
+    pub(super) async fn ask(
+        &mut self,
+        path: &str,
+        form: Option<&str>,
+    ) -> (StatusCode, String, String) {
         let url = format!("{}{path}", self.base);
         let request = match form {
             Some(form) => {
@@ -56,6 +63,11 @@ impl Browser {
             .send()
             .await
             .unwrap();
+        assert!(!answer.headers().contains_key("prepared-join"));
+        let timing = answer.headers().get("server-timing");
+        self.timing = timing
+            .map_or("", |timing| timing.to_str().unwrap())
+            .to_owned();
         for cookie in answer.headers().get_all("set-cookie") {
             let cookie = cookie.to_str().unwrap();
             let (name, value) = cookie.split(';').next().unwrap().split_once('=').unwrap();

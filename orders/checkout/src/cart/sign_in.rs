@@ -1,0 +1,123 @@
+//! What a sign-in needs from PostgreSQL's rows. The instance beside the primary does this while the
+//! sign-in is there anyway, so the home region moves the cart without a crossing.
+
+use orders_db::DatabaseError;
+use serde::{Deserialize, Serialize};
+use storefront_types::ShopperId;
+
+use super::{
+    CartRecord,
+    failovers::LEASE_MS,
+    store::{Carts, NO_ROW, Owner},
+    table::Save,
+};
+
+/// The rows of a guest and of the account to which the guest has signed in.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct SignInRows {
+    pub(crate) read_at_ms: i64,
+    pub(crate) guest: Option<CartRecord>,
+    pub(crate) account: Option<CartRecord>,
+    /// The account's row has a copy of `guest`, until the next save replaces it.
+    pub(crate) has_backup: bool,
+}
+
+impl SignInRows {
+    /// Returns whether the row restores the account's cart after it has taken this one over.
+    pub(crate) fn backs_up(&self, account: &CartRecord, guest: &CartRecord) -> bool {
+        // A save of an unsaved version could drop the copy before it has the guest's lines.
+        let is_saved = |row: &CartRecord| row.version == account.version;
+        self.has_backup
+            && self.account.as_ref().is_some_and(is_saved)
+            && (self.guest.as_ref()).is_some_and(|row| row.is_priced_like(guest))
+    }
+}
+
+impl CartRecord {
+    /// Finishes a sign-in that the home region has not saved. Every reader gets the same cart, and its
+    /// timestamps lose against all later changes.
+    pub(super) fn with_guest_restored(mut self) -> Self {
+        if let Some(guest) = self.guest_backup.take() {
+            let before = self.clone();
+            self.take_over(&guest, false);
+            self.stamp_changes(&before, 0);
+        }
+        self
+    }
+}
+
+impl Carts {
+    pub(crate) async fn read_sign_in_rows(
+        &self,
+        guest: ShopperId,
+        account: ShopperId,
+    ) -> Result<SignInRows, DatabaseError> {
+        let read_at_ms = self.clock.now_ms();
+        let (guest, account) = tokio::try_join!(self.read_row(guest), self.read_row(account))?;
+        Ok(SignInRows {
+            read_at_ms,
+            guest,
+            account,
+            has_backup: false,
+        })
+    }
+
+    /// Keeps a copy of the guest's cart in the account's row. Only the home region knows the last
+    /// changes of both, so it moves the cart itself.
+    pub(crate) async fn back_up_guest(&self, shopper: ShopperId, rows: &mut SignInRows) {
+        let Some(guest) = rows.guest.clone().filter(|cart| !cart.lines.is_empty()) else {
+            return;
+        };
+        let mut account = rows.account.clone().unwrap_or_default();
+        if !account.has_room_for_guest() || account.away.is_some() {
+            return;
+        }
+        let base = account.version;
+        account.version = base.max(NO_ROW) + 1;
+        let backup = CartRecord {
+            registered: None,
+            quote: None,
+            ..guest
+        };
+        let record = CartRecord {
+            guest_backup: Some(Box::new(backup)),
+            ..account.clone()
+        };
+        let save = Save {
+            shopper,
+            base,
+            record,
+        };
+        if let Some(Ok(true)) = self.rows.save(&[save]).await.pop() {
+            rows.account = Some(account);
+            rows.has_backup = true;
+        }
+    }
+
+    /// Returns whether rows of another instance count as if this one had just read them.
+    pub(crate) fn trusts(&self, rows: &SignInRows) -> bool {
+        let is_recent = (self.clock.now_ms() - rows.read_at_ms).abs() <= LEASE_MS;
+        is_recent && self.is_current(rows.read_at_ms)
+    }
+
+    /// Brings the rows into Redis. If that fails, the carts read their rows as usual.
+    pub(crate) async fn adopt(&self, guest: &Owner, account: &Owner, rows: &SignInRows) {
+        let read_at_ms = rows.read_at_ms.min(self.clock.now_ms());
+        let adopt = async |owner: &Owner, row: &Option<CartRecord>, is_changed: bool| {
+            if !self.is_away(owner)
+                && let Ok(live) = self.redis.read(owner.shopper).await
+                && (is_changed
+                    || live
+                        .as_ref()
+                        .is_none_or(|live| self.is_in_doubt(&live.record)))
+            {
+                self.sync_with(owner.shopper, live.as_ref(), row.clone(), read_at_ms)
+                    .await;
+            }
+        };
+        tokio::join!(
+            adopt(guest, &rows.guest, false),
+            adopt(account, &rows.account, rows.has_backup)
+        );
+    }
+}
