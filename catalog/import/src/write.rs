@@ -372,7 +372,9 @@ impl Writer {
                     version: stored.version,
                     bytes,
                 }),
-                (memo, _) => memos.extend(memo.map(|memo| (product.handle.clone(), memo))),
+                (Some(bytes), None) => drop(memos.insert(product.handle.clone(), bytes)),
+                // A second merge can change it further, such as the order of old and new variants.
+                _ => {}
             }
             report.count(before, &outcome.record, is_changed);
             report.remark(outcome.remarks);

@@ -42,6 +42,8 @@ async fn import(
 async fn an_import_has_the_same_result_with_and_without_memos() {
     let file = |rows: &[&str]| format!("{HEADER}{}", rows.concat());
     let all = file(&[MUG, CUP, DRAFTS]);
+    let longer =
+        file(&["mug,Mug,true,Size,XS,MUG-XS,4,1\nmug,,,,S,MUG-S,5,3\nmug,,,,L,MUG-L,6,0\n"]);
     let prices = "SKU,Price\nMUG-S,8\n".to_owned();
     let edit = "update product set version = version + 1, content = content || '{\"title\": \"Edited\"}' where handle = 'mug'";
     let steps = [
@@ -75,6 +77,8 @@ async fn an_import_has_the_same_result_with_and_without_memos() {
         (vec![all.clone()], "", ""),
         (vec![file(&[MUG])], "--archive-missing", ""),
         (vec![all], "", ""),
+        (vec![longer.clone()], "", ""),
+        (vec![longer], "", ""),
     ];
     let (with, without) = tokio::join!(Database::create(), Database::create());
     let folder = tempfile::tempdir().unwrap();
