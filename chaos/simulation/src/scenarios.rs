@@ -3,7 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use orders_api::{Cart, CheckoutRequest};
-use orders_checkout::{Bought, CartRows, Checkouts, Clock, Owner};
+use orders_checkout::{Bought, CartRows, Checkouts, Clock, Owner, PreparedJoin};
 use serde_json::json;
 use storefront_token::Claims;
 use storefront_types::{OrderId, ShopperId, Sku};
@@ -222,4 +222,95 @@ async fn a_sign_in_moves_the_cart_without_what_the_guest_has_just_removed() {
         let skus: Vec<_> = cart.lines.iter().map(|line| line.sku.as_str()).collect();
         assert_eq!(skus, ["sofa", "cup"][removed.len() - 1..]);
     }
+}
+
+/// Returns a shopper whose cart has been saved.
+async fn with_cart(shop: &Arc<Shop>, sku: &str) -> Guest {
+    let guest = Claims::new_guest(&name_of(Region::Home), shop.world.date());
+    let claims = Claims {
+        sub: ShopperId::new(shop.world.new_uuid()),
+        ..guest.unwrap()
+    };
+    let shopper = Guest {
+        shop: shop.clone(),
+        claims,
+    };
+    shopper.add(0, sku).await;
+    shop.world.wait_until(shop.world.elapsed() + 1_100).await;
+    shopper
+}
+
+async fn steady_shop() -> Arc<Shop> {
+    let shop = Guest::facing(Vec::new()).shop;
+    shop.world.wait_until(15_000).await;
+    shop
+}
+
+async fn prepare_join(guest: &Guest, account: &Guest) -> PreparedJoin {
+    let (_, beside_primary) = guest.shop.instance(2);
+    let (guest, account) = (guest.at(0).1, account.at(0).1);
+    beside_primary.prepare_join(&guest, &account).await.unwrap()
+}
+
+async fn join(guest: &Guest, account: &Guest, prepared: PreparedJoin) {
+    let (checkouts, account) = account.at(0);
+    let guest = guest.at(0).1;
+    checkouts
+        .take_over(&guest, &account, Some(&prepared))
+        .await
+        .unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_older_cart_stays_buyable_if_the_guest_buys_right_before_the_sign_in() {
+    let shop = steady_shop().await;
+    let (account, guest) = (
+        with_cart(&shop, "lamp").await,
+        with_cart(&shop, "cup").await,
+    );
+    let prepared = prepare_join(&guest, &account).await;
+    guest.buy(0).await;
+    join(&guest, &account, prepared).await;
+    assert_eq!(account.add(0, "lamp").await.lines.len(), 1);
+    account.buy(0).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn two_sign_ins_at_once_leave_a_buyable_cart_with_all_lines() {
+    for is_overtaken in [false, true] {
+        let shop = steady_shop().await;
+        let account = with_cart(&shop, "lamp").await;
+        let guests = [
+            with_cart(&shop, "cup").await,
+            with_cart(&shop, "sofa").await,
+        ];
+        let mut joins = Vec::new();
+        for guest in &guests {
+            joins.push((guest, prepare_join(guest, &account).await));
+        }
+        if is_overtaken {
+            joins.reverse();
+        }
+        for (guest, prepared) in joins {
+            join(guest, &account, prepared).await;
+        }
+        assert_eq!(account.add(0, "lamp").await.lines.len(), 3);
+        account.buy(0).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_sign_in_keeps_the_codes_of_both_carts() {
+    let shop = steady_shop().await;
+    let (account, guest) = (
+        with_cart(&shop, "sofa").await,
+        with_cart(&shop, "sofa").await,
+    );
+    for (shopper, code) in [(&account, merchant::GIFT_CARD), (&guest, merchant::COUPON)] {
+        let (mut checkouts, owner) = shopper.at(0);
+        checkouts.add_code(&owner, code).await.unwrap();
+    }
+    join(&guest, &account, prepare_join(&guest, &account).await).await;
+    let cart = account.add(0, "cup").await;
+    assert_eq!([cart.codes.len(), cart.gift_cards.len()], [1, 1]);
 }

@@ -61,7 +61,11 @@ impl Register {
     }
 
     fn of_parked(parked: &ParkedCart) -> Self {
-        Self::new(3, parked.id.as_bytes())
+        Self::of_parked_id(parked.id)
+    }
+
+    fn of_parked_id(id: OrderId) -> Self {
+        Self::new(3, id.as_bytes())
     }
 }
 
@@ -247,6 +251,11 @@ impl CartRecord {
         }
         merged.forget_old_tombstones();
         merged
+    }
+
+    /// Returns whether the inventory may have closed this id for this cart.
+    pub(super) fn has_parked(&self, id: OrderId) -> bool {
+        self.timestamps.contains_key(&Register::of_parked_id(id))
     }
 
     /// Takes a parked cart out, without the lines that the shopper has changed since.

@@ -11,7 +11,9 @@ use std::{
 };
 
 use catalog_api::PriceQuote;
-use orders_api::{Cart, CartChange, CartLine as ShownLine, CartRefusal, Draft, PartGoods};
+use orders_api::{
+    Cart, CartChange, CartLine as ShownLine, CartRefusal, Draft, MAX_CART_CODES, PartGoods,
+};
 use orders_pricing::{DeliveryPlace, Place, Priced};
 use orders_records::EnteredCard;
 use serde::{Deserialize, Serialize};
@@ -421,7 +423,18 @@ impl CartRecord {
         if follows(self.id, guest.id) {
             // A retry.
             *self = self.merge_contents(guest);
+        } else if self.has_parked(guest.id) {
+            // Another sign-in has restored this one from its backup, and replaced it.
+            self.parked.retain(|parked| parked.id != guest.id);
+            self.parked.push(ParkedCart {
+                id: guest.id,
+                lines: guest.lines.clone(),
+            });
         } else {
+            // A checkout may have used them.
+            if self.is_undecided() {
+                (self.codes, self.gift_cards) = (Vec::new(), Vec::new());
+            }
             if !self.lines.is_empty() {
                 self.parked.push(ParkedCart {
                     id: self.id,
@@ -431,18 +444,36 @@ impl CartRecord {
             (self.id, self.checked_at, self.priced_at) =
                 (guest.id, guest.checked_at, guest.priced_at);
             self.lines.clone_from(&guest.lines);
-            self.codes.clone_from(&guest.codes);
-            self.gift_cards.clone_from(&guest.gift_cards);
+            self.join_codes(guest);
             self.via.clone_from(&guest.via);
             self.shown_price = guest.shown_price;
         }
         self.learn_checkouts(guest);
-        if is_seen && self.lines == guest.lines {
+        if is_seen && self.is_priced_like(guest) {
             self.seen_at_ms = guest.seen_at_ms;
         } else {
             self.mark_unseen();
         }
         self.quote = None;
+    }
+
+    /// The guest's codes come first, and the account's fill the remaining room.
+    fn join_codes(&mut self, guest: &Self) {
+        let room =
+            |cart: &Self| MAX_CART_CODES.saturating_sub(cart.codes.len() + cart.gift_cards.len());
+        let codes = std::mem::replace(&mut self.codes, guest.codes.clone());
+        let cards = std::mem::replace(&mut self.gift_cards, guest.gift_cards.clone());
+        let is_new = |card: &EnteredCard| guest.gift_cards.iter().all(|known| known.id != card.id);
+        let cards = cards.into_iter().filter(is_new).take(room(self));
+        self.gift_cards.extend(cards);
+        let is_new = |code: &String| {
+            !guest
+                .codes
+                .iter()
+                .any(|known| known.eq_ignore_ascii_case(code))
+        };
+        let codes = codes.into_iter().filter(is_new).take(room(self));
+        self.codes.extend(codes);
     }
 
     /// Empties the guest's copy of a cart that an account has taken over.

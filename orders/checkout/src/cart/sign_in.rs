@@ -20,6 +20,9 @@ pub(crate) struct SignInRows {
     pub(crate) account: Option<CartRecord>,
     /// The account's row has a copy of `guest`, until the next save replaces it.
     pub(crate) has_backup: bool,
+    /// Another sign-in is under way, and the home region may order the two differently.
+    #[serde(skip)]
+    pub(crate) follows_sign_in: bool,
 }
 
 impl SignInRows {
@@ -53,11 +56,14 @@ impl Carts {
         account: ShopperId,
     ) -> Result<SignInRows, DatabaseError> {
         let read_at_ms = self.clock.now_ms();
-        let (guest, account) = tokio::try_join!(self.read_row(guest), self.read_row(account))?;
+        let (guest, account) = tokio::try_join!(self.read_row(guest), self.rows.read(account))?;
         Ok(SignInRows {
             read_at_ms,
             guest,
-            account,
+            follows_sign_in: account
+                .as_ref()
+                .is_some_and(|row| row.guest_backup.is_some()),
+            account: account.map(CartRecord::with_guest_restored),
             has_backup: false,
         })
     }

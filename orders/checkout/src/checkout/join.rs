@@ -12,7 +12,7 @@ use super::{
     own_units::LEADER_TIMEOUT,
     purchase::{Closed, Holds, close_cart, release_hold},
 };
-use crate::cart::{CartError, CartRecord, Owner, SignInRows, Units};
+use crate::cart::{CartError, CartRecord, Decision, Owner, SignInRows, Units};
 
 /// A few commits. The rows must still be recent when they reach the home region.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(600);
@@ -36,7 +36,7 @@ impl Checkouts {
         let mut rows = rows.await?;
         let older = match (&rows.guest, &rows.account) {
             (Some(new), Some(old)) if !new.lines.is_empty() && !old.lines.is_empty() => {
-                (old.id != new.id && !old.is_undecided()).then_some(old.id)
+                (old.id != new.id && !old.is_undecided() && !rows.follows_sign_in).then_some(old.id)
             }
             _ => None,
         };
@@ -75,9 +75,22 @@ impl Checkouts {
             }
         }
         if new.lines.is_empty() {
-            let cart = self.carts.load(account).await?.record;
+            // The guest may have emptied or bought the cart since its last save.
+            let closed = prepared.and_then(|prepared| prepared.closed.clone());
+            let continued = self.carts.change(account, |cart| {
+                if let Some((id, sold)) = &closed
+                    && sold.is_empty()
+                {
+                    cart.settle(&Decision {
+                        first: *id,
+                        last: *id,
+                        sold: None,
+                    });
+                }
+                Ok(())
+            });
+            let (cart, ()) = continued.await?;
             if rows.is_some_and(|rows| rows.has_backup) {
-                // The guest has emptied the cart since its last save.
                 self.carts.save_now(account, &cart).await?;
             }
             self.join_parked(account, cart).await;
@@ -149,9 +162,17 @@ impl Checkouts {
 
     /// Returns the units that the cart has bought, or `None` if it may still buy some.
     async fn close_older(&self, owner: &Owner, id: OrderId, holds: Holds) -> Option<Units> {
-        let closed = close_cart(&self.services, id, holds).await;
         // PostgreSQL also knows sales that the inventory has forgotten.
-        match (closed, self.find(owner, id).await) {
+        let (closed, mut found) =
+            tokio::join!(close_cart(&self.services, id, holds), self.find(owner, id));
+        // The lookup may have come before a sale, or before the end of a hold.
+        if matches!(
+            (&closed, &found),
+            (Ok(Closed::Sold), Found::Nothing) | (Ok(_), Found::Held)
+        ) {
+            found = self.find(owner, id).await;
+        }
+        match (closed, found) {
             (
                 Ok(Closed::Unsold { .. } | Closed::Sold),
                 Found::Recorded(order) | Found::Accepted(order),
