@@ -23,8 +23,9 @@ pub trait ListChange: Serialize + DeserializeOwned {
 pub enum AddressChange {
     Add(Address),
     MakeDefault(Address),
-    /// The position, from 0.
-    Remove(usize),
+    Remove(Address),
+    /// The position, from 0. For themes whose forms do not name the address.
+    RemoveAt(usize),
 }
 
 impl ListChange for AddressChange {
@@ -40,8 +41,9 @@ impl ListChange for AddressChange {
                 items.retain(|known| known != address);
                 items.insert(0, address.clone());
             }
-            Self::Remove(nth) if *nth < items.len() => drop(items.remove(*nth)),
-            Self::Remove(_) => {}
+            Self::Remove(address) => items.retain(|known| known != address),
+            Self::RemoveAt(nth) if *nth < items.len() => drop(items.remove(*nth)),
+            Self::RemoveAt(_) => {}
         }
     }
 }

@@ -10,6 +10,7 @@ mod permits;
 mod primary;
 mod remote_calls;
 mod upload;
+mod warm_connections;
 
 use std::{
     sync::{Arc, OnceLock},

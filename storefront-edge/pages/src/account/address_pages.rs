@@ -8,13 +8,14 @@ use axum::{
 use http::{HeaderMap, StatusCode};
 use minijinja::{context, value::Serde};
 use orders_api::Address;
+use serde::Deserialize;
 use storefront_service::Context;
 use storefront_types::{CallContext, Problem};
 
 use super::account_pages::{change_list, get, refused};
 use crate::{
     Shop,
-    forms::{self, CheckoutForm, PlainForm},
+    forms::{self, CheckoutForm},
     html,
     theme::texts::Text,
 };
@@ -31,8 +32,10 @@ fn page(
         true => Some(Text("addresses-full")),
         false => problem.and_then(forms::why_unsaved),
     };
+    let values = book.items.iter().map(serde_json::to_string);
+    let values: Vec<String> = values.map(Result::unwrap_or_default).collect();
     let content = context! {
-        book => Serde(book), form => Serde(form), wrong, why_unsaved => Serde(why_unsaved)
+        book => Serde(book), values, form => Serde(form), wrong, why_unsaved => Serde(why_unsaved)
     };
     html::with_retry(html::private(shop, status, "addresses.html", content))
 }
@@ -93,6 +96,13 @@ pub(super) async fn add(
     }
 }
 
+#[derive(Debug, Deserialize)]
+struct RemoveForm {
+    /// As JSON. After a double click, another address has the position.
+    #[serde(default)]
+    address: String,
+}
+
 /// Removes an address. The number counts from 0.
 pub(super) async fn remove(
     State(shop): State<Shop>,
@@ -100,11 +110,13 @@ pub(super) async fn remove(
     Path(nth): Path<usize>,
     request: Request,
 ) -> Response {
-    let headers = match forms::read::<PlainForm>(request).await {
-        Ok((headers, _)) => headers,
+    let (headers, RemoveForm { address }) = match forms::read(request).await {
+        Ok(read) => read,
         Err(problem) => return html::problem(&shop, &problem),
     };
-    match change_list(&shop, &context, &headers, &AddressChange::Remove(nth)).await {
+    let change =
+        serde_json::from_str(&address).map_or(AddressChange::RemoveAt(nth), AddressChange::Remove);
+    match change_list(&shop, &context, &headers, &change).await {
         Ok(_) => html::see_other("/account/addresses"),
         Err(problem) => refused(&shop, &problem),
     }

@@ -8,6 +8,7 @@ use axum::{
 use bytes::Bytes;
 use catalog_api::ProductPage;
 use cookie::CookieBuilder;
+use futures_util::future::try_join_all;
 use http::{HeaderMap, Method, StatusCode};
 use minijinja::{context, value::Serde};
 use serde::Deserialize;
@@ -24,6 +25,9 @@ const COOKIE: &str = "wishes";
 
 /// A cookie has room for 4,000 bytes.
 const MAX_OF_GUEST: usize = 50;
+
+/// The catalog takes no more ids in one query.
+const AT_ONCE: usize = 50;
 
 #[derive(Debug, Deserialize)]
 pub(super) struct WishForm {
@@ -92,6 +96,26 @@ pub(super) struct WishQuery {
     full: String,
 }
 
+async fn look_up(
+    shop: &Shop,
+    context: &CallContext,
+    products: &[ProductId],
+) -> Result<ProductPage, Problem> {
+    let language = Visit::current(&shop.pages.site).language;
+    let ids: Vec<String> = products.iter().map(ToString::to_string).collect();
+    let pairs = ids
+        .iter()
+        .map(|id| ("id", id.as_str()))
+        .chain([("limit", "100"), ("language", language.as_str())]);
+    let path = format!("{}?{}", catalog_api::paths::PRODUCTS, view::query(pairs));
+    let none = HeaderMap::new();
+    // Each list is another one, so the cache would only fill up.
+    let answer = shop
+        .personal_catalog
+        .ask(context, (Method::GET, &path), &none, Bytes::new());
+    answer.await?.read()
+}
+
 pub(super) async fn show(
     State(shop): State<Shop>,
     Context(context): Context,
@@ -102,36 +126,13 @@ pub(super) async fn show(
         Ok(updated) => updated,
         Err(problem) => return account_pages::refused(&shop, &problem),
     };
-    let mut items = Vec::new();
-    if !products.is_empty() {
-        let language = Visit::current(&shop.pages.site).language;
-        let ids: Vec<String> = products.iter().map(ToString::to_string).collect();
-        let pairs = ids
-            .iter()
-            .map(|id| ("id", id.as_str()))
-            .chain([("limit", "100"), ("language", language.as_str())]);
-        let path = format!("{}?{}", catalog_api::paths::PRODUCTS, view::query(pairs));
-        // Each list is another one, so the cache would only fill up.
-        let answer = shop
-            .personal_catalog
-            .ask(
-                &context,
-                (Method::GET, &path),
-                &HeaderMap::new(),
-                Bytes::new(),
-            )
-            .await;
-        match answer.map(|answer| serde_json::from_slice::<ProductPage>(&answer.body)) {
-            Ok(Ok(page)) => items = page.items,
-            Ok(Err(_)) => {
-                return html::problem(
-                    &shop,
-                    &Problem::new(storefront_types::ProblemType::BadGateway),
-                );
-            }
-            Err(problem) => return html::problem(&shop, &problem),
-        }
-    }
+    let parts = products
+        .chunks(AT_ONCE)
+        .map(|ids| look_up(&shop, &context, ids));
+    let items: Vec<_> = match try_join_all(parts).await {
+        Ok(parts) => parts.into_iter().flat_map(|page| page.items).collect(),
+        Err(problem) => return html::problem(&shop, &problem),
+    };
     with_cookie(
         html::private(
             &shop,

@@ -38,6 +38,8 @@ impl Upstream {
             false => (at.address, PROBE_OFTEN),
         });
         let others = others.into_iter().map(|address| (address, PROBE_RARELY));
+        let all: Vec<(String, Duration)> = orders.chain(others).collect();
+        let addresses: Vec<String> = all.iter().map(|(address, _)| address.clone()).collect();
         let probe = |(address, pause): (String, _)| {
             let instance = self.instances.get(&address);
             let http = http.clone();
@@ -46,8 +48,8 @@ impl Upstream {
                 probe_instance(&http, &address, &instance.health, pause, changed).await;
             }
         };
-        let probes: JoinSet<()> = orders.chain(others).map(probe).collect();
-        probes.join_all().await;
+        let probes: JoinSet<()> = all.into_iter().map(probe).collect();
+        tokio::join!(probes.join_all(), self.keep_warm(&addresses));
     }
 
     pub(super) fn is_remote(&self, health: &Health) -> bool {

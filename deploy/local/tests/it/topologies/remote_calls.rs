@@ -3,7 +3,7 @@
 
 use deploy_api::ProcessKind;
 use reqwest::StatusCode;
-use serde_json::Value;
+use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::{
@@ -101,8 +101,18 @@ async fn visit(running: &Running, shopper: &mut Shopper) {
         .click("/account/addresses", Some(&encoded(&address)))
         .await;
     assert!(book.contains("10117"), "{book}");
-    let book = shopper.click("/account/addresses/0/remove", Some("")).await;
-    assert!(!book.contains("10117"), "{book}");
+    let button = field(&book, "address").replace("&quot;", "%22");
+    let second = encoded(&address).replace("10117", "10119");
+    shopper.click("/account/addresses", Some(&second)).await;
+    for _double_click in 0..2 {
+        let book = shopper
+            .click(
+                "/account/addresses/0/remove",
+                Some(&format!("address={button}")),
+            )
+            .await;
+        assert!(!book.contains("10117") && book.contains("10119"), "{book}");
+    }
 
     let product = Api::new(running)
         .get(2, "/v1/products/calm-remote", "")
@@ -110,6 +120,14 @@ async fn visit(running: &Running, shopper: &mut Shopper) {
     let product: Value = product.json().await.unwrap();
     let wish = format!("product={}", product["id"].as_str().unwrap());
     let link = "/products/calm-remote";
+    let almost_full: Vec<Uuid> = (1..100).map(|_| Uuid::new_v4()).collect();
+    let api = Api::new(running);
+    let fill = api
+        .http
+        .put(api.url(2, "/v1/me/wish-list"))
+        .bearer_auth(&shopper.browser.cookies["session"]);
+    let filled = fill.json(&json!({"products": almost_full})).send().await;
+    assert_eq!(filled.unwrap().status(), StatusCode::OK);
     assert!(
         shopper
             .click("/wish-list", Some(&wish))

@@ -19,7 +19,7 @@ use crate::{
 pub(super) struct Browser {
     http: Client,
     pub(super) base: String,
-    cookies: BTreeMap<String, String>,
+    pub(super) cookies: BTreeMap<String, String>,
     /// `Server-Timing` of the last response.
     pub(super) timing: String,
 }

@@ -1,0 +1,53 @@
+//! Keeps connections to the primary's region open. A new one costs a crossing, and two with TLS.
+
+use std::time::Duration;
+
+use axum::body::Body;
+use http::Request;
+use storefront_tls::failover::PROBE_OFTEN;
+use tokio::{
+    task::JoinSet,
+    time::{sleep, timeout},
+};
+
+use super::{SILENCE, Upstream};
+
+/// The account's page makes this many calls at once.
+const CONNECTIONS: usize = 6;
+
+/// A service closes a connection after 30 s without a request.
+const EVERY: Duration = Duration::from_secs(20);
+
+impl Upstream {
+    /// Never returns.
+    pub(super) async fn keep_warm(&self, addresses: &[String]) {
+        loop {
+            sleep(PROBE_OFTEN).await;
+            let mut calls = JoinSet::new();
+            for address in self.remote_beside_primary(addresses) {
+                let request = || Request::head(format!("http://{address}/")).body(Body::empty());
+                for request in std::iter::repeat_with(request).take(CONNECTIONS).flatten() {
+                    calls.spawn(timeout(2 * SILENCE, self.client.request(request)));
+                }
+            }
+            if !calls.join_all().await.is_empty() {
+                sleep(EVERY).await;
+            }
+        }
+    }
+
+    fn remote_beside_primary<'a>(&self, addresses: &'a [String]) -> Vec<&'a String> {
+        let mut reports = addresses.iter().filter_map(|at| self.health(at).report());
+        let Some(beside) = reports.find(|report| report.is_beside_primary() == Some(true)) else {
+            return Vec::new();
+        };
+        let is_there = |address: &&String| {
+            let health = self.health(address);
+            let report = health.report();
+            report.is_some_and(|report| report.region == beside.region)
+                && self.is_remote(&health)
+                && !health.looks_bad()
+        };
+        addresses.iter().filter(is_there).collect()
+    }
+}
