@@ -5,10 +5,20 @@ use std::{
     io::{self, Write},
     net::{TcpListener, TcpStream},
     ops::Range,
-    os::unix::{fs::OpenOptionsExt, process::CommandExt},
+    os::{
+        linux::net::SocketAddrExt,
+        unix::{
+            fs::OpenOptionsExt,
+            net::{SocketAddr, UnixListener},
+            process::CommandExt,
+        },
+    },
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
-    sync::atomic::{AtomicU32, Ordering},
+    sync::{
+        LazyLock,
+        atomic::{AtomicU32, Ordering},
+    },
     thread,
     time::{Duration, Instant},
 };
@@ -45,21 +55,36 @@ pub enum ServerError {
 /// ip(7)), so none of those can take a server's port before the server binds it.
 const PORTS: Range<u16> = 12_000..32_000;
 
-/// Ports between the first choices of two processes with consecutive ids. Tests run in several
-/// processes and restart their servers. If all of them searched the whole range, one could take a
-/// port while its server restarts.
+/// Ports between the first choices of two processes. Tests run in several processes and restart
+/// their servers. If all of them searched the whole range, one could take a port while its server
+/// restarts.
 const PORTS_PER_PROCESS: u32 = 100;
 
 /// Number of ports to try before the search fails.
 const MAX_TRIES: usize = 1_000;
+
+/// Returns the offset of ports with which no other running process begins. An abstract socket is the
+/// lock, because it ends with the process, and belongs to the network namespace like the ports.
+fn own_ports() -> u32 {
+    static BLOCK: LazyLock<(u32, Option<UnixListener>)> = LazyLock::new(|| {
+        let blocks = u32::from(PORTS.end - PORTS.start) / PORTS_PER_PROCESS;
+        let first = std::process::id() % blocks;
+        let lock = |block| {
+            let name = SocketAddr::from_abstract_name(format!("storefront-ports-{block}")).ok()?;
+            Some((block, Some(UnixListener::bind_addr(&name).ok()?)))
+        };
+        let found = (first..blocks).chain(0..first).find_map(lock);
+        found.unwrap_or((first, None))
+    });
+    BLOCK.0 * PORTS_PER_PROCESS
+}
 
 /// Binds a free port of the loopback interface. Hold the listener while you search for more ports,
 /// so that each port is different.
 pub fn free_listener() -> io::Result<TcpListener> {
     static TRIED: AtomicU32 = AtomicU32::new(0);
     let next = || {
-        let first = std::process::id().wrapping_mul(PORTS_PER_PROCESS);
-        let offset = first.wrapping_add(TRIED.fetch_add(1, Ordering::Relaxed))
+        let offset = own_ports().wrapping_add(TRIED.fetch_add(1, Ordering::Relaxed))
             % u32::from(PORTS.end - PORTS.start);
         PORTS.start + u16::try_from(offset).unwrap_or_default()
     };
