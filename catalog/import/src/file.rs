@@ -20,6 +20,7 @@ use time::Date;
 use crate::{
     damage, frame,
     header::{Cells, Header},
+    key::{Key, key},
     listing::{Listing, Numbers},
     parser::{Parser, RawProduct, Spool},
     source,
@@ -43,15 +44,6 @@ const MAX_ASSIGNED: usize = 200;
 
 /// Columns that an error names.
 const MAX_NAMED: usize = 12;
-
-/// Hash of a handle, SKU or other key. An import remembers millions of them.
-pub(crate) type Key = [u8; 16];
-
-pub(crate) fn key(text: &str) -> Key {
-    let mut key = Key::default();
-    key.copy_from_slice(&blake3::hash(text.as_bytes()).as_bytes()[..16]);
-    key
-}
 
 /// A column of a file whose source is unknown.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

@@ -9,6 +9,7 @@ mod frame;
 mod generate;
 mod header;
 mod job;
+mod key;
 mod listing;
 mod memo;
 mod merge;

@@ -14,7 +14,7 @@ use texts::number::Separators;
 use crate::{
     MoreFields,
     header::Cell,
-    memo::Origin,
+    key::Key,
     row::{Goods, Row, RowKind},
     units::Units,
     values,
@@ -27,6 +27,15 @@ pub(crate) struct Numbers {
     /// Most files do not name the currency of their prices.
     pub(crate) currency: Currency,
     pub(crate) separators: Separators,
+}
+
+/// The rows from which a listing was parsed.
+#[derive(Clone, Debug)]
+pub(crate) struct Origin {
+    /// The hash of their cells, and of all that decides what these mean.
+    pub(crate) fingerprint: Key,
+    /// Their numbers, which are not part of the hash.
+    pub(crate) lines: Vec<u64>,
 }
 
 /// A cell that was refused.

@@ -8,20 +8,12 @@ use serde::{Deserialize, Serialize};
 use storefront_types::Sku;
 
 use crate::{
-    file::Key,
+    key::Key,
+    listing::Origin,
     merge::{Loss, Lost},
     report::Tally,
     units::Units,
 };
-
-/// The rows from which a listing was parsed.
-#[derive(Clone, Debug)]
-pub(crate) struct Origin {
-    /// The hash of their cells, and of all that decides what these mean.
-    pub(crate) fingerprint: Key,
-    /// Their numbers, which are not part of the hash.
-    pub(crate) lines: Vec<u64>,
-}
 
 #[derive(Debug, Serialize, Deserialize)]
 struct Counted {

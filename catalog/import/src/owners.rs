@@ -5,7 +5,7 @@ use std::collections::{HashMap, HashSet};
 use catalog_products::record::ProductRecord;
 use storefront_types::Sku;
 
-use crate::file::{Key, key};
+use crate::key::{Key, key};
 
 /// Who prevents a product from selling a SKU.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -8,10 +8,9 @@ use tables::StringRecord;
 use tempfile::SpooledTempFile;
 
 use crate::{
-    file::Key,
     header::{Cells, Header},
-    listing::{Listing, Numbers},
-    memo::Origin,
+    key::Key,
+    listing::{Listing, Numbers, Origin},
     row::{Damage, Row},
     source::Source,
 };

@@ -12,7 +12,7 @@ use serde_json::json;
 use storefront_types::Sku;
 
 use crate::{
-    file::{Key, key},
+    key::{Key, key},
     units::Units,
 };
 

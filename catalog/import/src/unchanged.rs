@@ -8,8 +8,8 @@ use tokio::runtime::Handle;
 
 use crate::{
     file::Products,
-    listing::Listing,
-    memo::{Memo, Origin},
+    listing::{Listing, Origin},
+    memo::Memo,
     parser::{Parser, RawProduct},
 };
 

@@ -24,7 +24,7 @@ use texts::code;
 use uuid::Uuid;
 
 use crate::{
-    file::{Key, key},
+    key::{Key, key},
     listing::{Listing, Refused, Remark},
     memo::Memo,
     merge::{Lost, Shop, merge},

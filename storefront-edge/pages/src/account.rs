@@ -3,6 +3,7 @@
 pub(crate) mod account_pages;
 pub(crate) mod address_pages;
 mod alert_page;
+pub(crate) mod imported_orders;
 mod newsletter_page;
 mod provider_pages;
 mod review_pages;

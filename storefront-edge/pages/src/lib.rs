@@ -12,7 +12,6 @@ mod categories;
 mod cost;
 mod forms;
 mod html;
-mod imported_orders;
 mod security;
 mod shopify_links;
 mod site;

@@ -19,11 +19,12 @@ use storefront_edge_traffic::upstream::Answer;
 use storefront_service::Context;
 use storefront_types::{CallContext, MAX_PAGE_LIMIT, Page, Problem, ProblemType};
 
+use super::imported_orders;
 use crate::{
     Shop, autosave,
     catalog::goods,
     forms::{self, PlainForm},
-    html, imported_orders,
+    html,
     site::Visit,
     view,
 };
@@ -63,7 +64,7 @@ pub(crate) async fn get<T: DeserializeOwned>(
     serde_json::from_slice(&answer.body).map_err(|_| Problem::new(ProblemType::BadGateway))
 }
 
-pub(crate) async fn ask(
+async fn ask(
     shop: &Shop,
     context: &CallContext,
     headers: &HeaderMap,

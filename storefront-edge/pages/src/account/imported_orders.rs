@@ -3,9 +3,10 @@
 use accounts_api::{ImportedOrdersRequest, paths};
 use http::{HeaderMap, Method};
 use shopify::history::ImportedOrder;
+use storefront_edge_gateway::sign_in::json_headers;
 use storefront_types::{CallContext, Page, Problem};
 
-use crate::{Shop, account::account_pages};
+use crate::Shop;
 
 pub(crate) async fn page(
     shop: &Shop,
@@ -15,8 +16,12 @@ pub(crate) async fn page(
     cursor: Option<String>,
 ) -> Result<Page<ImportedOrder>, Problem> {
     let target = (Method::POST, paths::IMPORTED_ORDERS);
-    let request = ImportedOrdersRequest { limit, cursor };
-    let answer = account_pages::ask(shop, context, headers, target, &request).await?;
+    let body = serde_json::to_vec(&ImportedOrdersRequest { limit, cursor }).unwrap_or_default();
+    let headers = json_headers(headers);
+    let answer = shop
+        .accounts
+        .ask(context, target, &headers, body.into())
+        .await?;
     match answer.read() {
         // An instance of an earlier release lacks the route.
         Err(problem) if problem.status == 404 => Ok(Page {

@@ -26,7 +26,9 @@ use time::{Duration, OffsetDateTime};
 use uuid::Uuid;
 
 use super::{cart_pages, receipt};
-use crate::{Shop, catalog::goods, forms, html, imported_orders, theme::texts::Text, view};
+use crate::{
+    Shop, account::imported_orders, catalog::goods, forms, html, theme::texts::Text, view,
+};
 
 /// The browser forgets the proof after 30 days, like the session. The link in the mail still works.
 const PROOF_MAX_AGE: Duration = Duration::days(30);
