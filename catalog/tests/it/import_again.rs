@@ -106,11 +106,8 @@ async fn an_unchanged_product_is_not_read() {
     let damage = "update product set content = content - 'variants'";
     sql.execute(damage).await.unwrap();
     let (report, stock, _) = import(&database, folder.path(), &files, "").await;
-    assert_eq!(
-        [&report["unchanged"], &report["sold_out"]],
-        [2, 1],
-        "{report}"
-    );
+    assert_eq!(report["unchanged"], 2, "{report}");
+    assert_eq!(report["sold_out"], 1, "{report}");
     assert_eq!(stock, "{\"quantity\":3,\"sku\":\"MUG-S\"}\n");
 }
 
@@ -136,6 +133,12 @@ async fn new_products_have_the_words_that_postgresql_finds() {
     let (report, ..) = import(&database, folder.path(), &[file], "").await;
     assert_eq!(report["new"], 100, "{report}");
     let mut sql = PgConnection::connect(&database.url).await.unwrap();
+    // Without the trigger, only the import's own words satisfy `not null`.
+    let drop_trigger = "drop trigger words_of_new_product on product";
+    sql.execute(drop_trigger).await.unwrap();
+    let plain = [format!("{HEADER}{MUG}")];
+    let (report, ..) = import(&database, folder.path(), &plain, "").await;
+    assert_eq!(report["new"], 1, "{report}");
     let words = "select words::text from product order by number";
     let sent: Vec<String> = sqlx::query_scalar(words).fetch_all(&mut sql).await.unwrap();
     sql.execute("update product set content = content")

@@ -248,7 +248,8 @@ async fn steady_shop() -> Arc<Shop> {
 
 async fn prepare_join(guest: &Guest, account: &Guest) -> PreparedJoin {
     let (_, beside_primary) = guest.shop.instance(2);
-    let (guest, account) = (guest.at(0).1, account.at(0).1);
+    let guest = guest.at(0).1;
+    let account = account.at(0).1;
     beside_primary.prepare_join(&guest, &account).await.unwrap()
 }
 
@@ -264,10 +265,8 @@ async fn join(guest: &Guest, account: &Guest, prepared: PreparedJoin) {
 #[tokio::test(start_paused = true)]
 async fn the_older_cart_stays_buyable_if_the_guest_buys_right_before_the_sign_in() {
     let shop = steady_shop().await;
-    let (account, guest) = (
-        with_cart(&shop, "lamp").await,
-        with_cart(&shop, "cup").await,
-    );
+    let account = with_cart(&shop, "lamp").await;
+    let guest = with_cart(&shop, "cup").await;
     let prepared = prepare_join(&guest, &account).await;
     guest.buy(0).await;
     join(&guest, &account, prepared).await;
@@ -302,15 +301,14 @@ async fn two_sign_ins_at_once_leave_a_buyable_cart_with_all_lines() {
 #[tokio::test(start_paused = true)]
 async fn a_sign_in_keeps_the_codes_of_both_carts() {
     let shop = steady_shop().await;
-    let (account, guest) = (
-        with_cart(&shop, "sofa").await,
-        with_cart(&shop, "sofa").await,
-    );
+    let account = with_cart(&shop, "sofa").await;
+    let guest = with_cart(&shop, "sofa").await;
     for (shopper, code) in [(&account, merchant::GIFT_CARD), (&guest, merchant::COUPON)] {
         let (mut checkouts, owner) = shopper.at(0);
         checkouts.add_code(&owner, code).await.unwrap();
     }
     join(&guest, &account, prepare_join(&guest, &account).await).await;
     let cart = account.add(0, "cup").await;
-    assert_eq!([cart.codes.len(), cart.gift_cards.len()], [1, 1]);
+    assert_eq!(cart.codes.len(), 1);
+    assert_eq!(cart.gift_cards.len(), 1);
 }

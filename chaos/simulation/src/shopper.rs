@@ -354,7 +354,8 @@ impl Shopper {
             return None;
         }
         let (_, checkouts) = self.shop.instance(world.choose(&[1, 2, 2, 2]));
-        let (guest, account) = (guest.clone(), Owner::from(&self.claims));
+        let guest = guest.clone();
+        let account = Owner::from(&self.claims);
         let work = tokio::spawn(async move { checkouts.prepare_join(&guest, &account).await });
         let prepared = timeout(Duration::from_millis(1_500), work).await;
         sleep(Duration::from_millis(world.distance_ms)).await;
@@ -379,7 +380,8 @@ impl Shopper {
             .insert(guest.shopper, self.claims.sub);
         let prepared = self.prepare_join(&guest).await;
         let handler = self.handler(move |checkouts, account| {
-            let (guest, prepared) = (guest.clone(), prepared.clone());
+            let guest = guest.clone();
+            let prepared = prepared.clone();
             async move {
                 with_status(
                     checkouts

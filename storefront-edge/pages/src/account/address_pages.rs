@@ -60,7 +60,9 @@ pub(crate) fn make_default(
     address: Address,
 ) {
     let work = shop.work.clone();
-    let (shop, context, headers) = (shop.clone(), context.clone(), headers.clone());
+    let shop = shop.clone();
+    let context = context.clone();
+    let headers = headers.clone();
     work.spawn(async move {
         let change = AddressChange::MakeDefault(address);
         if let Err(problem) = change_list(&shop, &context, &headers, &change).await {
