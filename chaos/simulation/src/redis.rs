@@ -35,6 +35,7 @@ impl Redis {
         self.started_at = now;
     }
 
+    #[cfg(test)]
     pub(crate) fn evict(&mut self, shopper: ShopperId) {
         assert!(!self.data.unsaved.contains(&shopper));
         self.data.carts.remove(&shopper);
