@@ -7,7 +7,7 @@ use axum::{
     Json, Router,
     routing::{get, post},
 };
-use storefront_service::CompleteDocument;
+use storefront_service::{CompleteDocument, batch::with_batches};
 use storefront_types::Problem;
 use utoipa::{Modify, OpenApi};
 use utoipa_axum::{router::OpenApiRouter, routes};
@@ -42,7 +42,15 @@ fn public() -> OpenApiRouter<Arc<Accounts>> {
 }
 
 pub(crate) fn router(accounts: Arc<Accounts>) -> Router {
-    Router::from(public())
+    // The page after a sign-in may show orders or a review.
+    let others = vec![
+        (orders_api::paths::ORDERS, accounts.others.orders.clone()),
+        (
+            catalog_api::paths::PRODUCTS,
+            accounts.others.catalogs.clone(),
+        ),
+    ];
+    let routes = Router::from(public())
         .route(paths::RENEW, post(session::renew))
         .route(paths::ENDED_SESSIONS, get(session::ended))
         .route(paths::IMPORTED_ORDERS, post(imported_orders::list))
@@ -50,7 +58,8 @@ pub(crate) fn router(accounts: Arc<Accounts>) -> Router {
         .route(WishChange::PATH, post(lists::change_wish_list))
         .route("/openapi.json", get(|| async { Json(openapi()) }))
         .merge(staff::router(accounts.verifier.clone()))
-        .with_state(accounts)
+        .with_state(accounts);
+    with_batches(routes, others)
 }
 
 /// The OpenAPI 3.1 document of `accounts`.

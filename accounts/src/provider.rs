@@ -271,15 +271,26 @@ impl Provider {
             ClientId::new(id),
             Some(ClientSecret::new(secret)),
         );
-        Ok(client
-            .set_auth_type(auth_type)
-            .set_redirect_uri(self.redirect.clone()))
+        Ok(client.set_auth_type(auth_type))
     }
 
-    /// Returns the address at the provider, and what [`Self::finish`] needs.
-    pub(crate) async fn begin(&self, state: &str) -> anyhow::Result<(String, Attempt)> {
+    /// Returns the address at the provider, and what [`Self::finish`] needs. The shopper returns to
+    /// `port` of the shop's domain.
+    pub(crate) async fn begin(
+        &self,
+        state: &str,
+        port: Option<u16>,
+    ) -> anyhow::Result<(String, Attempt)> {
+        let mut url = self.redirect.url().clone();
+        let is_moved =
+            port.is_some() && port != url.port_or_known_default() && url.set_port(port).is_ok();
+        // Providers compare the text, which parsing may normalize.
+        let redirect = match is_moved {
+            true => RedirectUrl::from_url(url),
+            false => self.redirect.clone(),
+        };
         let (challenge, verifier) = PkceCodeChallenge::new_random_sha256();
-        let client = self.client().await?;
+        let client = self.client().await?.set_redirect_uri(redirect.clone());
         let state = CsrfToken::new(state.to_owned());
         let flow = AuthenticationFlow::<CoreResponseType>::AuthorizationCode;
         let request = client
@@ -292,7 +303,7 @@ impl Provider {
                 provider: self.settings.id.clone(),
                 nonce,
                 verifier,
-                redirect: Some(self.redirect.clone()),
+                redirect: Some(redirect),
             },
         ))
     }

@@ -64,7 +64,11 @@ pub async fn serve(
     };
     let origin = accounts.webauthn.get_allowed_origins().first();
     let domain = origin.and_then(|origin| origin.domain()).map(str::to_owned);
-    readiness.with_report(|report| report.passkey_domain = domain);
+    let port = origin.and_then(|origin| origin.port_or_known_default());
+    readiness.with_report(|report| {
+        report.passkey_domain = domain;
+        report.shop_port = port;
+    });
     let ready = readiness.clone();
     let sql = pool.clone();
     let mut jobs = Jobs::new(&readiness);

@@ -158,7 +158,7 @@ pub async fn serve(
     let served = storefront_service::serve(
         PortAccess::of_services(),
         listeners,
-        router,
+        storefront_service::batch::with_batches(router, Vec::new()),
         readiness,
         shutdown.clone(),
     )

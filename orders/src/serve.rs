@@ -20,7 +20,7 @@ pub async fn serve(
     let served = storefront_service::serve(
         PortAccess::of_services(),
         listeners,
-        routes,
+        storefront_service::batch::with_batches(routes, Vec::new()),
         readiness,
         shutdown,
     )

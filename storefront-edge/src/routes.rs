@@ -11,7 +11,9 @@ use http_cache::{Lookup, ResponseBody, compress};
 use storefront_edge_agents::{self as agents, Transport};
 use storefront_edge_api as api;
 use storefront_edge_gateway::{
-    AdmissionControl, admit, region_health,
+    AdmissionControl, admit,
+    prefetch_store::{PrefetchStore, with_prefetched},
+    region_health,
     session::with_session,
     visits::{PageKind, is_arrival},
 };
@@ -38,12 +40,12 @@ pub(crate) struct Front {
 }
 
 impl Front {
-    pub(crate) fn new(shop: Shop, admission: AdmissionControl) -> Self {
+    pub(crate) fn new(shop: Shop, admission: AdmissionControl, prefetched: PrefetchStore) -> Self {
         let region = HeaderValue::from_str(shop.region.as_str())
             .unwrap_or(HeaderValue::from_static("unknown"));
         Self {
             region,
-            routes: router(shop.clone(), admission),
+            routes: router(shop.clone(), admission, prefetched),
             shop,
             dashboard: None,
         }
@@ -221,9 +223,13 @@ fn about_server(method: &Method, uri: &Uri) -> Option<Response<ResponseBody>> {
     Some(response)
 }
 
-fn router(shop: Shop, admission: AdmissionControl) -> Router {
+fn router(shop: Shop, admission: AdmissionControl, prefetched: PrefetchStore) -> Router {
     let personal = pages::personal()
-        .merge(api::personal())
+        .merge(api::personal().layer(middleware::from_fn(pages::prefetch_after_passkey)))
+        .layer(middleware::from_fn_with_state(
+            Arc::new(prefetched),
+            with_prefetched,
+        ))
         .layer(middleware::from_fn_with_state(
             shop.sessions.clone(),
             with_session,

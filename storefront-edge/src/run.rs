@@ -10,8 +10,8 @@ use storefront_edge_gateway::{
     accounts::Accounts,
     assistants::{Assistants, Profiles},
     checkout,
-    confirmations::Confirmations,
     origin::{CATALOG_TIMEOUT, Catalog, Servers},
+    prefetch_store::PrefetchStore,
     region_health,
     session::Sessions,
     stock::{self, LiveStock, StreamLimits},
@@ -154,7 +154,6 @@ pub async fn run(
         personal_catalog,
         work,
         waiting_room: waiting_room.clone(),
-        confirmations: Confirmations::new(config.protect.redis.as_deref())?,
         stock: stock.clone(),
         visits: Visits::default(),
     };
@@ -262,7 +261,8 @@ pub async fn run(
             std::future::pending().await
         },
     );
-    let front = Front::new(shop, admission.clone());
+    let prefetched = PrefetchStore::new(config.protect.redis.as_deref(), shop.sessions.clone())?;
+    let front = Front::new(shop, admission.clone(), prefetched);
     // Each server thread calls this within its runtime.
     let make = move || {
         tokio::spawn(gateway::measure_lag(admission.clone()));

@@ -127,6 +127,9 @@ pub const ADDRESS_HEADER: &str = "client-address";
 /// On a request from an edge: its region, which can be another one than that of `accounts`.
 pub const REGION_HEADER: &str = "edge-region";
 
+/// On a request from an edge: the port of the shop's URL in its region.
+pub const SHOP_PORT_HEADER: &str = "shop-port";
+
 /// `POST /v1/sign-in/start`: has either `email` or `phone_number`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]

@@ -54,11 +54,17 @@ pub(crate) async fn list(State(accounts): State<Arc<Accounts>>) -> Answer {
 /// Begins a sign-in. Send the browser to `url`, and remember `state` in it.
 #[utoipa::path(post, path = accounts_api::paths::PROVIDER_START, params(("provider" = String, Path)),
     responses((status = 200, body = ProviderSignIn), (status = 404, body = Problem)))]
-pub(crate) async fn start(State(accounts): State<Arc<Accounts>>, Path(id): Path<String>) -> Answer {
+pub(crate) async fn start(
+    State(accounts): State<Arc<Accounts>>,
+    Path(id): Path<String>,
+    headers: HeaderMap,
+) -> Answer {
     let provider = accounts.provider(&id)?;
+    let port = headers.get(accounts_api::SHOP_PORT_HEADER);
+    let port = port.and_then(|port| port.to_str().ok()?.parse().ok());
     let state = Uuid::new_v4();
     let (url, attempt) = provider
-        .begin(&state.to_string())
+        .begin(&state.to_string(), port)
         .await
         .map_err(|error| failed(provider, &error))?;
     accounts.remember(state, &attempt).await?;

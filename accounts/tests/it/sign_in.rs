@@ -476,16 +476,18 @@ async fn facebook_gets_the_secret_of_the_shop_in_the_body() {
     std::fs::write(&file, facebook.to_string()).unwrap();
     let running = Running::start_with(&["--providers-file", file.to_str().unwrap()]).await;
 
-    let (status, begun) = running
-        .post("/v1/sign-in/oidc/facebook", "1", &json!({}))
-        .await;
-    assert_eq!(status, 200, "{begun}");
+    // The edge of another region names the port to which the shopper returns.
+    let begin = running.request(reqwest::Method::POST, "/v1/sign-in/oidc/facebook", "");
+    let begun = begin.header("shop-port", "8443").send().await.unwrap();
+    let begun: Value = begun.error_for_status().unwrap().json().await.unwrap();
+    let way_back = "%3A8443%2Fsign-in%2Fwith%2Ffacebook%2Freturn";
+    assert!(begun["url"].as_str().unwrap().contains(way_back), "{begun}");
     let back = json!({"state": begun["state"], "code": "c"});
     let finished = running.post("/v1/sign-in/oidc/facebook/finish", "1", &back);
     assert_eq!(finished.await.0, 503);
     let (has_header, body) = asked.recv().await.unwrap();
     assert!(!has_header);
-    for part in ["client_id=shop", "client_secret=secret"] {
+    for part in ["client_id=shop", "client_secret=secret", way_back] {
         assert!(body.contains(part), "{body}");
     }
 }

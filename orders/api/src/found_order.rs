@@ -29,6 +29,6 @@ pub struct FoundOrder {
     /// digital goods.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub token: Option<String>,
-    /// The status and the parcels. Without the contact, an order of several sellers has no tracking numbers.
+    /// The status and the parcels, and with the contact the whole order. Without it, an order of several sellers has no tracking numbers.
     pub tracked: TrackedOrder,
 }

@@ -4,6 +4,7 @@
 mod admin;
 #[cfg(feature = "audit")]
 pub mod audit;
+pub mod batch;
 pub mod check_ready;
 pub mod client_address;
 mod closed_output;

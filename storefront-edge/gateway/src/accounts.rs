@@ -6,7 +6,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use accounts_api::{EndedSessions, REGION_HEADER, paths};
+use accounts_api::{EndedSessions, REGION_HEADER, SHOP_PORT_HEADER, paths};
 use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use orders_api::SESSION_TOKEN_HEADER;
@@ -100,6 +100,10 @@ impl Accounts {
         if let Some(region) = &self.region {
             sent.insert(REGION_HEADER, region.clone());
         }
+        match self.service.shop_port() {
+            Some(port) => sent.insert(SHOP_PORT_HEADER, port.into()),
+            None => sent.remove(SHOP_PORT_HEADER),
+        };
         let answer = self.service.ask(context, target, &sent, body);
         self.attempt_limiter.limit(asked, headers, answer).await
     }

@@ -123,6 +123,13 @@ impl Sessions {
             .ok()
     }
 
+    /// The session that a response of a service begins.
+    pub(crate) fn begun_by(&self, response: &HeaderMap) -> Option<Uuid> {
+        let token = response.get(SESSION_TOKEN_HEADER)?.to_str().ok()?;
+        let claims = self.verifier.verify(token, OffsetDateTime::now_utc());
+        Some(claims.ok()?.sid)
+    }
+
     /// Puts a valid token into the request, or none. Returns the token if the client does not have
     /// it yet.
     async fn prepare(

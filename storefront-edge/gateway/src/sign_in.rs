@@ -7,7 +7,7 @@ use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, Method, header};
 use orders_api::{JoinRequest, PREPARED_JOIN_HEADER, SESSION_TOKEN_HEADER};
 use serde::Serialize;
-use storefront_edge_traffic::upstream::Answer;
+use storefront_edge_traffic::upstream::{Answer, prefetch};
 use storefront_token::{Kind, bearer};
 use storefront_types::{CallContext, Problem};
 use texts::{Email, PhoneNumber};
@@ -80,6 +80,10 @@ impl Storefront {
         if let (Some(token), Some(guest), Some(address), true) =
             (token, bearer(headers), address, is_guest)
         {
+            // The guest's orders have not moved to the account yet.
+            if prepared.is_none() {
+                prefetch::discard();
+            }
             self.join(
                 context,
                 token,

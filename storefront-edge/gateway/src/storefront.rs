@@ -16,8 +16,8 @@ use storefront_types::{CallContext, Problem, ProblemType, Region};
 use tokio_util::task::TaskTracker;
 
 use crate::{
-    accounts::Accounts, assistants::Assistants, confirmations::Confirmations, origin::Catalog,
-    session::Sessions, stock::LiveStock, visits::Visits,
+    accounts::Accounts, assistants::Assistants, origin::Catalog, session::Sessions,
+    stock::LiveStock, visits::Visits,
 };
 
 /// Longest wait for carts, accounts and history.
@@ -40,7 +40,6 @@ pub struct Storefront {
     /// Running checkouts. They continue when their clients disconnect.
     pub work: TaskTracker,
     pub waiting_room: Arc<WaitingRoom>,
-    pub confirmations: Confirmations,
     pub stock: Arc<LiveStock>,
     pub visits: Visits,
 }

@@ -7,7 +7,7 @@ pub(crate) mod imported_orders;
 mod newsletter_page;
 mod provider_pages;
 mod review_pages;
-mod sign_in_pages;
+pub(crate) mod sign_in_pages;
 mod wish_list;
 
 use axum::{

@@ -12,6 +12,7 @@ mod categories;
 mod cost;
 mod forms;
 mod html;
+mod page_calls;
 mod security;
 mod shopify_links;
 mod site;
@@ -23,6 +24,7 @@ use std::{ops::Deref, sync::Arc};
 use axum::{Router, extract::FromRef};
 use storefront_edge_gateway::storefront::Storefront;
 
+pub use account::sign_in_pages::prefetch_after_passkey;
 pub use buying::voice::ShopVoice;
 pub use catalog::{
     catalog_data, catalog_feed::follow as follow_purges, page_cache::PageCache,

@@ -38,22 +38,22 @@ const WITH_PASSKEY: [&str; 4] = [
     account_paths::ADD_PASSKEY_FINISH,
 ];
 
-/// An instance that reports its domain also finishes the sign-ins that others began.
+/// A provider leads the browser back to the domain. An instance that reports its own also finishes
+/// the sign-ins that others began.
 fn needs_domain(path: &str) -> bool {
     WITH_PASSKEY.contains(&path) || path.starts_with(account_paths::PROVIDERS)
 }
 
-/// These requests need at most one query, or the instance that knows the shop's URL in this region,
-/// to which a sign-in provider leads the browser back.
+/// These requests need at most one query.
 fn stays_in_region(path: &str) -> bool {
     let simple = [
         account_paths::PUSH_KEY,
         account_paths::ENDED_SESSIONS,
+        account_paths::PROVIDERS,
         catalog_api::paths::PRODUCTS,
         catalog_api::paths::GOODS,
     ];
     simple.contains(&path)
-        || (path.starts_with(account_paths::PROVIDERS) && !path.ends_with("/finish"))
 }
 
 impl Service {
@@ -81,6 +81,14 @@ impl Service {
         }
         let guess = self.by_database.iter().map(String::as_str);
         self.upstream.beside_primary(guess.collect())
+    }
+
+    /// What the region's own instance reports.
+    pub fn shop_port(&self) -> Option<u16> {
+        self.upstream
+            .health(self.addresses.first()?)
+            .report()?
+            .shop_port
     }
 
     fn has_one_domain(&self) -> bool {

@@ -2,11 +2,13 @@
 //! for each instance, and no more load than an instance can take.
 
 mod answer;
+mod call;
 mod caller;
 mod failover;
 mod health_probe;
 mod instance;
 mod permits;
+pub mod prefetch;
 mod primary;
 mod remote_calls;
 mod upload;

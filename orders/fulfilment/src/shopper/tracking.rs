@@ -110,6 +110,7 @@ pub(crate) async fn find(
     }
     let no_key = || unreadable(&std::io::Error::other("there is no key for links yet"));
     let token = contact.map(|_| app.token_of_found(&order).ok_or_else(no_key));
+    let token = token.transpose()?;
     let mut tracked = without_details(&order.order());
     // Each seller knows the number and the postcode, and must not follow the parcels of the others.
     if token.is_none() && order.priced.quote.parts.len() > 1 {
@@ -118,9 +119,13 @@ pub(crate) async fn find(
             .iter_mut()
             .for_each(|parcel| parcel.tracking = None);
     }
+    // Token and postcode open the whole order.
+    if let Some(token) = &token {
+        tracked.order = Some(app.shown_to(&order, Some(token)).await);
+    }
     let found = FoundOrder {
         id: order.id,
-        token: token.transpose()?,
+        token,
         tracked,
     };
     Ok(private(http::StatusCode::OK, &found))

@@ -40,6 +40,8 @@ pub struct Report {
     pub ca_not_after: Option<u64>,
     /// Of `accounts`: the domain to which the shoppers' passkeys belong.
     pub passkey_domain: Option<String>,
+    /// Of `accounts`: the port of the shop's URL in this region. Regions on one machine differ in it.
+    pub shop_port: Option<u16>,
 }
 
 impl Report {

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value;
 use shopify::history::ImportedOrder;
 use storefront_edge_gateway::{session, sign_in::json_headers};
-use storefront_edge_traffic::upstream::Answer;
+use storefront_edge_traffic::upstream::{Answer, prefetch};
 use storefront_service::Context;
 use storefront_types::{CallContext, MAX_PAGE_LIMIT, Page, Problem, ProblemType};
 
@@ -25,12 +25,10 @@ use crate::{
     catalog::goods,
     forms::{self, PlainForm},
     html,
+    page_calls::{self, NEWEST_ORDERS},
     site::Visit,
     view,
 };
-
-/// Orders on the page of the account. `/orders` has all.
-const NEWEST_ORDERS: u32 = 3;
 
 #[derive(Debug, Deserialize)]
 pub(super) struct NameForm {
@@ -129,7 +127,7 @@ pub(super) async fn account(
     Context(context): Context,
     headers: HeaderMap,
 ) -> Response {
-    let newest = format!("/v1/orders?limit={NEWEST_ORDERS}");
+    let newest = page_calls::newest_orders();
     let (profile, ways, passkeys, sessions, orders, imported) = tokio::join!(
         get::<Profile>(&shop, &context, &headers, paths::ME),
         get::<SignInWays>(&shop, &context, &headers, paths::SIGN_IN_WAYS),
@@ -177,6 +175,7 @@ pub(super) async fn rename(
         name: Some(name.trim().to_owned()),
         ..ProfileChange::default()
     };
+    prefetch::after_next_call(page_calls::of("/account"));
     match send(
         &shop,
         &context,
@@ -216,6 +215,7 @@ async fn remove(
         return html::not_found(&shop);
     };
     let path = path.replace("{id}", &id.to_string());
+    prefetch::after_next_call(page_calls::of("/account"));
     match send(&shop, &context, &headers, (Method::DELETE, &path), &()).await {
         // Another request removed it before.
         Err(problem) if problem.status != 404 => refused(&shop, &problem),

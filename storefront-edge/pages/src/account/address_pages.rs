@@ -9,6 +9,7 @@ use http::{HeaderMap, StatusCode};
 use minijinja::{context, value::Serde};
 use orders_api::Address;
 use serde::Deserialize;
+use storefront_edge_traffic::upstream::prefetch;
 use storefront_service::Context;
 use storefront_types::{CallContext, Problem};
 
@@ -16,9 +17,11 @@ use super::account_pages::{change_list, get, refused};
 use crate::{
     Shop,
     forms::{self, CheckoutForm},
-    html,
+    html, page_calls,
     theme::texts::Text,
 };
+
+const PAGE: &str = "/account/addresses";
 
 fn page(
     shop: &Shop,
@@ -84,14 +87,11 @@ pub(super) async fn add(
         Err(problem) => return html::problem(&shop, &problem),
     };
     let change = AddressChange::Add(form.address());
-    // The page of a refusal shows the book.
-    let (added, book) = tokio::join!(
-        change_list(&shop, &context, &headers, &change),
-        get::<AddressBook>(&shop, &context, &headers, paths::ADDRESSES)
-    );
-    match added {
-        Ok(_) => html::see_other("/account/addresses"),
+    prefetch::after_next_call(page_calls::of(PAGE));
+    match change_list(&shop, &context, &headers, &change).await {
+        Ok(_) => html::see_other(PAGE),
         Err(problem) if problem.status == 400 || forms::why_unsaved(&problem).is_some() => {
+            let book = get::<AddressBook>(&shop, &context, &headers, paths::ADDRESSES).await;
             page(&shop, &book.unwrap_or_default(), &form, Some(&problem))
         }
         Err(problem) => refused(&shop, &problem),
@@ -118,8 +118,9 @@ pub(super) async fn remove(
     };
     let change =
         serde_json::from_str(&address).map_or(AddressChange::RemoveAt(nth), AddressChange::Remove);
+    prefetch::after_next_call(page_calls::of(PAGE));
     match change_list(&shop, &context, &headers, &change).await {
-        Ok(_) => html::see_other("/account/addresses"),
+        Ok(_) => html::see_other(PAGE),
         Err(problem) => refused(&shop, &problem),
     }
 }

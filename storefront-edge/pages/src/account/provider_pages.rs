@@ -88,6 +88,7 @@ pub(super) async fn finish(
         return too_late(&shop, &context).await;
     }
     let body = Bytes::from(serde_json::to_vec(&ProviderReturn { state, code }).unwrap_or_default());
+    sign_in_pages::prefetch_next_page(headers);
     match shop
         .sign_in(&context, &path, &json_headers(headers), body)
         .await

@@ -12,6 +12,7 @@ use minijinja::{Value, context, value::Serde};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use storefront_edge_gateway::sign_in::json_headers;
+use storefront_edge_traffic::upstream::prefetch::{self, Call};
 use storefront_service::Context;
 use storefront_types::{CallContext, Problem, ProblemType};
 use uuid::Uuid;
@@ -19,6 +20,7 @@ use uuid::Uuid;
 use super::account_pages;
 use crate::{
     Shop, forms, html,
+    page_calls::own_review,
     site::Visit,
     view::{self, encode},
 };
@@ -62,10 +64,6 @@ async fn ask(
     }
 }
 
-fn own(handle: &str) -> String {
-    paths::OWN_REVIEW.replace("{id_or_handle}", &encode(handle))
-}
-
 async fn page(
     shop: &Shop,
     context: &CallContext,
@@ -100,7 +98,16 @@ pub(super) async fn form(
     Path(handle): Path<String>,
     headers: HeaderMap,
 ) -> Response {
-    let path = own(&handle);
+    let path = own_review(&handle);
+    // Only a new review needs the name of the account.
+    let is_saved = prefetch::has_found(&Call::get(&path));
+    let profile = async {
+        let profile = account_pages::get::<Profile>(&shop, &context, &headers, account_paths::ME);
+        match is_saved {
+            true => None,
+            false => profile.await.ok(),
+        }
+    };
     let (review, profile) = tokio::join!(
         ask(
             &shop,
@@ -109,7 +116,7 @@ pub(super) async fn form(
             (Method::GET, &path),
             Bytes::new()
         ),
-        account_pages::get::<Profile>(&shop, &context, &headers, account_paths::ME)
+        profile
     );
     match review {
         Ok(body) => {
@@ -165,7 +172,7 @@ async fn save(
         Err(problem) if problem.status == 404 => {}
         saved => return saved,
     }
-    let path = own(handle);
+    let path = own_review(handle);
     match ask(shop, context, headers, (Method::GET, &path), Bytes::new()).await {
         Ok(body) => {
             let before = serde_json::from_slice::<OwnReview>(&body).into_iter();
@@ -202,6 +209,7 @@ pub(super) async fn write(
         pictures: Vec::new(),
     };
     let here = format!("/products/{}/review", encode(&handle));
+    prefetch::after_next_call([Call::get(own_review(&handle))]);
     match save(&shop, &context, &headers, &handle, fields).await {
         Ok(_) => html::see_other(&here),
         Err(problem) if problem.status == 400 || forms::why_unsaved(&problem).is_some() => {

@@ -3,6 +3,7 @@
 use accounts_api::{SignInProviders, StartRequest, StartResponse, VerifyRequest, paths};
 use axum::{
     extract::{Query, Request, State},
+    middleware,
     response::Response,
 };
 use bytes::Bytes;
@@ -10,8 +11,13 @@ use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use minijinja::{Value, context, value::Serde};
 use orders_api::SESSION_TOKEN_HEADER;
 use serde::{Deserialize, Serialize};
-use storefront_edge_gateway::{cookies, session, sign_in::json_headers};
-use storefront_edge_traffic::{attempt_limiter::GUESSED, upstream::Answer};
+use storefront_edge_gateway::{
+    cookies, prefetch_store::LeadsToPage, session, sign_in::json_headers,
+};
+use storefront_edge_traffic::{
+    attempt_limiter::GUESSED,
+    upstream::{Answer, prefetch},
+};
 use storefront_service::Context;
 use storefront_token::Kind;
 use storefront_types::{CallContext, Problem, ProblemType};
@@ -21,7 +27,7 @@ use super::account_pages::{get, refused_at, send};
 use crate::{
     Shop, autosave,
     forms::{self, CheckoutForm},
-    html,
+    html, page_calls,
     theme::texts::Text,
 };
 
@@ -91,6 +97,28 @@ fn next_page(headers: &HeaderMap) -> &str {
     cookies::get(headers, NEXT_COOKIE)
         .filter(|path| is_own_page(path))
         .unwrap_or("/account")
+}
+
+/// Call this right before a sign-in.
+pub(super) fn prefetch_next_page(headers: &HeaderMap) {
+    prefetch::after_next_call(page_calls::of(next_page(headers)));
+}
+
+/// Middleware of the API, which the script for passkeys calls before it opens the next page.
+pub async fn prefetch_after_passkey(request: Request, next: middleware::Next) -> Response {
+    let is_of_page = request.headers().contains_key("sec-fetch-site");
+    match request.uri().path() {
+        paths::PASSKEY_FINISH if is_of_page => prefetch_next_page(request.headers()),
+        paths::ADD_PASSKEY_FINISH if is_of_page => {
+            prefetch::after_next_call(page_calls::of("/account"));
+        }
+        _ => return next.run(request).await,
+    }
+    let mut response = next.run(request).await;
+    if response.status().is_success() {
+        response.extensions_mut().insert(LeadsToPage);
+    }
+    response
 }
 
 /// Adds the country code that people leave out of their phone number. The languages of the browser
@@ -322,6 +350,7 @@ pub(super) async fn verify(
     };
     if !form.add.is_empty() {
         let target = (Method::POST, paths::SIGN_IN_WAYS);
+        prefetch::after_next_call(page_calls::of("/account"));
         return match send(&shop, &context, &headers, target, &proof).await {
             Ok(()) => html::see_other("/account"),
             Err(problem) if problem.status == 401 => refused_at("/account", &shop, &problem),
@@ -329,6 +358,7 @@ pub(super) async fn verify(
         };
     }
     let body = serde_json::to_vec(&proof).unwrap_or_default();
+    prefetch_next_page(&headers);
     let answer = shop
         .sign_in(
             &context,

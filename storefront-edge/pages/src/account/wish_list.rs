@@ -13,13 +13,14 @@ use http::{HeaderMap, Method, StatusCode};
 use minijinja::{context, value::Serde};
 use serde::Deserialize;
 use storefront_edge_gateway::cookies;
+use storefront_edge_traffic::upstream::prefetch;
 use storefront_service::Context;
 use storefront_token::Kind;
 use storefront_types::{CallContext, Problem, ProductId};
 use time::Duration;
 
 use super::account_pages;
-use crate::{Shop, forms, html, site::Visit, view};
+use crate::{Shop, forms, html, page_calls, site::Visit, view};
 
 const COOKIE: &str = "wishes";
 
@@ -159,6 +160,7 @@ pub(super) async fn change(
         add: is_added.then_some(product),
         remove: (!is_added).then_some(product),
     };
+    prefetch::after_next_call(page_calls::of("/wish-list"));
     match update(&shop, &context, &headers, change).await {
         Ok((products, cookie)) => {
             let list = match is_added && !products.contains(&product) {

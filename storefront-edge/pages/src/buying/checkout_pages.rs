@@ -28,7 +28,7 @@ use texts::region;
 
 use super::{
     cart_pages::{self, RefusedCode},
-    outage, receipt,
+    order_pages, outage, receipt,
 };
 use crate::{
     Shop,
@@ -469,9 +469,7 @@ async fn buy(
                 answer.status.is_success(),
                 serde_json::from_slice::<Order>(&answer.body),
             ) {
-                if let Some(session) = shop.sessions.of(headers) {
-                    shop.confirmations.keep(session.sid, &order).await;
-                }
+                order_pages::prefetch_confirmation(&order);
                 return bought(shop, context, headers, &order, &form);
             }
             let problem = forms::problem_of(&answer);

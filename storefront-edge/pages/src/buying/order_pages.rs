@@ -19,6 +19,7 @@ use orders_api::{
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use storefront_edge_gateway::cookies;
+use storefront_edge_traffic::upstream::prefetch::{self, Call};
 use storefront_service::Context;
 use storefront_token::Kind;
 use storefront_types::{CallContext, DEFAULT_PAGE_LIMIT, Problem, ProblemType, Quantity, Sku};
@@ -90,6 +91,18 @@ impl Link {
         } else {
             self.remember(html::see_other(&format!("/orders/{id}/track")), id)
         }
+    }
+
+    /// The request to `orders` that reads the order with this proof.
+    pub(super) fn target(&self, id: Uuid) -> String {
+        match self.is_empty() {
+            true => format!("{}/{id}", paths::ORDERS),
+            false => paths::TRACK.replace("{id}", &id.to_string()) + &self.query(),
+        }
+    }
+
+    fn without_postcode(&self) -> Self {
+        Self::new(self.token.clone(), String::new())
     }
 
     /// The query of a request to `orders`.
@@ -214,13 +227,21 @@ pub(super) async fn order(
         ..Feedback::default()
     };
     let link = Link::default();
-    if feedback.sent_to.is_some()
-        && let Some(session) = shop.sessions.of(&headers)
-        && let Some(order) = shop.confirmations.take(session.sid, id).await
-    {
-        return show(&shop, &context, &order, &link, feedback).await;
-    }
     order_page(&shop, &context, &headers, id, (&link, feedback)).await
+}
+
+/// A shopper pays within this time. An older order may have a history that a checkout's answer lacks.
+const MAX_NEW_AGE: Duration = Duration::minutes(15);
+
+/// Lets the confirmation page show the answer of the checkout.
+pub(super) fn prefetch_confirmation(order: &Order) {
+    // The answer has no downloads and keys.
+    let is_whole = order.status.is_new()
+        && order.cost.shipping_method != NO_SHIPPING
+        && OffsetDateTime::now_utc() - order.placed_at < MAX_NEW_AGE;
+    if is_whole {
+        prefetch::keep(Call::get(Link::default().target(order.id.uuid())), order);
+    }
 }
 
 /// The page loads again after these seconds while digital goods are on their way.
@@ -317,7 +338,7 @@ async fn order_page(
             Err(problem) => html::problem(shop, &problem),
         };
     }
-    match forms::get::<Order>(shop, context, &format!("{}/{id}", paths::ORDERS), headers).await {
+    match forms::get::<Order>(shop, context, &link.target(id), headers).await {
         Ok(order) => show(shop, context, &order, link, feedback).await,
         Err(problem) => html::problem(shop, &problem),
     }
@@ -369,10 +390,8 @@ async fn look(
     id: Uuid,
     link: &Link,
 ) -> Result<Seen, Problem> {
-    let path = paths::TRACK.replace("{id}", &id.to_string());
     let read = async |link: &Link| {
-        let path = format!("{path}{}", link.query());
-        forms::get::<TrackedOrder>(shop, context, &path, headers).await
+        forms::get::<TrackedOrder>(shop, context, &link.target(id), headers).await
     };
     let refused = match read(link).await {
         Ok(tracked) => {
@@ -386,12 +405,8 @@ async fn look(
     if link.postal_code.is_empty() || !matches!(refused.status, 403 | 429) {
         return Err(refused);
     }
-    let without_postcode = Link {
-        postal_code: String::new(),
-        ..link.clone()
-    };
     Ok(Seen {
-        tracked: read(&without_postcode).await?,
+        tracked: read(&link.without_postcode()).await?,
         refused: Some(refused),
     })
 }
@@ -437,11 +452,7 @@ pub(super) async fn track(
         .await;
     if is_wrong {
         // Otherwise, each view of the page would be another wrong guess.
-        let token_only = Link {
-            postal_code: String::new(),
-            ..known
-        };
-        return token_only.remember(page, id);
+        return known.without_postcode().remember(page, id);
     }
     page
 }
@@ -466,6 +477,10 @@ pub(super) async fn enter_postcode(
     if link.is_empty() {
         return needs_link(&shop);
     }
+    // The next page shows the order, or only its parcels if the postcode is wrong.
+    prefetch::after_next_call(
+        [&link, &link.without_postcode()].map(|link| Call::get(link.target(id))),
+    );
     match look(&shop, &context, &headers, id, &link).await {
         Ok(Seen { refused: None, .. }) => link.show(id),
         Ok(seen) => {
@@ -521,6 +536,7 @@ async fn command(
     refused: Feedback,
 ) -> Response {
     let path = format!("{}{}", path.replace("{id}", &id.to_string()), link.query());
+    prefetch::after_next_call([Call::get(link.target(id))]);
     match forms::post(shop, context, &path, headers, body).await {
         Ok(answer) if answer.status.is_success() => link.show(id),
         Ok(answer)
@@ -590,12 +606,10 @@ pub(super) async fn read_order(
     order: Uuid,
     link: &Link,
 ) -> Result<Order, Problem> {
+    let path = link.target(order);
     if link.is_empty() {
-        let path = format!("{}/{order}", paths::ORDERS);
         return forms::get(shop, context, &path, headers).await;
     }
-    let path = paths::TRACK.replace("{id}", &order.to_string());
-    let path = format!("{path}{}", link.query());
     let tracked: TrackedOrder = forms::get(shop, context, &path, headers).await?;
     tracked
         .order

@@ -13,6 +13,7 @@ use minijinja::{context, value::Serde};
 use orders_api::{Contact, FindOrderRequest, FoundOrder, Order, UnitsOf, WithdrawalRequest, paths};
 use serde::{Deserialize, Serialize};
 use storefront_edge_gateway::sign_in::json_headers;
+use storefront_edge_traffic::upstream::prefetch::{self, Call};
 use storefront_service::Context;
 use storefront_types::{CallContext, Problem, Quantity, Sku};
 use texts::is_email;
@@ -79,6 +80,10 @@ pub(super) async fn find(
         Ok(found) => {
             let id = found.id.uuid();
             let link = Link::new(found.token.unwrap_or_default(), form.postal_code);
+            // An `orders` of an earlier release sends only the parcels.
+            if found.tracked.order.is_some() {
+                prefetch::keep(Call::get(link.target(id)), &found.tracked);
+            }
             link.remember(html::see_other(&address(id, &link)), id)
         }
         Err(problem) if matches!(problem.status, 400 | 404 | 429) => {
@@ -238,6 +243,7 @@ async fn withdraw(
             .map(|key| (IDEMPOTENCY_KEY, key)),
     );
     let body = Bytes::from(serde_json::to_vec(&typed.request()).unwrap_or_default());
+    prefetch::after_next_call([Call::get(link.target(id))]);
     let answer = shop
         .ask_orders(context, (Method::POST, &path), &headers, body)
         .await?;

@@ -150,14 +150,12 @@ async fn only_the_buyer_sees_the_answer_of_the_checkout_and_only_once() {
         .unwrap();
     let path = bought.headers()["location"].to_str().unwrap();
     let cookies = bought.headers().get_all("set-cookie").iter();
-    let mut cookies = cookies.filter_map(|cookie| cookie.to_str().ok()?.split(';').next());
-    let receipt = cookies
-        .find(|cookie| cookie.starts_with("receipt="))
-        .unwrap();
+    let cookies = cookies.filter_map(|cookie| cookie.to_str().ok()?.split(';').next());
+    let cookies = Vec::from_iter(cookies).join("; ");
     let view = async |session: &str| {
         let request = http
             .get(api.url(0, path))
-            .header("cookie", format!("session={session}; {receipt}"));
+            .header("cookie", format!("session={session}; {cookies}"));
         request.send().await.unwrap().text().await.unwrap()
     };
 

@@ -1,5 +1,5 @@
-//! Each request of a shopper in the most distant region needs at most one call to another region, or
-//! several at once.
+//! Each click of a shopper in the most distant region, up to the page after its redirects, needs at
+//! most one call to another region, or several at once.
 
 use deploy_api::ProcessKind;
 use reqwest::StatusCode;
@@ -14,6 +14,7 @@ use super::{
 use crate::{
     running::{Running, eventually, lamps},
     shop::Api,
+    stores::{receive, stores_agree},
 };
 
 const ONE: &str = "remote-calls;desc=1";
@@ -25,21 +26,65 @@ struct Shopper {
 }
 
 impl Shopper {
-    /// Follows redirects, and returns the last page.
-    async fn click(&mut self, path: &str, form: Option<&str>) -> String {
-        let (status, next, page) = self.browser.ask(path, form).await;
+    fn in_ap(running: &Running) -> Self {
+        Self {
+            browser: Browser::new(&running.topology().http_of(ProcessKind::Edge)[2]),
+            slow: Vec::new(),
+        }
+    }
+
+    /// Follows redirects, and returns the last status and page.
+    async fn try_click(&mut self, path: &str, form: Option<&str>) -> (StatusCode, String) {
+        let (mut status, mut next, mut page) = self.browser.ask(path, form).await;
+        let mut calls = self.browser.timing.clone();
+        while status == StatusCode::SEE_OTHER {
+            (status, next, page) = self
+                .browser
+                .ask(next.split('#').next().unwrap(), None)
+                .await;
+            calls += &self.browser.timing;
+        }
         let is_local =
             path == "/cart" || path == "/cart/add" || (path == "/checkout" && form.is_some());
-        let timing = self.browser.timing.as_str();
-        if !timing.is_empty() && (is_local || timing != ONE) {
-            self.slow.push(format!("{path}: {timing}"));
+        if !calls.is_empty() && (is_local || calls != ONE) {
+            self.slow.push(format!("{path}: {calls}"));
         }
-        if status == StatusCode::SEE_OTHER {
-            return Box::pin(self.click(next.split('#').next().unwrap(), None)).await;
-        }
+        (status, page)
+    }
+
+    async fn click(&mut self, path: &str, form: Option<&str>) -> String {
+        let (status, page) = self.try_click(path, form).await;
         assert_eq!(status, StatusCode::OK, "{path}: {page}");
         page
     }
+
+    /// Returns the address and the code that it got.
+    async fn ask_for_code(&mut self, running: &Running, fields: &str) -> (String, String) {
+        let address = format!("{}@example.org", Uuid::new_v4().simple());
+        let contact = format!("contact={address}{fields}");
+        self.click("/sign-in", Some(&contact)).await;
+        let code = code_for(running, &address).await;
+        (address, format!("{contact}&code={code}"))
+    }
+
+    /// Buys the cart, and returns the confirmation page.
+    async fn buy(&mut self, typed: &[(&str, &str)]) -> String {
+        self.click("/checkout", None).await;
+        let page = self.click("/checkout/update", Some(&encoded(typed))).await;
+        let priced =
+            ["cart_id", "quote_id", "quoted_method", "seen"].map(|name| (name, field(&page, name)));
+        let chosen = [("shipping_method", priced[2].1), ("save_address", "true")];
+        let form = encoded(&[typed, &priced, &chosen].concat());
+        self.click("/checkout", Some(&form)).await
+    }
+}
+
+/// The target of the first form whose target has this beginning and end.
+fn action<'a>(page: &'a str, begin: &str, end: &str) -> Option<&'a str> {
+    let mut targets = page
+        .split("action=\"")
+        .filter_map(|rest| rest.split('"').next());
+    targets.find(|target| target.starts_with(begin) && target.ends_with(end))
 }
 
 fn encoded(fields: &[(&str, &str)]) -> String {
@@ -53,17 +98,16 @@ fn encoded(fields: &[(&str, &str)]) -> String {
 async fn a_shopper_waits_for_one_remote_call_at_a_time() {
     let running = Running::shared().await;
     running.sell(&lamps("remote")).await;
+    receive(&running, "CALM-remote", 1_000).await;
     eventually("a visit in a steady region", async || {
-        let mut shopper = Shopper {
-            browser: Browser::new(&running.topology().http_of(ProcessKind::Edge)[2]),
-            slow: Vec::new(),
-        };
+        let mut shopper = Shopper::in_ap(&running);
         shopper
             .click("/cart/add", Some("sku=CALM-remote&quantity=1"))
             .await;
         if shopper.slow.is_empty() {
             sign_in(&running, &mut shopper).await;
             visit(&running, &mut shopper).await;
+            order(&running, &mut shopper).await;
             travel(&running, &mut shopper).await;
         }
         eprintln!("{:?}", shopper.slow);
@@ -76,15 +120,10 @@ async fn sign_in(running: &Running, shopper: &mut Shopper) {
     let prepared =
         async || counter_of_ap(running, "orders_sign_ins_total{prepared=\"true\"}").await;
     let before = prepared().await;
-    let address = format!("{}@example.org", Uuid::new_v4().simple());
-    shopper
-        .click("/sign-in", Some(&format!("contact={address}")))
-        .await;
-    let proof = format!(
-        "contact={address}&code={}",
-        code_for(running, &address).await
-    );
-    shopper.click("/sign-in/code", Some(&proof)).await;
+    let (address, proof) = shopper.ask_for_code(running, "").await;
+    let account = shopper.click("/sign-in/code", Some(&proof)).await;
+    assert!(account.contains(&address), "{account}");
+    shopper.click("/account", None).await;
     // The account's page proves that the edge counts.
     if prepared().await == before || shopper.browser.timing != ONE {
         shopper.slow.push("the sign-in".to_owned());
@@ -93,7 +132,13 @@ async fn sign_in(running: &Running, shopper: &mut Shopper) {
 }
 
 async fn visit(running: &Running, shopper: &mut Shopper) {
-    shopper.click("/account", Some("name=Ada")).await;
+    let account = shopper.click("/account", Some("name=Ada")).await;
+    assert!(account.contains("value=\"Ada\""), "{account}");
+    let (second, proof) = shopper.ask_for_code(running, "&add=1").await;
+    let account = shopper.click("/sign-in/code", Some(&proof)).await;
+    assert!(account.contains(&second), "{account}");
+    let remove = action(&account, "/account/sign-in-ways/", "/remove").unwrap();
+    assert!(!shopper.click(remove, Some("")).await.contains(remove));
     shopper.click("/orders", None).await;
 
     let address = [&TYPED[1..4], &[("postal_code", "10117"), ("country", "DE")]].concat();
@@ -102,6 +147,12 @@ async fn visit(running: &Running, shopper: &mut Shopper) {
         .await;
     assert!(book.contains("10117"), "{book}");
     let button = field(&book, "address").replace("&quot;", "%22");
+    let incomplete = encoded(&address).replace("10117", "");
+    let (status, book) = shopper
+        .try_click("/account/addresses", Some(&incomplete))
+        .await;
+    assert_eq!(status, StatusCode::BAD_REQUEST);
+    assert!(book.contains("10117"), "{book}");
     let second = encoded(&address).replace("10117", "10119");
     shopper.click("/account/addresses", Some(&second)).await;
     for _double_click in 0..2 {
@@ -145,17 +196,18 @@ async fn visit(running: &Running, shopper: &mut Shopper) {
         .click(review, Some("stars=4&text=Bright&author=Ada"))
         .await;
     assert!(page.contains("Bright"), "{page}");
+}
 
-    shopper.click("/checkout", None).await;
-    let page = shopper
-        .click("/checkout/update", Some(&encoded(&TYPED)))
+async fn order(running: &Running, shopper: &mut Shopper) {
+    let order = shopper.buy(&TYPED).await;
+    stores_agree(running).await;
+    let cancel = action(&order, "/orders/", "/cancel").unwrap();
+    assert!(!shopper.click(cancel, Some("")).await.contains(cancel));
+    let returns = cancel.replace("/cancel", "/returns");
+    let (status, page) = shopper
+        .try_click(&returns, Some("units.CALM-remote=1"))
         .await;
-    let priced =
-        ["cart_id", "quote_id", "quoted_method", "seen"].map(|name| (name, field(&page, name)));
-    let chosen = [("shipping_method", priced[2].1), ("save_address", "true")];
-    let form = encoded(&[&TYPED[..], &priced, &chosen].concat());
-    let order = shopper.click("/checkout", Some(&form)).await;
-    assert!(order.contains("/cancel"), "{order}");
+    assert_eq!(status, StatusCode::CONFLICT, "{page}");
     eventually("the address of the order", async || {
         let book = shopper.click("/account/addresses", None).await;
         book.contains("10115").then_some(())
@@ -181,4 +233,79 @@ async fn travel(running: &Running, shopper: &mut Shopper) {
                 .push(format!("{path} abroad: {}", browser.timing));
         }
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_sign_in_brings_the_page_from_which_the_guest_came() {
+    let running = Running::shared().await;
+    running.sell(&lamps("landing")).await;
+    for page in [
+        "/checkout",
+        "/orders",
+        "/account/addresses",
+        "/products/calm-landing/review",
+    ] {
+        eventually(page, async || {
+            let mut shopper = Shopper::in_ap(&running);
+            shopper
+                .click("/cart/add", Some("sku=CALM-landing&quantity=1"))
+                .await;
+            shopper.click(&format!("/sign-in?next={page}"), None).await;
+            let (address, proof) = shopper.ask_for_code(&running, "").await;
+            let shown = shopper.click("/sign-in/code", Some(&proof)).await;
+            assert!(page != "/checkout" || shown.contains(&address), "{shown}");
+            eprintln!("{:?}", shopper.slow);
+            shopper.slow.is_empty().then_some(())
+        })
+        .await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_guest_finds_an_order_and_withdraws_with_one_remote_call_a_click() {
+    let running = Running::shared().await;
+    running.sell(&lamps("found")).await;
+    receive(&running, "CALM-found", 1_000).await;
+    eventually("a visit in a steady region", async || {
+        let mut buyer = Shopper::in_ap(&running);
+        buyer
+            .click("/cart/add", Some("sku=CALM-found&quantity=1"))
+            .await;
+        let order = buyer.buy(&TYPED).await;
+        stores_agree(&running).await;
+        let path = action(&order, "/orders/", "/cancel")
+            .unwrap()
+            .replace("/cancel", "");
+        let api = Api::new(&running);
+        let order = api
+            .get(2, &format!("/v1{path}"), &buyer.browser.cookies["session"])
+            .await;
+        let order: Value = order.json().await.unwrap();
+        let number = order["number"].as_str().unwrap();
+
+        let mut guest = Shopper::in_ap(&running);
+        let known = encoded(&[("number", number), TYPED[0], TYPED[4]]);
+        let form = guest.click("/withdrawal", Some(&known)).await;
+        let said = [
+            ("key", field(&form, "key")),
+            ("link", "1"),
+            ("units.CALM-found", "1"),
+            TYPED[0],
+            TYPED[1],
+        ];
+        let page = guest
+            .click(&format!("{path}/withdrawal"), Some(&encoded(&said)))
+            .await;
+        assert!(page.contains("We received your withdrawal"), "{page}");
+
+        let track = format!("{path}/track");
+        let (status, page) = guest.try_click(&track, Some("postal_code=99999")).await;
+        assert_eq!(status, StatusCode::FORBIDDEN);
+        assert!(!page.contains("Ada Moreno"), "{page}");
+        let page = guest.click(&track, Some("postal_code=10115")).await;
+        assert!(page.contains("Ada Moreno"), "{page}");
+        eprintln!("{:?}", guest.slow);
+        guest.slow.is_empty().then_some(())
+    })
+    .await;
 }
