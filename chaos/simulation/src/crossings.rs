@@ -3,6 +3,7 @@
 
 use std::{sync::Arc, time::Duration};
 
+use inventory_api::ReservationState;
 use orders_api::CheckoutRequest;
 use orders_checkout::{Bought, Checkouts, Clock, NotBought, Owner, WantedCurrency};
 use orders_payments::PaymentState;
@@ -13,6 +14,7 @@ use tokio::time::timeout;
 
 use crate::{
     faults::Region,
+    inventory::reservation,
     merchant::{self, COUPON, GIFT_CARD},
     provider::{DECLINED_CARD, GOOD_CARD, advance},
     shop::{Shop, name_of},
@@ -72,6 +74,17 @@ impl FarShopper {
         added.await.1
     }
 
+    async fn add_sofa_with_codes(&self) {
+        let sofa = merchant::price(&self.shop.world, &Sku::parse("sofa").unwrap());
+        let filled = self.count(0, async |mut checkouts, owner| {
+            checkouts.add(&owner, &sofa, 1, None).await.unwrap();
+            checkouts.add_code(&owner, COUPON).await.unwrap();
+            let cart = checkouts.add_code(&owner, GIFT_CARD).await.unwrap();
+            checkouts.show(&owner, &cart).await;
+        });
+        filled.await;
+    }
+
     async fn open_checkout(&self, card: Option<&str>) -> (CheckoutRequest, u64) {
         self.count(0, async |mut checkouts, owner| {
             let cart = checkouts.current(&owner, WantedCurrency::AsItIs).await.unwrap();
@@ -103,12 +116,16 @@ impl FarShopper {
         .await
     }
 
-    async fn pay_on_page(&self, request: &CheckoutRequest) -> OrderId {
+    async fn go_to_payment_page(&self, request: &CheckoutRequest) -> OrderId {
         let (Err(NotBought::ActionNeeded(page)), crossings) = self.buy(request, true).await else {
             panic!("no payment page");
         };
         assert_eq!(crossings, 1, "to the payment page");
-        let id = page.parse().unwrap();
+        page.parse().unwrap()
+    }
+
+    async fn pay_on_page(&self, request: &CheckoutRequest) -> OrderId {
+        let id = self.go_to_payment_page(request).await;
         let mut accounts = self.shop.accounts.lock().unwrap();
         advance(
             &mut accounts,
@@ -156,14 +173,7 @@ async fn a_retry_reads_all_its_codes_in_one_crossing() {
     // the next id.
     for (card, expected) in [(GOOD_CARD, 3), (DECLINED_CARD, 5)] {
         let shopper = FarShopper::arrive(true, ROUND_TRIP_MS / 2).await;
-        let sofa = merchant::price(&shopper.shop.world, &Sku::parse("sofa").unwrap());
-        let filled = shopper.count(0, async |mut checkouts, owner| {
-            checkouts.add(&owner, &sofa, 1, None).await.unwrap();
-            checkouts.add_code(&owner, COUPON).await.unwrap();
-            let cart = checkouts.add_code(&owner, GIFT_CARD).await.unwrap();
-            checkouts.show(&owner, &cart).await;
-        });
-        filled.await;
+        shopper.add_sofa_with_codes().await;
         let request = json!({"delivery_address": address(), "payment_method": card});
         let attempt = async |checkouts: Checkouts, owner| {
             let key = "repeated".parse().unwrap();
@@ -214,6 +224,32 @@ async fn the_return_from_the_payment_page_crosses_once() {
                 "webhook first: {is_webhook_first}, async: {is_async}"
             );
         }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_shopper_who_leaves_the_payment_page_crosses_only_to_end_the_hold() {
+    for (cups_left, has_sofa) in [(1, true), (0, true), (0, false)] {
+        let shopper = FarShopper::arrive(true, ROUND_TRIP_MS / 2).await;
+        let cup = Sku::parse("cup").unwrap();
+        shopper.add(0).await;
+        shopper.add(0).await;
+        if has_sofa {
+            shopper.add_sofa_with_codes().await;
+        }
+        let (request, crossings) = shopper.open_checkout(None).await;
+        assert_eq!(crossings, 0, "first checkout page");
+        let id = shopper.go_to_payment_page(&request).await;
+        assert_eq!(shopper.open_checkout(None).await.1, 0, "checkout page");
+        assert_eq!(shopper.add(0).await, 0, "add to cart");
+        let removed = shopper.count(0, async |mut checkouts, owner| {
+            checkouts.update(&owner, &cup, cups_left).await.unwrap()
+        });
+        assert_eq!(removed.await.1, 1, "remove from cart");
+        let hold = reservation(&shopper.shop.ledger.lock().unwrap(), id.into());
+        assert_eq!(hold.unwrap().state, ReservationState::Released);
+        assert_eq!(shopper.add(0).await, 0, "add again");
+        assert_eq!(shopper.open_checkout(None).await.1, 0, "last checkout page");
     }
 }
 

@@ -188,11 +188,11 @@ impl Inventory for Connection<Ledger> {
         &self,
         _: &CallContext,
         sku: &Sku,
-        _: Consistency,
+        consistency: Consistency,
         timeout: Duration,
     ) -> Result<Option<Stock>, ClientError> {
         let sku = sku.clone();
-        let read = self.call(move |ledger, _| {
+        let stock_in = move |ledger: &Ledger| {
             let levels = ledger.stock(&sku)?.at.iter();
             let locations = levels.map(|(location, level)| StockAt {
                 location: location.clone(),
@@ -205,7 +205,13 @@ impl Inventory for Connection<Ledger> {
                 locations: locations.collect(),
                 ..Stock::none(sku.clone())
             })
-        });
+        };
+        // The world keeps no past stock. So in one with lag, the leader answers.
+        if consistency == Consistency::Local && self.process.world.lag_ms == 0 {
+            self.process.runs().await;
+            return Ok(stock_in(&self.state.lock().unwrap()));
+        }
+        let read = self.call(move |ledger, _| stock_in(ledger));
         let read = tokio::time::timeout(timeout, read).await;
         read.unwrap_or(Err(Lost::NoAnswer)).map_err(error)
     }

@@ -38,7 +38,7 @@ pub(crate) struct Shop {
     pub(crate) takes_payments: bool,
     pub(crate) redis: [Arc<Mutex<Redis>>; 2],
     pub(crate) tables: Arc<Mutex<Tables>>,
-    ledger: Arc<Mutex<Inventory>>,
+    pub(crate) ledger: Arc<Mutex<Inventory>>,
     pub(crate) accounts: Arc<Mutex<Accounts>>,
     instances: Mutex<[Option<(Process, Checkouts)>; INSTANCES.len()]>,
 }

@@ -327,15 +327,18 @@ impl InventoryClient {
         Ok(found.into_iter().flatten().collect())
     }
 
-    /// Like [`Self::look_up`], but as the nearest node knows them, which may lag. An earlier release
-    /// refuses it.
+    /// Like [`Self::look_up`], but as the nearest node knows them that lags by at most 2 s. An earlier
+    /// release refuses it.
     pub async fn look_up_locally(
         &self,
         context: &CallContext,
         ids: &[ReservationId],
     ) -> Called<Vec<Reservation>> {
         self.return_to_first(context);
-        let path = format!("{}&consistency=local", lookup_path(ids));
+        let path = format!(
+            "{}&consistency=local&max_staleness_ms=2000",
+            lookup_path(ids)
+        );
         self.get(context, &path, true).await
     }
 

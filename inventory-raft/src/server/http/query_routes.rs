@@ -178,6 +178,8 @@ pub(super) struct LookupQuery {
     ids: String,
     #[serde(default)]
     consistency: Consistency,
+    /// Refuse a `local` read if the state is older than this.
+    max_staleness_ms: Option<u64>,
 }
 
 /// They fit into a query of 2,048 bytes, also with encoded commas.
@@ -192,8 +194,9 @@ pub(super) async fn look_up_reservations(
     let ids: Option<Vec<ReservationId>> = query.ids.split(',').map(|id| id.parse().ok()).collect();
     let ids = ids.filter(|ids| ids.len() <= MAX_LOOKUP_IDS);
     let ids = ids.ok_or_else(|| invalid("ids", "give up to 50 ids, separated by commas"))?;
-    if query.consistency == Consistency::Linearizable {
-        api.linearize().await?;
+    match query.consistency {
+        Consistency::Linearizable => api.linearize().await?,
+        Consistency::Local => _ = api.as_of(query.max_staleness_ms)?,
     }
     let view = api.node.view();
     let applied = api.node.shared.read();

@@ -1,11 +1,13 @@
 //! The hold of a cart: the reservation that keeps its units while the shopper pays. Only the
 //! inventory knows it, so every region finds the same one.
 
+use std::time::Duration;
+
 use inventory_api::{ClientError, Consistency, ReservationState};
 use orders_api::CheckoutRequest;
 use orders_records::AcceptedOrder;
 use storefront_types::{IdempotencyKey, OrderId};
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 use super::{
     checkouts::{CHECK_AFTER_S, Checkouts, ids},
@@ -14,6 +16,10 @@ use super::{
     quotes,
 };
 use crate::cart::{CartRecord, Owner, created_at_ms};
+
+/// A follower learns of a commit at about the same time as the leader's client.
+const CATCH_UP_LIMIT: Duration = Duration::from_millis(50);
+const CATCH_UP_PAUSE: Duration = Duration::from_millis(10);
 
 /// Returns whether the shopper has removed nothing from the cart that the held order has.
 fn covers(cart: &CartRecord, held: &AcceptedOrder) -> bool {
@@ -82,6 +88,7 @@ impl Checkouts {
     ) -> Result<Attempts, ClientError> {
         let found = self.services.read(&ids(first), consistency).await?;
         let mut attempts = Attempts::none(first);
+        attempts.consistency = consistency;
         // A checkout uses an id only after the one before it has ended.
         for (nth, reservation) in found.iter().enumerate() {
             let Some(reservation) = reservation else {
@@ -109,9 +116,29 @@ impl Checkouts {
         Ok(attempts)
     }
 
+    /// The attempts, if the nearest node knows that a payment is open or has ended without a sale.
+    /// That is enough to show the cart. A purchase asks the leader, and so finds a later sale.
+    pub(super) async fn unsold_attempts_nearby(&self, first: OrderId) -> Option<Attempts> {
+        let known = self.read_attempts(first, Consistency::Local).await.ok()?;
+        (known.sold.is_none() && (known.held.is_some() || known.ended > 0)).then_some(known)
+    }
+
+    /// Returns once the nearest node knows that the hold of `released` has ended.
+    async fn catch_up(&self, cart: OrderId, released: &Attempts) {
+        let has_ended = |known: Attempts| known.ended > released.ended && known.held.is_none();
+        while !self
+            .unsold_attempts_nearby(cart)
+            .await
+            .is_some_and(has_ended)
+        {
+            sleep(CATCH_UP_PAUSE).await;
+        }
+    }
+
     /// Lets prices and stock count what the cart holds.
     pub(super) fn credit(&mut self, attempts: &Attempts) {
-        self.quotes.own = OwnUnits::new(attempts.held.iter().flat_map(|held| held.taken()));
+        let units = attempts.held.iter().flat_map(|held| held.taken());
+        self.quotes.own = OwnUnits::new(units, attempts.consistency);
     }
 
     /// Call this after each look at a cart and each change of it. Releases the hold if the shopper
@@ -144,9 +171,15 @@ impl Checkouts {
         stays: impl Fn(&AcceptedOrder) -> bool,
     ) -> bool {
         let followed = async {
-            let mut attempts = timeout(LEADER_TIMEOUT, self.attempts(cart)).await??;
+            let mut attempts = match self.unsold_attempts_nearby(cart).await {
+                Some(nearby) => nearby,
+                None => timeout(LEADER_TIMEOUT, self.attempts(cart)).await??,
+            };
             if attempts.held.take_if(|held| !stays(held)).is_some() {
                 release_hold(&self.services, attempts.id()).await?;
+                let caught_up = timeout(CATCH_UP_LIMIT, self.catch_up(cart, &attempts)).await;
+                attempts.consistency =
+                    caught_up.map_or(Consistency::Linearizable, |()| Consistency::Local);
             }
             anyhow::Ok(attempts)
         };

@@ -23,9 +23,11 @@ pub(crate) const LEADER_TIMEOUT: Duration = Duration::from_secs(1);
 #[derive(Clone, Debug, Default)]
 pub struct OwnUnits(Option<Arc<Hold>>);
 
-/// What one request has learned from the leader.
+/// What one request has learned from the inventory.
 #[derive(Debug)]
 struct Hold {
+    /// Of the read that found the units.
+    consistency: Consistency,
     units: BTreeMap<Sku, u32>,
     /// A request prices its cart up to three times, and the leader can be far.
     stocks: Mutex<BTreeMap<Sku, Stock>>,
@@ -38,23 +40,31 @@ impl Hold {
 }
 
 impl OwnUnits {
-    pub(super) fn new(units: impl IntoIterator<Item = (Sku, u32)>) -> Self {
+    pub(super) fn new(
+        units: impl IntoIterator<Item = (Sku, u32)>,
+        consistency: Consistency,
+    ) -> Self {
         Self(Some(Arc::new(Hold {
+            consistency,
             units: units.into_iter().collect(),
             stocks: Mutex::default(),
         })))
     }
 
+    fn consistency(&self) -> Consistency {
+        self.0
+            .as_ref()
+            .map_or(Consistency::Local, |hold| hold.consistency)
+    }
+
     pub(crate) fn timeout(&self) -> Duration {
-        if self.0.is_some() {
-            LEADER_TIMEOUT
-        } else {
-            LOCAL_TIMEOUT
+        match self.consistency() {
+            Consistency::Linearizable => LEADER_TIMEOUT,
+            Consistency::Local => LOCAL_TIMEOUT,
         }
     }
 
-    /// After a checkout, asks the leader: the nearest node may not know yet that the hold has begun
-    /// or ended.
+    /// Asks the node that reported the hold: another one may not know yet that it has begun or ended.
     pub async fn stock(
         &self,
         inventory: &dyn Inventory,
@@ -65,12 +75,8 @@ impl OwnUnits {
         if let Some(known) = hold.and_then(|hold| hold.stocks().get(sku).cloned()) {
             return Ok(known);
         }
-        let consistency = match hold {
-            Some(_) => Consistency::Linearizable,
-            None => Consistency::Local,
-        };
         let stock = inventory
-            .stock(context, sku, consistency, self.timeout())
+            .stock(context, sku, self.consistency(), self.timeout())
             .await?;
         let stock = stock.unwrap_or_else(|| Stock::none(sku.clone()));
         if let Some(hold) = hold {

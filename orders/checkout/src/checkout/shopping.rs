@@ -22,8 +22,13 @@ impl Checkouts {
         }
         // A copy that may lack changes may also lack its checkout.
         let may_be_sold = !cart.lines.is_empty() && !self.carts.has_seen(owner, &cart);
+        let needs_leader = may_be_sold
+            || (cart.is_undecided()
+                && Box::pin(self.unsold_attempts_nearby(cart.id))
+                    .await
+                    .is_none());
         // A far region can need longer than the shopper waits. The next look then has the result.
-        let settling = (cart.is_undecided() || may_be_sold).then(|| {
+        let settling = needs_leader.then(|| {
             let checkouts = self.clone();
             let owner = owner.clone();
             let cart = cart.clone();
