@@ -4,7 +4,7 @@ use std::{fmt, sync::Arc, time::Duration};
 
 use futures_util::future::BoxFuture;
 use http::StatusCode;
-use orders_checkout::Checkouts;
+use orders_checkout::{Checkouts, Clock};
 use storefront_edge_traffic::checkout_retries::{self, Unanswered};
 use storefront_tls::failover::{Failure, HasStatus, Reached, Repeat, Target, first_answer};
 use tokio::time::timeout;
@@ -84,6 +84,7 @@ async fn ask<T: Send + 'static>(
         return Err(NoResponse(Reached::Unsent));
     }
     checkouts.follows_attempt = follows_attempt;
+    checkouts.sent_at_ms = Some(world.now_ms());
     let handler = handler.clone();
     let running = process.clone();
     // The instance goes on without its client.

@@ -3,7 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use orders_api::{Cart, CheckoutRequest};
-use orders_checkout::{Bought, CartRows, Checkouts, Clock, Owner, PreparedJoin};
+use orders_checkout::{Bought, CartRows, Checkouts, Clock, NotBought, Owner, PreparedJoin};
 use serde_json::json;
 use storefront_token::Claims;
 use storefront_types::{OrderId, ShopperId, Sku};
@@ -93,13 +93,18 @@ impl Guest {
     }
 
     async fn buy(&self, instance: usize) -> OrderId {
+        let bought = self.attempt(instance, self.shop.world.now_ms());
+        let (Bought::Placed(order) | Bought::Accepted(order)) = bought.await.unwrap();
+        order.id
+    }
+
+    async fn attempt(&self, instance: usize, sent_at_ms: i64) -> Result<Bought, NotBought> {
         let address = json!({"name": "Ada", "line1": "1 Main Street", "city": "Berlin", "postal_code": "10115", "country": "DE"});
         let request = json!({"delivery_address": address, "payment_method": GOOD_CARD});
         let request: CheckoutRequest = serde_json::from_value(request).unwrap();
-        let (checkouts, owner) = self.at(instance);
-        let bought = checkouts.run(&owner, "k".parse().ok(), request);
-        let (Bought::Placed(order) | Bought::Accepted(order)) = bought.await.unwrap();
-        order.id
+        let (mut checkouts, owner) = self.at(instance);
+        checkouts.sent_at_ms = Some(sent_at_ms);
+        checkouts.run(&owner, "k".parse().ok(), request).await
     }
 }
 
@@ -311,4 +316,23 @@ async fn a_sign_in_keeps_the_codes_of_both_carts() {
     let cart = account.add(0, "cup").await;
     assert_eq!(cart.codes.len(), 1);
     assert_eq!(cart.gift_cards.len(), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_delayed_attempt_buys_its_cart_only_if_that_has_not_changed() {
+    for is_changed in [false, true] {
+        let guest = Guest::facing(Vec::new());
+        let world = &guest.shop.world;
+        world.wait_until(15_000).await;
+        guest.add(0, "cup").await;
+        let sent_at_ms = world.now_ms();
+        world.wait_until(20_000).await;
+        if is_changed {
+            guest.add(1, "lamp").await;
+        }
+        let refusal = guest.attempt(0, sent_at_ms).await.err();
+        assert_eq!(refusal, is_changed.then_some(NotBought::Unknown));
+        let orders = guest.shop.tables.lock().unwrap().orders.len();
+        assert_eq!(orders, usize::from(!is_changed));
+    }
 }

@@ -49,7 +49,11 @@ pub(crate) fn judge(shop: &Shop, shoppers: &[Shopper]) -> Vec<Violation> {
     let paid = shoppers.iter().flat_map(|shopper| &shopper.paid);
     let paid = paid.filter_map(|(id, key)| {
         let key = Some(key.clone());
-        let stored = order(stored.get_key_value(id)?);
+        // After two days, the id of a voided payment can become an order that needs none.
+        let stored = stored
+            .get_key_value(id)
+            .filter(|(_, order)| order.payment.is_some());
+        let stored = order(stored?);
         (stored.key != key).then_some(Order { key, ..stored })
     });
     found.extend(confirmed::check(&confirmations, &paid.collect::<Vec<_>>()));

@@ -50,7 +50,13 @@ impl Readiness {
             return routes;
         }
         let readiness = self.clone();
-        let report = move || async move { Json(readiness.with_report(|report| report.clone())) };
+        let report = move || async move {
+            let now_ms = time::OffsetDateTime::now_utc().unix_timestamp_nanos() / 1_000_000;
+            Json(Report {
+                now_ms: now_ms.try_into().ok(),
+                ..readiness.with_report(|report| report.clone())
+            })
+        };
         routes.route(REPORT_PATH, get(report))
     }
 

@@ -4,11 +4,11 @@ use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
-use orders_api::{EARLIER_ATTEMPT_HEADER, paths};
+use orders_api::{EARLIER_ATTEMPT_HEADER, SENT_AT_HEADER, paths};
 pub use storefront_edge_traffic::checkout_retries::DEADLINE;
 use storefront_edge_traffic::{
     checkout_retries::{self, Attempt, Unanswered},
-    upstream::Answer,
+    upstream::{Answer, Target},
     waiting_room::Deferred,
 };
 use storefront_service::in_current_context;
@@ -35,6 +35,7 @@ pub async fn checkout(
         return Err(Problem::new(ProblemType::Unauthenticated).detail(detail));
     };
     headers.remove(EARLIER_ATTEMPT_HEADER);
+    headers.remove(SENT_AT_HEADER);
     let ticket = headers.remove(WAITING_TICKET);
     let turn = match shop
         .waiting_room
@@ -106,25 +107,26 @@ fn waiting_room_response(Deferred { estimate, ticket }: &Deferred) -> Answer {
     }
 }
 
-async fn send(
-    shop: &Storefront,
+async fn send<'a>(
+    shop: &'a Storefront,
     context: &CallContext,
     headers: &HeaderMap,
     body: Bytes,
 ) -> Result<Answer, Problem> {
-    let ask = |instance, attempt: Attempt| {
+    let ask = |instance: Target<'a>, attempt: Attempt| {
         let body = body.clone();
         async move {
-            let marked = attempt.follows_another.then(|| {
-                let mut headers = headers.clone();
+            let mut headers = headers.clone();
+            if attempt.follows_another {
                 headers.insert(EARLIER_ATTEMPT_HEADER, HeaderValue::from(1));
-                headers
-            });
-            let headers = marked.as_ref().unwrap_or(headers);
+            }
+            if let Some(now_ms) = shop.upstream.health(instance.instance).clock_ms() {
+                headers.insert(SENT_AT_HEADER, now_ms.into());
+            }
             let target = (Method::POST, paths::CHECKOUT);
             let call =
                 shop.upstream
-                    .call(context, instance, target, headers, body, attempt.timeout);
+                    .call(context, instance, target, &headers, body, attempt.timeout);
             call.await
         }
     };

@@ -103,6 +103,11 @@ impl CartRecord {
         self.timestamps.get(&register).copied().unwrap_or(0)
     }
 
+    /// The timestamp of the last change.
+    pub(crate) fn changed_at_ms(&self) -> i64 {
+        self.timestamps.values().max().copied().unwrap_or(0)
+    }
+
     /// Returns whether this record differs from `written` only by the store that it came from.
     pub(super) fn is_copy_of(&self, written: &Self) -> bool {
         *self
@@ -124,8 +129,7 @@ impl CartRecord {
     pub(super) fn stamp_changes(&mut self, before: &Self, now_ms: i64) {
         let old = before.registers();
         let new = self.registers();
-        let last = before.timestamps.values().max().copied().unwrap_or(0);
-        let at = now_ms.max(last + 1);
+        let at = now_ms.max(before.changed_at_ms() + 1);
         let changed = old.keys().chain(new.keys()).copied();
         let changed = changed.filter(|register| old.get(register) != new.get(register));
         let changed = changed.chain((self.id != before.id).then_some(Register::ID));

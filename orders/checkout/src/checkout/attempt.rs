@@ -17,7 +17,19 @@ use crate::cart::{
     CartRecord, Decision, NO_CART, Named, NamedCheckout, Names, Owner, Running, successor,
 };
 
+/// An edge waits at least this long for an attempt, and knows this instance's clock more exactly.
+const CONCURRENT_MS: i64 = 1_000;
+
 impl Checkouts {
+    /// Returns whether the attempt has waited, such as in a paused process, while the shopper has
+    /// changed the cart. Without a quote, it would buy what nobody has confirmed.
+    fn is_overtaken(&self, names: Names<'_>, cart: &CartRecord) -> bool {
+        // A change from the future says only that another clock is ahead.
+        let changed_at = || cart.changed_at_ms().min(self.carts.clock.now_ms());
+        let is_before = |sent_at: i64| sent_at < changed_at() - CONCURRENT_MS;
+        names.quote.is_none() && self.sent_at_ms.is_some_and(is_before)
+    }
+
     /// Buys the cart that the request names, at most once.
     pub async fn run(
         mut self,
@@ -35,6 +47,7 @@ impl Checkouts {
         let (cart, named, is_undecided, running) = loop {
             let named = self.carts.change(owner, |cart| {
                 match search {
+                    _ if self.is_overtaken(names, cart) => return Ok(None),
                     None if self.may_mean_lost_cart(owner, names, cart) => return Ok(None),
                     Some(LostCart::Possible) => cart.leave_to_home(names),
                     _ => {}
@@ -45,6 +58,10 @@ impl Checkouts {
             let (cart, named) = named.await?;
             if let Some((named, (is_undecided, running))) = named {
                 break (cart, named, is_undecided, running);
+            }
+            // An edge that still waits sends another attempt.
+            if self.is_overtaken(names, &cart) {
+                return Err(NotBought::Unknown);
             }
             match Box::pin(self.find_lost_cart(owner, names, &cart)).await? {
                 LostCart::Found(id) => {

@@ -69,6 +69,14 @@ impl Health {
         (at.elapsed() < max_age).then_some(report)
     }
 
+    /// What the instance's clock shows now, also if it is wrong, or the instance is paused.
+    pub fn clock_ms(&self) -> Option<i64> {
+        let (report, at) = lock(&self.report).clone()?;
+        report
+            .now_ms?
+            .checked_add(at.elapsed().as_millis().try_into().ok()?)
+    }
+
     /// The time since the last success of a request or a probe.
     pub fn silent_for(&self) -> Duration {
         lock(&self.worked_at).unwrap_or(self.created).elapsed()

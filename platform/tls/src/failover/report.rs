@@ -19,6 +19,8 @@ const MARGIN_US: u64 = 20_000;
 #[serde(default)]
 pub struct Report {
     pub region: String,
+    /// The instance's clock, in milliseconds since the Unix epoch.
+    pub now_ms: Option<i64>,
     /// `None` while the primary does not answer.
     pub database: Option<DatabaseReport>,
     /// Why this instance refuses checkouts.
