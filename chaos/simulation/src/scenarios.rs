@@ -336,3 +336,21 @@ async fn a_delayed_attempt_buys_its_cart_only_if_that_has_not_changed() {
         assert_eq!(orders, usize::from(!is_changed));
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn the_backup_of_a_sold_cart_takes_nothing_from_the_account() {
+    let shop = steady_shop().await;
+    let account = with_cart(&shop, "lamp").await;
+    let guest = with_cart(&shop, "cup").await;
+    // The result does not reach the home region.
+    prepare_join(&guest, &account).await;
+    guest.buy(0).await;
+    let (checkouts, owner) = account.at(0);
+    let joined = checkouts.take_over(&guest.at(0).1, &owner, None).await;
+    joined.unwrap();
+    account.add(0, "cup").await;
+    shop.world.wait_until(shop.world.elapsed() + 2_000).await;
+    let cart = account.add(0, "sofa").await;
+    let skus: Vec<_> = cart.lines.iter().map(|line| line.sku.as_str()).collect();
+    assert_eq!(skus, ["lamp", "cup", "sofa"]);
+}

@@ -2,7 +2,7 @@
 
 mod buying;
 
-use std::{sync::Arc, time::Duration};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use futures_util::FutureExt;
 use guarantees::{
@@ -230,6 +230,14 @@ impl Shopper {
         })
     }
 
+    fn quantities_seen(&self, sku: &str) -> BTreeSet<u64> {
+        let seen = self.steps.iter().filter_map(|step| match step {
+            Step::Saw(units) => units.get(sku).copied(),
+            Step::Changed { .. } => None,
+        });
+        seen.collect()
+    }
+
     fn note_change(&mut self, sku: &str, edit: Edit, durability: Durability) {
         self.steps.push(Step::Changed {
             sku: sku.to_owned(),
@@ -322,7 +330,15 @@ impl Shopper {
             Ok(response) if response.status.is_client_error() => {}
             Err(Unanswered::Unsent) => {}
             Ok(_) | Err(Unanswered::Unknown) => {
-                self.note_change(name, edit, Durability::Unanswered)
+                self.note_change(name, edit, Durability::Unanswered);
+                // Without PostgreSQL, a region changes the copy that it has, which can be any earlier one.
+                if let Edit::Add(added) = edit
+                    && self.was_without_postgres(began)
+                {
+                    for units in self.quantities_seen(name) {
+                        self.note_change(name, Edit::Set(units + added), Durability::Unanswered);
+                    }
+                }
             }
         }
         self.note_view(&format!("{edit:?} {name}"), began, response);

@@ -50,6 +50,18 @@ impl CartRecord {
 }
 
 impl Carts {
+    /// The row as this region's copy should join it. A copy that has lost nothing needs no backup, which
+    /// may have lines that the guest had bought or removed by the sign-in.
+    pub(super) fn row_for(&self, copy: Option<&CartRecord>, mut row: CartRecord) -> CartRecord {
+        let is_whole = |copy: &CartRecord| {
+            copy.away.is_none() && copy.synced_at_ms > self.redis.lost_data_at()
+        };
+        if copy.is_some_and(is_whole) {
+            row.guest_backup = None;
+        }
+        row.with_guest_restored()
+    }
+
     pub(crate) async fn read_sign_in_rows(
         &self,
         guest: ShopperId,

@@ -335,7 +335,8 @@ impl Carts {
         live: Option<&LiveCart>,
     ) -> Result<Option<CartRecord>, DatabaseError> {
         let began = self.clock.now_ms();
-        let row = self.read_row(shopper).await?;
+        let row = self.rows.read(shopper).await?;
+        let row = row.map(|row| self.row_for(live.map(|live| &live.record), row));
         Ok(self.sync_with(shopper, live, row, began).await)
     }
 

@@ -137,23 +137,24 @@ impl Carts {
                 continue;
             };
             let version = record.version;
-            let (merged, base) = match row.map(|row| row.map(CartRecord::with_guest_restored)) {
-                Err(error) => {
-                    failed.push((shopper, error));
-                    continue;
-                }
-                // Another instance saved it.
-                Ok(Some(row)) if row == record && record.away.is_none() => {
-                    self.redis.saved(&[(shopper, version)]).await?;
-                    continue;
-                }
-                Ok(Some(row)) => (record.merge(&row), row.version),
-                // PostgreSQL deleted the idle cart, or never had one.
-                Ok(None) => {
-                    let version = version + 1;
-                    (CartRecord { version, ..record }, 0)
-                }
-            };
+            let (merged, base) =
+                match row.map(|row| row.map(|row| self.row_for(Some(&record), row))) {
+                    Err(error) => {
+                        failed.push((shopper, error));
+                        continue;
+                    }
+                    // Another instance saved it.
+                    Ok(Some(row)) if row == record && record.away.is_none() => {
+                        self.redis.saved(&[(shopper, version)]).await?;
+                        continue;
+                    }
+                    Ok(Some(row)) => (record.merge(&row), row.version),
+                    // PostgreSQL deleted the idle cart, or never had one.
+                    Ok(None) => {
+                        let version = version + 1;
+                        (CartRecord { version, ..record }, 0)
+                    }
+                };
             if merged.away.is_none() {
                 let written = self.redis.write(shopper, version, &merged, Some(base));
                 rebased.extend(written.await?.then_some(shopper));
