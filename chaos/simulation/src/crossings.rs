@@ -168,10 +168,9 @@ async fn a_declined_card_crosses_once() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_retry_reads_all_its_codes_in_one_crossing() {
-    // It reads the hold, reads the codes, and buys. A refusal then looks for an order, and closes
-    // the next id.
-    for (card, expected) in [(GOOD_CARD, 3), (DECLINED_CARD, 5)] {
+async fn a_retry_needs_no_crossing_for_its_codes() {
+    // It reads the hold, and buys. A refusal then looks for an order, and closes the next id.
+    for (card, expected) in [(GOOD_CARD, 2), (DECLINED_CARD, 4)] {
         let shopper = FarShopper::arrive(true, ROUND_TRIP_MS / 2).await;
         shopper.add_sofa_with_codes().await;
         let request = json!({"delivery_address": address(), "payment_method": card});

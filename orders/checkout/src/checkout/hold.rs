@@ -88,7 +88,6 @@ impl Checkouts {
     ) -> Result<Attempts, ClientError> {
         let found = self.services.read(&ids(first), consistency).await?;
         let mut attempts = Attempts::none(first);
-        attempts.consistency = consistency;
         // A checkout uses an id only after the one before it has ended.
         for (nth, reservation) in found.iter().enumerate() {
             let Some(reservation) = reservation else {
@@ -123,22 +122,20 @@ impl Checkouts {
         (known.sold.is_none() && (known.held.is_some() || known.ended > 0)).then_some(known)
     }
 
-    /// Returns once the nearest node knows that the hold of `released` has ended.
-    async fn catch_up(&self, cart: OrderId, released: &Attempts) {
-        let has_ended = |known: Attempts| known.ended > released.ended && known.held.is_none();
-        while !self
-            .unsold_attempts_nearby(cart)
-            .await
-            .is_some_and(has_ended)
-        {
-            sleep(CATCH_UP_PAUSE).await;
-        }
-    }
-
-    /// Lets prices and stock count what the cart holds.
-    pub(super) fn credit(&mut self, attempts: &Attempts) {
+    /// Lets prices and stock count what the cart holds. They come from the nearest node, unless that
+    /// knows another hold.
+    pub(super) async fn credit(&mut self, cart: OrderId, attempts: &Attempts) {
+        let hold = |of: &Attempts| (of.ended, of.held.is_some(), of.sold.is_some());
+        let agreement = async {
+            while hold(&self.read_attempts(cart, Consistency::Local).await.ok()?) != hold(attempts)
+            {
+                sleep(CATCH_UP_PAUSE).await;
+            }
+            Some(Consistency::Local)
+        };
+        let consistency = timeout(CATCH_UP_LIMIT, agreement).await.ok().flatten();
         let units = attempts.held.iter().flat_map(|held| held.taken());
-        self.quotes.own = OwnUnits::new(units, attempts.consistency);
+        self.quotes.own = OwnUnits::new(units, consistency.unwrap_or(Consistency::Linearizable));
     }
 
     /// Call this after each look at a cart and each change of it. Releases the hold if the shopper
@@ -176,16 +173,13 @@ impl Checkouts {
                 None => timeout(LEADER_TIMEOUT, self.attempts(cart)).await??,
             };
             if attempts.held.take_if(|held| !stays(held)).is_some() {
-                release_hold(&self.services, attempts.id()).await?;
-                let caught_up = timeout(CATCH_UP_LIMIT, self.catch_up(cart, &attempts)).await;
-                attempts.consistency =
-                    caught_up.map_or(Consistency::Linearizable, |()| Consistency::Local);
+                attempts.ended += usize::from(release_hold(&self.services, attempts.id()).await?);
             }
             anyhow::Ok(attempts)
         };
         let followed = followed.await;
         match &followed {
-            Ok(attempts) => self.credit(attempts),
+            Ok(attempts) => self.credit(cart, attempts).await,
             Err(error) => tracing::warn!(%error, %cart, "the hold of a cart is checked later"),
         }
         followed.is_ok()

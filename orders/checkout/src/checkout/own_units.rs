@@ -26,7 +26,7 @@ pub struct OwnUnits(Option<Arc<Hold>>);
 /// What one request has learned from the inventory.
 #[derive(Debug)]
 struct Hold {
-    /// Of the read that found the units.
+    /// `Local` if the nearest node knows the hold.
     consistency: Consistency,
     units: BTreeMap<Sku, u32>,
     /// A request prices its cart up to three times, and the leader can be far.
@@ -64,7 +64,7 @@ impl OwnUnits {
         }
     }
 
-    /// Asks the node that reported the hold: another one may not know yet that it has begun or ended.
+    /// Asks the leader if the nearest node does not know yet that the hold has begun or ended.
     pub async fn stock(
         &self,
         inventory: &dyn Inventory,

@@ -7,7 +7,7 @@
 use std::time::Duration;
 
 use inventory_api::{
-    ClientError, Consistency, Outcome, OutcomeCode, OutcomeLine, Reservation, ReservationState,
+    ClientError, Outcome, OutcomeCode, OutcomeLine, Reservation, ReservationState,
 };
 use orders_api::OrderStatus;
 use orders_payments::Authorisation;
@@ -164,8 +164,6 @@ pub(super) struct Attempts {
     pub(super) held: Option<Box<AcceptedOrder>>,
     /// The purchase under the next id, if it is complete.
     pub(super) sold: Option<Purchase>,
-    /// Whether the leader or the nearest node said so.
-    pub(super) consistency: Consistency,
 }
 
 impl Attempts {
@@ -175,7 +173,6 @@ impl Attempts {
             ended: 0,
             held: None,
             sold: None,
-            consistency: Consistency::Linearizable,
         }
     }
 

@@ -60,7 +60,7 @@ impl Checkouts {
             }
             let found = self.attempts(cart.id).await;
             earlier = found.map_err(|_| NotBought::Unavailable(Service::Inventory))?;
-            self.credit(&earlier);
+            Box::pin(self.credit(cart.id, &earlier)).await;
         }
         if let Some(held) = &earlier.held
             && is_retry((owner, key, request), &cart, held)
