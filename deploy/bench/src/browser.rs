@@ -214,6 +214,19 @@ impl Browser {
             .map(drop)
     }
 
+    /// Leaves the payment page, and pays by bank transfer instead.
+    async fn change_mind(&mut self) -> anyhow::Result<()> {
+        self.add(SKU).await?;
+        let buy = self.fill_in("online").await?;
+        self.open(buy).await?;
+        sleep(PAYING).await;
+        let click = ("checkout page, with an open payment", Floor::Local);
+        self.click(click, self.get("/checkout"), "quote_id").await?;
+        let buy = self.fill_in("bank_transfer").await?;
+        let click = ("buy now, in the place of an open payment", Floor::Commit);
+        self.click(click, buy, "/cancel").await.map(drop)
+    }
+
     async fn code_for(&self, address: &str) -> anyhow::Result<String> {
         let url = format!("http://{}/v1/messages?to={address}", self.mailbox);
         for _ in 0..20 {
@@ -231,7 +244,7 @@ impl Browser {
     /// Signs in with a cart, and buys it.
     async fn buy_with_account(&mut self) -> anyhow::Result<()> {
         self.add(SKU).await?;
-        self.open(self.get("/sign-in?next=/cart")).await?;
+        self.open(self.get("/sign-in?next=/checkout")).await?;
         let contact = (
             "contact",
             format!("{}@shopper.example", Uuid::now_v7().simple()),
@@ -243,8 +256,8 @@ impl Browser {
         .await?;
         let code = ("code", self.code_for(&contact.1).await?);
         let verify = with_form(self.post("/sign-in/code"), &[contact, code])?;
-        self.click(("sign in, back to the cart", Floor::Crossing), verify, SKU)
-            .await?;
+        let click = ("sign in, up to the checkout page", Floor::Crossing);
+        self.click(click, verify, "save_address").await?;
         let click = ("signed-in checkout page", Floor::Crossing);
         self.click(click, self.get("/checkout"), "save_address")
             .await?;
@@ -252,9 +265,10 @@ impl Browser {
         let click = ("buy now, and save the address", Floor::Commit);
         self.click(click, buy, "/cancel").await?;
         let click = ("account page", Floor::Crossing);
-        self.click(click, self.get("/account"), "/sign-out")
-            .await
-            .map(drop)
+        self.click(click, self.get("/account"), "/sign-out").await?;
+        let rename = with_form(self.post("/account"), &[("name", "Ada Moreno".to_owned())])?;
+        let click = ("change the name, up to the account page", Floor::Crossing);
+        self.click(click, rename, "Ada Moreno").await.map(drop)
     }
 
     pub(super) async fn buy_in_a_hurry(mut self) -> anyhow::Result<()> {
@@ -277,6 +291,7 @@ pub(super) async fn visit(
     let click = ("buy now, with coupon and bank transfer", Floor::Commit);
     browser.click(click, buy, "/cancel").await?;
     browser.buy_by_card(PAYING).await?;
+    browser.change_mind().await?;
     browser.buy_by_api("API, 201, card", "online").await?;
     let order = browser
         .buy_by_api("API, 201, bank transfer", "bank_transfer")
