@@ -111,6 +111,7 @@ impl FarShopper {
     ) -> (Result<Bought, NotBought>, u64) {
         self.count(0, async |mut checkouts, owner| {
             checkouts.responds_async = is_async;
+            checkouts.sent_at_ms = Some(self.shop.world.now_ms());
             checkouts.run(&owner, None, request.clone()).await
         })
         .await
@@ -248,8 +249,23 @@ async fn a_shopper_who_leaves_the_payment_page_crosses_only_to_end_the_hold() {
         let hold = reservation(&shopper.shop.ledger.lock().unwrap(), id.into());
         assert_eq!(hold.unwrap().state, ReservationState::Released);
         assert_eq!(shopper.add(0).await, 0, "add again");
-        assert_eq!(shopper.open_checkout(None).await.1, 0, "last checkout page");
+        let (request, crossings) = shopper.open_checkout(None).await;
+        assert_eq!(crossings, 0, "last checkout page");
+        assert_ne!(shopper.go_to_payment_page(&request).await, id);
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn another_address_replaces_an_open_payment_in_one_crossing() {
+    let (shopper, mut request) = FarShopper::at_checkout(true, None).await;
+    let old = shopper.go_to_payment_page(&request).await;
+    request.delivery_address.line1 = "2 New Street".to_owned();
+    shopper.pay_on_page(&request).await;
+    let state = shopper.shop.accounts.lock().unwrap()[&old].state.clone();
+    assert_eq!(state, PaymentState::Voided);
+    let (Bought::Placed(order) | Bought::Accepted(order)) =
+        shopper.buy(&request, true).await.0.unwrap();
+    assert_eq!(order.delivery_address.line1, "2 New Street");
 }
 
 #[tokio::test(start_paused = true)]

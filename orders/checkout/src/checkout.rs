@@ -22,6 +22,7 @@ mod price;
 mod purchase;
 mod quotes;
 mod run;
+mod second_purchase;
 mod services;
 mod shopping;
 mod unpaid;

@@ -116,7 +116,7 @@ impl Checkouts {
     }
 
     /// The attempts, if the nearest node knows that a payment is open or has ended without a sale.
-    /// That is enough to show the cart. A purchase asks the leader, and so finds a later sale.
+    /// That is enough to show the cart. A purchase finds a later sale.
     pub(super) async fn unsold_attempts_nearby(&self, first: OrderId) -> Option<Attempts> {
         let known = self.read_attempts(first, Consistency::Local).await.ok()?;
         (known.sold.is_none() && (known.held.is_some() || known.ended > 0)).then_some(known)
@@ -125,9 +125,13 @@ impl Checkouts {
     /// Lets prices and stock count what the cart holds. They come from the nearest node, unless that
     /// knows another hold.
     pub(super) async fn credit(&mut self, cart: OrderId, attempts: &Attempts) {
-        let hold = |of: &Attempts| (of.ended, of.held.is_some(), of.sold.is_some());
         let agreement = async {
-            while hold(&self.read_attempts(cart, Consistency::Local).await.ok()?) != hold(attempts)
+            while self
+                .read_attempts(cart, Consistency::Local)
+                .await
+                .ok()?
+                .progress()
+                != attempts.progress()
             {
                 sleep(CATCH_UP_PAUSE).await;
             }

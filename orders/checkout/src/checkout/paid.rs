@@ -53,7 +53,7 @@ impl Checkouts {
                 let now = self.attempts(cart.id).await.ok()?;
                 (now.held.is_none() && now.sold.is_none()).then_some(late)
             }
-            Step::Done(_) | Step::NextId => None,
+            Step::Done(_) | Step::NextId | Step::Held => None,
         }
     }
 }

@@ -120,6 +120,10 @@ pub(super) enum Purchase {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Task {
     Buy,
+    /// Buys only if the hold of `replaces` is open, and nobody has used the id. Leaves payments alone.
+    BuyIfNext {
+        replaces: Option<OrderId>,
+    },
     /// The id holds this order, which is paid or replaced.
     Continue(Box<AcceptedOrder>),
     /// The id holds the order, and its payment is authorised.
@@ -134,6 +138,8 @@ pub(super) enum Step {
     Done(Purchase),
     /// This id can never be bought.
     NextId,
+    /// The id holds the order, whose payment has not begun.
+    Held,
 }
 
 /// For all calls after the first one. The shopper may have paid by then, and the recovery may
@@ -164,6 +170,8 @@ pub(super) struct Attempts {
     pub(super) held: Option<Box<AcceptedOrder>>,
     /// The purchase under the next id, if it is complete.
     pub(super) sold: Option<Purchase>,
+    /// The leader may know later ones.
+    pub(super) is_presumed: bool,
 }
 
 impl Attempts {
@@ -173,7 +181,13 @@ impl Attempts {
             ended: 0,
             held: None,
             sold: None,
+            is_presumed: false,
         }
+    }
+
+    /// Two reads of one cart differ only in this, because the memo of an id never changes.
+    pub(super) fn progress(&self) -> (usize, bool, bool) {
+        (self.ended, self.held.is_some(), self.sold.is_some())
     }
 
     /// The first id that can still be bought.
@@ -195,6 +209,7 @@ pub(super) async fn step(
 ) -> Step {
     let step = match task {
         Task::Buy => buy(services, id, order).await,
+        Task::BuyIfNext { replaces } => Box::pin(buy_if_next(services, id, replaces, order)).await,
         Task::Continue(held) => Box::pin(continue_or_replace(services, id, &held, order)).await,
         Task::Confirm { reference } => confirm(services, id, order, reference).await,
     };
@@ -225,6 +240,35 @@ async fn buy(
             last: id,
             lines: outcome.lines,
         })),
+    }
+}
+
+async fn buy_if_next(
+    services: &impl Services,
+    id: OrderId,
+    replaces: Option<OrderId>,
+    order: &AcceptedOrder,
+) -> Result<Step, Purchase> {
+    if let Some(held) = replaces {
+        let released = services.release(held).await.map_err(not_begun)?;
+        if released.outcome != OutcomeCode::Ok || released.replayed {
+            return Err(Purchase::Unknown);
+        }
+    }
+    let outcome = match order.payment {
+        Some(_) => services.reserve(id, order).await,
+        None => services.purchase(id, order).await,
+    };
+    let outcome = outcome.map_err(not_begun)?;
+    match outcome.outcome {
+        _ if outcome.replayed => Err(Purchase::Unknown),
+        OutcomeCode::ConflictingDuplicate => Err(Purchase::Unknown),
+        OutcomeCode::Ok if order.payment.is_some() => Ok(Step::Held),
+        OutcomeCode::Ok => Ok(sold(id, order, None)),
+        _ => Err(Purchase::Refused {
+            last: id,
+            lines: outcome.lines,
+        }),
     }
 }
 

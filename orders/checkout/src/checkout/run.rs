@@ -1,5 +1,7 @@
 //! Buys the live cart, or finds the outcome of an earlier one.
 
+use std::ops::ControlFlow;
+
 use inventory_api::OutcomeLine;
 use orders_api::{CheckoutRequest, OrderStatus};
 use orders_pricing::{Priced, is_redemption};
@@ -58,7 +60,10 @@ impl Checkouts {
                     .finish(owner, request, (cart.id, &cart.lines), paid)
                     .await;
             }
-            let found = self.attempts(cart.id).await;
+            let found = match Box::pin(self.presumed_attempts((owner, key, request), &cart)).await {
+                Some(presumed) => Ok(presumed),
+                None => self.attempts(cart.id).await,
+            };
             earlier = found.map_err(|_| NotBought::Unavailable(Service::Inventory))?;
             Box::pin(self.credit(cart.id, &earlier)).await;
         }
@@ -144,7 +149,14 @@ impl Checkouts {
             allowances: allowances.await,
             ..self.services.clone()
         };
-        let mut held = earlier.held.clone();
+        let mut earlier = earlier.clone();
+        if earlier.is_presumed {
+            match Box::pin(self.buy_as_presumed(&services, &earlier, order)).await {
+                ControlFlow::Continue(known) => earlier = known,
+                ControlFlow::Break(purchase) => return purchase,
+            }
+        }
+        let mut held = earlier.held.take();
         for nth in earlier.ended..MAX_SUCCESSORS {
             let id = earlier.nth_id(nth);
             if held.is_none()
