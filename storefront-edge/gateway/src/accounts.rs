@@ -10,6 +10,7 @@ use accounts_api::{EndedSessions, REGION_HEADER, SHOP_PORT_HEADER, paths};
 use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use orders_api::SESSION_TOKEN_HEADER;
+use quick_cache::sync::Cache;
 use storefront_edge_traffic::{
     attempt_limiter::AttemptLimiter,
     service::Service,
@@ -19,12 +20,16 @@ use storefront_service::{
     background_context,
     jobs::{Job, Progress},
 };
+use storefront_token::Claims;
 use storefront_types::{CallContext, Problem, Region};
 use uuid::Uuid;
 
 /// Longest wait for a new token. The shopper's request waits too, and the old token is still valid
 /// for most of the time.
 const RENEWAL_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// New tokens that wait for the next request of their sessions. They take about 5 MB.
+const RENEWALS: usize = 10_000;
 
 /// A sign-out works at every edge after this time.
 const FOLLOW_EVERY: Duration = Duration::from_secs(2);
@@ -42,10 +47,11 @@ struct Ended {
 }
 
 /// The result of a request for a new token.
+#[derive(Clone)]
 pub(crate) enum Renewal {
     Token(String),
     Ended,
-    /// `accounts` does not answer.
+    /// `accounts` has not answered.
     Later,
 }
 
@@ -55,6 +61,8 @@ pub struct Accounts {
     region: Option<HeaderValue>,
     attempt_limiter: Arc<AttemptLimiter>,
     ended: RwLock<Ended>,
+    /// By the session and the issue time of the old token.
+    renewals: Cache<(Uuid, i64), Renewal>,
 }
 
 fn with_token(token: &str) -> HeaderMap {
@@ -76,6 +84,7 @@ impl Accounts {
             region: None,
             attempt_limiter,
             ended: RwLock::default(),
+            renewals: Cache::new(RENEWALS),
         }
     }
 
@@ -106,6 +115,28 @@ impl Accounts {
         };
         let answer = self.service.ask(context, target, &sent, body);
         self.attempt_limiter.limit(asked, headers, answer).await
+    }
+
+    /// For a token that is still valid. Its request does not wait for another region, and a later one
+    /// gets the result.
+    pub(crate) async fn renew_early(self: &Arc<Self>, claims: &Claims, token: &str) -> Renewal {
+        let key = (claims.sid, claims.iat);
+        if let Some(renewal) = self.renewals.get(&key) {
+            return renewal;
+        }
+        if !self.service.is_remote(paths::RENEW) {
+            return self.renew(token).await;
+        }
+        self.renewals.insert(key, Renewal::Later);
+        let accounts = self.clone();
+        let token = token.to_owned();
+        tokio::spawn(async move {
+            match accounts.renew(&token).await {
+                Renewal::Later => drop(accounts.renewals.remove(&key)),
+                renewal => accounts.renewals.insert(key, renewal),
+            }
+        });
+        Renewal::Later
     }
 
     pub(crate) async fn renew(&self, token: &str) -> Renewal {

@@ -172,7 +172,11 @@ impl Sessions {
         }
         let is_valid = claims.exp > now.unix_timestamp();
         let new = if claims.needs_exchange(now) {
-            match self.accounts.renew(&sent).await {
+            let renewal = match is_valid {
+                true => self.accounts.renew_early(&claims, &sent).await,
+                false => self.accounts.renew(&sent).await,
+            };
+            match renewal {
                 Renewal::Token(token) => Some(token),
                 Renewal::Ended => return (None, None),
                 Renewal::Later => None,

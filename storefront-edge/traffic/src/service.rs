@@ -83,6 +83,12 @@ impl Service {
         self.upstream.beside_primary(guess.collect())
     }
 
+    /// Returns whether this request goes to another region.
+    pub fn is_remote(&self, target: &str) -> bool {
+        let first = self.addresses_for(target).into_iter().next();
+        first.is_some_and(|address| self.upstream.is_remote(&self.upstream.health(address)))
+    }
+
     /// What the region's own instance reports.
     pub fn shop_port(&self) -> Option<u16> {
         self.upstream

@@ -52,7 +52,7 @@ impl Upstream {
         tokio::join!(probes.join_all(), self.keep_warm(&addresses));
     }
 
-    pub(super) fn is_remote(&self, health: &Health) -> bool {
+    pub(crate) fn is_remote(&self, health: &Health) -> bool {
         let regions = self.region.get().zip(health.report());
         regions.is_some_and(|(own, report)| report.region != own.as_str())
     }

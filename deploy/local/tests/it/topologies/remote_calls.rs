@@ -4,6 +4,8 @@
 use deploy_api::ProcessKind;
 use reqwest::StatusCode;
 use serde_json::{Value, json};
+use storefront_token::{SigningKeys, Verifier};
+use time::OffsetDateTime;
 use uuid::Uuid;
 
 use super::{
@@ -108,6 +110,7 @@ async fn a_shopper_waits_for_one_remote_call_at_a_time() {
             sign_in(&running, &mut shopper).await;
             visit(&running, &mut shopper).await;
             order(&running, &mut shopper).await;
+            renew(&running, &mut shopper).await;
             travel(&running, &mut shopper).await;
         }
         eprintln!("{:?}", shopper.slow);
@@ -211,6 +214,30 @@ async fn order(running: &Running, shopper: &mut Shopper) {
     eventually("the address of the order", async || {
         let book = shopper.click("/account/addresses", None).await;
         book.contains("10115").then_some(())
+    })
+    .await;
+}
+
+/// The shopper is back after two hours.
+async fn renew(running: &Running, shopper: &mut Shopper) {
+    let data = running.file.with_file_name("data");
+    let verifier = Verifier::open(&data.join("token-keys.json")).unwrap();
+    let claims = verifier.verify(
+        &shopper.browser.cookies["session"],
+        OffsetDateTime::now_utc(),
+    );
+    let mut claims = (*claims.unwrap()).clone();
+    claims.iat -= 2 * 60 * 60;
+    let old = SigningKeys::open(&data.join("shopper-keys.json"))
+        .unwrap()
+        .sign(&claims);
+    shopper
+        .browser
+        .cookies
+        .insert("session".to_owned(), old.clone());
+    eventually("a new token", async || {
+        shopper.click("/cart", None).await;
+        (shopper.browser.cookies["session"] != old).then_some(())
     })
     .await;
 }
