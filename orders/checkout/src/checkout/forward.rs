@@ -2,7 +2,7 @@
 //!
 //! The home region keeps the cart and the price. It forwards the work for one id at a time, and does
 //! that work itself if no answer comes. A late peer can only act on that id, which the inventory
-//! decides once, so it cannot turn a refusal into an order.
+//! decides once, and release the hold before it, so it cannot turn a refusal into an order.
 
 use orders_records::{AcceptedOrder, NewOrder};
 use storefront_types::OrderId;
