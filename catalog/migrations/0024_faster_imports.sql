@@ -6,10 +6,14 @@ begin
         (new.content ->> 'title') || ' ' || (new.content ->> 'handle') || ' ' || coalesce(new.content ->> 'vendor', '') || ' '
             || jsonb_path_query_array(new.content, '$.variants[*].sku')::text,
         250000), '-+./@_<&', repeat(' ', 8)));
+    if tg_when = 'AFTER' then
+        update product set words = new.words where id = new.id and words <> new.words;
+    end if;
     return new;
 end $$;
 create trigger words_of_new_product before insert on product for each row when (new.words is null) execute function set_product_words();
-create trigger words_of_changed_product before update of content on product for each row execute function set_product_words();
+-- With a trigger before it, every update would lock the key `handle`, and so deadlock with new reviews.
+create trigger words_of_changed_product after update of content on product for each row execute function set_product_words();
 alter table product enable always trigger words_of_new_product, enable always trigger words_of_changed_product;
 
 -- Lets an import skip a product if neither its rows nor its version have changed. Deleting rows only makes the next import slower.

@@ -274,3 +274,19 @@ async fn a_shopper_cannot_flood_the_shop_with_reviews_or_use_the_pictures_of_oth
         404
     );
 }
+
+#[tokio::test]
+async fn the_stars_of_a_product_do_not_wait_for_another_new_review() {
+    let database = Database::create().await;
+    database.import(fixture(), &[]);
+    let server = Server::start(&database).await;
+    let (_, own) = write(&server, 1, 4, "Bright").await;
+    // The foreign key of a new review takes this lock, and its transaction then waits for the stars.
+    let sql = sqlx::PgPool::connect(&database.url).await.unwrap();
+    let mut other = sql.begin().await.unwrap();
+    let lock = sqlx::query("select from product where handle = 'lamp' for key share");
+    assert_eq!(lock.execute(&mut *other).await.unwrap().rows_affected(), 1);
+    let id = own["id"].as_str().unwrap();
+    let decided = decide(&server, id, json!({"state": "published"})).await;
+    assert_eq!(decided["state"], json!("published"));
+}
