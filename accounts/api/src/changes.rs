@@ -36,6 +36,7 @@ impl ListChange for AddressChange {
 
     fn apply(&self, AddressBook { items }: &mut AddressBook) {
         match self {
+            Self::Add(address) if items.contains(address) => {}
             Self::Add(address) => items.push(address.clone()),
             Self::MakeDefault(address) => {
                 items.retain(|known| known != address);

@@ -1,5 +1,6 @@
 //! Keeps prefetched answers in the region's Redis until the browser follows the redirect of its form.
-//! Only the next request of that browser and session gets them, so they hide no later change.
+//! Only the next request of that browser and session gets them. That page shows the state right after
+//! the form, without what other devices have changed in the seconds since.
 
 use std::{pin::pin, sync::Arc, time::Duration};
 

@@ -47,6 +47,7 @@ pub(crate) fn of(page: &str) -> Vec<Call> {
             vec![Call::get(review), Call::get(paths::ME)]
         }
         ["orders"] => vec![Call::get(orders), imported_orders(DEFAULT_PAGE_LIMIT)],
+        ["orders", id] | ["orders", id, "withdrawal"] => vec![Call::get(format!("{orders}/{id}"))],
         _ => Vec::new(),
     }
 }

@@ -145,10 +145,11 @@ async fn visit(running: &Running, shopper: &mut Shopper) {
     shopper.click("/orders", None).await;
 
     let address = [&TYPED[1..4], &[("postal_code", "10117"), ("country", "DE")]].concat();
-    let book = shopper
-        .click("/account/addresses", Some(&encoded(&address)))
-        .await;
+    let form = encoded(&address);
+    shopper.click("/account/addresses", Some(&form)).await;
+    let book = shopper.click("/account/addresses", Some(&form)).await;
     assert!(book.contains("10117"), "{book}");
+    assert!(!book.contains("/account/addresses/1/remove"), "{book}");
     let button = field(&book, "address").replace("&quot;", "%22");
     let incomplete = encoded(&address).replace("10117", "");
     let (status, book) = shopper
