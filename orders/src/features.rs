@@ -264,7 +264,7 @@ fn checkouts(
         language: None,
         time_zone: None,
         follows_attempt: false,
-        sent_at_ms: None,
+        asked_at_ms: None,
         only_attempt: None,
         last_ended: None,
         responds_async: false,

@@ -111,7 +111,7 @@ impl FarShopper {
     ) -> (Result<Bought, NotBought>, u64) {
         self.count(0, async |mut checkouts, owner| {
             checkouts.responds_async = is_async;
-            checkouts.sent_at_ms = Some(self.shop.world.now_ms());
+            checkouts.asked_at_ms = Some(self.shop.world.now_ms());
             checkouts.run(&owner, None, request.clone()).await
         })
         .await

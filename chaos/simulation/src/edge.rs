@@ -75,7 +75,7 @@ async fn ask<T: Send + 'static>(
     shop: &Shop,
     instance: usize,
     (limit, silence): (Duration, Duration),
-    follows_attempt: bool,
+    (follows_attempt, asked_at_ms): (bool, Option<i64>),
     handler: &Handler<T>,
 ) -> Result<Response<T>, NoResponse> {
     let world = &shop.world;
@@ -84,7 +84,7 @@ async fn ask<T: Send + 'static>(
         return Err(NoResponse(Reached::Unsent));
     }
     checkouts.follows_attempt = follows_attempt;
-    checkouts.sent_at_ms = Some(world.now_ms());
+    checkouts.asked_at_ms = asked_at_ms;
     let handler = handler.clone();
     let running = process.clone();
     // The instance goes on without its client.
@@ -123,7 +123,7 @@ pub(crate) async fn request<T: Send + 'static>(
     handler: Handler<T>,
 ) -> Result<Response<T>, Unanswered> {
     let limits = (CART_TIMEOUT, CART_TIMEOUT);
-    let ask = |target: Target<usize>| ask(shop, target.instance, limits, false, &handler);
+    let ask = |target: Target<usize>| ask(shop, target.instance, limits, (false, None), &handler);
     let answer = first_answer(targets(shop), repeat, ask, || true).await;
     answer.unwrap().map_err(|error| match error.reached() {
         Reached::Unknown => Unanswered::Unknown,
@@ -135,6 +135,7 @@ pub(crate) async fn checkout<T: Send + 'static>(
     shop: Arc<Shop>,
     handler: Handler<T>,
 ) -> Result<Response<T>, Unanswered> {
+    let asked_at_ms = shop.world.now_ms();
     let silence = Duration::from_millis(shop.world.random(1_000..3_000));
     let ask = |target: Target<usize>, attempt: checkout_retries::Attempt| {
         let limits = (attempt.timeout, silence);
@@ -142,7 +143,7 @@ pub(crate) async fn checkout<T: Send + 'static>(
             &shop,
             target.instance,
             limits,
-            attempt.follows_another,
+            (attempt.follows_another, Some(asked_at_ms)),
             &handler,
         )
     };

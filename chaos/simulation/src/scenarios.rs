@@ -2,14 +2,18 @@
 
 use std::{sync::Arc, time::Duration};
 
+use futures_util::FutureExt;
 use orders_api::{Cart, CheckoutRequest};
-use orders_checkout::{Bought, CartRows, Checkouts, Clock, NotBought, Owner, PreparedJoin};
+use orders_checkout::{
+    Bought, CartRows, Checkouts, Clock, NotBought, Owner, PreparedJoin, respond,
+};
 use serde_json::json;
 use storefront_token::Claims;
 use storefront_types::{OrderId, ShopperId, Sku};
 use tokio::time::sleep;
 
 use crate::{
+    edge::{self, Handler},
     faults::{Fault, Kind, Region, Schedule, Store},
     merchant,
     provider::GOOD_CARD,
@@ -98,14 +102,17 @@ impl Guest {
         order.id
     }
 
-    async fn attempt(&self, instance: usize, sent_at_ms: i64) -> Result<Bought, NotBought> {
-        let address = json!({"name": "Ada", "line1": "1 Main Street", "city": "Berlin", "postal_code": "10115", "country": "DE"});
-        let request = json!({"delivery_address": address, "payment_method": GOOD_CARD});
-        let request: CheckoutRequest = serde_json::from_value(request).unwrap();
+    async fn attempt(&self, instance: usize, asked_at_ms: i64) -> Result<Bought, NotBought> {
         let (mut checkouts, owner) = self.at(instance);
-        checkouts.sent_at_ms = Some(sent_at_ms);
-        checkouts.run(&owner, "k".parse().ok(), request).await
+        checkouts.asked_at_ms = Some(asked_at_ms);
+        checkouts.run(&owner, "k".parse().ok(), by_card()).await
     }
+}
+
+fn by_card() -> CheckoutRequest {
+    let address = json!({"name": "Ada", "line1": "1 Main Street", "city": "Berlin", "postal_code": "10115", "country": "DE"});
+    let request = json!({"delivery_address": address, "payment_method": GOOD_CARD});
+    serde_json::from_value(request).unwrap()
 }
 
 fn down(store: Store, from: u64, to: u64) -> Fault {
@@ -325,12 +332,12 @@ async fn a_delayed_attempt_buys_its_cart_only_if_that_has_not_changed() {
         let world = &guest.shop.world;
         world.wait_until(15_000).await;
         guest.add(0, "cup").await;
-        let sent_at_ms = world.now_ms();
+        let asked_at_ms = world.now_ms();
         world.wait_until(20_000).await;
         if is_changed {
             guest.add(1, "lamp").await;
         }
-        let refusal = guest.attempt(0, sent_at_ms).await.err();
+        let refusal = guest.attempt(0, asked_at_ms).await.err();
         assert_eq!(refusal, is_changed.then_some(NotBought::Unknown));
         let orders = guest.shop.tables.lock().unwrap().orders.len();
         assert_eq!(orders, usize::from(!is_changed));
@@ -353,4 +360,44 @@ async fn the_backup_of_a_sold_cart_takes_nothing_from_the_account() {
     let cart = account.add(0, "sofa").await;
     let skus: Vec<_> = cart.lines.iter().map(|line| line.sku.as_str()).collect();
     assert_eq!(skus, ["lamp", "cup", "sofa"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_edge_retries_no_abandoned_checkout_on_a_changed_cart() {
+    let paused = |instance| Fault {
+        kind: Kind::Paused(instance),
+        from: 17_000,
+        to: 26_000,
+    };
+    let guest = Guest::facing(vec![paused(0), paused(1)]);
+    let world = &guest.shop.world;
+    world.wait_until(15_000).await;
+    let cart_id = guest.add(0, "cup").await.id;
+    world.wait_until(17_100).await;
+    let claims = guest.claims.clone();
+    let handler: Handler<()> = Arc::new(move |checkouts| {
+        let checkouts = checkouts.for_shopper(&claims);
+        let owner = Owner::from(&claims);
+        let request = CheckoutRequest {
+            cart_id,
+            ..by_card()
+        };
+        let run = async move {
+            let status = match respond(checkouts.run(&owner, None, request).await) {
+                Ok(response) => response.status(),
+                Err(problem) => problem.0.status.try_into().unwrap(),
+            };
+            (status, ())
+        };
+        run.boxed()
+    });
+    tokio::spawn(edge::checkout(guest.shop.clone(), handler));
+    world.wait_until(18_300).await;
+    guest.add(2, "lamp").await;
+    world.wait_until(45_000).await;
+    let orders = &guest.shop.tables.lock().unwrap().orders;
+    assert!(
+        orders.values().all(|order| order.units().len() == 1),
+        "{orders:?}"
+    );
 }

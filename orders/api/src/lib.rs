@@ -290,8 +290,8 @@ pub const RESPOND_ASYNC: &str = "respond-async";
 /// On a checkout from an edge: an earlier attempt got no clear answer, and may still buy the cart.
 pub const EARLIER_ATTEMPT_HEADER: &str = "earlier-attempt";
 
-/// On a checkout from an edge: when it sent this attempt, in Unix milliseconds by the receiver's clock.
-pub const SENT_AT_HEADER: &str = "sent-at";
+/// On a checkout from an edge: when it got the request, in Unix milliseconds by the receiver's clock.
+pub const ASKED_AT_HEADER: &str = "asked-at";
 
 /// What `orders` beside the primary has done for a sign-in. `accounts` and the edge pass it on to
 /// [`paths::JOIN`]. On the sign-in itself, it says that the edge does so.

@@ -1,10 +1,13 @@
 //! Forwards a checkout to `orders`, through the waiting room.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
 
 use bytes::Bytes;
 use http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
-use orders_api::{EARLIER_ATTEMPT_HEADER, SENT_AT_HEADER, paths};
+use orders_api::{ASKED_AT_HEADER, EARLIER_ATTEMPT_HEADER, paths};
 pub use storefront_edge_traffic::checkout_retries::DEADLINE;
 use storefront_edge_traffic::{
     checkout_retries::{self, Attempt, Unanswered},
@@ -35,7 +38,8 @@ pub async fn checkout(
         return Err(Problem::new(ProblemType::Unauthenticated).detail(detail));
     };
     headers.remove(EARLIER_ATTEMPT_HEADER);
-    headers.remove(SENT_AT_HEADER);
+    headers.remove(ASKED_AT_HEADER);
+    let asked_at = Instant::now();
     let ticket = headers.remove(WAITING_TICKET);
     let turn = match shop
         .waiting_room
@@ -52,7 +56,7 @@ pub async fn checkout(
     let work = {
         let shop = shop.clone();
         async move {
-            let answered = send(&shop, &context, &headers, body).await;
+            let answered = send(&shop, &context, &headers, body, asked_at).await;
             match answered.as_ref().ok().and_then(pause_of) {
                 Some(pause_s) => Ok(waiting_room_response(&turn.refused(session, pause_s))),
                 None => answered,
@@ -112,6 +116,7 @@ async fn send<'a>(
     context: &CallContext,
     headers: &HeaderMap,
     body: Bytes,
+    asked_at: Instant,
 ) -> Result<Answer, Problem> {
     let ask = |instance: Target<'a>, attempt: Attempt| {
         let body = body.clone();
@@ -120,8 +125,12 @@ async fn send<'a>(
             if attempt.follows_another {
                 headers.insert(EARLIER_ATTEMPT_HEADER, HeaderValue::from(1));
             }
-            if let Some(now_ms) = shop.upstream.health(instance.instance).clock_ms() {
-                headers.insert(SENT_AT_HEADER, now_ms.into());
+            if let Some(ms) = shop
+                .upstream
+                .health(instance.instance)
+                .clock_ms_at(asked_at)
+            {
+                headers.insert(ASKED_AT_HEADER, ms.into());
             }
             let target = (Method::POST, paths::CHECKOUT);
             let call =

@@ -17,17 +17,21 @@ use crate::cart::{
     CartRecord, Decision, NO_CART, Named, NamedCheckout, Names, Owner, Running, successor,
 };
 
-/// An edge waits at least this long for an attempt, and knows this instance's clock more exactly.
+/// An edge knows this instance's clock more exactly than this.
 const CONCURRENT_MS: i64 = 1_000;
 
 impl Checkouts {
-    /// Returns whether the attempt has waited, such as in a paused process, while the shopper has
+    /// Returns whether the request has waited, such as for a paused process, while the shopper has
     /// changed the cart. Without a quote, it would buy what nobody has confirmed.
     fn is_overtaken(&self, names: Names<'_>, cart: &CartRecord) -> bool {
         // A change from the future says only that another clock is ahead.
         let changed_at = || cart.changed_at_ms().min(self.carts.clock.now_ms());
-        let is_before = |sent_at: i64| sent_at < changed_at() - CONCURRENT_MS;
-        names.quote.is_none() && self.sent_at_ms.is_some_and(is_before)
+        let is_before = |asked_at: i64| asked_at < changed_at() - CONCURRENT_MS;
+        names.quote.is_none()
+            && self.asked_at_ms.is_some_and(is_before)
+            // An earlier attempt may have made the change, by buying the cart.
+            && !cart.lines.is_empty()
+            && cart.known_cart(names).is_none_or(|named| named == cart.id)
     }
 
     /// Buys the cart that the request names, at most once.
@@ -59,7 +63,7 @@ impl Checkouts {
             if let Some((named, (is_undecided, running))) = named {
                 break (cart, named, is_undecided, running);
             }
-            // An edge that still waits sends another attempt.
+            // A client that still waits repeats the request.
             if self.is_overtaken(names, &cart) {
                 return Err(NotBought::Unknown);
             }

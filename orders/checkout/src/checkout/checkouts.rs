@@ -45,8 +45,8 @@ pub struct Checkouts {
     pub time_zone: Option<texts::zone::Zone>,
     /// An earlier attempt at this request got no clear answer.
     pub follows_attempt: bool,
-    /// When the edge sent this attempt, by this instance's clock. A released edge does not say.
-    pub sent_at_ms: Option<i64>,
+    /// When the edge got the request, by this instance's clock. A released edge does not say.
+    pub asked_at_ms: Option<i64>,
     /// The request, once it is known that no other attempt at it runs.
     pub only_attempt: Option<NamedCheckout>,
     /// The request's purchase has found that no id of its cart up to this one can be bought.

@@ -25,8 +25,8 @@ impl Checkouts {
         asked: (&Owner, Option<&IdempotencyKey>, &CheckoutRequest),
         cart: &CartRecord,
     ) -> Option<Attempts> {
-        // Only an edge that dates its attempts also marks the later ones.
-        self.sent_at_ms.filter(|_| !self.follows_attempt)?;
+        // Only an edge that dates its requests also marks their later attempts.
+        self.asked_at_ms.filter(|_| !self.follows_attempt)?;
         let mut known = self.unsold_attempts_nearby(cart.id).await?;
         known.is_presumed = true;
         let is_retry = (known.held.as_ref()).is_some_and(|held| is_retry(asked, cart, held));

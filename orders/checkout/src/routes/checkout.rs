@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, HeaderValue, header};
-use orders_api::{CheckoutRequest, EARLIER_ATTEMPT_HEADER, Order, RESPOND_ASYNC, SENT_AT_HEADER};
+use orders_api::{ASKED_AT_HEADER, CheckoutRequest, EARLIER_ATTEMPT_HEADER, Order, RESPOND_ASYNC};
 use orders_db::RunningCheckout;
 use orders_http::{client, idempotency_key};
 use storefront_service::{Context, ProblemResponse, StrictJson};
@@ -44,8 +44,8 @@ pub(super) async fn checkout(
     checkouts.language = language(&headers);
     checkouts.time_zone = Some(app.business.zone());
     checkouts.follows_attempt = headers.contains_key(EARLIER_ATTEMPT_HEADER);
-    let sent_at = headers.get(SENT_AT_HEADER);
-    checkouts.sent_at_ms = sent_at.and_then(|at| at.to_str().ok()?.parse().ok());
+    let asked_at = headers.get(ASKED_AT_HEADER);
+    checkouts.asked_at_ms = asked_at.and_then(|at| at.to_str().ok()?.parse().ok());
     let responds_async = prefers_async(&headers);
     checkouts.responds_async = responds_async;
     let _running = RunningCheckout::begin();

@@ -69,12 +69,13 @@ impl Health {
         (at.elapsed() < max_age).then_some(report)
     }
 
-    /// What the instance's clock shows now, also if it is wrong, or the instance is paused.
-    pub fn clock_ms(&self) -> Option<i64> {
+    /// What the instance's clock showed at a past moment, also if it is wrong, or the instance is paused.
+    pub fn clock_ms_at(&self, moment: std::time::Instant) -> Option<i64> {
         let (report, at) = lock(&self.report).clone()?;
+        let ms = |age: Duration| i64::try_from(age.as_millis()).ok();
         report
             .now_ms?
-            .checked_add(at.elapsed().as_millis().try_into().ok()?)
+            .checked_add(ms(at.elapsed())? - ms(moment.elapsed())?)
     }
 
     /// The time since the last success of a request or a probe.
