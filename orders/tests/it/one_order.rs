@@ -1,5 +1,6 @@
 //! A cart becomes one order, whatever happens to the responses.
 
+use redis::AsyncCommands;
 use serde_json::{Value, json};
 use test_servers::TestRedis;
 
@@ -10,6 +11,16 @@ use super::{
 
 async fn cart(shopper: &Shopper) -> Value {
     shopper.get("/v1/cart").await
+}
+
+async fn until_saved(running: &Running) {
+    let redis = redis::Client::open(running.redis_url.as_str()).unwrap();
+    let mut redis = redis.get_multiplexed_async_connection().await.unwrap();
+    eventually("PostgreSQL to have the carts", async || {
+        let unsaved: u32 = redis.scard("carts-unsaved").await.unwrap();
+        (unsaved == 0).then_some(())
+    })
+    .await;
 }
 
 fn kind(answer: &(u16, Value)) -> (u16, &str) {
@@ -215,6 +226,8 @@ async fn two_regions_sell_one_cart_once() {
     let newer = away.checkout(json!({"cart_id": "01910000-0000-8000-8000-000000000001"}));
     assert_eq!(kind(&answer(newer).await), (409, "checkout-given-up"));
 
+    // A later save of the home region would merge the copies, and ask for a new confirmation.
+    until_saved(&running).await;
     // The home region is lost for a while, and has an older copy of the cart afterwards.
     away.fill(&[("MUG", 2)]).await;
     assert_eq!(away.check_out().await.0, 201);
@@ -248,15 +261,7 @@ async fn a_retry_after_days_buys_nothing_again() {
         .await
         .unwrap();
     let order = shopper.check_out().await.1;
-    eventually("PostgreSQL to have the cart", async || {
-        let unsaved: u32 = redis::cmd("SCARD")
-            .arg("carts-unsaved")
-            .query_async(&mut redis)
-            .await
-            .unwrap();
-        (unsaved == 0).then_some(())
-    })
-    .await;
+    until_saved(&running).await;
 
     // An old copy of the cart comes back, and the inventory has forgotten the sale: PostgreSQL must
     // remember it.
