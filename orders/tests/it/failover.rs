@@ -2,13 +2,12 @@
 
 use std::process::Command;
 
-use redis::AsyncCommands;
 use serde_json::{Value, json};
 use test_servers::{ServiceProcess, TestRedis};
 
 use super::{
     quotes::{buy, quote},
-    running::{Running, Shopper, answer, eventually},
+    running::{Running, Shopper, answer, eventually, until_saved},
     silence::Proxy,
 };
 
@@ -36,13 +35,7 @@ impl Regions {
         let at_home = Shopper::guest(&running, &home);
         at_home.fill(&[("LAMP", 1), ("MUG", 2)]).await;
         // Until Redis knows of the save, a failback merges, and asks for a new confirmation.
-        let home_redis = redis::Client::open(running.redis_url.as_str()).unwrap();
-        let mut home_redis = home_redis.get_multiplexed_async_connection().await.unwrap();
-        eventually("the saved cart", async || {
-            let unsaved: u32 = home_redis.scard("carts-unsaved").await.unwrap();
-            (unsaved == 0).then_some(())
-        })
-        .await;
+        until_saved(&running).await;
         let away = Shopper {
             base: other.url(),
             ..at_home.clone()

@@ -1,26 +1,15 @@
 //! A cart becomes one order, whatever happens to the responses.
 
-use redis::AsyncCommands;
 use serde_json::{Value, json};
 use test_servers::TestRedis;
 
 use super::{
     quotes::{buy, quote},
-    running::{Running, Shopper, answer, eventually},
+    running::{Running, Shopper, answer, eventually, until_saved},
 };
 
 async fn cart(shopper: &Shopper) -> Value {
     shopper.get("/v1/cart").await
-}
-
-async fn until_saved(running: &Running) {
-    let redis = redis::Client::open(running.redis_url.as_str()).unwrap();
-    let mut redis = redis.get_multiplexed_async_connection().await.unwrap();
-    eventually("PostgreSQL to have the carts", async || {
-        let unsaved: u32 = redis.scard("carts-unsaved").await.unwrap();
-        (unsaved == 0).then_some(())
-    })
-    .await;
 }
 
 fn kind(answer: &(u16, Value)) -> (u16, &str) {

@@ -514,3 +514,16 @@ impl Operator {
             .unwrap()
     }
 }
+
+/// Waits until the home region has saved its carts in PostgreSQL.
+pub(crate) async fn until_saved(running: &Running) {
+    let redis = redis::Client::open(running.redis_url.as_str()).unwrap();
+    let mut redis = redis.get_multiplexed_async_connection().await.unwrap();
+    eventually("PostgreSQL to have the carts", async || {
+        let unsaved: u32 = redis::AsyncCommands::scard(&mut redis, "carts-unsaved")
+            .await
+            .unwrap();
+        (unsaved == 0).then_some(())
+    })
+    .await;
+}
