@@ -32,7 +32,7 @@ mod stored_reservation;
 mod table;
 
 pub use command::{COMMAND_SET, Command, Entry, Line, LogTime, Setting};
-pub(crate) use command::{KEEPING_SET, SHELF_SET};
+pub(crate) use command::{KEEPING_SET, REPLACE_SET, SHELF_SET};
 pub use few::{Few, Versions};
 pub use history::{Movement, RetainedVersions};
 pub use kept_memos::MAX_KEPT_BYTES;

@@ -26,9 +26,9 @@ use tokio::time::timeout;
 
 use crate::{
     AcknowledgeRequest, AdjustRequest, BatchRequest, BatchResponse, ClusterView, Consistency,
-    ExtendRequest, LedgerPage, MoveRequest, Outcome, PurchaseRequest, ReceiveRequest, Reservation,
-    ReservationState, ReserveRequest, ShelfStock, Shelves, ShelvesRequest, Stock, StockChange,
-    StockPage, paths, preference_header,
+    ExtendRequest, LedgerPage, MoveRequest, Outcome, PurchaseRequest, ReceiveRequest,
+    ReplaceRequest, Reservation, ReservationState, ReserveRequest, ShelfStock, Shelves,
+    ShelvesRequest, Stock, StockChange, StockPage, paths, preference_header,
 };
 pub use admin::{AdminClient, AdminError};
 use view::Members;
@@ -134,6 +134,15 @@ impl InventoryClient {
         request: &PurchaseRequest,
     ) -> Called<Outcome> {
         self.command(context, paths::PURCHASES, request).await
+    }
+
+    /// [`ClientError::Refused`] if a member runs an earlier release.
+    pub async fn replace(
+        &self,
+        context: &CallContext,
+        request: &ReplaceRequest,
+    ) -> Called<Outcome> {
+        self.command(context, paths::REPLACEMENTS, request).await
     }
 
     pub async fn confirm(&self, context: &CallContext, id: ReservationId) -> Called<Outcome> {

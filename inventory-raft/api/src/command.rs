@@ -100,6 +100,24 @@ pub struct PurchaseRequest {
     pub memo: Option<Memo>,
 }
 
+/// `POST /v1/replacements`: a release and a reservation or purchase in one commit. The old
+/// reservation ends even if the new one lacks stock.
+///
+/// All members of the cluster must know this command.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ReplaceRequest {
+    /// It may be released or expired already.
+    pub old: ReservationId,
+    pub id: ReservationId,
+    pub lines: Vec<LineRequest>,
+    /// Makes a reservation. Default: a purchase.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ttl_ms: Option<u64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub memo: Option<Memo>,
+}
+
 /// A command for one reservation in a batch. In `POST /v1/reservations/{id}/confirm`, the path has
 /// the id.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -214,6 +232,7 @@ macro_rules! for_all_commands {
             count: Count(CountRequest) at COUNT = "/v1/stock/count",
             in_advance: InAdvance(InAdvanceRequest) at IN_ADVANCE = "/v1/stock/in-advance",
             correct: Correct(CorrectRequest) at CORRECT = "/v1/corrections",
+            replace: Replace(ReplaceRequest) at REPLACEMENTS = "/v1/replacements",
         }
     };
 }

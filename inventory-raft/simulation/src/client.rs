@@ -223,6 +223,11 @@ impl Client {
             id,
             ttl_ms: Some(_),
             ..
+        }
+        | Command::Replace {
+            id,
+            ttl_ms: Some(_),
+            ..
         } = command
             && outcome.code == OutcomeCode::Ok
             && !outcome.replayed

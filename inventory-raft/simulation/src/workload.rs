@@ -236,7 +236,15 @@ impl Workload {
         let id = *self.rng.pick(&self.held);
         match self.rng.below(10) {
             0..4 => Command::Confirm { id },
-            4..8 => Command::Release { id },
+            4..7 => Command::Release { id },
+            7 => Command::Replace {
+                old: id,
+                id: ReservationId::new(self.id()),
+                lines: vec![self.line(0)],
+                ttl_ms: self.rng.percent(50).then_some(LONG_TTL_MS),
+                memo: None,
+                preferred: vec![self.location()],
+            },
             8 => Command::Extend {
                 id,
                 ttl_ms: self.rng.between(100, 3_000),

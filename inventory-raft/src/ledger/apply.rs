@@ -1,4 +1,5 @@
-//! Decides commands. A command either succeeds as a whole, or changes no stock.
+//! Decides commands. A command either succeeds as a whole, or changes no stock. `Replace` is two of
+//! them.
 
 use std::borrow::Cow;
 
@@ -47,6 +48,13 @@ impl Inventory {
     /// Applies one command at `time`.
     pub fn apply(&mut self, time: LogTime, command: &Command) -> Outcome {
         self.advance(time);
+        if let Command::Replace { old, .. } = command {
+            // Shortfalls and backorders get the released units first, as after any release.
+            let released = self.apply(time, &Command::Release { id: *old });
+            if !matches!(released.code, OutcomeCode::Ok | OutcomeCode::Expired) {
+                return released;
+            }
+        }
         let first = self.touched.len();
         let outcome = self.decide(command);
         for at in first..self.touched.len() {
@@ -102,6 +110,14 @@ impl Inventory {
                 self.reserve(*id, (lines, None), None, memo.as_ref())
             }
             Command::Sell {
+                id,
+                lines,
+                ttl_ms,
+                memo,
+                preferred,
+            }
+            | Command::Replace {
+                old: _,
                 id,
                 lines,
                 ttl_ms,

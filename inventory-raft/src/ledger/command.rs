@@ -10,13 +10,16 @@ use uuid::Uuid;
 use super::codec::{self, CodecError};
 
 /// Version of the command set. Raise it with each new variant of [`Command`].
-pub const COMMAND_SET: u32 = 3;
+pub const COMMAND_SET: u32 = 4;
 
 /// The first set that keeps memos and settings.
 pub(crate) const KEEPING_SET: u32 = 3;
 
 /// The first set with shortfalls and preferred locations.
 pub(crate) const SHELF_SET: u32 = 3;
+
+/// The first set with [`Command::Replace`].
+pub(crate) const REPLACE_SET: u32 = 4;
 
 /// A time on the log's own clock, in milliseconds since the Unix epoch.
 #[derive(
@@ -132,6 +135,15 @@ pub enum Command {
         memo: Option<Bytes>,
         preferred: Vec<LocationId>,
     },
+    /// `Release` of `old`, and then `Sell`, unless `old` is confirmed or unknown.
+    Replace {
+        old: ReservationId,
+        id: ReservationId,
+        lines: Vec<Line>,
+        ttl_ms: Option<u64>,
+        memo: Option<Bytes>,
+        preferred: Vec<LocationId>,
+    },
 }
 
 /// A change of the [`super::Settings`]. Add new variants at the end.
@@ -159,6 +171,7 @@ impl Command {
             Self::Reserve { id, .. }
             | Self::Purchase { id, .. }
             | Self::Sell { id, .. }
+            | Self::Replace { id, .. }
             | Self::Confirm { id }
             | Self::Release { id }
             | Self::Extend { id, .. } => Some(id.uuid()),
@@ -188,12 +201,16 @@ impl Command {
             Self::InAdvance { .. } => 2,
             Self::AcknowledgeAndKeep { .. } | Self::Configure(_) => KEEPING_SET,
             Self::Correct { .. } | Self::Sell { .. } => SHELF_SET,
+            Self::Replace { .. } => REPLACE_SET,
         }
     }
 
     /// Gives a reservation or a purchase a preference. Other commands stay as they are.
     #[must_use]
-    pub fn preferring(self, preferred: &[LocationId]) -> Self {
+    pub fn preferring(mut self, preferred: &[LocationId]) -> Self {
+        if let Self::Replace { preferred: own, .. } = &mut self {
+            *own = preferred.to_vec();
+        }
         let (id, lines, ttl_ms, memo) = match self {
             Self::Reserve {
                 id,

@@ -6,13 +6,56 @@ use axum::{Json, Router, http::StatusCode, routing::get};
 use inventory_api::{
     AdminClient, BatchRequest, ClientError, ClusterView, CommandRequest, Consistency,
     ExtendRequest, InventoryClient, Leader, MAX_WITHOUT_MEMOS, Memo, NodeState, OutcomeCode,
-    ReservationState, ReserveRequest, Stock, StockChange, paths,
+    ReplaceRequest, ReservationState, ReserveRequest, Stock, StockChange, paths,
 };
 use storefront_types::{Problem, ProblemType, ReservationId};
 use tokio_stream::StreamExt;
 use uuid::Uuid;
 
 use super::cluster::{Cluster, context, eventually, is_ok, line, purchase, receive, sku};
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_replacement_is_refused_until_every_member_knows_it() {
+    let mut cluster = Cluster::start().await;
+    let client = cluster.client();
+    let context = context();
+    receive(&client, "shirt", 2).await;
+    let hold = ReserveRequest {
+        id: ReservationId::new(Uuid::now_v7()),
+        lines: vec![line("shirt", 2)],
+        ttl_ms: 600_000,
+        memo: None,
+    };
+    assert!(is_ok(&client.reserve(&context, &hold).await.unwrap()));
+    let replacement = ReplaceRequest {
+        old: hold.id,
+        id: ReservationId::new(Uuid::now_v7()),
+        lines: hold.lines,
+        ttl_ms: None,
+        memo: None,
+    };
+
+    // The next leader never hears which release the third node runs.
+    (0..3).for_each(|at| cluster.kill(at));
+    (0..2).for_each(|at| cluster.start_node(at));
+    let held = eventually("a leader", async || {
+        client.reservation(&context, hold.id).await.ok()?
+    });
+    assert_eq!(held.await.state, ReservationState::Reserved);
+    let refused = client.replace(&context, &replacement).await;
+    assert!(
+        matches!(refused, Err(ClientError::Refused(_))),
+        "{refused:?}"
+    );
+
+    cluster.start_node(2);
+    let replaced = eventually("the third node's report", async || {
+        client.replace(&context, &replacement).await.ok()
+    });
+    assert!(is_ok(&replaced.await));
+    let old = client.reservation(&context, hold.id).await.unwrap();
+    assert_eq!(old.unwrap().state, ReservationState::Released);
+}
 
 #[tokio::test(flavor = "multi_thread")]
 async fn clients_can_repeat_every_step_of_a_reservation() {

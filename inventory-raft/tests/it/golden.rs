@@ -154,6 +154,17 @@ fn commands() -> Vec<(&'static str, Command)> {
                 correction: inventory_api::Correction::By { units: -11 },
             },
         ),
+        (
+            "replace",
+            Command::Replace {
+                old: of(id(4)),
+                id: of(id(22)),
+                lines: vec![line(1)],
+                ttl_ms: Some(60_000),
+                memo: Some("memo".into()),
+                preferred: vec!["eu".parse().unwrap()],
+            },
+        ),
     ]
 }
 

@@ -715,6 +715,63 @@ fn a_purchase_sells_all_lines_or_none_and_lists_the_missing_units() {
 }
 
 #[test]
+fn a_replacement_takes_the_units_of_a_hold_unless_that_is_confirmed() {
+    let old = reservation(50);
+    let all = vec![line(0, 5, &[], true)];
+    let replace = |lines: &[Line]| Command::Replace {
+        old,
+        id: reservation(51),
+        lines: lines.to_vec(),
+        ttl_ms: None,
+        memo: None,
+        preferred: Vec::new(),
+    };
+    let holding = || {
+        let mut state = Inventory::default();
+        receive(&mut state, 1, 0, 0, 5);
+        let reserve = Command::Reserve {
+            id: old,
+            lines: all.clone(),
+            ttl_ms: 100,
+            memo: None,
+        };
+        assert_eq!(state.apply(LogTime(1), &reserve).code, OutcomeCode::Ok);
+        state
+    };
+
+    for (at, ended) in [
+        (2, ReservationState::Released),
+        (200, ReservationState::Expired),
+    ] {
+        let mut state = holding();
+        for is_repeated in [false, true] {
+            let outcome = state.apply(LogTime(at), &replace(&all));
+            assert_eq!(outcome.code, OutcomeCode::Ok);
+            assert_eq!(outcome.replayed, is_repeated);
+            assert_eq!(state.reservation(old).unwrap().state, ended);
+            assert_eq!(state.stock(&sku(0)).unwrap().totals.sold, 5);
+        }
+    }
+
+    let mut state = holding();
+    let refused = state.apply(LogTime(2), &replace(&[line(0, 6, &[], true)]));
+    assert_eq!(refused.code, OutcomeCode::InsufficientStock);
+    assert_eq!(state.stock(&sku(0)).unwrap().available(), 5);
+
+    let mut state = holding();
+    receive(&mut state, 2, 0, 0, 5);
+    state.apply(LogTime(2), &Command::Confirm { id: old });
+    let refused = state.apply(LogTime(3), &replace(&all));
+    assert_eq!(refused.code, OutcomeCode::AlreadyConfirmed);
+    assert_eq!(state.stock(&sku(0)).unwrap().available(), 5);
+
+    let mut state = Inventory::default();
+    receive(&mut state, 1, 0, 0, 5);
+    let refused = state.apply(LogTime(2), &replace(&all));
+    assert_eq!(refused.code, OutcomeCode::NotFound);
+}
+
+#[test]
 fn a_line_chooses_its_locations_and_whether_to_split() {
     let mut state = Inventory::default();
     receive(&mut state, 1, 0, 0, 2);

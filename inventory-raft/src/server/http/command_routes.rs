@@ -11,7 +11,7 @@ use inventory_api::{
     AcknowledgeRequest, AdjustRequest, BatchRequest, BatchResponse, CommandRequest, CorrectRequest,
     CountRequest, ExtendRequest, InAdvanceRequest, LineRequest, MAX_BATCH_COMMANDS, MAX_LINES,
     MAX_TTL_MS, MIN_TTL_MS, MoveRequest, Outcome, PREFER_HEADER, PurchaseRequest, ReceiveRequest,
-    Refusal, ReservationCommand, ReserveRequest, parse_preference,
+    Refusal, ReplaceRequest, ReservationCommand, ReserveRequest, parse_preference,
 };
 use storefront_service::{JsonText, ProblemResponse, StrictJson, parse_json};
 use storefront_types::{LocationId, Problem, ProblemType, ReservationId};
@@ -132,6 +132,14 @@ fn command(request: CommandRequest) -> Parsed<Command> {
             lines: lines(of.lines)?,
             memo: of.memo.map(|memo| memo.0),
         },
+        CommandRequest::Replace(of) => Command::Replace {
+            old: of.old,
+            id: of.id,
+            lines: lines(of.lines)?,
+            ttl_ms: of.ttl_ms.map(ttl).transpose()?,
+            memo: of.memo.map(|memo| memo.0),
+            preferred: Vec::new(),
+        },
         CommandRequest::Confirm(of) => Command::Confirm { id: of.id },
         CommandRequest::Release(of) => Command::Release { id: of.id },
         CommandRequest::Receive(of) => Command::Receive {
@@ -198,6 +206,18 @@ async fn purchase(
     StrictJson(body): Body<PurchaseRequest>,
 ) -> Answer {
     sell(&api, &headers, CommandRequest::Purchase(body)).await
+}
+
+/// Releases a reservation, and reserves or purchases in its place. Does neither if the old one is
+/// confirmed or unknown.
+#[utoipa::path(post, path = inventory_api::paths::REPLACEMENTS, request_body = ReplaceRequest,
+    responses((status = 201, body = Outcome), (status = 409, body = Refusal), (status = 404, body = Refusal), (status = 422, body = Problem)))]
+async fn replace(
+    State(api): State<Arc<Api>>,
+    headers: HeaderMap,
+    StrictJson(body): Body<ReplaceRequest>,
+) -> Answer {
+    sell(&api, &headers, CommandRequest::Replace(body)).await
 }
 
 /// Confirms a reservation, so that it no longer expires.

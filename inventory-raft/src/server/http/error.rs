@@ -59,6 +59,13 @@ pub(super) fn restored(view: &View) -> Response {
     with_leader(ProblemResponse(problem).into_response(), view)
 }
 
+/// Clients do not repeat this one, because they have another way.
+pub(super) fn cannot_replace(view: &View) -> Response {
+    let detail = "a member may run an earlier release. Release the old reservation, and then make the new one";
+    let problem = Problem::new(ProblemType::CommandRefused).detail(detail);
+    with_leader(ProblemResponse(problem).into_response(), view)
+}
+
 pub(super) fn submit_error(error: &SubmitError, view: &View) -> Response {
     let problem =
         match error {
