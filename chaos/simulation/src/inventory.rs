@@ -27,11 +27,13 @@ pub(crate) fn apply(
     let name = match command {
         ledger::Command::Confirm { .. } => "confirm",
         ledger::Command::Release { .. } => "release",
+        ledger::Command::Replace { .. } => "replace",
         _ => "command",
     };
     let id = command.id();
     let changed = match &command {
         ledger::Command::Acknowledge { ids } => ids.clone(),
+        ledger::Command::Replace { old, id, .. } => vec![*old, *id],
         _ => id.map(ReservationId::new).into_iter().collect(),
     };
     commands.push(command);
@@ -121,6 +123,14 @@ impl Inventory for Connection<Ledger> {
                 memo: request.memo.map(|memo| memo.0),
             }
             .preferring(&preferred),
+            Command::Replace(request, preferred) => ledger::Command::Replace {
+                old: request.old,
+                id: request.id,
+                lines: lines(request.lines),
+                ttl_ms: request.ttl_ms,
+                memo: request.memo.map(|memo| memo.0),
+                preferred: preferred.to_vec(),
+            },
             Command::Confirm(id) => ledger::Command::Confirm { id },
         })
         .await

@@ -6,8 +6,8 @@ use std::{sync::Arc, time::Duration};
 use async_trait::async_trait;
 use catalog_api::PriceQuote;
 use inventory_api::{
-    ClientError, Consistency, InAdvanceRequest, Outcome, PurchaseRequest, Reservation,
-    ReserveRequest, Stock,
+    ClientError, Consistency, InAdvanceRequest, Outcome, PurchaseRequest, ReplaceRequest,
+    Reservation, ReserveRequest, Stock,
 };
 use orders_api::{Contact, Order};
 use orders_db::DatabaseError;
@@ -25,6 +25,7 @@ pub type Preferred = Arc<[LocationId]>;
 pub enum Command {
     Purchase(PurchaseRequest, Preferred),
     Reserve(ReserveRequest, Preferred),
+    Replace(ReplaceRequest, Preferred),
     Confirm(ReservationId),
 }
 

@@ -69,7 +69,7 @@ impl Inventory for Commands {
     async fn send(&self, context: &CallContext, command: Command) -> Called {
         let context = context.clone();
         let batcher = match command {
-            Command::Purchase(..) | Command::Reserve(..) => &self.purchases,
+            Command::Purchase(..) | Command::Reserve(..) | Command::Replace(..) => &self.purchases,
             Command::Confirm(_) => &self.confirmations,
         };
         let sent = batcher.load_within(Call { context, command }, PATIENCE);
@@ -141,7 +141,9 @@ impl Inventory for Commands {
 
 fn preferred(command: &Command) -> &[LocationId] {
     match command {
-        Command::Purchase(_, preferred) | Command::Reserve(_, preferred) => preferred,
+        Command::Purchase(_, preferred)
+        | Command::Reserve(_, preferred)
+        | Command::Replace(_, preferred) => preferred,
         Command::Confirm(_) => &[],
     }
 }
@@ -206,6 +208,7 @@ fn in_batch(command: &Command) -> CommandRequest {
     match command.clone() {
         Command::Purchase(request, _) => CommandRequest::Purchase(request),
         Command::Reserve(request, _) => CommandRequest::Reserve(request),
+        Command::Replace(request, _) => CommandRequest::Replace(request),
         Command::Confirm(id) => CommandRequest::Confirm(ReservationCommand { id }),
     }
 }
@@ -215,6 +218,7 @@ async fn send_alone(inventory: &InventoryClient, call: &Call) -> Called {
     match &call.command {
         Command::Purchase(request, _) => inventory.purchase(context, request).await,
         Command::Reserve(request, _) => inventory.reserve(context, request).await,
+        Command::Replace(request, _) => inventory.replace(context, request).await,
         Command::Confirm(id) => inventory.confirm(context, *id).await,
     }
 }

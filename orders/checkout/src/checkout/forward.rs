@@ -38,9 +38,7 @@ impl Checkouts {
         };
         match task {
             Task::Continue(held) => has_card(held),
-            Task::BuyIfNext { replaces } => {
-                replaces.is_some() || (order.payment.is_none() && !self.responds_async)
-            }
+            Task::BuyIfNext { .. } => order.payment.is_none() && !self.responds_async,
             Task::Buy if order.payment.is_some() => has_card(order),
             Task::Buy | Task::Confirm { .. } => !self.responds_async,
         }

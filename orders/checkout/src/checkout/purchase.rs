@@ -38,6 +38,13 @@ pub(crate) trait Services: Sync {
         id: OrderId,
         order: &AcceptedOrder,
     ) -> impl Future<Output = Called<Outcome>> + Send;
+    /// Releases `old`, and reserves or purchases as the order needs, unless `old` is sold.
+    fn replace(
+        &self,
+        old: OrderId,
+        id: OrderId,
+        order: &AcceptedOrder,
+    ) -> impl Future<Output = Called<Outcome>> + Send;
     fn confirm(&self, id: OrderId) -> impl Future<Output = Called<Outcome>> + Send;
     fn release(&self, id: OrderId) -> impl Future<Output = Called<Outcome>> + Send;
     /// Reserves a SKU that the shop never sells, so that `id` can never buy anything.
@@ -120,7 +127,7 @@ pub(super) enum Purchase {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Task {
     Buy,
-    /// Buys only if the hold of `replaces` is open, and nobody has used the id. Leaves payments alone.
+    /// Buys only if the hold of `replaces` is unsold, and nobody has used the id. Leaves payments alone.
     BuyIfNext {
         replaces: Option<OrderId>,
     },
@@ -249,20 +256,17 @@ async fn buy_if_next(
     replaces: Option<OrderId>,
     order: &AcceptedOrder,
 ) -> Result<Step, Purchase> {
-    if let Some(held) = replaces {
-        let released = services.release(held).await.map_err(not_begun)?;
-        if released.outcome != OutcomeCode::Ok || released.replayed {
-            return Err(Purchase::Unknown);
-        }
-    }
-    let outcome = match order.payment {
-        Some(_) => services.reserve(id, order).await,
-        None => services.purchase(id, order).await,
+    let outcome = match (replaces, &order.payment) {
+        (Some(old), _) => services.replace(old, id, order).await,
+        (None, Some(_)) => services.reserve(id, order).await,
+        (None, None) => services.purchase(id, order).await,
     };
     let outcome = outcome.map_err(not_begun)?;
     match outcome.outcome {
         _ if outcome.replayed => Err(Purchase::Unknown),
-        OutcomeCode::ConflictingDuplicate => Err(Purchase::Unknown),
+        OutcomeCode::ConflictingDuplicate
+        | OutcomeCode::AlreadyConfirmed
+        | OutcomeCode::NotFound => Err(Purchase::Unknown),
         OutcomeCode::Ok if order.payment.is_some() => Ok(Step::Held),
         OutcomeCode::Ok => Ok(sold(id, order, None)),
         _ => Err(Purchase::Refused {

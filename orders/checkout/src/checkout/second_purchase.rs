@@ -1,8 +1,8 @@
-//! A new confirmation after a payment page, with one crossing and no read at the leader.
+//! A new confirmation after a payment page, with one commit and no read at the leader.
 //!
-//! The nearest node may lag, so each command also proves that it was right: only a hold that is
-//! still open can be released for the first time, and only an unused id gives a new outcome. Otherwise,
-//! the attempt ends as unknown, and the edge's next one asks the leader.
+//! The nearest node may lag, so the command also proves that it was right: only an unsold hold can be
+//! replaced, and only an unused id gives a new outcome. Otherwise, or while the inventory has members
+//! of an earlier release, the attempt ends as unknown, and the edge's next one asks the leader.
 
 use std::ops::ControlFlow;
 
@@ -22,15 +22,19 @@ impl Checkouts {
     /// The earlier attempts as the nearest node knows them, unless the request needs the leader's word.
     pub(super) async fn presumed_attempts(
         &self,
-        asked: (&Owner, Option<&IdempotencyKey>, &CheckoutRequest),
+        asked @ (_, key, _): (&Owner, Option<&IdempotencyKey>, &CheckoutRequest),
         cart: &CartRecord,
     ) -> Option<Attempts> {
         // Only an edge that dates its requests also marks their later attempts.
         self.asked_at_ms.filter(|_| !self.follows_attempt)?;
         let mut known = self.unsold_attempts_nearby(cart.id).await?;
         known.is_presumed = true;
-        let is_retry = (known.held.as_ref()).is_some_and(|held| is_retry(asked, cart, held));
-        (!is_retry).then_some(known)
+        // No command would prove that these were right.
+        let needs_leader = known.held.as_deref().is_some_and(|held| {
+            let is_late = key.is_some_and(|key| cart.is_superseded(key, held.key.as_ref()));
+            is_late || is_retry(asked, cart, held)
+        });
+        (!needs_leader).then_some(known)
     }
 
     /// Continues with attempts that the leader has confirmed, unless the purchase is over.

@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use catalog_api::Supply;
 use inventory_api::{
     ClientError, Consistency, InAdvanceRequest, LineRequest, Outcome, OutcomeCode, PurchaseRequest,
-    Reservation, ReserveRequest,
+    ReplaceRequest, Reservation, ReserveRequest,
 };
 use orders_api::MAX_CART_LINES;
 use orders_payments::{Authorisation, Charge, Found, PaymentState, Payments};
@@ -89,6 +89,19 @@ impl LiveServices {
             .await
     }
 
+    async fn free_if_refused(
+        &self,
+        id: OrderId,
+        outcome: Result<Outcome, ClientError>,
+    ) -> Result<Outcome, ClientError> {
+        let is_refused =
+            |outcome: &Outcome| !outcome.replayed && outcome.outcome != OutcomeCode::Ok;
+        if outcome.as_ref().is_ok_and(is_refused) {
+            self.holds.free(id).await;
+        }
+        outcome
+    }
+
     /// One entry for each id. They share a request, because each retry of a checkout asks for all ids
     /// of its cart, and checkouts are retried when the leader is busy.
     pub(super) async fn reservations(
@@ -170,12 +183,27 @@ impl Services for LiveServices {
             .send(Command::Reserve(request, self.preferred.clone()))
             .await;
         orders_db::fault::after("reserve");
-        let is_refused =
-            |outcome: &Outcome| !outcome.replayed && outcome.outcome != OutcomeCode::Ok;
-        if outcome.as_ref().is_ok_and(is_refused) {
-            self.holds.free(id).await;
-        }
-        outcome
+        self.free_if_refused(id, outcome).await
+    }
+
+    async fn replace(
+        &self,
+        old: OrderId,
+        id: OrderId,
+        order: &AcceptedOrder,
+    ) -> Result<Outcome, ClientError> {
+        let request = ReplaceRequest {
+            old: old.into(),
+            id: id.into(),
+            lines: lines_of(order),
+            ttl_ms: order.payment.as_ref().map(|_| self.hold_ms()),
+            memo: order.encode(),
+        };
+        let outcome = self
+            .send(Command::Replace(request, self.preferred.clone()))
+            .await;
+        orders_db::fault::after("replace");
+        self.free_if_refused(id, outcome).await
     }
 
     async fn confirm(&self, id: OrderId) -> Result<Outcome, ClientError> {
