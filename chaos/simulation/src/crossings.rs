@@ -328,6 +328,9 @@ async fn the_home_region_moves_a_cart_to_an_account_without_a_crossing() {
             let case = format!("{of_guest} and {of_account}, evicted: {is_evicted}");
             assert_eq!(crossings, 0, "{case}");
             assert_eq!(cart.lines.is_empty(), of_guest + of_account == 0, "{case}");
+            if !cart.lines.is_empty() && (of_guest > 0 || !is_evicted) {
+                assert_eq!(account.open_checkout(None).await.1, 0, "{case}");
+            }
         }
     }
 }

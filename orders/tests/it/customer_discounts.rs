@@ -147,10 +147,18 @@ async fn the_uses_of_a_customer_are_exact_while_postgresql_is_stopped() {
         json!({"max_uses_per_customer": 1}),
     )
     .await;
+    discount(&running, &orders, "FIRST", json!({"first_order": true})).await;
     let known = account(&running, &orders);
     known.fill(&[("LAMP", 1)]).await;
-    with_code(&known, "ONCE").await;
+    with_code(&known, "FIRST").await;
     stop(&mut server);
+
+    // The quote rests on what the cart has learned, so it needs no crossing either.
+    let (status, order) = buy_at_quote(&known).await;
+    assert_eq!(status, 202, "{order}");
+    assert_eq!(order["total"]["amount"], 1_800);
+    refused(&known, "FIRST", "first_order_only").await;
+    refused(&account(&running, &orders), "FIRST", "first_order_only").await;
 
     for _ in 0..2 {
         let ann = account(&running, &orders);

@@ -201,6 +201,7 @@ impl CartRecord {
         merged.version = self.version.max(row.version) + 1;
         merged.synced_at_ms = self.synced_at_ms;
         merged.seen_at_ms = self.seen_at_ms;
+        merged.seen_before_join_ms = self.seen_before_join_ms;
         merged.away.clone_from(&self.away);
         if self.away.is_none() {
             merged.forget_uncertain();

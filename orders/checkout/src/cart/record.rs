@@ -110,6 +110,9 @@ pub struct CartRecord {
     /// See [`Self::seen_at`]. Most views leave it as it is, because nothing can have been lost.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) seen_at_ms: Option<i64>,
+    /// What `seen_at_ms` was, if only the lines of an older cart have made this copy unseen.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) seen_before_join_ms: Option<i64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub away: Option<Away>,
     /// Only in an account's row: the cart of a guest who has just signed in.
@@ -208,6 +211,7 @@ impl Default for CartRecord {
             timestamps: Timestamps::new(),
             synced_at_ms: 0,
             seen_at_ms: None,
+            seen_before_join_ms: None,
             away: None,
             guest_backup: None,
         }
@@ -498,7 +502,9 @@ impl CartRecord {
         }
         line::join(&mut self.lines, &parked.lines);
         self.quote = None;
+        let seen_at = self.seen_at();
         self.mark_unseen();
+        self.seen_before_join_ms = Some(seen_at);
     }
 
     /// Remembers why the inventory refused a cart.

@@ -24,6 +24,7 @@ impl CartRecord {
 
     pub(crate) fn mark_seen(&mut self, at_ms: i64) {
         self.seen_at_ms = Some(at_ms);
+        self.seen_before_join_ms = None;
         if let Some(away) = &mut self.away {
             away.is_seen = true;
         }
@@ -31,6 +32,7 @@ impl CartRecord {
 
     pub(crate) fn mark_unseen(&mut self) {
         self.seen_at_ms = Some(0);
+        self.seen_before_join_ms = None;
         if let Some(away) = &mut self.away {
             away.is_seen = false;
         }

@@ -509,13 +509,23 @@ impl Carts {
 
     /// Returns whether the shopper has seen this copy since it may have missed a change.
     pub(crate) fn has_seen(&self, owner: &Owner, cart: &CartRecord) -> bool {
+        self.is_whole_since(cart.seen_at(), owner, cart)
+    }
+
+    /// Returns whether this copy may have missed a change, and with it a checkout.
+    pub(crate) fn may_lack_changes(&self, owner: &Owner, cart: &CartRecord) -> bool {
+        let seen_at = cart.seen_at().max(cart.seen_before_join_ms.unwrap_or(0));
+        !self.is_whole_since(seen_at, owner, cart)
+    }
+
+    fn is_whole_since(&self, seen_at: i64, owner: &Owner, cart: &CartRecord) -> bool {
         if let Some(away) = &cart.away {
             return away.is_seen;
         }
         let changed_at = self.failovers().changed_at;
         !self.is_away(owner)
-            && cart.seen_at() > self.redis.lost_data_at()
-            && (cart.synced_at_ms >= changed_at || cart.seen_at() > changed_at)
+            && seen_at > self.redis.lost_data_at()
+            && (cart.synced_at_ms >= changed_at || seen_at > changed_at)
     }
 
     /// Returns whether a fault since this time may have kept a checkout from this copy.

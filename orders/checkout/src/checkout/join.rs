@@ -23,6 +23,8 @@ pub struct PreparedJoin {
     rows: SignInRows,
     /// The account's older cart, which nobody can buy any more, and the units that it has bought.
     closed: Option<(OrderId, Units)>,
+    /// The account has orders, with those that it has claimed from the guest.
+    pub(crate) has_ordered: Option<bool>,
 }
 
 impl Checkouts {
@@ -47,7 +49,11 @@ impl Checkouts {
         };
         let (closed, ()) =
             tokio::join!(close, self.carts.back_up_guest(account.shopper, &mut rows));
-        Ok(PreparedJoin { rows, closed })
+        Ok(PreparedJoin {
+            rows,
+            closed,
+            has_ordered: None,
+        })
     }
 
     /// Gives the guest's cart to an account. Safe to repeat.
@@ -119,6 +125,7 @@ impl Checkouts {
         if let Some(PreparedJoin {
             rows,
             closed: Some((id, sold)),
+            ..
         }) = prepared
             // No checkout of the older cart has begun since it was closed.
             && older.id == *id
@@ -129,6 +136,16 @@ impl Checkouts {
         }
         self.join_parked(account, cart).await;
         Ok(())
+    }
+
+    /// Saves the next price of the account's cart a crossing. Call this after [`Self::take_over`].
+    pub(crate) async fn note_customer(&self, account: &Owner, prepared: Option<&PreparedJoin>) {
+        if let Some(has_ordered) = prepared.and_then(|prepared| prepared.has_ordered)
+            && let Ok(cart) = self.carts.load(account).await
+        {
+            let now = self.carts.clock.now_s();
+            self.quotes.customers.note(cart.record.id, has_ordered, now);
+        }
     }
 
     /// Releases a hold whose order the account could not see, because it has another contact. The

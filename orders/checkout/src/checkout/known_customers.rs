@@ -8,7 +8,7 @@ use storefront_types::OrderId;
 /// Carts whose customers are remembered. They take about 1 MB.
 const KNOWN_CARTS: usize = 10_000;
 
-/// A cart shows an answer for this time. The shopper's own order gives the cart another id, but one
+/// A cart's prices rest on an answer for this time. The shopper's own order gives the cart another id, but one
 /// that staff take does not.
 const KNOWN_FOR_S: i64 = 5 * 60;
 
@@ -26,10 +26,6 @@ impl KnownCustomers {
     pub(super) fn has_ordered(&self, cart: OrderId, now_s: i64) -> Option<bool> {
         let (has_ordered, at) = self.0.get(&cart)?;
         (now_s - at < KNOWN_FOR_S).then_some(has_ordered)
-    }
-
-    pub(super) fn forget(&self, cart: OrderId) {
-        self.0.remove(&cart);
     }
 
     pub(super) fn note(&self, cart: OrderId, has_ordered: bool, now_s: i64) {

@@ -120,12 +120,8 @@ impl Checkouts {
 
     async fn price_of_goods(&self, cart: &CartRecord) -> Option<Priced> {
         cart.total()?;
-        let preview = Choice {
-            is_preview: true,
-            ..Choice::default()
-        };
         self.quotes
-            .price(&self.services.context, cart, preview)
+            .price(&self.services.context, cart, Choice::default())
             .await
             .ok()
     }

@@ -20,8 +20,7 @@ impl Checkouts {
             let settled = Box::pin(self.settle_by_inventory(owner, cart.id));
             cart = settled.await.unwrap_or(cart);
         }
-        // A copy that may lack changes may also lack its checkout.
-        let may_be_sold = !cart.lines.is_empty() && !self.carts.has_seen(owner, &cart);
+        let may_be_sold = !cart.lines.is_empty() && self.carts.may_lack_changes(owner, &cart);
         let needs_leader = may_be_sold
             || (cart.is_undecided()
                 && Box::pin(self.unsold_attempts_nearby(cart.id))

@@ -50,11 +50,15 @@ pub(super) async fn prepare(
     let (guest, account) = guest_and_account(&app, &headers, &request.guest_token)?;
     let checkouts = app.checkouts.with_context(context);
     let owners = [&*guest, &*account].map(Owner::from);
-    let both = tokio::try_join!(
-        app.orders.link(guest.sub, account.sub, &request.address),
-        checkouts.prepare_join(&owners[0], &owners[1])
-    );
-    let ((), prepared) = both.map_err(|error| failed(&error, ADVICE))?;
+    let linked = async {
+        app.orders
+            .link(guest.sub, account.sub, &request.address)
+            .await?;
+        Ok(app.orders.has_ordered(account.sub).await.ok())
+    };
+    let both = tokio::try_join!(linked, checkouts.prepare_join(&owners[0], &owners[1]));
+    let (has_ordered, mut prepared) = both.map_err(|error| failed(&error, ADVICE))?;
+    prepared.has_ordered = has_ordered;
     let prepared = STANDARD.encode(serde_json::to_vec(&prepared).unwrap_or_default());
     Ok((StatusCode::NO_CONTENT, [(PREPARED_JOIN_HEADER, prepared)]).into_response())
 }
@@ -106,6 +110,7 @@ pub(super) async fn join(
     checkouts
         .take_over(&Owner::from(&*guest), &owner, prepared.as_ref())
         .await?;
+    checkouts.note_customer(&owner, prepared.as_ref()).await;
     Ok(StatusCode::NO_CONTENT.into_response())
 }
 
