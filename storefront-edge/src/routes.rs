@@ -14,7 +14,7 @@ use storefront_edge_gateway::{
     AdmissionControl, admit,
     prefetch_store::{PrefetchStore, with_prefetched},
     region_health,
-    session::with_session,
+    session::{PageCalls, with_session},
     visits::{PageKind, is_arrival},
 };
 use storefront_edge_pages::{self as pages, Shop};
@@ -231,7 +231,7 @@ fn router(shop: Shop, admission: AdmissionControl, prefetched: PrefetchStore) ->
             with_prefetched,
         ))
         .layer(middleware::from_fn_with_state(
-            shop.sessions.clone(),
+            (shop.sessions.clone(), pages::calls_of_page as PageCalls),
             with_session,
         ));
     let health = get(region_health::respond).with_state(shop.services.clone());

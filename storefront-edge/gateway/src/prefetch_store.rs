@@ -67,7 +67,7 @@ impl PrefetchStore {
 /// Runs behind the middleware for sessions.
 pub async fn with_prefetched(
     State(store): State<Arc<PrefetchStore>>,
-    request: Request,
+    mut request: Request,
     next: Next,
 ) -> Response {
     let sent = cookies::get(request.headers(), COOKIE).and_then(|id| id.parse().ok());
@@ -75,7 +75,7 @@ pub async fn with_prefetched(
     let is_page = request.method() == Method::GET && !request.uri().path().starts_with("/v1/");
     let ready = match sent.filter(|_| is_page) {
         Some(id) => store.take(id, session).await.unwrap_or_default(),
-        None => Prefetched::default(),
+        None => request.extensions_mut().remove().unwrap_or_default(),
     };
     let (mut response, left) = prefetch::scope(ready, pin!(next.run(request))).await;
     let leads_on = response.status() == StatusCode::SEE_OTHER

@@ -3,7 +3,7 @@
 //! `orders` gets the token only as `Authorization: Bearer`, whether it came that way or as a
 //! cookie.
 
-use std::{path::Path, sync::Arc};
+use std::{path::Path, pin::pin, sync::Arc};
 
 use anyhow::Context;
 use axum::{
@@ -13,6 +13,7 @@ use axum::{
 };
 use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use orders_api::{NEW_SESSION_HEADER, SESSION_COOKIE, SESSION_TOKEN_HEADER, paths};
+use storefront_edge_traffic::upstream::prefetch::{self, Call, Prefetched};
 use storefront_service::ProblemResponse;
 use storefront_token::{Claims, SigningKeys, Verifier, bearer};
 use storefront_types::{Problem, ProblemType, Region, ShopperId};
@@ -217,9 +218,12 @@ pub fn without_session(mut response: Response) -> Response {
     response
 }
 
+/// What the page at a path reads. The renewal of an expired token prefetches it.
+pub type PageCalls = fn(&str) -> Vec<Call>;
+
 /// Runs in front of all routes whose responses are for one shopper.
 pub async fn with_session(
-    State(sessions): State<Arc<Sessions>>,
+    State((sessions, page_calls)): State<(Arc<Sessions>, PageCalls)>,
     mut request: Request,
     next: Next,
 ) -> Response {
@@ -230,9 +234,18 @@ pub async fn with_session(
     }
     let method = request.method().clone();
     let path = request.uri().path().to_owned();
-    let new = sessions
-        .prepare(&method, &path, request.headers_mut())
-        .await;
+    let prepared = async {
+        if method == Method::GET {
+            prefetch::after_next_call(page_calls(&path));
+        }
+        sessions
+            .prepare(&method, &path, request.headers_mut())
+            .await
+    };
+    let (new, prefetched) = prefetch::scope(Prefetched::default(), pin!(prepared)).await;
+    if !prefetched.is_empty() {
+        request.extensions_mut().insert(prefetched);
+    }
     let mut response = next.run(request).await;
     // A session belongs to one region. Without it, the client can start one in a region that works.
     let new = new.filter(|_| response.status() != StatusCode::SERVICE_UNAVAILABLE);

@@ -31,6 +31,7 @@ pub use catalog::{
     site_files::url as shop_url, stock_stream::__path_stream,
 };
 pub use html::{prefers_page, problem_as_page};
+pub use page_calls::of as calls_of_page;
 pub use security::secure_cookies;
 pub use shopify_links::from_shopify_locale;
 pub use site::{Site, enter, follow as follow_profile};

@@ -27,7 +27,7 @@ fn imported_orders(limit: u32) -> Call {
 }
 
 /// `page` is a path without a language.
-pub(crate) fn of(page: &str) -> Vec<Call> {
+pub fn of(page: &str) -> Vec<Call> {
     let path = page.split(['?', '#']).next().unwrap_or_default();
     let orders = orders_api::paths::ORDERS;
     match *Vec::from_iter(path.split('/').skip(1)) {

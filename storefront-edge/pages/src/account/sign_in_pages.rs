@@ -23,7 +23,10 @@ use storefront_token::Kind;
 use storefront_types::{CallContext, Problem, ProblemType};
 use texts::{PhoneNumber, is_email};
 
-use super::account_pages::{get, refused_at, send};
+use super::{
+    account_pages::{get, refused_at, send},
+    wish_list,
+};
 use crate::{
     Shop, autosave,
     forms::{self, CheckoutForm},
@@ -101,7 +104,11 @@ fn next_page(headers: &HeaderMap) -> &str {
 
 /// Call this right before a sign-in.
 pub(super) fn prefetch_next_page(headers: &HeaderMap) {
-    prefetch::after_next_call(page_calls::of(next_page(headers)));
+    let page = next_page(headers);
+    match wish_list::move_to_account(headers).filter(|_| page == "/wish-list") {
+        Some(call) => prefetch::after_next_call([call]),
+        None => prefetch::after_next_call(page_calls::of(page)),
+    }
 }
 
 /// Middleware of the API, which the script for passkeys calls before it opens the next page.

@@ -1,6 +1,6 @@
 //! Products that a shopper wants to remember. The account keeps them, or the browser of a guest.
 
-use accounts_api::{WishChange, WishList, paths};
+use accounts_api::{ListChange, WishChange, WishList, paths};
 use axum::{
     extract::{Query, Request, State},
     response::Response,
@@ -13,7 +13,7 @@ use http::{HeaderMap, Method, StatusCode};
 use minijinja::{context, value::Serde};
 use serde::Deserialize;
 use storefront_edge_gateway::cookies;
-use storefront_edge_traffic::upstream::prefetch;
+use storefront_edge_traffic::upstream::prefetch::{self, Call};
 use storefront_service::Context;
 use storefront_token::Kind;
 use storefront_types::{CallContext, Problem, ProductId};
@@ -53,6 +53,15 @@ fn cookie(products: &[ProductId]) -> CookieBuilder<'static> {
         .collect();
     let days = if ids.is_empty() { 0 } else { 365 };
     cookies::build(COOKIE, ids.join("."), Duration::days(days))
+}
+
+/// The call with which the page moves a guest's products to the account, if there are any.
+pub(super) fn move_to_account(headers: &HeaderMap) -> Option<Call> {
+    let change = WishChange {
+        of_guest: in_cookie(headers),
+        ..WishChange::default()
+    };
+    (!change.of_guest.is_empty()).then(|| Call::post(WishChange::PATH, &change))
 }
 
 /// Changes the list, and returns it with a new cookie. After a guest signs in, the products move to

@@ -20,7 +20,10 @@ use storefront_edge_gateway::{
     cookies,
     sign_in::json_headers,
 };
-use storefront_edge_traffic::waiting_room;
+use storefront_edge_traffic::{
+    upstream::prefetch::{self, Call},
+    waiting_room,
+};
 use storefront_service::Context;
 use storefront_token::Kind;
 use storefront_types::{CallContext, Problem, ProblemType};
@@ -82,14 +85,16 @@ pub(super) async fn form(
 ) -> Response {
     let typed = autosave::read(&headers);
     let mut form = typed.unwrap_or_else(|| CheckoutForm::for_browser(&headers));
-    if shop
-        .sessions
-        .of(&headers)
-        .is_some_and(|claims| claims.kind == Kind::Shopper)
-    {
-        prefill(&shop, &context, &headers, &mut form).await;
+    let session = shop.sessions.of(&headers);
+    let is_guest = session.is_none_or(|claims| claims.kind != Kind::Shopper);
+    if is_guest || (form.has_address() && !form.contact.is_empty()) {
+        return page(&shop, &context, &headers, form, Feedback::default()).await;
     }
-    page(&shop, &context, &headers, form, Feedback::default()).await
+    let (cart, ()) = tokio::join!(
+        cart_pages::read(&shop, &context, &headers),
+        prefill(&shop, &context, &headers, &mut form)
+    );
+    page_of(cart, &shop, &context, &headers, form, Feedback::default()).await
 }
 
 /// Longest wait for the address of the account. Without it, the shopper types.
@@ -97,9 +102,6 @@ const ADDRESS_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Adds the contact and the address of the account to what the shopper typed.
 async fn prefill(shop: &Shop, context: &CallContext, headers: &HeaderMap, form: &mut CheckoutForm) {
-    if form.has_address() && !form.contact.is_empty() {
-        return;
-    }
     let known = async {
         tokio::try_join!(
             account_pages::get::<Profile>(shop, context, headers, account_paths::ME),
@@ -264,10 +266,29 @@ async fn page(
     shop: &Shop,
     context: &CallContext,
     headers: &HeaderMap,
+    form: CheckoutForm,
+    feedback: Feedback,
+) -> Response {
+    // For a cart whose home is another region.
+    if !feedback.keeps_price
+        && feedback.quote.is_none()
+        && let Some(request) = form.quote_request()
+    {
+        prefetch::after_next_call([Call::post(paths::QUOTE, &request)]);
+    }
+    let cart = cart_pages::read(shop, context, headers).await;
+    page_of(cart, shop, context, headers, form, feedback).await
+}
+
+async fn page_of(
+    cart: Result<Cart, Problem>,
+    shop: &Shop,
+    context: &CallContext,
+    headers: &HeaderMap,
     mut form: CheckoutForm,
     mut feedback: Feedback,
 ) -> Response {
-    let mut cart = match cart_pages::read(shop, context, headers).await {
+    let mut cart = match cart {
         Ok(cart) if feedback.note.is_none() && !can_be_bought(&cart) => {
             return html::see_other("/cart");
         }

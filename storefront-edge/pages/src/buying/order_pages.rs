@@ -222,11 +222,12 @@ pub(super) async fn order(
     let Ok(id) = id.parse() else {
         return html::not_found(&shop);
     };
+    let link = Link::default();
     let feedback = Feedback {
         sent_to: receipt::contact(&headers, id),
+        is_confirmation: prefetch::has_found(&Call::get(link.target(id))),
         ..Feedback::default()
     };
-    let link = Link::default();
     order_page(&shop, &context, &headers, id, (&link, feedback)).await
 }
 
@@ -235,11 +236,7 @@ const MAX_NEW_AGE: Duration = Duration::minutes(15);
 
 /// Lets the confirmation page show the answer of the checkout.
 pub(super) fn prefetch_confirmation(order: &Order) {
-    // The answer has no downloads and keys.
-    let is_whole = order.status.is_new()
-        && order.cost.shipping_method != NO_SHIPPING
-        && OffsetDateTime::now_utc() - order.placed_at < MAX_NEW_AGE;
-    if is_whole {
+    if order.status.is_new() && OffsetDateTime::now_utc() - order.placed_at < MAX_NEW_AGE {
         prefetch::keep(Call::get(Link::default().target(order.id.uuid())), order);
     }
 }
@@ -249,13 +246,14 @@ const SOON_S: HeaderValue = HeaderValue::from_static("2");
 
 /// Digital goods follow their payment within a second. If they take longer than a minute, they wait
 /// for money or for the merchant.
-fn is_coming(order: &Order, goods: &goods::Goods) -> bool {
+const COMING_FOR: Duration = Duration::MINUTE;
+
+fn awaits_digital_goods(order: &Order, goods: &goods::Goods) -> bool {
     let may_be_digital = |sku: &Sku| goods.get(sku.as_str()).is_none_or(|good| !good.no_shipping);
     order.cost.shipping_method == NO_SHIPPING
         && order.lines.iter().any(|line| may_be_digital(&line.sku))
         && order.digital.is_empty()
         && order.status.is_new()
-        && OffsetDateTime::now_utc() - order.placed_at < time::Duration::MINUTE
 }
 
 /// Shipped units that no return names yet. Who can withdraw from the contract needs no permission
@@ -294,6 +292,8 @@ struct Feedback {
     reason: String,
     /// Where the confirmation of a new order goes.
     sent_to: Option<String>,
+    /// The page shows the answer of the checkout, which has no downloads and keys.
+    is_confirmation: bool,
 }
 
 async fn show(
@@ -307,6 +307,7 @@ async fn show(
         note,
         reason,
         sent_to,
+        is_confirmation,
     } = feedback;
     let goods = goods::look_up(shop, context, order.lines.iter().map(|line| &line.sku)).await;
     let status = if note.is_some() {
@@ -319,7 +320,8 @@ async fn show(
         returnable => Serde(returnable(order)), reason, sent_to,
     };
     let mut page = html::private(shop, status, "order.html", content);
-    if is_coming(order, &goods) {
+    let is_recent = OffsetDateTime::now_utc() - order.placed_at < COMING_FOR;
+    if (is_confirmation || is_recent) && awaits_digital_goods(order, &goods) {
         page.headers_mut().insert(header::REFRESH, SOON_S);
     }
     page
@@ -710,7 +712,7 @@ pub(super) async fn request_return(
         Feedback {
             note: Some(Text("return-refused")),
             reason: field("reason").unwrap_or_default(),
-            sent_to: None,
+            ..Feedback::default()
         },
     )
     .await

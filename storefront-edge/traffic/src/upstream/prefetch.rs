@@ -13,7 +13,7 @@ use storefront_service::batch::{Batch, Replies, Reply};
 use super::answer::Answer;
 
 /// Answers that wait for their calls. Each is used once, and has no headers.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Prefetched(Vec<(Call, u16, String)>);
 
 impl Prefetched {

@@ -36,7 +36,13 @@ const PRICED: [&str; 5] = ["cart_id", "quote_id", "quoted_method", "quoted_way",
 const FILE_BYTES: usize = 2 * 1024 * 1024 + 3;
 
 /// Publishes a product with one SKU.
-async fn sell(running: &Running, sku: &str, supply: &str, price: u32, in_advance: Option<u32>) {
+pub(super) async fn sell(
+    running: &Running,
+    sku: &str,
+    supply: &str,
+    price: u32,
+    in_advance: Option<u32>,
+) {
     let price = json!({"amount": price, "currency": "USD"});
     let variant = json!({"price": price, "supply": supply, "in_advance": in_advance});
     let product = json!({"state": "published", "title": format!("The {sku}"), "handle": sku.to_lowercase(),

@@ -10,6 +10,7 @@ use uuid::Uuid;
 
 use super::{
     crossings::counter_of_ap,
+    digital_goods::sell,
     forms::{TYPED, field},
     sign_in::{Browser, code_for},
 };
@@ -87,6 +88,14 @@ fn action<'a>(page: &'a str, begin: &str, end: &str) -> Option<&'a str> {
         .split("action=\"")
         .filter_map(|rest| rest.split('"').next());
     targets.find(|target| target.starts_with(begin) && target.ends_with(end))
+}
+
+/// The form that adds a product to the wish list.
+async fn wish_for(running: &Running, handle: &str) -> String {
+    let path = format!("/v1/products/{handle}");
+    let product = Api::new(running).get(2, &path, "").await;
+    let product: Value = product.json().await.unwrap();
+    format!("product={}", product["id"].as_str().unwrap())
 }
 
 fn encoded(fields: &[(&str, &str)]) -> String {
@@ -169,11 +178,7 @@ async fn visit(running: &Running, shopper: &mut Shopper) {
         assert!(!book.contains("10117") && book.contains("10119"), "{book}");
     }
 
-    let product = Api::new(running)
-        .get(2, "/v1/products/calm-remote", "")
-        .await;
-    let product: Value = product.json().await.unwrap();
-    let wish = format!("product={}", product["id"].as_str().unwrap());
+    let wish = wish_for(running, "calm-remote").await;
     let link = "/products/calm-remote";
     let almost_full: Vec<Uuid> = (1..100).map(|_| Uuid::new_v4()).collect();
     let api = Api::new(running);
@@ -219,23 +224,32 @@ async fn order(running: &Running, shopper: &mut Shopper) {
     .await;
 }
 
-/// The shopper is back after two hours.
-async fn renew(running: &Running, shopper: &mut Shopper) {
+/// Gives the browser the token that it would have after this time, and returns it.
+fn come_back(running: &Running, shopper: &mut Shopper, hours: i64) -> String {
     let data = running.file.with_file_name("data");
     let verifier = Verifier::open(&data.join("token-keys.json")).unwrap();
-    let claims = verifier.verify(
-        &shopper.browser.cookies["session"],
-        OffsetDateTime::now_utc(),
-    );
+    let cookies = &mut shopper.browser.cookies;
+    let claims = verifier.verify(&cookies["session"], OffsetDateTime::now_utc());
     let mut claims = (*claims.unwrap()).clone();
-    claims.iat -= 2 * 60 * 60;
+    claims.iat -= hours * 60 * 60;
+    claims.exp -= hours * 60 * 60;
     let old = SigningKeys::open(&data.join("shopper-keys.json"))
         .unwrap()
         .sign(&claims);
-    shopper
-        .browser
-        .cookies
-        .insert("session".to_owned(), old.clone());
+    cookies.insert("session".to_owned(), old.clone());
+    old
+}
+
+async fn renew(running: &Running, shopper: &mut Shopper) {
+    for (page, shown) in [
+        ("/account", "value=\"Ada\""),
+        ("/account/addresses", "10115"),
+    ] {
+        let expired = come_back(running, shopper, 48);
+        assert!(shopper.click(page, None).await.contains(shown), "{page}");
+        assert_ne!(shopper.browser.cookies["session"], expired);
+    }
+    let old = come_back(running, shopper, 2);
     eventually("a new token", async || {
         shopper.click("/cart", None).await;
         (shopper.browser.cookies["session"] != old).then_some(())
@@ -253,6 +267,7 @@ async fn travel(running: &Running, shopper: &mut Shopper) {
     for (path, form) in [
         ("/cart/add", Some("sku=CALM-remote&quantity=1")),
         ("/cart", None),
+        ("/checkout/update", Some(&*encoded(&TYPED))),
     ] {
         browser.ask(path, form).await;
         if browser.timing != ONE {
@@ -267,21 +282,26 @@ async fn travel(running: &Running, shopper: &mut Shopper) {
 async fn a_sign_in_brings_the_page_from_which_the_guest_came() {
     let running = Running::shared().await;
     running.sell(&lamps("landing")).await;
+    let wish = wish_for(&running, "calm-landing").await;
     for page in [
         "/checkout",
         "/orders",
         "/account/addresses",
         "/products/calm-landing/review",
+        "/wish-list",
     ] {
         eventually(page, async || {
             let mut shopper = Shopper::in_ap(&running);
             shopper
                 .click("/cart/add", Some("sku=CALM-landing&quantity=1"))
                 .await;
+            shopper.click("/wish-list", Some(&wish)).await;
             shopper.click(&format!("/sign-in?next={page}"), None).await;
             let (address, proof) = shopper.ask_for_code(&running, "").await;
             let shown = shopper.click("/sign-in/code", Some(&proof)).await;
             assert!(page != "/checkout" || shown.contains(&address), "{shown}");
+            let list = shopper.click("/wish-list", None).await;
+            assert!(list.contains("/products/calm-landing"), "{list}");
             eprintln!("{:?}", shopper.slow);
             shopper.slow.is_empty().then_some(())
         })
@@ -336,4 +356,21 @@ async fn a_guest_finds_an_order_and_withdraws_with_one_remote_call_a_click() {
         guest.slow.is_empty().then_some(())
     })
     .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_confirmation_of_digital_goods_needs_no_remote_call() {
+    let running = Running::shared().await;
+    sell(&running, "FAR-VOUCHER", "gift_card", 1_000, None).await;
+    eventually("a purchase in a steady region", async || {
+        let mut buyer = Shopper::in_ap(&running);
+        let add = buyer.try_click("/cart/add", Some("sku=FAR-VOUCHER&quantity=1"));
+        add.await.0.is_success().then_some(())?;
+        let order = buyer.buy(&TYPED).await;
+        assert!(order.contains("No shipping required"), "{order}");
+        eprintln!("{:?}", buyer.slow);
+        buyer.slow.is_empty().then_some(())
+    })
+    .await;
+    stores_agree(&running).await;
 }
