@@ -72,8 +72,9 @@ const MARKETS: (&str, &str) = ("markets", "markets?limit=200");
 const MAIL_SERVER: (&str, &str) = ("mail_server", "mail-server");
 const CATEGORIES: (&str, &str) = ("categories", "categories");
 const CARD_TOTALS: (&str, &str) = ("card_totals", "gift-card-totals");
-/// Its answer has the locations of the whole stock.
-const KNOWN: (&str, &str) = ("known", "stock?limit=1");
+/// Has the locations of the whole stock. It is the page after the last SKU, because the figures of a
+/// shelf would wait for two quorums of the inventory.
+const KNOWN: (&str, &str) = ("known", "stock?limit=1&cursor=%F4%8F%BF%BF");
 /// Variants with the names and pictures of their products.
 pub(crate) const VARIANTS: &str = "products/variants?{query}";
 const TAGS: (&str, &str) = ("tags", "products/tags");

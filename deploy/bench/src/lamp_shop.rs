@@ -1,5 +1,5 @@
-//! A shop for [`crate::browser`]: a lamp of its own and one of a seller, a coupon, cards and bank
-//! transfers.
+//! A shop for [`crate::browser`]: a lamp of its own and one of a seller, a coupon, a first-order
+//! discount, cards and bank transfers.
 
 use std::time::Duration;
 
@@ -54,6 +54,8 @@ async fn prepare(topology: &Topology) -> anyhow::Result<()> {
     let coupon =
         json!({"id": "bench", "code": COUPON, "max_redemptions": 10_000, "effect": effect});
     owner.send("discounts", &coupon).await?;
+    let welcome = json!({"id": "welcome", "conditions": {"first_order": true}, "effect": effect});
+    owner.send("discounts", &welcome).await?;
 
     let details = json!({"name": "Potter", "address": "1 Test Lane", "country": "DE", "phone": "030 123456",
         "email": "seller@shopper.example", "tax_number": "DE123456789", "register_number": "HRB 1",

@@ -255,6 +255,9 @@ impl App {
 
     /// Adds what the shelves have, and leaves out closed locations.
     pub(crate) async fn with_shelves(&self, stocks: Vec<Stock>) -> Vec<Value> {
+        if stocks.is_empty() {
+            return Vec::new();
+        }
         let skus: Vec<Sku> = stocks.iter().map(|stock| stock.sku.clone()).collect();
         let read = async {
             anyhow::Ok((
