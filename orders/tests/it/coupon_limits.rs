@@ -54,7 +54,7 @@ async fn redeem(shop: &Shop, orders: &ServiceProcess) -> String {
     order_of(&bought).to_owned()
 }
 
-async fn cancel(running: &Running, orders: &ServiceProcess, id: &str) {
+pub(super) async fn cancel(running: &Running, orders: &ServiceProcess, id: &str) {
     let operator = Operator::at(running, orders);
     let (status, told) = operator
         .send(&format!("{id}/cancel"), None, json!({}))

@@ -7,6 +7,7 @@ use test_servers::{Postgres, ServiceProcess, free_port};
 use uuid::Uuid;
 
 use super::{
+    coupon_limits::cancel,
     outage::stop,
     running::{Running, Shopper, TOKEN, answer, context, eventually},
 };
@@ -80,6 +81,14 @@ async fn a_first_order_is_cheaper_once_for_each_customer() {
     refused(&bob, "WELCOME", "first_order_only").await;
     let guest = Shopper::guest(&running, &orders);
     refused(&guest, "WELCOME", "first_order_only").await;
+
+    // A cancelled order does not count, also for a cart that was refused.
+    let eve = account(&running, &orders);
+    eve.fill(&[("LAMP", 1)]).await;
+    let (_, order) = buy_at_quote(&eve).await;
+    refused(&eve, "WELCOME", "first_order_only").await;
+    cancel(&running, &orders, order["id"].as_str().unwrap()).await;
+    with_code(&eve, "WELCOME").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -147,18 +156,10 @@ async fn the_uses_of_a_customer_are_exact_while_postgresql_is_stopped() {
         json!({"max_uses_per_customer": 1}),
     )
     .await;
-    discount(&running, &orders, "FIRST", json!({"first_order": true})).await;
     let known = account(&running, &orders);
     known.fill(&[("LAMP", 1)]).await;
-    with_code(&known, "FIRST").await;
+    with_code(&known, "ONCE").await;
     stop(&mut server);
-
-    // The quote rests on what the cart has learned, so it needs no crossing either.
-    let (status, order) = buy_at_quote(&known).await;
-    assert_eq!(status, 202, "{order}");
-    assert_eq!(order["total"]["amount"], 1_800);
-    refused(&known, "FIRST", "first_order_only").await;
-    refused(&account(&running, &orders), "FIRST", "first_order_only").await;
 
     for _ in 0..2 {
         let ann = account(&running, &orders);

@@ -64,7 +64,7 @@ impl Quotes {
     pub(super) async fn customer(
         &self,
         context: &CallContext,
-        cart: OrderId,
+        (cart, is_preview): (OrderId, bool),
         discounts: &[Discount],
         refused: &[Shortage],
     ) -> (Customer, Vec<Limit>) {
@@ -94,22 +94,18 @@ impl Quotes {
             }
         }
         if limits.iter().any(|limit| limit.is_first_order) && customer.orders == 0 {
-            customer.orders = self.has_ordered(shopper, cart).await.into();
+            customer.orders = self.has_ordered(shopper, cart, is_preview).await.into();
         }
         (customer, limits)
     }
 
-    async fn has_ordered(&self, shopper: ShopperId, cart: OrderId) -> bool {
-        let now = self.clock.now_s();
-        if let Some(has_ordered) = self.customers.has_ordered(cart, now) {
-            return has_ordered;
-        }
-        let Ok(has_ordered) = self.orders.has_ordered(shopper).await else {
-            // Nobody gets this discount while PostgreSQL cannot say whether there are earlier orders.
-            return true;
-        };
-        self.customers.note(cart, has_ordered, now);
-        has_ordered
+    async fn has_ordered(&self, shopper: ShopperId, cart: OrderId, is_preview: bool) -> bool {
+        let orders = self.orders.clone();
+        let ask = Box::pin(async move { orders.has_ordered(shopper).await.ok() });
+        let now = self.clock.now_ms();
+        let known = self.customers.has_ordered((cart, is_preview), now, ask);
+        // Nobody gets this discount while PostgreSQL cannot say whether there are earlier orders.
+        known.await.unwrap_or(true)
     }
 
     /// Commands that tell the inventory how often the customer may use the discounts of a price, unless

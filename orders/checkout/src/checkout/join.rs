@@ -143,7 +143,7 @@ impl Checkouts {
         if let Some(has_ordered) = prepared.and_then(|prepared| prepared.has_ordered)
             && let Ok(cart) = self.carts.load(account).await
         {
-            let now = self.carts.clock.now_s();
+            let now = self.carts.clock.now_ms();
             self.quotes.customers.note(cart.record.id, has_ordered, now);
         }
     }

@@ -120,8 +120,12 @@ impl Checkouts {
 
     async fn price_of_goods(&self, cart: &CartRecord) -> Option<Priced> {
         cart.total()?;
+        let preview = Choice {
+            is_preview: true,
+            ..Choice::default()
+        };
         self.quotes
-            .price(&self.services.context, cart, Choice::default())
+            .price(&self.services.context, cart, preview)
             .await
             .ok()
     }

@@ -63,6 +63,8 @@ pub struct Choice {
     pub payment: Option<Wanted>,
     /// Coupons and gift cards that the inventory has just refused.
     pub refused: Vec<Shortage>,
+    /// Only the cart shows this price, so it may rest on an older answer of PostgreSQL.
+    pub is_preview: bool,
 }
 
 /// Cheap to clone.
@@ -126,7 +128,12 @@ impl Quotes {
         let (uses, balances, (customer, limits), backordered) = tokio::join!(
             self.units(context, &limited, refused),
             self.units(context, &cards, refused),
-            self.customer(context, cart.id, &input.discounts, refused),
+            self.customer(
+                context,
+                (cart.id, choice.is_preview),
+                &input.discounts,
+                refused
+            ),
             self.backordered(context, cart),
         );
         for discount in &mut input.discounts {

@@ -105,7 +105,9 @@ fn next_page(headers: &HeaderMap) -> &str {
 /// Call this right before a sign-in.
 pub(super) fn prefetch_next_page(headers: &HeaderMap) {
     let page = next_page(headers);
-    match wish_list::move_to_account(headers).filter(|_| page == "/wish-list") {
+    match wish_list::move_to_account(headers)
+        .filter(|_| page.split('?').next() == Some("/wish-list"))
+    {
         Some(call) => prefetch::after_next_call([call]),
         None => prefetch::after_next_call(page_calls::of(page)),
     }

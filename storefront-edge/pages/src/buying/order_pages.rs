@@ -225,7 +225,7 @@ pub(super) async fn order(
     let link = Link::default();
     let feedback = Feedback {
         sent_to: receipt::contact(&headers, id),
-        is_confirmation: prefetch::has_found(&Call::get(link.target(id))),
+        is_just_bought: receipt::is_just_bought(&headers, id),
         ..Feedback::default()
     };
     order_page(&shop, &context, &headers, id, (&link, feedback)).await
@@ -244,15 +244,13 @@ pub(super) fn prefetch_confirmation(order: &Order) {
 /// The page loads again after these seconds while digital goods are on their way.
 const SOON_S: HeaderValue = HeaderValue::from_static("2");
 
-/// Digital goods follow their payment within a second. If they take longer than a minute, they wait
-/// for money or for the merchant.
-const COMING_FOR: Duration = Duration::MINUTE;
-
+/// The answer of a checkout never has them. Nobody is interrupted while copying a bank account.
 fn awaits_digital_goods(order: &Order, goods: &goods::Goods) -> bool {
     let may_be_digital = |sku: &Sku| goods.get(sku.as_str()).is_none_or(|good| !good.no_shipping);
     order.cost.shipping_method == NO_SHIPPING
         && order.lines.iter().any(|line| may_be_digital(&line.sku))
         && order.digital.is_empty()
+        && (order.payment.as_ref()).is_none_or(|payment| payment.missing.amount() == 0)
         && order.status.is_new()
 }
 
@@ -292,8 +290,7 @@ struct Feedback {
     reason: String,
     /// Where the confirmation of a new order goes.
     sent_to: Option<String>,
-    /// The page shows the answer of the checkout, which has no downloads and keys.
-    is_confirmation: bool,
+    is_just_bought: bool,
 }
 
 async fn show(
@@ -307,7 +304,7 @@ async fn show(
         note,
         reason,
         sent_to,
-        is_confirmation,
+        is_just_bought,
     } = feedback;
     let goods = goods::look_up(shop, context, order.lines.iter().map(|line| &line.sku)).await;
     let status = if note.is_some() {
@@ -320,8 +317,8 @@ async fn show(
         returnable => Serde(returnable(order)), reason, sent_to,
     };
     let mut page = html::private(shop, status, "order.html", content);
-    let is_recent = OffsetDateTime::now_utc() - order.placed_at < COMING_FOR;
-    if (is_confirmation || is_recent) && awaits_digital_goods(order, &goods) {
+    let is_recent = OffsetDateTime::now_utc() - order.placed_at < receipt::JUST_BOUGHT;
+    if (is_just_bought || is_recent) && awaits_digital_goods(order, &goods) {
         page.headers_mut().insert(header::REFRESH, SOON_S);
     }
     page

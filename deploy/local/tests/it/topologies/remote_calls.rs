@@ -368,6 +368,7 @@ async fn the_confirmation_of_digital_goods_needs_no_remote_call() {
         add.await.0.is_success().then_some(())?;
         let order = buyer.buy(&TYPED).await;
         assert!(order.contains("No shipping required"), "{order}");
+        assert!(buyer.browser.reloads || !buyer.slow.is_empty());
         eprintln!("{:?}", buyer.slow);
         buyer.slow.is_empty().then_some(())
     })

@@ -22,6 +22,8 @@ pub(super) struct Browser {
     pub(super) cookies: BTreeMap<String, String>,
     /// `Server-Timing` of the last response.
     pub(super) timing: String,
+    /// The last page loads itself again.
+    pub(super) reloads: bool,
 }
 
 impl Browser {
@@ -32,6 +34,7 @@ impl Browser {
             base: format!("http://{edge}"),
             cookies: BTreeMap::new(),
             timing: String::new(),
+            reloads: false,
         }
     }
 
@@ -64,6 +67,7 @@ impl Browser {
             .await
             .unwrap();
         assert!(!answer.headers().contains_key("prepared-join"));
+        self.reloads = answer.headers().contains_key("refresh");
         let timing = answer.headers().get("server-timing");
         self.timing = timing
             .map_or("", |timing| timing.to_str().unwrap())
