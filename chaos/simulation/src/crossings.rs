@@ -314,7 +314,7 @@ async fn the_home_region_moves_a_cart_to_an_account_without_a_crossing() {
             let guest = Owner::from(&guest.claims);
             let (_, beside_primary) = shop.instance(2);
             let prepared = beside_primary
-                .prepare_join(&guest, &Owner::from(&account.claims))
+                .prepare_join(&guest, &Owner::from(&account.claims), async { Ok(()) })
                 .await
                 .unwrap();
             let signed_in = account.count(0, async |checkouts, owner| {
@@ -333,4 +333,40 @@ async fn the_home_region_moves_a_cart_to_an_account_without_a_crossing() {
             }
         }
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_sign_in_ends_an_open_payment_without_a_crossing() {
+    let (guest, request) = FarShopper::at_checkout(true, None).await;
+    let id = guest.go_to_payment_page(&request).await;
+    let shop = &guest.shop;
+    let claims = Claims {
+        sub: ShopperId::new(shop.world.new_uuid()),
+        ..guest.claims.clone()
+    };
+    let account = FarShopper {
+        shop: shop.clone(),
+        claims,
+    };
+    shop.world.wait_until(40_000).await;
+    let guest = Owner::from(&guest.claims);
+    let (_, beside_primary) = shop.instance(2);
+    let prepared = beside_primary
+        .prepare_join(&guest, &Owner::from(&account.claims), async { Ok(()) })
+        .await
+        .unwrap();
+    let signed_in = account.count(0, async |checkouts, owner| {
+        checkouts
+            .take_over(&guest, &owner, Some(&prepared))
+            .await
+            .unwrap();
+    });
+    assert_eq!(signed_in.await.1, 0, "sign-in");
+    let (request, crossings) = account.open_checkout(None).await;
+    assert_eq!(crossings, 0, "checkout page");
+    assert_ne!(account.go_to_payment_page(&request).await, id);
+    assert_eq!(
+        shop.accounts.lock().unwrap()[&id].state,
+        PaymentState::Voided
+    );
 }

@@ -182,7 +182,7 @@ async fn a_saved_cart_survives_the_loss_of_redis_right_after_a_sign_in() {
             true => Some(
                 shop.instance(2)
                     .1
-                    .prepare_join(&guest, &account)
+                    .prepare_join(&guest, &account, async { Ok(()) })
                     .await
                     .unwrap(),
             ),
@@ -222,7 +222,7 @@ async fn a_sign_in_moves_the_cart_without_what_the_guest_has_just_removed() {
         let prepared = shop
             .instance(2)
             .1
-            .prepare_join(&guest, &account)
+            .prepare_join(&guest, &account, async { Ok(()) })
             .await
             .unwrap();
         checkouts
@@ -262,7 +262,10 @@ async fn prepare_join(guest: &Guest, account: &Guest) -> PreparedJoin {
     let (_, beside_primary) = guest.shop.instance(2);
     let guest = guest.at(0).1;
     let account = account.at(0).1;
-    beside_primary.prepare_join(&guest, &account).await.unwrap()
+    beside_primary
+        .prepare_join(&guest, &account, async { Ok(()) })
+        .await
+        .unwrap()
 }
 
 async fn join(guest: &Guest, account: &Guest, prepared: PreparedJoin) {

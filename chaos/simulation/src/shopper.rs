@@ -372,7 +372,11 @@ impl Shopper {
         let (_, checkouts) = self.shop.instance(world.choose(&[1, 2, 2, 2]));
         let guest = guest.clone();
         let account = Owner::from(&self.claims);
-        let work = tokio::spawn(async move { checkouts.prepare_join(&guest, &account).await });
+        let work = tokio::spawn(async move {
+            checkouts
+                .prepare_join(&guest, &account, async { Ok(()) })
+                .await
+        });
         let prepared = timeout(Duration::from_millis(1_500), work).await;
         sleep(Duration::from_millis(world.distance_ms)).await;
         prepared.ok()?.unwrap().ok().filter(|_| world.percent(85))

@@ -10,7 +10,7 @@ use tokio::time::timeout;
 use super::{
     checkouts::{Checkouts, Found},
     own_units::LEADER_TIMEOUT,
-    purchase::{Closed, Holds, close_cart, release_hold},
+    purchase::{Closed, Holds, Services, close_cart, release_hold},
 };
 use crate::cart::{CartError, CartRecord, Decision, Owner, SignInRows, Units};
 
@@ -24,15 +24,28 @@ pub struct PreparedJoin {
     /// The account's older cart, which nobody can buy any more, and the units that it has bought.
     closed: Option<(OrderId, Units)>,
     /// The account has orders, with those that it has claimed from the guest.
-    pub(crate) has_ordered: Option<bool>,
+    has_ordered: Option<bool>,
+    /// The inventory has not sold the guest's row, and holds no order of it that the account could not see.
+    is_unsold: bool,
+    /// The hold that has ended for that. Only the home region's Redis knows its payment page.
+    released: Option<OrderId>,
+}
+
+impl PreparedJoin {
+    fn has_checked(&self, guest: &CartRecord) -> bool {
+        let is_same = |row: &CartRecord| row.id == guest.id && row.checkouts == guest.checkouts;
+        self.is_unsold && self.rows.guest.as_ref().is_some_and(is_same)
+    }
 }
 
 impl Checkouts {
-    /// For the instance beside the primary. Safe to repeat, and to leave at that.
+    /// For the instance beside the primary. Safe to repeat, and to leave at that. `claim` gives the
+    /// guest's orders to the account.
     pub async fn prepare_join(
         &self,
         guest: &Owner,
         account: &Owner,
+        claim: impl Future<Output = Result<(), DatabaseError>>,
     ) -> Result<PreparedJoin, DatabaseError> {
         let rows = self.carts.read_sign_in_rows(guest.shopper, account.shopper);
         let mut rows = rows.await?;
@@ -47,12 +60,32 @@ impl Checkouts {
             let sold = timeout(CLOSE_TIMEOUT, self.close_older(account, id, Holds::Keep));
             Some((id, sold.await.ok()??))
         };
-        let (closed, ()) =
-            tokio::join!(close, self.carts.back_up_guest(account.shopper, &mut rows));
+        let undecided = rows.guest.clone().filter(CartRecord::is_undecided);
+        let mut released = None;
+        let mut is_unsold = false;
+        let check = async {
+            let cart = undecided?;
+            released = self.release_foreign(account, &cart).await.ok()?;
+            is_unsold = matches!(
+                self.find(guest, cart.id).await,
+                Found::Nothing | Found::Held
+            );
+            Some(())
+        };
+        let claimed = async {
+            claim.await?;
+            let has_ordered = self.orders.has_ordered(account.shopper);
+            let (has_ordered, _) = tokio::join!(has_ordered, timeout(CLOSE_TIMEOUT, check));
+            Ok::<_, DatabaseError>(has_ordered.ok())
+        };
+        let backup = self.carts.back_up_guest(account.shopper, &mut rows);
+        let (closed, has_ordered, ()) = tokio::join!(close, claimed, backup);
         Ok(PreparedJoin {
             rows,
             closed,
-            has_ordered: None,
+            has_ordered: has_ordered?,
+            is_unsold,
+            released,
         })
     }
 
@@ -63,6 +96,14 @@ impl Checkouts {
         account: &Owner,
         prepared: Option<&PreparedJoin>,
     ) -> Result<(), CartError> {
+        let released = prepared.and_then(|prepared| prepared.released);
+        if let Some(id) = released {
+            let services = self.services.clone();
+            // The provider's time would outdate the rows.
+            tokio::spawn(
+                async move { tokio::join!(services.holds.free(id), services.void(id, None)) },
+            );
+        }
         let prepared = prepared.filter(|prepared| self.carts.trusts(&prepared.rows));
         let rows = prepared.map(|prepared| &prepared.rows);
         if let Some(rows) = rows {
@@ -72,9 +113,9 @@ impl Checkouts {
         // The guest may have another home region than the account, which is no failover.
         of_guest.shopper_asked_at = None;
         let mut new = of_guest.load(guest).await?.record;
-        if new.is_undecided() {
+        if new.is_undecided() && !prepared.is_some_and(|prepared| prepared.has_checked(&new)) {
             match self.release_foreign(account, &new).await {
-                Ok(()) => new = self.settle_undecided(guest, new).await,
+                Ok(_) => new = self.settle_undecided(guest, new).await,
                 Err(error) => {
                     tracing::warn!(%error, cart = %new.id, "a guest's cart moves with its unfinished checkout")
                 }
@@ -149,18 +190,23 @@ impl Checkouts {
     }
 
     /// Releases a hold whose order the account could not see, because it has another contact. The
-    /// shopper confirms again, and then owns the order.
-    async fn release_foreign(&self, account: &Owner, cart: &CartRecord) -> anyhow::Result<()> {
+    /// shopper confirms again, and then owns the order. Returns the hold that has ended.
+    async fn release_foreign(
+        &self,
+        account: &Owner,
+        cart: &CartRecord,
+    ) -> anyhow::Result<Option<OrderId>> {
         let attempts = timeout(LEADER_TIMEOUT, self.attempts(cart.id)).await??;
         if let Some(held) = &attempts.held
             && !self
                 .orders
                 .owns(account.shopper, held.shopper, held.contact.as_ref())
                 .await?
+            && release_hold(&self.services, attempts.id()).await?
         {
-            release_hold(&self.services, attempts.id()).await?;
+            return Ok(Some(attempts.id()));
         }
-        Ok(())
+        Ok(None)
     }
 
     /// Adds the lines of the account's older carts to the live one. If that is not possible now, a

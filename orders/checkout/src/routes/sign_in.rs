@@ -50,15 +50,9 @@ pub(super) async fn prepare(
     let (guest, account) = guest_and_account(&app, &headers, &request.guest_token)?;
     let checkouts = app.checkouts.with_context(context);
     let owners = [&*guest, &*account].map(Owner::from);
-    let linked = async {
-        app.orders
-            .link(guest.sub, account.sub, &request.address)
-            .await?;
-        Ok(app.orders.has_ordered(account.sub).await.ok())
-    };
-    let both = tokio::try_join!(linked, checkouts.prepare_join(&owners[0], &owners[1]));
-    let (has_ordered, mut prepared) = both.map_err(|error| failed(&error, ADVICE))?;
-    prepared.has_ordered = has_ordered;
+    let claim = app.orders.link(guest.sub, account.sub, &request.address);
+    let prepared = checkouts.prepare_join(&owners[0], &owners[1], claim).await;
+    let prepared = prepared.map_err(|error| failed(&error, ADVICE))?;
     let prepared = STANDARD.encode(serde_json::to_vec(&prepared).unwrap_or_default());
     Ok((StatusCode::NO_CONTENT, [(PREPARED_JOIN_HEADER, prepared)]).into_response())
 }
