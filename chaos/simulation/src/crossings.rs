@@ -370,3 +370,21 @@ async fn a_sign_in_ends_an_open_payment_without_a_crossing() {
         PaymentState::Voided
     );
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_cart_that_has_used_up_its_ids_is_refused_at_once_and_goes_on() {
+    let (shopper, mut request) = FarShopper::at_checkout(true, None).await;
+    for number in 0..8 {
+        request.delivery_address.line1 = format!("{number} New Street");
+        shopper.go_to_payment_page(&request).await;
+    }
+    request.delivery_address.line1 = "9 Last Street".to_owned();
+    let (refused, crossings) = shopper.buy(&request, true).await;
+    assert_eq!(refused, Err(NotBought::GivenUp));
+    assert_eq!(
+        crossings, 3,
+        "read the hold, release it, and close the next id"
+    );
+    let (request, _) = shopper.open_checkout(None).await;
+    shopper.go_to_payment_page(&request).await;
+}

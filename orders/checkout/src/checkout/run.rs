@@ -261,7 +261,8 @@ impl Checkouts {
     ) -> Outcome {
         if let Purchase::Refused { last, .. }
         | Purchase::Declined { last, .. }
-        | Purchase::PaidTooLate { last } = result
+        | Purchase::PaidTooLate { last }
+        | Purchase::OutOfIds { last } = result
         {
             self.last_ended = Some(last);
         }
@@ -344,7 +345,11 @@ impl Checkouts {
             }
             Purchase::OutOfIds { last } => {
                 settle(last, None).await;
-                NotBought::Unavailable(Service::Inventory)
+                // Only a retry that names no cart can buy under the next id.
+                match request.cart_id {
+                    Some(_) => NotBought::GivenUp,
+                    None => NotBought::Unavailable(Service::Inventory),
+                }
             }
             Purchase::TooMuchHeld(held) => NotBought::TooMuchHeld(held),
             Purchase::Superseded => NotBought::Superseded,
