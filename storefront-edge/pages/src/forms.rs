@@ -87,6 +87,9 @@ pub(crate) struct CheckoutForm {
     pub(crate) remove: String,
     /// Keeps the shopper's place in the waiting room.
     pub(crate) ticket: String,
+    /// Not empty in the cookie of a payment that a guest began.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(crate) as_guest: String,
     /// The page to which a button leads: `cart`, or else the sign-in.
     #[serde(skip_serializing)]
     pub(crate) next: String,

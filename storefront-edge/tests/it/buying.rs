@@ -11,7 +11,11 @@ use axum::{
 use reqwest::{Response, redirect::Policy};
 use serde_json::{Value, json};
 
-use super::{eventually, sessions::token, shop::Shop};
+use super::{
+    eventually,
+    sessions::{account_token, token},
+    shop::Shop,
+};
 
 pub(crate) const CART: &str = "8a0c6a39-0d5e-8c5e-9d5e-3f9a5b1c2d3e";
 pub(crate) const NEXT_CART: &str = "8a0c6a39-0d5e-8c5e-9d5e-000000000002";
@@ -75,6 +79,16 @@ async fn ask_price(Json(request): Json<Value>) -> (StatusCode, Json<Value>) {
     )
 }
 
+/// Accounts have claimed only the checkout of [`NEXT_CART`].
+async fn checkout_state(Path(cart): Path<String>) -> (StatusCode, Json<Value>) {
+    let pending = json!({"state": "pending", "order_id": cart});
+    let unknown = json!({"type": "about:blank", "title": "x", "status": 404});
+    match cart == NEXT_CART {
+        true => (StatusCode::OK, Json(pending)),
+        false => (StatusCode::NOT_FOUND, Json(unknown)),
+    }
+}
+
 impl Browser {
     pub(crate) async fn start(more: &[&str]) -> Self {
         let orders = Orders::default();
@@ -118,6 +132,7 @@ impl Browser {
                 orders_api::paths::COUPON,
                 delete(move |Path(code): Path<String>| remove(Json(json!({"removed": code})))),
             )
+            .route(orders_api::paths::CHECKOUT_STATE, get(checkout_state))
             .route(orders_api::paths::CHECKOUT, post(answer));
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = format!("eu={}", listener.local_addr().unwrap());
@@ -320,6 +335,27 @@ async fn a_cart_that_was_bought_before_leads_to_its_order() {
         .await;
     assert_eq!(answer.status().as_u16(), 303);
     assert_eq!(location(answer.headers()), &*format!("/orders/{CART}"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn after_a_sign_in_the_return_repeats_only_a_checkout_of_the_account() {
+    for (cart, is_claimed) in [(CART, false), (NEXT_CART, true)] {
+        let mut browser = Browser::start(&[]).await;
+        let action = json!({"next_action": {"type": "redirect", "url": "https://pay.example/c/1"}});
+        browser.will_say(402, "payment-declined", &action);
+        let form = format!("cart_id={cart}{ADDRESS}&contact=a%40b.example");
+        let answer = browser.post("/checkout", &form).await;
+        let cookie = answer.headers()["set-cookie"].to_str().unwrap();
+        let cookie = cookie.split(';').next().unwrap();
+
+        browser.session = format!("session={}", account_token("eu"));
+        browser.will_sell();
+        let back = browser.get("/checkout/return", cookie).await;
+        assert_eq!(browser.asked(), 1 + usize::from(is_claimed));
+        assert_eq!(back.status().is_redirection(), is_claimed);
+        let page = back.text().await.unwrap();
+        assert_eq!(page.contains("began before you signed in"), !is_claimed);
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -60,6 +60,13 @@ pub(crate) fn token(home: &str) -> String {
     token_of_age(home, Duration::ZERO)
 }
 
+pub(crate) fn account_token(home: &str) -> String {
+    let guest = claims(&token(home));
+    let now = OffsetDateTime::now_utc();
+    let claims = Claims::of_shopper(guest.sub, guest.sid, &guest.home, now);
+    KEYS.keys.shopper.sign(&claims)
+}
+
 fn claims(token: &str) -> Claims {
     (*Verifier::open(KEYS.public.as_ref())
         .unwrap()

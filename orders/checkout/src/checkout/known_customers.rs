@@ -99,13 +99,13 @@ mod tests {
         known.note(cart, false, 0);
         assert_eq!(ask(false, 100, None).await, (Some(false), Duration::ZERO));
 
-        // Staff have taken an order.
+        // The account has claimed a guest's order.
         let view = ask(true, 5_000, Some(true)).await;
         assert_eq!(view, (Some(false), Duration::ZERO));
         sleep(CROSSING).await;
         assert_eq!(ask(false, 5_200, None).await, (Some(true), Duration::ZERO));
 
-        // They have cancelled it.
+        // The shopper has cancelled it.
         assert_eq!(
             ask(false, 9_000, Some(false)).await,
             (Some(false), CROSSING)

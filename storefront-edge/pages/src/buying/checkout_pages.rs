@@ -12,7 +12,8 @@ use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, StatusCode, header};
 use minijinja::{context, value::Serde};
 use orders_api::{
-    Cart, CartChange, CheckoutQuote, NextAction, Order, PartGoods, RESPOND_ASYNC, WayToPay, paths,
+    Cart, CartChange, CheckoutQuote, CheckoutState, CheckoutStatus, NextAction, Order, PartGoods,
+    RESPOND_ASYNC, WayToPay, paths,
 };
 use serde::de::DeserializeOwned;
 use storefront_edge_gateway::{
@@ -42,6 +43,7 @@ use crate::{
     forms::{self, CheckoutForm},
     html, site,
     theme::texts::Text,
+    view,
 };
 
 /// The shopper has to accept another price than the one on the last page.
@@ -78,6 +80,11 @@ impl Feedback {
     }
 }
 
+fn is_guest(shop: &Shop, headers: &HeaderMap) -> bool {
+    let session = shop.sessions.of(headers);
+    session.is_none_or(|claims| claims.kind != Kind::Shopper)
+}
+
 pub(super) async fn form(
     State(shop): State<Shop>,
     Context(context): Context,
@@ -85,9 +92,7 @@ pub(super) async fn form(
 ) -> Response {
     let typed = autosave::read(&headers);
     let mut form = typed.unwrap_or_else(|| CheckoutForm::for_browser(&headers));
-    let session = shop.sessions.of(&headers);
-    let is_guest = session.is_none_or(|claims| claims.kind != Kind::Shopper);
-    if is_guest || (form.has_address() && !form.contact.is_empty()) {
+    if is_guest(&shop, &headers) || (form.has_address() && !form.contact.is_empty()) {
         return page(&shop, &context, &headers, form, Feedback::default()).await;
     }
     let (cart, ()) = tokio::join!(
@@ -332,10 +337,7 @@ async fn page_of(
     }
     let to_pay = cost::total_of(&form.seen);
     let goods = goods::look_up(shop, context, cart.lines.iter().map(|line| &line.sku)).await;
-    let is_guest = shop
-        .sessions
-        .of(headers)
-        .is_none_or(|claims| claims.kind != Kind::Shopper);
+    let is_guest = is_guest(shop, headers);
     let content = context! {
         deliver_to => Serde(form.normalized_address()), has_billing => form.request().billing.is_some(), refused_code => Serde(feedback.refused_code),
         is_guest, is_signed_out => feedback.note == Some(SIGNED_OUT), is_known => form.is_complete() && feedback.wrong.is_empty(), form => Serde(form), note => Serde(feedback.note), wrong => feedback.wrong, quote => Serde(feedback.quote),
@@ -434,10 +436,18 @@ pub(super) async fn return_from_payment(
     Context(context): Context,
     headers: HeaderMap,
 ) -> Response {
-    match CheckoutForm::from_cookie(&headers) {
-        Some(form) => buy(&shop, &context, &headers, form, true).await,
-        None => html::see_other("/checkout"),
+    let Some(form) = CheckoutForm::from_cookie(&headers) else {
+        return html::see_other("/checkout");
+    };
+    // An account with another address does not get the guest's order, so it would buy a second one.
+    if !form.as_guest.is_empty() && !is_guest(&shop, &headers) {
+        let path = paths::CHECKOUT_STATE.replace("{idempotency_key}", &view::encode(&form.cart_id));
+        let known = forms::get::<CheckoutStatus>(&shop, &context, &path, &headers).await;
+        if !known.is_ok_and(|known| known.state != CheckoutState::Rejected) {
+            return html::private(&shop, StatusCode::OK, "payment-of-guest.html", context! {});
+        }
     }
+    buy(&shop, &context, &headers, form, true).await
 }
 
 fn member<T: DeserializeOwned>(problem: &Problem, name: &str) -> Option<T> {
@@ -507,6 +517,8 @@ async fn buy(
         Err(problem) => problem,
     };
     if let Some(NextAction::Redirect { url }) = member(&problem, "next_action") {
+        let as_guest = if is_guest(shop, headers) { "1" } else { "" }.to_owned();
+        let form = CheckoutForm { as_guest, ..form };
         return payment(shop, &form, &url, !was_at_provider);
     }
     if let Some(order) = member::<Order>(&problem, "order") {
