@@ -35,6 +35,16 @@ async fn a_replacement_is_refused_until_every_member_knows_it() {
         memo: None,
     };
 
+    let itself = ReplaceRequest {
+        id: hold.id,
+        ..replacement.clone()
+    };
+    let invalid = client.replace(&context, &itself).await;
+    assert!(
+        matches!(&invalid, Err(ClientError::Refused(problem)) if problem.status == 400),
+        "{invalid:?}"
+    );
+
     // The next leader never hears which release the third node runs.
     (0..3).for_each(|at| cluster.kill(at));
     (0..2).for_each(|at| cluster.start_node(at));

@@ -89,6 +89,15 @@ async fn checkout_state(Path(cart): Path<String>) -> (StatusCode, Json<Value>) {
     }
 }
 
+/// An order whose shopper stayed on the payment page for a long time.
+async fn undelivered_download() -> Json<Value> {
+    let mut order = order();
+    order["shipping_method"] = orders_api::NO_SHIPPING.into();
+    order["lines"] =
+        json!([{"sku": "SONG", "title": "Song", "quantity": 1, "unit_price": dollars(4_200)}]);
+    Json(order)
+}
+
 impl Browser {
     pub(crate) async fn start(more: &[&str]) -> Self {
         let orders = Orders::default();
@@ -132,6 +141,7 @@ impl Browser {
                 orders_api::paths::COUPON,
                 delete(move |Path(code): Path<String>| remove(Json(json!({"removed": code})))),
             )
+            .route("/v1/orders/{id}", get(undelivered_download))
             .route(orders_api::paths::CHECKOUT_STATE, get(checkout_state))
             .route(orders_api::paths::CHECKOUT, post(answer));
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -355,6 +365,28 @@ async fn after_a_sign_in_the_return_repeats_only_a_checkout_of_the_account() {
         assert_eq!(back.status().is_redirection(), is_claimed);
         let page = back.text().await.unwrap();
         assert_eq!(page.contains("began before you signed in"), !is_claimed);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_page_of_digital_goods_reloads_for_a_minute_after_the_purchase() {
+    let browser = Browser::start(&[]).await;
+    browser.will_sell();
+    let form = format!("{ADDRESS}&contact=a%40b.example");
+    let answer = browser.buy(&form).await;
+    let cookies = answer.headers().get_all("set-cookie").iter();
+    let mut cookies = cookies.map(|cookie| cookie.to_str().unwrap());
+    let bought = cookies
+        .find(|cookie| cookie.starts_with("bought="))
+        .unwrap();
+    assert!(
+        bought.split("; ").any(|part| part == "Max-Age=60"),
+        "{bought}"
+    );
+    for (cookie, reloads) in [(bought.split(';').next().unwrap(), true), ("", false)] {
+        let page = browser.get(location(answer.headers()), cookie).await;
+        assert_eq!(page.status(), StatusCode::OK);
+        assert_eq!(page.headers().contains_key("refresh"), reloads);
     }
 }
 

@@ -132,6 +132,10 @@ fn command(request: CommandRequest) -> Parsed<Command> {
             lines: lines(of.lines)?,
             memo: of.memo.map(|memo| memo.0),
         },
+        // It would release the reservation, and then repeat its first outcome.
+        CommandRequest::Replace(of) if of.id == of.old => {
+            return Err(invalid("id", "must differ from `old`".to_owned()));
+        }
         CommandRequest::Replace(of) => Command::Replace {
             old: of.old,
             id: of.id,
