@@ -13,7 +13,6 @@ use storefront_edge_gateway::{
 };
 use storefront_edge_traffic::upstream::Answer;
 use storefront_service::{Context, MAX_JSON_BODY_BYTES, ProblemResponse};
-use storefront_token::Kind;
 use storefront_types::{Problem, ProblemType};
 use tokio::sync::Semaphore;
 
@@ -45,11 +44,7 @@ pub(crate) async fn personal_catalog(shop: Shop, context: Context, request: Requ
 /// An image for a review. Only signed-in shoppers can fill the memory of the edge with one, and
 /// only a few at the same time.
 pub(crate) async fn upload(State(shop): Shop, context: Context, request: Request) -> Answered {
-    if shop
-        .sessions
-        .of(request.headers())
-        .is_none_or(|claims| claims.kind != Kind::Shopper)
-    {
+    if shop.sessions.is_guest(request.headers()) {
         return Err(Problem::new(ProblemType::Unauthenticated)
             .detail("Sign in first.")
             .into());

@@ -15,7 +15,7 @@ use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use orders_api::{NEW_SESSION_HEADER, SESSION_COOKIE, SESSION_TOKEN_HEADER, paths};
 use storefront_edge_traffic::upstream::prefetch::{self, Call, Prefetched};
 use storefront_service::ProblemResponse;
-use storefront_token::{Claims, SigningKeys, Verifier, bearer};
+use storefront_token::{Claims, Kind, SigningKeys, Verifier, bearer};
 use storefront_types::{Problem, ProblemType, Region, ShopperId};
 use time::{Duration, OffsetDateTime};
 use uuid::Uuid;
@@ -122,6 +122,12 @@ impl Sessions {
         self.verifier
             .verify(bearer(headers)?, OffsetDateTime::now_utc())
             .ok()
+    }
+
+    /// Also true without a session.
+    pub fn is_guest(&self, headers: &HeaderMap) -> bool {
+        let claims = self.of(headers);
+        claims.is_none_or(|claims| claims.kind != Kind::Shopper)
     }
 
     /// The session that a response of a service begins.

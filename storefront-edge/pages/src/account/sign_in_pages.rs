@@ -19,7 +19,6 @@ use storefront_edge_traffic::{
     upstream::{Answer, prefetch},
 };
 use storefront_service::Context;
-use storefront_token::Kind;
 use storefront_types::{CallContext, Problem, ProblemType};
 use texts::{PhoneNumber, is_email};
 
@@ -246,11 +245,7 @@ pub(super) async fn form(
     Query(Next { next }): Query<Next>,
     headers: HeaderMap,
 ) -> Response {
-    if shop
-        .sessions
-        .of(&headers)
-        .is_some_and(|claims| claims.kind == Kind::Shopper)
-    {
+    if !shop.sessions.is_guest(&headers) {
         return html::see_other(next_page(&headers));
     }
     let mut page = contact_page(&shop, &context, StatusCode::OK, "", None).await;

@@ -15,7 +15,6 @@ use serde::Deserialize;
 use storefront_edge_gateway::cookies;
 use storefront_edge_traffic::upstream::prefetch::{self, Call};
 use storefront_service::Context;
-use storefront_token::Kind;
 use storefront_types::{CallContext, Problem, ProductId};
 use time::Duration;
 
@@ -73,11 +72,7 @@ async fn update(
     mut change: WishChange,
 ) -> Result<(Vec<ProductId>, Option<CookieBuilder<'static>>), Problem> {
     let of_guest = in_cookie(headers);
-    if shop
-        .sessions
-        .of(headers)
-        .is_none_or(|claims| claims.kind != Kind::Shopper)
-    {
+    if shop.sessions.is_guest(headers) {
         let mut products = of_guest.clone();
         change.apply_up_to(MAX_OF_GUEST, &mut products);
         let changed = (products != of_guest).then(|| cookie(&products));

@@ -12,7 +12,6 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use storefront_edge_gateway::{cookies, sign_in::json_headers};
 use storefront_service::Context;
-use storefront_token::Kind;
 use storefront_types::{CallContext, Problem, ProblemType, Sku};
 use time::Duration;
 
@@ -345,8 +344,7 @@ pub(super) struct RefusedCode {
 
 impl RefusedCode {
     pub(super) fn new(shop: &Shop, headers: &HeaderMap, code: &str, problem: &Problem) -> Self {
-        let claims = shop.sessions.of(headers);
-        let is_guest = claims.is_none_or(|claims| claims.kind != Kind::Shopper);
+        let is_guest = shop.sessions.is_guest(headers);
         let reason = problem.members.get("reason");
         let reason = reason.and_then(|reason| DiscountReason::deserialize(reason).ok());
         let (why, missing) = match (problem.kind(), reason) {

@@ -26,7 +26,6 @@ use storefront_edge_traffic::{
     waiting_room,
 };
 use storefront_service::Context;
-use storefront_token::Kind;
 use storefront_types::{CallContext, Problem, ProblemType};
 use texts::region;
 
@@ -80,11 +79,6 @@ impl Feedback {
     }
 }
 
-fn is_guest(shop: &Shop, headers: &HeaderMap) -> bool {
-    let session = shop.sessions.of(headers);
-    session.is_none_or(|claims| claims.kind != Kind::Shopper)
-}
-
 pub(super) async fn form(
     State(shop): State<Shop>,
     Context(context): Context,
@@ -92,7 +86,7 @@ pub(super) async fn form(
 ) -> Response {
     let typed = autosave::read(&headers);
     let mut form = typed.unwrap_or_else(|| CheckoutForm::for_browser(&headers));
-    if is_guest(&shop, &headers) || (form.has_address() && !form.contact.is_empty()) {
+    if shop.sessions.is_guest(&headers) || (form.has_address() && !form.contact.is_empty()) {
         return page(&shop, &context, &headers, form, Feedback::default()).await;
     }
     let (cart, ()) = tokio::join!(
@@ -337,7 +331,7 @@ async fn page_of(
     }
     let to_pay = cost::total_of(&form.seen);
     let goods = goods::look_up(shop, context, cart.lines.iter().map(|line| &line.sku)).await;
-    let is_guest = is_guest(shop, headers);
+    let is_guest = shop.sessions.is_guest(headers);
     let content = context! {
         deliver_to => Serde(form.normalized_address()), has_billing => form.request().billing.is_some(), refused_code => Serde(feedback.refused_code),
         is_guest, is_signed_out => feedback.note == Some(SIGNED_OUT), is_known => form.is_complete() && feedback.wrong.is_empty(), form => Serde(form), note => Serde(feedback.note), wrong => feedback.wrong, quote => Serde(feedback.quote),
@@ -440,7 +434,7 @@ pub(super) async fn return_from_payment(
         return html::see_other("/checkout");
     };
     // An account with another address does not get the guest's order, so it would buy a second one.
-    if !form.as_guest.is_empty() && !is_guest(&shop, &headers) {
+    if !form.as_guest.is_empty() && !shop.sessions.is_guest(&headers) {
         let path = paths::CHECKOUT_STATE.replace("{idempotency_key}", &view::encode(&form.cart_id));
         let known = forms::get::<CheckoutStatus>(&shop, &context, &path, &headers).await;
         if !known.is_ok_and(|known| known.state != CheckoutState::Rejected) {
@@ -517,7 +511,12 @@ async fn buy(
         Err(problem) => problem,
     };
     if let Some(NextAction::Redirect { url }) = member(&problem, "next_action") {
-        let as_guest = if is_guest(shop, headers) { "1" } else { "" }.to_owned();
+        let as_guest = if shop.sessions.is_guest(headers) {
+            "1"
+        } else {
+            ""
+        }
+        .to_owned();
         let form = CheckoutForm { as_guest, ..form };
         return payment(shop, &form, &url, !was_at_provider);
     }

@@ -21,7 +21,6 @@ use serde_json::json;
 use storefront_edge_gateway::cookies;
 use storefront_edge_traffic::upstream::prefetch::{self, Call};
 use storefront_service::Context;
-use storefront_token::Kind;
 use storefront_types::{CallContext, DEFAULT_PAGE_LIMIT, Problem, ProblemType, Quantity, Sku};
 use time::{Duration, OffsetDateTime};
 use uuid::Uuid;
@@ -172,8 +171,7 @@ pub(super) async fn orders(
         .unwrap_or_default();
     let path = format!("{}{query}", paths::ORDERS);
     let imported = async {
-        let session = shop.sessions.of(&headers);
-        if session.is_none_or(|session| session.kind != Kind::Shopper) {
+        if shop.sessions.is_guest(&headers) {
             return Ok(None);
         }
         let cursor = older.imported.clone();
