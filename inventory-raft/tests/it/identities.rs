@@ -6,7 +6,6 @@ use dev_ca::DevCa;
 use rustls::{
     ClientConfig, DigitallySignedStruct, Error, SignatureScheme,
     client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier},
-    crypto::ring,
     pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime, pem::PemObject},
     version::TLS13,
 };
@@ -100,7 +99,7 @@ impl ServerCertVerifier for Anybody {
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        ring::default_provider()
+        storefront_tls::crypto_provider()
             .signature_verification_algorithms
             .supported_schemes()
     }
@@ -113,7 +112,7 @@ pub(crate) async fn knock(
     shows: Option<&TlsPaths>,
     request: &[u8],
 ) -> Result<String, String> {
-    let builder = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()));
+    let builder = ClientConfig::builder_with_provider(storefront_tls::crypto_provider());
     let builder = builder.with_protocol_versions(&[&TLS13]).unwrap();
     let builder = builder
         .dangerous()

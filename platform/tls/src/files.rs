@@ -110,7 +110,12 @@ impl fmt::Debug for Loaded {
     }
 }
 
-pub(crate) fn provider() -> Arc<CryptoProvider> {
+/// The algorithms of each TLS connection of the shop.
+#[expect(
+    deprecated,
+    reason = "ring has no post-quantum key exchange, but needs only a C compiler, and tokens use it too"
+)]
+pub fn provider() -> Arc<CryptoProvider> {
     Arc::new(ring::default_provider())
 }
 
@@ -142,9 +147,7 @@ impl TlsPaths {
             .map_err(unusable)?;
         if let Role::Node(_) = name.role() {
             let parsed = ParsedCertificate::try_from(own).map_err(unusable)?;
-            let algorithms = ring::default_provider()
-                .signature_verification_algorithms
-                .all;
+            let algorithms = provider().signature_verification_algorithms.all;
             verify_server_cert_signed_by_trust_anchor(&parsed, &roots, rest, now, algorithms)
                 .map_err(unusable)?;
         }
@@ -216,7 +219,7 @@ pub(crate) fn certified_key(cert: &Path, key: &Path) -> Result<CertifiedKey, Tls
         what: "private key",
     };
     let secret = PrivateKeyDer::from_pem_slice(&read(key)?).map_err(no_key)?;
-    CertifiedKey::from_der(chain, secret, &ring::default_provider()).map_err(|error| match error {
+    CertifiedKey::from_der(chain, secret, &provider()).map_err(|error| match error {
         Error::InconsistentKeys(_) => TlsError::OtherKey {
             path: key.to_owned(),
             cert: cert.to_owned(),

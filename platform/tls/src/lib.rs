@@ -31,7 +31,7 @@ pub use accept::{Accepted, Acceptor};
 pub use args::{InventoryTlsArgs, TlsArgs, TlsFlags};
 pub use client::{HttpClient, RequestError};
 pub use connect::{Connector, Stream};
-pub use files::{TlsError, TlsPaths};
+pub use files::{TlsError, TlsPaths, provider as crypto_provider};
 pub use identity::Tls;
 pub use name::{NameError, PeerName, Role};
 pub use peers::{PeerError, Peers};

@@ -13,8 +13,8 @@ use tokio::{
 use tokio_rustls::{
     TlsConnector,
     rustls::{
-        ClientConfig, HandshakeKind, RootCertStore, client::Resumption, crypto::ring,
-        pki_types::CertificateDer, version::TLS13,
+        ClientConfig, HandshakeKind, RootCertStore, client::Resumption, pki_types::CertificateDer,
+        version::TLS13,
     },
 };
 
@@ -101,7 +101,7 @@ impl Handshakes {
     fn client(&self) -> anyhow::Result<TlsConnector> {
         let mut roots = RootCertStore::empty();
         roots.add(self.trusted.clone())?;
-        let builder = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()));
+        let builder = ClientConfig::builder_with_provider(storefront_tls::crypto_provider());
         let mut config = builder
             .with_protocol_versions(&[&TLS13])?
             .with_root_certificates(roots)

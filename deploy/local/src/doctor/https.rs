@@ -9,7 +9,7 @@ use std::{
 
 use anyhow::{Context, anyhow, ensure};
 use deploy_api::installation::launcher;
-use rustls::{ClientConfig, ClientConnection, RootCertStore, Stream, crypto::ring};
+use rustls::{ClientConfig, ClientConnection, RootCertStore, Stream};
 
 use super::Finding;
 use crate::settings::{Https, Origin};
@@ -39,7 +39,7 @@ fn resolve(origin: &Origin) -> anyhow::Result<Vec<SocketAddr>> {
 fn trusting_the_system() -> anyhow::Result<Arc<ClientConfig>> {
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-    let builder = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()));
+    let builder = ClientConfig::builder_with_provider(storefront_tls::crypto_provider());
     let builder = builder.with_safe_default_protocol_versions()?;
     Ok(Arc::new(
         builder.with_root_certificates(roots).with_no_client_auth(),

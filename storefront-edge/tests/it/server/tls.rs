@@ -77,7 +77,7 @@ fn config_for(
 ) -> Arc<ClientConfig> {
     let mut roots = RootCertStore::empty();
     roots.add(wanted.clone()).unwrap();
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = storefront_tls::crypto_provider();
     let builder = ClientConfig::builder_with_provider(provider)
         .with_protocol_versions(versions)
         .unwrap();
