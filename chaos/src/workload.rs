@@ -31,3 +31,4 @@ pub use journeys::{Journey, Journeys, Step};
 pub use meter::{Meter, Summary};
 pub use sale::Sale;
 pub use shopper::{CheckoutResult, Shopper, ShopperError};
+pub use storefront_types::INVENTORY_TEST_PREFIX as OWN_SKUS;

@@ -126,7 +126,7 @@ impl Address {
             postal_code: postcode::written(&country, &self.postal_code),
             country,
         };
-        mistakes.extend(address.mistakes());
+        mistakes.extend(address.wrong_fields());
         if mistakes.is_empty() {
             Ok(address)
         } else {
@@ -134,7 +134,13 @@ impl Address {
         }
     }
 
-    fn mistakes(&self) -> Vec<(&'static str, Message)> {
+    /// Names each wrong field and the reason.
+    #[deprecated = "use `checked`, which also returns the cleaned address"]
+    pub fn mistakes(&self) -> Vec<(&'static str, String)> {
+        self.clone().checked().err().unwrap_or_default()
+    }
+
+    fn wrong_fields(&self) -> Vec<(&'static str, Message)> {
         let needed = [
             ("name", &self.name),
             ("line1", &self.line1),

@@ -58,3 +58,6 @@ pub use sub_orders::sellers_without_delivery;
 pub use payment_method::{Terms, Wanted, WaysToPay};
 
 pub use calculation::{PricingError, quote};
+
+#[deprecated = "renamed to `DiscountReason`"]
+pub type Reason = DiscountReason;

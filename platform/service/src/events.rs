@@ -38,7 +38,7 @@ const ORDERS_TIMEOUT: Duration = Duration::from_secs(5);
 const ASK_EVERY: Duration = Duration::from_secs(10);
 
 /// Where a reader stands. It stores this in the transaction that does its work.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Position {
     /// The two parts of the id of an entry in the stream.
     pub millis: i64,

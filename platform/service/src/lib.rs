@@ -56,7 +56,10 @@ pub use query::{StrictQuery, page_limit};
 pub use readiness::Readiness;
 #[cfg(feature = "redis")]
 pub use redis_connection::{connect_redis, reconnect_redis};
-pub use serve::{DRAIN_LIMIT, serve, serve_http, serve_peers, serve_with_admin_routes};
+pub use serve::{
+    DRAIN_LIMIT, serve, serve_http, serve_http as serve_with_access, serve_peers,
+    serve_with_admin_port, serve_with_admin_routes,
+};
 pub use shutdown::shutdown_on_signal;
 pub use spans::{TraceArgs, in_database_span};
 pub use staff::{Staff, StaffGuard, missing_permission, require_permission};

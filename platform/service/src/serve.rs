@@ -110,16 +110,18 @@ async fn serve_and_drain(
         abandoned.wait().await;
         Ok(())
     });
+    serve_with_admin_port(listeners.admin, readiness, shutdown, server).await
+}
+
+/// Like [`serve_with_admin_routes`], without further routes and with [`DRAIN_LIMIT`].
+pub async fn serve_with_admin_port(
+    admin: TcpListener,
+    readiness: Readiness,
+    shutdown: CancellationToken,
+    server: impl Future<Output = anyhow::Result<()>>,
+) -> anyhow::Result<()> {
     let no_routes = Router::new();
-    serve_with_admin_routes(
-        no_routes,
-        DRAIN_LIMIT,
-        listeners.admin,
-        readiness,
-        shutdown,
-        server,
-    )
-    .await
+    serve_with_admin_routes(no_routes, DRAIN_LIMIT, admin, readiness, shutdown, server).await
 }
 
 /// Serves the admin port next to a server that ends by itself after `shutdown`. `more` adds routes
