@@ -45,7 +45,7 @@ pub struct ServeArgs {
     /// me"
     #[arg(long, env = "PUBLIC_URL", default_value = "http://localhost")]
     pub public_url: String,
-    /// Mail server: smtps://USER:PASSWORD@HOST, smtp://USER:PASSWORD@HOST:587?tls=required, or
+    /// Mail server: smtps://USER:PASSWORD@HOST, smtp://USER:PASSWORD@HOST:587 with STARTTLS, or
     /// smtp://HOST:PORT without encryption
     #[arg(long, env = "SMTP_URL", hide_env_values = true)]
     pub smtp_url: String,

@@ -3,13 +3,14 @@
 use std::{error::Error, time::Duration};
 
 use lettre::{
-    Address, AsyncSmtpTransport, AsyncTransport, Message, Tokio1Executor,
+    Address, AsyncTransport, Message,
     message::{
         Mailbox, MultiPart,
         header::{HeaderName, HeaderValue},
     },
     transport::smtp,
 };
+use storefront_smtp::{SmtpUrl, Transport, advice};
 use uuid::Uuid;
 
 use super::error::SendError;
@@ -22,7 +23,7 @@ const NO_MAILBOX: [&str; 6] = ["5.1.1", "5.1.2", "5.1.3", "5.1.6", "5.1.10", "5.
 
 #[derive(Clone)]
 pub(crate) struct MailServer {
-    transport: AsyncSmtpTransport<Tokio1Executor>,
+    transport: Transport,
     from: Mailbox,
     timeout: Duration,
 }
@@ -34,12 +35,13 @@ fn for_servers(to: &Address) -> Address {
 }
 
 impl MailServer {
-    pub(crate) fn new(url: &str, from: Mailbox, timeout: Duration) -> Result<Self, smtp::Error> {
-        let transport = AsyncSmtpTransport::<Tokio1Executor>::from_url(url)?
-            .timeout(Some(timeout))
-            .build();
+    pub(crate) fn new(url: &str, from: Mailbox, timeout: Duration) -> anyhow::Result<Self> {
+        let url = SmtpUrl::parse(url)?;
+        for warning in url.warnings() {
+            tracing::warn!("{warning}");
+        }
         Ok(Self {
-            transport,
+            transport: url.transport(&from.email, timeout)?,
             from,
             timeout,
         })
@@ -49,7 +51,7 @@ impl MailServer {
     pub(crate) async fn is_connected(&self) -> bool {
         let tested = tokio::time::timeout(self.timeout, self.transport.test_connection()).await;
         if let Ok(Err(error)) = &tested {
-            tracing::warn!(%error, "cannot connect to the mail server; check --smtp-url");
+            tracing::warn!(%error, "cannot connect to the mail server. {}", advice(error));
         }
         matches!(tested, Ok(Ok(true)))
     }
@@ -68,6 +70,10 @@ impl MailServer {
             Ok(Err(error)) if names_no_mailbox(&error) => {
                 Err(SendError::Bounced(error.to_string()))
             }
+            Ok(Err(error)) if error.status().is_none() => Err(SendError::Later(format!(
+                "the mail server did not take the message: {error}. {}",
+                advice(&error)
+            ))),
             Ok(Err(error)) => Err(SendError::Later(format!(
                 "the mail server did not take the message: {error}"
             ))),

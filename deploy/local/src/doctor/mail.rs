@@ -2,32 +2,37 @@
 
 use std::time::Duration;
 
-use anyhow::anyhow;
-use lettre::{Address, Message, SmtpTransport, Transport, transport::smtp};
+use anyhow::{Context, anyhow, ensure};
+use lettre::{Address, AsyncTransport, Message, transport::smtp};
+use storefront_smtp::{SmtpUrl, advice};
 
 use super::Finding;
 use crate::settings::Settings;
 
-/// A mail server on another continent needs about a second.
-const TIMEOUT: Duration = Duration::from_secs(15);
+/// For the whole conversation. A mail server on another continent needs about two seconds.
+const TIMEOUT: Duration = Duration::from_secs(30);
 
-fn explain(error: &smtp::Error) -> anyhow::Error {
-    let advice = match error.status().map(u16::from) {
-        Some(530 | 534 | 535) => "Check user and password in SMTP_URL",
-        Some(_) => "Check that the mail server may send from MAIL_FROM, and to this recipient",
-        None => {
-            "Check host, port and encryption in SMTP_URL. Some hosting providers block ports for mail"
-        }
-    };
-    anyhow!("{error}. {advice}")
+fn explain(error: smtp::Error) -> anyhow::Error {
+    anyhow!("{error}. {}", advice(&error))
 }
 
 pub(super) fn check(settings: &Settings, send_to: Option<Address>) -> Finding {
-    let server = SmtpTransport::from_url(&settings.smtp_url)?;
-    let server = server.timeout(Some(TIMEOUT)).build();
+    let url = SmtpUrl::parse(&settings.smtp_url)?;
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()?;
+    let talk = async { tokio::time::timeout(TIMEOUT, talk(&url, settings, send_to)).await };
+    let seen = runtime.block_on(talk).ok().context(
+        "the mail server does not respond. Check host, port and encryption in SMTP_URL. Some hosting providers block ports for mail",
+    )??;
+    Ok([vec![seen], url.warnings()].concat().join(". Warning: "))
+}
+
+async fn talk(url: &SmtpUrl, settings: &Settings, send_to: Option<Address>) -> Finding {
+    let server = url.transport(&settings.mail_from.email, TIMEOUT)?;
     let Some(to) = send_to else {
-        let is_connected = server.test_connection().map_err(|error| explain(&error))?;
-        anyhow::ensure!(is_connected, "the mail server hung up. Check SMTP_URL");
+        let is_connected = server.test_connection().await.map_err(explain)?;
+        ensure!(is_connected, "the mail server hung up. Check SMTP_URL");
         return Ok(
             "the server accepts the shop. `--send-to ADDRESS` tests the delivery".to_owned(),
         );
@@ -37,7 +42,7 @@ pub(super) fn check(settings: &Settings, send_to: Option<Address>) -> Finding {
         .to(to.clone().into())
         .subject(format!("Test message from {}", settings.shop.domain))
         .body("Your shop can send email.\n".to_owned())?;
-    server.send(&message).map_err(|error| explain(&error))?;
+    server.send(message).await.map_err(explain)?;
     Ok(format!(
         "sent a message to {to}. Check that it is not marked as spam"
     ))

@@ -7,7 +7,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use lettre::{SmtpTransport, message::Mailbox};
+use lettre::message::Mailbox;
+use storefront_smtp::SmtpUrl;
 use url::{Host, Url};
 
 /// `orders` refuses shorter webhook secrets. Those of Stripe, and its keys, have more than 30.
@@ -111,14 +112,8 @@ pub(super) fn count(text: &str) -> Result<usize, String> {
     Ok(count.get().into())
 }
 
-/// The messages do not repeat the URL, because it has a password.
 pub(super) fn smtp_url(text: &str) -> Result<String, String> {
-    let has_no_rest = |url: Url| url.fragment().is_none() && !url.path().contains('@');
-    if SmtpTransport::from_url(text).is_err() || !Url::parse(text).is_ok_and(has_no_rest) {
-        return Err("must be smtps://USER:PASSWORD@HOST or \
-            smtp://USER:PASSWORD@HOST:587?tls=required, with / # ? % of the password percent-encoded"
-            .to_owned());
-    }
+    SmtpUrl::parse(text).map_err(|error| error.to_string())?;
     Ok(text.to_owned())
 }
 
