@@ -11,7 +11,7 @@ use storefront_tls::InventoryTlsArgs;
 use storefront_types::Region;
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 
-use crate::archive::ArchiveArgs;
+use crate::{archive::ArchiveArgs, shop_provider::PaymentProviderArgs};
 
 /// The service for carts, checkouts and orders.
 #[derive(Clone, Debug, clap::Parser)]
@@ -65,6 +65,13 @@ pub enum Command {
     ///
     /// Exit codes: 0 everything agrees, 1 the command failed, 2 wrong usage, 4 something differs.
     Ledger(Box<LedgerArgs>),
+    /// Show or remove the payment provider that all instances must have
+    ///
+    /// The first instance that starts with a provider records it for the shop. From then on, an
+    /// instance without it sells nothing.
+    ///
+    /// Exit codes: 0 done, 1 the command failed, 2 wrong usage.
+    PaymentProvider(PaymentProviderArgs),
 }
 
 #[derive(Clone, Debug, clap::Args)]

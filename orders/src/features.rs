@@ -21,7 +21,10 @@ use redis::aio::ConnectionManager;
 use storefront_service::{Readiness, background_context, connect_redis, jobs::Jobs};
 use storefront_tls::Tls;
 
-use crate::{config::ServeArgs, provider_status, report, routes::PerFeature, webhook};
+use crate::{
+    config::ServeArgs, provider_status, report, routes::PerFeature, shop_provider::Follower,
+    webhook,
+};
 
 /// Redis normally answers within a millisecond. After this time, a command has failed. That costs
 /// further round trips, so it allows for a slow link and one retransmission.
@@ -36,6 +39,7 @@ pub(crate) struct Features {
     fulfilment: orders_fulfilment::App,
     history: History,
     webhook: webhook::App,
+    shop_provider: Follower,
     tls: Option<Tls>,
 }
 
@@ -58,6 +62,8 @@ impl Features {
             store: PaymentStore::new(sql.clone()),
             states: states.clone(),
         };
+        let payments = settlement.payments.clone();
+        let shop_provider = Follower::new(sql.clone(), payments, redis.clone(), &args.orders);
         let orders = OrderStore::new(sql.clone());
         let current = CurrentSettings::new(SettingStore::new(sql.clone()), redis.clone());
         let live_orders = LiveOrders {
@@ -161,6 +167,7 @@ impl Features {
                 checkouts,
             },
             webhook: webhook::App { payments, ledger },
+            shop_provider,
             tls,
         })
     }
@@ -173,9 +180,12 @@ impl Features {
     ) {
         let inventory = (&self.records.inventory, self.tls.clone());
         let stores = (&self.checkout.sql, &self.checkout.checkouts.carts);
-        report::start_jobs(jobs, readiness, stores, inventory);
+        let payments = &self.records.settlement.payments;
+        self.shop_provider.start(jobs, readiness);
+        report::start_jobs(jobs, readiness, stores, inventory, payments);
         orders_settings::start_early_jobs(jobs, &self.settings);
         orders_checkout::start_early_jobs(jobs, &self.checkout);
+        orders_checkout::start_early_payment_jobs(jobs, &self.webhook.payments);
         orders_records::start_early_jobs(
             jobs,
             &self.records,

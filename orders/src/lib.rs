@@ -11,6 +11,7 @@ mod resume;
 mod routes;
 mod schema;
 mod serve;
+mod shop_provider;
 mod webhook;
 
 pub use archive::{ArchiveArgs, archive};
@@ -27,3 +28,4 @@ pub use routes::{admin_openapi, openapi};
 #[doc(hidden)]
 pub use serve::assemble;
 pub use serve::serve;
+pub use shop_provider::PaymentProviderArgs;

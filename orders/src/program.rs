@@ -7,7 +7,7 @@ use storefront_service::{Instance, end_with_closed_output};
 
 use crate::{
     Command, Config, archive, check_payments, compare_ledger, outbox_tool, resume::resume,
-    run_once, serve, serve_sandbox,
+    run_once, serve, serve_sandbox, shop_provider,
 };
 
 #[tokio::main]
@@ -40,6 +40,7 @@ async fn run(config: Config) -> anyhow::Result<ExitCode> {
             Ok(ExitCode::SUCCESS)
         }
         Command::PaymentCheck(args) => check_payments(args).await,
+        Command::PaymentProvider(args) => shop_provider::run_command(args).await,
         Command::Reconcile(args) => run_once(args).await,
         Command::Resume(args) => resume(args).await,
         Command::Ledger(args) => compare_ledger(*args).await,

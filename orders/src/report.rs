@@ -8,6 +8,7 @@ mod inventory;
 use inventory_api::InventoryClient;
 use orders_checkout::Carts;
 use orders_db::Connections;
+use orders_payments::Payments;
 use storefront_service::{Readiness, jobs::Jobs};
 use storefront_tls::Tls;
 
@@ -16,6 +17,7 @@ pub(crate) fn start_jobs(
     readiness: &Readiness,
     (sql, carts): (&Connections, &Carts),
     inventory: (&InventoryClient, Option<Tls>),
+    payments: &Payments,
 ) {
     // A probe may come before the job has begun.
     readiness.with_report(|report| report.has_slow_carts = true);
@@ -28,7 +30,7 @@ pub(crate) fn start_jobs(
             tokio::join!(database::measure_regularly((sql, readiness), job), carts);
         },
     );
-    let reporter = inventory::Reporter::new(inventory, readiness, jobs.is_far());
+    let reporter = inventory::Reporter::new(inventory, payments, readiness, jobs.is_far());
     jobs.start(
         "leader",
         "checkouts avoid this instance, because it cannot sell",

@@ -11,6 +11,7 @@ use crate::{
     cart::{self, Carts, POLL_EVERY},
     hold_contacts::HoldContacts,
     payment_recovery::PaymentRecovery,
+    payment_watch::watch_holds,
 };
 
 /// Starts the jobs that must run before the schema is migrated.
@@ -27,6 +28,18 @@ pub fn start_early_jobs(jobs: &mut Jobs, app: &App) {
         &app.checkouts.carts,
         poll_failovers,
     );
+}
+
+/// Whoever pays gets the order also from an instance that has never reached PostgreSQL.
+pub fn start_early_payment_jobs(jobs: &mut Jobs, payments: &PaymentRecovery) {
+    if payments.settlement.payments.are_taken() {
+        jobs.start(
+            "open-holds",
+            "shoppers who paid and left have no order",
+            payments,
+            watch_holds,
+        );
+    }
 }
 
 pub fn start_jobs(jobs: &mut Jobs, app: &App, payments: &PaymentRecovery) {
@@ -50,7 +63,7 @@ fn start_payments(jobs: &mut Jobs, payments: &PaymentRecovery) {
     );
     jobs.start(
         "payments",
-        "shoppers who paid and left have no order",
+        "payments without an order are not voided",
         payments,
         PaymentRecovery::run,
     );

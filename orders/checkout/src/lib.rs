@@ -6,6 +6,7 @@ mod checkout;
 mod hold_contacts;
 mod jobs;
 mod payment_recovery;
+mod payment_watch;
 pub mod ports;
 mod prices;
 mod response;
@@ -25,7 +26,7 @@ pub use checkout::{
     NotForwarded, OwnUnits, PreparedJoin, Quotes, Refused, lines, purchase_lines,
 };
 pub use hold_contacts::{HoldContacts, UnsavedContacts, erase_hold_contacts};
-pub use jobs::{start_early_jobs, start_jobs};
+pub use jobs::{start_early_jobs, start_early_payment_jobs, start_jobs};
 pub use payment_recovery::PaymentRecovery;
 pub use prices::Catalog;
 pub use response::{not_bought, respond};

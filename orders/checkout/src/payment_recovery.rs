@@ -6,14 +6,13 @@ use std::time::Duration;
 use futures_util::{StreamExt, stream};
 use inventory_api::{Consistency, ReservationState};
 use orders_db::DatabaseError;
-use orders_payments::{PaymentError, PaymentState, Subject};
+use orders_payments::{PaymentState, Subject};
 use orders_records::{Due, Recorded, Settlement, Taken, look_again};
 use storefront_service::{
     background_context,
     jobs::{Job, Progress, skip_failed},
 };
 use storefront_types::OrderId;
-use time::OffsetDateTime;
 
 use crate::{
     checkout::{Checkouts, Finished},
@@ -23,23 +22,14 @@ use crate::{
 /// Pause between two passes.
 const EVERY: Duration = Duration::from_secs(2);
 
-/// Payments without an order are as old as `--payment-reconcile-after-ms` at least, so a search
-/// each third of this time is early enough. Providers allow few searches, for all instances
-/// together.
-const SEARCHES_PER_AGE: u32 = 3;
-
 /// Pause between two looks for payments that wait for their first parcel, or for old events.
 const CHECK_EVERY: Duration = Duration::from_secs(60);
 
 /// Orders at a time.
-const PARALLEL: usize = 8;
+pub(crate) const PARALLEL: usize = 8;
 
 /// Captures of one pass. They take a few seconds.
 const CAPTURES_PER_PASS: usize = 200;
-
-/// Payments of one page of the provider's list, and pages of one pass.
-const PAGE: u32 = 50;
-const PAGES: usize = 4;
 
 #[derive(Clone)]
 pub struct PaymentRecovery {
@@ -50,9 +40,6 @@ pub struct PaymentRecovery {
     /// A younger payment belongs to a running checkout.
     pub older_than: Duration,
 }
-
-/// Where the next pass continues in the provider's list.
-type Place = Option<(OffsetDateTime, String)>;
 
 impl PaymentRecovery {
     /// Never ends.
@@ -74,19 +61,6 @@ impl PaymentRecovery {
             Ok::<_, DatabaseError>(Progress::more_if(events > 0 || contacts > 0))
         })
         .await;
-    }
-
-    /// Finishes payments without an order. Never ends.
-    pub async fn run(self, job: Job) {
-        let search_every = EVERY.max(self.older_than / SEARCHES_PER_AGE);
-        let mut place = None;
-        job.pause(EVERY).await;
-        loop {
-            job.note(self.finish_all(&mut place).await);
-            // A list that has more pages goes on soon.
-            job.pause(if place.is_some() { EVERY } else { search_every })
-                .await;
-        }
     }
 
     fn settlement(&self) -> &Settlement {
@@ -132,39 +106,6 @@ impl PaymentRecovery {
             tracing::error!(order = %due.order, "a capture failed too often; see GET /admin/v1/payments");
             metrics::counter!("orders_payments_failed_total", "reason" => "given_up").increment(1);
         }
-    }
-
-    /// Finishes authorised payments that have no recorded order.
-    async fn finish_all(&self, place: &mut Place) -> Result<(), PaymentError> {
-        for _ in 0..PAGES {
-            // A cursor is valid only for the query that returned it. If the provider refuses the
-            // cursor, the next pass starts from the beginning.
-            let last = place.take();
-            let before = last.as_ref().map_or_else(
-                || OffsetDateTime::now_utc() - self.older_than,
-                |(before, _)| *before,
-            );
-            let cursor = last.as_ref().map(|(_, cursor)| cursor.as_str());
-            let page = self
-                .settlement()
-                .payments
-                .uncaptured(before, PAGE, cursor)
-                .await?;
-            stream::iter(page.items)
-                .for_each_concurrent(PARALLEL, |(order, reference)| async move {
-                    let finished = self.finish(order, Some(&reference)).await;
-                    if skip_failed(order, finished) == Some(Finished::Later) {
-                        let why = "the inventory or the provider does not answer";
-                        skip_failed::<()>(order, Err(why));
-                    }
-                })
-                .await;
-            *place = page.next_cursor.map(|cursor| (before, cursor));
-            if place.is_none() {
-                break;
-            }
-        }
-        Ok(())
     }
 
     /// Looks for payments that the provider cancelled before their goods were shipped. Its webhook

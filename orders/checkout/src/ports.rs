@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use catalog_api::PriceQuote;
 use inventory_api::{
     ClientError, Consistency, InAdvanceRequest, Outcome, PurchaseRequest, ReplaceRequest,
-    Reservation, ReserveRequest, Stock,
+    Reservation, ReservationState, ReserveRequest, Stock,
 };
 use orders_api::{Contact, Order};
 use orders_db::DatabaseError;
@@ -15,7 +15,7 @@ use orders_pricing::Settings;
 use orders_records::{EnteredCard, NewOrder};
 use orders_settings::CurrentSettings;
 use storefront_types::{
-    CallContext, IdempotencyKey, LocationId, OrderId, ReservationId, ShopperId, Sku,
+    CallContext, IdempotencyKey, LocationId, OrderId, Page, ReservationId, ShopperId, Sku,
 };
 
 /// Stock locations in order of preference.
@@ -63,6 +63,21 @@ pub trait Inventory: Send + Sync {
         context: &CallContext,
         since_ms: u64,
     ) -> Result<Option<Vec<Reservation>>, ClientError>;
+
+    /// See [`inventory_api::InventoryClient::reservations`]. By default, knows only the open ones.
+    async fn reservation_page(
+        &self,
+        context: &CallContext,
+        state: ReservationState,
+        _cursor: Option<&str>,
+    ) -> Result<Page<Reservation>, ClientError> {
+        let open = self.open_reservations(context, 0).await?;
+        let open = open.into_iter().flatten();
+        Ok(Page {
+            items: open.filter(|open| open.state == state).collect(),
+            next_cursor: None,
+        })
+    }
 
     async fn stock(
         &self,

@@ -218,6 +218,10 @@ pub fn not_bought(reason: NotBought) -> ProblemResponse {
             let detail = "the shop cannot take payments now, whatever the card; repeat the same request later";
             unavailable(detail).0.member("reason", "payments").into()
         }
+        NotBought::Unavailable(Service::PaymentSetting) => {
+            let detail = "this instance lacks the shop's payment provider, so it sells nothing until an operator corrects its setting PAYMENTS; repeat the same request later";
+            unavailable(detail).0.member("reason", "payments").into()
+        }
         NotBought::Unavailable(Service::Database) => {
             unavailable("the shop cannot read the cart now; repeat the same request")
         }

@@ -7,6 +7,7 @@ mod port;
 mod rate_limiter;
 mod references;
 mod sandbox;
+mod shop_provider;
 mod stripe;
 #[cfg(test)]
 mod tests;
@@ -20,6 +21,7 @@ pub use messages::{
 pub use port::{Payments, Provider};
 pub use references::References;
 pub use sandbox::{SandboxArgs, serve_sandbox};
+pub use shop_provider::ShopProvider;
 pub use stripe::{
     CheckArgs, Connect, ListedPayment, ListedRefund, NewAccount, NewTransfer, ShopMark, Statement,
     Transfer, Transferred, check_payments,

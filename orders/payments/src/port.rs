@@ -10,6 +10,7 @@ use async_trait::async_trait;
 use http::HeaderMap;
 use storefront_types::{Currency, Money, OrderId};
 use time::OffsetDateTime;
+use tokio::sync::watch;
 
 use crate::{
     messages::{
@@ -17,6 +18,7 @@ use crate::{
         PaymentError, Refund, Refunded, Refusal, Uncaptured, Voided,
     },
     references::References,
+    shop_provider::ShopProvider,
 };
 
 /// Longest wait for one call of a provider. A card's bank takes one to three seconds.
@@ -73,6 +75,13 @@ pub trait Provider: Send + Sync {
         cursor: Option<&str>,
     ) -> Called<Uncaptured>;
 
+    /// Returns authorisations that began at `since` or later, with the very newest. They may be older,
+    /// or belong to other shops of the account, so the caller must know their orders.
+    async fn authorised_since(&self, _since: OffsetDateTime) -> Called<Vec<(OrderId, String)>> {
+        let page = self.uncaptured(OffsetDateTime::now_utc(), 100, None);
+        Ok(page.await?.items)
+    }
+
     /// Verifies and reads a webhook.
     fn read_event(
         &self,
@@ -89,6 +98,7 @@ pub struct Payments {
     provider: Option<Arc<dyn Provider>>,
     references: References,
     capture: CaptureTime,
+    shop: watch::Sender<ShopProvider>,
 }
 
 impl Payments {
@@ -97,6 +107,7 @@ impl Payments {
             provider,
             references: References::default(),
             capture: CaptureTime::Checkout,
+            shop: watch::Sender::default(),
         }
     }
 
@@ -106,6 +117,36 @@ impl Payments {
 
     pub(crate) fn remembering(self, references: References) -> Self {
         Self { references, ..self }
+    }
+
+    /// Clones share it.
+    pub fn shop_provider(&self) -> watch::Receiver<ShopProvider> {
+        self.shop.subscribe()
+    }
+
+    pub fn set_shop_provider(&self, provider: &ShopProvider) {
+        if *self.shop.borrow() != *provider {
+            self.shop.send_replace(provider.clone());
+        }
+    }
+
+    /// Returns whether the shop has a provider, even if this instance lacks it.
+    pub fn are_offered(&self) -> bool {
+        self.are_taken() || matches!(*self.shop.borrow(), ShopProvider::Named(_))
+    }
+
+    /// Returns why this instance must not sell, and must leave all payments to the others.
+    pub fn missing_setting(&self) -> Option<String> {
+        let own = self.provider.as_ref().map(|provider| provider.name());
+        self.shop.borrow().missing_setting(own)
+    }
+
+    /// `None` only if the whole shop has no provider.
+    fn provider(&self) -> Called<Option<&dyn Provider>> {
+        match self.missing_setting() {
+            Some(reason) => Err(PaymentError::Away(reason)),
+            None => Ok(self.provider.as_deref()),
+        }
     }
 
     /// Returns whether new orders are paid when their first parcel leaves.
@@ -149,10 +190,12 @@ impl Payments {
     /// Authorises the order's payment, or finds the one that an earlier request authorised.
     /// `is_first`: no earlier request can have begun a payment.
     pub async fn authorise(&self, charge: &Charge, is_first: bool) -> Authorisation {
-        // A shop that took payments earlier can still hold stock for one. Nobody can pay for it any
-        // more.
-        let Some(provider) = &self.provider else {
-            return Authorisation::Unusable;
+        let provider = match self.provider() {
+            Ok(Some(provider)) => provider,
+            // A shop that took payments earlier can still hold stock for one. Nobody can pay for it
+            // any more.
+            Ok(None) => return Authorisation::Unusable,
+            Err(_) => return Authorisation::Away,
         };
         let known = if is_first {
             None
@@ -198,7 +241,7 @@ impl Payments {
 
     /// Finds the payment of an order, and creates none. Pass its reference if you know it.
     pub async fn find(&self, order: OrderId, reference: Option<&str>) -> Called<Option<Found>> {
-        let Some(provider) = &self.provider else {
+        let Some(provider) = self.provider()? else {
             return Ok(None);
         };
         let known = self.known(order, reference).await;
@@ -207,7 +250,7 @@ impl Payments {
 
     /// Takes the money.
     pub async fn capture(&self, order: OrderId, reference: Option<&str>) -> Called<Captured> {
-        let Some(provider) = &self.provider else {
+        let Some(provider) = self.provider()? else {
             return Ok(Captured::Never);
         };
         let reference = self.reference(order, reference).await?;
@@ -221,7 +264,7 @@ impl Payments {
         reference: Option<&str>,
         amount: Money,
     ) -> Called<Captured> {
-        let Some(provider) = &self.provider else {
+        let Some(provider) = self.provider()? else {
             return Ok(Captured::Never);
         };
         let reference = self.reference(order, reference).await?;
@@ -229,7 +272,7 @@ impl Payments {
     }
 
     pub async fn outflow(&self, order: OrderId, reference: Option<&str>) -> Called<Outflow> {
-        let Some(provider) = &self.provider else {
+        let Some(provider) = self.provider()? else {
             return Ok(Outflow::default());
         };
         let reference = self.reference(order, reference).await?;
@@ -238,7 +281,7 @@ impl Payments {
 
     /// Releases the money, or closes the page where the shopper could still pay.
     pub async fn void(&self, order: OrderId, reference: Option<&str>) -> Called<Voided> {
-        let Some(provider) = &self.provider else {
+        let Some(provider) = self.provider()? else {
             return Ok(Voided::Done);
         };
         let known = self.known(order, reference).await;
@@ -247,7 +290,7 @@ impl Payments {
 
     /// Refunds captured money.
     pub async fn refund(&self, reference: Option<&str>, refund: &Refund) -> Called<Refunded> {
-        let Some(provider) = &self.provider else {
+        let Some(provider) = self.provider()? else {
             return Err(PaymentError::Refused(
                 "this shop takes no payments".to_owned(),
             ));
@@ -263,10 +306,18 @@ impl Payments {
         limit: u32,
         cursor: Option<&str>,
     ) -> Called<Uncaptured> {
-        let Some(provider) = &self.provider else {
+        let Some(provider) = self.provider()? else {
             return Ok(Uncaptured::default());
         };
         bounded(provider.uncaptured(before, limit, cursor)).await
+    }
+
+    /// See [`Provider::authorised_since`].
+    pub async fn authorised_since(&self, since: OffsetDateTime) -> Called<Vec<(OrderId, String)>> {
+        let Some(provider) = self.provider()? else {
+            return Ok(Vec::new());
+        };
+        bounded(provider.authorised_since(since)).await
     }
 
     /// Verifies and reads a webhook.

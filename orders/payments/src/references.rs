@@ -5,13 +5,18 @@
 //! the provider finds the payment by its order, which takes more requests. They also share the latest
 //! refusal, for staff.
 
-use redis::{AsyncCommands, aio::ConnectionManager};
+use redis::{AsyncCommands, RedisResult, aio::ConnectionManager};
 use storefront_types::OrderId;
 
 use crate::messages::Refusal;
 
 /// The inventory remembers a sale for two days. Until then, the recovery may still record it.
 const KEPT_S: u64 = 2 * 24 * 60 * 60;
+
+const PREFIX: &str = "payment:";
+
+/// Redis needs a few milliseconds for this many keys.
+const SCAN_BATCH: u32 = 10_000;
 
 const REFUSAL: &str = "payment-refusal";
 
@@ -25,7 +30,7 @@ pub struct References {
 }
 
 fn key(order: OrderId) -> String {
-    format!("payment:{order}")
+    format!("{PREFIX}{order}")
 }
 
 impl References {
@@ -35,6 +40,24 @@ impl References {
 
     pub async fn of(&self, order: OrderId) -> Option<String> {
         self.redis.clone()?.get(key(order)).await.ok()?
+    }
+
+    /// Returns whether the region has begun a payment in the last two days. Reads all keys.
+    pub async fn has_any(&self) -> RedisResult<bool> {
+        let Some(mut redis) = self.redis.clone() else {
+            return Ok(false);
+        };
+        let mut cursor = 0;
+        loop {
+            let mut scan = redis::cmd("SCAN");
+            scan.arg(cursor).arg("MATCH").arg(format!("{PREFIX}*"));
+            let scan = scan.arg("COUNT").arg(SCAN_BATCH).query_async(&mut redis);
+            let (next, keys): (u64, Vec<String>) = scan.await?;
+            if next == 0 || !keys.is_empty() {
+                return Ok(!keys.is_empty());
+            }
+            cursor = next;
+        }
     }
 
     pub(crate) async fn refusal(&self) -> Option<Refusal> {

@@ -239,6 +239,10 @@ impl Provider for Stripe {
         self.find_uncaptured(before, limit, cursor).await
     }
 
+    async fn authorised_since(&self, since: OffsetDateTime) -> Called<Vec<(OrderId, String)>> {
+        self.find_authorised(since).await
+    }
+
     fn read_event(
         &self,
         headers: &HeaderMap,

@@ -620,6 +620,20 @@ async fn a_signed_webhook_names_the_order_and_the_payment() {
 }
 
 #[tokio::test]
+async fn an_authorisation_is_found_behind_a_page_of_newer_payments() {
+    let provider = Provider::start(&[]).await;
+    let since = OffsetDateTime::now_utc() - time::Duration::MINUTE;
+    let bought = charge(Some("pm_card_visa"));
+    let paid = (bought.order, provider.reference_of(&bought).await);
+    for _ in 0..100 {
+        let declined = charge(Some("pm_card_chargeDeclined"));
+        provider.payments.authorise(&declined, true).await;
+    }
+    let found = provider.payments.authorised_since(since).await;
+    assert_eq!(found.unwrap(), [paid]);
+}
+
+#[tokio::test]
 async fn the_reconciler_reads_every_page_of_uncaptured_payments() {
     let provider = Provider::start(&[]).await;
     let mut left = Vec::new();

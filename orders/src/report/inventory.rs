@@ -5,6 +5,7 @@ use std::{pin::pin, time::Duration};
 
 use anyhow::{bail, ensure};
 use inventory_api::{InstanceReport, InventoryClient, Placement};
+use orders_payments::Payments;
 use storefront_service::{Readiness, background_context, jobs::Job};
 use storefront_tls::{
     Tls,
@@ -31,6 +32,7 @@ pub(super) struct Reporter {
     instance: Uuid,
     inventory: InventoryClient,
     tls: Option<Tls>,
+    payments: Payments,
     readiness: Readiness,
     is_far: watch::Sender<bool>,
 }
@@ -38,6 +40,7 @@ pub(super) struct Reporter {
 impl Reporter {
     pub(super) fn new(
         (inventory, tls): (&InventoryClient, Option<Tls>),
+        payments: &Payments,
         readiness: &Readiness,
         is_far: watch::Sender<bool>,
     ) -> Self {
@@ -45,6 +48,7 @@ impl Reporter {
             instance: Uuid::new_v4(),
             inventory: inventory.clone().with_deadline(DEADLINE),
             tls,
+            payments: payments.clone(),
             readiness: readiness.clone(),
             is_far,
         }
@@ -55,6 +59,7 @@ impl Reporter {
         let mut primary = String::new();
         let mut quick = 0;
         let mut far_for: u32 = 0;
+        let mut shop_provider = self.payments.shop_provider();
         loop {
             let mut exchange = pin!(self.exchange());
             let exchanged = match timeout(SLOW, &mut exchange).await {
@@ -75,11 +80,12 @@ impl Reporter {
             };
             let placement = exchanged.as_ref().ok();
             let reports = placement.map_or(&[][..], |placement| &placement.reports);
-            let cannot_sell = exchanged.as_ref().err().map(|error| format!("{error:#}"));
+            let no_leader = exchanged.as_ref().err().map(|error| format!("{error:#}"));
+            let cannot_sell = no_leader.or_else(|| self.payments.missing_setting());
             self.readiness
                 .report_problem("checkouts", cannot_sell.clone());
             let region = self.readiness.with_report(|report| {
-                report.lacks_leader = cannot_sell.is_some();
+                report.lacks_leader = exchanged.is_err();
                 report.cannot_sell = cannot_sell;
                 report.is_steady = quick == STEADY_AFTER;
                 if let Some(placement) = placement {
@@ -101,7 +107,8 @@ impl Reporter {
             self.is_far.send_replace(far_for > 0);
             publish_primary(&mut primary, current.unwrap_or("unknown"));
             job.note(exchanged);
-            job.pause(EVERY).await;
+            let changed = async { drop(shop_provider.changed().await) };
+            job.pause_until(EVERY, changed).await;
         }
     }
 

@@ -9,7 +9,7 @@ use storefront_types::{IdempotencyKey, OrderId};
 use super::{
     checkouts::{Bought, Checkouts, NotBought},
     lost_cart::LostCart,
-    purchase::{Closed, Holds, close_cart},
+    purchase::{Closed, Holds, Service, close_cart},
     quotes,
     run::Outcome,
 };
@@ -41,6 +41,10 @@ impl Checkouts {
         key: Option<IdempotencyKey>,
         request: CheckoutRequest,
     ) -> Outcome {
+        // Staff take their orders with `services.payments` switched off.
+        if self.quotes.payments.missing_setting().is_some() {
+            return Err(NotBought::Unavailable(Service::PaymentSetting));
+        }
         let names = Names {
             cart: request.cart_id,
             quote: request.quote_id.as_deref(),

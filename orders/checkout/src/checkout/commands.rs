@@ -6,10 +6,10 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use async_trait::async_trait;
 use inventory_api::{
     BatchRequest, ClientError, CommandRequest, Consistency, InAdvanceRequest, InventoryClient,
-    Outcome, OutcomeCode, Reservation, ReservationCommand, Stock,
+    Outcome, OutcomeCode, Reservation, ReservationCommand, ReservationState, Stock,
 };
 use orders_db::{Batcher, DatabaseError, Timing};
-use storefront_types::{CallContext, LocationId, ReservationId, Sku};
+use storefront_types::{CallContext, LocationId, MAX_PAGE_LIMIT, Page, ReservationId, Sku};
 
 use super::own_units::LOCAL_TIMEOUT;
 use crate::ports::{Command, Inventory};
@@ -125,6 +125,18 @@ impl Inventory for Commands {
         since_ms: u64,
     ) -> Result<Option<Vec<Reservation>>, ClientError> {
         self.client.open_reservations(context, since_ms).await
+    }
+
+    async fn reservation_page(
+        &self,
+        context: &CallContext,
+        state: ReservationState,
+        cursor: Option<&str>,
+    ) -> Result<Page<Reservation>, ClientError> {
+        let page = self
+            .client
+            .reservations(context, state, MAX_PAGE_LIMIT, cursor);
+        page.await
     }
 
     async fn stock(

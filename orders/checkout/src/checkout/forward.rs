@@ -98,7 +98,7 @@ impl Checkouts {
         step
     }
 
-    /// Does the work of another region. `None` if that region has another payment provider.
+    /// Does the work of another region. `None` if that region or the shop has another payment provider.
     pub async fn run_forwarded(mut self, purchase: ForwardedPurchase) -> Option<ForwardedResult> {
         let ForwardedPurchase {
             id,
@@ -111,7 +111,10 @@ impl Checkouts {
             responds_async,
         } = purchase;
         let provider = order.payment.as_ref().map(|payment| &payment.provider);
-        if provider.is_some_and(|provider| provider != self.services.payments.name()) {
+        let payments = &self.services.payments;
+        if provider.is_some_and(|provider| provider != payments.name())
+            || payments.missing_setting().is_some()
+        {
             return None;
         }
         self.responds_async = responds_async;

@@ -53,6 +53,7 @@ impl LiveForwarder {
     fn is_target(&self, health: &Health) -> bool {
         health.report_within(MAX_REPORT_AGE).is_some_and(|report| {
             report.is_steady
+                && report.cannot_sell.is_none()
                 && report.is_beside_leader
                 && report.is_beside_primary() == Some(true)
                 && report.region != self.region.as_str()

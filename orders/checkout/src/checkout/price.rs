@@ -79,7 +79,7 @@ impl Checkouts {
     /// How the order is paid. Staff need not say it.
     fn payment(&self, way: Option<WayToPay>) -> Option<Wanted> {
         (self.needs_payment_method || way.is_some()).then(|| Wanted {
-            has_provider: self.services.payments.are_taken(),
+            has_provider: self.services.payments.are_offered(),
             way,
         })
     }

@@ -75,6 +75,8 @@ pub enum Service {
     Inventory,
     Payments,
     Database,
+    /// This instance lacks the shop's payment provider.
+    PaymentSetting,
 }
 
 /// How a purchase ended.

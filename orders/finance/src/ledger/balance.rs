@@ -71,6 +71,10 @@ impl SellerBalance {
         })
     }
 
+    pub(super) fn has_payable(&self, currency: Currency) -> bool {
+        self.payable.currency() == currency && self.payable.amount() > 0
+    }
+
     /// What a payout with this method may take now.
     pub(super) fn to_pay(&self, way: PayoutMethod) -> Option<Money> {
         let is_possible = self.way == way && self.obstacle.is_none() && self.payable.amount() > 0;

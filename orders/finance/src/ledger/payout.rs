@@ -69,7 +69,7 @@ pub(crate) struct Payout {
     /// The id of Stripe's transfer.
     pub(super) reference: Option<String>,
     /// Why it failed, or why the last attempt had no result.
-    reason: Option<String>,
+    pub(super) reason: Option<String>,
     #[serde(with = "time::serde::rfc3339")]
     #[schema(value_type = String, format = DateTime)]
     created_at: OffsetDateTime,

@@ -20,7 +20,7 @@ use super::{
 
 /// Sellers whose daily transfer is due. The order is random, so that none can starve the others.
 const DUE_SELLERS: &str = "
-    select seller, currency, id from ledger_account account join stripe_account using (seller)
+    select seller, currency, id, is_ready from ledger_account account join stripe_account using (seller)
     where next_transfer_at <= now() and terms_of(seller) ->> 'way' = 'stripe' order by random() limit $1";
 
 /// Takes the next payout for longer than an attempt lasts. The pause doubles up to about an hour.
@@ -193,7 +193,15 @@ impl Ledger {
         let currency = currency_of(&row)?;
         let account: String = row.try_get("id")?;
         let holds = self.seller_holds(Some(&seller)).await?;
-        let is_ready = self.look_at_account(&seller, &account).await?;
+        let balances = in_time(async {
+            let mut sql = self.sql.acquire().await?;
+            Ok(balance::read(&mut sql, std::slice::from_ref(&seller), &holds).await?)
+        });
+        // Stripe allots reads by the number of sales, so a seller without money gets none.
+        let is_ready = match balances.await?.iter().any(|of| of.has_payable(currency)) {
+            true => self.look_at_account(&seller, &account).await?,
+            false => row.try_get("is_ready")?,
+        };
         in_time(async {
             let mut sql = self.sql.acquire().await?;
             let mut transaction = sql.begin().await?;
@@ -246,13 +254,15 @@ impl Ledger {
     async fn send(&self, connect: &Connect, payout: &Payout) -> Outcome<()> {
         let holds = self.seller_holds(Some(&payout.seller)).await?;
         if !holds.of(&payout.seller).is_empty() {
+            let held = messages::payout_held().text;
+            // Nothing was sent since the last look.
+            if payout.reason.as_ref() == Some(&held) {
+                return Ok(());
+            }
             // An attempt from before the hold may have reached Stripe, so the payout cannot fail.
             return match connect.transfers(payout.id).await?.pop() {
                 Some(transfer) => self.settle(payout.id, &transfer).await,
-                None => {
-                    self.note_delay(payout.id, messages::payout_held().text)
-                        .await
-                }
+                None => self.note_delay(payout.id, held).await,
             };
         }
         let wanted = NewTransfer {

@@ -310,16 +310,19 @@ async fn intents(State(store): State<Shared>, Query(query): Query<Form>) -> Resp
 }
 
 /// Finds payments by order (`metadata['order_id']:'...'`), or uncaptured ones by age
-/// (`status:'requires_capture' AND created<...`).
+/// (`status:'requires_capture' AND created<...`, or `created>=...`).
 async fn search(State(store): State<Shared>, Query(query): Query<Form>) -> Response {
     let text = query.get("query").map_or("", String::as_str);
     let order = text
         .strip_prefix("metadata['order_id']:'")
         .and_then(|rest| rest.strip_suffix('\''));
-    let before = text
-        .strip_prefix("status:'requires_capture' AND created<")
-        .and_then(|at| at.parse::<i64>().ok());
-    if order.is_none() && before.is_none() {
+    let time = |comparison: &str| {
+        let rest = text.strip_prefix("status:'requires_capture' AND created")?;
+        rest.strip_prefix(comparison)?.parse::<i64>().ok()
+    };
+    let before = time("<").map(|before| i64::MIN..before);
+    let times = before.or(time(">=").map(|since| since..i64::MAX));
+    if order.is_none() && times.is_none() {
         return Reply::invalid("query").into_response();
     }
     let store = store.lock().await;
@@ -328,8 +331,9 @@ async fn search(State(store): State<Shared>, Query(query): Query<Form>) -> Respo
         let created = intent["created"].as_i64().unwrap_or_default();
         created <= newest
             && order.is_none_or(|order| intent["metadata"]["order_id"] == order)
-            && before
-                .is_none_or(|before| created < before && has_status(intent, &["requires_capture"]))
+            && times.as_ref().is_none_or(|times| {
+                times.contains(&created) && has_status(intent, &["requires_capture"])
+            })
     };
     let mut found = store.page("pi_", &query, is_found);
     // A search continues with `next_page`, and a list after the last id.

@@ -1,7 +1,7 @@
 //! Finds payments whose ids the shop does not know. These requests are slow, and Stripe allows few
 //! of them, so only the recovery and lost answers need them.
 
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -93,6 +93,34 @@ impl Stripe {
             }
         }
         Ok(None)
+    }
+
+    /// The list is current, while the search lags by a minute. So only a busy account needs the search,
+    /// for what is older than the first page of the list.
+    pub(super) async fn find_authorised(
+        &self,
+        since: OffsetDateTime,
+    ) -> Called<Vec<(OrderId, String)>> {
+        let since = since.unix_timestamp().to_string();
+        let filter = ("created[gte]", since.as_str());
+        let newest: Payments = self.get(INTENTS, &[filter, ("limit", PAGE)]).await?;
+        let mut found = BTreeSet::new();
+        let mut add = |intent: &Intent| {
+            let order = intent.order().filter(|_| intent.is_uncaptured());
+            found.extend(order.map(|order| (order, intent.id.clone())));
+            false
+        };
+        for intent in &newest.data {
+            add(intent);
+        }
+        if newest.has_more {
+            let query = format!("status:'requires_capture' AND created>={since}");
+            match self.find_in_list(SEARCH, ("query", &query), &mut add).await {
+                Err(PaymentError::Refused(_)) => self.find_in_list(INTENTS, filter, add).await?,
+                searched => searched?,
+            };
+        }
+        Ok(found.into_iter().collect())
     }
 
     pub(super) async fn find_uncaptured(

@@ -200,7 +200,12 @@ impl Settlement {
     /// if there is none to take.
     pub async fn capture_authorised(&self, order: OrderId) -> Result<bool, SettlementError> {
         let known = self.store.find(order).await?;
-        let is_open = |known: &Known| known.is_authorised && known.provider == self.payments.name();
+        let is_open = |known: &Known| {
+            // Without the shop's provider, the capture fails, and staff record no second payment.
+            let is_current =
+                known.provider == self.payments.name() || self.payments.missing_setting().is_some();
+            known.is_authorised && is_current
+        };
         let Some(known) = known.filter(is_open) else {
             return Ok(false);
         };

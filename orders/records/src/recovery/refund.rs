@@ -38,6 +38,9 @@ impl Refunds {
         if is_nothing {
             return Ok(Outcome::Known(RefundState::NothingTaken));
         }
+        if let Some(reason) = self.settlement.payments.missing_setting() {
+            return Err(reason);
+        }
         let given = match self.settlement.payments.are_taken() {
             true => match self.settlement.give_back(&due.refund).await {
                 Err(

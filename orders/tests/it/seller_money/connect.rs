@@ -184,6 +184,30 @@ async fn only_an_approved_account_gets_money_and_only_once() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_seller_without_money_costs_no_daily_read() {
+    let books = open().await;
+    books.sell_oil().await;
+    sign_up(&books, "oilmill", "approve").await;
+    payout(&books, "oilmill", "paid").await;
+    let reads = async || {
+        let mut requests = books.shop.provider.requests(&books.shop.running).await;
+        requests.retain(|endpoint, _| endpoint.contains("/accounts"));
+        requests
+    };
+    let before = reads().await;
+    books.done(OWNER, "payouts/transfers", json!({})).await;
+    let mut sql = books.shop.running.sql().await;
+    eventually("the daily transfer", async || {
+        let is_over =
+            "select next_transfer_at > now() from ledger_account where seller = 'oilmill'";
+        let is_over = sqlx::query_scalar::<_, bool>(is_over).fetch_one(&mut sql);
+        is_over.await.unwrap().then_some(())
+    })
+    .await;
+    assert_eq!(reads().await, before);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_crash_too_little_money_and_a_wrong_account_lose_nothing() {
     let mut books = open().await;
     // The money of a usual card is pending for some days.

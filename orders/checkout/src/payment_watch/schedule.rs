@@ -1,0 +1,77 @@
+//! When the provider is read. Pure. Times are in seconds since 1970.
+//!
+//! Each function returns the latest time at which a read became due. Intervals are powers of two, and
+//! begin at their multiples. So all instances name the same times, and holds share most of theirs.
+
+/// Interval of the sweep in a shop without checkouts: 633 sweeps in 30 days.
+pub(super) const IDLE_SWEEP_S: i64 = 4_096;
+
+/// The last reads before the end of a hold. Each can stand in for an earlier one that failed.
+const BEFORE_END_S: [i64; 3] = [10, 3, 1];
+
+/// The interval is this fraction of a hold's age at most, because most shoppers pay early or never.
+const READS_PER_AGE: i64 = 4;
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Hold {
+    pub(super) began: i64,
+    pub(super) ends: i64,
+}
+
+fn last_multiple(now: i64, interval: i64) -> i64 {
+    let step = 1 << interval.clamp(1, IDLE_SWEEP_S).ilog2();
+    now - now.rem_euclid(step)
+}
+
+/// `None` while the hold is younger than `min_age`, and after its end.
+pub(super) fn for_hold(now: i64, hold: Hold, min_age: i64) -> Option<i64> {
+    let age = now - hold.began;
+    if age < min_age || now > hold.ends {
+        return None;
+    }
+    let last_ones = BEFORE_END_S.iter().map(|before| hold.ends - before);
+    let regular = last_multiple(now, age / READS_PER_AGE);
+    last_ones.filter(|at| *at <= now).chain([regular]).max()
+}
+
+/// A payment page outlives its hold, so sweeps are frequent after an expiry, and then back off. `None`
+/// if the idle sweeps are enough.
+pub(super) fn after_expiry(now: i64, expired: i64, min_interval: i64) -> Option<i64> {
+    let interval = (now - expired).max(min_interval);
+    (interval < IDLE_SWEEP_S).then(|| last_multiple(now, interval))
+}
+
+pub(super) fn for_idle_sweep(now: i64) -> i64 {
+    last_multiple(now, IDLE_SWEEP_S)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use proptest::prelude::*;
+
+    use super::*;
+
+    const DAY: i64 = 24 * 60 * 60;
+
+    #[test]
+    fn an_idle_month_fits_the_budget_even_with_two_reads_for_each_sweep() {
+        let minutes = (0..30 * DAY).step_by(60);
+        let sweeps: BTreeSet<i64> = minutes.map(for_idle_sweep).collect();
+        assert!(2 * sweeps.len() < 2_000, "{}", sweeps.len());
+    }
+
+    proptest! {
+        #[test]
+        fn an_abandoned_checkout_takes_few_reads_and_one_at_its_end(began in 0..100 * DAY) {
+            let hold = Hold { began, ends: began + 900 };
+            let times = began..hold.ends + 2 * IDLE_SWEEP_S;
+            let reads: BTreeSet<i64> = times.clone().filter_map(|now| for_hold(now, hold, 30)).collect();
+            prop_assert!(reads.last().unwrap() >= &(hold.ends - 1));
+            let later = times.filter(|now| *now >= hold.ends);
+            let sweeps: BTreeSet<i64> = later.filter_map(|now| after_expiry(now, hold.ends, 30)).collect();
+            prop_assert!(reads.len() + sweeps.len() <= 50, "{reads:?} {sweeps:?}");
+        }
+    }
+}

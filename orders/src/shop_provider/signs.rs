@@ -1,0 +1,85 @@
+//! What the region's Redis and the other instances show of the shop's payment provider.
+
+use std::{slice, time::Duration};
+
+use futures_util::future::join_all;
+use orders_payments::{References, ShopProvider};
+use redis::{AsyncCommands, aio::ConnectionManager};
+use storefront_service::{
+    background_context,
+    jobs::{JobStatus, SERVICE_PATH},
+};
+use storefront_tls::Peers;
+
+use super::record;
+
+/// For an instance that starts while PostgreSQL is unavailable.
+const COPY: &str = "shop-provider";
+
+/// Enough for a new connection to another continent. A silent region delays a start by this time.
+const PEER_TIMEOUT: Duration = Duration::from_millis(1_500);
+
+/// Only an instance with a provider has this job, also one of an earlier release.
+const PAYMENT_JOB: &str = "captures";
+
+/// Jobs and references do not name their provider, and there is only one.
+fn stripe() -> ShopProvider {
+    ShopProvider::Named("stripe".to_owned())
+}
+
+#[derive(Clone)]
+pub(super) struct Signs {
+    redis: ConnectionManager,
+    peers: Vec<Peers>,
+}
+
+impl Signs {
+    pub(super) fn new(redis: ConnectionManager, addresses: &[String]) -> Self {
+        let peer = |address| Peers::new(slice::from_ref(address), PEER_TIMEOUT);
+        let peers = addresses.iter().map(peer).collect();
+        Self { redis, peers }
+    }
+
+    pub(super) async fn copy(&self) -> ShopProvider {
+        let name: Option<String> = self.redis.clone().get(COPY).await.unwrap_or_default();
+        name.map_or(ShopProvider::Unknown, record::parse)
+    }
+
+    /// Redis may have lost its data since the last call.
+    pub(super) async fn keep_copy(&self, provider: &ShopProvider) {
+        let name = match provider {
+            ShopProvider::Named(name) => name,
+            ShopProvider::None => record::NONE,
+            _ => return,
+        };
+        if let Err(error) = self.redis.clone().set::<_, _, ()>(COPY, name).await {
+            tracing::debug!(%error, "Redis lacks the shop's payment provider");
+        }
+    }
+
+    /// `None` only if all of them answer.
+    pub(super) async fn of_peers(&self) -> ShopProvider {
+        let answers = join_all(self.peers.iter().map(has_provider)).await;
+        if answers.contains(&Some(true)) {
+            stripe()
+        } else if answers.contains(&None) {
+            ShopProvider::Unknown
+        } else {
+            ShopProvider::None
+        }
+    }
+
+    pub(super) async fn of_references(&self) -> ShopProvider {
+        match References::new(self.redis.clone()).has_any().await {
+            Ok(true) => stripe(),
+            Ok(false) => ShopProvider::None,
+            Err(_) => ShopProvider::Unknown,
+        }
+    }
+}
+
+async fn has_provider(peer: &Peers) -> Option<bool> {
+    let response = peer.get(&background_context(), SERVICE_PATH).await.ok()?;
+    let jobs: Vec<JobStatus> = serde_json::from_slice(response.body()).ok()?;
+    Some(jobs.iter().any(|job| job.name == PAYMENT_JOB))
+}
