@@ -10,7 +10,7 @@ use std::{
 use serde_json::{Value, json};
 
 use crate::{
-    postgres::{USER, give_to_postgres, programs_for},
+    postgres::{USER, give_to_postgres, path_for_postgres, programs_for},
     programs,
     spawn::{ServerError, guarded, serve, write_private},
 };
@@ -96,31 +96,36 @@ impl Patroni {
     pub fn start_at(&self, location: &Location, log: &Path) -> Result<Child, ServerError> {
         let file = self.directory.join(CONFIGURATION);
         let postgres = programs_for(&self.directory.join("data"))?;
+        let failed = |source| ServerError::File {
+            path: file.clone(),
+            source,
+        };
+        fs::create_dir_all(&self.directory).map_err(failed)?;
+        let seen = Self {
+            directory: path_for_postgres(&self.directory)?,
+            ..self.clone()
+        };
+        let api = etcd_api(&self.directory, &installed_version());
+        let configuration = seen.configuration(location, postgres.folder(), api);
         // Patroni reads YAML, and JSON is valid YAML.
-        self.write(&file, location, postgres.folder())
-            .map_err(|source| ServerError::File {
-                path: file.clone(),
-                source,
-            })?;
+        write_private(&file, configuration.to_string().as_bytes()).map_err(failed)?;
+        self.forget_other_path(&seen.directory).map_err(failed)?;
         give_to_postgres(&self.directory)?;
         // On SIGTERM, Patroni also stops PostgreSQL. After SIGKILL, PostgreSQL would keep running.
         let mut command = guarded(&programs::patroni(), Some(USER), "TERM");
-        command.arg(&file).current_dir(&self.directory);
+        // Python returns to its working directory by the real path.
+        command.current_dir("/");
+        command.arg(seen.directory.join(CONFIGURATION));
         serve(command, "patroni", self.rest, log)
     }
 
-    fn write(&self, file: &Path, location: &Location, postgres: &Path) -> std::io::Result<()> {
-        fs::create_dir_all(&self.directory)?;
-        write_private(
-            file,
-            self.configuration(
-                location,
-                postgres,
-                etcd_api(&self.directory, &installed_version()),
-            )
-            .to_string()
-            .as_bytes(),
-        )
+    /// After a crash, Patroni repeats the options of the last start, which have the path of the data.
+    fn forget_other_path(&self, current: &Path) -> std::io::Result<()> {
+        let file = self.directory.join("data/postmaster.opts");
+        match fs::read_to_string(&file) {
+            Ok(options) if !options.contains(&*current.to_string_lossy()) => fs::write(file, ""),
+            _ => Ok(()),
+        }
     }
 
     /// `postgres` is the folder of PostgreSQL's programs.

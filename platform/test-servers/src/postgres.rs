@@ -3,6 +3,7 @@
 mod move_data;
 mod old_release;
 mod programs;
+mod reach;
 
 use std::{
     fs,
@@ -19,6 +20,7 @@ use rustix::process::{Pid, Signal, kill_process};
 
 pub use move_data::move_old_data;
 pub use programs::{PostgresPrograms, postgres_client};
+pub(crate) use reach::path_for_postgres;
 
 use crate::spawn::{ServerError, guarded, log_file, serve, write_private};
 use programs::version_of_data;
@@ -110,7 +112,8 @@ impl Postgres {
         if let Some(libraries) = &programs.libraries {
             command.env("LD_LIBRARY_PATH", libraries);
         }
-        command.arg("-D").arg(data).args(["-p", &port.to_string()]);
+        command.arg("-D").arg(through_parent(data)?);
+        command.args(["-p", &port.to_string()]);
         let settings = [
             "listen_addresses=127.0.0.1",
             "unix_socket_directories=",
@@ -126,7 +129,7 @@ impl Postgres {
         }
         let child = serve(command, "postgres", port, log)?;
         let mut server = Self { port, child };
-        if let Err(error) = server.wait_ready(password, log) {
+        if let Err(error) = server.wait_ready(data, password, log) {
             let _ = server.child.kill();
             let _ = server.child.wait();
             return Err(error);
@@ -154,10 +157,15 @@ impl Postgres {
 
     /// Waits for a successful query, because a server in recovery accepts connections but rejects
     /// queries. The query replaces initdb's hash of the password.
-    fn wait_ready(&self, password: &str, log: &Path) -> Result<(), ServerError> {
+    fn wait_ready(&self, data: &Path, password: &str, log: &Path) -> Result<(), ServerError> {
         let began = Instant::now();
         let sql = format!("alter role {USER} password '{}'", password_hash(password));
-        while Self::query(self.port, password, &sql).is_err() {
+        while let Err(error) = Self::query(self.port, password, &sql) {
+            if error.to_string().contains("password authentication failed") {
+                let reason = "PostgreSQL refuses the shop's password, so this is the data of another \
+                    shop. Put the shop's own data back";
+                return Err(file_error(data, io::Error::other(reason)));
+            }
             if began.elapsed() > READY_LIMIT {
                 return Err(ServerError::TooSlow {
                     program: "postgres".to_owned(),
@@ -260,6 +268,14 @@ fn file_error(path: &Path, source: io::Error) -> ServerError {
     }
 }
 
+/// The path for PostgreSQL's programs to a file in a server's directory. The file need not exist.
+fn through_parent(file: &Path) -> Result<PathBuf, ServerError> {
+    match file.parent().zip(file.file_name()) {
+        Some((directory, name)) => Ok(path_for_postgres(directory)?.join(name)),
+        None => Ok(file.to_owned()),
+    }
+}
+
 /// Creates an empty database cluster in `data`, a new folder below `directory`.
 fn create_cluster(
     programs: &PostgresPrograms,
@@ -287,9 +303,9 @@ fn create_cluster(
     ]);
     command
         .arg("--pwfile")
-        .arg(&password_file)
+        .arg(through_parent(&password_file)?)
         .arg("--pgdata")
-        .arg(data);
+        .arg(through_parent(data)?);
     let initialized = run(command, "initdb", log);
     fs::remove_file(&password_file).map_err(|source| file_error(&password_file, source))?;
     initialized
@@ -392,6 +408,22 @@ mod tests {
             "off"
         );
         assert_eq!(fsync(Postgres::start(&directory, port, "test", &log)), "on");
+    }
+
+    #[test]
+    fn a_server_runs_below_a_private_folder_and_refuses_the_data_of_others() {
+        ensure_installed(|text| eprintln!("{text}")).unwrap();
+        let home = tempfile::tempdir().unwrap();
+        let private = std::os::unix::fs::PermissionsExt::from_mode(0o700);
+        fs::set_permissions(home.path(), private).unwrap();
+        let directory = home.path().join("postgres");
+        let log = directory.with_extension("log");
+        let port = free_port().unwrap();
+        let server = Postgres::start_disposable(&directory, port, "test", &log).unwrap();
+        assert_eq!(postmaster(&directory), Some(server.child.id()));
+        server.stop(&log).unwrap();
+        let refused = Postgres::start_disposable(&directory, port, "other", &log).unwrap_err();
+        assert!(refused.to_string().contains("another shop"), "{refused}");
     }
 
     #[test]

@@ -8,7 +8,6 @@ use std::{
     os::{
         linux::net::SocketAddrExt,
         unix::{
-            fs::OpenOptionsExt,
             net::{SocketAddr, UnixListener},
             process::CommandExt,
         },
@@ -111,22 +110,15 @@ pub fn guarded(program: &Path, user: Option<&str>, signal: &str) -> Command {
     command
 }
 
-/// Writes a file that only its owner can read.
+/// Writes a file that only its owner can read. After a crash, it has the old content or the new one.
 pub fn write_private(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    // Writing to an existing file would keep its old permissions.
-    std::fs::remove_file(path).or_else(|error| {
-        if error.kind() == io::ErrorKind::NotFound {
-            Ok(())
-        } else {
-            Err(error)
-        }
-    })?;
-    OpenOptions::new()
-        .write(true)
-        .create_new(true)
-        .mode(0o600)
-        .open(path)?
-        .write_all(bytes)
+    let path = std::path::absolute(path)?;
+    let folder = path.parent().ok_or(io::ErrorKind::IsADirectory)?;
+    let mut file = tempfile::NamedTempFile::new_in(folder)?;
+    file.write_all(bytes)?;
+    file.as_file().sync_all()?;
+    file.persist(&path)?;
+    File::open(folder)?.sync_all()
 }
 
 pub(crate) fn log_file(path: &Path) -> Result<File, ServerError> {

@@ -6,18 +6,22 @@
 use std::{
     fs,
     io::{self, BufRead, BufReader, Write},
-    path::Path,
+    os::unix::fs::PermissionsExt,
+    path::{Path, PathBuf},
     process::{Command, Stdio},
 };
 
 use rustix::fs::{CWD, RenameFlags, renameat_with};
+use tempfile::TempDir;
 
 use super::{
-    Postgres, USER, create_cluster, file_error, old_release,
+    Postgres, USER, create_cluster, file_error, old_release, path_for_postgres,
     programs::{PostgresPrograms, version_of_data},
-    run,
+    run, through_parent,
 };
 use crate::spawn::{ServerError, free_port, guarded, log_file};
+
+const OLD_PROGRAMS: &str = "old-programs";
 
 /// If the data in `directory` needs a version of PostgreSQL that is not installed, moves it to the
 /// newest one. Keeps the old data beside the new data. Calls `report` before each long step.
@@ -47,9 +51,10 @@ pub fn move_old_data(
         "Moving the data of PostgreSQL {version} to version {}",
         new.version
     ));
-    let unpacked = directory.join("old-programs");
-    remove(&unpacked)?;
-    let old = old_release::unpack(version, &unpacked)
+    // An interrupted move can leave it.
+    remove(&directory.join(OLD_PROGRAMS))?;
+    let unpacked = folder_for_programs(directory)?;
+    let old = old_release::unpack(version, unpacked.path())
         .map_err(|error| missing(error.to_string()))?
         .ok_or_else(|| missing("Debian's releases do not have it".to_owned()))?;
     let copy = directory.join(format!("data-for-{}", new.version));
@@ -59,16 +64,36 @@ pub fn move_old_data(
     let copied = copy_into(new, &copy, &old_server, password, log);
     old_server.stop(log)?;
     copied?;
-    renameat_with(CWD, &copy, CWD, &data, RenameFlags::EXCHANGE)
-        .map_err(|error| file_error(&data, error.into()))?;
-    let kept = directory.join(format!("data-of-{version}"));
+    // The old data must never have the name of the copy, which the next attempt deletes.
+    let kept = unused(directory.join(format!("data-of-{version}")));
     fs::rename(&copy, &kept).map_err(|source| file_error(&kept, source))?;
-    remove(&unpacked)?;
+    renameat_with(CWD, &kept, CWD, &data, RenameFlags::EXCHANGE)
+        .map_err(|error| file_error(&data, error.into()))?;
     report(&format!(
         "The old data stays in {}. Delete it when the shop has everything",
         kept.display()
     ));
     Ok(())
+}
+
+/// PostgreSQL finds its libraries by the real path of its binary, so its user must reach that.
+fn folder_for_programs(directory: &Path) -> Result<TempDir, ServerError> {
+    let mut builder = tempfile::Builder::new();
+    builder
+        .prefix(OLD_PROGRAMS)
+        .permissions(fs::Permissions::from_mode(0o755));
+    let folder = match path_for_postgres(directory)? == directory {
+        true => builder.rand_bytes(0).tempdir_in(directory),
+        false => builder.tempdir_in("/var/tmp"),
+    };
+    folder.map_err(|source| file_error(directory, source))
+}
+
+fn unused(mut path: PathBuf) -> PathBuf {
+    while path.exists() {
+        path.as_mut_os_string().push("-again");
+    }
+    path
 }
 
 /// Copies everything from a running server into the new cluster in `data`.
@@ -86,7 +111,8 @@ fn copy_into(
         .parse()
         .unwrap_or_default();
     let mut reset = guarded(&new.path("pg_resetwal"), Some(USER), "KILL");
-    reset.args(["--epoch", &(epoch + 1).to_string()]).arg(data);
+    reset.args(["--epoch", &(epoch + 1).to_string()]);
+    reset.arg(through_parent(data)?);
     run(reset, "pg_resetwal", log)?;
     let server = Postgres::run(super::DURABLE, new, data, port(data)?, password, log)?;
     let copied = dump(new, old.port, server.port, password, log);
