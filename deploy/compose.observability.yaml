@@ -51,6 +51,8 @@ services:
 
 networks:
   backbone:
+  # podman-compose refuses a network that no file declares.
+  default: {}
 
 volumes:
   loki:

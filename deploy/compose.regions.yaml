@@ -1,8 +1,17 @@
 # Adds the regions us and ap to compose.yaml. Each region has its own network, and `backbone` connects them.
 #
-#   docker compose -f deploy/compose.yaml -f deploy/compose.regions.yaml up --detach
+#   export COMPOSE_FILE=${COMPOSE_FILE:?}:deploy/compose.regions.yaml
 x-shop: &shop
   image: ${SHOP_IMAGE:-storefront}
+  # All regions read the same settings, and may have a URL of their own.
+  entrypoint:
+    - sh
+    - -ec
+    - |
+      test ! -e /secrets/environment || . /secrets/environment
+      test -z "$$REGION_URL" || export SHOP_URL="$$REGION_URL" PUBLIC_URL="$$REGION_URL"
+      exec "$$@"
+    - sh
   read_only: true
   tmpfs: [/tmp]
   cap_drop: [ALL]
@@ -34,6 +43,7 @@ x-eu: &eu
 
 x-us: &us
   REGION: us
+  REGION_URL: ${US_URL:-}
   SHOP_URL: ${US_URL:-http://localhost:8081}
   PUBLIC_URL: ${US_URL:-http://localhost:8081}
   ADMIN_URL: ${ADMIN_URL:-http://localhost:8090}
@@ -46,6 +56,7 @@ x-us: &us
 
 x-ap: &ap
   REGION: ap
+  REGION_URL: ${AP_URL:-}
   SHOP_URL: ${AP_URL:-http://localhost:8082}
   PUBLIC_URL: ${AP_URL:-http://localhost:8082}
   ADMIN_URL: ${ADMIN_URL:-http://localhost:8090}

@@ -3,6 +3,8 @@ name: storefront
 
 x-shop: &shop
   image: ${SHOP_IMAGE:-storefront}
+  # With compose.shop.yaml, this file has the settings of the service.
+  entrypoint: [sh, -ec, 'test ! -e /secrets/environment || . /secrets/environment; exec "$$@"', sh]
   read_only: true
   tmpfs: [/tmp]
   cap_drop: [ALL]
@@ -38,6 +40,15 @@ x-common: &common
   PGPASSFILE: /secrets/pgpass
   OTEL_EXPORTER_OTLP_ENDPOINT: ${OTEL_EXPORTER_OTLP_ENDPOINT:-}
   OTEL_TRACES_SAMPLER_ARG: ${OTEL_TRACES_SAMPLER_ARG:-0.01}
+
+# Only root can look into the volumes of both stores.
+x-stores: &stores
+  <<: *shop
+  user: "0"
+  cap_add: [DAC_OVERRIDE]
+  restart: "no"
+  healthcheck: {disable: true}
+  volumes: ["inventory:/data:ro", "postgres:/postgres:ro", "stores:/stores"]
 
 services:
   edge:
@@ -99,6 +110,7 @@ services:
       TRUSTED_PROXIES: ${TRUSTED_PROXIES:-10.0.0.0/8,172.16.0.0/12,192.168.0.0/16}
     ports: ["${ADMIN_PORT:-127.0.0.1:8090}:8000"]
     volumes: ["admin-secrets:/secrets:ro"]
+    depends_on: {record-stores: {condition: service_completed_successfully}}
 
   inventory:
     <<: *shop
@@ -146,7 +158,7 @@ services:
     command: [deploy, secrets, /secrets]
     restart: "no"
     healthcheck: {disable: true}
-    depends_on: []
+    depends_on: {check-stores: {condition: service_completed_successfully}}
     volumes:
       - secrets:/secrets
       - accounts-secrets:/secrets/accounts
@@ -157,6 +169,37 @@ services:
       - notifications-secrets:/secrets/notifications
       - orders-secrets:/secrets/orders
       - postgres-secrets:/secrets/postgres
+
+  # PostgreSQL and the inventory fill an empty volume with an empty store. So nothing starts if a volume has lost its data.
+  check-stores:
+    <<: *stores
+    depends_on: []
+    stop_signal: SIGKILL
+    command:
+      - sh
+      - -ec
+      - |
+        test -e /stores/created || exit 0
+        need() {
+          test ! -e "$$2" || return 0
+          echo "The volume $$1 has lost the shop's data. Put it back, or see docs/operate/data.md" >&2
+          # podman-compose ignores the exit code, and starts the others as soon as this container ends.
+          test ! -e /run/.containerenv || sleep 365d
+          exit 1
+        }
+        need postgres /postgres/PG_VERSION
+        need inventory /data/identity.json
+
+  # Tells later starts that both stores have existed.
+  record-stores:
+    <<: *stores
+    command:
+      - sh
+      - -ec
+      - |
+        timeout 300 sh -c 'until test -e /postgres/PG_VERSION && test -e /data/identity.json; do sleep 1; done' ||
+          { echo "A store has no data yet. See the logs of postgres and inventory" >&2; exit 1; }
+        touch /stores/created
 
   # Imports a demo catalog with its stock into a new shop.
   seed:
@@ -183,3 +226,4 @@ volumes:
   postgres:
   redis:
   seed:
+  stores:

@@ -23,7 +23,7 @@ CHART = pathlib.Path(__file__).parent
 # The oldest version that Chart.yaml allows, and a new one.
 KUBERNETES = ["1.30", "1.37"]
 # Secrets of the script `secrets`, and those that docs/operate/kubernetes.md lists.
-SECRETS = re.compile(r"(token|guest|shopper|staff)-keys|database-\w+|redis|patroni|storefront-ca|smtp|(edge|admin)-tls|clusters")
+SECRETS = re.compile(r"(token|guest|shopper|staff)-keys|database-\w+|redis|patroni|storefront-ca|smtp|stripe|(edge|admin)-tls|clusters")
 EVERYTHING = {"kafka": {"create": True, "consumerNamespaces": ["reports"]}, "ingress": {"enabled": True}, "backup": {"enabled": True}, "seed": {"enabled": True}}
 TLS = {"TLS_CERT": "/secrets/edge-tls/tls.crt", "TLS_KEY": "/secrets/edge-tls/tls.key"}
 MANAGED = {
@@ -40,6 +40,16 @@ CONNECTIONS = {"orders": 28, "accounts": 16, "catalog": 8, "notifications": 4}
 # Where an ingress controller runs on K3s, in a network of Docker, and on EKS with the network of eksctl.
 PROXIES = ["10.42.0.5", "172.17.0.5", "192.168.30.5"]
 DRILLS = {"drills": {"enabled": True, "allowFaults": True}}
+OWN_SHOP = {"payments": {"provider": "stripe", "capture": "shipment"}, "mail": {"from": "hello@shop.example"}}
+OWN_SETTINGS = {
+    "orders PAYMENTS": "stripe",
+    "orders CAPTURE": "shipment",
+    "orders PAYMENT_KEY_FILE": "/secrets/stripe/key",
+    "orders /secrets/stripe": True,
+    "notifications MAIL_FROM": "hello@shop.example",
+}
+# The name of a region, and addresses as it sees them.
+REGIONAL = {"REGION", "ACCOUNTS", "CATALOG", "DASHBOARDS", "EDGES", "INVENTORY", "NOTIFICATIONS", "ORDERS", "BESIDE_DATABASE", "DATABASE_URL", "PURGE_REDIS"}
 VARIANTS = {
     "defaults": [],
     "everything": [EVERYTHING],
@@ -47,6 +57,7 @@ VARIANTS = {
     "K3s": ["k3s.yaml"],
     "without certificates": ["k3s.yaml", {"certificates": {"enabled": False}}],
     "own certificates": [{"certificates": {"create": False}}],
+    "own shop": [OWN_SHOP, {"services": {"orders": {"secrets": ["stripe"]}}}],
     "own mail server": ["k3s.yaml", {"services": {"mailbox": {"replicas": 0}}}],
     "region eu": ["regions/all.yaml", "regions/eu.yaml"],
     "region us": ["regions/all.yaml", "regions/us.yaml"],
@@ -212,6 +223,40 @@ def upgrade_failures():
         yield "an upgrade that the operator wants fails while a node is down"
 
 
+def documented_regions():
+    """Yields the value files of all three regions, for each command of the guides that installs them."""
+    for page in (CHART / "../../docs/operate").glob("*.md"):
+        for command in re.findall(r"helm .*install shop deploy/helm.*", page.read_text().replace("\\\n", "")):
+            files = re.findall(r"-f deploy/helm/(\S+)", command)
+            if any("$" in file for file in files):
+                yield [[re.sub(r"\$\w+", region, file) for file in files] for region in ("eu", "us", "ap")]
+
+
+def shop_settings(resources):
+    """Returns the variables of each service that do not depend on the region, and the secrets that `orders` mounts."""
+    pods = {resource["metadata"]["name"]: resource["spec"]["template"]["spec"] for resource in resources if resource["kind"] == "Deployment"}
+    variables = ((name, variable) for name in ("edge", "orders", "catalog", "accounts", "notifications", "admin") for variable in pods[name]["containers"][0]["env"])
+    settings = {f"{name} {variable['name']}": variable.get("value", variable.get("valueFrom")) for name, variable in variables if variable["name"] not in REGIONAL}
+    return settings | {f"orders {mount['mountPath']}": True for mount in pods["orders"]["containers"][0]["volumeMounts"]}
+
+
+def setting_failures(chart):
+    """What an operator writes into regions/all.yaml must reach all regions."""
+    shared = merge(yaml.safe_load((CHART / "regions/all.yaml").read_text()), OWN_SHOP)
+    commands = list(documented_regions())
+    if len(commands) < 3:
+        yield "the guides no longer have their commands for three regions"
+    for regions in commands:
+        first, *others = (shop_settings(render(chart, [shared if file == "regions/all.yaml" else file for file in files])) for files in regions)
+        yield from (f"{regions[0]}: {name} is not {value}" for name, value in OWN_SETTINGS.items() if first.get(name) != value)
+        for other in others:
+            yield from (f"{regions[0]}: the regions differ in {name}" for name in first | other if first.get(name) != other.get(name))
+    # Shops of earlier charts set the variables themselves.
+    earlier = {"services": {"orders": {"secrets": ["stripe"], "environment": {"PAYMENTS": "stripe"}}}}
+    if shop_settings(render(chart, ["regions/all.yaml", "regions/us.yaml", earlier]))["orders PAYMENTS"] != "stripe":
+        yield "the chart overrides the variables of `orders`"
+
+
 def main():
     findings = helm_python.lint(str(CHART))["messages"]
     # 1 is a hint, such as the missing icon.
@@ -219,6 +264,7 @@ def main():
     custom, checked = set(), 0
     chart = helm_python.Chart.load(str(CHART))
     errors += upgrade_failures()
+    errors += setting_failures(chart)
     errors += network_failures(render(chart, [EVERYTHING]))
     errors += later_failures(yaml.safe_load_all((CHART / "restore.yaml").read_text()))
     for variant, sources in VARIANTS.items():

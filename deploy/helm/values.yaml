@@ -18,6 +18,20 @@ shop:
   url: http://localhost:8080
   adminUrl: http://localhost:8081
 
+# The same in all regions: `orders` sells nothing without the shop's provider (docs/merchants/payments.md)
+payments:
+  # none or stripe
+  provider: none
+  # A secret with Stripe's `key`, and the `webhook` endpoint's signing secret
+  secret: stripe
+  # checkout or shipment
+  capture: checkout
+
+# The secret `smtp` has the `url` of the mail server
+mail:
+  # The sender's address. Default: shop@localhost
+  from: ""
+
 # The autoscaler adds pods, from `replicas` to `maxReplicas`, while they use more than `cpuPercent` of the requested processors.
 # Each service also accepts:
 #   environment: {NAME: value}   further settings, which `PROGRAM --help` lists

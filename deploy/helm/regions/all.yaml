@@ -2,6 +2,9 @@
 shop:
   url: https://shop.example
   adminUrl: https://admin.shop.example
+# Set these here, and not for one region. Each region also needs the secrets `smtp` and, with Stripe, `stripe`.
+payments: {provider: none}
+mail: {from: ""}
 inventory:
   nodes: {eu: [1], us: [2], ap: [3]}
   # The leader is beside PostgreSQL, because a checkout needs both.

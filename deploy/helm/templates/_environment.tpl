@@ -37,6 +37,12 @@ ORDERS: {{ include "storefront.addresses" (list . "orders" 8000) }}
 CATALOG: {{ include "storefront.addresses" (list . "catalog" 8000) }}
 TOKEN_KEYS_FILE: /secrets/token-keys/token-keys.json
 SHOP_URL: {{ .Values.shop.url }}
+{{- if eq (.Values.payments).provider "stripe" }}
+PAYMENTS: stripe
+PAYMENT_KEY_FILE: /secrets/{{ .Values.payments.secret }}/key
+PAYMENT_WEBHOOK_SECRET_FILE: /secrets/{{ .Values.payments.secret }}/webhook
+CAPTURE: {{ .Values.payments.capture }}
+{{- end }}
 {{- with include "storefront.brokers" . }}
 EVENTS_KAFKA: {{ . }}
 {{- end }}
@@ -81,6 +87,9 @@ ORDERS: {{ include "storefront.addresses" (list . "orders" 8000) }}
 CATALOG: {{ include "storefront.addresses" (list . "catalog" 8000) }}
 PUBLIC_URL: {{ .Values.shop.url }}
 TOKEN_KEYS_FILE: /secrets/token-keys/token-keys.json
+{{- with (.Values.mail).from }}
+MAIL_FROM: {{ quote . }}
+{{- end }}
 {{- if .Values.services.mailbox.replicas }}
 SMTP_URL: smtp://mailbox:2525
 {{- end }}

@@ -8,6 +8,9 @@
 {{- $has_database := has $name (list "orders" "catalog" "accounts" "notifications") }}
 {{- $has_redis := has $name (list "edge" "orders" "catalog" "notifications") }}
 {{- $secrets := concat (get $keys $name | default list) ($service.secrets | default list) }}
+{{- if and (eq $name "orders") (eq ($.Values.payments).provider "stripe") }}
+{{- $secrets = append $secrets $.Values.payments.secret | uniq }}
+{{- end }}
 {{- if $service.replicas }}
 ---
 apiVersion: apps/v1

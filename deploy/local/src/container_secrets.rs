@@ -89,7 +89,7 @@ pub(crate) fn create(directory: &Path) -> anyhow::Result<()> {
     Ok(fs::write(directory.join("postgres/databases.sql"), sql)?)
 }
 
-/// Gives each service a script `environment`, which compose.shop.yaml runs before the service.
+/// Gives each service a script `environment`, which its containers in all regions run before it.
 pub(crate) fn write_settings(directory: &Path, settings: &Settings) -> anyhow::Result<()> {
     settings.write_secrets(&directory.join("orders"))?;
     let host = Host {
@@ -103,12 +103,20 @@ pub(crate) fn write_settings(directory: &Path, settings: &Settings) -> anyhow::R
         mapped: Some(((any, HTTPS_PORT).into(), (any, HTTP_PORT).into())),
     };
     let of = |kind| settings.variables(kind, &host);
+    // Only the edge with compose.https.yaml faces the internet. The others are behind a proxy, as the
+    // dashboard is.
+    let is_about_proxies = |(name, _): &(&str, String)| *name == "TRUSTED_PROXIES";
+    let (mut https, mut edge): (Vec<_>, Vec<_>) = of(ProcessKind::Edge)
+        .into_iter()
+        .partition(is_about_proxies);
+    edge.extend(of(ProcessKind::Admin).into_iter().filter(is_about_proxies));
+    https.extend(settings.https_variables(&public));
     for (file, variables) in [
         ("accounts/environment", of(ProcessKind::Accounts)),
         ("admin/environment", of(ProcessKind::Admin)),
         ("catalog/environment", of(ProcessKind::Catalog)),
-        ("edge/environment", of(ProcessKind::Edge)),
-        ("edge/https", settings.https_variables(&public)),
+        ("edge/environment", edge),
+        ("edge/https", https),
         ("notifications/environment", of(ProcessKind::Notifications)),
         ("orders/environment", of(ProcessKind::Orders)),
     ] {

@@ -6,6 +6,7 @@ mod accessibility;
 mod backup_script;
 mod buyer;
 mod chart;
+mod compose;
 mod contract;
 mod features;
 mod links;
