@@ -159,6 +159,48 @@ pub struct CheckoutQuote {
     pub valid_until: OffsetDateTime,
 }
 
+/// The response of `POST /v1/checkout/quote`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct QuoteResponse {
+    #[serde(flatten)]
+    pub quote: CheckoutQuote,
+    /// The discount codes of the priced cart. Instances of an older version do not send it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub codes: Option<Vec<String>>,
+    /// The other `ways_to_pay` with which this cart costs the same.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub same_price: Vec<PaymentQuote>,
+}
+
+impl From<CheckoutQuote> for QuoteResponse {
+    fn from(quote: CheckoutQuote) -> Self {
+        Self {
+            quote,
+            codes: None,
+            same_price: Vec::new(),
+        }
+    }
+}
+
+/// A quote with another way to pay. A checkout sends both fields. It gets `409` if the price has
+/// changed, because only the quote that was asked for locks its price.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct PaymentQuote {
+    pub way_to_pay: WayToPay,
+    pub quote_id: String,
+}
+
+impl PaymentQuote {
+    pub fn new(way_to_pay: WayToPay, quote_id: String) -> Self {
+        Self {
+            way_to_pay,
+            quote_id,
+        }
+    }
+}
+
 /// `POST /v1/cart/coupons`: the code of a discount or gift card.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]

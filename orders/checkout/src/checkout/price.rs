@@ -4,7 +4,8 @@
 use std::time::Duration;
 
 use orders_api::{
-    Address, Cart, CheckoutQuote, CheckoutRequest, MAX_CART_CODES, QuoteRequest, WayToPay,
+    Address, Cart, CheckoutQuote, CheckoutRequest, MAX_CART_CODES, QuoteRequest, QuoteResponse,
+    WayToPay,
 };
 use orders_pricing::{
     DeliveryPlace, DiscountReason, Id, Place, Priced, Quote, Subject, Wanted, same_code,
@@ -163,9 +164,19 @@ impl Checkouts {
     pub async fn quote(
         &self,
         owner: &Owner,
-        mut cart: CartRecord,
+        cart: CartRecord,
         request: QuoteRequest,
     ) -> Result<CheckoutQuote, NotBought> {
+        Ok(self.quote_response(owner, cart, request).await?.quote)
+    }
+
+    /// Like [`Self::quote`], with the rest of what a checkout page shows.
+    pub(crate) async fn quote_response(
+        &self,
+        owner: &Owner,
+        mut cart: CartRecord,
+        request: QuoteRequest,
+    ) -> Result<QuoteResponse, NotBought> {
         self.check_lines(&cart)?;
         let choice = self.choice_of(request).await?;
         let quote = self.new_quote(owner, &mut cart, choice).await?;
@@ -205,12 +216,13 @@ impl Checkouts {
         owner: &Owner,
         cart: &mut CartRecord,
         choice: Choice,
-    ) -> Result<CheckoutQuote, NotBought> {
+    ) -> Result<QuoteResponse, NotBought> {
         let delivery = choice.delivery.clone();
-        let mut priced = self
+        let (mut priced, input) = self
             .quotes
-            .price(&self.services.context, cart, choice)
+            .price_with_input(&self.services.context, cart, choice)
             .await?;
+        let same_price = quotes::same_price(cart.id, &priced, input);
         let offers = Offers::of(&mut priced);
         let delivery = delivery.ok_or(NotBought::NotDelivered)?;
         let quote = quotes::stored(cart, delivery, priced, self.carts.clock.now_s());
@@ -223,7 +235,11 @@ impl Checkouts {
             Ok(())
         });
         *cart = stored.await?.0;
-        Ok(quotes::shown(cart, &quote, &offers, self.price_valid))
+        let shown = quotes::shown(&priced_cart, &quote, &offers, self.price_valid);
+        let mut response = QuoteResponse::from(shown);
+        response.codes = Some(priced_cart.codes);
+        response.same_price = same_price;
+        Ok(response)
     }
 
     /// The price that the shopper accepted. Fails with a new quote if the cart costs something else
@@ -300,7 +316,7 @@ impl Checkouts {
         }
         Err(NotBought::PriceChanged {
             lines,
-            quote: Box::new(quote?),
+            quote: Box::new(quote?.quote),
             used_up: Vec::new(),
         })
     }
@@ -394,9 +410,9 @@ impl Checkouts {
         let mut checkouts = self.clone();
         checkouts.quotes.own = OwnUnits::default();
         match checkouts.new_quote(owner, &mut cart, choice).await {
-            Ok(quote) => NotBought::PriceChanged {
+            Ok(response) => NotBought::PriceChanged {
                 lines: Vec::new(),
-                quote: Box::new(quote),
+                quote: Box::new(response.quote),
                 used_up,
             },
             Err(reason) => reason,

@@ -7,7 +7,9 @@ use std::{
 };
 
 use futures_util::future::join_all;
-use orders_api::{CheckoutQuote, Deduction, PartGoods, PaymentOffer, QuotedLine, ShippingOffer};
+use orders_api::{
+    CheckoutQuote, Deduction, PartGoods, PaymentOffer, PaymentQuote, QuotedLine, ShippingOffer,
+};
 use orders_payments::Payments;
 use orders_pricing::{
     Cart, DeliveryPlace, DiscountReason, GiftCard, Id, Line, Names, Offer, Priced, PricingError,
@@ -90,6 +92,17 @@ impl Quotes {
         cart: &CartRecord,
         choice: Choice,
     ) -> Result<Priced, NoQuote> {
+        let (priced, _) = self.price_with_input(context, cart, choice).await?;
+        Ok(priced)
+    }
+
+    /// Like [`Self::price`]. Also returns everything that the price was calculated from.
+    pub(super) async fn price_with_input(
+        &self,
+        context: &CallContext,
+        cart: &CartRecord,
+        choice: Choice,
+    ) -> Result<(Priced, Cart), NoQuote> {
         let settings = self.settings.get().await.ok_or(NoQuote::Unavailable)?;
         let mut input = arrange(&settings, cart, choice.delivery, self.clock.date())?;
         input.shipping_method = choice.method;
@@ -179,7 +192,7 @@ impl Quotes {
             .filter(lacks_withdrawal)
             .map(|line| line.sku.clone())
             .collect();
-        Ok(Priced {
+        let priced = Priced {
             tax_included: input.market.tax_included,
             redeemed,
             sellers,
@@ -191,7 +204,8 @@ impl Quotes {
             via: None,
             names: Names::used(&input, &quote),
             quote,
-        })
+        };
+        Ok((priced, input))
     }
 
     /// The fewest minor units that the provider does not round away.
@@ -341,6 +355,29 @@ pub(super) fn id_of(cart: OrderId, priced: &Priced) -> String {
     };
     let hash = Sha256::digest(serde_json::to_vec(&(cart, &priced)).unwrap_or_default());
     hex::encode(&hash[..16])
+}
+
+/// The ids of the quotes that differ from `priced` only in the way to pay.
+pub(super) fn same_price(cart: OrderId, priced: &Priced, mut input: Cart) -> Vec<PaymentQuote> {
+    let shown = &priced.quote;
+    let fee = shown.pay_later.as_ref().map_or(0, |later| later.fee);
+    let others = shown.ways_to_pay.iter();
+    let others = others.filter(|offer| offer.fee == fee && offer.way != priced.way_to_pay());
+    let quote_for = |offer: &WayOffer| {
+        input.payment.as_mut()?.way = Some(offer.way);
+        let quote = orders_pricing::quote(&input).ok()?;
+        // The provider's minimum charge can change these without a fee.
+        let is_same = quote.lines == shown.lines
+            && quote.total == shown.total
+            && quote.gift_cards == shown.gift_cards
+            && quote.to_pay == shown.to_pay;
+        let other = Priced {
+            quote: quote.into_stored(),
+            ..priced.clone()
+        };
+        is_same.then(|| PaymentQuote::new(offer.way, id_of(cart, &other)))
+    };
+    others.filter_map(quote_for).collect()
 }
 
 /// The quote as carts and orders keep it.

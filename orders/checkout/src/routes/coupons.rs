@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::extract::{Path, State};
 use http::{HeaderMap, StatusCode};
-use orders_api::{Cart, CheckoutQuote, CouponRequest, QuoteRequest, messages};
+use orders_api::{Cart, CouponRequest, QuoteRequest, QuoteResponse, messages};
 use orders_http::Answer;
 use orders_pricing::DiscountReason;
 use serde_json::json;
@@ -90,7 +90,7 @@ pub(super) async fn remove(
 
 /// Returns what the cart costs with shipping and tax. The shop sells at this price for 15 minutes.
 #[utoipa::path(post, tag = "coupon_routes", path = orders_api::paths::QUOTE, request_body = QuoteRequest,
-    responses((status = 200, body = CheckoutQuote), (status = 400, body = Problem), (status = 401, body = Problem), (status = 409, body = Problem), (status = 503, body = Problem)))]
+    responses((status = 200, body = QuoteResponse), (status = 400, body = Problem), (status = 401, body = Problem), (status = 409, body = Problem), (status = 503, body = Problem)))]
 pub(super) async fn quote(
     State(app): State<Arc<App>>,
     Context(context): Context,
@@ -107,7 +107,7 @@ pub(super) async fn quote(
     )?;
     let mut checkouts = app.checkouts.with_context(context).for_shopper(&claims);
     let cart = checkouts.current(&owner, WantedCurrency::AsItIs).await?;
-    match checkouts.quote(&owner, cart, request).await {
+    match checkouts.quote_response(&owner, cart, request).await {
         Ok(quote) => Ok(private(StatusCode::OK, &quote)),
         Err(reason) => Err(not_bought(reason)),
     }
