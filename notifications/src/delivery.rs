@@ -7,6 +7,7 @@ use notifications_api::{NoticeDetails, NoticeKind, Recipient};
 use orders_api::{BankAccountNotice, ConsumerRules, OrderWithBrowsers, PushSubscription};
 use serde::Deserialize;
 use storefront_service::background_context;
+use storefront_token::Viewer;
 use storefront_types::Money;
 
 use crate::{
@@ -14,7 +15,7 @@ use crate::{
     alert::ProductData,
     bank_account::NEW_IBAN,
     batch::Batch,
-    kind::{BACK_IN_STOCK, CODE, Kind, MESSAGE, NEWSLETTER},
+    kind::{BACK_IN_STOCK, CODE, Kind, MESSAGE, NEWSLETTER, WITHDRAWAL_NOTICE},
     letter::{Facts, Letter, OrderSummary, withdrawal_of},
     look::Look,
     orders::Orders,
@@ -25,6 +26,7 @@ use crate::{
     seller_part::{PartFacts, PartNews},
     stop::{StopList, Topic},
     voided_payment::PAYMENT_VOIDED,
+    withdrawal_notice,
 };
 
 /// Delivers messages. All workers share it.
@@ -151,7 +153,7 @@ impl Delivery {
         self.send(message, &to, letter, None).await
     }
 
-    /// Without a `kind`, a colleague wrote the text.
+    /// Without a `kind`, it is the notice of a withdrawal, or a colleague wrote the text.
     async fn attempt_order(
         &self,
         batch: &Batch<'_>,
@@ -165,7 +167,7 @@ impl Delivery {
         }
         let found = batch.order(facts.order_id).await.map_err(Failure::Later)?;
         let Some(OrderWithBrowsers {
-            detail,
+            mut detail,
             browsers,
             consumer_rules,
             digital_content,
@@ -184,6 +186,18 @@ impl Delivery {
         let language = language.filter(|_| kind.is_some());
         let language = language.as_deref().unwrap_or(&message.language);
         let texts = &*batch.texts(&message.kind, language).await;
+        let own = detail.contact.as_ref().and_then(Target::of_contact);
+        let withdrawal = withdrawal_of(&detail, &facts).cloned();
+        let said = withdrawal.as_ref().and_then(|said| said.contact.as_ref());
+        let to = said.map_or_else(|| own.clone(), Target::of_contact);
+        let viewer = match message.is_push || to == own {
+            true => Viewer::Buyer,
+            false => Viewer::Other,
+        };
+        if !viewer.may_see_secrets() {
+            detail.order.link = None;
+            detail.order.digital.clear();
+        }
         let mut order = OrderSummary::new(&detail, &facts, time_zone.as_deref(), &return_address);
         if consumer_rules == ConsumerRules::Eu {
             order = order.with_digital_content(&detail.order, &digital_content);
@@ -193,20 +207,26 @@ impl Delivery {
                 .push(&browsers, &Letter::order(texts, shop, kind, order, None))
                 .await;
         }
-        let withdrawal = withdrawal_of(&detail, &facts);
-        let said = withdrawal.and_then(|withdrawal| withdrawal.contact.as_ref());
-        let contact = said.or(detail.contact.as_ref());
-        let Some(to) = contact.and_then(Target::of_contact) else {
+        let is_own = to == own;
+        if let Some(withdrawal) = withdrawal.filter(|_| !is_own && own.is_some()) {
+            let notice = withdrawal_notice::message(facts.order_id, &withdrawal, texts);
+            self.queue.add_for_order(language, notice).await?;
+        }
+        let Some(to) = to else {
             return Ok("no-contact");
         };
         // The law wants this confirmation, and its recipient has just asked for it.
         if kind == Some(Kind::Withdrawn) {
             // Anyone can type the address of a stranger, as often as an order has units.
-            let is_own = said.is_none() || said == detail.contact.as_ref();
             if !is_own && !self.queue.count(message, &to).await? {
                 return Ok("limited");
             }
             let letter = Letter::order(texts, shop, Kind::Withdrawn, order, None);
+            return self.send(message, &to, letter, None).await;
+        }
+        // Without a topic, so that nobody can silence it by using up the recipient's daily limit.
+        if message.kind == WITHDRAWAL_NOTICE {
+            let letter = Letter::withdrawal_notice(texts, shop, order);
             return self.send(message, &to, letter, None).await;
         }
         let stop = self.stop_list.link(&to, Topic::Orders, language);

@@ -24,7 +24,7 @@ use crate::{
 const PAUSE: Duration = Duration::from_secs(1);
 
 /// A message is given up after this time.
-const VALID: Duration = Duration::from_secs(3 * 24 * 3600);
+pub(crate) const VALID: Duration = Duration::from_secs(3 * 24 * 3600);
 
 /// Returns `None` for an event that leads to no message.
 fn message(event: &Event, now: OffsetDateTime) -> Result<Option<EventMessage>, serde_json::Error> {

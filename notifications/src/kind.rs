@@ -10,6 +10,8 @@ use storefront_types::enum_names;
 pub(crate) const CODE: &str = "code";
 pub(crate) const BACK_IN_STOCK: &str = "back-in-stock";
 pub(crate) const MESSAGE: &str = "message";
+/// Tells the contact of an order about a withdrawal whose confirmation goes to another address.
+pub(crate) const WITHDRAWAL_NOTICE: &str = "withdrawal-notice";
 /// Asks whether the owner of an address wants the newsletter.
 pub(crate) const NEWSLETTER: &str = "newsletter";
 

@@ -19,7 +19,7 @@ use time::OffsetDateTime;
 
 use crate::{
     advice::Advice,
-    kind::{BACK_IN_STOCK, CODE, Kind, MESSAGE, NEWSLETTER},
+    kind::{BACK_IN_STOCK, CODE, Kind, MESSAGE, NEWSLETTER, WITHDRAWAL_NOTICE},
     look::Look,
     receipt::{Receipt, Row},
     texts::Texts,
@@ -349,6 +349,20 @@ impl Letter {
             }),
             documents: Vec::new(),
             unsubscribe: None,
+        }
+    }
+
+    pub(crate) fn withdrawal_notice(texts: &Texts, shop: &str, order: OrderSummary) -> Self {
+        let link = order.link.as_deref().unwrap_or_default();
+        let values = [("number", order.number.as_str()), ("link", link)];
+        let letter = Self::account(texts, shop, WITHDRAWAL_NOTICE, &values);
+        Self {
+            items: order.items,
+            link: order.link.map(|url| Link {
+                label: texts.get("show-order", &[]),
+                url,
+            }),
+            ..letter
         }
     }
 

@@ -35,6 +35,7 @@ mod texts;
 mod voided_payment;
 mod webhook;
 mod webhook_store;
+mod withdrawal_notice;
 mod worker;
 
 pub use config::{Command, Config, ServeArgs};

@@ -189,6 +189,18 @@ impl Queue {
         Ok(())
     }
 
+    /// Adds nothing if PostgreSQL has the message.
+    pub(crate) async fn add_for_order(
+        &self,
+        language: &str,
+        message: EventMessage,
+    ) -> Result<(), sqlx::Error> {
+        let mut sql = self.sql.acquire().await?;
+        insert_messages(&mut sql, language, &[message]).await?;
+        self.bell.notify_waiters();
+        Ok(())
+    }
+
     /// Returns where to continue in the stream of a region.
     pub(crate) async fn position(&self, region: &str) -> Result<Position, sqlx::Error> {
         let row = sqlx::query(

@@ -13,9 +13,11 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use shopify::history::{self, HistoryRequest, MAX_HISTORY};
 use storefront_service::{
-    Context, ProblemResponse, StrictQuery, audit, invalid, invalid_field, page_limit, private,
+    Context, ProblemResponse, Staff, StrictQuery, audit, invalid, invalid_field, page_limit,
+    private,
 };
 use storefront_tls::PeerError;
+use storefront_token::Viewer;
 use storefront_types::{Page, Problem, ProblemType, ShopperId};
 use texts::{Email, PhoneNumber, clean};
 use utoipa::IntoParams;
@@ -143,12 +145,24 @@ async fn part(
     serde_json::from_slice(response.body()).map_err(|error| unavailable(&error))
 }
 
+/// Leaves in the data of `orders` that the customer has bought keys, but not the keys.
+fn hide_licence_keys(orders: &mut Value) {
+    let keys = orders.get_mut("licence_keys").and_then(Value::as_array_mut);
+    for key in keys.into_iter().flatten() {
+        if let Some(content) = key.get_mut("content") {
+            *content = json!("***");
+        }
+    }
+}
+
 /// Returns everything that the shop stores about a customer. The audit log names the colleague.
+/// Without the permission `gift-cards`, licence keys are `***`.
 #[utoipa::path(get, path = accounts_api::paths::admin::CUSTOMER_EXPORT, params(("id" = ShopperId, Path)), extensions(("x-permission" = json!("erase"))),
     responses((status = 200, body = Object)))]
 pub(crate) async fn export(
     State(accounts): State<Arc<Accounts>>,
     Context(context): Context,
+    staff: Staff,
     Path(id): Path<String>,
 ) -> Answer {
     let id = customer_id(&id)?;
@@ -173,7 +187,7 @@ pub(crate) async fn export(
         limit: MAX_HISTORY,
         cursor: None,
     };
-    let (orders, imported, reviews, messages) = tokio::try_join!(
+    let (mut orders, imported, reviews, messages) = tokio::try_join!(
         part("orders", others.orders.get(&context, &path)),
         part(
             "orders",
@@ -191,6 +205,9 @@ pub(crate) async fn export(
             )
         ),
     )?;
+    if !Viewer::Staff(&|permission| staff.has(permission)).may_see_secrets() {
+        hide_licence_keys(&mut orders);
+    }
     let note = async {
         let mut sql = accounts.sql.acquire().await?;
         audit::record_change(

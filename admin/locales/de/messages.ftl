@@ -11,6 +11,7 @@ message-return-requested = Adresse für eine Retoure
 message-order-returned = Retoure eingegangen
 message-order-refunded = Erstattung
 message-withdrawal-received = Bestätigung eines Widerrufs
+message-withdrawal-notice = Hinweis auf einen Widerruf
 message-part-ordered = An einen Verkäufer: neue Bestellung
 message-part-paid = An einen Verkäufer: das Geld ist da
 message-part-cancelled = An einen Verkäufer: Stornierung

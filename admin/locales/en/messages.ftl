@@ -11,6 +11,7 @@ message-return-requested = Return instructions
 message-order-returned = Return received
 message-order-refunded = Refund
 message-withdrawal-received = Withdrawal confirmation
+message-withdrawal-notice = Notice of a withdrawal
 message-part-ordered = To a seller: new order
 message-part-paid = To a seller: payment received
 message-part-cancelled = To a seller: cancellation

@@ -520,7 +520,53 @@ async fn a_withdrawal_is_confirmed_with_its_content_and_time() {
         assert!(message.text.contains(said), "{said}: {}", message.text);
     }
     assert!(!message.text.contains("Bob"), "{}", message.text);
-    assert!(running.received(ADA).await.is_empty());
+    let whole = format!("{} {:?}", message.text, message.html);
+    assert!(!whole.contains("token="), "{whole}");
+
+    let notice = running.first(ADA).await;
+    assert_eq!(notice.subject, "A withdrawal from your order 7K2M9-4XQ0D");
+    for told in ["1 × Desk <Lamp>", "/track?token=T"] {
+        assert!(notice.text.contains(told), "{told}: {}", notice.text);
+    }
+    for personal in ["Moreno", "typed@"] {
+        assert!(!notice.text.contains(personal), "{}", notice.text);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_the_contact_of_an_order_gets_its_link_with_a_withdrawal() {
+    let running = Running::start().await;
+    let _service = running.notifications("eu").await;
+    let phone = json!({"phone_number": "+4915112345678"});
+    let cases = [
+        (email(ADA), json!({"email": "ADA@example.org"})),
+        (Some(phone), json!({"email": "eve@example.org"})),
+        (None, json!({"phone_number": "+4915187654321"})),
+    ];
+    for (own, typed) in cases {
+        let order = running.order(own);
+        running.change(&order, |order| {
+            order["order"]["withdrawals"] = json!([{"number": 1, "lines": [{"sku": "LAMP", "quantity": 1}],
+                "name": "Ada", "contact": typed, "at": "2026-12-22T08:30:00Z"}]);
+        });
+        let data = json!({"order_id": order, "withdrawal": 1, "lines": []});
+        running
+            .publish_data("return-requested", &order, 3, data)
+            .await;
+    }
+    assert_eq!(running.outcomes(4).await, ["sent"; 4]);
+    for (to, has_link) in [
+        (ADA, true),
+        ("+4915112345678", true),
+        ("eve@example.org", false),
+        ("+4915187654321", false),
+    ] {
+        let received = running.received(to).await;
+        assert_eq!(received.len(), 1, "{to}");
+        let text = &received[0].text;
+        assert!(text.contains("withdrawal"), "{to}: {text}");
+        assert_eq!(text.contains("token=T"), has_link, "{to}: {text}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -541,9 +587,10 @@ async fn a_stranger_gets_at_most_ten_confirmations_a_day() {
             .publish_data("return-requested", &order, number, data)
             .await;
     }
-    let outcomes = running.outcomes(12).await;
+    let outcomes = running.outcomes(24).await;
     let limited = outcomes.iter().filter(|outcome| *outcome == "limited");
     assert_eq!(limited.count(), 2, "{outcomes:?}");
+    assert_eq!(running.received(ADA).await.len(), 12, "one notice for each");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -6,10 +6,11 @@ use orders_http::{client, failed};
 use orders_records::{OrderAggregate, Postcode};
 use serde::Deserialize;
 use storefront_service::{ProblemResponse, invalid, invalid_field};
+use storefront_token::Viewer;
 use storefront_types::{CallContext, OrderId, Problem, ProblemType};
 use utoipa::IntoParams;
 
-use crate::{app::App, redaction::has_secrets, transition::recorded};
+use crate::{app::App, transition::recorded};
 
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
@@ -55,7 +56,7 @@ impl App {
     /// The token for someone who knows the number, the postcode and the contact. Staff know these too,
     /// so only the link in the shopper's messages leads to codes and files.
     pub(crate) fn token_of_found(&self, order: &OrderAggregate) -> Option<String> {
-        if has_secrets(order) {
+        if order.priced.has_digital_goods() {
             return self.links.sign(&limited(order.id));
         }
         // The link ends with its token.
@@ -65,11 +66,11 @@ impl App {
 
     /// The order as the holder of this token sees it. Without a token, the caller is its shopper.
     pub(crate) async fn shown_to(&self, aggregate: &OrderAggregate, token: Option<&str>) -> Order {
-        let mut order = self.shown(aggregate).await;
-        if token.is_some_and(|token| !self.links.is_valid(aggregate.id, token)) {
-            order.digital.clear();
-        }
-        order
+        let viewer = match token.is_none_or(|token| self.links.is_valid(aggregate.id, token)) {
+            true => Viewer::Buyer,
+            false => Viewer::Other,
+        };
+        self.shown(aggregate, viewer).await
     }
 
     /// An unknown order and a wrong token get the same response.

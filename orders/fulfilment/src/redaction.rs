@@ -2,11 +2,10 @@
 
 use axum::response::Response;
 use http::StatusCode;
-use orders_records::OrderAggregate;
 use serde::Serialize;
 use serde_json::Value;
-use storefront_service::{Staff, private};
-use storefront_token::Permission;
+use storefront_service::{ProblemResponse, Staff, missing_permission, private};
+use storefront_token::{Permission, Viewer};
 
 /// Fields of an order that only colleagues with the permission `sales` see.
 const AMOUNTS: [&str; 14] = [
@@ -30,15 +29,17 @@ fn has(permission: Permission) -> bool {
     Staff::current().is_none_or(|staff| staff.has(permission))
 }
 
-/// Returns whether the order's link leads to gift card codes, licence keys or files.
-pub(crate) fn has_secrets(order: &OrderAggregate) -> bool {
-    let mut lines = order.priced.quote.lines.iter();
-    lines.any(|line| line.supply.is_digital())
+/// Returns whether the caller may have the link of an order with digital goods.
+pub(crate) fn may_see_secrets() -> bool {
+    Viewer::Staff(&has).may_see_secrets()
 }
 
-/// Returns whether the caller may know the secrets behind the order's link.
-pub(crate) fn may_see_secrets(order: &OrderAggregate) -> bool {
-    !has_secrets(order) || has(Permission::GiftCards)
+/// The contact of an order gets its digital goods, so whoever chooses it can obtain them.
+pub(crate) fn check_may_set_contact(has_digital_goods: bool) -> Result<(), ProblemResponse> {
+    match has_digital_goods && !may_see_secrets() {
+        true => Err(missing_permission(Viewer::PERMISSION)),
+        false => Ok(()),
+    }
 }
 
 /// Returns an order, or a list of orders, without the parts that the caller may not see.

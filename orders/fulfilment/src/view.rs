@@ -6,6 +6,7 @@ use orders_api::{
 use orders_http::{Answer, calling_seller, database_failed, no_such_order, unavailable};
 use orders_records::{OrderAggregate, units_of};
 use storefront_service::{ProblemResponse, background_context, invalid_field};
+use storefront_token::Viewer;
 use storefront_types::{OrderId, SellerId};
 use time::OffsetDateTime;
 
@@ -15,8 +16,8 @@ use crate::{
 };
 
 impl App {
-    /// The order as its shopper sees it, with the right to withdraw and earlier withdrawals.
-    pub(crate) async fn shown(&self, aggregate: &OrderAggregate) -> Order {
+    /// The order as the shop shows it, with the right to withdraw and earlier withdrawals.
+    pub(crate) async fn shown(&self, aggregate: &OrderAggregate, to: Viewer<'_>) -> Order {
         let mut order = aggregate.order();
         order.withdrawal = self.withdrawal_right(aggregate, &order).await;
         let is_open = |request: &ReturnRequest| request.state == ReturnState::Requested;
@@ -25,9 +26,11 @@ impl App {
         }
         // The order also helps without the address of a seller.
         self.add_return_addresses(&mut order).await.ok();
-        match self.digital.goods(aggregate).await {
-            Ok(digital) => order.digital = digital,
-            Err(error) => tracing::warn!(%error, "an order is shown without its digital goods"),
+        if to.may_see_secrets() {
+            match self.digital.goods(aggregate).await {
+                Ok(digital) => order.digital = digital,
+                Err(error) => tracing::warn!(%error, "an order is shown without its digital goods"),
+            }
         }
         match self.states.withdrawals(aggregate.id).await {
             Ok(withdrawals) => order.withdrawals = withdrawals,
@@ -141,7 +144,9 @@ impl App {
         let aggregate = found.ok_or_else(no_such_order)?;
         let mut detail = aggregate.detail();
         detail.order.withdrawal = self.withdrawal_right(&aggregate, &detail.order).await;
-        detail.order.link = self.links.link(id).filter(|_| may_see_secrets(&aggregate));
+        if !aggregate.priced.has_digital_goods() || may_see_secrets() {
+            detail.order.link = self.links.link(id);
+        }
         detail.order.withdrawals = self.states.withdrawals(id).await.map_err(database_failed)?;
         detail.notes = self.states.notes(id).await.map_err(database_failed)?;
         Ok((aggregate, detail))

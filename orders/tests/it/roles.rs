@@ -104,6 +104,16 @@ async fn what_staff_know_of_an_order_does_not_lead_to_its_gift_card() {
     assert_eq!(tracked["order"]["id"], id, "{tracked}");
     assert!(!tracked.to_string().contains(&code), "{tracked}");
 
+    // Webhooks get the same events.
+    let events = eventually("the event of the delivery", async || {
+        let events = json!(running.events().await).to_string();
+        events.contains("order-delivered").then_some(events)
+    })
+    .await;
+    for secret in [&code, own_token] {
+        assert!(!events.contains(secret), "{events}");
+    }
+
     for document in [
         &format!("{path}/documents/invoice"),
         "accounting/table?month=2026-12",

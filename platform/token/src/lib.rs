@@ -9,6 +9,7 @@ mod claims;
 mod keys;
 mod permission;
 mod scope;
+mod secrets;
 pub mod testing;
 mod verifier;
 
@@ -16,6 +17,7 @@ pub use claims::{Audience, Claims, Kind, new_session_id};
 pub use keys::{KeyError, KeyFiles, SigningKeys, add_key};
 pub use permission::{Permission, UnknownPermission, permission_lists};
 pub use scope::Scope;
+pub use secrets::Viewer;
 pub use verifier::{TokenError, Verifier};
 
 use http::{HeaderMap, header};

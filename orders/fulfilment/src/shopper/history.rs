@@ -11,6 +11,7 @@ use serde::Deserialize;
 use storefront_service::{
     Context, ProblemResponse, StrictQuery, invalid_field, page_limit, private,
 };
+use storefront_token::Viewer;
 use storefront_types::{CallContext, OrderId, Page, Problem, ProblemType};
 use utoipa::IntoParams;
 
@@ -39,7 +40,7 @@ impl App {
             };
         }
         match self.states.read(order.id).await {
-            Ok(Some(aggregate)) => self.shown(&aggregate).await,
+            Ok(Some(aggregate)) => self.shown(&aggregate, Viewer::Buyer).await,
             _ => order,
         }
     }

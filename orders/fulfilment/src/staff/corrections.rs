@@ -24,6 +24,7 @@ use super::phone_orders::{place, request};
 use crate::{
     app::App,
     commands::{tags, transition_request},
+    redaction::check_may_set_contact,
     transition::carry_out,
 };
 
@@ -91,6 +92,7 @@ async fn place_of(app: &App, address: &Address) -> Result<DeliveryPlace, Problem
 }
 
 /// Corrects the contact and the address, which needs the permission `sell`, or changes the tags.
+/// The contact of an order with digital goods also needs `gift-cards`.
 /// The body is a JSON merge patch (RFC 7396).
 #[utoipa::path(patch, path = admin::ORDER, extensions(("x-permission" = json!("orders"))), params(("id" = OrderId, Path), ("If-Match" = String, Header)),
     request_body(content = OrderPatch, content_type = "application/merge-patch+json"),
@@ -125,6 +127,9 @@ pub(crate) async fn change(
     let mut commands = Vec::new();
     if (&after.contact, &after.delivery_address) != (&before.contact, &before.delivery_address) {
         staff.require(Permission::Sell)?;
+        if after.contact != before.contact {
+            check_may_set_contact(found.priced.has_digital_goods())?;
+        }
         let (contact, address) = if after.delivery_address == before.delivery_address {
             // An address of an earlier release may have a region that is a question today.
             let country = before.delivery_address.country.parse().ok();

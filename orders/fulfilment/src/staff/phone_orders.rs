@@ -21,7 +21,7 @@ use storefront_types::{
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-use crate::app::App;
+use crate::{app::App, redaction::check_may_set_contact};
 
 /// No region has this name, so every instance reads these carts from PostgreSQL. A request that is
 /// repeated in another region finds the same cart.
@@ -34,7 +34,7 @@ pub(crate) struct PhoneOrder {
     delivery_address: Address,
     /// By default, the invoice goes to the delivery address.
     billing: Option<Billing>,
-    /// The shop sends the confirmation there.
+    /// The shop sends the confirmation there. With digital goods, it needs the permission `gift-cards`.
     contact: Option<Contact>,
     #[schema(min_items = 1, max_items = 50)]
     lines: Vec<UnitsOf>,
@@ -166,6 +166,11 @@ pub(crate) async fn create(
         Ok(())
     };
     let (cart, ()) = checkouts.carts.change(&owner, fill).await?;
+    if request.contact.is_some() && !order.only_price {
+        // After an earlier request with this key, the cart can have other goods than `goods`.
+        let sold = orders_checkout::lines(&cart);
+        check_may_set_contact(sold.iter().any(|line| line.supply.is_digital()))?;
+    }
     if !cart.lines.is_empty() {
         let Place { country, region } = place(&request.delivery_address)?;
         let to = Destination {

@@ -1,0 +1,25 @@
+//! Tells the contact of an order about a withdrawal whose confirmation goes to another address.
+//!
+//! The notice is a message of its own, so a problem with one recipient does not affect the other.
+
+use orders_api::Withdrawal;
+use serde_json::json;
+use storefront_types::OrderId;
+use time::OffsetDateTime;
+
+use crate::{events::VALID, kind::WITHDRAWAL_NOTICE, queue::EventMessage, texts::Texts};
+
+/// The same message for each attempt and each copy of the confirmation.
+pub(crate) fn message(order: OrderId, withdrawal: &Withdrawal, texts: &Texts) -> EventMessage {
+    // An earlier release sends the `text` of a kind that it does not know. With the number of the
+    // withdrawal in the data, it would send it to the withdrawal's contact.
+    let text = texts.get("withdrawal-notice-lead", &[]);
+    EventMessage {
+        event_id: format!("{order}:withdrawal-{}", withdrawal.number),
+        kind: WITHDRAWAL_NOTICE,
+        may_have_contact: true,
+        may_have_browsers: false,
+        data: json!({"order_id": order, "lines": withdrawal.lines, "text": text}),
+        expires_at: OffsetDateTime::now_utc() + VALID,
+    }
+}
