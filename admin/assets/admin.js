@@ -14,6 +14,7 @@
     const add = (name, text) => notice.appendChild(document.createElement(name)).append(text);
     add("h2", problem.title || t("script-failed"));
     add("p", problem.detail || t("script-try-again"));
+    for (const text of problem.facts || []) add("p", text);
     for (const text of problem.news || []) add("p", `${text} ${t("script-keep-yours")}`);
     const version = form.elements._version;
     if (problem.version && version) version.value = problem.version;

@@ -21,6 +21,7 @@ mod openapi;
 mod resource;
 mod sales_export;
 mod stock_counts;
+mod stock_file;
 mod strict;
 
 mod availability;

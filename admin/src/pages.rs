@@ -4,6 +4,7 @@
 //! what they may not do.
 
 mod guests;
+mod imported_stock;
 mod order;
 mod query;
 pub(crate) mod routes;
@@ -31,7 +32,6 @@ use self::{
     routes::{ABOUT_SELLERS, ALL, OWN_SELLER, Page, WORK},
     variables::{Optional, Sources, or_none},
 };
-pub(crate) use skus::queries as sku_queries;
 
 use crate::{
     cookie,

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use accounts_api::StaffToken;
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
-use http::{HeaderMap, Method, StatusCode};
+use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use orders_api::StoredBusiness;
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
@@ -66,6 +66,15 @@ impl Reader<'_> {
     /// Reads an admin API. A name before the path, such as `catalog:`, chooses this service instead
     /// of the owner of the path.
     pub(crate) async fn get(&self, path: &str) -> Result<Resource, ReadError> {
+        self.ask(path, None).await
+    }
+
+    /// Sends a `POST` that changes nothing.
+    pub(crate) async fn query(&self, path: &str, body: &Json) -> Result<Resource, ReadError> {
+        self.ask(path, Some(body)).await
+    }
+
+    async fn ask(&self, path: &str, body: Option<&Json>) -> Result<Resource, ReadError> {
         let Services {
             accounts,
             catalog,
@@ -84,19 +93,25 @@ impl Reader<'_> {
         let path = format!("/admin/v1/{relative}");
         let service = chosen.map_or_else(|| self.services.owner_of(&path), |(service, _)| service);
         let token = Some(self.staff.token.clone());
-        let call = Call {
+        let mut call = Call {
             method: Method::GET,
             path: &path,
             headers: HeaderMap::new(),
             body: Bytes::new(),
             token,
         };
+        if let Some(body) = body {
+            let json = HeaderValue::from_static("application/json");
+            call.method = Method::POST;
+            call.headers.insert(header::CONTENT_TYPE, json);
+            call.body = body.to_string().into();
+        }
         let answer = self.services.ask(service, self.context, &call).await?;
         if !answer.status.is_success() {
             let problem = serde_json::from_slice(&answer.body).unwrap_or_default();
             return Err(ReadError::Refused(answer.status, problem));
         }
-        Ok(Resource::new(&Method::GET, &relative, &answer))
+        Ok(Resource::new(&call.method, &relative, &answer))
     }
 
     pub(crate) async fn read<T: DeserializeOwned>(&self, path: &str) -> Result<T, ReadError> {

@@ -92,7 +92,30 @@ import-set-stock-of-skus = { $stock_counts ->
     [one] Bestand von { $stock_counts } SKU übernehmen
    *[other] Bestand von { $stock_counts } SKUs übernehmen
  }
-import-numbers-in-file-replace = Die Zahlen der Datei gelten als Bestand im Regal, einmal je Import. Hat die Datei mehrere Lagerorte, erhält jeder seine eigene Ware. Pakete, die nach dem Export versandt wurden, fehlen in der Datei; setzen Sie den Bestand also, bevor Sie diese Produkte von hier versenden.
+import-numbers-in-file-replace = Die Zahlen der Datei gelten als Bestand im Regal. Hat die Datei mehrere Lagerorte, erhält jeder seine eigene Ware.
+import-stock-differences = Wo die Datei von Ihrem Bestand abweicht
+import-stock-compared = Diese Liste umfasst die ersten { $count } SKUs. Beim Übernehmen werden alle geprüft.
+import-stock-shown = Dies sind { $count } von { $total } Abweichungen.
+import-stock-on-hand = Im Regal
+import-stock-numbers = jetzt { $now }, in der Datei { $file }
+import-stock-counted = Erhält die Zahl der Datei
+import-stock-shipped = Wurde schon von hier versandt und braucht Ihre Bestätigung
+import-stock-changed = Seit dem Hochladen geändert. Zählen Sie neu, oder laden Sie eine aktuelle Datei hoch
+import-stock-elsewhere = Hat Ware an einem anderen Lagerort
+import-stock-refused = Nicht übernommen: { $reason }
+import-stock-line = { $sku } in { $location }: { $numbers }. { $effect }.
+import-stock-more = Und { $count } weitere.
+import-stock-held = { $count ->
+    [one] { $count } Zahl der Datei wurde nicht übernommen
+   *[other] { $count } Zahlen der Datei wurden nicht übernommen
+ }
+import-stock-others-set = Alle übrigen Zahlen sind übernommen.
+import-stock-question = Eine Datei aus der Zeit vor einem Versand enthält die versandte Ware noch, und der Shop würde sie erneut verkaufen. Überschreiben Sie nur, wenn die Datei neuer ist als Ihr letzter Versand.
+import-stock-overwrite = { $count ->
+    [one] Die Datei ist neuer: { $count } Zahl überschreiben
+   *[other] Die Datei ist neuer: { $count } Zahlen überschreiben
+ }
+import-stock-keep = Meinen Bestand behalten
 import-mistakes = Fehler
 import-products-with-these-rows = Produkte mit diesen Zeilen bleiben unverändert.
 import-correct-file-first = Korrigieren Sie zuerst die Datei, oder importieren Sie jetzt die übrigen.

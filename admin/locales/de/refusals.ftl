@@ -58,6 +58,7 @@ refused-too-many-products = ändern Sie höchstens { $most } Produkte auf einmal
 refused-no-location = geben Sie den Namen eines Lagerorts an, etwa eu-1
 refused-sum-of-locations = Nichts wurde geändert. Die Datei hat eine Zahl für { $skus }, aber auch andere Lagerorte haben Ware. Importieren Sie eine Datei mit den Namen Ihrer Lagerorte in einer Spalte Lagerort, oder zählen Sie auf der Seite Bestand.
 refused-unknown-locations = Nichts wurde geändert. Die Datei hat neue Lagerorte: { $names }. Der Shop hat { $known }. Korrigieren Sie die Datei, oder bestätigen Sie die neuen.
+refused-other-file = Nichts wurde geändert, denn diese Seite zeigt nicht mehr die aktuelle Datei. Laden Sie die Seite neu, oder laden Sie Ihre Datei noch einmal hoch.
 refused-file-location = Nichts wurde geändert, weil „{ $name }“ kein Name für einen Lagerort ist. Benennen Sie ihn in der Datei um.
 refused-broken-file = die Datei ist nicht vollständig angekommen; versuchen Sie es noch einmal
 refused-large-table = die Datei ist größer als 15 MB; teilen Sie sie auf, und lassen Sie dabei alle Zeilen eines Produkts zusammen

@@ -92,7 +92,30 @@ import-set-stock-of-skus = { $stock_counts ->
     [one] Set the stock of { $stock_counts } SKU
    *[other] Set the stock of { $stock_counts } SKUs
  }
-import-numbers-in-file-replace = The numbers in the file count as what is on the shelf, once for each import. If the file has several locations, each gets its own units. Packages that left after the export are missing in the file, so set the stock before you ship these products from here.
+import-numbers-in-file-replace = The numbers in the file count as what is on the shelf. If the file has several locations, each gets its own units.
+import-stock-differences = Where the file differs from your inventory
+import-stock-compared = This list covers the first { $count } SKUs. Setting the stock checks all of them.
+import-stock-shown = These are { $count } of { $total } differences.
+import-stock-on-hand = On hand
+import-stock-numbers = { $now } now, { $file } in the file
+import-stock-counted = Gets the number of the file
+import-stock-shipped = Has shipped from here, so it needs your confirmation
+import-stock-changed = Changed since the upload. Count it again, or upload a current file
+import-stock-elsewhere = Has units at another location
+import-stock-refused = Not set: { $reason }
+import-stock-line = { $sku } at { $location }: { $numbers }. { $effect }.
+import-stock-more = And { $count } more.
+import-stock-held = { $count ->
+    [one] { $count } number of the file was not set
+   *[other] { $count } numbers of the file were not set
+ }
+import-stock-others-set = Any other numbers are set.
+import-stock-question = A file from before a shipment still includes the shipped units, and the shop would sell them again. Overwrite only if the file is newer than your last shipment.
+import-stock-overwrite = { $count ->
+    [one] The file is newer: overwrite { $count } number
+   *[other] The file is newer: overwrite { $count } numbers
+ }
+import-stock-keep = Keep my inventory
 import-mistakes = Errors
 import-products-with-these-rows = Products with these rows stay as they are.
 import-correct-file-first = Correct the file first, or import the others now.

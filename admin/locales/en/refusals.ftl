@@ -58,6 +58,7 @@ refused-too-many-products = change at most { $most } products at once
 refused-no-location = enter the name of a location, such as eu-1
 refused-sum-of-locations = Nothing was changed. The file has one number for { $skus }, but other locations have units too. Import a file with the names of your locations in a column Location, or count them on the Inventory page.
 refused-unknown-locations = Nothing was changed. The file has new locations: { $names }. The shop has { $known }. Correct the file, or confirm the new ones.
+refused-other-file = Nothing was changed, because this page is no longer about the current file. Load the page again, or upload your file again.
 refused-file-location = Nothing was changed, because "{ $name }" is not a valid location name. Rename it in the file.
 refused-broken-file = the file did not arrive completely; try again
 refused-large-table = the file is larger than 15 MB; divide it into several, and keep all rows of a product together

@@ -2,49 +2,28 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use http::Method;
-use serde::Deserialize;
-use serde_json::json;
+use http::{Method, StatusCode};
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use serde_json::{Value, json};
 use storefront_service::ProblemResponse;
-use storefront_types::{Page, Problem, ProblemType};
+use storefront_types::{Problem, ProblemType};
 
-use super::{IMPORTED_STOCK, Refused, Sender};
+use super::{PRODUCT_FILE, Refused, Sender};
 use crate::{
     form::Form,
     i18n::t,
-    input,
-    pages::sku_queries,
-    stock_counts::{self, MAX_COUNTS},
+    refusal::choice,
+    stock_file::{self, Answer, Batch, Difference, Import, Imported, Known, Outcome, StockFile},
 };
 
-/// SKUs that a refusal names.
-const MAX_NAMED: usize = 5;
+/// SKUs that a refusal names for each reason.
+const MAX_NAMED: usize = 10;
 
-/// The units of one SKU in the file.
-#[derive(Deserialize)]
-struct Imported {
-    locations: BTreeMap<String, u64>,
-    excludes_sold: bool,
-}
+/// SKUs in one response of the catalog, which can have 16 MiB.
+const PAGE_SIZE: usize = 20_000;
 
-#[derive(Deserialize)]
-struct Known {
-    locations: Vec<String>,
-}
-
-#[derive(Deserialize)]
-struct Stock {
-    sku: String,
-    locations: Vec<Level>,
-}
-
-#[derive(Deserialize)]
-struct Level {
-    location: String,
-    available: u64,
-    /// Includes committed units. Missing if `orders` cannot read them now.
-    shelf: Option<u64>,
-}
+/// The field that answers the question about SKUs that have shipped.
+const OVERWRITE: &str = "overwrite_shipped:flag";
 
 /// Asks about all unknown locations at once. It suggests no others, because the form cannot change
 /// the names in the file.
@@ -71,118 +50,144 @@ fn refused(kind: ProblemType, detail: String) -> Refused {
     ProblemResponse::from(Problem::new(kind).detail(detail)).into()
 }
 
-fn location_id(name: &str) -> Option<String> {
-    let id = input::value("short", name, None).ok()?;
-    id.as_str().map(str::to_owned)
+/// The SKUs that the file has not set.
+#[derive(Default)]
+struct Held {
+    counts: BTreeMap<Outcome, usize>,
+    first: Vec<Difference>,
+}
+
+impl Held {
+    fn add(&mut self, difference: Difference) {
+        let count = self.counts.entry(difference.outcome).or_default();
+        *count += 1;
+        if *count <= MAX_NAMED {
+            self.first.push(difference);
+        }
+    }
+
+    /// Names the SKUs, and asks about those that have shipped.
+    fn check(mut self) -> Result<(), Refused> {
+        let count: usize = self.counts.values().sum();
+        if count == 0 {
+            return Ok(());
+        }
+        self.first.sort_by_key(|one| one.outcome);
+        let line = |one: &Difference| {
+            t!(
+                "import-stock-line",
+                sku = one.sku.as_str(),
+                location = one.location.as_str(),
+                numbers = one.numbers.as_str(),
+                effect = one.effect.as_str()
+            )
+        };
+        let mut facts: Vec<String> = self.first.iter().map(line).collect();
+        if count > facts.len() {
+            facts.push(t!("import-stock-more", count = count - facts.len()));
+        }
+        let mut detail = t!("import-stock-others-set");
+        let mut choices = Vec::new();
+        if let Some(shipped) = self.counts.get(&Outcome::Shipped) {
+            detail = format!("{detail} {}", t!("import-stock-question"));
+            let label = t!("import-stock-overwrite", count = *shipped);
+            choices.push(choice(&label, OVERWRITE, "true"));
+        }
+        let problem = json!({
+            "status": 409, "title": t!("import-stock-held", count = count), "detail": detail,
+            "facts": facts, "wrong": [], "choices": choices,
+            "reload": {"label": t!("import-stock-keep"), "url": format!("/{PRODUCT_FILE}")},
+        });
+        Err(Refused(StatusCode::CONFLICT, problem))
+    }
 }
 
 impl Sender<'_> {
-    /// Each location of the file goes to the one of its name. The form names the location for a file
-    /// with none, or with a single one that the shop does not know.
     pub(super) async fn import_stock(&self, form: &Form) -> Result<(), Refused> {
-        let [import, chosen] =
-            ["_import", "location"].map(|name| form.get(name).unwrap_or_default());
-        let mut file: BTreeMap<String, Imported> =
-            self.read(&format!("{IMPORTED_STOCK}/locations")).await?;
+        let file = self.stock_file().await?;
+        // After the file, so that all of it belongs to this import.
+        let import: Import = self.read(PRODUCT_FILE).await?;
+        let is_seen = import.state == "done"
+            && form.get("_import") == Some(import.version.to_string().as_str());
+        let Some(uploaded_at) = import.uploaded_at.filter(|_| is_seen) else {
+            return Err(refused(ProblemType::AlreadyTaken, t!("refused-other-file")));
+        };
         let known: Known = self.read("stock?limit=1").await?;
-        let names: BTreeSet<String> = file
-            .values()
-            .flat_map(|of| of.locations.keys().cloned())
-            .collect();
-        let mut ids = BTreeMap::new();
-        for name in &names {
-            let id = match location_id(name) {
-                Some(id) if names.len() > 1 || known.locations.contains(&id) => id,
-                None if names.len() > 1 && !name.is_empty() => {
-                    return Err(refused(
-                        ProblemType::InvalidRequest,
-                        t!("refused-file-location", name = name.as_str()),
-                    ));
-                }
-                _ if chosen.is_empty() => {
-                    return Err(refused(
-                        ProblemType::InvalidRequest,
-                        t!("refused-no-location"),
-                    ));
-                }
-                _ => chosen.to_owned(),
-            };
-            ids.insert(name.as_str(), id);
-        }
-        for (name, id) in &ids {
-            if location_id(name).as_ref() != Some(id) {
-                self.check_sums(&mut file, name, chosen).await?;
-            }
-        }
-        let mut shelves: BTreeMap<&str, BTreeMap<&str, u64>> = BTreeMap::new();
-        for (sku, imported) in &file {
-            for (name, units) in &imported.locations {
-                *shelves
-                    .entry(&ids[name.as_str()])
-                    .or_default()
-                    .entry(sku)
-                    .or_default() += units;
-            }
-        }
+        let batches = file.batches(&known, form.get("location").unwrap_or_default());
+        let mut batches = batches.map_err(|why| refused(ProblemType::InvalidRequest, why))?;
+        self.check_totals(&file, &mut batches, &uploaded_at).await?;
+        let locations = stock_file::locations(&batches);
         // The answer to the question about an unknown location. The first ones of a shop need none.
         let is_new = form.get("is_new:flag") == Some("true")
-            || (known.locations.is_empty() && shelves.len() > 1);
-        if !is_new && names.len() > 1 && !known.locations.is_empty() {
-            check_locations(&Vec::from_iter(shelves.keys().copied()), &known.locations)?;
+            || (known.locations.is_empty() && locations.len() > 1);
+        if !is_new && file.has_several_locations() && !known.locations.is_empty() {
+            check_locations(&Vec::from_iter(locations), &known.locations)?;
         }
-        for (location, shelf) in shelves {
-            let shelf: Vec<_> = shelf.into_iter().collect();
-            for (nth, part) in shelf.chunks(MAX_COUNTS).enumerate() {
-                // Staff can press the button again after a failure. With the same key, a count does not
-                // overwrite later changes.
-                let key = format!("import-{import}-{location}-{nth}");
-                let shelf: BTreeMap<_, _> = part.iter().copied().collect();
-                let counts = json!({"location": location, "shelf": shelf, "reason": "Import", "is_new": is_new});
-                self.command(&Method::POST, stock_counts::PATH, Some(&key), None, &counts)
-                    .await?;
-            }
+        let mut held = Held::default();
+        for batch in &batches {
+            let mut request = batch.request(&uploaded_at, false);
+            request["is_new"] = json!(is_new);
+            request["overwrite_shipped"] = json!(form.get(OVERWRITE) == Some("true"));
+            let items = self.send_stock(&request).await?.items;
+            let differences = items.iter().filter_map(|item| batch.difference(item));
+            differences
+                .filter(Difference::is_held)
+                .for_each(|difference| held.add(difference));
         }
-        Ok(())
+        held.check()
     }
 
-    /// A number without a known location may be the sum of all, so it must not be set at one while others have
-    /// units. Removes the numbers of our own export that have not changed.
-    async fn check_sums(
+    async fn stock_file(&self) -> Result<StockFile, Refused> {
+        let mut file = StockFile::default();
+        let first = format!("{}?limit={PAGE_SIZE}", stock_file::UNITS);
+        let mut next = Some(first.clone());
+        while let Some(path) = next {
+            let page: BTreeMap<String, Imported> = self.read(&path).await?;
+            let last = page.keys().next_back().filter(|_| page.len() == PAGE_SIZE);
+            // An earlier catalog returns everything at once, whatever the query says.
+            next = last
+                .map(|sku| {
+                    format!(
+                        "{first}&after={}",
+                        utf8_percent_encode(sku, NON_ALPHANUMERIC)
+                    )
+                })
+                .filter(|next| *next != path);
+            file.add(page);
+        }
+        Ok(file)
+    }
+
+    async fn send_stock(&self, request: &Value) -> Result<Answer, Refused> {
+        let answer = self.command(&Method::POST, stock_file::PATH, None, None, request);
+        Ok(answer.await?.parse()?)
+    }
+
+    /// A total must not be set at one location while others have units. That suggests a wrong choice of
+    /// the location, so nothing is set. Removes the numbers of our own export that have not changed.
+    async fn check_totals(
         &self,
-        file: &mut BTreeMap<String, Imported>,
-        name: &str,
-        chosen: &str,
+        file: &StockFile,
+        batches: &mut Vec<Batch<'_>>,
+        uploaded_at: &str,
     ) -> Result<(), Refused> {
-        let sums = file
-            .iter()
-            .filter(|(_, of)| of.locations.contains_key(name));
-        let sums: Vec<&str> = sums.map(|(sku, _)| sku.as_str()).collect();
-        let mut spread = Vec::new();
-        for query in sku_queries(&sums) {
-            let page: Page<Stock> = self.read(&format!("stock?{query}")).await?;
-            for stock in page.items {
-                let sku = stock.sku.as_str();
-                let available: u64 = stock.locations.iter().map(|at| at.available).sum();
-                let is_unchanged =
-                    |of: &Imported| of.excludes_sold && of.locations.get("") == Some(&available);
-                if file.get(sku).is_some_and(is_unchanged) {
-                    file.remove(sku);
-                } else if stock
-                    .locations
-                    .iter()
-                    .any(|at| at.shelf != Some(0) && at.location != chosen)
-                {
-                    spread.push(sku.to_owned());
+        let mut spread = BTreeSet::new();
+        for batch in batches.iter_mut().filter(|batch| batch.is_total) {
+            let answer = self.send_stock(&batch.request(uploaded_at, true)).await?;
+            for item in answer.items {
+                if file.is_as_exported(&item) {
+                    batch.shelf.remove(item.sku.as_str());
+                } else if item.outcome == Outcome::Elsewhere && spread.len() < MAX_NAMED {
+                    spread.insert(item.sku);
                 }
             }
         }
-        spread.truncate(MAX_NAMED);
-        match spread.is_empty() {
-            true => Ok(()),
-            false => Err(refused(
-                ProblemType::CommandRefused,
-                t!("refused-sum-of-locations", skus = spread.join(", ")),
-            )),
+        batches.retain(|batch| !batch.shelf.is_empty());
+        if spread.is_empty() {
+            return Ok(());
         }
+        let skus = Vec::from_iter(spread).join(", ");
+        let reason = t!("refused-sum-of-locations", skus = skus);
+        Err(refused(ProblemType::CommandRefused, reason))
     }
 }

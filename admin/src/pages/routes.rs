@@ -49,6 +49,9 @@ pub(crate) const STOCK: &str = "/stock";
 pub(crate) const SKU: &str = "/stock/{sku}";
 pub(crate) const DELIVERIES: &str = "/deliveries";
 
+/// Compares the stock in a file with the shelves.
+pub(crate) const IMPORT: &str = "/products/import";
+
 /// Pages with people who ordered without an account.
 pub(crate) const CUSTOMERS: &str = "/customers";
 pub(crate) const GUESTS: &str = "/customers/guests";
@@ -214,7 +217,7 @@ pub(crate) const ALL: &[Page] = &[
         &[KNOWN],
     ),
     page(
-        "/products/import",
+        IMPORT,
         "import.html",
         Some("products/import"),
         &[

@@ -49,7 +49,7 @@ impl Listed for ListedVariant {
 }
 
 /// Returns the queries that name all SKUs, such as `sku=A&sku=B`.
-pub(crate) fn queries(skus: &[&str]) -> Vec<String> {
+fn queries(skus: &[&str]) -> Vec<String> {
     let mut queries: Vec<String> = Vec::new();
     let mut count = 0;
     for sku in skus {

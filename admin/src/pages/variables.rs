@@ -13,7 +13,7 @@ use storefront_types::Page;
 use texts::zone::Zone;
 use time::OffsetDateTime;
 
-use super::{guests, order, query::PageQuery, routes, selection, skus};
+use super::{guests, imported_stock, order, query::PageQuery, routes, selection, skus};
 use crate::{
     chart,
     discount::{self, StoredDiscount},
@@ -109,6 +109,11 @@ impl Sources<'_> {
                 let goods = skus::index::<ListedVariant>(main)?;
                 let stock = skus::look_up::<Stock>(reader, goods.keys().collect()).await;
                 vec![("goods", goods.into()), ("stock", stock.into())]
+            }
+            routes::IMPORT => {
+                let known = optional.parse("places").unwrap_or_default();
+                let comparison = imported_stock::compare(reader, main.parse()?, &known).await;
+                vec![("comparison", model(&comparison))]
             }
             routes::DELIVERIES => {
                 let deliveries: Page<IncomingDelivery> = main.parse()?;

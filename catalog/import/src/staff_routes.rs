@@ -19,7 +19,8 @@ use storefront_service::{
     invalid_field, private, with_etag,
 };
 use storefront_token::Permission;
-use storefront_types::{Currency, Problem, ProblemType};
+use storefront_types::{Currency, Problem, ProblemType, Sku};
+use time::OffsetDateTime;
 use tokio::time::{Instant, sleep};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::{router::OpenApiRouter, routes};
@@ -46,11 +47,25 @@ struct ProductImport {
     /// The id of the colleague who uploaded the file.
     #[serde(skip_serializing_if = "Option::is_none")]
     uploaded_by: Option<Uuid>,
+    /// `/admin/v1/stock-imports` refuses the file's number for a shelf that has changed since.
+    #[sqlx(skip)]
+    #[serde(
+        with = "time::serde::rfc3339::option",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    uploaded_at: Option<OffsetDateTime>,
     /// A colleague uploaded the file, not the caller.
     #[sqlx(skip)]
     of_colleague: bool,
     #[serde(skip)]
     upload: Option<Uuid>,
+}
+
+/// Every release gives an upload a UUIDv7.
+fn time_of(upload: Uuid) -> Option<OffsetDateTime> {
+    let (seconds, nanos) = upload.get_timestamp()?.to_unix();
+    Some(OffsetDateTime::UNIX_EPOCH + Duration::new(seconds, nanos))
 }
 
 /// Longest name of a file, in characters.
@@ -66,6 +81,16 @@ struct UploadQuery {
     /// says what they mean. Otherwise, such a file is refused.
     #[serde(default)]
     assign: bool,
+}
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+struct StockQuery {
+    /// Only this many SKUs, the first ones in the order of their bytes. By default, all.
+    limit: Option<u32>,
+    /// Only the SKUs after this one.
+    after: Option<Sku>,
 }
 
 /// Says what the columns of the file mean.
@@ -119,6 +144,7 @@ async fn result(pool: &Pool, staff: &Staff, status: StatusCode, upload: Option<U
             .await;
         let mut import: ProductImport = found.map_err(database_error)?.unwrap_or_default();
         import.of_colleague = import.uploaded_by.is_some_and(|by| by != staff.id());
+        import.uploaded_at = import.upload.and_then(time_of);
         if upload.is_some() && import.upload != upload {
             let detail = messages::upload_replaced();
             return Err(Problem::new(ProblemType::AlreadyTaken)
@@ -230,20 +256,27 @@ fn outdated() -> ProblemResponse {
 /// Returns the units in the file of the last import: for each SKU, `locations` by their names in the
 /// file, with an empty name if it has none. `excludes_sold` says that the file is this shop's own kind of
 /// export, which has the available units.
-#[utoipa::path(get, path = paths::IMPORTED_LOCATIONS, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 200, body = Object)))]
-async fn imported_locations(State(pool): State<Pool>, staff: Staff) -> Answer {
+#[utoipa::path(get, path = paths::IMPORTED_LOCATIONS, params(StockQuery), extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 200, body = Object)))]
+async fn imported_locations(
+    State(pool): State<Pool>,
+    staff: Staff,
+    StrictQuery(query): StrictQuery<StockQuery>,
+) -> Answer {
     let stock = sqlx::query_scalar(
-        "select case when (stock_by_location ->> 0)::bigint = version then stock_by_location -> 1 else (
-             select coalesce(jsonb_object_agg(sku, jsonb_build_object('locations', jsonb_build_object('', units), 'excludes_sold', false)), '{}')
-             from jsonb_each(stock) as old (sku, units)) end
-         from product_import where state = 'done' and seller = $1",
+        r#"select jsonb_object_agg(sku, units) from (
+             select sku, case jsonb_typeof(units) when 'object' then units
+                 else jsonb_build_object('locations', jsonb_build_object('', units), 'excludes_sold', false) end as units
+             from product_import, jsonb_each(case when (stock_by_location ->> 0)::bigint = version then stock_by_location -> 1 else stock end) as file (sku, units)
+             where state = 'done' and seller = $1 and sku collate "C" > $2 order by sku collate "C" limit $3) page"#,
     )
-    .bind(importer(&staff));
-    let stock: Option<Value> = stock.fetch_optional(&pool).await.map_err(database_error)?;
+    .bind(importer(&staff))
+    .bind(query.after.as_ref().map_or("", Sku::as_str))
+    .bind(query.limit.map(i64::from));
+    let stock: Option<Value> = stock.fetch_one(&pool).await.map_err(database_error)?;
     Ok(private(StatusCode::OK, &stock.unwrap_or_else(|| json!({}))))
 }
 
-/// Returns the units by SKU in the file of the last import, added up over its locations. `/admin/v1/stock/counts`
+/// Returns the units by SKU in the file of the last import, added up over its locations. `/admin/v1/stock-imports`
 /// accepts 1,000 of them at once.
 #[utoipa::path(get, path = paths::IMPORTED_STOCK, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 200, body = Object)))]
 async fn imported_stock(State(pool): State<Pool>, staff: Staff) -> Answer {

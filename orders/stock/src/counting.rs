@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use catalog_api::Supply;
 use inventory_api::{
     BatchRequest, CommandRequest, CorrectRequest, Correction, CountRequest, MAX_BATCH_COMMANDS,
     OutcomeCode, StockAt,
@@ -16,8 +17,8 @@ use uuid::Uuid;
 use crate::{app::App, shelf::Shelf};
 
 /// A restock takes some milliseconds, and waits a second if another instance has to do it.
-const ATTEMPTS: u32 = 12;
-const PAUSE: Duration = Duration::from_millis(200);
+pub(crate) const ATTEMPTS: u32 = 12;
+pub(crate) const PAUSE: Duration = Duration::from_millis(200);
 
 /// What the numbers of a count include.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -198,6 +199,17 @@ impl App {
 }
 
 impl App {
+    /// Those of the SKUs whose stock is their number of licence keys, and cannot be counted.
+    pub(crate) async fn sold_as_keys(&self, skus: impl Iterator<Item = &Sku>) -> Vec<Sku> {
+        let mut found = Vec::new();
+        for sku in self.digital.with_keys(skus).await.unwrap_or_default() {
+            if self.supply(&sku).await == Some(Supply::LicenceKey) {
+                found.push(sku);
+            }
+        }
+        found
+    }
+
     /// Removes what a SKU of licence keys has from its time as another kind of goods: units, which are no
     /// keys, and backorders, which would swallow new keys.
     pub(crate) async fn clear_other_stock(&self, sku: &Sku) -> Result<(), ProblemResponse> {

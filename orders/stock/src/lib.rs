@@ -6,6 +6,7 @@ mod backorders;
 mod counting;
 mod coupons;
 mod digital;
+mod file_count;
 mod gift_cards;
 mod history;
 mod incoming;
@@ -14,6 +15,7 @@ mod known_location;
 mod routes;
 mod seller_stock;
 mod shelf;
+mod shelf_history;
 
 pub use app::App;
 pub use digital::Digital;

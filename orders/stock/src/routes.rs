@@ -30,6 +30,7 @@ pub fn routes() -> Routes<Arc<App>> {
         .routes(routes!(adjustments::receive))
         .routes(routes!(counts::count))
         .routes(routes!(counts::count_many))
+        .routes(routes!(counts::import))
         .routes(routes!(locations::close_location))
         .routes(routes!(adjustments::move_units))
         .routes(routes!(incoming::list, incoming::expect))

@@ -59,6 +59,7 @@ mod settings;
 mod shop_provider;
 mod sign_in;
 mod silence;
+mod stock_imports;
 mod stock_list;
 mod stripe;
 mod stripe_library;

@@ -3,7 +3,6 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use axum::extract::State;
-use catalog_api::Supply;
 use http::{HeaderMap, StatusCode};
 use inventory_api::OutcomeCode;
 use orders_api::messages;
@@ -13,7 +12,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use storefront_service::{ProblemResponse, StrictJson, invalid_field, private};
 use storefront_types::{CommandId, IdempotencyKey, LocationId, Message, Problem, ProblemType, Sku};
+use time::OffsetDateTime;
 use utoipa::ToSchema;
+use uuid::Uuid;
 
 use super::adjustments::{
     check_reason, check_scope, command_id, is_new_sku, prepare, record, refusal, stock_now,
@@ -21,6 +22,7 @@ use super::adjustments::{
 use crate::{
     app::App,
     counting::{self, Counted, Measure},
+    file_count::{FileCount, FileCounts, FileOutcome},
 };
 
 /// SKUs of one count. The inventory accepts slightly more commands at once.
@@ -83,6 +85,61 @@ pub(super) struct Counts {
     is_new: Option<bool>,
 }
 
+/// The numbers of a file for one location.
+#[derive(Clone, Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct StockImport {
+    location: LocationId,
+    /// All units of each SKU on the shelf, also those that are sold and not shipped.
+    shelf: BTreeMap<Sku, u32>,
+    /// That of the product import, or else the time at which the numbers were true.
+    #[serde(with = "time::serde::rfc3339")]
+    #[schema(value_type = String, format = DateTime)]
+    uploaded_at: OffsetDateTime,
+    /// The file does not name this location, so its numbers may include others.
+    #[serde(default)]
+    is_total: bool,
+    /// Also set SKUs that shipped before the upload, because the file is newer than their parcels.
+    #[serde(default)]
+    overwrite_shipped: bool,
+    /// Only say what would happen.
+    #[serde(default)]
+    dry_run: bool,
+    /// Whether the location may be new, as in a count.
+    #[serde(default)]
+    is_new: Option<bool>,
+}
+
+#[derive(Debug, Serialize, ToSchema)]
+pub(super) struct ImportedStock {
+    /// One for each SKU.
+    items: Vec<FileCount>,
+}
+
+fn check_skus(field: &str, units: &BTreeMap<Sku, u32>) -> Result<(), ProblemResponse> {
+    if units.len() > MAX_COUNTS || units.keys().any(is_redemption) {
+        let reason = messages::invalid_count_skus(messages::Grouped(MAX_COUNTS));
+        return Err(invalid_field(field, reason));
+    }
+    units.keys().try_for_each(check_scope)
+}
+
+/// Records who has sent the commands that are `done`.
+async fn record_counts(
+    app: &App,
+    (location, units): (&LocationId, &BTreeMap<Sku, u32>),
+    done: &[Uuid],
+    reason: Option<&str>,
+) -> Result<(), ProblemResponse> {
+    if !done.is_empty() {
+        let content =
+            json!({"kind": "count", "skus": done.len(), "location": location, "reason": reason});
+        record(app, done, location.as_str(), &content).await?;
+        app.follow_counts(&Vec::from_iter(units.keys())).await;
+    }
+    Ok(())
+}
+
 /// The numbers, what they include, and the name of their field.
 fn measured<T>(
     shelf: Option<T>,
@@ -135,7 +192,7 @@ pub(super) async fn count(
     Ok(private(StatusCode::OK, &answer))
 }
 
-/// Counts up to 1,000 SKUs at one location, for example after an import.
+/// Counts up to 1,000 SKUs at one location. For the numbers of a file, use `/admin/v1/stock-imports`.
 #[utoipa::path(post, path = "/admin/v1/stock/counts", extensions(("x-permission" = json!("stock")), ("x-seller" = json!(true))), request_body = Counts,
     params(("Idempotency-Key" = inline(IdempotencyKey), Header)), responses((status = 200, body = Object), (status = 422, body = Problem)))]
 pub(super) async fn count_many(
@@ -146,11 +203,7 @@ pub(super) async fn count_many(
     let key = required_key(&headers)?;
     check_reason(body.reason.as_deref())?;
     let (units, measure, field) = measured(body.shelf, body.on_hand)?;
-    if units.len() > MAX_COUNTS || units.keys().any(is_redemption) {
-        let reason = messages::invalid_count_skus(messages::Grouped(MAX_COUNTS));
-        return Err(invalid_field(field, reason));
-    }
-    units.keys().try_for_each(check_scope)?;
+    check_skus(field, &units)?;
     if units.is_empty() {
         return Ok(private(StatusCode::OK, &json!({"counted": 0})));
     }
@@ -159,13 +212,9 @@ pub(super) async fn count_many(
         .await?;
     let mut refused: Vec<(&Sku, Message)> = Vec::new();
     let mut counts = Vec::new();
-    let with_keys = app
-        .digital
-        .with_keys(units.keys())
-        .await
-        .unwrap_or_default();
+    let of_keys = app.sold_as_keys(units.keys()).await;
     for (sku, units) in &units {
-        if with_keys.contains(sku) && app.supply(sku).await == Some(Supply::LicenceKey) {
+        if of_keys.contains(sku) {
             refused.push((sku, messages::stock_of_keys()));
             continue;
         }
@@ -194,11 +243,7 @@ pub(super) async fn count_many(
         };
         refused.push((&count.sku, reason));
     }
-    if !done.is_empty() {
-        let content = json!({"kind": "count", "skus": done.len(), "location": location, "reason": body.reason});
-        record(&app, &done, location.as_str(), &content).await?;
-        app.follow_counts(&Vec::from_iter(units.keys())).await;
-    }
+    record_counts(&app, (location, &units), &done, body.reason.as_deref()).await?;
     if !refused.is_empty() {
         let detail = messages::counts_refused(refused.len(), units.len());
         let problem = Problem::new(ProblemType::CommandRefused).detail(detail);
@@ -210,4 +255,36 @@ pub(super) async fn count_many(
     let mut answer = json!({"counted": units.len()});
     add_warnings(&mut answer, &warnings);
     Ok(private(StatusCode::OK, &answer))
+}
+
+/// Sets up to 1,000 shelves at one location from a file, except those whose number may be outdated.
+/// Each SKU has its `outcome`. Safe to repeat.
+#[utoipa::path(post, path = "/admin/v1/stock-imports", extensions(("x-permission" = json!("stock")), ("x-seller" = json!(true))), request_body = StockImport,
+    responses((status = 200, body = ImportedStock), (status = 400, body = Problem), (status = 503, body = Problem)))]
+pub(super) async fn import(
+    State(app): State<Arc<App>>,
+    StrictJson(body): StrictJson<StockImport, MAX_COUNTS_BYTES>,
+) -> Answer {
+    check_skus("shelf", &body.shelf)?;
+    let location = &body.location;
+    let file = FileCounts {
+        location,
+        units: &body.shelf,
+        uploaded_at: body.uploaded_at,
+        is_total: body.is_total,
+        overwrite_shipped: body.overwrite_shipped,
+    };
+    if body.dry_run {
+        let items = app.compare_file(&file).await?;
+        return Ok(private(StatusCode::OK, &ImportedStock { items }));
+    }
+    app.check_location("location", None, location, body.is_new)
+        .await?;
+    let items = app.count_file(&file).await?;
+    let done = items
+        .iter()
+        .filter(|one| one.outcome == FileOutcome::Counted);
+    let done: Vec<Uuid> = done.map(|one| file.command(&one.sku)).collect();
+    record_counts(&app, (location, &body.shelf), &done, Some("Import")).await?;
+    Ok(private(StatusCode::OK, &ImportedStock { items }))
 }
