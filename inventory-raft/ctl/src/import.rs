@@ -64,8 +64,8 @@ impl Report {
         }
     }
 
-    /// Returns the units on hand for a row. Notes an unknown SKU, because it may be misspelt.
-    fn found(&mut self, row: &Row, units: Option<u64>) -> u64 {
+    /// Notes an unknown SKU, because it may be misspelt.
+    fn found(&mut self, row: &Row, units: Option<Found>) -> Found {
         if units.is_none() {
             self.new_skus += 1;
             self.first_new_sku.get_or_insert_with(|| row.sku.clone());
@@ -119,8 +119,8 @@ pub(crate) async fn run(cluster: &Cluster, output: Output, wanted: &Import) -> a
     new_locations::report(&cluster.client, places, wanted.only_known_locations).await?;
     let progress = ProgressBar::new(sheet.rows.len() as u64);
     let report = match wanted.dry_run {
-        true => preview(cluster, sheet, &progress).await?,
-        false => set(cluster, sheet, &text, &progress).await?,
+        true => preview(cluster, sheet, wanted.overwrite, &progress).await?,
+        false => set(cluster, (sheet, &text), wanted.overwrite, &progress).await?,
     };
     progress.finish_and_clear();
     let row = |error: &RowError| {
@@ -165,16 +165,53 @@ fn stale(row: &Row, expected: u64, found: u64) -> RowError {
     }
 }
 
-/// The units on hand for each row. `None` for an unknown SKU.
-async fn on_hand(cluster: &Cluster, rows: &[Row]) -> anyhow::Result<Vec<Option<u64>>> {
+/// Sales have brought the stock back to the sheet's current value.
+fn sold_since(row: &Row, found: u64) -> RowError {
+    let reason = format!(
+        "{found} now, {} in the sheet, which has set this row before. Count again, or use --overwrite",
+        row.new
+    );
+    RowError {
+        line: row.line,
+        column: "On hand (new)".to_owned(),
+        reason,
+    }
+}
+
+/// What the inventory has for a row.
+#[derive(Clone, Copy, Default)]
+struct Found {
+    on_hand: u64,
+    has_sold: bool,
+}
+
+/// Without a current value, nothing says whether the sheet is older than the sales of a SKU.
+fn may_resell(row: &Row, found: Found) -> Option<RowError> {
+    let Found { on_hand, has_sold } = found;
+    (row.current.is_none() && has_sold && row.new > on_hand).then(|| RowError {
+        line: row.line,
+        column: "On hand (new)".to_owned(),
+        reason: format!(
+            "{on_hand} now, {} in the sheet, which may include units that were sold. Add the column \"On hand (current)\", or use --overwrite",
+            row.new
+        ),
+    })
+}
+
+/// `None` for an unknown SKU.
+async fn on_hand(cluster: &Cluster, rows: &[Row]) -> anyhow::Result<Vec<Option<Found>>> {
     let stock: Vec<Option<Stock>> = cluster
         .stock_of(rows.iter().map(|row| &row.sku))
         .try_collect()
         .await?;
     let at = |(row, stock): (&Row, &Option<Stock>)| {
-        let locations = &stock.as_ref()?.locations;
-        let at = locations.iter().find(|at| at.location == row.location);
-        Some(at.map_or(0, |at| at.on_hand))
+        let stock = stock.as_ref()?;
+        let mut locations = stock.locations.iter();
+        let at = locations.find(|at| at.location == row.location);
+        Some(Found {
+            on_hand: at.map_or(0, |at| at.on_hand),
+            has_sold: stock.totals.sold > 0,
+        })
     };
     Ok(rows.iter().zip(&stock).map(at).collect())
 }
@@ -183,12 +220,18 @@ async fn on_hand(cluster: &Cluster, rows: &[Row]) -> anyhow::Result<Vec<Option<u
 async fn preview(
     cluster: &Cluster,
     mut sheet: Sheet,
+    overwrite: bool,
     progress: &ProgressBar,
 ) -> anyhow::Result<Report> {
     let mut report = Report::begin(&mut sheet);
     for rows in sheet.rows.chunks(BATCH) {
         for (row, found) in rows.iter().zip(on_hand(cluster, rows).await?) {
             let found = report.found(row, found);
+            if let Some(error) = may_resell(row, found).filter(|_| !overwrite) {
+                report.refuse(error);
+                continue;
+            }
+            let found = found.on_hand;
             match row.current {
                 _ if found == row.new => report.unchanged += 1,
                 Some(expected) if expected != found => report.refuse(stale(row, expected, found)),
@@ -216,32 +259,30 @@ fn id_of(sheet: &blake3::Hash, row: &Row) -> CommandId {
     CommandId::new(Uuid::new_v8(bytes))
 }
 
-/// Sets the rows, each with the id from `id`.
+fn command(row: &Row, id: CommandId, expected: Option<u64>) -> CommandRequest {
+    CommandRequest::Count(CountRequest {
+        id,
+        sku: row.sku.clone(),
+        location: row.location.clone(),
+        on_hand: row.new,
+        expected,
+    })
+}
+
 async fn count(
     client: &InventoryClient,
-    rows: &[&Row],
-    id: impl Fn(&Row) -> CommandId,
+    commands: Vec<CommandRequest>,
 ) -> anyhow::Result<Vec<Outcome>> {
-    if rows.is_empty() {
+    if commands.is_empty() {
         return Ok(Vec::new());
     }
-    let count = |row: &&Row| {
-        CommandRequest::Count(CountRequest {
-            id: id(row),
-            sku: row.sku.clone(),
-            location: row.location.clone(),
-            on_hand: row.new,
-            expected: row.current,
-        })
-    };
-    let commands = rows.iter().map(count).collect();
     Ok(client.batch(&context(), &BatchRequest { commands }).await?)
 }
 
 async fn set(
     cluster: &Cluster,
-    mut sheet: Sheet,
-    text: &[u8],
+    (mut sheet, text): (Sheet, &[u8]),
+    overwrite: bool,
     progress: &ProgressBar,
 ) -> anyhow::Result<Report> {
     let mut report = Report::begin(&mut sheet);
@@ -249,30 +290,35 @@ async fn set(
     let hash = blake3::hash(text);
     let new_id = || CommandId::new(Uuid::new_v4());
     for rows in sheet.rows.chunks(BATCH) {
-        let before: Vec<u64> = rows
-            .iter()
-            .zip(on_hand(cluster, rows).await?)
-            .map(|(row, found)| report.found(row, found))
-            .collect();
-        // Without a current value, each import sets the new one.
-        let id = |row: &Row| match row.current {
-            Some(_) => id_of(&hash, row),
-            None => new_id(),
+        let mut wanted = Vec::new();
+        for (row, found) in rows.iter().zip(on_hand(cluster, rows).await?) {
+            let found = report.found(row, found);
+            match may_resell(row, found).filter(|_| !overwrite) {
+                Some(error) => report.refuse(error),
+                None => wanted.push((row, found.on_hand)),
+            }
+        }
+        let first = |&(row, before): &(&Row, u64)| match row.current {
+            Some(_) => command(row, id_of(&hash, row), row.current),
+            // A sale may come between the read and the count.
+            None => command(row, new_id(), (before > 0 && !overwrite).then_some(before)),
         };
-        let all: Vec<&Row> = rows.iter().collect();
-        let outcomes = count(client, &all, id).await?;
+        let outcomes = count(client, wanted.iter().map(first).collect()).await?;
         let mut repeated = Vec::new();
-        for ((row, before), outcome) in rows.iter().zip(before).zip(outcomes) {
-            if outcome.replayed {
-                repeated.push((row, before, outcome));
-            } else {
-                judge(&mut report, row, before, &outcome);
+        for ((row, before), outcome) in wanted.into_iter().zip(outcomes) {
+            match (outcome.replayed, outcome.outcome) {
+                (true, OutcomeCode::Ok) if row.current == Some(before) && row.new > before => {
+                    report.refuse(sold_since(row, before));
+                }
+                (true, _) => repeated.push((row, before, outcome)),
+                (false, _) => judge(&mut report, row, before, &outcome),
             }
         }
         // An earlier import of this sheet had these rows. The stock may have changed since then, so
         // only a new command finds out whether they still apply.
-        let again: Vec<&Row> = repeated.iter().map(|(row, ..)| *row).collect();
-        let outcomes = count(client, &again, |_| new_id()).await?;
+        let again = repeated.iter();
+        let again = again.map(|(row, ..)| command(row, new_id(), row.current));
+        let outcomes = count(client, again.collect()).await?;
         for ((row, before, first), now) in repeated.iter().zip(&outcomes) {
             // The earlier import set the row, and the shop has sold units since then.
             let is_done =
