@@ -18,7 +18,9 @@ use url::Url;
 
 use crate::{
     build::Programs,
+    secrets::{Secrets, write_private},
     settings::Backups,
+    stores::{self, IMAGES},
     topology_dir::{TopologyDir, without_other_shop},
 };
 
@@ -28,6 +30,12 @@ pub(crate) const INVENTORYCTL: &str = "inventoryctl";
 pub(crate) const TIME: &str = "time";
 pub(crate) const SNAPSHOT: &str = "inventory";
 pub(crate) const PICTURES: &str = "pictures.tar";
+
+/// Has the id of the shop. Earlier releases write none.
+const SHOP: &str = "shop";
+
+/// In the data of a restored shop, it has the id with which the shop continues its backups.
+const RESTORED_SHOP: &str = "restored-shop";
 
 /// The shop saves a backup when the newest one has this age.
 pub(crate) const INTERVAL: Duration = Duration::from_secs(24 * 60 * 60);
@@ -50,10 +58,37 @@ pub(crate) fn list(folder: &Path) -> Vec<(SystemTime, PathBuf)> {
     all
 }
 
-/// The age of the newest backup. One from the future does not count: the clock was wrong.
-pub(crate) fn age(folder: &Path) -> Option<Duration> {
-    let ages = list(folder).into_iter().map(|(time, _)| time.elapsed());
-    ages.flatten().min()
+/// The id in the backups of a shop. `None` before its first start.
+fn id_of(dir: &TopologyDir) -> Option<String> {
+    let own = || Some(Secrets::load(&dir.data_of("")).ok()??.topology_id);
+    fs::read_to_string(dir.data_of(RESTORED_SHOP))
+        .ok()
+        .or_else(own)
+}
+
+pub(crate) fn is_of_other_shop(backup: &Path, dir: &TopologyDir) -> bool {
+    fs::read_to_string(backup.join(SHOP)).is_ok_and(|id| Some(id) != id_of(dir))
+}
+
+/// Makes the earlier backups of a restored shop its own.
+pub(crate) fn adopt(backup: &Path, dir: &TopologyDir) -> anyhow::Result<()> {
+    match fs::read(backup.join(SHOP)) {
+        Ok(id) => write_private(&dir.data_of(RESTORED_SHOP), &id),
+        Err(_) => Ok(()),
+    }
+}
+
+/// Two shops may share a folder.
+fn list_own(dir: &TopologyDir, folder: &Path) -> Vec<(SystemTime, PathBuf)> {
+    let mut all = list(folder);
+    all.retain(|(_, backup)| !is_of_other_shop(backup, dir));
+    all
+}
+
+/// The age of the shop's newest backup. One from the future does not count: the clock was wrong.
+pub(crate) fn age(dir: &TopologyDir, folder: &Path) -> Option<Duration> {
+    let all = list_own(dir, folder).into_iter();
+    all.filter_map(|(time, _)| time.elapsed().ok()).min()
 }
 
 /// Runs a program, which may also end with the exit code `tolerated`. Returns its output.
@@ -95,13 +130,21 @@ pub(crate) fn as_operator(program: &Path, topology: &Topology) -> anyhow::Result
     Ok(command)
 }
 
-/// Saves a backup, and then deletes the oldest ones. Returns its folder.
+/// Saves a backup, and then deletes the shop's oldest ones. Returns its folder.
 pub(crate) fn save(
     dir: &TopologyDir,
     topology: &Topology,
     programs: &Programs,
     backups: &Backups,
 ) -> anyhow::Result<PathBuf> {
+    // Otherwise, backups without the data would displace those that have it.
+    let found = stores::check(dir, true).context("nothing is saved")?;
+    let data = dir.data_of("");
+    ensure!(
+        found.is_created,
+        "{} has no shop; name its data with --data",
+        data.display()
+    );
     let folder = &backups.folder;
     let unwritable = || format!("cannot write to {}", folder.display());
     // The daily backup may be running.
@@ -123,7 +166,9 @@ pub(crate) fn save(
     let saved = folder.join(name_of(time));
     fs::rename(&unfinished, &saved).with_context(unwritable)?;
     turn.sync_all().with_context(unwritable)?;
-    let earlier = list(folder).into_iter().filter(|(_, at)| *at != saved);
+    let earlier = list_own(dir, folder)
+        .into_iter()
+        .filter(|(_, at)| *at != saved);
     for (_, old) in earlier.rev().skip(backups.keep - 1) {
         fs::remove_dir_all(&old).with_context(|| format!("cannot delete {}", old.display()))?;
     }
@@ -139,6 +184,7 @@ fn fill(
 ) -> anyhow::Result<()> {
     let time = humantime::format_rfc3339_seconds(time);
     fs::write(backup.join(TIME), format!("{time}\n"))?;
+    fs::write(backup.join(SHOP), id_of(dir).context("the shop has no id")?)?;
     // The inventory first. `orders reconcile --since` then repeats what only PostgreSQL has.
     let mut snapshot = as_operator(&programs.path(INVENTORYCTL), topology)?;
     run(
@@ -152,7 +198,7 @@ fn fill(
         dump.args(["--format=custom", "--lock-wait-timeout=60s", "--file"]);
         run(dump.arg(backup.join(format!("{name}.dump"))), 0)?;
     }
-    let pictures = dir.data_of("pictures");
+    let pictures = dir.data_of(IMAGES);
     fs::create_dir_all(&pictures)?;
     let mut tar = Command::new("tar");
     tar.args(["--create", "--file"]).arg(backup.join(PICTURES));

@@ -19,7 +19,7 @@ use crate::{
     replace, restore,
     settings::{Mistakes, Platform, Settings},
     show::{self, Output, say},
-    sqlx_prepare,
+    sqlx_prepare, stores,
     topology_dir::{TopologyDir, without_other_shop},
     up::{self, Named, Up},
 };
@@ -44,7 +44,7 @@ enum Command {
     Init(Init),
     /// Start your own shop from its settings file. Without one, start a demo with three regions
     Up(Up),
-    /// Check the certificate, mail, payments, disk and backup of your own shop
+    /// Check the data, certificate, mail, payments, disk and backup of your own shop
     ///
     /// Exit codes: 0 all checks pass, 2 the settings are wrong, 4 a check has failed.
     Doctor {
@@ -60,6 +60,9 @@ enum Command {
     Restore {
         /// The folder of one backup
         backup: PathBuf,
+        /// Keep the inventory and the images, and restore only PostgreSQL, whose data is lost
+        #[arg(long)]
+        only_databases: bool,
         #[command(flatten)]
         shop: RealShop,
     },
@@ -224,20 +227,26 @@ fn execute(command: Command) -> anyhow::Result<u8> {
         Command::Supervise(up) => up::in_background(&up),
         Command::Doctor { send_to, shop } => {
             let (dir, settings) = shop.open()?;
-            real_shop::spec(settings.clone())?;
-            Ok(doctor::run(&dir, &settings, send_to))
+            let spec = real_shop::spec(settings.clone())?;
+            Ok(doctor::run(&dir, &spec, &settings, send_to))
         }
         Command::Backup(shop) => {
             let (dir, settings) = shop.open()?;
+            // A shop with such a fault does not start, and that is the better explanation.
+            stores::check(&dir, true)?;
             let topology = dir.control()?.status()?;
             let programs = Programs::build(&[backup::INVENTORYCTL], false)?;
             let saved = backup::save(&dir, &topology, &programs, &settings.backups)?;
             say(format_args!("The backup is in {}", saved.display()));
             Ok(0)
         }
-        Command::Restore { backup, shop } => {
+        Command::Restore {
+            backup,
+            only_databases,
+            shop,
+        } => {
             let (dir, settings) = shop.open()?;
-            restore::run(&dir, &settings, &backup)
+            restore::run(&dir, &settings, &backup, only_databases)
         }
         Command::Down(at) => {
             match TopologyDir::of(&at.name)?.control() {

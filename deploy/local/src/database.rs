@@ -18,7 +18,7 @@ use crate::{
 };
 
 pub(crate) use primary::{
-    Member, create_databases, wait_for_etcd, wait_for_primary, wait_for_standby,
+    Member, create_databases, missing_databases, wait_for_etcd, wait_for_primary, wait_for_standby,
 };
 
 /// The HTTP proxy that leads the connections among etcd members into their links.
@@ -254,13 +254,12 @@ impl Database {
         secrets: &Secrets,
     ) -> anyhow::Result<Vec<(Process, Kind)>> {
         let mut processes = Vec::new();
-        let postgres = postgres_data::prepare(&dir.data_of(""), secrets)?;
         let replication = match self.proxies.is_empty() {
             true => None,
             false => Some(ReplicationSecrets::load_or_make(&dir.data_of(""))?),
         };
         for server in &self.servers {
-            let directory = postgres.join(&server.name);
+            let directory = dir.data_of(&server.name);
             postgres_data::wait_until_unused(&directory)?;
             let process = process(
                 &server.name,

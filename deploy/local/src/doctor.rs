@@ -15,6 +15,8 @@ use crate::{
     real_shop,
     settings::Settings,
     show::say,
+    stores,
+    topology::Spec,
     topology_dir::{TopologyDir, without_other_shop},
 };
 
@@ -30,7 +32,12 @@ const BACKUP_SLACK: Duration = Duration::from_secs(2 * 60 * 60);
 /// What a check has seen, or what is wrong and what to do.
 type Finding = anyhow::Result<String>;
 
-pub(crate) fn run(dir: &TopologyDir, settings: &Settings, send_to: Option<Address>) -> u8 {
+pub(crate) fn run(
+    dir: &TopologyDir,
+    spec: &Spec,
+    settings: &Settings,
+    send_to: Option<Address>,
+) -> u8 {
     let mut code = 0;
     let mut report = |name: &str, finding: Finding| match finding {
         Ok(seen) => say(format_args!("ok      {name}: {seen}")),
@@ -43,6 +50,7 @@ pub(crate) fn run(dir: &TopologyDir, settings: &Settings, send_to: Option<Addres
         }
     };
     report("settings", Ok(settings.path.display().to_string()));
+    report("data", data(dir, spec, settings));
     report("processes", processes(dir, settings));
     for origin in [&settings.shop, &settings.admin] {
         report("https", https::check(origin, &settings.https));
@@ -51,8 +59,31 @@ pub(crate) fn run(dir: &TopologyDir, settings: &Settings, send_to: Option<Addres
     report("payments", payments(settings));
     report("disk", disk(&dir.data_of("")));
     report("disk", disk(&settings.backups.folder));
-    report("backup", backup_age(&settings.backups.folder));
+    report("backup", backup_age(dir, &settings.backups.folder));
     code
+}
+
+fn data(dir: &TopologyDir, spec: &Spec, settings: &Settings) -> Finding {
+    let found = real_shop::check_data(dir, spec, settings)?;
+    if let Some(name) = found.lost_nodes().first() {
+        return Err(stores::lost_node(dir, name));
+    }
+    let data = dir.data_of("");
+    if let Some(outside) = found
+        .servers
+        .iter()
+        .find(|at| !at.folder.starts_with(&data))
+    {
+        bail!(
+            "PostgreSQL's data is in {}, where the system may delete it. Restart the shop, which moves it to {}",
+            outside.folder.display(),
+            data.display()
+        );
+    }
+    Ok(match found.is_created {
+        true => format!("the stores in {} belong together", data.display()),
+        false => format!("the first start creates the shop in {}", data.display()),
+    })
 }
 
 fn processes(dir: &TopologyDir, settings: &Settings) -> Finding {
@@ -131,9 +162,9 @@ fn disk(folder: &Path) -> Finding {
     Ok(seen)
 }
 
-fn backup_age(folder: &Path) -> Finding {
+fn backup_age(dir: &TopologyDir, folder: &Path) -> Finding {
     let advice = format!("Run `{} backup`, which says what fails", launcher());
-    let Some(age) = backup::age(folder) else {
+    let Some(age) = backup::age(dir, folder) else {
         bail!(
             "{} has no backup yet. The first takes a minute after the start. {advice}",
             folder.display()

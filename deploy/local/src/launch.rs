@@ -22,6 +22,9 @@ impl Supervisor {
         spec: &Spec,
         programs: Programs,
     ) -> anyhow::Result<Self> {
+        dir.make()?;
+        // Until the control API listens, nothing else shows that the shop runs.
+        let _lock = dir.lock()?;
         let supervisor = Self::start_shop(dir, spec, programs)?;
         let faults = Arc::new(FaultLeases::default());
         faults.watch(&supervisor)?;

@@ -39,6 +39,7 @@ mod seed;
 mod settings;
 mod show;
 mod sqlx_prepare;
+mod stores;
 mod supervisor;
 mod tail;
 mod topology;

@@ -8,11 +8,14 @@ use std::{
     sync::{Mutex, PoisonError},
 };
 
-use anyhow::Context;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::{secrets::write_private, show::step, topology_dir::TopologyDir};
+use crate::{
+    secrets::{read_json, write_private},
+    show::step,
+    topology_dir::TopologyDir,
+};
 
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct NodeIds {
@@ -89,12 +92,7 @@ impl NodeIds {
 
     /// `data` is the data directory of the topology.
     pub(crate) fn read(data: &Path) -> anyhow::Result<Self> {
-        let file = file_in(data);
-        match fs::read(&file) {
-            Ok(bytes) => serde_json::from_slice(&bytes)
-                .with_context(|| format!("{} is damaged", file.display())),
-            Err(_) => Ok(Self::default()),
-        }
+        Ok(read_json(&file_in(data))?.unwrap_or_default())
     }
 
     pub(crate) fn change<T>(data: &Path, change: impl FnOnce(&mut Self) -> T) -> anyhow::Result<T> {
@@ -102,10 +100,16 @@ impl NodeIds {
         let _one = ONE.lock().unwrap_or_else(PoisonError::into_inner);
         let mut ids = Self::read(data)?;
         let changed = change(&mut ids);
-        let temporary = file_in(data).with_extension("tmp");
-        write_private(&temporary, &serde_json::to_vec_pretty(&ids)?)?;
-        fs::rename(temporary, file_in(data))?;
+        write_private(&file_in(data), &serde_json::to_vec_pretty(&ids)?)?;
         Ok(changed)
+    }
+
+    /// A cluster of one node. Those of other regions join it.
+    pub(crate) fn founded_by(region: &str) -> Self {
+        Self {
+            founders: vec![region.to_owned()],
+            ..Self::default()
+        }
     }
 
     pub(crate) fn of(&self, region: &str) -> Option<u64> {

@@ -8,28 +8,32 @@ use std::{
     sync::Arc,
 };
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{bail, ensure};
 use deploy_api::installation::launcher;
 
 use crate::{
-    init,
-    node_ids::NodeIds,
+    backup, init,
+    secrets::write_private,
     seed,
     settings::{self, Https, Mistakes, Platform, Settings},
     show::step,
+    stores::{self, Found, RESTORING},
     topology::{Payments, Spec},
     topology_dir::TopologyDir,
 };
 
 /// Marks the data of a real shop, and has the path of its settings. So the demo, with its test
 /// orders and its buttons for faults, never starts on that data.
-const MARK: &str = "settings-file";
+pub(crate) const MARK: &str = "settings-file";
 
-/// Exists while a restore is incomplete.
-pub(crate) const RESTORING: &str = "restoring";
-
+/// Also true if the data of a real shop is moved or not mounted.
 pub(crate) fn is_real(dir: &TopologyDir) -> bool {
-    dir.data_of(MARK).exists()
+    let marks = [
+        dir.data_of(MARK),
+        dir.data_of(RESTORING),
+        dir.last_data_file(),
+    ];
+    marks.iter().any(|mark| mark.exists())
 }
 
 /// True if somebody has saved the settings since the last start.
@@ -88,28 +92,31 @@ pub(crate) fn check_data(
     dir: &TopologyDir,
     spec: &Spec,
     settings: &Settings,
-) -> anyhow::Result<()> {
+) -> anyhow::Result<Found> {
     let launcher = launcher();
-    ensure!(
-        !dir.data_of(RESTORING).exists(),
-        "a restore did not finish; run `{launcher} restore` again"
-    );
     let export = dir.data_of(seed::DEMO_EXPORT);
     ensure!(
         !export.exists(),
         "the shop has the demo's data. Run `{launcher} up --fresh` once, which deletes all of it. Or, to sell with its products and orders, remove only {}",
         export.display()
     );
-    let nodes = NodeIds::read(&dir.data_of(""))?;
-    let is_missing = |name: &&String| spec.regions.iter().all(|region| region.name != **name);
-    if let Some(region) = nodes.regions().find(is_missing) {
-        let fresh = match is_real(dir) {
-            true => String::new(),
-            false => format!(". If that is the demo's, `{launcher} up --fresh` deletes it"),
-        };
-        let what = format!("must have the region {region}, as the shop's data does{fresh}");
-        return Err(settings.mistake("TOPOLOGY", what).into());
+    let found = stores::check_for(dir, spec)?;
+    if !found.is_created {
+        check_new(dir, settings)?;
     }
+    Ok(found)
+}
+
+/// Backups show that there is a shop, even if the disk with all its other files is not mounted.
+pub(crate) fn check_new(dir: &TopologyDir, settings: &Settings) -> anyhow::Result<()> {
+    let folder = &settings.backups.folder;
+    ensure!(
+        backup::list(folder).is_empty(),
+        "{} has backups of a shop, but its data is not in {}. Put the data back, mount its disk, or name it with --data. If it is lost, run `{} restore`. To start an empty shop, choose another BACKUP_DIR",
+        folder.display(),
+        dir.data_of("").display(),
+        launcher()
+    );
     Ok(())
 }
 
@@ -168,9 +175,10 @@ pub(crate) fn check_machine(settings: &Settings) -> anyhow::Result<()> {
 /// Marks the data as that of a real shop.
 pub(crate) fn claim(dir: &TopologyDir, settings: &Settings) -> anyhow::Result<()> {
     dir.make()?;
-    let mark = dir.data_of(MARK);
-    fs::write(&mark, settings.path.as_os_str().as_encoded_bytes())
-        .with_context(|| format!("cannot write {}", mark.display()))?;
+    write_private(
+        &dir.data_of(MARK),
+        settings.path.as_os_str().as_encoded_bytes(),
+    )?;
     // Earlier releases do not know the mark.
     seed::never(dir)
 }

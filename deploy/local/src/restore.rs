@@ -2,25 +2,33 @@
 
 use std::{fs, path::Path, process::Command};
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, bail, ensure};
 use deploy_api::installation::launcher;
 
 use crate::{
     backup::{self, INVENTORYCTL, PICTURES, SNAPSHOT, TIME},
     build::Programs,
-    real_shop::{self, RESTORING},
-    secrets::DATABASES,
+    node_ids::NodeIds,
+    real_shop::{self, MARK},
+    secrets::{DATABASES, write_private},
     settings::Settings,
     show::{say, step},
-    supervisor::Supervisor,
+    stores::{self, Fault, IMAGES, ONLY_DATABASES, RESTORING, UNFINISHED},
+    supervisor::{Supervisor, install_servers},
     topology::Spec,
-    topology_dir::TopologyDir,
+    topology_dir::{TopologyDir, remove},
 };
 
 /// `orders reconcile` has listed orders that need a look.
 const NEEDS_A_LOOK: i32 = 4;
 
-pub(crate) fn run(dir: &TopologyDir, settings: &Settings, backup: &Path) -> anyhow::Result<u8> {
+pub(crate) fn run(
+    dir: &TopologyDir,
+    settings: &Settings,
+    backup: &Path,
+    only_databases: bool,
+) -> anyhow::Result<u8> {
+    let spec = real_shop::spec(settings.clone())?;
     let dumps = DATABASES.map(|name| format!("{name}.dump"));
     for name in dumps
         .iter()
@@ -31,29 +39,43 @@ pub(crate) fn run(dir: &TopologyDir, settings: &Settings, backup: &Path) -> anyh
         fs::File::open(&file)
             .with_context(|| format!("this is no complete backup: {}", file.display()))?;
     }
-    dir.ensure_stopped()?;
-    let data = dir.data_of("");
-    if dir.data_of(RESTORING).exists() {
-        fs::remove_dir_all(&data).with_context(|| format!("cannot delete {}", data.display()))?;
-    }
-    // A second attempt deletes the folder, so it must have nothing but what the first one wrote.
-    ensure!(
-        fs::read_dir(&data).into_iter().flatten().next().is_none(),
-        "{} is not empty, and a restore overwrites nothing. Move that folder away first",
-        data.display()
-    );
     let programs = Programs::build(&["inventory-raft", "orders", INVENTORYCTL], false)?;
+    install_servers(&spec)?;
+    dir.make()?;
+    let _lock = dir.lock()?;
+    // Whoever moves the data away must get all of it.
+    stores::leave_var_tmp(dir)?;
+    let flag = if only_databases { ONLY_DATABASES } else { "" };
+    let interrupted = fs::read_to_string(dir.data_of(RESTORING)).ok();
+    let is_repeated = interrupted.as_deref() == Some(flag);
+    let is_target = match only_databases {
+        true => stores::is_of_postgres,
+        false => is_of_shop,
+    };
+    if only_databases {
+        ensure!(
+            is_repeated || interrupted.is_none(),
+            "a whole restore did not finish; repeat it without {ONLY_DATABASES}"
+        );
+        check_inventory(dir, &spec, backup, is_repeated)?;
+    } else if !is_repeated {
+        let data = dir.data_of("");
+        ensure!(
+            !stores::names_in(&data)?.iter().any(|name| is_target(name)),
+            "{} is not empty, and a restore overwrites nothing. Move that folder away first",
+            data.display()
+        );
+    }
+    write_private(&dir.data_of(RESTORING), flag.as_bytes())?;
+    stores::set_aside(dir, is_target)?;
     real_shop::claim(dir, settings)?;
-    fs::write(dir.data_of(RESTORING), "")?;
-    // The nodes of further regions join at the next start.
-    let mut spec = real_shop::spec(settings.clone())?;
-    spec.regions.truncate(1);
-    spec.postgres = None;
-    let supervisor = start(dir, &spec, programs)?;
-    let restored = fill(&supervisor, backup);
+    let supervisor = Supervisor::planned(dir.clone(), &spec, programs)?;
+    let restored = fill(&supervisor, &spec, backup, only_databases);
     supervisor.stop();
     restored.context("the restore failed; fix the cause, and run it again")?;
-    fs::remove_file(dir.data_of(RESTORING))?;
+    // The mark must not go before the images are on disk.
+    rustix::fs::syncfs(fs::File::open(dir.data_of(""))?)?;
+    remove(&dir.data_of(RESTORING))?;
     say(format_args!(
         "The shop is restored. Start it with `{} up`",
         launcher()
@@ -61,13 +83,57 @@ pub(crate) fn run(dir: &TopologyDir, settings: &Settings, backup: &Path) -> anyh
     Ok(0)
 }
 
-fn start(dir: &TopologyDir, spec: &Spec, programs: Programs) -> anyhow::Result<Supervisor> {
-    let supervisor = Supervisor::planned(dir.clone(), spec, programs)?;
-    supervisor.or_stop(supervisor.start_postgres())?;
-    Ok(supervisor)
+/// False for the files in a data directory that are in no restore's way.
+fn is_of_shop(name: &str) -> bool {
+    ![RESTORING, MARK, "lost+found"].contains(&name) && !name.starts_with(UNFINISHED)
 }
 
-fn fill(supervisor: &Supervisor, backup: &Path) -> anyhow::Result<()> {
+/// Fails unless the shop lacks only its databases, and the backup has them.
+fn check_inventory(
+    dir: &TopologyDir,
+    spec: &Spec,
+    backup: &Path,
+    is_repeated: bool,
+) -> anyhow::Result<()> {
+    let mut found = stores::survey(dir)?;
+    if is_repeated {
+        found.servers.clear();
+    }
+    if let Some(server) = found.servers.first() {
+        bail!(
+            "{} has a database, and a restore overwrites nothing. Move that folder away first",
+            server.folder.display()
+        );
+    }
+    match found.fault() {
+        Some(Fault::NoDatabase) => {}
+        Some(fault) => bail!(stores::explain(dir, &fault, true)),
+        None => bail!("there is no shop; restore all of it, without {ONLY_DATABASES}"),
+    }
+    ensure!(
+        !backup::is_of_other_shop(backup, dir),
+        "{} is the backup of another shop",
+        backup.display()
+    );
+    stores::check_topology(dir, &found, spec)
+}
+
+fn fill(
+    supervisor: &Supervisor,
+    spec: &Spec,
+    backup: &Path,
+    only_databases: bool,
+) -> anyhow::Result<()> {
+    supervisor.start_postgres()?;
+    fill_databases(supervisor, backup)?;
+    if !only_databases {
+        fill_other_stores(supervisor, &spec.regions[0].name, backup)?;
+        backup::adopt(backup, supervisor.dir())?;
+    }
+    supervisor.record_data()
+}
+
+fn fill_databases(supervisor: &Supervisor, backup: &Path) -> anyhow::Result<()> {
     let topology = supervisor.topology();
     for (name, url) in &topology.databases {
         step("Restoring", format_args!("the database {name}"));
@@ -75,8 +141,20 @@ fn fill(supervisor: &Supervisor, backup: &Path) -> anyhow::Result<()> {
         restore.args(["--exit-on-error", "--no-owner"]);
         backup::run(restore.arg(backup.join(format!("{name}.dump"))), 0)?;
     }
+    Ok(())
+}
+
+/// Restores the inventory's node in `region`. The other nodes join at the next start.
+fn fill_other_stores(supervisor: &Supervisor, region: &str, backup: &Path) -> anyhow::Result<()> {
     step("Restoring", "images and the inventory");
-    let pictures = supervisor.dir().data_of("pictures");
+    let mut topology = supervisor.topology();
+    topology
+        .processes
+        .retain(|process| process.region == region);
+    NodeIds::change(&supervisor.dir().data_of(""), |ids| {
+        *ids = NodeIds::founded_by(region)
+    })?;
+    let pictures = supervisor.dir().data_of(IMAGES);
     fs::create_dir_all(&pictures)?;
     let mut tar = Command::new("tar");
     tar.args(["--extract", "--no-same-owner", "--file"]);

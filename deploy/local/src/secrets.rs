@@ -1,12 +1,12 @@
 //! The passwords and keys of a topology. They are created once, and only their owner can read them.
 
 use std::{
-    fs,
+    fs, io,
     path::{Path, PathBuf},
 };
 
 use anyhow::Context;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use storefront_token::{Kind, add_key};
 
 /// Each of these services has a database with its name.
@@ -29,11 +29,14 @@ impl Secrets {
         data.join("secrets.json")
     }
 
+    pub(crate) fn load(data: &Path) -> anyhow::Result<Option<Self>> {
+        read_json(&Self::file(data))
+    }
+
     pub(crate) fn load_or_make(data: &Path) -> anyhow::Result<Self> {
         let file = Self::file(data);
-        if let Ok(bytes) = fs::read(&file) {
-            return serde_json::from_slice(&bytes)
-                .with_context(|| format!("{} is damaged", file.display()));
+        if let Some(stored) = read_json(&file)? {
+            return Ok(stored);
         }
         let made = Self {
             postgres: fresh()?,
@@ -144,9 +147,8 @@ pub(crate) struct ReplicationSecrets {
 impl ReplicationSecrets {
     pub(crate) fn load_or_make(data: &Path) -> anyhow::Result<Self> {
         let file = data.join("replication-secrets.json");
-        if let Ok(bytes) = fs::read(&file) {
-            return serde_json::from_slice(&bytes)
-                .with_context(|| format!("{} is damaged", file.display()));
+        if let Some(stored) = read_json(&file)? {
+            return Ok(stored);
         }
         let made = Self {
             replication: fresh()?,
@@ -162,6 +164,16 @@ fn fresh() -> anyhow::Result<String> {
     getrandom::fill(&mut secret)
         .map_err(|error| anyhow::anyhow!("the system cannot create random numbers: {error}"))?;
     Ok(secret.iter().map(|byte| format!("{byte:02x}")).collect())
+}
+
+/// `None` only if the file is missing, because the caller then writes a new one.
+pub(crate) fn read_json<T: DeserializeOwned>(file: &Path) -> anyhow::Result<Option<T>> {
+    let bytes = match fs::read(file) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+        read => read.with_context(|| format!("cannot read {}", file.display()))?,
+    };
+    let parsed = serde_json::from_slice(&bytes).map(Some);
+    parsed.with_context(|| format!("{} is damaged", file.display()))
 }
 
 pub(crate) fn write_private(file: &Path, bytes: &[u8]) -> anyhow::Result<()> {

@@ -14,8 +14,8 @@ use std::{
     time::Duration,
 };
 
-use anyhow::{Context, bail};
-use deploy_api::{Process, ProcessKind, TlsFiles, Topology, installation::launcher};
+use anyhow::{bail, ensure};
+use deploy_api::{Process, ProcessKind, TlsFiles, Topology};
 use test_servers::{ensure_installed, ensure_replication_installed};
 
 use crate::{
@@ -25,8 +25,9 @@ use crate::{
     database::{self, Member},
     process_runner::{ProcessRunner, Service, Until},
     quorum,
-    secrets::Secrets,
+    secrets::{Secrets, write_private},
     show::step,
+    stores::{self, Found},
     topology::{LATE, Spec},
     topology_dir::{Assigned, TopologyDir},
 };
@@ -100,21 +101,13 @@ struct Inner {
 pub struct Supervisor(Arc<Inner>);
 
 impl Supervisor {
-    /// Starts no process.
+    /// Starts no process. The caller has the lock of the directory, and has checked the data.
     pub(crate) fn planned(
         dir: TopologyDir,
         spec: &Spec,
         programs: Programs,
     ) -> anyhow::Result<Self> {
         install_servers(spec)?;
-        dir.make()?;
-        if dir.control().is_ok() {
-            bail!(
-                "{0:?} already runs; stop it with `{1} down --name {0}`",
-                dir.name,
-                launcher()
-            );
-        }
         let secrets = Secrets::load_or_make(&dir.data_of(""))?;
         Ok(Self(Arc::new(Inner::plan(dir, spec, secrets, programs)?)))
     }
@@ -126,12 +119,14 @@ impl Supervisor {
         spec: &Spec,
         programs: Programs,
     ) -> anyhow::Result<Self> {
+        let found = stores::prepare(&dir, spec)?;
         let supervisor = Self::planned(dir, spec, programs)?;
         let first = supervisor
             .layout()
             .names(|managed| Wave::of(managed.process.kind) != Wave::Late);
         step("Starting", format!("{} processes", first.len()));
-        supervisor.or_stop(supervisor.start_first())?;
+        supervisor.or_stop(supervisor.start_first(&found))?;
+        supervisor.or_stop(supervisor.record_data())?;
         supervisor.write_topology()?;
         supervisor.0.dir.write_environment(&supervisor.topology())?;
         Ok(supervisor)
@@ -153,7 +148,22 @@ impl Supervisor {
         changing.unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn start_first(&self) -> anyhow::Result<()> {
+    /// Lets later starts see if data is missing, or that of another shop.
+    pub(crate) fn record_data(&self) -> anyhow::Result<()> {
+        let dir = self.dir();
+        stores::mark_stores(dir, self.secrets())?;
+        if self.is_real() {
+            let data = dir.data_of("");
+            write_private(&dir.last_data_file(), data.as_os_str().as_encoded_bytes())?;
+        }
+        Ok(())
+    }
+
+    fn is_real(&self) -> bool {
+        self.layout().spec.settings.is_some()
+    }
+
+    fn start_first(&self, found: &Found) -> anyhow::Result<()> {
         let layout = self.layout();
         let wave = |wanted: Wave| {
             let all = layout.processes.iter();
@@ -163,11 +173,25 @@ impl Supervisor {
         for managed in wave(Wave::First) {
             begin(managed).wait()?;
         }
-        let mut waiting: Vec<Starting> = wave(Wave::Alone).map(begin).collect();
+        let lost = found.lost_nodes();
+        for name in &lost {
+            step("Warning", stores::lost_node(self.dir(), name));
+        }
+        let alone = wave(Wave::Alone).filter(|managed| !lost.contains(&managed.process.name));
+        let (nodes, others): (Vec<_>, Vec<_>) =
+            alone.partition(|managed| managed.process.kind == ProcessKind::Inventory);
+        let mut nodes: Vec<Starting> = nodes.into_iter().map(begin).collect();
+        let mut waiting: Vec<Starting> = others.into_iter().map(begin).collect();
         let mut servers = wave(Wave::Postgres).map(|managed| &managed.process);
         let is_new = servers.clone().all(|server| Member::of(server).is_new());
         let new_primary = servers.next().filter(|_| is_new);
-        let (members, standbys) = self.start_primary()?;
+        let (members, standbys) = self.start_primary(!found.is_created)?;
+        if !found.is_created {
+            // Before any service can store something.
+            nodes.drain(..).try_for_each(Starting::wait)?;
+            stores::mark_created(self.dir(), self.secrets())?;
+        }
+        waiting.extend(nodes);
         waiting.extend(standbys);
         // The first instance creates the schema, which takes a minute from another continent.
         let (near, others): (Vec<_>, Vec<_>) = wave(Wave::NeedsDatabase).partition(|managed| {
@@ -182,29 +206,57 @@ impl Supervisor {
         database::wait_for_standby(&members)
     }
 
-    /// Starts a PostgreSQL without standbys, and no service.
+    /// Creates empty databases, and starts no service.
     pub(crate) fn start_postgres(&self) -> anyhow::Result<()> {
-        self.start_primary().map(drop)
+        let layout = self.layout();
+        let helpers = layout.processes.iter().filter(|managed| {
+            matches!(
+                managed.process.kind,
+                ProcessKind::Etcd | ProcessKind::Haproxy
+            )
+        });
+        let helpers = helpers.map(|managed| Starting::begin(managed, Until::Ready));
+        let helpers: Vec<Starting> = helpers.collect();
+        let (members, standbys) = self.start_primary(true)?;
+        helpers
+            .into_iter()
+            .chain(standbys)
+            .try_for_each(Starting::wait)?;
+        database::wait_for_standby(&members)
     }
 
     /// Returns when the primary has the databases. Other servers may still be starting.
-    fn start_primary(&self) -> anyhow::Result<(Vec<Member>, Vec<Starting>)> {
+    fn start_primary(&self, may_create: bool) -> anyhow::Result<(Vec<Member>, Vec<Starting>)> {
         let layout = self.layout();
         let all = layout.processes.iter();
-        let mut servers = all.filter(|managed| Wave::of(managed.process.kind) == Wave::Postgres);
+        let servers = all.filter(|managed| Wave::of(managed.process.kind) == Wave::Postgres);
         let begin = |managed| Starting::begin(managed, Until::Ready);
         let members: Vec<Member> = servers
             .clone()
             .map(|managed| Member::of(&managed.process))
             .collect();
         database::wait_for_etcd(&self.topology().http_of(ProcessKind::Etcd), &members)?;
-        if members.len() == 1 || members.iter().all(Member::is_new) {
-            // A single server says why it cannot start. In a new cluster, the first member must
-            // become the primary. Later, the members agree on the last primary.
-            begin(servers.next().context("no PostgreSQL in the plan")?).wait()?;
+        let (mut empty, mut first): (Vec<_>, Vec<_>) =
+            servers.partition(|managed| Member::of(&managed.process).is_new());
+        if first.is_empty() {
+            // In a new cluster, the first member becomes the primary.
+            ensure!(!empty.is_empty(), "no PostgreSQL in the plan");
+            first.push(empty.remove(0));
         }
-        let others = servers.map(begin).collect();
+        let mut others: Vec<Starting> = first.into_iter().map(begin).collect();
+        if others.len() == 1 {
+            // It says why it cannot start. Several members agree on the last primary.
+            others.drain(..).try_for_each(Starting::wait)?;
+        }
         let primary = database::wait_for_primary(&members, &self.0.secrets.postgres)?;
+        // Without a primary to copy, an empty member could begin a new cluster.
+        others.extend(empty.into_iter().map(begin));
+        if !may_create {
+            let missing = database::missing_databases(primary, &self.0.secrets)?;
+            if !missing.is_empty() {
+                return Err(stores::lost_databases(self.dir(), &missing, self.is_real()));
+            }
+        }
         database::create_databases(primary, &members, &self.0.secrets, &self.0.dir.data_of(""))?;
         Ok((members, others))
     }
@@ -238,10 +290,8 @@ impl Supervisor {
     }
 
     fn write_topology(&self) -> anyhow::Result<()> {
-        let file = self.0.dir.topology_file();
-        let temporary = file.with_extension("tmp");
-        crate::secrets::write_private(&temporary, &serde_json::to_vec_pretty(&self.topology())?)?;
-        fs::rename(&temporary, &file).with_context(|| file.display().to_string())
+        let topology = serde_json::to_vec_pretty(&self.topology())?;
+        write_private(&self.0.dir.topology_file(), &topology)
     }
 
     /// Sends SIGKILL.
@@ -297,8 +347,11 @@ impl Supervisor {
         let all: Vec<_> = layout.processes.iter().map(kind).collect();
         let mut waiting = Vec::new();
         let mut early = Vec::new();
+        let mut refused = Ok(());
         for managed in layout.all_of(names)? {
-            if quorum::can_work(kind(managed), &running, &all) {
+            if let Err(error) = self.check_store(&managed.process) {
+                refused = Err(error);
+            } else if quorum::can_work(kind(managed), &running, &all) {
                 waiting.push(Starting::begin(managed, Until::Ready));
             } else {
                 waiting.push(Starting::begin(managed, Until::Alive));
@@ -307,8 +360,25 @@ impl Supervisor {
         }
         let started: Vec<anyhow::Result<()>> = waiting.into_iter().map(Starting::wait).collect();
         self.write_topology()?;
+        refused?;
         started.into_iter().collect::<anyhow::Result<()>>()?;
         Ok(early)
+    }
+
+    /// A store that starts without its data creates empty data. Only a demo may do that.
+    fn check_store(&self, process: &Process) -> anyhow::Result<()> {
+        let is_store = matches!(process.kind, ProcessKind::Inventory | ProcessKind::Postgres);
+        if !is_store || !self.is_real() {
+            return Ok(());
+        }
+        let found = stores::survey(self.dir())?;
+        if let Some(fault) = found.fault() {
+            bail!(stores::explain(self.dir(), &fault, true));
+        }
+        match found.lost_nodes().contains(&process.name) {
+            true => Err(stores::lost_node(self.dir(), &process.name)),
+            false => Ok(()),
+        }
     }
 
     /// Starts stopped processes without waiting for them.

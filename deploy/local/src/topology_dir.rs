@@ -2,7 +2,7 @@
 
 use std::{
     collections::BTreeMap,
-    fs::{self, File},
+    fs::{self, File, TryLockError},
     io,
     net::{Ipv4Addr, Ipv6Addr, TcpListener},
     path::{Path, PathBuf},
@@ -15,6 +15,8 @@ use deploy_api::{
     installation::{folder_of_shop, launcher},
 };
 use test_servers::free_listener;
+
+use crate::secrets::write_private;
 
 /// The port that the first edge prefers. The edges of the other regions prefer the next ones.
 const FIRST_EDGE_PORT: u16 = 8080;
@@ -94,6 +96,24 @@ impl TopologyDir {
         self.topology_file().with_file_name("live-url")
     }
 
+    /// Has the path of a real shop's data. It is outside of that, and so tells a new shop from one
+    /// whose data is moved or not mounted.
+    pub(crate) fn last_data_file(&self) -> PathBuf {
+        self.root.join("last-data")
+    }
+
+    pub(crate) fn root(&self) -> &Path {
+        &self.root
+    }
+
+    /// What a command needs to mean this topology, for messages.
+    pub(crate) fn name_flag(&self) -> String {
+        match self.name.as_str() {
+            "default" => String::new(),
+            name => format!(" --name {name}"),
+        }
+    }
+
     pub(crate) fn data_of(&self, process: &str) -> PathBuf {
         self.data.join(process)
     }
@@ -146,15 +166,30 @@ impl TopologyDir {
         Ok(())
     }
 
-    /// Fails while the topology runs.
-    pub(crate) fn delete_data(&self) -> anyhow::Result<()> {
+    /// Keeps other commands off the data, until the file is dropped. Fails while the topology runs.
+    pub(crate) fn lock(&self) -> anyhow::Result<File> {
+        let data = self.data.display();
+        let lock = File::open(&self.data).with_context(|| format!("cannot open {data}"))?;
+        // Some network file systems cannot lock a directory.
+        ensure!(
+            !matches!(lock.try_lock(), Err(TryLockError::WouldBlock)),
+            "another command starts or restores the shop in {data}; wait until it ends"
+        );
         self.ensure_stopped()?;
-        match fs::remove_dir_all(&self.root) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => {
-                Err(error).with_context(|| format!("cannot delete {}", self.root.display()))
-            }
-            _ => Ok(()),
+        Ok(lock)
+    }
+
+    /// Deletes only what the launcher has written.
+    pub(crate) fn delete_data(&self) -> anyhow::Result<()> {
+        for path in [
+            self.environment_file(),
+            self.topology_file(),
+            self.root.join("logs"),
+            self.data.clone(),
+        ] {
+            remove(&path)?;
         }
+        Ok(())
     }
 
     pub(crate) fn make(&self) -> anyhow::Result<()> {
@@ -163,6 +198,18 @@ impl TopologyDir {
                 .with_context(|| format!("cannot create {}", directory.display()))?;
         }
         Ok(())
+    }
+}
+
+/// Removes a file or a folder, which need not exist.
+pub(crate) fn remove(path: &Path) -> anyhow::Result<()> {
+    let removed = match path.is_dir() {
+        true => fs::remove_dir_all(path),
+        false => fs::remove_file(path),
+    };
+    match removed {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        _ => removed.with_context(|| format!("cannot delete {}", path.display())),
     }
 }
 
@@ -251,8 +298,7 @@ impl Ports {
     }
 
     pub(crate) fn save(self) -> anyhow::Result<Assigned> {
-        fs::write(&self.file, serde_json::to_vec_pretty(&self.known)?)
-            .with_context(|| self.file.display().to_string())?;
+        write_private(&self.file, &serde_json::to_vec_pretty(&self.known)?)?;
         Ok(self.assigned)
     }
 }

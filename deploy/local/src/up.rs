@@ -22,6 +22,7 @@ use crate::{
     real_shop, seed,
     settings::Settings,
     show::{self, say},
+    stores,
     supervisor::{self, Supervisor},
     topology::{MAX_ORDERS_INSTANCES, Payments, Spec},
     topology_dir::TopologyDir,
@@ -153,7 +154,7 @@ pub(crate) fn run(up: &Up) -> anyhow::Result<u8> {
         });
     }
     let topology = detached::spawn(&dir, &std::env::args().skip(2).collect::<Vec<_>>())?;
-    let stop = format!("`{} down{}` stops everything.", launcher(), name_flag(&dir));
+    let stop = format!("`{} down{}` stops everything.", launcher(), dir.name_flag());
     print_ready(&dir, &spec, &topology, &programs, &stop);
     Ok(0)
 }
@@ -161,13 +162,6 @@ pub(crate) fn run(up: &Up) -> anyhow::Result<u8> {
 /// The part of `up --detach` that stays.
 pub(crate) fn in_background(up: &Up) -> anyhow::Result<u8> {
     supervise(up, &up.spec()?, Programs::built(up.release), |_| ())
-}
-
-fn name_flag(dir: &TopologyDir) -> String {
-    match dir.name.as_str() {
-        "default" => String::new(),
-        name => format!(" --name {name}"),
-    }
 }
 
 fn print_ready(
@@ -183,7 +177,7 @@ fn print_ready(
     say(format_args!(
         "\n`{} doctor{}` checks certificate, mail, payments, disk and backup.\n{stop} The data stays.",
         launcher(),
-        name_flag(dir)
+        dir.name_flag()
     ));
     show::print_dashboard(topology, programs, &settings.admin.url);
 }
@@ -203,18 +197,21 @@ fn prepare(up: &Up, spec: &Spec) -> anyhow::Result<Programs> {
         dir.ensure_stopped()?;
         ensure!(
             !real_shop::is_real(&dir),
-            "--fresh deletes only a demo. To start this shop over, move {} away",
-            dir.data_of("").display()
+            "--fresh deletes only a demo. To start this shop over, move {} away, and choose another BACKUP_DIR",
+            dir.root().display()
         );
     }
     let mut names = spec.first_programs();
     if let Some(settings) = &spec.settings {
         dir.ensure_stopped()?;
-        if !up.fresh {
-            real_shop::check_data(&dir, spec, settings)?;
+        match up.fresh {
+            true => real_shop::check_new(&dir, settings)?,
+            false => drop(real_shop::check_data(&dir, spec, settings)?),
         }
         real_shop::check_machine(settings)?;
         names.push(backup::INVENTORYCTL);
+    } else if !up.fresh && dir.control().is_err() {
+        stores::check_for(&dir, spec)?;
     }
     // A missing package is reported before minutes of compiling.
     supervisor::install_servers(spec)?;
@@ -222,7 +219,7 @@ fn prepare(up: &Up, spec: &Spec) -> anyhow::Result<Programs> {
     let programs = Programs::build(&names, up.release)?;
     // Last, so that no mistake in the arguments and no failed build costs the old shop.
     if up.fresh {
-        dir.delete_data()?;
+        stores::delete(&dir)?;
     }
     if let Some(settings) = &spec.settings {
         real_shop::claim(&dir, settings)?;

@@ -58,7 +58,7 @@ fn restart_crashed(supervisor: &Supervisor) -> anyhow::Result<()> {
 }
 
 fn save_if_due(supervisor: &Supervisor, backups: &Backups) -> anyhow::Result<()> {
-    if backup::age(&backups.folder).is_none_or(|age| age >= backup::INTERVAL) {
+    if backup::age(supervisor.dir(), &backups.folder).is_none_or(|age| age >= backup::INTERVAL) {
         let topology = supervisor.topology();
         let saved = backup::save(supervisor.dir(), &topology, supervisor.programs(), backups)?;
         step("Saved", saved.display());

@@ -13,7 +13,7 @@ use test_servers::{
     readiness::{self, LIMIT},
 };
 
-use crate::secrets::Secrets;
+use crate::secrets::{DATABASES, Secrets};
 
 const POLL: Duration = Duration::from_millis(100);
 
@@ -103,6 +103,13 @@ pub(crate) fn wait_for_primary(members: &[Member], password: &str) -> anyhow::Re
             .map(|member| member.port)
     };
     wait("no PostgreSQL is the primary", members, look)
+}
+
+/// The services' databases that the primary at `port` lacks.
+pub(crate) fn missing_databases(port: u16, secrets: &Secrets) -> anyhow::Result<Vec<&'static str>> {
+    let all = Postgres::query(port, &secrets.postgres, "select datname from pg_database")?;
+    let is_missing = |name: &&str| all.lines().all(|found| found != *name);
+    Ok(DATABASES.into_iter().filter(is_missing).collect())
 }
 
 /// Creates a role and a database for each service. `port` is that of the primary.
