@@ -257,6 +257,45 @@ def setting_failures(chart):
         yield "the chart overrides the variables of `orders`"
 
 
+def is_refused(volumes: list[str], has_cnpg: bool, values: dict[str, object]) -> bool:
+    """Renders the chart for a namespace with these volumes."""
+    claims = {"items": [{"metadata": {"name": name}} for name in volumes]}
+    with tempfile.TemporaryDirectory() as folder:
+        copy = pathlib.Path(shutil.copytree(CHART, f"{folder}/chart"))
+        template = copy / "templates/stores.yaml"
+        text = re.sub(r'lookup "v1" \S+ \S+ ""', lambda _: f"fromJson `{json.dumps(claims)}`", template.read_text())
+        template.write_text(re.sub(r"(\$has_cnpg :=) .* }}", rf"\1 {json.dumps(has_cnpg)} }}}}", text))
+        try:
+            render(helm_python.Chart.load(str(copy)), [values])
+        except helm_python.HelmRenderError as error:
+            assert "this namespace has" in str(error), error
+            return True
+    return False
+
+
+def store_failures() -> list[str]:
+    inventory, server, etcd = "data-inventory-1", "data-postgres-0", "data-etcd-0"
+    patroni: dict[str, object] = {"regions": [{"name": "eu", "domain": "shop-eu.svc"}], "postgres": {"patroni": {"regions": ["eu"]}}}
+    cases: list[tuple[str, list[str], bool, dict[str, object], bool]] = [
+        ("an upgrade", [inventory], True, {}, False),
+        ("an upgrade with Patroni", [inventory, server, etcd], False, patroni, False),
+        ("an upgrade with a managed PostgreSQL", [inventory], False, {"postgres": {"create": False}}, False),
+        ("a lost database", [inventory], False, {}, True),
+        ("a restore of the database", [inventory], False, {"postgres": {"startEmpty": True}}, False),
+        ("a switch from Patroni", [inventory, server, etcd], False, {}, True),
+        ("a switch to Patroni", [inventory], False, patroni, True),
+        ("a lost server of Patroni", [inventory, etcd], False, patroni, False),
+        ("a lost inventory", [], True, {}, True),
+        ("a lost inventory with Patroni", [server, etcd], False, patroni, True),
+        ("a restore of the inventory", [], True, {"inventory": {"bootstrap": False}}, False),
+    ]
+    return [
+        f"the chart {'accepts' if refused else 'refuses'} {case}"
+        for case, volumes, has_cnpg, values, refused in cases
+        if is_refused(volumes, has_cnpg, values) != refused
+    ]
+
+
 def main():
     findings = helm_python.lint(str(CHART))["messages"]
     # 1 is a hint, such as the missing icon.
@@ -264,6 +303,7 @@ def main():
     custom, checked = set(), 0
     chart = helm_python.Chart.load(str(CHART))
     errors += upgrade_failures()
+    errors += store_failures()
     errors += setting_failures(chart)
     errors += network_failures(render(chart, [EVERYTHING]))
     errors += later_failures(yaml.safe_load_all((CHART / "restore.yaml").read_text()))

@@ -101,6 +101,8 @@ inventory:
 postgres:
   # Creates a cluster with CloudNativePG. With false, `host` names an existing server
   create: true
+  # The chart refuses to create an empty PostgreSQL beside an existing inventory. `true` allows it, for a restore. Set it back afterwards
+  startEmpty: false
   instances: 3
   host: postgres-rw
   port: 5432

@@ -86,7 +86,7 @@ spec:
                 - -ec
                 - |
                   mv -T "/backup/unfinished-$JOB" "/backup/$(date -u +%Y-%m-%dT%H%M%SZ)"
-                  find /backup -mindepth 1 -maxdepth 1 -name '2*' -mtime +{{ .Values.backup.keepDays }} -exec rm -r {} +
+                  find /backup -mindepth 1 -maxdepth 1 -name '2???-??-??T??????Z' -mtime +{{ .Values.backup.keepDays }} -exec rm -r {} +
               env:
                 {{- $job | nindent 16 }}
               volumeMounts:
@@ -102,7 +102,7 @@ spec:
                 - |
                   rclone copy /backup "$STORE" --filter '- time' --filter '+ /2*/*' --filter '- **'
                   rclone copy /backup "$STORE" --include '/2*/time'
-                  rclone lsf "$STORE" --max-depth 2 --recursive --files-only --include '/2*/time' --min-age {{ add1 .Values.backup.keepDays }}d | while read -r file; do
+                  rclone lsf "$STORE" --max-depth 2 --recursive --files-only --include '/2???-??-??T??????Z/time' --min-age {{ add1 .Values.backup.keepDays }}d | while read -r file; do
                       rclone deletefile "$STORE/$file"
                       rclone delete "$STORE/${file%/time}"
                   done
