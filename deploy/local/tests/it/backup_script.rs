@@ -27,9 +27,14 @@ const FILES: [&str; 7] = [
     "time",
 ];
 
-/// Programs that the script runs. `compose` gets `exec -T SERVICE COMMAND...`.
-const PROGRAMS: [(&str, &str); 4] = [
-    ("compose", "shift 3; exec \"$@\""),
+/// Programs that the script runs. `compose` gets `exec -T SERVICE COMMAND...`, or the like with `run`.
+const PROGRAMS: [(&str, &str); 6] = [
+    (
+        "compose",
+        "case $1 in exec) shift 3 ;; run) shift 5 ;; *) exit 9 ;; esac; exec \"$@\"",
+    ),
+    ("psql", "echo 7001"),
+    ("find", "echo /data/identity.json"),
     ("inventoryctl", "echo snapshot"),
     (
         "pg_dump",
@@ -67,6 +72,24 @@ impl Disk {
     /// `deploy/backup save` for a path below `backups`.
     fn save(&self, name: &str) -> Command {
         self.command("save", name)
+    }
+
+    fn daily(&self, keep: &str) -> Output {
+        let settings = self.folder.path().join("shop.env");
+        let folder = self.backups().display().to_string();
+        fs::write(
+            &settings,
+            format!("BACKUP_DIR='{folder}'\r\nBACKUP_KEEP={keep}\r\n"),
+        )
+        .unwrap();
+        let save = self.save("");
+        let variables = save
+            .get_envs()
+            .filter_map(|(name, value)| Some((name, value?)));
+        run(Command::new(SCRIPT)
+            .arg("daily")
+            .envs(variables)
+            .env("SETTINGS", settings))
     }
 
     fn command(&self, action: &str, name: &str) -> Command {
@@ -130,6 +153,31 @@ fn a_restore_first_looks_for_all_files() {
 }
 
 #[test]
+fn a_restore_leaves_an_existing_inventory_alone() {
+    let disk = Disk::new();
+    assert!(run(&mut disk.save("today")).status.success());
+    let refused = text(&run(&mut disk.command("restore", "today")));
+    assert!(refused.contains("overwrites nothing"), "{refused}");
+}
+
+#[test]
+fn retention_keeps_the_new_backup_and_those_of_another_database() {
+    let disk = Disk::new();
+    let other = "2020-01-01T000000Z";
+    for (name, id) in [(other, "7000\n"), ("2999-01-01T000000Z", "7001\n")] {
+        fs::create_dir(disk.backups().join(name)).unwrap();
+        fs::write(disk.backups().join(name).join("database-id"), id).unwrap();
+    }
+    assert!(text(&disk.daily("0")).contains("BACKUP_KEEP must be"));
+    let done = disk.daily("1");
+    assert!(done.status.success(), "{}", text(&done));
+    let left = names(&disk.backups());
+    assert_eq!(left.len(), 2, "{left:?}");
+    assert_eq!(left[0], other);
+    assert!(disk.backups().join(&left[1]).join("orders.dump").exists());
+}
+
+#[test]
 fn two_backups_with_one_name_do_not_disturb_each_other() {
     let disk = Disk::new();
     let signal = disk.folder.path().join("continue");
@@ -160,24 +208,7 @@ fn a_daily_backup_follows_the_settings() {
     for old in ["2020-01-01T000000Z", "2020-01-02T000000Z", "mine"] {
         fs::create_dir(disk.backups().join(old)).unwrap();
     }
-    let settings = disk.folder.path().join("shop.env");
-    let folder = disk.backups().display().to_string();
-    fs::write(
-        &settings,
-        format!("BACKUP_DIR='{folder}'\r\nBACKUP_KEEP=2\r\n"),
-    )
-    .unwrap();
-    let mut daily = Command::new(SCRIPT);
-    let save = disk.save("");
-    daily.envs(
-        save.get_envs()
-            .filter_map(|(name, value)| Some((name, value?))),
-    );
-    let done = daily
-        .arg("daily")
-        .env("SETTINGS", settings)
-        .output()
-        .unwrap();
+    let done = disk.daily("2");
     assert!(done.status.success(), "{}", text(&done));
     assert_eq!(fs::read_dir(disk.backups()).unwrap().count(), 3);
     assert!(!disk.backups().join("2020-01-01T000000Z").exists());
