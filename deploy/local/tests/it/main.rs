@@ -7,6 +7,7 @@ mod backup_script;
 mod buyer;
 mod chart;
 mod compose;
+mod compose_stores;
 mod contract;
 mod features;
 mod links;

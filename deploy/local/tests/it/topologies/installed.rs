@@ -33,17 +33,21 @@ impl User {
         self.home.path().join("roots.pem")
     }
 
-    pub(super) fn run(&self, line: &str) -> Output {
+    pub(super) fn command(&self, line: &str) -> Command {
         let roots = Some(self.roots()).filter(|file| file.exists());
-        Command::new(&self.program)
+        let mut command = Command::new(&self.program);
+        command
             .args(line.split(' '))
             .env_clear()
             .env("PATH", "/usr/sbin:/usr/bin:/sbin:/bin")
             .env("HOME", self.home.path())
             .envs(roots.map(|file| ("SSL_CERT_FILE", file)))
-            .current_dir(self.home.path())
-            .output()
-            .unwrap()
+            .current_dir(self.home.path());
+        command
+    }
+
+    pub(super) fn run(&self, line: &str) -> Output {
+        self.command(line).output().unwrap()
     }
 
     pub(super) fn succeeds(&self, line: &str) -> String {

@@ -2,6 +2,7 @@
 //! payment sandbox are the merchant's certificate authority, mail server and Stripe.
 
 mod browser;
+mod kept_data;
 
 use std::{
     fs,
