@@ -112,7 +112,8 @@ impl SmtpUrl {
             Encryption::Required => Tls::Required(parameters().build()?),
             Encryption::Opportunistic => Tls::Opportunistic(parameters().build()?),
             Encryption::Loopback => {
-                Tls::Opportunistic(parameters().dangerous_accept_invalid_certs(true).build()?)
+                let any = parameters().dangerous_accept_invalid_certs(true);
+                Tls::Opportunistic(any.dangerous_accept_invalid_hostnames(true).build()?)
             }
             Encryption::None => Tls::None,
         };
