@@ -69,6 +69,26 @@
     return { box, goods: box?.closest("label").nextElementSibling?.textContent };
   };
 
+  // A digest of the lines and codes on a page. The pages of an older edge have none.
+  const contents = (root) => root.querySelector("[name=seen]")?.value.split("~")[1];
+
+  // The texts with numbers that an update leaves as they are, without messages and the address. A merchant's own page may have a total among them.
+  const figures = (root) => {
+    const skipped = [...PARTS.map((id) => `#${id}`), "#address, .known summary, .alert, [role=alert], [role=status], select, script, noscript"].join();
+    const elements = [...root.querySelectorAll("main *, [data-prices] *")].filter((element) => !element.closest(skipped));
+    const texts = elements.flatMap((element) => [...element.childNodes]).filter((node) => node.nodeType === Node.TEXT_NODE);
+    return texts.map((node) => node.data.trim()).filter((text) => /\p{Nd}/u.test(text)).sort().join("\n");
+  };
+
+  // As the shop wrote them, before the browser translates the page.
+  const ownFigures = figures(document);
+
+  // The cookie fills the new page.
+  const reload = (query = "") => {
+    keep();
+    location.assign(form.getAttribute("action") + query);
+  };
+
   const update = async (isAfterPause) => {
     const own = ++asked;
     clearTimeout(pause);
@@ -88,6 +108,10 @@
     // A merchant's own page may lack a part.
     const shown = PARTS.filter((id) => document.getElementById(id));
     if (shown.some((id) => !page.getElementById(id))) return;
+    // The new quote may join only a page that shows nothing of another one.
+    if (!contents(document) || !contents(page)) return reload();
+    if (contents(document) !== contents(page)) return reload("?changed");
+    if (ownFigures !== figures(page)) return reload();
     const focused = document.activeElement, before = consent(document), after = consent(page);
     if (before.box?.checked && after.box && before.goods === after.goods) after.box.checked = true;
     arrange(page);

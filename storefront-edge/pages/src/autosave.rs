@@ -10,7 +10,10 @@ use serde::Serialize;
 use storefront_edge_gateway::cookies;
 use time::Duration;
 
-use crate::{billing_form::BillingForm, forms::CheckoutForm};
+use crate::{
+    billing_form::BillingForm,
+    forms::{self, CheckoutForm},
+};
 
 const COOKIE: &str = "typed";
 
@@ -56,10 +59,7 @@ fn set(response: &mut Response, value: &str, max_age: Duration) {
 /// Adds the cookie to the response to a form, unless the response ends it. A script keeps the text
 /// itself, because the shopper goes on typing while it waits for the response.
 pub(crate) fn keep(mut response: Response, headers: &HeaderMap, form: &CheckoutForm) -> Response {
-    let is_from_script = headers
-        .get("sec-fetch-dest")
-        .is_some_and(|dest| dest == "empty");
-    if is_from_script || cookies::is_removed(response.headers(), COOKIE) {
+    if forms::is_from_script(headers) || cookies::is_removed(response.headers(), COOKIE) {
         return response;
     }
     let typed = SavedFields {

@@ -7,8 +7,8 @@ use bytes::Bytes;
 use cookie::CookieBuilder;
 use http::{HeaderMap, Method, header};
 use orders_api::{
-    Address, CheckoutQuote, CheckoutRequest, Contact, Destination, MAX_CART_SELLERS, QuoteRequest,
-    WayToPay, has_postcodes,
+    Address, Cart, CheckoutQuote, CheckoutRequest, Contact, Destination, MAX_CART_SELLERS,
+    QuoteRequest, QuoteResponse, WayToPay, has_postcodes,
 };
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use storefront_edge_gateway::{cookies, sign_in::json_headers, take_body};
@@ -20,7 +20,8 @@ use time::Duration;
 use crate::{
     Shop,
     billing_form::{BillingForm, given},
-    cost, security,
+    security,
+    shown::Shown,
     theme::texts::Text,
 };
 
@@ -61,8 +62,10 @@ pub(crate) struct CheckoutForm {
     pub(crate) seller_methods: String,
     /// Empty if the page offers no payment methods.
     pub(crate) way_to_pay: String,
-    /// The price that the page shows.
-    pub(crate) quote_id: String,
+    /// The price that the page shows. Empty if it shows none. Only a form that no page of the shop
+    /// made lacks the field.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) quote_id: Option<String>,
     /// The shipping method of that price, and then those of its sellers. The shopper may have chosen
     /// others since.
     pub(crate) quoted_method: String,
@@ -71,7 +74,7 @@ pub(crate) struct CheckoutForm {
     pub(crate) method_name: String,
     /// The payment method of that price.
     pub(crate) quoted_way: String,
-    /// The parts of that price, see [`super::cost::seen`].
+    /// The lines, codes and amounts on the page, see [`Shown`].
     pub(crate) seen: String,
     /// Not empty if the account should keep the address after the purchase.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -161,32 +164,73 @@ impl CheckoutForm {
         chosen.take(MAX_CART_SELLERS).collect()
     }
 
-    /// Returns whether the price is for the chosen methods. A merchant's own page may offer no choice
-    /// for sellers.
-    pub(crate) fn has_quoted_methods(&self) -> bool {
-        let mut quoted = self.quoted_method.split(' ');
+    /// Returns whether `quoted` has the chosen shipping methods. A merchant's own page may offer no
+    /// choice for sellers.
+    fn has_methods(&self, quoted: &str) -> bool {
+        let mut quoted = quoted.split(' ');
         let mut chosen = self.seller_methods.split_whitespace();
         quoted.next() == Some(self.shipping_method.as_str())
             && chosen.all(|choice| quoted.clone().any(|known| known == choice))
     }
 
-    /// Takes over the price that the page shows.
-    pub(crate) fn accept(&mut self, quote: &CheckoutQuote) {
+    /// Returns whether a quote is for the shipping methods that the shopper chose, if any.
+    pub(crate) fn has_methods_of(&self, quote: &CheckoutQuote) -> bool {
+        let quoted = format!("{} {}", quote.cost.shipping_method, seller_methods(quote));
+        self.shipping_method.is_empty() || self.has_methods(&quoted)
+    }
+
+    pub(crate) fn shown(&self) -> Shown {
+        Shown::parse(&self.seen)
+    }
+
+    /// Returns whether the page had no price.
+    pub(crate) fn lacks_quote(&self) -> bool {
+        self.quote_id.as_deref().is_some_and(str::is_empty)
+    }
+
+    /// Selects the quote for the shopper's choices among those that the form names. Returns `false`
+    /// if the page showed no price for them.
+    pub(crate) fn select_quote(&mut self) -> bool {
+        if self.lacks_quote() || !self.has_methods(&self.quoted_method) {
+            return false;
+        }
+        if self.way_to_pay.is_empty() || self.way_to_pay == self.quoted_way {
+            return true;
+        }
+        let shown = self.shown();
+        // A released edge made this form, and may have bought with it. `orders` returns that order,
+        // and otherwise refuses the quote of another payment method.
+        if shown.digest.is_none() {
+            return self.quote_id.is_some();
+        }
+        let Some(id) = shown.quote_for(&self.way_to_pay) else {
+            return false;
+        };
+        self.quote_id = Some(id.to_owned());
+        self.quoted_way.clone_from(&self.way_to_pay);
+        true
+    }
+
+    /// Makes this the form of a new page, which shows the quote, or else the cart without a price.
+    /// Never buy with the result: nobody has confirmed it.
+    pub(crate) fn for_page(mut self, cart: &Cart, response: Option<&QuoteResponse>) -> Self {
+        self.seen = Shown::of(cart, response).to_string();
+        let Some(QuoteResponse { quote, .. }) = response else {
+            self.cart_id = cart.id.map(|id| id.to_string()).unwrap_or_default();
+            self.quote_id = Some(String::new());
+            return self;
+        };
         self.cart_id = quote.cart_id.to_string();
-        self.quote_id.clone_from(&quote.quote_id);
+        self.quote_id = Some(quote.quote_id.clone());
         self.shipping_method.clone_from(&quote.cost.shipping_method);
         self.method_name = quote.cost.shipping_method_name.clone().unwrap_or_default();
-        let chosen = quote.cost.parts.iter().filter_map(|part| {
-            let seller = part.goods.seller.as_ref()?;
-            Some(format!("{seller}:{}", part.shipping_method))
-        });
-        self.seller_methods = chosen.collect::<Vec<_>>().join(" ");
+        self.seller_methods = seller_methods(quote);
         let quoted = format!("{} {}", self.shipping_method, self.seller_methods);
         quoted.trim_end().clone_into(&mut self.quoted_method);
         let way = quote.way_to_pay.map_or("", WayToPay::as_str);
         way.clone_into(&mut self.way_to_pay);
         way.clone_into(&mut self.quoted_way);
-        self.seen = cost::seen(quote);
+        self
     }
 
     pub(crate) fn address(&self) -> Address {
@@ -283,7 +327,7 @@ impl CheckoutForm {
             billing: self.billing.request(&delivery_address),
             delivery_address,
             cart_id,
-            quote_id: given(&self.quote_id),
+            quote_id: self.quote_id.as_deref().and_then(given),
             contact,
             payment_method: None,
             way_to_pay: WayToPay::parse(&self.way_to_pay),
@@ -292,7 +336,10 @@ impl CheckoutForm {
 
     /// Creates a cookie that keeps the form while the shopper is at the payment provider.
     pub(crate) fn to_cookie(&self) -> Option<CookieBuilder<'static>> {
-        let form = cookies::encode(self)?;
+        let form = cookies::encode(&Self {
+            seen: self.shown().for_cookie().to_string(),
+            ..self.clone()
+        })?;
         Some(cookies::build(FORM_COOKIE, form, Duration::minutes(15)).path("/checkout"))
     }
 
@@ -301,6 +348,22 @@ impl CheckoutForm {
         // The former version wrote the form like a query.
         cookies::decode(form).or_else(|| serde_urlencoded::from_str(form).ok())
     }
+}
+
+/// In the format of [`CheckoutForm::seller_methods`].
+fn seller_methods(quote: &CheckoutQuote) -> String {
+    let chosen = quote.cost.parts.iter().filter_map(|part| {
+        let seller = part.goods.seller.as_ref()?;
+        Some(format!("{seller}:{}", part.shipping_method))
+    });
+    chosen.collect::<Vec<_>>().join(" ")
+}
+
+/// Returns whether a script sent the form. Browsers say it only over HTTPS, and to localhost.
+pub(crate) fn is_from_script(headers: &HeaderMap) -> bool {
+    headers
+        .get("sec-fetch-dest")
+        .is_some_and(|dest| dest == "empty")
 }
 
 /// A form of this shop's own page, and the headers it came with.

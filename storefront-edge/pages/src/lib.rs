@@ -15,6 +15,7 @@ mod html;
 mod page_calls;
 mod security;
 mod shopify_links;
+mod shown;
 mod site;
 mod theme;
 mod view;

@@ -37,6 +37,7 @@ mod server;
 mod sessions;
 mod shop;
 mod shopify_links;
+mod shown;
 mod smuggling;
 mod stock_streams;
 mod sub_orders;

@@ -471,6 +471,7 @@ checkout-unknown = Wir wissen noch nicht, ob Ihre Bestellung angekommen ist. Bit
 checkout-busy = Gerade kaufen sehr viele Menschen, deshalb hat dieser Versuch nichts bestellt. Ihr Warenkorb ist gespeichert. Bitte warten Sie ein paar Sekunden, und drücken Sie noch einmal „Jetzt kaufen“. Eine zweite Bestellung kann dabei nicht entstehen.
 checkout-no-payments = Wir können gerade keine Online-Zahlungen annehmen, deshalb hat dieser Versuch nichts bestellt. Der Fehler liegt bei uns. Ihr Warenkorb ist gespeichert. Bitte drücken Sie später noch einmal „Jetzt kaufen“. Eine zweite Bestellung kann dabei nicht entstehen.
 checkout-price-changed = Der Preis hat sich geändert, deshalb haben wir noch nichts bestellt. Bitte prüfen Sie den neuen Preis, und drücken Sie „Jetzt kaufen“, wenn Sie einverstanden sind.
+checkout-cart-changed = Ihr Warenkorb hat sich geändert, vielleicht in einem anderen Tab. Diese Bestellung ist noch nicht aufgegeben. Bitte prüfen Sie sie, bevor Sie „Jetzt kaufen“ drücken.
 checkout-code-first = Wir haben zuerst Ihren Code geprüft und noch nichts bestellt. Bitte prüfen Sie die Summe, und drücken Sie „Jetzt kaufen“.
 now-goods = Die Produkte kosten jetzt { $to } statt { $from }.
 now-discounts = Sie sparen jetzt { $to } statt { $from }.

@@ -477,6 +477,7 @@ checkout-unknown = We do not know yet whether your order was placed. Please pres
 checkout-busy = Many people are buying right now, so this attempt did not place an order. Your cart is saved. Please wait a few seconds and press “Buy now” again. This cannot create a second order.
 checkout-no-payments = We cannot take online payments right now, so this attempt did not place an order. The problem is on our side. Your cart is saved. Please press “Buy now” again later. This cannot create a second order.
 checkout-price-changed = The price has changed, so we have not placed your order yet. Please check the new price and press “Buy now” to accept it.
+checkout-cart-changed = Your cart has changed, perhaps in another tab. We have not placed this order yet. Please check it before you press “Buy now”.
 checkout-code-first = We checked your code first, so we have not placed your order yet. Please review the total and press “Buy now”.
 now-goods = The products now cost { $to }, not { $from }.
 now-discounts = You now save { $to }, not { $from }.

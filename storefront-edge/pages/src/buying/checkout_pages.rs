@@ -1,11 +1,14 @@
 //! The checkout form, the waiting room, and the way to the payment provider and back. A page about
 //! a failed checkout keeps what the shopper typed.
+//!
+//! A page has the lines, codes, total and id of one quote. A submitted form buys only a quote that it
+//! names, so a new quote always leads to a new page.
 
 use std::time::Duration;
 
 use accounts_api::{AddressBook, Profile, paths as account_paths};
 use axum::{
-    extract::{Request, State},
+    extract::{RawQuery, Request, State},
     response::Response,
 };
 use bytes::Bytes;
@@ -13,7 +16,7 @@ use http::{HeaderMap, HeaderValue, StatusCode, header};
 use minijinja::{context, value::Serde};
 use orders_api::{
     Cart, CartChange, CheckoutQuote, CheckoutState, CheckoutStatus, NextAction, Order, PartGoods,
-    RESPOND_ASYNC, WayToPay, paths,
+    QuoteResponse, RESPOND_ASYNC, paths,
 };
 use serde::de::DeserializeOwned;
 use storefront_edge_gateway::{
@@ -48,6 +51,12 @@ use crate::{
 /// The shopper has to accept another price than the one on the last page.
 const OTHER_PRICE: Text = Text("checkout-price-changed");
 
+/// The cart has other lines or codes than those on the last page.
+const OTHER_CART: Text = Text("checkout-cart-changed");
+
+/// The query of a page that replaces one with another cart. `assets/checkout.js` has it too.
+const CHANGED: &str = "changed";
+
 /// The shopper wanted to buy before the page had checked the code.
 const CODE_FIRST: Text = Text("checkout-code-first");
 
@@ -64,9 +73,11 @@ struct Feedback {
     refused_code: Option<RefusedCode>,
     /// The new price, if the last answer had one.
     quote: Option<CheckoutQuote>,
-    /// The order may have been placed, and the same request finds out. So the form keeps its cart
-    /// and its price.
+    /// The order may have been placed, and the same request finds out. So the page keeps the
+    /// lines, codes and price of the form.
     keeps_price: bool,
+    /// A script takes only the price out of this page, and leaves the lines of its own.
+    is_partial: bool,
 }
 
 impl Feedback {
@@ -82,18 +93,23 @@ impl Feedback {
 pub(super) async fn form(
     State(shop): State<Shop>,
     Context(context): Context,
+    RawQuery(query): RawQuery,
     headers: HeaderMap,
 ) -> Response {
+    let feedback = Feedback {
+        note: (query.as_deref() == Some(CHANGED)).then_some(OTHER_CART),
+        ..Feedback::default()
+    };
     let typed = autosave::read(&headers);
     let mut form = typed.unwrap_or_else(|| CheckoutForm::for_browser(&headers));
     if shop.sessions.is_guest(&headers) || (form.has_address() && !form.contact.is_empty()) {
-        return page(&shop, &context, &headers, form, Feedback::default()).await;
+        return page(&shop, &context, &headers, form, feedback).await;
     }
     let (cart, ()) = tokio::join!(
         cart_pages::read(&shop, &context, &headers),
         prefill(&shop, &context, &headers, &mut form)
     );
-    page_of(cart, &shop, &context, &headers, form, Feedback::default()).await
+    page_of(cart, &shop, &context, &headers, form, feedback).await
 }
 
 /// Longest wait for the address of the account. Without it, the shopper types.
@@ -132,23 +148,22 @@ pub(super) async fn update(
         Err(problem) => return html::problem(&shop, &problem),
     };
     let typed = form.clone();
-    let response = apply_and_go_on(&shop, &context, &headers, form, None).await;
+    let feedback = Feedback {
+        is_partial: forms::is_from_script(&headers) && !form.cart_id.is_empty(),
+        ..Feedback::default()
+    };
+    let response = apply_and_go_on(&shop, &context, &headers, form, feedback).await;
     autosave::keep(response, &headers, &typed)
 }
 
 /// Every button enters the code in the form, because the Enter key presses none in particular.
-/// `note` is for the page with the new price.
 async fn apply_and_go_on(
     shop: &Shop,
     context: &CallContext,
     headers: &HeaderMap,
     form: CheckoutForm,
-    note: Option<Text>,
+    mut feedback: Feedback,
 ) -> Response {
-    let mut feedback = Feedback {
-        note,
-        ..Feedback::default()
-    };
     // A code that was refused may fit now, but it keeps nobody from leaving.
     let is_retry = form.next.is_empty() && !form.code.trim().is_empty();
     if (form.has_new_code() || is_retry)
@@ -211,7 +226,7 @@ async fn quote(
     context: &CallContext,
     headers: &HeaderMap,
     form: &CheckoutForm,
-) -> Result<CheckoutQuote, NoPrice> {
+) -> Result<QuoteResponse, NoPrice> {
     let mut request = form.quote_request().ok_or_else(NoPrice::default)?;
     loop {
         let answer = forms::post(shop, context, paths::QUOTE, headers, &request).await;
@@ -287,8 +302,10 @@ async fn page_of(
     mut form: CheckoutForm,
     mut feedback: Feedback,
 ) -> Response {
+    // The cart's page says more about a cart that cannot be bought than these notes do.
+    let needs_cart = matches!(feedback.note, None | Some(OTHER_PRICE | OTHER_CART));
     let mut cart = match cart {
-        Ok(cart) if feedback.note.is_none() && !can_be_bought(&cart) => {
+        Ok(cart) if needs_cart && !can_be_bought(&cart) => {
             return html::see_other("/cart");
         }
         Ok(cart) => cart,
@@ -305,37 +322,58 @@ async fn page_of(
     });
     let mut changed = Vec::new();
     let mut no_price = NoPrice::default();
-    if !feedback.keeps_price {
+    let before = form.shown();
+    if feedback.keeps_price {
+        cart = before.into_cart(cart);
+    } else {
         let priced = match feedback.quote.take() {
-            Some(quote) => Ok(quote),
+            Some(quote) => Ok(quote.into()),
             None => quote(shop, context, headers, &form).await,
         };
+        if let Some(codes) = priced.as_ref().ok().and_then(|priced| priced.codes.clone()) {
+            cart.codes = codes;
+        }
+        form = form.for_page(&cart, priced.as_ref().ok());
+        let now = form.shown();
+        // The scripts of released versions do not compare the lines, but they follow a redirect.
+        if feedback.is_partial && before.digest != now.digest {
+            return match before.digest {
+                Some(_) => html::see_other(&format!("/checkout?{CHANGED}")),
+                None => html::see_other("/checkout"),
+            };
+        }
+        let changes_codes = !form.code.trim().is_empty() || !form.remove.is_empty();
+        let is_other_cart =
+            before.has_other_units(&now) || (before.has_other_codes(&now) && !changes_codes);
+        if is_other_cart && needs_cart {
+            feedback.note = Some(OTHER_CART);
+        }
         match priced {
-            Ok(quote) => {
+            Ok(QuoteResponse { quote, .. }) => {
                 if feedback.note.is_some() {
-                    changed = cost::changes(&form.seen, &quote);
+                    changed = cost::changes(&before.price, &quote);
                 }
-                form.accept(&quote);
                 feedback.quote = Some(quote);
             }
             Err(reason) => {
                 feedback.note = feedback.note.map(|note| reason.text.unwrap_or(note));
                 no_price = reason;
-                form.cart_id = cart.id.map(|id| id.to_string()).unwrap_or_default();
-                (form.quote_id, form.seen) = (String::new(), String::new());
             }
         }
     }
     if form.has_unknown_region() && !feedback.wrong.iter().any(|field| field == "region") {
         feedback.wrong.push("region".to_owned());
     }
-    let to_pay = cost::total_of(&form.seen);
+    let to_pay = cost::total_of(&form.shown().price);
+    let can_buy = !form.lacks_quote();
+    // Templates print the field.
+    form.quote_id.get_or_insert_default();
     let goods = goods::look_up(shop, context, cart.lines.iter().map(|line| &line.sku)).await;
     let is_guest = shop.sessions.is_guest(headers);
     let content = context! {
         deliver_to => Serde(form.normalized_address()), has_billing => form.request().billing.is_some(), refused_code => Serde(feedback.refused_code),
         is_guest, is_signed_out => feedback.note == Some(SIGNED_OUT), is_known => form.is_complete() && feedback.wrong.is_empty(), form => Serde(form), note => Serde(feedback.note), wrong => feedback.wrong, quote => Serde(feedback.quote),
-        changed => Serde(changed), no_price => Serde(no_price.text), undelivered => Serde(no_price.undelivered), to_pay => Serde(to_pay), can_buy => to_pay.is_some() || feedback.keeps_price,
+        changed => Serde(changed), no_price => Serde(no_price.text), undelivered => Serde(no_price.undelivered), to_pay => Serde(to_pay), can_buy,
         ..cart_pages::content(&cart, &goods)
     };
     html::with_retry(html::private(
@@ -358,7 +396,13 @@ pub(super) async fn check_out(
     let typed = form.clone();
     // Nobody pays the full price with a code in the field, or buys at a price that no page showed.
     let response = match form.has_new_code() {
-        true => apply_and_go_on(&shop, &context, &headers, form, Some(CODE_FIRST)).await,
+        true => {
+            let feedback = Feedback {
+                note: Some(CODE_FIRST),
+                ..Feedback::default()
+            };
+            apply_and_go_on(&shop, &context, &headers, form, feedback).await
+        }
         false => buy_if_complete(&shop, &context, &headers, form).await,
     };
     autosave::keep(response, &headers, &typed)
@@ -390,8 +434,7 @@ async fn buy_if_complete(
         };
         return page(shop, context, headers, form, feedback).await;
     }
-    // The price is for another shipping method than the chosen one.
-    if !form.has_quoted_methods() {
+    if !form.select_quote() {
         let feedback = Feedback {
             status: StatusCode::CONFLICT,
             note: Some(OTHER_PRICE),
@@ -399,29 +442,14 @@ async fn buy_if_complete(
         };
         return page(shop, context, headers, form, feedback).await;
     }
-    // The price is for another payment method. Without a script, the page could not show the new price,
-    // which is the same unless the method has a fee.
-    if form.way_to_pay != form.quoted_way {
-        match quote(shop, context, headers, &form).await {
-            Ok(quote) if costs_the_same(&form, &quote) => form.accept(&quote),
-            priced => {
-                let feedback = Feedback {
-                    status: StatusCode::CONFLICT,
-                    note: Some(OTHER_PRICE),
-                    quote: priced.ok(),
-                    ..Feedback::default()
-                };
-                return page(shop, context, headers, form, feedback).await;
-            }
-        }
-    }
     buy(shop, context, headers, form, false).await
 }
 
-/// Returns whether a quote has the chosen payment method, at the total that the shopper saw.
-fn costs_the_same(form: &CheckoutForm, quote: &CheckoutQuote) -> bool {
-    quote.way_to_pay.map(WayToPay::as_str) == Some(form.way_to_pay.as_str())
-        && cost::total_of(&form.seen) == Some(quote.to_pay)
+/// The new quote in a refusal, unless the page needs a better one: it names no quotes for other
+/// payment methods, and `orders` forgets the chosen shipping methods when the cart changes.
+fn quote_of(problem: &Problem, form: &CheckoutForm) -> Option<CheckoutQuote> {
+    let quote: CheckoutQuote = member(problem, "quote")?;
+    (quote.ways_to_pay.len() < 2 && form.has_methods_of(&quote)).then_some(quote)
 }
 
 /// The payment provider sends the shopper here. Repeats the checkout, which then finds the payment.
@@ -556,7 +584,7 @@ async fn buy(
         }
         // The page shows the new price. The shopper accepts it by submitting the form again.
         (None, Some(ProblemType::PriceChanged)) => Feedback {
-            quote: member(&problem, "quote"),
+            quote: quote_of(&problem, &form),
             ..say(OTHER_PRICE)
         },
         (None, Some(ProblemType::InvalidRequest))

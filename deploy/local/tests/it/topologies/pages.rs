@@ -3,6 +3,7 @@
 mod nightly;
 mod screen;
 mod tour;
+mod two_tabs;
 
 use screen::{DESKTOP, PHONE, Screen};
 

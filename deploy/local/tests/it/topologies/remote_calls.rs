@@ -13,6 +13,7 @@ use super::{
     digital_goods::sell,
     forms::{TYPED, field},
     sign_in::{Browser, code_for},
+    ways_to_pay,
 };
 use crate::{
     running::{Running, eventually, lamps},
@@ -356,6 +357,35 @@ async fn a_guest_finds_an_order_and_withdraws_with_one_remote_call_a_click() {
         guest.slow.is_empty().then_some(())
     })
     .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn another_way_to_pay_at_the_same_total_needs_no_further_call() {
+    let running = Running::shared().await;
+    running.sell(&lamps("way")).await;
+    receive(&running, "CALM-way", 1_000).await;
+    ways_to_pay::offer(&running).await;
+    let typed = [&ways_to_pay::ADDRESS[..], &TYPED[..1]].concat();
+    eventually("a purchase in a steady region", async || {
+        let mut buyer = Shopper::in_ap(&running);
+        let add = buyer.try_click("/cart/add", Some("sku=CALM-way&quantity=1"));
+        add.await.0.is_success().then_some(())?;
+        // Outside of the cart's home region, the edge counts each call to `orders`.
+        buyer.browser.base = format!("http://{}", running.edges()[1]);
+        let page = buyer
+            .click("/checkout/update", Some(&encoded(&typed)))
+            .await;
+        page.contains("value=\"invoice\"").then_some(())?;
+        let priced = ways_to_pay::PRICED.map(|name| (name, field(&page, name)));
+        let chosen = [("shipping_method", priced[2].1), ("way_to_pay", "invoice")];
+        let form = encoded(&[&typed[..], &priced, &chosen].concat());
+        let (status, _, page) = buyer.browser.ask("/checkout", Some(&form)).await;
+        assert_eq!(status, StatusCode::SEE_OTHER, "{page}");
+        eprintln!("{}", buyer.browser.timing);
+        (buyer.browser.timing == ONE).then_some(())
+    })
+    .await;
+    stores_agree(&running).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -19,7 +19,7 @@ use crate::{
 };
 
 /// No other test sells to Portugal.
-const ADDRESS: [(&str, &str); 5] = [
+pub(super) const ADDRESS: [(&str, &str); 5] = [
     ("name", "Ada Moreno"),
     ("line1", "Rua Augusta 1"),
     ("city", "Lisboa"),
@@ -27,7 +27,7 @@ const ADDRESS: [(&str, &str); 5] = [
     ("country", "PT"),
 ];
 
-const PRICED: [&str; 5] = ["cart_id", "quote_id", "quoted_method", "quoted_way", "seen"];
+pub(super) const PRICED: [&str; 5] = ["cart_id", "quote_id", "quoted_method", "quoted_way", "seen"];
 
 /// Sends a command of staff. Returns the status and the answer.
 pub(super) async fn staff(
@@ -80,10 +80,8 @@ pub(crate) fn sql(running: &Running, database: &str, statement: &str) -> String 
     String::from_utf8(done.stdout).unwrap().trim().to_owned()
 }
 
-/// A shop that takes money in each way, and has a place where shoppers pick up their orders.
-async fn open(tag: &str) -> (Running, Api) {
-    let running = Running::shared().await;
-    running.sell(&lamps(tag)).await;
+/// Takes money from Portugal in each way, and adds a place where shoppers pick up their orders.
+pub(super) async fn offer(running: &Running) {
     let ways = json!({
         "bank_transfer": {"is_on": true, "text": "IBAN PT50 0002 0123", "days": 7},
         "invoice": {"is_on": true, "text": "Within 14 days", "days": 14},
@@ -97,10 +95,16 @@ async fn open(tag: &str) -> (Running, Api) {
     let method =
         json!({"id": "lisbon", "currency": "USD", "rates": [{"price": 0}], "pick_up": place});
     for (path, setting) in [("markets", market), ("shipping", method)] {
-        let (status, answer) = staff(&running, ProcessKind::Orders, path, &setting).await;
+        let (status, answer) = staff(running, ProcessKind::Orders, path, &setting).await;
         // The other test may have created it.
         assert!([201, 409].contains(&status), "{status}: {answer}");
     }
+}
+
+async fn open(tag: &str) -> (Running, Api) {
+    let running = Running::shared().await;
+    running.sell(&lamps(tag)).await;
+    offer(&running).await;
     let api = Api::new(&running);
     (running, api)
 }

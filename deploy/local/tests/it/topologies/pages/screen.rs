@@ -1,5 +1,7 @@
 //! A shopper's browser, which checks each page that it shows.
 
+use std::collections::BTreeMap;
+
 use serde_json::{Value, json};
 use test_servers::Page;
 
@@ -78,6 +80,27 @@ impl Screen {
         self
     }
 
+    pub(super) fn without_scripts(mut self) -> Self {
+        self.page.send(
+            "Emulation.setScriptExecutionDisabled",
+            json!({"value": true}),
+        );
+        self
+    }
+
+    pub(super) fn on_localhost(mut self) -> Self {
+        self.shop = self.shop.replace("127.0.0.1", "localhost");
+        self
+    }
+
+    /// Takes the cookies of another tab.
+    pub(super) fn share_cookies(&mut self, cookies: &BTreeMap<String, String>) {
+        for (name, value) in cookies {
+            let cookie = json!({"name": name, "value": value, "url": self.shop, "path": "/"});
+            self.page.send("Network.setCookie", cookie);
+        }
+    }
+
     pub(super) fn visit(&mut self, path: &str) {
         let address = format!("{}{path}", self.shop);
         self.leave(&format!("location.assign({address:?})"));
@@ -99,11 +122,16 @@ impl Screen {
         assert!(found["shift"].as_f64().unwrap() < MAX_SHIFT, "{found}");
     }
 
-    /// Presses something that changes the same page, until it shows `result`.
-    pub(super) fn press(&mut self, selector: &str, result: &str) {
+    /// Presses something, and does not wait for the result.
+    pub(super) fn click(&mut self, selector: &str) {
         self.sees(selector);
         let click = format!("document.querySelector({selector:?}).click()");
         self.page.run(&click);
+    }
+
+    /// Presses something that changes the same page, until it shows `result`.
+    pub(super) fn press(&mut self, selector: &str, result: &str) {
+        self.click(selector);
         self.sees(result);
         self.check();
     }

@@ -1,0 +1,213 @@
+//! A checkout page has the lines of the quote that its form names: after an error, with a merchant's
+//! theme, and during an upgrade.
+
+use std::sync::{Arc, Mutex};
+
+use axum::{
+    Json, Router,
+    extract::State,
+    http::StatusCode,
+    routing::{get, post},
+};
+use orders_api::paths;
+use serde_json::{Value, json};
+use test_servers::Page;
+
+use crate::{
+    buying::{CART, quote},
+    scripted::{Asked, Edge, catalog, plain},
+    sessions::token,
+};
+
+const TYPED: &str =
+    "contact=a%40b.example&name=Ann&line1=Street+1&city=Oslo&postal_code=1&country=NO";
+
+/// The only SKU in the cart. `None`: `orders` cannot read the cart.
+type InCart = Arc<Mutex<Option<&'static str>>>;
+
+/// A shop whose checkouts have no known outcome.
+struct Shop {
+    edge: Edge,
+    sku: InCart,
+}
+
+fn priced(sku: &InCart, method: &str) -> Result<Json<Value>, StatusCode> {
+    let sku = sku
+        .lock()
+        .unwrap()
+        .ok_or(StatusCode::INTERNAL_SERVER_ERROR)?;
+    let mut quote = quote(CART, "NO", method);
+    quote["quote_id"] = json!(format!("{sku}-{method}"));
+    quote["lines"][0]["sku"] = json!(sku);
+    quote["lines"][0]["title"] = json!(sku);
+    Ok(Json(quote))
+}
+
+async fn cart(State(sku): State<InCart>) -> Result<Json<Value>, StatusCode> {
+    let quote = priced(&sku, "standard")?;
+    Ok(Json(
+        json!({"id": CART, "lines": quote["lines"], "total": quote["total"]}),
+    ))
+}
+
+async fn price(
+    State(sku): State<InCart>,
+    Json(asked): Json<Value>,
+) -> Result<Json<Value>, StatusCode> {
+    priced(
+        &sku,
+        asked["shipping_method"].as_str().unwrap_or("standard"),
+    )
+}
+
+impl Shop {
+    async fn start(more: &[&str]) -> Self {
+        let sku = Arc::new(Mutex::new(Some("RED")));
+        let routes = Router::new()
+            .route(paths::CART, get(cart))
+            .route(paths::QUOTE, post(price))
+            .route(paths::CHECKOUT, post(StatusCode::INTERNAL_SERVER_ERROR))
+            .with_state(sku.clone());
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let orders = format!("eu={}", listener.local_addr().unwrap());
+        tokio::spawn(async move { axum::serve(listener, routes).await });
+        let catalog = catalog(|_: Asked| async { plain(404, "") }).await;
+        let flags = [&["--orders", &orders], more].concat();
+        let edge = Edge::start(&catalog, &[], &[], &flags).await;
+        Self { edge, sku }
+    }
+
+    fn cart_has(&self, sku: Option<&'static str>) {
+        *self.sku.lock().unwrap() = sku;
+    }
+
+    /// `dest` is `empty` for a script. Returns the path after redirects, and the page.
+    async fn post(&self, path: &str, form: &str, dest: &str) -> (String, String) {
+        let request = reqwest::Client::new()
+            .post(format!("{}{path}", self.edge.base))
+            .header("origin", &self.edge.base)
+            .header("sec-fetch-dest", dest)
+            .header("content-type", "application/x-www-form-urlencoded")
+            .header("cookie", format!("session={}", token("eu")));
+        let response = request.body(form.to_owned()).send().await.unwrap();
+        let path = response.url().as_str().replace(&self.edge.base, "");
+        (path, response.text().await.unwrap())
+    }
+
+    /// The form of a page with a price.
+    async fn form(&self) -> String {
+        let (_, page) = self.post("/checkout/update", TYPED, "document").await;
+        let fields = ["cart_id", "quote_id", "quoted_method", "seen"];
+        let fields = fields.map(|name| format!("{name}={}", field(&page, name)));
+        format!("{TYPED}&shipping_method=standard&{}", fields.join("&"))
+    }
+
+    /// The checkout with a price, in Chromium.
+    fn open(&self) -> Page {
+        let mut page = Page::open();
+        let session = json!({"name": "session", "value": token("eu"), "url": self.edge.base});
+        page.send("Network.setCookie", session);
+        page.visit(&format!("{}/checkout", self.edge.base));
+        page.wait(
+            "the form",
+            "document.readyState == 'complete' && !!document.querySelector('[name=country]')",
+        );
+        page.run(
+            "{ const list = document.querySelector('[name=country]'); list.value = 'NO';
+               for (const event of ['input', 'change']) list.dispatchEvent(new Event(event, {bubbles: true})) }",
+        );
+        wait_for_quote(&mut page, "RED-standard");
+        page
+    }
+}
+
+fn field<'p>(page: &'p str, name: &str) -> &'p str {
+    let (_, rest) = page
+        .split_once(&format!("name=\"{name}\" value=\""))
+        .unwrap();
+    rest.split('"').next().unwrap()
+}
+
+fn wait_for_quote(page: &mut Page, id: &str) {
+    let has_quote = format!(
+        "document.readyState == 'complete' && document.querySelector('[name=quote_id]')?.value == '{id}'"
+    );
+    page.wait(id, &has_quote);
+}
+
+fn text(page: &mut Page) -> String {
+    let text = page.run("document.querySelector('main').textContent");
+    text.as_str().unwrap().to_owned()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_page_that_keeps_its_quote_keeps_its_lines() {
+    let shop = Shop::start(&[]).await;
+    let form = shop.form().await;
+    for sku in [Some("RED"), Some("BLUE"), None] {
+        shop.cart_has(sku);
+        let (_, page) = shop.post("/checkout", &form, "document").await;
+        assert_eq!(field(&page, "quote_id"), "RED-standard");
+        assert!(page.contains("<p>RED</p>"), "{sku:?}: {page}");
+        assert!(!page.contains("BLUE"), "{page}");
+        assert!(page.contains("Buy now for $43.00"), "{page}");
+    }
+    // The form of a released edge does not say what its lines were.
+    shop.cart_has(Some("BLUE"));
+    let released = form.split('~').next().unwrap();
+    let (_, page) = shop.post("/checkout", released, "document").await;
+    assert!(!page.contains("BLUE"), "{page}");
+    assert!(page.contains("Buy now for $43.00"), "{page}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_page_without_a_price_buys_nothing() {
+    let shop = Shop::start(&[]).await;
+    let form = format!("{TYPED}&cart_id={CART}&quote_id=&seen=");
+    let (_, page) = shop.post("/checkout", &form, "document").await;
+    assert!(!page.contains("We do not know yet"), "{page}");
+    assert_eq!(field(&page, "quote_id"), "RED-standard");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_script_of_a_release_gets_no_quote_for_other_lines() {
+    let shop = Shop::start(&[]).await;
+    let form = shop.form().await;
+    let leads_to = async |form| shop.post("/checkout/update", form, "empty").await.0;
+    assert_eq!(leads_to(&form).await, "/checkout/update");
+    shop.cart_has(Some("BLUE"));
+    assert_eq!(leads_to(&form).await, "/checkout?changed");
+    let released = form.split('~').next().unwrap();
+    assert_eq!(leads_to(released).await, "/checkout");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_script_compares_the_lines_where_the_edge_does_not() {
+    let shop = Shop::start(&[]).await;
+    tokio::task::block_in_place(|| {
+        let mut page = shop.open();
+        // The edge then answers with a page, as it does over plain HTTP, and as released ones do.
+        page.run("{ const send = fetch; window.fetch = (url, request) => (request.body.delete('cart_id'), send(url, request)) }");
+        shop.cart_has(Some("BLUE"));
+        page.run("document.querySelector('[value=express]').click()");
+        wait_for_quote(&mut page, "BLUE-express");
+        let text = text(&mut page);
+        assert!(!text.contains("RED"), "{text}");
+    });
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_total_in_a_place_of_the_merchants_own_follows_the_quote() {
+    let theme = tempfile::tempdir().unwrap();
+    let total = "<p>{% if to_pay %}Only {{ to_pay|money }}{% endif %}</p><h1";
+    let own = include_str!("../../theme/checkout.html").replace("<h1", total);
+    std::fs::write(theme.path().join("checkout.html"), own).unwrap();
+    let shop = Shop::start(&["--theme", &theme.path().to_string_lossy()]).await;
+    tokio::task::block_in_place(|| {
+        let mut page = shop.open();
+        page.run("document.querySelector('[value=express]').click()");
+        wait_for_quote(&mut page, "RED-express");
+        let text = text(&mut page);
+        assert!(text.contains("Only $50.95"), "{text}");
+    });
+}
