@@ -14,6 +14,7 @@ use storefront_types::{CallContext, ReservationId};
 use uuid::Uuid;
 
 use super::{
+    colleague::{Colleague, sent},
     forms::field,
     ways_to_pay::{Dashboard, ask},
 };
@@ -246,8 +247,14 @@ impl<'a> Model<'a> {
             .submit(PAGE, "apply", &[("currency:currency", "USD")])
             .await;
         let page = with_form("stock").await;
-        let typed = [("_import", field(&page, "_import")), ("location", "eu-1")];
-        dashboard.submit(PAGE, "stock", &typed).await;
+        // The file has the present numbers, so it may overwrite a SKU that has shipped.
+        let import = field(&page, "_import");
+        let form = format!("_import={import}&location=eu-1&overwrite_shipped:flag=true");
+        let request = Colleague::hire(self.running, "manager")
+            .request(Method::POST, &format!("/do{PAGE}/stock"))
+            .header("content-type", "application/x-www-form-urlencoded");
+        let (status, told) = sent(request.body(form)).await;
+        assert_eq!(status, 303, "{told}");
         self.shelves = LOCATIONS
             .map(str::to_owned)
             .into_iter()

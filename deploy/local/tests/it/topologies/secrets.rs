@@ -1,0 +1,304 @@
+//! Only the buyer, and staff with `gift-cards`, obtain the codes, keys, downloads and link of an order.
+
+use std::fs;
+
+use deploy_api::ProcessKind;
+use reqwest::Method;
+use serde_json::{Value, json};
+use storefront_token::Permission;
+use uuid::Uuid;
+
+use super::{
+    colleague::{Colleague, sent},
+    consumer_law::message,
+    digital_goods::sell,
+    forms::Browser,
+    sign_in::sign_in_as,
+    ways_to_pay::sql,
+};
+use crate::{
+    running::{Running, eventually},
+    shop::{Api, address},
+};
+
+fn new_email() -> String {
+    format!("{}@example.org", Uuid::new_v4().simple())
+}
+
+/// A paid order of a gift card, a licence key, a download and a cup.
+struct Bought {
+    running: Running,
+    api: Api,
+    manager: Colleague,
+    /// In this order.
+    skus: [String; 4],
+    email: String,
+    order: Value,
+    /// Such as `orders/7`.
+    path: String,
+    /// The code, the key, the token of the download, and that of the order's link.
+    secrets: [String; 4],
+}
+
+impl Bought {
+    async fn by_customer(running: Running) -> Self {
+        let api = Api::new(&running);
+        let manager = Colleague::hire(&running, "manager");
+        let tag = &Uuid::new_v4().simple().to_string()[..8];
+        let supplies = ["gift_card", "licence_key", "download", "counted"];
+        let skus = ["CARD", "KEY", "FILE", "CUP"].map(|name| format!("{name}-{tag}"));
+        for (sku, supply) in skus.iter().zip(supplies) {
+            sell(&running, sku, supply, 1_000, None).await;
+        }
+        let [card, key, file, cup] = &skus;
+        let keys = json!({"keys": [Uuid::new_v4(), Uuid::new_v4()]});
+        manager.command(&format!("stock/{key}/keys"), &keys).await;
+        let upload = format!("stock/{file}/file?name=guide.json");
+        manager.command(&upload, &json!("A guide")).await;
+        let receipt = json!({"sku": cup, "location": "eu-1", "quantity": 9});
+        manager.command("stock/receive", &receipt).await;
+
+        let email = new_email();
+        let session = sign_in_as(&running, &api, &email).await;
+        for sku in &skus {
+            let line = json!({"sku": sku, "quantity": 1});
+            eventually(&format!("{sku} to be for sale"), async || {
+                let path = format!("/products/{}", sku.to_lowercase());
+                let page = api.get(0, &path, "").await.error_for_status().ok()?;
+                let page = page.text().await.ok()?;
+                (!page.contains("<b>Sold out</b>")).then_some(())
+            })
+            .await;
+            let added = sent(api.post(0, "/v1/cart/add", &session, &line)).await;
+            assert_eq!(added.0, 200, "{added:?}");
+        }
+        let body = json!({"delivery_address": address("Berlin"), "contact": {"email": email}});
+        let checkout = api.post(0, "/v1/orders/checkout", &session, &body);
+        let (status, order) = sent(checkout.header("idempotency-key", tag)).await;
+        assert!(status < 300, "{order}");
+        let order: Value = serde_json::from_str(&order).unwrap();
+        let path = format!("orders/{}", order["id"].as_str().unwrap());
+        manager.command(&format!("{path}/pay"), &json!({})).await;
+        let token = |link: &Value| Some(link.as_str()?.split_once("token=")?.1.to_owned());
+        let secrets = eventually("the digital goods", async || {
+            let own = api.get(0, &format!("/v1/{path}"), &session).await;
+            let own: Value = own.json().await.ok()?;
+            let of = |sku: &str| {
+                own["digital"]
+                    .as_array()?
+                    .iter()
+                    .find(|of| of["sku"] == sku)
+            };
+            let code = |sku| Some(of(sku)?["codes"][0].as_str()?.to_owned());
+            let download = token(&of(file)?["download"]["url"])?;
+            Some([code(card)?, code(key)?, download, token(&order["link"])?])
+        })
+        .await;
+        let bought = Self {
+            running,
+            api,
+            manager,
+            skus,
+            email,
+            order,
+            path,
+            secrets,
+        };
+        bought.until_code_reaches(&bought.email).await;
+        bought
+    }
+
+    /// The mailbox of an address.
+    async fn mails(&self, to: &str) -> String {
+        let mailbox = &self.running.topology().http_of(ProcessKind::Mailbox)[0];
+        let url = format!("http://{mailbox}/v1/messages?to={to}");
+        sent(self.api.http.get(url)).await.1
+    }
+
+    async fn until_code_reaches(&self, to: &str) {
+        eventually(&format!("the code to reach {to}"), async || {
+            let mails = self.mails(to).await;
+            mails.contains(&self.secrets[0]).then_some(())
+        })
+        .await;
+    }
+
+    /// Each link to a download has another token, so its path counts too.
+    fn assert_hidden(&self, way: &str, text: &str) {
+        let secrets = self.secrets.iter().map(String::as_str);
+        for secret in secrets.chain(["/download?"]) {
+            assert!(!text.contains(secret), "{way} has {secret}: {text}");
+        }
+    }
+
+    async fn correct(&self, who: &Colleague, patch: Value) -> (u16, String) {
+        let version = &self.manager.read(&self.path).await["version"];
+        let request = who.request(Method::PATCH, &format!("/admin/v1/{}", self.path));
+        let request = request.header("if-match", format!("\"{version}\""));
+        sent(request.json(&patch)).await
+    }
+
+    async fn resend_all(&self, who: &Colleague) {
+        let id = self.order["id"].as_str().unwrap();
+        let messages = who.read(&format!("messages?order_id={id}")).await;
+        for one in messages["items"].as_array().unwrap() {
+            let path = format!("messages/{}/resend", one["id"].as_str().unwrap());
+            who.command(&path, &json!({})).await;
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn who_knows_number_postcode_and_contact_obtains_no_secret() {
+    let bought = Bought::by_customer(Running::shared().await).await;
+    let Bought { api, path, .. } = &bought;
+    let own = new_email();
+    let session = sign_in_as(&bought.running, api, &own).await;
+    let answer = api.get(0, &format!("/v1/{path}"), &session).await;
+    assert_eq!(answer.status(), 404);
+
+    let number = bought.order["number"].as_str().unwrap();
+    let known =
+        json!({"number": number, "postal_code": "10115", "contact": {"email": bought.email}});
+    let (_, found) = sent(api.post(0, "/v1/orders/find", &session, &known)).await;
+    bought.assert_hidden("the lookup", &found);
+    let found: Value = serde_json::from_str(&found).unwrap();
+    let token = found["token"].as_str().unwrap();
+    let proof = format!("token={token}&postal_code=10115");
+    for page in ["track", "invoice"] {
+        let url = api.url(0, &format!("/v1/{path}/{page}?{proof}"));
+        let text = eventually(page, async || {
+            let (status, text) = sent(api.http.get(&url)).await;
+            (status == 200).then_some(text)
+        });
+        bought.assert_hidden(page, &text.await);
+    }
+    let browser = Browser::new(api.clone(), session.clone());
+    let typed = [
+        ("number", number),
+        ("contact", &bought.email),
+        ("postal_code", "10115"),
+    ];
+    browser.post("/withdrawal", &typed).await;
+    let page = browser.get(&format!("/{path}/track")).await;
+    assert!(page.contains("1 Main St"), "{page}");
+    bought.assert_hidden("the order's page", &page);
+
+    let cup = json!([{"sku": bought.skus[3], "quantity": 1}]);
+    let withdrawal = json!({"name": "Eve", "lines": cup, "contact": {"email": own}});
+    let target = format!("/v1/{path}/withdrawals?{proof}");
+    let (status, answer) = sent(api.post(0, &target, &session, &withdrawal)).await;
+    assert_eq!(status, 200, "{answer}");
+    bought.assert_hidden("the withdrawal", &answer);
+    let confirmed = "We received your withdrawal";
+    message(&bought.running, &own, confirmed).await;
+    bought.assert_hidden("the confirmation", &bought.mails(&own).await);
+    let notice = message(&bought.running, &bought.email, "A withdrawal from").await;
+    assert!(notice.to_string().contains(&bought.secrets[3]), "{notice}");
+
+    let support = Colleague::hire(&bought.running, "support");
+    bought.resend_all(&support).await;
+    let mails = eventually("the copy of the confirmation", async || {
+        let mails = bought.mails(&own).await;
+        let items: Value = serde_json::from_str(&mails).ok()?;
+        let items = items["items"].as_array()?.iter();
+        let copies = items.filter(|one| one["subject"].to_string().contains(confirmed));
+        (copies.count() == 2).then_some(mails)
+    });
+    bought.assert_hidden("the resent confirmation", &mails.await);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn only_staff_with_the_permission_choose_who_gets_digital_goods() {
+    let bought = Bought::by_customer(Running::shared().await).await;
+    let support = Colleague::hire(&bought.running, "support");
+    let own = new_email();
+    let by_phone = json!({"email": null, "phone_number": "+4915112345678"});
+    for contact in [json!({"email": own}), by_phone, Value::Null] {
+        let (status, told) = bought.correct(&support, json!({"contact": contact})).await;
+        assert_eq!(status, 403, "{contact}: {told}");
+        assert!(told.contains("gift-cards"), "{told}");
+    }
+    let street = json!({"delivery_address": {"line1": "2 Main St"}});
+    let (status, told) = bought.correct(&support, street).await;
+    assert_eq!(status, 200, "{told}");
+    bought.assert_hidden("a correction", &told);
+
+    let phone_order = |sku: &str, only_price: bool| {
+        json!({"delivery_address": address("Berlin"), "contact": {"email": own},
+            "lines": [{"sku": sku, "quantity": 1}], "only_price": only_price})
+    };
+    let [card, key, file, cup] = &bought.skus;
+    for sku in [card, key, file] {
+        let (status, told) = support.post("orders", &phone_order(sku, false)).await;
+        assert_eq!(status, 403, "{sku}: {told}");
+    }
+    support.command("orders", &phone_order(card, true)).await;
+    let plain = support.command("orders", &phone_order(cup, false)).await;
+    let cancel = format!("orders/{}/cancel", plain["id"].as_str().unwrap());
+    support.command(&cancel, &json!({})).await;
+    message(&bought.running, &own, "was canceled").await;
+    bought.assert_hidden("the mailbox of support", &bought.mails(&own).await);
+
+    let manager = &bought.manager;
+    manager.command("orders", &phone_order(card, false)).await;
+    let corrected = json!({"contact": {"email": own}});
+    assert_eq!(bought.correct(manager, corrected).await.0, 200);
+    bought.resend_all(&support).await;
+    bought.until_code_reaches(&own).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_page_export_or_log_shows_a_secret() {
+    let bought = Bought::by_customer(Running::shared().await).await;
+    let running = &bought.running;
+    let id = bought.order["id"].as_str().unwrap();
+    let role = format!("all-but-cards-{}", &id[id.len() - 8..]);
+    let others = Permission::ALL.iter();
+    let others = others.filter(|one| **one != Permission::GiftCards);
+    let others = Vec::from_iter(others.map(|one| one.name())).join(",");
+    let add = format!("insert into role (name, permissions) values ('{role}', '{{{others}}}')");
+    sql(running, "accounts", &add);
+    let detail = bought.manager.read(&bought.path).await;
+    assert!(detail.to_string().contains(&bought.secrets[3]), "{detail}");
+    let customer = detail["shopper_id"].as_str().unwrap();
+    let export = format!("customers/{customer}/export");
+    let exported = bought.manager.read(&export).await.to_string();
+    assert!(exported.contains(&bought.secrets[1]), "{exported}");
+
+    let Bought { email, path, .. } = &bought;
+    let [_, key, file, _] = &bought.skus;
+    let ways = [
+        format!("/{path}"),
+        format!("/admin/v1/{path}"),
+        format!("/admin/v1/{path}/documents/invoice"),
+        format!("/orders/packing-slips?items={id}"),
+        format!("/admin/v1/orders?q={email}"),
+        format!("/orders.csv?q={email}"),
+        format!("/customers/{customer}"),
+        format!("/admin/v1/{export}"),
+        format!("/admin/v1/messages?order_id={id}"),
+        format!("/admin/v1/messages?to={email}"),
+        format!("/stock/{key}"),
+        format!("/admin/v1/stock/{key}/digital"),
+        format!("/admin/v1/stock/{file}/digital"),
+        "/admin/v1/audit".to_owned(),
+    ];
+    for name in ["support", "packer", "marketing", &role] {
+        let colleague = Colleague::hire(running, name);
+        for way in &ways {
+            let text = eventually(way, async || {
+                let (status, text) = colleague.get(way).await;
+                (status == 200 || status == 403 && name != role).then_some(text)
+            });
+            bought.assert_hidden(&format!("{way} for {name}"), &text.await);
+        }
+    }
+    for log in fs::read_dir(running.file.with_file_name("logs")).unwrap() {
+        let log = log.unwrap().path();
+        let text = String::from_utf8_lossy(&fs::read(&log).unwrap()).into_owned();
+        for secret in &bought.secrets {
+            assert!(!text.contains(secret), "{} has {secret}", log.display());
+        }
+    }
+}
