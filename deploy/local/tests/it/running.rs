@@ -77,16 +77,21 @@ impl Running {
 
     /// The topology of this `topology.json`, which somebody else starts and stops.
     pub(crate) async fn at(file: PathBuf) -> Self {
+        let running = Self::attach(file).await;
+        running.repair().await;
+        running
+    }
+
+    /// Like [`Self::at`], without a repair, which would leave traces in the shop.
+    pub(crate) async fn attach(file: PathBuf) -> Self {
         let turn = ONE_AT_A_TIME.acquire().await.unwrap();
         let control = Control::open(&Control::file_beside(&file), "test").unwrap();
-        let running = Self {
+        Self {
             file,
             control,
             _own: None,
             _turn: turn,
-        };
-        running.repair().await;
-        running
+        }
     }
 
     /// A separate topology for this test. It sells `SALE-1` and `CALM-1`.

@@ -1,7 +1,7 @@
 //! The program `storefront`, alone in a folder, with neither sources nor a compiler.
 
 use std::{
-    fs,
+    env, fs,
     path::{Path, PathBuf},
     process::{Command, Output},
 };
@@ -14,14 +14,19 @@ use crate::{
     running::{program, text},
 };
 
+/// The shop must have the test's clock.
+fn is_of_faketime(variable: &str) -> bool {
+    variable == "LD_PRELOAD" || variable.starts_with("FAKETIME")
+}
+
 /// A user whose shop stops even if the test fails.
-pub(super) struct User {
-    pub(super) program: PathBuf,
-    pub(super) home: TempDir,
+pub(crate) struct User {
+    pub(crate) program: PathBuf,
+    pub(crate) home: TempDir,
 }
 
 impl User {
-    pub(super) fn new(program: &Path) -> Self {
+    pub(crate) fn new(program: &Path) -> Self {
         Self {
             program: program.to_owned(),
             home: tempfile::tempdir().unwrap(),
@@ -29,11 +34,33 @@ impl User {
     }
 
     /// If this file exists, it replaces the system's certificate authorities.
-    pub(super) fn roots(&self) -> PathBuf {
+    pub(crate) fn roots(&self) -> PathBuf {
         self.home.path().join("roots.pem")
     }
 
-    pub(super) fn command(&self, line: &str) -> Command {
+    pub(crate) fn file(&self, name: &str) -> PathBuf {
+        self.home.path().join(".local/share/storefront").join(name)
+    }
+
+    /// Edits the line of each setting, as a merchant does.
+    pub(crate) fn set(&self, settings: &[(&str, &str)]) {
+        let file = self.file("shop.env");
+        let edit = |line: &str| {
+            let name = line.trim_start_matches('#').split('=').next();
+            match settings.iter().find(|(wanted, _)| Some(*wanted) == name) {
+                Some((name, value)) => format!("{name}={value}\n"),
+                None => format!("{line}\n"),
+            }
+        };
+        let edited: String = fs::read_to_string(&file)
+            .unwrap()
+            .lines()
+            .map(edit)
+            .collect();
+        fs::write(file, edited).unwrap();
+    }
+
+    pub(crate) fn command(&self, line: &str) -> Command {
         let roots = Some(self.roots()).filter(|file| file.exists());
         let mut command = Command::new(&self.program);
         command
@@ -41,16 +68,17 @@ impl User {
             .env_clear()
             .env("PATH", "/usr/sbin:/usr/bin:/sbin:/bin")
             .env("HOME", self.home.path())
+            .envs(env::vars().filter(|(name, _)| is_of_faketime(name)))
             .envs(roots.map(|file| ("SSL_CERT_FILE", file)))
             .current_dir(self.home.path());
         command
     }
 
-    pub(super) fn run(&self, line: &str) -> Output {
+    pub(crate) fn run(&self, line: &str) -> Output {
         self.command(line).output().unwrap()
     }
 
-    pub(super) fn succeeds(&self, line: &str) -> String {
+    pub(crate) fn succeeds(&self, line: &str) -> String {
         let output = self.run(line);
         assert!(output.status.success(), "{line}: {}", text(&output));
         text(&output)

@@ -35,28 +35,6 @@ fn installed_program() -> PathBuf {
 }
 
 impl User {
-    fn file(&self, name: &str) -> PathBuf {
-        self.home.path().join(".local/share/storefront").join(name)
-    }
-
-    /// Edits the line of each setting, as a merchant does.
-    fn set(&self, settings: &[(&str, &str)]) {
-        let file = self.file("shop.env");
-        let edit = |line: &str| {
-            let name = line.trim_start_matches('#').split('=').next();
-            match settings.iter().find(|(wanted, _)| Some(*wanted) == name) {
-                Some((name, value)) => format!("{name}={value}\n"),
-                None => format!("{line}\n"),
-            }
-        };
-        let edited: String = fs::read_to_string(&file)
-            .unwrap()
-            .lines()
-            .map(edit)
-            .collect();
-        fs::write(file, edited).unwrap();
-    }
-
     fn fails(&self, line: &str, code: i32, part: &str) {
         let output = self.run(line);
         let said = text(&output);

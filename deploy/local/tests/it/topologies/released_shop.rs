@@ -1,11 +1,16 @@
 //! Opens the data of a whole shop of each release with today's programs, and sells on.
 //!
-//! `shop.tar.gz` has the data folder of a topology with one region. A dump replaces PostgreSQL's
-//! files, because other versions of PostgreSQL cannot read them. `shop.json` says what people must
-//! find in the shop. `UPDATE_CONTRACT=COMMIT` makes both. Use it only with the release's binaries.
+//! `home.tar.gz` has the home of a shop that `init` made, with its settings and a backup. Releases
+//! without `init` have `shop.tar.gz`, the data folder of a topology with one region. A dump replaces
+//! PostgreSQL's files, because other versions of PostgreSQL cannot read them. `shop.json` says what
+//! people must find in the shop. `UPDATE_CONTRACT=COMMIT` makes the files. Use it only with the
+//! release's binaries.
 
 mod clock;
+mod dealings;
+mod initialized;
 mod marketplace;
+mod requests;
 
 use std::{
     env, fs,
@@ -15,6 +20,7 @@ use std::{
 };
 
 use deploy::{Payments, Spec, TopologyDir};
+use deploy_api::ProcessKind;
 use serde_json::{Value, json};
 use storefront_token::{Claims, SigningKeys};
 use storefront_types::ShopperId;
@@ -22,8 +28,13 @@ use test_servers::{Postgres, free_port, postgres_client};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-use self::marketplace::Marketplace;
-use super::sign_in::code_for;
+use self::{
+    dealings::Dealings,
+    initialized::{DATA, Initialized},
+    marketplace::Marketplace,
+    requests::{buy_by_card, post},
+};
+use super::sign_in::code_in;
 use crate::{
     contract::{assert_kept, compare, releases},
     running::{ONE_AT_A_TIME, Running, eventually, lamps},
@@ -32,6 +43,7 @@ use crate::{
 };
 
 const PICTURE: &[u8] = include_bytes!("../../../../contract/picture.png");
+const HOME: &str = "home.tar.gz";
 const CUSTOMER: &str = "ada@example.org";
 
 /// What people read in the shop, by the path that they ask.
@@ -97,6 +109,8 @@ struct People {
     customer: Uuid,
     /// The first release had no sellers, digital goods or unpaid orders.
     marketplace: Option<Marketplace>,
+    /// Only in shops that `init` made.
+    dealings: Option<Dealings>,
 }
 
 impl People {
@@ -125,6 +139,12 @@ impl People {
     }
 }
 
+async fn read_as_staff(running: &Running, service: &str, path: &str) -> Value {
+    let service = running.topology().process(service).unwrap().http.clone();
+    let request = reqwest::Client::new().get(format!("http://{service}{path}"));
+    requests::body(request.bearer_auth(running.staff_token())).await
+}
+
 async fn read(running: &Running, people: &People) -> Value {
     let api = Api::new(running);
     let (guest, customer) = people.tokens(running);
@@ -136,18 +156,17 @@ async fn read(running: &Running, people: &People) -> Value {
         found[path] = api.get(0, path, &customer).await.json().await.unwrap();
     }
     found["cart"] = api.get(0, "/v1/cart", &guest).await.json().await.unwrap();
-    let topology = running.topology();
     let picture = &found["/v1/products/calm-kept"]["images"][0]["src"];
     let picture = api.get(0, picture.as_str().unwrap(), "").await;
     found["picture"] = json!({"status": picture.status().as_u16()});
     for (service, path) in STAFF {
-        let service = &topology.process(service).unwrap().http;
-        let asked = api.http.get(format!("http://{service}{path}"));
-        let answer = asked.bearer_auth(running.staff_token()).send().await;
-        found[path] = answer.unwrap().json().await.unwrap();
+        found[path] = read_as_staff(running, service, path).await;
     }
     if let Some(marketplace) = &people.marketplace {
         found["marketplace"] = marketplace.read(running).await;
+    }
+    if let Some(dealings) = &people.dealings {
+        found["dealings"] = dealings.read(running).await;
     }
     found
 }
@@ -170,22 +189,8 @@ async fn changes(running: &Running, people: &People, before: &Value) -> Vec<Stri
     changes
 }
 
-async fn staff(running: &Running, service: &str, path: &str, body: &Value) -> Value {
-    let service = &running.topology().process(service).unwrap().http.clone();
-    let request = reqwest::Client::new()
-        .post(format!("http://{service}{path}"))
-        .bearer_auth(running.staff_token())
-        .header("idempotency-key", Uuid::new_v4().to_string())
-        .json(body);
-    let answer = request.send().await.unwrap();
-    let status = answer.status();
-    let text = answer.text().await.unwrap();
-    assert!(status.is_success(), "{path}: {status} {text}");
-    serde_json::from_str(&text).unwrap_or_default()
-}
-
 /// Does in a new shop what people do.
-async fn fill(running: &Running) -> People {
+async fn fill(running: &Running, mailbox: &str) -> People {
     running.sell(&lamps("kept")).await;
     let api = Api::new(running);
     let product: Value = api
@@ -222,13 +227,13 @@ async fn fill(running: &Running) -> People {
     })
     .await;
     let balance = json!({"balance": {"amount": 5_000, "currency": "EUR"}});
-    staff(running, "orders-eu", "/admin/v1/gift-cards", &balance).await;
+    post(running, "gift-cards", balance).await;
     let discount = json!({"id": "spring", "code": "SPRING", "max_redemptions": 9, "effect": {"kind": "order", "off": {"ppm": 100_000}}});
-    staff(running, "orders-eu", "/admin/v1/discounts", &discount).await;
+    post(running, "discounts", discount).await;
 
     let started = api.post(0, "/v1/sign-in/start", "", &json!({"email": CUSTOMER}));
     assert!(started.send().await.unwrap().status().is_success());
-    let proof = json!({"email": CUSTOMER, "code": code_for(running, CUSTOMER).await});
+    let proof = json!({"email": CUSTOMER, "code": code_in(mailbox, CUSTOMER).await});
     let signed_in = api.post(0, "/v1/sign-in/verify", "", &proof).send().await;
     let signed_in: Value = signed_in.unwrap().json().await.unwrap();
     let token = signed_in["session_token"].as_str().unwrap();
@@ -241,20 +246,22 @@ async fn fill(running: &Running) -> People {
         assert!(put.send().await.unwrap().status().is_success(), "{path}");
     }
     api.add(token, "CALM-kept", 2).await;
-    let order = marketplace::buy_by_card(running, token).await;
-    let ship = format!("/admin/v1/orders/{order}/ship");
-    staff(running, "orders-eu", &ship, &json!({"carrier": "DHL"})).await;
+    let order = buy_by_card(running, token).await;
+    let ship = format!("orders/{order}/ship");
+    post(running, &ship, json!({"carrier": "DHL"})).await;
 
     let home = "eu".parse().unwrap();
     let mut people = People {
         guest: Claims::new_guest(&home, OffsetDateTime::now_utc()).unwrap(),
         customer: signed_in["user"]["id"].as_str().unwrap().parse().unwrap(),
         marketplace: None,
+        dealings: None,
     };
     let (guest, _) = people.tokens(running);
     api.add(&guest, "CALM-kept", 3).await;
     stores_agree(running).await;
     people.marketplace = Some(Marketplace::fill(running).await);
+    people.dealings = Some(Dealings::fill(running).await);
     people
 }
 
@@ -281,14 +288,14 @@ fn run(command: &mut Command) {
     assert!(output.status.success(), "{command:?}: {text}");
 }
 
-fn spec(payments: Payments) -> Spec {
-    Spec::one_region().unwrap().with_payments(payments)
-}
-
 /// Makes the files of a release.
-async fn write(release: &Path, name: &str) {
-    let running = Running::start_as(name, spec(Payments::Sandbox)).await;
-    let people = fill(&running).await;
+async fn write(release: &Path) {
+    let mut shop = Initialized::new();
+    shop.user
+        .succeeds("init --shop-name Kept --domain shop.example");
+    shop.configure();
+    let running = shop.up().await;
+    let people = fill(&running, &shop.mailbox).await;
     // Invoices, messages and the search index follow a moment after their cause.
     let found = eventually("the shop to settle", async || {
         let before = read(&running, &people).await;
@@ -299,6 +306,7 @@ async fn write(release: &Path, name: &str) {
             .then_some(before)
     })
     .await;
+    shop.user.succeeds("backup");
     let data = running.file.with_file_name("data");
     let database = running.topology().process("postgres").unwrap().http.clone();
     let port = database.rsplit(':').next().unwrap().parse().unwrap();
@@ -328,24 +336,22 @@ async fn write(release: &Path, name: &str) {
     fs::write(&dump, text.replace("CREATE ROLE postgres;\n", "")).unwrap();
     run(Command::new("tar")
         .arg("-czf")
-        .arg(release.join("shop.tar.gz"))
-        .args(["--exclude=./postgres", "--owner=0", "--group=0", "-C"])
-        .arg(&data)
-        .arg("."));
+        .arg(release.join(HOME))
+        .arg(format!("--exclude={DATA}/postgres"))
+        .args(["--owner=0", "--group=0", "-C"])
+        .arg(shop.home())
+        .args(["shop.env", "backups", initialized::PAYMENTS, DATA]));
 }
 
-/// Restores the files of a release into the folder of a topology.
-fn restore(release: &Path, name: &str) {
-    let folder = TopologyDir::of(name).unwrap().topology_file();
-    let data = folder.with_file_name("data");
-    let _ = fs::remove_dir_all(data.parent().unwrap());
-    fs::create_dir_all(&data).unwrap();
-    run(Command::new("tar")
-        .arg("-xzf")
-        .arg(release.join("shop.tar.gz"))
-        .arg("-C")
-        .arg(&data));
-    let password = password(&data);
+fn unpack(archive: &Path, folder: &Path) {
+    fs::create_dir_all(folder).unwrap();
+    let mut tar = Command::new("tar");
+    run(tar.arg("-xzf").arg(archive).arg("-C").arg(folder));
+}
+
+/// Makes PostgreSQL's files from the dump in a data folder.
+fn load_dump(data: &Path) {
+    let password = password(data);
     let log = data.join("restore.log");
     let mut server = Postgres::start(
         &data.join("postgres"),
@@ -366,11 +372,6 @@ fn restore(release: &Path, name: &str) {
     server.child.wait().unwrap();
 }
 
-/// The inventory refuses data of a topology with another name.
-fn topology_name(release: &Path) -> String {
-    format!("released-{}", release.file_name().unwrap().display())
-}
-
 /// What a release showed, with the results that today's shop computes differently on purpose.
 fn corrected(found: &Value) -> Value {
     // The withdrawal period has three more working days, for public holidays.
@@ -381,29 +382,78 @@ fn corrected(found: &Value) -> Value {
     serde_json::from_str(&found.to_string().replace(withdrawal[0], withdrawal[1])).unwrap()
 }
 
-async fn open_and_sell(release: &Path) {
-    let name = topology_name(release);
-    let Stored { found, people, .. } = Stored::of(release);
-    let found = corrected(&found);
-    restore(release, &name);
-    let payments = match people.marketplace {
+async fn assert_whole(release: &Path, changes: impl AsyncFn() -> Vec<String>) {
+    let began = Instant::now();
+    let mut lost = changes().await;
+    // The catalog indexes the products first.
+    while !lost.is_empty() && began.elapsed() < OPENING_TIME {
+        lost = changes().await;
+    }
+    assert_kept(release, &lost);
+}
+
+async fn open_topology(release: &Path, stored: &Stored) {
+    // The inventory refuses data of a topology with another name.
+    let name = format!("released-{}", release.file_name().unwrap().display());
+    let file = TopologyDir::of(&name).unwrap().topology_file();
+    let _ = fs::remove_dir_all(file.parent().unwrap());
+    unpack(&release.join("shop.tar.gz"), &file.with_file_name("data"));
+    load_dump(&file.with_file_name("data"));
+    let payments = match stored.people.marketplace {
         Some(_) => Payments::Sandbox,
         None => Payments::None,
     };
-    let running = Running::start_as(&name, spec(payments)).await;
-    let began = Instant::now();
-    let mut lost = changes(&running, &people, &found).await;
-    // The catalog indexes the products first.
-    while !lost.is_empty() && began.elapsed() < OPENING_TIME {
-        lost = changes(&running, &people, &found).await;
-    }
-    assert_kept(release, &lost);
+    let spec = Spec::one_region().unwrap().with_payments(payments);
+    let running = Running::start_as(&name, spec).await;
+    let found = corrected(&stored.found);
+    assert_whole(release, async || {
+        changes(&running, &stored.people, &found).await
+    })
+    .await;
+    let provider = running.topology().http_of(ProcessKind::Payments).concat();
+    sell_on(&running, &stored.people, &provider).await;
+}
 
-    let api = Api::new(&running);
-    let (guest, _) = people.tokens(&running);
+async fn open_initialized(release: &Path, stored: &Stored) {
+    let mut shop = Initialized::new();
+    unpack(&release.join(HOME), &shop.home());
+    load_dump(&shop.home().join(DATA));
+    shop.configure();
+    let running = shop.up().await;
+    assert_whole(release, async || {
+        changes(&running, &stored.people, &stored.found).await
+    })
+    .await;
+    sell_on(&running, &stored.people, &shop.stripe).await;
+}
+
+/// The machine is lost, and the release's backup is restored on another.
+async fn restore_backup(release: &Path, stored: &Stored) {
+    let mut shop = Initialized::new();
+    unpack(&release.join(HOME), &shop.home());
+    fs::remove_dir_all(shop.home().join("deploy")).unwrap();
+    shop.configure();
+    let backup = Initialized::backup_in(&shop.home());
+    shop.user.succeeds(&format!("restore {}", backup.display()));
+    let running = shop.up().await;
+    // A backup has neither sessions nor carts, so this is what staff see.
+    assert_whole(release, async || {
+        let mut lost = Vec::new();
+        for (service, path) in STAFF {
+            let now = read_as_staff(&running, service, path).await;
+            compare(path, &stored.found[path], Some(&now), &is_same, &mut lost);
+        }
+        lost
+    })
+    .await;
+}
+
+async fn sell_on(running: &Running, people: &People, provider: &str) {
+    let api = Api::new(running);
+    let (guest, _) = people.tokens(running);
     if let Some(marketplace) = &people.marketplace {
-        marketplace.sell_on(&running).await;
-        marketplace::buy_by_card(&running, &guest).await;
+        marketplace.sell_on(running, provider).await;
+        buy_by_card(running, &guest).await;
     } else {
         let bought = api
             .checkout(0, &guest, "on", "Berlin")
@@ -416,7 +466,10 @@ async fn open_and_sell(release: &Path) {
             bought.text().await.unwrap()
         );
     }
-    stores_agree(&running).await;
+    if let Some(dealings) = &people.dealings {
+        dealings.sell_on(running).await;
+    }
+    stores_agree(running).await;
     eventually("the sold units to leave the stock", async || {
         let answer = api.get(0, "/v1/products/calm-kept", "").await;
         let product: Value = answer.json().await.ok()?;
@@ -428,11 +481,16 @@ async fn open_and_sell(release: &Path) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_released_shop_opens_whole_and_sells_on() {
     if let Some(release) = clock::release_to_open() {
-        return open_and_sell(&release).await;
+        let stored = Stored::of(&release);
+        if !release.join(HOME).exists() {
+            return open_topology(&release, &stored).await;
+        }
+        open_initialized(&release, &stored).await;
+        return restore_backup(&release, &stored).await;
     }
     for release in releases() {
         if env::var_os("UPDATE_CONTRACT").as_deref() == release.file_name() {
-            write(&release, &topology_name(&release)).await;
+            write(&release).await;
         }
         let _turn = ONE_AT_A_TIME.acquire().await.unwrap();
         clock::rerun_test_at(Stored::of(&release).stopped_at + DOWNTIME_S, &release);

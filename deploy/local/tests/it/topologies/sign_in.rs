@@ -91,10 +91,15 @@ impl Browser {
 
 /// The sign-in code in the mailbox.
 pub(super) async fn code_for(running: &Running, address: &str) -> String {
-    let url = format!(
-        "http://{}/v1/messages?to={address}",
-        running.topology().http_of(ProcessKind::Mailbox)[0]
-    );
+    code_in(
+        &running.topology().http_of(ProcessKind::Mailbox)[0],
+        address,
+    )
+    .await
+}
+
+pub(super) async fn code_in(mailbox: &str, address: &str) -> String {
+    let url = format!("http://{mailbox}/v1/messages?to={address}");
     let http = Client::new();
     let text = eventually("the code", async || {
         let found: Value = http.get(&url).send().await.ok()?.json().await.ok()?;

@@ -1,14 +1,16 @@
 //! The unfinished business of a stored shop: a seller who waits for money, licence keys in stock, an
 //! unpaid order, and a shopper on the payment page.
 
-use deploy_api::ProcessKind::{self, Catalog, Orders, Payments};
-use reqwest::{Client, Method, RequestBuilder, Url, redirect::Policy};
+use deploy_api::ProcessKind::{Catalog, Orders};
+use reqwest::{Client, Method, Url, redirect::Policy};
 use serde_json::{Value, json};
-use uuid::Uuid;
 
+use super::requests::{
+    accepted, admin, body, buy, buy_by_card, euros, fill_cart, get, id, post, wait_until_paid,
+};
 use crate::{
     running::{Running, eventually},
-    shop::{Api, address},
+    shop::Api,
     stores::{receive, stores_agree},
     topologies::ways_to_pay::sql,
 };
@@ -35,77 +37,6 @@ pub(super) struct Marketplace {
     payer: String,
     /// Path at the payment provider.
     payment_page: String,
-}
-
-fn euros(amount: i64) -> Value {
-    json!({"amount": amount, "currency": "EUR"})
-}
-
-fn id(object: &Value) -> String {
-    let id = object["id"].as_str();
-    id.unwrap_or_else(|| panic!("no id: {object}")).to_owned()
-}
-
-fn admin(running: &Running, service: ProcessKind, method: Method, path: &str) -> RequestBuilder {
-    let address = &running.topology().http_of(service)[0];
-    Client::new()
-        .request(method, format!("http://{address}/admin/v1/{path}"))
-        .bearer_auth(running.staff_token())
-        .header("idempotency-key", Uuid::new_v4().to_string())
-}
-
-async fn body(request: RequestBuilder) -> Value {
-    request.send().await.unwrap().json().await.unwrap()
-}
-
-/// Retries until the request succeeds, because services learn of each other's changes with a delay.
-async fn accepted(request: RequestBuilder) -> Value {
-    eventually("the shop to accept a request", async || {
-        let answer = request.try_clone().unwrap().send().await.unwrap();
-        if answer.status().is_success() {
-            return Some(answer.json().await.unwrap_or_default());
-        }
-        let path = answer.url().path().to_owned();
-        eprintln!("{path}: {}", answer.text().await.unwrap());
-        None
-    })
-    .await
-}
-
-async fn get(running: &Running, path: &str) -> Value {
-    body(admin(running, Orders, Method::GET, path)).await
-}
-
-async fn post(running: &Running, path: &str, content: Value) -> Value {
-    accepted(admin(running, Orders, Method::POST, path).json(&content)).await
-}
-
-async fn fill_cart(api: &Api, shopper: &str, skus: &[&str]) {
-    for sku in skus {
-        let line = json!({"sku": sku, "quantity": 1});
-        accepted(api.post(0, "/v1/cart/add", shopper, &line)).await;
-    }
-}
-
-async fn buy(api: &Api, shopper: &str, mut checkout: Value) -> String {
-    checkout["delivery_address"] = address("Berlin");
-    let request = api.post(0, "/v1/orders/checkout", shopper, &checkout);
-    id(&accepted(request.header("idempotency-key", Uuid::new_v4().to_string())).await)
-}
-
-async fn wait_until_paid(running: &Running, order: &str) {
-    eventually("the payment", async || {
-        (get(running, &format!("orders/{order}")).await["is_paid"] == true).then_some(())
-    })
-    .await;
-}
-
-/// Buys the cart, and returns the id of the paid order.
-pub(super) async fn buy_by_card(running: &Running, shopper: &str) -> String {
-    let card = json!({"payment_method": "pm_card_visa"});
-    let order = buy(&Api::new(running), shopper, card).await;
-    wait_until_paid(running, &order).await;
-    order
 }
 
 async fn order_with_key(api: &Api, shopper: &str, order: &str, key: &str) -> Value {
@@ -254,14 +185,17 @@ impl Marketplace {
     }
 
     /// Completes what the release left open.
-    pub(super) async fn sell_on(&self, running: &Running) {
+    pub(super) async fn sell_on(&self, running: &Running, provider: &str) {
         let api = Api::new(running);
-        self.pay_for_the_vase(running, &api).await;
+        self.pay_for_the_vase(running, &api, provider).await;
 
         let order = order_with_key(&api, &self.buyer, &self.digital, KEYS[0]).await;
         let mut goods = order["digital"].as_array().unwrap().iter();
         let link = goods.find_map(|good| good["download"]["url"].as_str());
-        let file = reqwest::get(link.unwrap()).await.unwrap();
+        // The link has the shop's public URL.
+        let link = Url::parse(link.unwrap()).unwrap();
+        let target = format!("{}?{}", link.path(), link.query().unwrap_or_default());
+        let file = api.get(0, target.trim_end_matches('?'), "").await;
         assert_eq!(file.text().await.unwrap(), FILE);
 
         post(running, &format!("orders/{}/pay", self.unpaid), json!({})).await;
@@ -283,8 +217,7 @@ impl Marketplace {
         buy_by_card(running, &self.buyer).await;
     }
 
-    async fn pay_for_the_vase(&self, running: &Running, api: &Api) {
-        let provider = &running.topology().http_of(Payments)[0];
+    async fn pay_for_the_vase(&self, running: &Running, api: &Api, provider: &str) {
         let browser = Client::builder().redirect(Policy::none()).build().unwrap();
         let form = browser
             .post(format!("http://{provider}{}", self.payment_page))

@@ -1,0 +1,162 @@
+//! The daily business of a stored shop: a refund, a partly spent gift card, untracked goods that
+//! were shipped, imported customers, and a quote from before a price rise.
+
+use deploy_api::ProcessKind::{Accounts, Catalog};
+use reqwest::Method;
+use serde_json::{Value, json};
+
+use super::requests::{
+    accepted, admin, body, buy, buy_by_card, euros, fill_cart, get, id, post, wait_until_paid,
+};
+use crate::{
+    running::{Running, eventually},
+    shop::{Api, address},
+    stores::receive,
+};
+
+const CUSTOMERS: &str = include_str!("../../../../../../shopify/fixtures/customers.csv");
+
+/// Untracked.
+const POSTER: &str = "POSTER";
+const POSTER_PRICE: i64 = 1_500;
+const MUG: &str = "MUG";
+const QUOTED_MUG_PRICE: i64 = 1_200;
+const GIFT_CARD_BALANCE: i64 = 4_000;
+
+#[derive(serde::Serialize, serde::Deserialize)]
+pub(super) struct Dealings {
+    /// Session of the shopper who placed the orders below.
+    buyer: String,
+    /// Three shipped posters, of which one was refunded.
+    refunded: String,
+    /// A poster, paid with `gift_card`.
+    paid_by_gift_card: String,
+    gift_card: String,
+    /// Session of the shopper who has a quote for a mug.
+    quoted: String,
+    quote_id: String,
+}
+
+async fn publish(running: &Running, mut product: Value) -> Value {
+    product["state"] = "published".into();
+    accepted(admin(running, Catalog, Method::POST, "products").json(&product)).await
+}
+
+async fn quote(api: &Api, shopper: &str) -> Value {
+    let place = json!({"delivery_address": address("Berlin")});
+    accepted(api.post(0, "/v1/checkout/quote", shopper, &place)).await
+}
+
+/// Enters the code, and waits for a quote that leaves `to_pay`.
+async fn redeem(api: &Api, shopper: &str, code: &str, to_pay: i64) {
+    accepted(api.post(0, "/v1/cart/coupons", shopper, &json!({"code": code}))).await;
+    eventually("the gift card's balance", async || {
+        let quote = quote(api, shopper).await;
+        (quote["to_pay"] == euros(to_pay)).then_some(())
+    })
+    .await;
+}
+
+async fn refund_a_poster(running: &Running, order: &str) {
+    let refund = json!({"lines": [{"sku": POSTER, "quantity": 1}], "goods": "keep"});
+    post(running, &format!("orders/{order}/refund"), refund).await;
+}
+
+async fn raise_price(running: &Running, api: &Api, mug: &Value) {
+    let price = QUOTED_MUG_PRICE + 300;
+    let change = json!({"variants": {MUG: {"price": euros(price)}}});
+    let request = admin(
+        running,
+        Catalog,
+        Method::PATCH,
+        &format!("products/{}", id(mug)),
+    )
+    .header("if-match", format!("\"{}\"", mug["version"]))
+    .header("content-type", "application/merge-patch+json");
+    accepted(request.body(change.to_string())).await;
+    api.price_is("mug", price.unsigned_abs()).await;
+}
+
+impl Dealings {
+    /// Needs the market that the marketplace has opened.
+    pub(super) async fn fill(running: &Running) -> Self {
+        let import = admin(running, Accounts, Method::POST, "customers/import");
+        accepted(import.header("content-type", "text/csv").body(CUSTOMERS)).await;
+        let poster = json!({POSTER: {"price": euros(POSTER_PRICE), "supply": "on_order"}});
+        publish(running, json!({"title": "Poster", "variants": poster})).await;
+        let mug = json!({MUG: {"price": euros(QUOTED_MUG_PRICE)}});
+        let mug = publish(running, json!({"title": "Mug", "variants": mug})).await;
+        receive(running, MUG, 5).await;
+
+        let api = Api::new(running);
+        let buyer = api.register().await;
+        fill_cart(&api, &buyer, &[POSTER; 3]).await;
+        let refunded = buy_by_card(running, &buyer).await;
+        let ship = format!("orders/{refunded}/ship");
+        post(running, &ship, json!({"carrier": "DHL"})).await;
+        refund_a_poster(running, &refunded).await;
+
+        let balance = json!({"balance": euros(GIFT_CARD_BALANCE)});
+        let card = post(running, "gift-cards", balance).await;
+        let gift_card = card["code"].as_str().unwrap().to_owned();
+        fill_cart(&api, &buyer, &[POSTER]).await;
+        redeem(&api, &buyer, &gift_card, 0).await;
+        let paid_by_gift_card = buy(&api, &buyer, json!({})).await;
+        wait_until_paid(running, &paid_by_gift_card).await;
+
+        let quoted = api.register().await;
+        fill_cart(&api, &quoted, &[MUG]).await;
+        let quote = quote(&api, &quoted).await;
+        raise_price(running, &api, &mug).await;
+        Self {
+            buyer,
+            refunded,
+            paid_by_gift_card,
+            gift_card,
+            quoted,
+            quote_id: quote["quote_id"].as_str().unwrap().to_owned(),
+        }
+    }
+
+    pub(super) async fn read(&self, running: &Running) -> Value {
+        let mut found = json!({});
+        for path in [
+            format!("orders/{}", self.refunded),
+            format!("orders/{}", self.paid_by_gift_card),
+            format!("stock/{POSTER}"),
+        ] {
+            found[&path] = get(running, &path).await;
+        }
+        let imported = admin(
+            running,
+            Accounts,
+            Method::GET,
+            "customers?q=zoe@example.org",
+        );
+        found["imported"] = body(imported).await;
+        found
+    }
+
+    /// Continues what the release began.
+    pub(super) async fn sell_on(&self, running: &Running) {
+        let api = Api::new(running);
+        let checkout = json!({"quote_id": self.quote_id, "payment_method": "pm_card_visa"});
+        let order = buy(&api, &self.quoted, checkout).await;
+        let path = format!("/v1/orders/{order}");
+        let order: Value = api.get(0, &path, &self.quoted).await.json().await.unwrap();
+        assert_eq!(order["total"], euros(QUOTED_MUG_PRICE));
+
+        fill_cart(&api, &self.buyer, &[POSTER; 2]).await;
+        let balance = GIFT_CARD_BALANCE - POSTER_PRICE;
+        let to_pay = 2 * POSTER_PRICE - balance;
+        redeem(&api, &self.buyer, &self.gift_card, to_pay).await;
+        buy_by_card(running, &self.buyer).await;
+
+        refund_a_poster(running, &self.refunded).await;
+        eventually("both refunds", async || {
+            let order = get(running, &format!("orders/{}", self.refunded)).await;
+            (order["balance"]["refunded"] == euros(2 * POSTER_PRICE)).then_some(())
+        })
+        .await;
+    }
+}
