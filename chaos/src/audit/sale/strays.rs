@@ -1,4 +1,5 @@
-//! Rows that belong to no order, and gaps in the numbers of documents. Each check is one statement.
+//! Rows that belong to no order, orders that nobody was asked to pay, and gaps in the numbers of
+//! documents. Each check is one statement.
 
 use anyhow::Context;
 use guarantees::Violation;
@@ -12,6 +13,14 @@ use super::{
 const PAYMENTS: &str = "
     select order_id::text, format('a payment of %s %s is %s, but PostgreSQL has no such order', amount, currency, state)
     from payment where not exists (select from shop_order where id = order_id)";
+
+/// The shopper of an order by phone has a UUID of version 8. Staff end a finding when they record the
+/// money, or cancel the order.
+const UNCHARGED: &str = "
+    select id::text, format('the shop takes payments through %s, but it has neither a payment nor another way to pay', name)
+    from shop_provider, shop_order join awaited_payment on order_id = id
+    where name <> 'none' and placed_at > since and way = 'none' and missing > 0 and not is_test and substr(shopper_id::text, 15, 1) <> '8'
+        and not exists (select from payment where payment.order_id = id)";
 
 const EFFECTS: &str = "
     select order_id::text, format('it has a %s, but PostgreSQL has no such order', kind)
@@ -52,6 +61,9 @@ pub(super) async fn check(
     ];
     if schema.has_documents {
         checks.push((money, "document_gap", NUMBERS_OF_SELLERS));
+    }
+    if schema.has_shop_provider {
+        checks.push((money, "payment_missing", UNCHARGED));
     }
     if schema.has_keys {
         checks.push((Guarantee::Limits, "licence_key_not_bought", KEYS));

@@ -31,6 +31,9 @@ pub(super) const IN_ORDERS: &[(Sale, &str, &str)] = &[
     // Only the provider knows that this order needed a payment.
     (Paid, "payment_missing", "delete from payment where order_id = $1; delete from order_transition where order_id = $1;
         update shop_order set status = 'placed', version = 1 where id = $1"),
+    // An instance without the shop's provider took it.
+    (Unpaid, "payment_missing", "update awaited_payment set way = 'none' where order_id = $1;
+        update shop_order set price = price #- '{quote,pay_later}' where id = $1"),
     (Paid, "unknown_payment", "update payment set reference = 'pi_0' where order_id = $1"),
     (Cancelled, "wrong_charge", "update payment set state = 'voided' where order_id = $1;
         update order_transition set actor = 'staff' where order_id = $1"),
