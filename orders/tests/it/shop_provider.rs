@@ -1,4 +1,4 @@
-//! An instance that lacks the shop's payment provider sells nothing, and no card is ignored.
+//! An instance that lacks the shop's payment provider sells nothing.
 
 use std::process::Command;
 
@@ -9,7 +9,6 @@ use test_servers::{ServiceProcess, TestRedis};
 use super::{
     paying::{LONG_MS, Shop, key, order_of, pay, problem},
     running::{Operator, Running, Shopper, TOKEN, answer, eventually, run_job},
-    ways_to_pay,
 };
 
 /// Nothing listens there.
@@ -228,27 +227,4 @@ async fn a_shop_without_a_provider_is_upgraded_without_postgresql() {
     drop(unsure);
     let orders = running.orders(None, &[]).await;
     assert_eq!(check_out(&running, &orders).await.0, 202);
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_card_that_would_not_be_charged_is_refused() {
-    let refuses = async |shopper: &Shopper, quote: Value| {
-        let card = json!({"quote_id": quote["quote_id"], "payment_method": "pm_card_visa"});
-        let refused = answer(shopper.checkout(card)).await;
-        assert_eq!(problem(&refused), (400, "invalid-request"), "{}", refused.1);
-        assert_eq!(refused.1["invalid_params"][0]["name"], "payment_method");
-    };
-    let shop = Shop::at_the_sandbox(10).await;
-    let running = &shop.running;
-    let orders = running.orders(None, &[]).await;
-    let ada = shop.shopper(&orders, 1).await;
-    refuses(&ada, super::quotes::quote(&ada, "DE").await).await;
-
-    let orders = shop.orders(None).await;
-    let market = ways_to_pay::market(&json!({"invoice": {"is_on": true}}));
-    ways_to_pay::staff(running, &orders, "markets", &market).await;
-    let bob = shop.shopper(&orders, 1).await;
-    refuses(&bob, ways_to_pay::quote(&bob, "invoice", None).await).await;
-    assert_eq!(running.stock("LAMP").await.on_hand(), 10);
-    ways_to_pay::buy(&bob, &ways_to_pay::quote(&bob, "invoice", None).await).await;
 }

@@ -12,7 +12,7 @@ use super::{
 };
 
 /// Shoppers from Germany who pay in dollars. The fee has 19 % tax.
-pub(crate) fn market(ways: &Value) -> Value {
+fn market(ways: &Value) -> Value {
     json!({"id": "dollar", "currency": "USD", "countries": ["DE"], "default_country": "DE", "language": "en",
         "tax_included": true, "ways_to_pay": ways})
 }
@@ -22,12 +22,7 @@ pub(crate) fn dollars(amount: i64) -> Value {
 }
 
 /// Sends a setting or another command of staff.
-pub(crate) async fn staff(
-    running: &Running,
-    orders: &ServiceProcess,
-    path: &str,
-    body: &Value,
-) -> Value {
+async fn staff(running: &Running, orders: &ServiceProcess, path: &str, body: &Value) -> Value {
     let request = running
         .http
         .post(format!("{}/admin/v1/{path}", orders.url()));

@@ -125,7 +125,7 @@ impl Shopper {
             cart_id: None,
             quote_id: None,
             contact: Some(Contact::Email(format!("{}@example.org", self.name))),
-            payment_method: card.filter(|_| self.shop.takes_payments).map(str::to_owned),
+            payment_method: card.map(str::to_owned),
             way_to_pay: None,
         }
     }

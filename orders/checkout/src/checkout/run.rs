@@ -207,14 +207,10 @@ impl Checkouts {
         priced: Priced,
     ) -> Result<AcceptedOrder, NotBought> {
         let placed_at_ms = self.carts.clock.now_ms();
-        let is_due = priced.to_pay().amount() > 0;
-        let is_online = priced.quote.pay_later.is_none() && self.services.payments.are_taken();
-        // The client would take the order as paid.
-        if is_due && !is_online && request.payment_method.is_some() {
-            return Err(NotBought::NotPayable);
-        }
-        let needs_payment =
-            is_due && is_online && (!priced.is_test() || self.services.payments.is_sandbox());
+        let needs_payment = priced.to_pay().amount() > 0
+            && priced.quote.pay_later.is_none()
+            && self.services.payments.are_taken()
+            && (!priced.is_test() || self.services.payments.is_sandbox());
         let payment = needs_payment.then(|| PaymentChoice {
             provider: self.services.payments.name().to_owned(),
             method: request.payment_method.clone(),

@@ -7,13 +7,13 @@ use http::{HeaderMap, HeaderValue, header};
 use orders_api::{ASKED_AT_HEADER, CheckoutRequest, EARLIER_ATTEMPT_HEADER, Order, RESPOND_ASYNC};
 use orders_db::RunningCheckout;
 use orders_http::{client, idempotency_key};
-use storefront_service::{Context, ProblemResponse, StrictJson, invalid};
+use storefront_service::{Context, ProblemResponse, StrictJson};
 use storefront_types::{IdempotencyKey, Problem};
 
 use crate::{
     app::App,
     cart::Owner,
-    checkout::{Bought, NotBought},
+    checkout::Bought,
     response::{outcome, respond},
     validation::checked,
 };
@@ -48,7 +48,6 @@ pub(super) async fn checkout(
     checkouts.asked_at_ms = asked_at.and_then(|at| at.to_str().ok()?.parse().ok());
     let responds_async = prefers_async(&headers);
     checkouts.responds_async = responds_async;
-    let has_card = body.payment_method.is_some();
     let _running = RunningCheckout::begin();
     // The state of a checkout is large, and each wrapper would hold a copy.
     let mut result = Box::pin(checkouts.run(&owner, key, body)).await;
@@ -66,10 +65,6 @@ pub(super) async fn checkout(
         false => outcome(&result),
     };
     metrics::counter!("orders_checkouts_total", "outcome" => outcome).increment(1);
-    if has_card && matches!(result, Err(NotBought::NotPayable)) {
-        let reason = "nothing was bought, because a card needs the way to pay `online`, in a shop with a payment provider; choose that way, or send no card";
-        return Err(invalid("payment_method", reason));
-    }
     let mut response = respond(result)?;
     if is_async {
         let applied = HeaderValue::from_static(RESPOND_ASYNC);
