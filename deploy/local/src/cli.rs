@@ -14,7 +14,7 @@ use crate::{
     init::Init,
     logs,
     package::Package,
-    real_shop,
+    payment_provider, real_shop,
     region::{self, RegionArgs},
     replace, restore,
     settings::{Mistakes, Platform, Settings},
@@ -66,6 +66,8 @@ enum Command {
         #[command(flatten)]
         shop: RealShop,
     },
+    /// Let your own shop sell with PAYMENTS=none after it had a payment provider
+    RemovePaymentProvider(RealShop),
     /// Stop all processes and keep the data
     Down(Named),
     /// List the processes with their addresses, and mark the inventory's leader and PostgreSQL's primary
@@ -247,6 +249,20 @@ fn execute(command: Command) -> anyhow::Result<u8> {
         } => {
             let (dir, settings) = shop.open()?;
             restore::run(&dir, &settings, &backup, only_databases)
+        }
+        Command::RemovePaymentProvider(shop) => {
+            let (dir, settings) = shop.open()?;
+            let advice = "is not none. Set it to none and restart the shop first";
+            anyhow::ensure!(
+                settings.stripe.is_none(),
+                settings.mistake("PAYMENTS", advice)
+            );
+            let topology = dir.control()?.status()?;
+            payment_provider::remove(&topology, &Programs::build(&["orders"], false)?)?;
+            say(format_args!(
+                "The shop sells without a payment provider now"
+            ));
+            Ok(0)
         }
         Command::Down(at) => {
             match TopologyDir::of(&at.name)?.control() {

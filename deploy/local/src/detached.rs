@@ -53,6 +53,7 @@ pub(crate) fn spawn(dir: &TopologyDir, arguments: &[String]) -> anyhow::Result<T
             .filter(Control::is_ready)
             .and_then(|control| control.status().ok())
         {
+            io::copy(&mut steps, &mut io::stderr())?;
             return Ok(topology);
         }
         if let Some(status) = ended {

@@ -12,7 +12,7 @@ use lettre::Address;
 use crate::{
     backup,
     build::Programs,
-    real_shop,
+    payment_provider, real_shop,
     settings::Settings,
     show::say,
     stores,
@@ -56,7 +56,7 @@ pub(crate) fn run(
         report("https", https::check(origin, &settings.https));
     }
     report("mail", mail::check(settings, send_to));
-    report("payments", payments(settings));
+    report("payments", payments(dir, settings));
     report("disk", disk(&dir.data_of("")));
     report("disk", disk(&settings.backups.folder));
     report("backup", backup_age(dir, &settings.backups.folder));
@@ -114,8 +114,11 @@ fn processes(dir: &TopologyDir, settings: &Settings) -> Finding {
     Ok(format!("all {} run", topology.processes.len()))
 }
 
-fn payments(settings: &Settings) -> Finding {
+fn payments(dir: &TopologyDir, settings: &Settings) -> Finding {
     let Some(stripe) = &settings.stripe else {
+        if let Ok(topology) = dir.control().and_then(|control| control.status()) {
+            payment_provider::check(&topology, &Programs::build(&["orders"], false)?, settings)?;
+        }
         let seen = "no online payments. Turn on a manual payment method in the dashboard, or set PAYMENTS=stripe";
         return Ok(seen.to_owned());
     };

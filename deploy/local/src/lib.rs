@@ -25,6 +25,7 @@ mod new_region;
 mod node_ids;
 mod own_program;
 mod package;
+mod payment_provider;
 mod postgres_data;
 mod postgres_roles;
 mod process_runner;

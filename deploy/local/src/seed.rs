@@ -10,7 +10,6 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use deploy_api::ProcessKind;
 use inventory_api::{BatchRequest, CommandRequest, Consistency, OutcomeCode, ReceiveRequest};
 use serde::Deserialize;
 use storefront_types::{CallContext, CommandId, LocationId, Quantity, Sku};
@@ -71,7 +70,6 @@ pub(crate) fn never(dir: &TopologyDir) -> anyhow::Result<()> {
 /// Does nothing if an earlier start has done it. Without files, the shop gets the demo products,
 /// and the name and pages in `profile`.
 pub fn seed(supervisor: &Supervisor, files: &[PathBuf], profile: &str) -> anyhow::Result<()> {
-    remove_sandbox(supervisor)?;
     let done = supervisor.dir().data_of(SEEDED);
     if done.exists() && files.is_empty() {
         return Ok(());
@@ -112,26 +110,6 @@ pub fn seed(supervisor: &Supervisor, files: &[PathBuf], profile: &str) -> anyhow
     }
     receive(supervisor, &stock, done.exists())?;
     fs::write(done, if files.is_empty() { DEMO } else { "" })?;
-    Ok(())
-}
-
-/// A demo that starts without its earlier `--payments sandbox` sells without payments again.
-fn remove_sandbox(supervisor: &Supervisor) -> anyhow::Result<()> {
-    let topology = supervisor.topology();
-    let had_sandbox = supervisor.dir().data_of("payment-sandbox").exists();
-    if !had_sandbox || !topology.http_of(ProcessKind::Payments).is_empty() {
-        return Ok(());
-    }
-    let url = topology.databases.get("orders");
-    let url = url.context("the topology has no database for the orders")?;
-    let mut orders = Command::new(supervisor.programs().path("orders"));
-    orders.args(["payment-provider", "remove"]);
-    let removed = orders.env("DATABASE_URL", url).output()?;
-    ensure!(
-        removed.status.success(),
-        "cannot switch the payments off; start with `--payments sandbox` again: {}",
-        String::from_utf8_lossy(&removed.stderr)
-    );
     Ok(())
 }
 

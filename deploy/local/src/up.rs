@@ -19,7 +19,7 @@ use crate::{
     build::Programs,
     control, demo_orders, detached,
     live_page::LivePage,
-    real_shop, seed,
+    payment_provider, real_shop, seed,
     settings::Settings,
     show::{self, say},
     stores,
@@ -240,6 +240,7 @@ fn supervise(
     match &settings {
         Some(settings) => say(format_args!("The shop is open: {}", settings.shop.url)),
         None => {
+            supervisor.or_stop(payment_provider::remove_sandbox(&supervisor))?;
             supervisor.or_stop(seed::seed(&supervisor, &up.seed_catalog, seed::DEMO_SHOP))?;
             show::print_open(&supervisor.topology());
         }
@@ -291,6 +292,12 @@ fn start_late(
         Err(error) => show::step("Skipping", format_args!("the live page: {error:#}")),
     }
     ready(supervisor);
+    if let Some(settings) = settings
+        && let Err(error) =
+            payment_provider::check(&supervisor.topology(), supervisor.programs(), settings)
+    {
+        show::step("Warning", format_args!("{error:#}"));
+    }
     control::announce(supervisor.dir())?;
     if let Some(settings) = settings {
         upkeep::begin(supervisor, settings.backups.clone());

@@ -143,6 +143,21 @@ async fn restarts_a_crashed_process(user: &User) {
     .await;
 }
 
+async fn gives_up_stripe(user: &User) {
+    user.fails("remove-payment-provider", 2, "PAYMENTS is not none");
+    user.succeeds("down");
+    let file = user.file("shop.env");
+    let settings = fs::read_to_string(&file).unwrap();
+    let settings = settings.replace("\nSTRIPE_", "\n#STRIPE_");
+    fs::write(file, settings.replace("\nPAYMENT_URL", "\n#PAYMENT_URL")).unwrap();
+    user.set(&[("PAYMENTS", "none")]);
+    let started = user.succeeds("up --detach");
+    assert!(started.contains("nobody can buy"), "{started}");
+    user.fails("doctor", 4, "remove-payment-provider");
+    user.succeeds("remove-payment-provider");
+    user.is_healthy().await;
+}
+
 pub(crate) async fn opens_a_shop(program: &Path) {
     let _turn = ONE_AT_A_TIME.acquire().await.unwrap();
     let user = User::new(program);
@@ -208,6 +223,7 @@ pub(crate) async fn opens_a_shop(program: &Path) {
     browser.sign_in_again();
     browser.finds_the_sale(&order);
     user.succeeds("chaos audit");
+    gives_up_stripe(&user).await;
 
     user.succeeds("down");
     user.set(&[("TOPOLOGY", "one-region")]);
