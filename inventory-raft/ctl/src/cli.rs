@@ -107,15 +107,14 @@ enum Command {
     ///
     /// Sets a row only if its current value is still correct. Skips rows that are empty or "not
     /// stocked". Lists wrong rows with line and column, sets the others, and exits with code 1. You
-    /// can repeat an interrupted import, also while the shop sells. A row without a current value
-    /// does not raise the stock of a SKU that has been sold.
+    /// can repeat an interrupted import, also while the shop sells, if the sheet has current values.
     Import {
         /// The sheet, or - for standard input
         file: PathBuf,
         /// Show the changes without making them
         #[arg(long)]
         dry_run: bool,
-        /// Ignore the current values in the sheet, and the sales since it was written
+        /// Ignore the current values in the sheet
         #[arg(long)]
         overwrite: bool,
         /// Id of a location in the sheet, for example "Main Street=eu-1". By default, the id is the

@@ -64,8 +64,8 @@ impl Report {
         }
     }
 
-    /// Notes an unknown SKU, because it may be misspelt.
-    fn found(&mut self, row: &Row, units: Option<Found>) -> Found {
+    /// Returns the units on hand for a row. Notes an unknown SKU, because it may be misspelt.
+    fn found(&mut self, row: &Row, units: Option<u64>) -> u64 {
         if units.is_none() {
             self.new_skus += 1;
             self.first_new_sku.get_or_insert_with(|| row.sku.clone());
@@ -119,8 +119,8 @@ pub(crate) async fn run(cluster: &Cluster, output: Output, wanted: &Import) -> a
     new_locations::report(&cluster.client, places, wanted.only_known_locations).await?;
     let progress = ProgressBar::new(sheet.rows.len() as u64);
     let report = match wanted.dry_run {
-        true => preview(cluster, sheet, wanted.overwrite, &progress).await?,
-        false => set(cluster, (sheet, &text), wanted.overwrite, &progress).await?,
+        true => preview(cluster, sheet, &progress).await?,
+        false => set(cluster, sheet, &text, &progress).await?,
     };
     progress.finish_and_clear();
     let row = |error: &RowError| {
@@ -178,40 +178,16 @@ fn sold_since(row: &Row, found: u64) -> RowError {
     }
 }
 
-/// What the inventory has for a row.
-#[derive(Clone, Copy, Default)]
-struct Found {
-    on_hand: u64,
-    has_sold: bool,
-}
-
-/// Without a current value, nothing says whether the sheet is older than the sales of a SKU.
-fn may_resell(row: &Row, found: Found) -> Option<RowError> {
-    let Found { on_hand, has_sold } = found;
-    (row.current.is_none() && has_sold && row.new > on_hand).then(|| RowError {
-        line: row.line,
-        column: "On hand (new)".to_owned(),
-        reason: format!(
-            "{on_hand} now, {} in the sheet, which may include units that were sold. Add the column \"On hand (current)\", or use --overwrite",
-            row.new
-        ),
-    })
-}
-
-/// `None` for an unknown SKU.
-async fn on_hand(cluster: &Cluster, rows: &[Row]) -> anyhow::Result<Vec<Option<Found>>> {
+/// The units on hand for each row. `None` for an unknown SKU.
+async fn on_hand(cluster: &Cluster, rows: &[Row]) -> anyhow::Result<Vec<Option<u64>>> {
     let stock: Vec<Option<Stock>> = cluster
         .stock_of(rows.iter().map(|row| &row.sku))
         .try_collect()
         .await?;
     let at = |(row, stock): (&Row, &Option<Stock>)| {
-        let stock = stock.as_ref()?;
-        let mut locations = stock.locations.iter();
-        let at = locations.find(|at| at.location == row.location);
-        Some(Found {
-            on_hand: at.map_or(0, |at| at.on_hand),
-            has_sold: stock.totals.sold > 0,
-        })
+        let locations = &stock.as_ref()?.locations;
+        let at = locations.iter().find(|at| at.location == row.location);
+        Some(at.map_or(0, |at| at.on_hand))
     };
     Ok(rows.iter().zip(&stock).map(at).collect())
 }
@@ -220,18 +196,12 @@ async fn on_hand(cluster: &Cluster, rows: &[Row]) -> anyhow::Result<Vec<Option<F
 async fn preview(
     cluster: &Cluster,
     mut sheet: Sheet,
-    overwrite: bool,
     progress: &ProgressBar,
 ) -> anyhow::Result<Report> {
     let mut report = Report::begin(&mut sheet);
     for rows in sheet.rows.chunks(BATCH) {
         for (row, found) in rows.iter().zip(on_hand(cluster, rows).await?) {
             let found = report.found(row, found);
-            if let Some(error) = may_resell(row, found).filter(|_| !overwrite) {
-                report.refuse(error);
-                continue;
-            }
-            let found = found.on_hand;
             match row.current {
                 _ if found == row.new => report.unchanged += 1,
                 Some(expected) if expected != found => report.refuse(stale(row, expected, found)),
@@ -259,30 +229,32 @@ fn id_of(sheet: &blake3::Hash, row: &Row) -> CommandId {
     CommandId::new(Uuid::new_v8(bytes))
 }
 
-fn command(row: &Row, id: CommandId, expected: Option<u64>) -> CommandRequest {
-    CommandRequest::Count(CountRequest {
-        id,
-        sku: row.sku.clone(),
-        location: row.location.clone(),
-        on_hand: row.new,
-        expected,
-    })
-}
-
+/// Sets the rows, each with the id from `id`.
 async fn count(
     client: &InventoryClient,
-    commands: Vec<CommandRequest>,
+    rows: &[&Row],
+    id: impl Fn(&Row) -> CommandId,
 ) -> anyhow::Result<Vec<Outcome>> {
-    if commands.is_empty() {
+    if rows.is_empty() {
         return Ok(Vec::new());
     }
+    let count = |row: &&Row| {
+        CommandRequest::Count(CountRequest {
+            id: id(row),
+            sku: row.sku.clone(),
+            location: row.location.clone(),
+            on_hand: row.new,
+            expected: row.current,
+        })
+    };
+    let commands = rows.iter().map(count).collect();
     Ok(client.batch(&context(), &BatchRequest { commands }).await?)
 }
 
 async fn set(
     cluster: &Cluster,
-    (mut sheet, text): (Sheet, &[u8]),
-    overwrite: bool,
+    mut sheet: Sheet,
+    text: &[u8],
     progress: &ProgressBar,
 ) -> anyhow::Result<Report> {
     let mut report = Report::begin(&mut sheet);
@@ -290,22 +262,20 @@ async fn set(
     let hash = blake3::hash(text);
     let new_id = || CommandId::new(Uuid::new_v4());
     for rows in sheet.rows.chunks(BATCH) {
-        let mut wanted = Vec::new();
-        for (row, found) in rows.iter().zip(on_hand(cluster, rows).await?) {
-            let found = report.found(row, found);
-            match may_resell(row, found).filter(|_| !overwrite) {
-                Some(error) => report.refuse(error),
-                None => wanted.push((row, found.on_hand)),
-            }
-        }
-        let first = |&(row, before): &(&Row, u64)| match row.current {
-            Some(_) => command(row, id_of(&hash, row), row.current),
-            // A sale may come between the read and the count.
-            None => command(row, new_id(), (before > 0 && !overwrite).then_some(before)),
+        let before: Vec<u64> = rows
+            .iter()
+            .zip(on_hand(cluster, rows).await?)
+            .map(|(row, found)| report.found(row, found))
+            .collect();
+        // Without a current value, each import sets the new one.
+        let id = |row: &Row| match row.current {
+            Some(_) => id_of(&hash, row),
+            None => new_id(),
         };
-        let outcomes = count(client, wanted.iter().map(first).collect()).await?;
+        let all: Vec<&Row> = rows.iter().collect();
+        let outcomes = count(client, &all, id).await?;
         let mut repeated = Vec::new();
-        for ((row, before), outcome) in wanted.into_iter().zip(outcomes) {
+        for ((row, before), outcome) in rows.iter().zip(before).zip(outcomes) {
             match (outcome.replayed, outcome.outcome) {
                 (true, OutcomeCode::Ok) if row.current == Some(before) && row.new > before => {
                     report.refuse(sold_since(row, before));
@@ -316,9 +286,8 @@ async fn set(
         }
         // An earlier import of this sheet had these rows. The stock may have changed since then, so
         // only a new command finds out whether they still apply.
-        let again = repeated.iter();
-        let again = again.map(|(row, ..)| command(row, new_id(), row.current));
-        let outcomes = count(client, again.collect()).await?;
+        let again: Vec<&Row> = repeated.iter().map(|(row, ..)| *row).collect();
+        let outcomes = count(client, &again, |_| new_id()).await?;
         for ((row, before, first), now) in repeated.iter().zip(&outcomes) {
             // The earlier import set the row, and the shop has sold units since then.
             let is_done =

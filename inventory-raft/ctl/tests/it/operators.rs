@@ -682,10 +682,8 @@ async fn a_sheet_that_the_inventory_knows_can_be_imported_again() {
         assert_eq!(import(&["--dry-run"]), [0, 1, 0]);
         assert_eq!(import(&[]), [0, 1, 0]);
         assert!(buy(&client).await);
-        // The sold unit would be for sale again.
-        assert_eq!(import(&["--dry-run"]), [0, 0, 1]);
-        assert_eq!(import(&[]), [0, 0, 1]);
-        assert_eq!(import(&["--overwrite"]), [1, 0, 0]);
+        assert_eq!(import(&["--dry-run"]), [1, 0, 0]);
+        assert_eq!(import(&[]), [1, 0, 0]);
     }
 
     // A sale brings the stock back to the current value of the sheet.
