@@ -165,6 +165,10 @@ async fn course(
             )
         }
         Err(wrong) => {
+            let reason = format!(
+                "the shop was not steady again in time: {}",
+                wrong.join("; ")
+            );
             let violations = wrong
                 .into_iter()
                 .map(|what| Violation {
@@ -172,12 +176,7 @@ async fn course(
                     operations: Vec::new(),
                 })
                 .collect();
-            Verdict::new(
-                STEADY_AGAIN,
-                Outcome::Fail,
-                "the shop was not steady again in time".to_owned(),
-                violations,
-            )
+            Verdict::new(STEADY_AGAIN, Outcome::Fail, reason, violations)
         }
     })
 }
