@@ -370,19 +370,21 @@ async fn another_way_to_pay_at_the_same_total_needs_no_further_call() {
         let mut buyer = Shopper::in_ap(&running);
         let add = buyer.try_click("/cart/add", Some("sku=CALM-way&quantity=1"));
         add.await.0.is_success().then_some(())?;
-        // Outside of the cart's home region, the edge counts each call to `orders`.
+        // Outside of the cart's home region, the edge counts each quote.
         buyer.browser.base = format!("http://{}", running.edges()[1]);
         let page = buyer
             .click("/checkout/update", Some(&encoded(&typed)))
             .await;
         page.contains("value=\"invoice\"").then_some(())?;
+        (buyer.browser.timing == ONE).then_some(())?;
         let priced = ways_to_pay::PRICED.map(|name| (name, field(&page, name)));
         let chosen = [("shipping_method", priced[2].1), ("way_to_pay", "invoice")];
         let form = encoded(&[&typed[..], &priced, &chosen].concat());
         let (status, _, page) = buyer.browser.ask("/checkout", Some(&form)).await;
         assert_eq!(status, StatusCode::SEE_OTHER, "{page}");
-        eprintln!("{}", buyer.browser.timing);
-        (buyer.browser.timing == ONE).then_some(())
+        // The purchase itself runs in a task of its own, which is not counted.
+        assert_eq!(buyer.browser.timing, "");
+        Some(())
     })
     .await;
     stores_agree(&running).await;
