@@ -99,6 +99,7 @@ pub struct Payments {
     references: References,
     capture: CaptureTime,
     shop: watch::Sender<ShopProvider>,
+    last_stray: watch::Sender<Option<OffsetDateTime>>,
 }
 
 impl Payments {
@@ -108,6 +109,7 @@ impl Payments {
             references: References::default(),
             capture: CaptureTime::Checkout,
             shop: watch::Sender::default(),
+            last_stray: watch::Sender::default(),
         }
     }
 
@@ -128,6 +130,16 @@ impl Payments {
         if *self.shop.borrow() != *provider {
             self.shop.send_replace(provider.clone());
         }
+    }
+
+    /// Says that the provider may have an authorization without an order, of which no hold tells.
+    pub fn note_stray(&self, at: OffsetDateTime) {
+        self.last_stray.send_replace(Some(at));
+    }
+
+    /// The time of the last [`Self::note_stray`] of any clone.
+    pub fn last_stray(&self) -> Option<OffsetDateTime> {
+        *self.last_stray.borrow()
     }
 
     /// Returns whether the shop has a provider, even if this instance lacks it.

@@ -34,7 +34,7 @@ pub(super) fn for_hold(now: i64, hold: Hold, min_age: i64) -> Option<i64> {
     last_ones.filter(|at| *at <= now).chain([regular]).max()
 }
 
-/// A payment page outlives its hold, so sweeps are frequent after an expiry, and then back off. `None`
+/// A payment page outlives its hold, so sweeps are frequent after a hold has ended, and then back off. `None`
 /// if the idle sweeps are enough.
 pub(super) fn after_expiry(now: i64, expired: i64, min_interval: i64) -> Option<i64> {
     let interval = (now - expired).max(min_interval);

@@ -35,8 +35,10 @@ const MAX_JITTER_S: u128 = 64;
 struct Sweep {
     recovery: PaymentRecovery,
     turns: Turns,
-    scan: Scan,
-    last_expiry: i64,
+    /// Of the holds that ended without a sale.
+    scans: [Scan; 2],
+    /// When a payment without an order last became possible.
+    last_end: i64,
     last_due: i64,
     /// Where the next pass continues in the provider's list.
     place: Option<(OffsetDateTime, String)>,
@@ -51,8 +53,8 @@ impl PaymentRecovery {
         let mut sweep = Sweep {
             turns: Turns::new(self.checkouts.services.inventory.clone()),
             recovery: self,
-            scan: Scan::of(ReservationState::Expired),
-            last_expiry: 0,
+            scans: [ReservationState::Expired, ReservationState::Released].map(Scan::of),
+            last_end: 0,
             last_due: 0,
             place: None,
             postponed: Vec::new(),
@@ -63,7 +65,7 @@ impl PaymentRecovery {
             job.pause(pause).await;
             // Only "run now" ends a pause early.
             job.note(sweep.pass(began.elapsed() < pause).await);
-            let has_more = sweep.place.is_some() || sweep.scan.has_more();
+            let has_more = sweep.place.is_some() || sweep.scans.iter().any(Scan::has_more);
             pause = if has_more { SHORT_PAUSE } else { idle };
         }
     }
@@ -81,13 +83,17 @@ impl Sweep {
 
     async fn take_turn(&mut self) -> Result<bool, ClientError> {
         let services = &self.recovery.checkouts.services;
-        let expired = self.scan.next_page(&*services.inventory).await?;
-        let ends = expired.iter().filter_map(|hold| hold.changes.last());
-        let ends = ends.map(|end| end.at.unix_timestamp());
-        self.last_expiry = ends.fold(self.last_expiry, i64::max);
+        let mut ends = Vec::from_iter(self.recovery.settlement.payments.last_stray());
+        for scan in &mut self.scans {
+            let holds = scan.next_page(&*services.inventory).await?;
+            let changes = holds.iter().filter_map(|hold| hold.changes.last());
+            ends.extend(changes.map(|end| end.at));
+        }
+        let ends = ends.into_iter().map(OffsetDateTime::unix_timestamp);
+        self.last_end = ends.fold(self.last_end, i64::max);
         let now = OffsetDateTime::now_utc().unix_timestamp();
         let min_interval = self.recovery.older_than.as_secs().cast_signed();
-        let (due, url) = match schedule::after_expiry(now, self.last_expiry, min_interval) {
+        let (due, url) = match schedule::after_expiry(now, self.last_end, min_interval) {
             Some(due) => (due, &*services.shop_url),
             None => {
                 let jitter = (Uuid::new_v4().as_u128() % MAX_JITTER_S) as i64;

@@ -374,6 +374,9 @@ impl Effects {
             }
             return Ok(known);
         }
+        // The second sale may have a payment too.
+        let payments = &self.refunds.settlement.payments;
+        payments.note_stray(time::OffsetDateTime::now_utc());
         let reservation = self
             .inventory
             .reservation(context, effect.order.into())
