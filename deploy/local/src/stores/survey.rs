@@ -42,7 +42,7 @@ pub(crate) fn survey(dir: &TopologyDir) -> anyhow::Result<Found> {
             false => ids.of(region).is_some(),
         };
         if let Some(region) = name.strip_prefix(&node_of("")).filter(is_known)
-            && exists(&folder.join("identity.json"))?
+            && has_ledger(&folder)?
         {
             regions.push(region.to_owned());
             nodes.push(Store {
@@ -84,6 +84,17 @@ pub(crate) fn survey(dir: &TopologyDir) -> anyhow::Result<Found> {
         nodes,
         voters: regions,
     })
+}
+
+/// A node that has lost its log and its snapshots would start with an empty ledger. One without a mark
+/// may not have written them yet.
+fn has_ledger(node: &Path) -> anyhow::Result<bool> {
+    let has = |folder: &str, extension: &str| {
+        let names = names_in(&node.join(folder))?;
+        anyhow::Ok(names.iter().any(|name| name.ends_with(extension)))
+    };
+    Ok(exists(&node.join("identity.json"))?
+        && (!exists(&node.join(MARK))? || has("log", ".wal")? || has("snapshots", ".snapshot")?))
 }
 
 fn is_server(name: &str, folder: &Path, regions: &[String]) -> bool {

@@ -139,6 +139,12 @@ fn refuses_missing_stores(user: &User) {
             }
         });
     }
+    // The node keeps its identity, but has nothing of the ledger.
+    without(&user.data("inventory-eu/log"), || {
+        without(&user.data("inventory-eu/snapshots"), || {
+            user.is_refused(1, "the inventory's data is missing");
+        });
+    });
     without(&user.file("deploy"), || {
         user.is_refused(1, "has backups of a shop")
     });
