@@ -73,9 +73,10 @@ impl SmtpUrl {
         let mut tls = None;
         let mut ignored = Vec::new();
         for (name, value) in url.query_pairs() {
-            match name == "tls" && tls.is_none() {
-                true => tls = Some(value),
-                false => ignored.push(name.into_owned()),
+            if name != "tls" {
+                ignored.push(name.into_owned());
+            } else if tls.is_none() || value == "required" {
+                tls = Some(value);
             }
         }
         let has_password = credentials.is_some();
@@ -203,6 +204,7 @@ mod tests {
                 ("?TLS=none", Encryption::Required),
                 ("?starttls=required", Encryption::Required),
                 ("?tls=required&tls=none", Encryption::Required),
+                ("?tls=none&tls=required", Encryption::Required),
                 ("?tls=none", Encryption::None),
             ] {
                 let text = format!("smtp://joe:secret@{host}{query}");
