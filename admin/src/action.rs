@@ -18,6 +18,7 @@ use bytes::Bytes;
 use catalog_api::AdminProduct;
 use http::{HeaderMap, HeaderName, HeaderValue, Method, Request, StatusCode, header};
 use minijinja::{context, value::Serde};
+use percent_encoding::{CONTROLS, utf8_percent_encode};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Map, Value, json};
@@ -150,7 +151,8 @@ pub(crate) struct NextLink(pub(crate) String);
 pub(crate) fn lead_to(link: String, headers: &HeaderMap) -> Response {
     let mut response = match wants_json(headers) {
         true => Json(json!({"next": link})).into_response(),
-        false => Redirect::to(&link).into_response(),
+        // A header takes only ASCII, and a SKU can have any letter.
+        false => Redirect::to(&utf8_percent_encode(&link, CONTROLS).to_string()).into_response(),
     };
     response.extensions_mut().insert(NextLink(link));
     response

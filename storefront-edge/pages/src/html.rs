@@ -6,6 +6,7 @@ use axum::{
 };
 use http::{HeaderMap, HeaderValue, StatusCode, header};
 use minijinja::{Value, context};
+use percent_encoding::{CONTROLS, utf8_percent_encode};
 use storefront_types::{Problem, ProblemType};
 
 use crate::{
@@ -91,7 +92,9 @@ pub(crate) fn not_found(shop: &Shop) -> Response {
 
 /// Leads to another page after a form.
 pub(crate) fn see_other(path: &str) -> Response {
-    guarded(Redirect::to(&local(path)).into_response())
+    // A header takes only ASCII, and a handle can have any letter.
+    let url = utf8_percent_encode(&local(path), CONTROLS).to_string();
+    guarded(Redirect::to(&url).into_response())
 }
 
 /// Leads from a former URL to the current one, also for search engines.

@@ -27,7 +27,7 @@ async fn cart_of(edge: &Edge, forwarded: &str) -> u16 {
     let asked = edge
         .http
         .get(format!("{}{CART}", edge.base))
-        .header("x-forwarded-for", forwarded)
+        .header("x-forwarded-for", forwarded.as_bytes())
         .send()
         .await
         .unwrap();
