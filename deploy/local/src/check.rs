@@ -28,9 +28,10 @@ const MIN_PARALLEL_TESTS: usize = 4;
 
 /// These tests start shops of their own, so they wait until the shared one has stopped. It would take
 /// their CPU time, and may have the port that the inventory of a released shop needs.
-const OWN_SHOP: [&str; 7] = [
+const OWN_SHOP: [&str; 8] = [
     "topologies::audit::",
     "topologies::encrypted::",
+    "topologies::harmless::",
     "topologies::installed::",
     "topologies::launcher::",
     "topologies::real_shop::",
