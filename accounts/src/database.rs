@@ -15,10 +15,10 @@ const LIMITS: PoolLimits = PoolLimits {
 };
 
 /// Rows that one statement deletes, so that it holds few locks.
-const DELETE_AT_ONCE: i64 = 1_000;
+const DELETE_BATCH_SIZE: i64 = 1_000;
 
 /// Pause between two sweeps.
-const SWEEP_EVERY: Duration = Duration::from_secs(300);
+const SWEEP_INTERVAL: Duration = Duration::from_secs(300);
 
 /// Creates a pool that connects at its first use.
 pub(crate) fn pool(url: &str) -> Result<Pool, sqlx::Error> {
@@ -50,11 +50,13 @@ pub(crate) async fn sweep(pool: Pool, job: Job) {
     let pass = || async {
         let mut has_more = false;
         for statement in EXPIRED {
-            let done = sqlx::query(statement).bind(DELETE_AT_ONCE).execute(&pool);
+            let done = sqlx::query(statement)
+                .bind(DELETE_BATCH_SIZE)
+                .execute(&pool);
             has_more |= skip_failed("expired rows", done.await)
-                .is_some_and(|done| done.rows_affected() >= DELETE_AT_ONCE.unsigned_abs());
+                .is_some_and(|done| done.rows_affected() >= DELETE_BATCH_SIZE.unsigned_abs());
         }
         anyhow::Ok(Progress::more_if(has_more))
     };
-    job.every(SWEEP_EVERY, pass).await;
+    job.every(SWEEP_INTERVAL, pass).await;
 }

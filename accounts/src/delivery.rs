@@ -12,7 +12,7 @@ use storefront_types::{CallContext, Country};
 
 /// A merchant who changes the countries of a shipping method waits at most this long. There are
 /// about 250 countries, so the map needs no other bound.
-const REMEMBERED: Duration = Duration::from_secs(600);
+const RETENTION: Duration = Duration::from_secs(600);
 
 pub(crate) struct DeliveryCountries {
     orders: Peers,
@@ -36,7 +36,7 @@ impl DeliveryCountries {
             .get(&country)
             .copied();
         if let Some((delivers, since)) = known
-            && since.elapsed() < REMEMBERED
+            && since.elapsed() < RETENTION
         {
             return delivers;
         }

@@ -17,7 +17,7 @@ use storefront_tls::Peers;
 use storefront_types::ShopperId;
 use uuid::Uuid;
 
-const LOOK_EVERY: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Time limit for each instance of `orders`.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(5);
@@ -78,7 +78,7 @@ pub(crate) fn addresses(contacts: &[String]) -> Addresses {
 impl Erasures {
     /// Never returns.
     pub(crate) async fn run(self, job: Job) {
-        job.every(LOOK_EVERY, || self.pass()).await;
+        job.every(POLL_INTERVAL, || self.pass()).await;
     }
 
     async fn pass(&self) -> Result<Progress, sqlx::Error> {

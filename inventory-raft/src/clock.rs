@@ -30,7 +30,7 @@ static AHEAD_MS: AtomicI64 = AtomicI64::new(0);
 /// Reads the clock offset from the file every 200 ms. Without a number in the file, the offset is
 /// 0.
 pub(crate) async fn follow_offset(file: std::path::PathBuf) {
-    const READ_EVERY: std::time::Duration = std::time::Duration::from_millis(200);
+    const READ_INTERVAL: std::time::Duration = std::time::Duration::from_millis(200);
     loop {
         let ahead = tokio::fs::read_to_string(&file)
             .await
@@ -41,7 +41,7 @@ pub(crate) async fn follow_offset(file: std::path::PathBuf) {
             tracing::warn!(ahead_ms = ahead, "a drill changed the clock of this node");
         }
         metrics::gauge!("inventory_clock_ahead_ms").set(now().0 as f64 - machine_ms() as f64);
-        tokio::time::sleep(READ_EVERY).await;
+        tokio::time::sleep(READ_INTERVAL).await;
     }
 }
 

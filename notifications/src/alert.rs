@@ -11,7 +11,7 @@ use storefront_types::Sku;
 use crate::{kind::BACK_IN_STOCK, orders::Orders, queue::Queue, recipient::Target};
 
 /// Interval between two looks at the stock of products that shoppers wait for.
-const LOOK_EVERY: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Products that one address can wait for. A shopper with more gets a refusal, not a promise.
 pub(crate) const MAX_OF_ADDRESS: i64 = 100;
@@ -90,7 +90,7 @@ impl Queue {
 
 /// Never returns.
 pub(crate) async fn watch_stock(queue: &Queue, orders: &Orders, job: Job) {
-    job.every(LOOK_EVERY, || look(queue, orders)).await;
+    job.every(POLL_INTERVAL, || look(queue, orders)).await;
 }
 
 async fn look(queue: &Queue, orders: &Orders) -> Result<(), String> {

@@ -17,14 +17,14 @@ use crate::{
 pub(crate) const NEW_IBAN: &str = "new-iban";
 
 /// Pause between two questions to `orders`.
-const LOOK: Duration = Duration::from_secs(10);
+const POLL_INTERVAL: Duration = Duration::from_secs(10);
 
 /// A message is given up after this time.
-const VALID: Duration = Duration::from_secs(7 * 24 * 3600);
+const MESSAGE_TTL: Duration = Duration::from_secs(7 * 24 * 3600);
 
 /// Never returns.
 pub(crate) async fn watch_bank_accounts(queue: &Queue, orders: &Orders, job: Job) {
-    job.every(LOOK, || add_new(queue, orders)).await;
+    job.every(POLL_INTERVAL, || add_new(queue, orders)).await;
 }
 
 /// All instances ask for the same changes, and the id of each makes it one message.
@@ -38,7 +38,7 @@ async fn add_new(queue: &Queue, orders: &Orders) -> Result<(), String> {
             to: &to,
             language: &notice.language,
             data: json!(notice),
-            valid: VALID,
+            valid: MESSAGE_TTL,
         };
         if skip_failed(notice.id, queue.add_once(notice.id, request).await).is_some() {
             skip_failed(notice.id, orders.bank_account_told(notice.id).await);

@@ -24,11 +24,11 @@ use crate::{
 const PAUSE: Duration = Duration::from_secs(1);
 
 /// A message is given up after this time.
-pub(crate) const VALID: Duration = Duration::from_secs(3 * 24 * 3600);
+pub(crate) const MESSAGE_TTL: Duration = Duration::from_secs(3 * 24 * 3600);
 
 /// Returns `None` for an event that leads to no message.
 fn message(event: &Event, now: OffsetDateTime) -> Result<Option<EventMessage>, serde_json::Error> {
-    let expires_at = event.time + VALID;
+    let expires_at = event.time + MESSAGE_TTL;
     let kind = match event.data["withdrawal"].is_null() {
         true => Kind::of_event(&event.kind),
         false => Some(Kind::Withdrawn),
@@ -50,7 +50,7 @@ fn message(event: &Event, now: OffsetDateTime) -> Result<Option<EventMessage>, s
 
 /// Returns the messages to the sellers whose goods an event names.
 fn to_sellers(event: &Event, now: OffsetDateTime) -> Result<Vec<EventMessage>, serde_json::Error> {
-    let expires_at = event.time + VALID;
+    let expires_at = event.time + MESSAGE_TTL;
     let mut messages = Vec::new();
     if expires_at > now {
         for (news, facts) in seller_part::news(event)? {
@@ -164,7 +164,7 @@ mod tests {
                 .is_none()
         );
         assert!(
-            message(&event("orders.order-shipped.v1"), now + VALID)
+            message(&event("orders.order-shipped.v1"), now + MESSAGE_TTL)
                 .unwrap()
                 .is_none(),
             "the event is too old"

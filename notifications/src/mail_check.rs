@@ -14,10 +14,10 @@ use utoipa_axum::{router::OpenApiRouter, routes};
 use crate::provider::MailServer;
 
 /// Each view of the dashboard's home asks, and mail servers ban clients that fail to sign in often.
-const FRESH: Duration = Duration::from_secs(300);
+const CACHE_TTL: Duration = Duration::from_secs(300);
 
 /// The dashboard waits 1.5 s. A slower check ends in the background.
-const PATIENCE: Duration = Duration::from_secs(1);
+const RESULT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Cheap to clone.
 #[derive(Clone)]
@@ -46,7 +46,7 @@ impl MailCheck {
     /// Returns whether the caller has to check now.
     fn claim(&self) -> bool {
         let mut began = self.began.lock().unwrap_or_else(PoisonError::into_inner);
-        let is_due = began.is_none_or(|began| began.elapsed() >= FRESH);
+        let is_due = began.is_none_or(|began| began.elapsed() >= CACHE_TTL);
         if is_due {
             *began = Some(Instant::now());
         }
@@ -67,7 +67,7 @@ async fn show(State(check): State<MailCheck>) -> Json<MailServerStatus> {
             let is_connected = check.server.is_connected().await;
             check.result.send_replace(Some(is_connected));
         });
-        let _ = tokio::time::timeout(PATIENCE, running).await;
+        let _ = tokio::time::timeout(RESULT_TIMEOUT, running).await;
     }
     let is_connected = *check.result.borrow();
     Json(MailServerStatus { is_connected })

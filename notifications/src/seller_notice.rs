@@ -20,14 +20,14 @@ use crate::{
 pub(crate) const SELLER_NOTICE: &str = "seller-notice";
 
 /// Pause between two questions to the catalog. The dashboard shows a decision at once.
-const LOOK: Duration = Duration::from_secs(10);
+const POLL_INTERVAL: Duration = Duration::from_secs(10);
 
 /// A message is given up after this time.
-const VALID: Duration = Duration::from_secs(7 * 24 * 3600);
+const MESSAGE_TTL: Duration = Duration::from_secs(7 * 24 * 3600);
 
 /// Never returns.
 pub(crate) async fn watch_sellers((queue, catalog): (Queue, CatalogClient), job: Job) {
-    job.every(LOOK, || add_new(&queue, &catalog)).await;
+    job.every(POLL_INTERVAL, || add_new(&queue, &catalog)).await;
 }
 
 /// All instances ask for the same decisions, and the id of each makes it one message.
@@ -42,7 +42,7 @@ async fn add_new(queue: &Queue, catalog: &CatalogClient) -> anyhow::Result<()> {
             to: &to,
             language: &notice.language,
             data: json!(notice),
-            valid: VALID,
+            valid: MESSAGE_TTL,
         };
         let id = notice.decision.id;
         skip_failed(id, queue.add_once(id, request).await);

@@ -40,7 +40,7 @@ use crate::{
 };
 
 /// Interval between two counts of the waiting messages.
-const TIDY: Duration = Duration::from_secs(30);
+const TIDY_INTERVAL: Duration = Duration::from_secs(30);
 
 /// Sends messages until `shutdown`.
 pub async fn serve(
@@ -225,5 +225,5 @@ async fn prepare(delivery: &Delivery) -> anyhow::Result<()> {
 }
 
 async fn tidy(queue: Queue, job: Job) {
-    job.every(TIDY, || queue.tidy()).await;
+    job.every(TIDY_INTERVAL, || queue.tidy()).await;
 }

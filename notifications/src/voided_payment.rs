@@ -16,14 +16,15 @@ use crate::{
 pub(crate) const PAYMENT_VOIDED: &str = "payment-voided";
 
 /// Pause between two questions to `orders`.
-const LOOK: Duration = Duration::from_secs(10);
+const POLL_INTERVAL: Duration = Duration::from_secs(10);
 
 /// A message is given up after this time.
-const VALID: Duration = Duration::from_secs(3 * 24 * 3600);
+const MESSAGE_TTL: Duration = Duration::from_secs(3 * 24 * 3600);
 
 /// Never returns.
 pub(crate) async fn watch_payments(queue: &Queue, orders: &Orders, language: &str, job: Job) {
-    job.every(LOOK, || add_new(queue, orders, language)).await;
+    job.every(POLL_INTERVAL, || add_new(queue, orders, language))
+        .await;
 }
 
 /// All instances ask for the same payments, and the id of each makes it one message.
@@ -41,7 +42,7 @@ async fn add_new(queue: &Queue, orders: &Orders, shop_language: &str) -> Result<
             to: &to,
             language,
             data: json!({"amount": payment.amount}),
-            valid: VALID,
+            valid: MESSAGE_TTL,
         };
         skip_failed(payment.id, queue.add_once(payment.id.uuid(), request).await);
     }

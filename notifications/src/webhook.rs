@@ -28,10 +28,10 @@ use crate::{distance::Distance, webhook_store as store};
 const TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Interval between two looks for events that are due.
-const POLL: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Pause after a receiver has answered that it gets too many requests.
-const RELIEF: Duration = Duration::from_secs(60);
+const RATE_LIMIT_BACKOFF: Duration = Duration::from_secs(60);
 const TOO_MANY_REQUESTS: i32 = 429;
 
 /// Cheap to clone.
@@ -68,7 +68,7 @@ impl Webhooks {
                     AbortOnDropHandle::new(tokio::spawn(self.clone().deliver_due(id)))
                 });
             }
-            job.pause(POLL).await;
+            job.pause(POLL_INTERVAL).await;
         }
     }
 
@@ -78,7 +78,7 @@ impl Webhooks {
         {
             let answers = join_all(batch.iter().map(|event| self.deliver(event))).await;
             if answers.contains(&Some(TOO_MANY_REQUESTS)) {
-                sleep(RELIEF).await;
+                sleep(RATE_LIMIT_BACKOFF).await;
             }
         }
     }

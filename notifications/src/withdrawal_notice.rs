@@ -7,7 +7,7 @@ use serde_json::json;
 use storefront_types::OrderId;
 use time::OffsetDateTime;
 
-use crate::{events::VALID, kind::WITHDRAWAL_NOTICE, queue::EventMessage, texts::Texts};
+use crate::{events::MESSAGE_TTL, kind::WITHDRAWAL_NOTICE, queue::EventMessage, texts::Texts};
 
 /// The same message for each attempt and each copy of the confirmation.
 pub(crate) fn message(order: OrderId, withdrawal: &Withdrawal, texts: &Texts) -> EventMessage {
@@ -20,6 +20,6 @@ pub(crate) fn message(order: OrderId, withdrawal: &Withdrawal, texts: &Texts) ->
         may_have_contact: true,
         may_have_browsers: false,
         data: json!({"order_id": order, "lines": withdrawal.lines, "text": text}),
-        expires_at: OffsetDateTime::now_utc() + VALID,
+        expires_at: OffsetDateTime::now_utc() + MESSAGE_TTL,
     }
 }

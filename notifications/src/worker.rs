@@ -23,25 +23,25 @@ const WORKERS: [(Lane, u32); 6] = [
     (Lane::Direct, 1),
     (Lane::Direct, 1),
     (Lane::Direct, 1),
-    (Lane::Orders, BATCH),
-    (Lane::Orders, BATCH),
+    (Lane::Orders, BATCH_SIZE),
+    (Lane::Orders, BATCH_SIZE),
 ];
 
 /// `orders` reads that many orders in a fraction of its time limit.
-const BATCH: u32 = 32;
+const BATCH_SIZE: u32 = 32;
 
 /// Messages of a batch that are sent at the same time. With 100 ms for each, a process delivers 7
 /// million a day.
-const AT_ONCE: u32 = 4;
+const MAX_CONCURRENCY: u32 = 4;
 
 /// Far from the primary, a message takes seconds. So none waits under a lease for its turn.
-const FAR_BATCH: u32 = AT_ONCE;
+const FAR_BATCH: u32 = MAX_CONCURRENCY;
 
 /// Outcomes are gathered for this time. After a crash, their messages are sent again.
-const GATHER: Duration = Duration::from_millis(100);
+const BATCH_WINDOW: Duration = Duration::from_millis(100);
 
 /// Interval at which an idle worker looks for messages whose retry is due. New messages wake it.
-const POLL: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Pause after an error of PostgreSQL.
 const DATABASE_PAUSE: Duration = Duration::from_secs(1);
@@ -76,7 +76,7 @@ async fn work(delivery: &Delivery, distance: &Distance, lane: Lane, batch: u32, 
         let claim = delivery.queue.claim(lane, batch, overdue, delivery.lease);
         match job.note(claim.await) {
             Some(messages) if messages.is_empty() => {
-                job.pause_until(POLL, woken).await;
+                job.pause_until(POLL_INTERVAL, woken).await;
             }
             Some(messages) => deliver_all(delivery, messages).await,
             None => job.pause(DATABASE_PAUSE).await,
@@ -95,7 +95,7 @@ async fn deliver_all(delivery: &Delivery, messages: Vec<Claimed>) {
     let send = async move {
         let mut running = FuturesUnordered::new();
         for message in messages {
-            if running.len() == AT_ONCE as usize {
+            if running.len() == MAX_CONCURRENCY as usize {
                 running.next().await;
             }
             let ended = ended.clone();
@@ -132,7 +132,7 @@ async fn deliver(delivery: &Delivery, batch: &Batch<'_>, message: &Claimed) -> E
 async fn store(delivery: &Delivery, mut endings: mpsc::Receiver<(Claimed, Ending)>) {
     while let Some(first) = endings.recv().await {
         let mut gathered = vec![first];
-        let until = Instant::now() + GATHER;
+        let until = Instant::now() + BATCH_WINDOW;
         while let Ok(Some(next)) = timeout_at(until, endings.recv()).await {
             gathered.push(next);
         }

@@ -21,7 +21,7 @@ const AGES_S: RangeInclusive<u64> = 90 * 86_400..=50 * 366 * 86_400;
 
 /// Rows of one transaction. It takes a fraction of a second, because events wait for the oldest
 /// transaction.
-const BATCH: i64 = 1_000;
+const BATCH_SIZE: i64 = 1_000;
 
 /// Exit code if old orders stay because they are not finished.
 const UNFINISHED_LEFT: u8 = 4;
@@ -149,7 +149,7 @@ async fn archive_batch(
     let ids: Vec<Uuid> = sqlx::query_scalar(FINISHED)
         .bind(after)
         .bind(before)
-        .bind(BATCH)
+        .bind(BATCH_SIZE)
         .fetch_all(&mut *transaction)
         .await?;
     let Some(last) = ids.last().copied() else {
@@ -189,7 +189,7 @@ async fn archive_movements(
             .bind(sku.as_str())
             .bind(version)
             .bind(before)
-            .bind(BATCH);
+            .bind(BATCH_SIZE);
         let page = page.fetch_all(&mut *transaction).await?;
         let Some((last, at, line)) = page.last() else {
             break;

@@ -16,7 +16,7 @@ use crate::{
 };
 
 /// Customers in one transaction, which holds a lock for each of their contacts.
-const BATCH: usize = 250;
+const BATCH_SIZE: usize = 250;
 
 /// Imports Shopify's customer export of at most 15 MiB, and sends no message.
 ///
@@ -44,7 +44,7 @@ async fn store(
     accounts: &Accounts,
     Parsed { items, mut report }: Parsed<Customer>,
 ) -> Result<ImportReport, sqlx::Error> {
-    for batch in items.chunks(BATCH) {
+    for batch in items.chunks(BATCH_SIZE) {
         let new = open_accounts(&accounts.sql, batch, &accounts.region).await?;
         report.count(batch.len(), new);
     }

@@ -11,7 +11,7 @@ use tokio::sync::Mutex;
 use crate::{brand::Branding, client::CatalogClient, shop::UNNAMED};
 
 /// A change counts everywhere after this time.
-const FRESH: Duration = Duration::from_secs(2);
+const CACHE_TTL: Duration = Duration::from_secs(2);
 
 /// Callers wait for each attempt, so a catalog that hangs is asked less often.
 const RETRY: Duration = Duration::from_secs(10);
@@ -60,7 +60,7 @@ impl CurrentBrand {
                         brand.name.clone_from(&self.first_name);
                     }
                     known.brand = Arc::new(brand);
-                    FRESH
+                    CACHE_TTL
                 }
                 Err(_) => RETRY,
             };

@@ -9,7 +9,7 @@ use zune_jpeg::{
 };
 
 /// Pixels of one conversion, so that a large image needs no second copy.
-const BATCH: usize = 16 * 1024;
+const BATCH_SIZE: usize = 16 * 1024;
 
 /// Decodes a file whose size was checked. Like browsers, it ignores a profile that it cannot use.
 pub(crate) fn decode_as_srgb(
@@ -45,8 +45,8 @@ fn convert(bytes: &mut [u8], profile: &ColorProfile, from: Layout, to: Layout) -
     let transform = profile.create_transform_8bit(from, &srgb, to, TransformOptions::default());
     let transform = transform.ok()?;
     let pixels = bytes.len() / from.channels();
-    for start in (0..pixels).step_by(BATCH) {
-        let end = pixels.min(start + BATCH);
+    for start in (0..pixels).step_by(BATCH_SIZE) {
+        let end = pixels.min(start + BATCH_SIZE);
         let source = bytes[start * from.channels()..end * from.channels()].to_vec();
         let target = &mut bytes[start * to.channels()..end * to.channels()];
         transform.transform(&source, target).ok()?;

@@ -28,7 +28,7 @@ const PAUSE: Duration = Duration::from_secs(1);
 const LIMIT: Duration = Duration::from_secs(30);
 
 /// Images that are fetched at the same time. More would burden the other shop.
-const AT_ONCE: usize = 4;
+const MAX_CONCURRENCY: usize = 4;
 
 /// Images of one product that are copied together: those of the product and its variants.
 const BATCH_SIZE: i64 = 250;
@@ -99,7 +99,8 @@ impl ImageCopier {
             };
             (picture, copied)
         };
-        let mut copies = stream::iter(waiting.into_iter().map(copy)).buffer_unordered(AT_ONCE);
+        let mut copies =
+            stream::iter(waiting.into_iter().map(copy)).buffer_unordered(MAX_CONCURRENCY);
         while let Some((picture, copied)) = copies.next().await {
             self.note(product, &picture, copied).await?;
         }

@@ -5,13 +5,13 @@ use tokio::{sync::mpsc, task::JoinHandle};
 use crate::unchanged::{Read, Recognizer};
 
 /// Products that the thread hands over at once.
-const SOME: usize = 100;
+const BATCH_SIZE: usize = 100;
 
 /// Large products end a batch earlier.
 const BATCH_BYTES: usize = 1024 * 1024;
 
 /// Together, these are the products of one transaction.
-const WAITING: usize = 10;
+const MAX_QUEUED_BATCHES: usize = 10;
 
 pub(crate) struct ReadAhead {
     read: mpsc::Receiver<Vec<Read>>,
@@ -25,12 +25,12 @@ impl ReadAhead {
     }
 
     fn start(mut products: impl Iterator<Item = anyhow::Result<Read>> + Send + 'static) -> Self {
-        let (sender, read) = mpsc::channel(WAITING);
+        let (sender, read) = mpsc::channel(MAX_QUEUED_BATCHES);
         let reader = tokio::task::spawn_blocking(move || {
             loop {
                 let mut some = Vec::new();
                 let mut bytes = 0;
-                while some.len() < SOME
+                while some.len() < BATCH_SIZE
                     && bytes < BATCH_BYTES
                     && let Some(product) = products.next().transpose()?
                 {
@@ -70,9 +70,9 @@ mod tests {
             || panic!("a mistake of the reader"),
         ];
         for failure in failures {
-            let good = std::iter::repeat_with(|| Ok(Read::Parsed(Box::default()))).take(SOME);
+            let good = std::iter::repeat_with(|| Ok(Read::Parsed(Box::default()))).take(BATCH_SIZE);
             let mut products = ReadAhead::start(good.chain(std::iter::once_with(failure)));
-            assert_eq!(products.next().await.unwrap().unwrap().len(), SOME);
+            assert_eq!(products.next().await.unwrap().unwrap().len(), BATCH_SIZE);
             assert!(products.next().await.is_err());
         }
     }
@@ -85,7 +85,7 @@ mod tests {
                 ..Listing::default()
             })))
         };
-        let mut products = ReadAhead::start(std::iter::repeat_with(large).take(SOME));
+        let mut products = ReadAhead::start(std::iter::repeat_with(large).take(BATCH_SIZE));
         assert_eq!(products.next().await.unwrap().unwrap().len(), 2);
     }
 }

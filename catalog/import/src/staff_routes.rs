@@ -29,7 +29,7 @@ use uuid::Uuid;
 use crate::{command::IMPORT, file::Products, job::PAUSE, source::assigned};
 
 /// A request waits this long for the result. Most files need less.
-const PATIENCE: Duration = Duration::from_secs(8);
+const RESULT_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// The import that staff prepare. The shop and each seller have one at a time.
 #[derive(Default, FromRow, Serialize, ToSchema)]
@@ -135,7 +135,7 @@ fn importer(staff: &Staff) -> String {
 /// Waits until the catalog that works on the import has a result. Fails if a colleague uploads
 /// another file than `upload` meanwhile.
 async fn result(pool: &Pool, staff: &Staff, status: StatusCode, upload: Option<Uuid>) -> Answer {
-    let until = Instant::now() + PATIENCE;
+    let until = Instant::now() + RESULT_TIMEOUT;
     loop {
         let find = "select version, state, currency, report, file_name, uploaded_by, upload from product_import where seller = $1";
         let found = sqlx::query_as(find)

@@ -14,8 +14,8 @@ use crate::{
 };
 
 /// The products of one query. Large ones end it earlier.
-const AT_ONCE: usize = 500;
-const AT_ONCE_BYTES: usize = 4 * 1024 * 1024;
+const BATCH_SIZE: usize = 500;
+const BATCH_BYTES: usize = 4 * 1024 * 1024;
 
 pub(crate) enum Read {
     Parsed(Box<Listing>),
@@ -103,8 +103,8 @@ impl Recognizer {
 
     fn look_ahead(&mut self) -> anyhow::Result<()> {
         let mut bytes = 0;
-        while self.ahead.len() < AT_ONCE
-            && bytes < AT_ONCE_BYTES
+        while self.ahead.len() < BATCH_SIZE
+            && bytes < BATCH_BYTES
             && let Some(raw) = self.products.next_raw()?
         {
             bytes += raw.parsed_bytes();

@@ -22,10 +22,10 @@ use uuid::Uuid;
 use crate::record::{ProductRecord, VariantRecord};
 
 /// Shoppers can buy goods that the shop does not have yet after this time.
-const EVERY: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Commands of one request. The inventory accepts slightly more.
-const AT_ONCE: i64 = 1_000;
+const BATCH_SIZE: i64 = 1_000;
 
 /// Where goods leave from that never had stock. Once they arrive somewhere, they leave from there.
 const MADE_LATER: &str = "made-to-order";
@@ -86,7 +86,7 @@ pub(crate) async fn store_limits(
 
 /// Runs until the program stops. Several catalogs may do this at the same time.
 pub async fn follow((pool, inventory): (Pool, InventoryClient), job: Job) {
-    job.every(EVERY, || pass(&pool, &inventory)).await;
+    job.every(POLL_INTERVAL, || pass(&pool, &inventory)).await;
 }
 
 /// A command for the inventory.
@@ -101,7 +101,10 @@ async fn pass(pool: &Pool, inventory: &InventoryClient) -> anyhow::Result<()> {
                  command_units = case when command is null then units else command_units end
              where sku in (select sku from due)
              returning sku, location, command, command_units";
-        let due: Vec<Due> = sqlx::query_as(plan).bind(AT_ONCE).fetch_all(pool).await?;
+        let due: Vec<Due> = sqlx::query_as(plan)
+            .bind(BATCH_SIZE)
+            .fetch_all(pool)
+            .await?;
         if due.is_empty() {
             return Ok(());
         }

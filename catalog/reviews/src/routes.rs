@@ -38,7 +38,7 @@ use uuid::Uuid;
 use crate::{privacy, rules, store, store::Vote};
 
 /// Longest wait for reviews that this region lacks.
-const PATIENCE: Duration = Duration::from_millis(500);
+const FETCH_TIMEOUT: Duration = Duration::from_millis(500);
 
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
@@ -190,7 +190,7 @@ async fn older(
     filter: &ReviewFilter,
     known: Option<KnownPage>,
 ) -> Result<ReviewPage, ProblemResponse> {
-    match timeout(PATIENCE, store::page(sql, product, filter)).await {
+    match timeout(FETCH_TIMEOUT, store::page(sql, product, filter)).await {
         Ok(Ok(page)) => return Ok(page),
         Ok(Err(error)) if !is_transient(&error) => return Err(database_error(&error)),
         _ => {}

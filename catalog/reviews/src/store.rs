@@ -25,7 +25,7 @@ use uuid::Uuid;
 use crate::rules::{HIDING_REPORTS, first_state};
 
 /// Pause before the next question about unverified reviews.
-const VERIFY_EVERY: Duration = Duration::from_secs(30);
+const VERIFY_INTERVAL: Duration = Duration::from_secs(30);
 
 /// SKUs of one question to `orders`, whose request bodies have a limit of 64 KiB.
 const MAX_SKUS: usize = 300;
@@ -341,7 +341,7 @@ pub(crate) async fn has_bought(orders: &Peers, shopper: ShopperId, skus: &[Sku])
 
 /// Asks again about reviews that were written while `orders` did not answer. Never returns.
 pub async fn verify_purchases((sql, orders): (Pool, Peers), job: Job) {
-    job.every(VERIFY_EVERY, || verify(&sql, &orders)).await;
+    job.every(VERIFY_INTERVAL, || verify(&sql, &orders)).await;
 }
 
 async fn verify(sql: &Pool, orders: &Peers) -> Result<(), sqlx::Error> {

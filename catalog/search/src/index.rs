@@ -41,13 +41,13 @@ use crate::{
 const RETRY: Duration = Duration::from_millis(500);
 
 /// Interval between two questions for a newer index.
-const POLL: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// A catalog that copies the index looks this often whether the writer is another one.
 const CHECK: Duration = Duration::from_secs(1);
 
 /// The writer looks for changes this often, even without a notification, because one can be lost.
-const LOOK: Duration = Duration::from_millis(500);
+const WRITER_POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Changed products loaded at once.
 const CHANGES: i64 = 2_000;
@@ -268,7 +268,7 @@ impl Indexer {
                 blocking(move || folder::delete_others(&folder, &files)).await?;
             }
             self.current.confirm(fetched.as_of);
-            sleep(POLL).await;
+            sleep(POLL_INTERVAL).await;
         }
         Ok(())
     }
@@ -389,7 +389,7 @@ impl Indexer {
             tokio::select! {
                 // After a timeout, look for changes anyway. An error means that the connection is
                 // broken.
-                heard = timeout(LOOK, listener.recv()) => drop(heard.map_or(Ok(None), |heard| heard.map(Some))?),
+                heard = timeout(WRITER_POLL_INTERVAL, listener.recv()) => drop(heard.map_or(Ok(None), |heard| heard.map(Some))?),
                 () = lost.cancelled() => {}
             }
         }

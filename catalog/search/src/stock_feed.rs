@@ -28,7 +28,7 @@ const PAGE: u32 = 200;
 
 /// The inventory sends something at least every second. Silence for this time means that the
 /// connection is dead.
-const SILENCE: Duration = Duration::from_secs(5);
+const READ_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Runs until the program stops.
 pub async fn follow_stock((catalog, client): (Catalog, InventoryClient), job: Job) {
@@ -83,8 +83,8 @@ async fn stock(catalog: &Catalog, client: &InventoryClient, job: &Job) -> anyhow
                     catalog.stock.expire_counts();
                     catalog.feed.purge(tags(&std::mem::take(&mut touched)));
                 }
-                if alive.elapsed() > SILENCE {
-                    anyhow::bail!("the inventory was silent for {SILENCE:?}");
+                if alive.elapsed() > READ_TIMEOUT {
+                    anyhow::bail!("the inventory was silent for {READ_TIMEOUT:?}");
                 }
             }
         }

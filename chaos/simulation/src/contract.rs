@@ -126,7 +126,7 @@ async fn redis_keeps_the_contract() {
     check_cache(&RedisScripts(redis.unwrap())).await;
 }
 
-const AT_ONCE: u128 = 6;
+const MAX_CONCURRENCY: u128 = 6;
 
 async fn postgresql(name: &'static str) -> (CartTable, PgConnection) {
     let url = test_servers::database(name).await;
@@ -136,7 +136,7 @@ async fn postgresql(name: &'static str) -> (CartTable, PgConnection) {
     let sql = Connections::new(url.parse().unwrap(), Session::new([]));
     // A handshake on a busy machine would use up the timeout of the first statement.
     let mut opened = Vec::new();
-    for _ in 0..AT_ONCE {
+    for _ in 0..MAX_CONCURRENCY {
         opened.push(sql.acquire().await.unwrap());
     }
     drop(opened);
@@ -170,7 +170,7 @@ async fn concurrent_carts_share_one_note_of_their_failover() {
         };
         assert!(rows.save(&[save]).await.remove(0).unwrap());
     };
-    join_all((0..AT_ONCE).map(save)).await;
+    join_all((0..MAX_CONCURRENCY).map(save)).await;
     let most = "select max(notes) from (select count(*) notes from note group by second) seconds";
     let most: i64 = sqlx::query_scalar(most)
         .fetch_one(&mut connection)

@@ -11,9 +11,9 @@ use crate::{shop::Shop, shopper::Shopper, verdict, world::World};
 const SHOPPERS: usize = 2;
 
 /// Longer than an edge repeats a checkout.
-const QUIET: Duration = Duration::from_secs(16);
+const DRAIN_TIME: Duration = Duration::from_secs(16);
 
-const RECOVER_EVERY: Duration = Duration::from_secs(3);
+const RECOVER_INTERVAL: Duration = Duration::from_secs(3);
 
 pub(crate) struct Report {
     pub(crate) violations: Vec<Violation>,
@@ -33,7 +33,7 @@ async fn simulate(seed: u64) -> Report {
     let recovering = shop.clone();
     tokio::spawn(async move {
         loop {
-            sleep(RECOVER_EVERY).await;
+            sleep(RECOVER_INTERVAL).await;
             recovering.recover().await;
         }
     });
@@ -42,7 +42,7 @@ async fn simulate(seed: u64) -> Report {
         .collect();
     join_all(shoppers.iter_mut().map(Shopper::shop)).await;
     world.wait_until(world.faults.end()).await;
-    sleep(QUIET).await;
+    sleep(DRAIN_TIME).await;
 
     // Holds expire, and after two days the inventory forgets its sales.
     world.skip(Duration::from_secs(world.choose(&[0, 1, 50]) * 60 * 60));

@@ -10,7 +10,7 @@ use uuid::Uuid;
 use crate::check::Difference;
 
 /// Limit for the differences of each kind.
-const MOST: i64 = 1_000;
+const MAX_DIFFERENCES: i64 = 1_000;
 
 const UNBALANCED: &str = "
     select id, total from (select id, payment + gift_cards + shop + commission + commission_tax + open + due + paid_out as total from booking) sums
@@ -101,14 +101,15 @@ async fn compare(sql: &mut PgConnection, grace_ms: i64) -> sqlx::Result<Vec<Diff
     // The bookings of test orders have a table of their own, and must be as right as the others.
     let with_tests = |parts: &[&str]| AssertSqlSafe(parts.concat().replace("from booking", ledger));
     let mut found = Vec::new();
-    let unbalanced = sqlx::query_as::<_, (i64, i64)>(with_tests(&[UNBALANCED])).bind(MOST);
+    let unbalanced =
+        sqlx::query_as::<_, (i64, i64)>(with_tests(&[UNBALANCED])).bind(MAX_DIFFERENCES);
     for (booking, sum) in unbalanced.fetch_all(&mut *sql).await? {
         found.push(Difference::UnbalancedBooking { booking, sum });
     }
     let not_shared = sqlx::query_as::<_, (Uuid, String, i64, i64)>(with_tests(&[SOLD, NOT_SHARED]));
     for (order, currency, kept, booked) in not_shared
         .bind(grace_ms)
-        .bind(MOST)
+        .bind(MAX_DIFFERENCES)
         .fetch_all(&mut *sql)
         .await?
     {
@@ -122,13 +123,13 @@ async fn compare(sql: &mut PgConnection, grace_ms: i64) -> sqlx::Result<Vec<Diff
     let not_booked = sqlx::query_as::<_, (Uuid, String)>(with_tests(&[SOLD, NOT_BOOKED]));
     for (order, seller) in not_booked
         .bind(grace_ms)
-        .bind(MOST)
+        .bind(MAX_DIFFERENCES)
         .fetch_all(&mut *sql)
         .await?
     {
         found.push(Difference::PartNotBooked { order, seller });
     }
-    let payouts = sqlx::query_as::<_, (Uuid, i64, i64, i64)>(PAYOUTS).bind(MOST);
+    let payouts = sqlx::query_as::<_, (Uuid, i64, i64, i64)>(PAYOUTS).bind(MAX_DIFFERENCES);
     for (payout, bookings, paid_out, booked) in payouts.fetch_all(sql).await? {
         found.push(Difference::PayoutNotBooked {
             payout,

@@ -14,7 +14,7 @@ use uuid::Uuid;
 use crate::check::{ReservationSummary, lines};
 
 /// Pages in the queue. Four pages of 2,000 reservations need two megabytes.
-const AHEAD: usize = 4;
+const MAX_QUEUED_PAGES: usize = 4;
 
 /// The time in milliseconds since 1970. Fails if the inventory does not respond.
 pub(super) async fn clock_ms(
@@ -37,7 +37,7 @@ pub(super) fn reservations(
     client: InventoryClient,
     context: CallContext,
 ) -> impl Stream<Item = anyhow::Result<ReservationSummary>> + Send {
-    let (pages, read) = mpsc::channel(AHEAD);
+    let (pages, read) = mpsc::channel(MAX_QUEUED_PAGES);
     tokio::spawn(async move {
         let mut cursor = None;
         loop {

@@ -6,7 +6,7 @@ use sqlx::{PgConnection, Row};
 use crate::check::Difference;
 
 /// Limit for the differences of each kind.
-const MOST: i64 = 1_000;
+const MAX_DIFFERENCES: i64 = 1_000;
 
 /// Finds units that should be back in stock by now. Each failure moves the next attempt ahead, so a
 /// failing restock is as old as its change. One of version 0 has no change, and its sixth attempt comes
@@ -47,7 +47,7 @@ pub(super) async fn differences(
     let grace_ms = i64::try_from(grace_ms).unwrap_or(i64::MAX);
     for row in sqlx::query(PENDING)
         .bind(grace_ms)
-        .bind(MOST)
+        .bind(MAX_DIFFERENCES)
         .fetch_all(&mut *sql)
         .await
         .context("cannot read the effects of orders")?
@@ -60,7 +60,7 @@ pub(super) async fn differences(
         });
     }
     for row in sqlx::query(TOO_MUCH)
-        .bind(MOST)
+        .bind(MAX_DIFFERENCES)
         .fetch_all(&mut *sql)
         .await
         .context("cannot read the effects of orders")?

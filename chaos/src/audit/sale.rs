@@ -106,7 +106,7 @@ async fn check_orders(
         snapshot.commit().await?;
         progress.inc(batch.len() as u64);
         // A shop that sells always has newer orders.
-        if (batch.len() as i64) < record::BATCH {
+        if (batch.len() as i64) < record::BATCH_SIZE {
             return Ok(());
         }
     }

@@ -15,7 +15,7 @@ use crate::{drill::RunLock, fault::Injector};
 /// Longest wait for a run to end. It restarts processes (up to 1 min), waits until the shop settles
 /// (up to 2 min), and compares both stores.
 const ENDS_WITHIN: Duration = Duration::from_secs(5 * 60);
-const POLL: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 pub(crate) async fn run(at: &Anywhere) -> anyhow::Result<ExitCode> {
     let deployment = at.open().await?;
@@ -52,7 +52,7 @@ async fn stop(file: &Path, experiment: &str, pid: u32) -> anyhow::Result<()> {
             "{experiment} (process {pid}) still runs after {} s",
             ENDS_WITHIN.as_secs()
         );
-        tokio::time::sleep(POLL).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
     Ok(())
 }

@@ -14,11 +14,11 @@ use crate::{
 };
 
 /// Pause between two checks of the error rate.
-const ERROR_RATE_EVERY: Duration = Duration::from_millis(500);
+const ERROR_RATE_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Pause between two checks of the history. Each check reads the whole history, so the pause grows
 /// with it. The checks use at most a tenth of one processor.
-const CHECK_EVERY: Duration = Duration::from_secs(5);
+const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 const PAUSE_FACTOR: u32 = 10;
 
 /// The history gets a delivery only after its response, so a sale of these units may come first.
@@ -58,7 +58,7 @@ pub(super) async fn abort(any: &[AbortWhen], data: RunningData<'_>) -> EarlyEnd 
 }
 
 async fn failed(any: &[AbortWhen], meter: &Meter) -> EarlyEnd {
-    let mut looks = interval(ERROR_RATE_EVERY);
+    let mut looks = interval(ERROR_RATE_INTERVAL);
     looks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         looks.tick().await;
@@ -111,7 +111,7 @@ async fn judged(data: &RunningData<'_>) -> EarlyEnd {
 
 /// The pause after a check that took `cost`.
 fn pause(cost: Duration) -> Duration {
-    CHECK_EVERY.max(cost * PAUSE_FACTOR)
+    CHECK_INTERVAL.max(cost * PAUSE_FACTOR)
 }
 
 /// Returns a violation that later lines cannot explain.

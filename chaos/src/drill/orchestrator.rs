@@ -18,7 +18,7 @@ use crate::{
     workload::{Journey, Journeys, Sale},
 };
 
-const POLL: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The name of the check for the steady state after the last fault.
 const STEADY_AGAIN: &str = "steady_again";
@@ -252,6 +252,6 @@ async fn is_steady(
         if Instant::now() > until {
             return Err(last);
         }
-        sleep(POLL).await;
+        sleep(POLL_INTERVAL).await;
     }
 }

@@ -27,7 +27,7 @@ use crate::{
 };
 
 /// A failover of PostgreSQL takes several seconds.
-const PRIMARY_EVERY: Duration = Duration::from_secs(1);
+const PRIMARY_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// How to run an experiment.
 #[derive(Clone, Copy, Debug)]
@@ -173,6 +173,6 @@ async fn follow_primary(
                 seen.push((runner.now_ms(), primary));
             }
         }
-        tokio::time::sleep(PRIMARY_EVERY).await;
+        tokio::time::sleep(PRIMARY_POLL_INTERVAL).await;
     }
 }

@@ -19,7 +19,7 @@ const FILE: &str = "chaos-run.json";
 
 /// A new holder writes its name a moment after it takes the lock, and readers hold the lock for a
 /// moment. Five seconds are enough on a busy machine.
-const TRIES: u32 = 500;
+const MAX_ATTEMPTS: u32 = 500;
 const PAUSE: Duration = Duration::from_millis(10);
 
 /// Size limit of the file: a name of 60 bytes and two numbers.
@@ -76,7 +76,7 @@ impl RunLock {
         path.parent()
             .map_or(Ok(()), std::fs::create_dir_all)
             .map_err(unwritable)?;
-        for _ in 0..TRIES {
+        for _ in 0..MAX_ATTEMPTS {
             let mut file = File::options()
                 .read(true)
                 .write(true)

@@ -22,7 +22,7 @@ use crate::{
 
 /// Time limit to resolve a target. During an election, there is no leader.
 const RESOLVES_WITHIN: Duration = Duration::from_secs(15);
-const POLL: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The trigger of the next action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -219,7 +219,7 @@ impl<'a> StepRunner<'a> {
             if Instant::now() > until {
                 return Err(found);
             }
-            sleep(POLL).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 

@@ -29,7 +29,7 @@ const DEFAULT_RATE: f64 = 4.0;
 const DEFAULT_INVENTORY_RATE: f64 = 8.0;
 const DEFAULT_LEASE: Duration = Duration::from_secs(5);
 const DEFAULT_AGAIN_WITHIN: Duration = Duration::from_secs(60);
-const DEFAULT_PROBE_EVERY: Duration = Duration::from_secs(1);
+const DEFAULT_PROBE_INTERVAL: Duration = Duration::from_secs(1);
 const DEFAULT_PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Limit for the requests a second of one generator.
@@ -439,7 +439,7 @@ impl Reader<'_> {
             probes.push(Probe {
                 name,
                 kind,
-                every: length_or(part.every.as_ref(), DEFAULT_PROBE_EVERY)?,
+                every: length_or(part.every.as_ref(), DEFAULT_PROBE_INTERVAL)?,
                 timeout: length_or(part.timeout.as_ref(), DEFAULT_PROBE_TIMEOUT)?,
                 success_ppm: success.map_or(Ok(1_000_000), |text| self.of(text, share))?,
             });

@@ -5,7 +5,7 @@ use std::time::Duration;
 use humantime::{format_duration, parse_duration};
 
 /// The longest time in an experiment: a night.
-const LONGEST: Duration = Duration::from_secs(12 * 3_600);
+const MAX_DURATION: Duration = Duration::from_secs(12 * 3_600);
 
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
 pub enum TimeError {
@@ -20,7 +20,7 @@ pub enum TimeError {
 /// Accepts zero, which stands for the beginning of a schedule.
 pub fn time(text: &str) -> Result<Duration, TimeError> {
     let time = parse_duration(text).map_err(|_| TimeError::Malformed(text.to_owned()))?;
-    if time > LONGEST {
+    if time > MAX_DURATION {
         Err(TimeError::TooLong(text.to_owned()))
     } else {
         Ok(time)

@@ -9,9 +9,9 @@ use tokio::time::{Instant, sleep};
 use super::injector::Injector;
 
 /// Every node must apply the leader's entries within this time, which is several heartbeats.
-const WITHIN: Duration = Duration::from_secs(1);
+const APPLY_TIMEOUT: Duration = Duration::from_secs(1);
 
-const POLL: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 impl Injector {
     /// Waits up to a second until every inventory node has applied the leader's log. The error
@@ -46,8 +46,8 @@ impl Injector {
                 });
             match behind {
                 None => return Ok(()),
-                Some(who) if began.elapsed() > WITHIN => return Err(who),
-                Some(_) => sleep(POLL).await,
+                Some(who) if began.elapsed() > APPLY_TIMEOUT => return Err(who),
+                Some(_) => sleep(POLL_INTERVAL).await,
             }
         }
     }

@@ -12,7 +12,7 @@ use tokio::{sync::mpsc, task::JoinHandle};
 use super::MAX_LINES;
 
 /// Lines in the queue, about 4 MiB.
-const WAITING: usize = 16 * 1024;
+const MAX_QUEUED_LINES: usize = 16 * 1024;
 
 #[derive(Debug, thiserror::Error)]
 pub enum WriterError {
@@ -64,7 +64,7 @@ impl<T: Serialize + Send + 'static> Writer<T> {
             std::fs::create_dir_all(folder).map_err(unwritable)?;
         }
         let mut file = BufWriter::new(open(&path).map_err(unwritable)?);
-        let (lines, mut waiting) = mpsc::channel::<T>(WAITING);
+        let (lines, mut waiting) = mpsc::channel::<T>(MAX_QUEUED_LINES);
         let named = path.clone();
         let task = tokio::task::spawn_blocking(move || {
             let unwritable = |source| WriterError::Unwritable {

@@ -33,7 +33,7 @@ const VERIFY_LIMIT: Duration = Duration::from_secs(15);
 /// A guard may still inject and verify, and then tries three times to heal.
 const STEPS: u32 = 5;
 
-const POLL: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// All that is needed to heal a fault, even after the site file has changed.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -157,7 +157,7 @@ impl Guard {
             if has_ended || !states.contains(&state) || began.elapsed() > limit {
                 return state;
             }
-            sleep(POLL).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
@@ -223,7 +223,7 @@ impl Guard {
             if began.elapsed() > STEPS * LIMIT {
                 bail!(self.failure("the shell does not end"));
             }
-            sleep(POLL).await;
+            sleep(POLL_INTERVAL).await;
         }
         match self.state() {
             Some("healed") => Ok(()),

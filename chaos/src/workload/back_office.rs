@@ -36,7 +36,7 @@ use crate::{
 pub(super) const PAUSE: Duration = Duration::from_secs(1);
 
 /// After this time without a response, staff go on with the next task.
-pub(super) const PATIENCE: Duration = Duration::from_secs(5);
+pub(super) const STAFF_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// In minor units. It pays for about two carts.
 const CARD_BALANCE: i64 = 5 * PRICE;
@@ -98,7 +98,7 @@ impl BackOffice {
         let mut over = std::pin::pin!(sleep(time));
         for (task, what) in TASKS.into_iter().cycle() {
             let call = shop.meter.now();
-            let done = timeout(PATIENCE, self.run(task, shop, &mut random)).await;
+            let done = timeout(STAFF_TIMEOUT, self.run(task, shop, &mut random)).await;
             if !matches!(done, Ok(Ok(None))) {
                 let request = Request {
                     what: what.to_owned(),

@@ -27,8 +27,8 @@ use shopper::Customer;
 use staff::{ApiKey, Dashboard};
 
 /// Longest wait for work in the background, such as an e-mail or a capture.
-const PATIENCE: Duration = Duration::from_secs(20);
-const POLL: Duration = Duration::from_millis(100);
+const BACKGROUND_TIMEOUT: Duration = Duration::from_secs(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The result in one region.
 #[derive(Clone, Debug, Serialize)]
@@ -82,12 +82,12 @@ where
         loop {
             match look().await? {
                 Some(found) => return Ok(found),
-                None => sleep(POLL).await,
+                None => sleep(POLL_INTERVAL).await,
             }
         }
     };
-    let found = timeout(PATIENCE, found).await;
-    found.with_context(|| format!("waited {} s for {what}", PATIENCE.as_secs()))?
+    let found = timeout(BACKGROUND_TIMEOUT, found).await;
+    found.with_context(|| format!("waited {} s for {what}", BACKGROUND_TIMEOUT.as_secs()))?
 }
 
 impl Journeys {

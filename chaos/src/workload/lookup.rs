@@ -29,7 +29,7 @@ use super::{
 use crate::history::{FinalState, Found, Level, Line, Op, Operation, Out, ShopLine, Writer};
 
 /// Concurrent lookups. They share the leader's round trip to its quorum.
-const AT_ONCE: usize = 64;
+const MAX_CONCURRENCY: usize = 64;
 
 /// Time limit for open reservations to expire, and for the reconciler to record orders. It runs
 /// every second.
@@ -106,7 +106,7 @@ pub(super) async fn inventory(
                     .map(|found| found.id),
             )
         })
-        .buffer_unordered(AT_ONCE)
+        .buffer_unordered(MAX_CONCURRENCY)
         .try_collect()
         .await?;
     for sku in &pool.skus {
@@ -222,7 +222,7 @@ pub(super) async fn shop(
             let reservation = found(client, *order).await?;
             anyhow::Ok(of_order(*order, reservation, recorded.get(order), began_at))
         })
-        .buffer_unordered(AT_ONCE)
+        .buffer_unordered(MAX_CONCURRENCY)
         .try_collect()
         .await?;
     for found in found {
@@ -230,7 +230,7 @@ pub(super) async fn shop(
     }
     stream::iter(skus)
         .map(|sku| async move { levels(client, &Sku::parse(&sku)?, began_at, writer).await })
-        .buffer_unordered(AT_ONCE)
+        .buffer_unordered(MAX_CONCURRENCY)
         .try_collect()
         .await
 }

@@ -17,7 +17,7 @@ use uuid::Uuid;
 
 use super::{
     arrivals::stopped,
-    back_office::{BackOffice, PATIENCE, PAUSE},
+    back_office::{BackOffice, PAUSE, STAFF_TIMEOUT},
     shop::Shop,
 };
 use crate::history::{Request, ShopLine};
@@ -141,7 +141,7 @@ impl<'a> Stockroom<'a> {
         let instances = self.office.instances().await;
         let request = instances[turn % instances.len()].request(Method::POST, path)?;
         let request = request.header("idempotency-key", key.to_string());
-        let response = request.json(body).timeout(PATIENCE).send().await?;
+        let response = request.json(body).timeout(STAFF_TIMEOUT).send().await?;
         Ok(response.status().as_u16())
     }
 

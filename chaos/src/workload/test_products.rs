@@ -34,14 +34,14 @@ const PRODUCTS: usize = 16;
 
 /// More than shoppers buy in the longest run: 10 a second for 3 hours, with 6 units each, buy
 /// 648,000.
-const PLENTY: u32 = 1_000_000;
+const INITIAL_STOCK: u32 = 1_000_000;
 
 /// The stock of the products that sell out, so that shoppers compete for the last unit.
 const SCARCE: [u32; 2] = [20, 100];
 
 /// Timeout for new products to reach the search index of every region.
 const INDEX_TIMEOUT: Duration = Duration::from_secs(60);
-const POLL: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 fn context() -> CallContext {
     CallContext::background(Uuid::new_v4())
@@ -122,7 +122,7 @@ pub(super) async fn create(topology: &Topology, kinds: &[Kind]) -> anyhow::Resul
         let id = created["id"].as_str().context("a new product has no id")?;
         let units = match kind {
             Kind::Scarce(units) => *units,
-            Kind::Plenty | Kind::OfSeller | Kind::Sale => PLENTY,
+            Kind::Plenty | Kind::OfSeller | Kind::Sale => INITIAL_STOCK,
         };
         let receipt = ReceiveRequest {
             id: CommandId::new(Uuid::now_v7()),
@@ -147,7 +147,7 @@ pub(super) async fn create(topology: &Topology, kinds: &[Kind]) -> anyhow::Resul
         let indexed = async {
             for offer in &offers {
                 while product(&http, catalog, &offer.handle).await.is_err() {
-                    sleep(POLL).await;
+                    sleep(POLL_INTERVAL).await;
                 }
             }
         };

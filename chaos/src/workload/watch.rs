@@ -20,7 +20,7 @@ const DEADLINE: Duration = Duration::from_millis(200);
 const WITHIN_MS: u64 = 1_000;
 
 /// Limit for the recorded changes. A run has far fewer elections.
-const MOST: usize = 10_000;
+const MAX_CHANGES: usize = 10_000;
 
 /// Polls until `end` is true. `nodes` has the name, the address and a client for each node.
 pub(super) async fn inventory(
@@ -31,7 +31,7 @@ pub(super) async fn inventory(
     let mut seen: Vec<LeaderTerm> = Vec::new();
     let mut replicas: Vec<Replicas> = Vec::new();
     let mut heads = Heads::default();
-    while !*end.borrow_and_update() && seen.len() < MOST && replicas.len() < MOST {
+    while !*end.borrow_and_update() && seen.len() < MAX_CHANGES && replicas.len() < MAX_CHANGES {
         let at_ms = meter.now() / 1_000_000;
         let polls = join_all(
             nodes

@@ -20,13 +20,13 @@ use crate::{api::PutRequest, client::Client};
 const LONGEST_US: u64 = 60_000_000;
 
 /// Initial value of each counter, enough for any round.
-const PLENTY: u64 = 1_000_000_000;
+const INITIAL_STOCK: u64 = 1_000_000_000;
 
 /// About the size of a purchase.
 const VALUE: [u8; 64] = [b'x'; 64];
 
 /// Keys in one transaction during the setup, which is etcd's limit.
-const FILLED_AT_ONCE: usize = 128;
+const FILL_BATCH_SIZE: usize = 128;
 
 /// Time limit for open requests after the end of the round.
 const LAST_ANSWERS: Duration = Duration::from_secs(30);
@@ -155,9 +155,9 @@ async fn prepare(client: &mut Client, args: &Args) -> Result<(), Status> {
     if !matches!(args.workload, Workload::Txn | Workload::Read) {
         return Ok(());
     }
-    for from in (0..args.keys).step_by(FILLED_AT_ONCE) {
-        let numbers = from..args.keys.min(from + FILLED_AT_ONCE);
-        let value = || PLENTY.to_string().into_bytes();
+    for from in (0..args.keys).step_by(FILL_BATCH_SIZE) {
+        let numbers = from..args.keys.min(from + FILL_BATCH_SIZE);
+        let value = || INITIAL_STOCK.to_string().into_bytes();
         client
             .put_all(numbers.map(|n| PutRequest {
                 key: key(n),

@@ -22,7 +22,7 @@ const CARD: &str = "pm_card_visa";
 const IDLE: Duration = Duration::from_millis(1_500);
 
 /// By then, the region's inventory node has the hold. A person needs far longer.
-const PAYING: Duration = Duration::from_millis(500);
+const PAYMENT_DELAY: Duration = Duration::from_millis(500);
 
 const ADDRESS: [(&str, &str); 5] = [
     ("name", "Ada"),
@@ -219,7 +219,7 @@ impl Browser {
         self.add(SKU).await?;
         let buy = self.fill_in("online").await?;
         self.open(buy).await?;
-        sleep(PAYING).await;
+        sleep(PAYMENT_DELAY).await;
         let click = ("checkout page, with an open payment", Floor::Local);
         self.click(click, self.get("/checkout"), "quote_id").await?;
         let buy = self.fill_in("bank_transfer").await?;
@@ -290,7 +290,7 @@ pub(super) async fn visit(
     sleep(IDLE).await;
     let click = ("buy now, with coupon and bank transfer", Floor::Commit);
     browser.click(click, buy, "/cancel").await?;
-    browser.buy_by_card(PAYING).await?;
+    browser.buy_by_card(PAYMENT_DELAY).await?;
     browser.change_mind().await?;
     browser.buy_by_api("API, 201, card", "online").await?;
     let order = browser

@@ -34,7 +34,7 @@ use shoppers::{CheckoutResult, Shoppers};
 
 /// Concurrent shoppers of the closed loop. The latency at the peak is this number divided by the
 /// throughput.
-pub(super) const AT_ONCE: usize = 128;
+pub(super) const MAX_CONCURRENCY: usize = 128;
 
 /// Number of prepared sessions. An arrival must always find one without a checkout in progress.
 pub(super) const SESSIONS: usize = 1_024;
@@ -98,7 +98,7 @@ async fn measure(supervisor: &Supervisor, bench: &mut Bench<'_>) -> anyhow::Resu
     let edge = topology.http_of(ProcessKind::Edge).swap_remove(0);
     // Debug programs register slowly, and only arrivals need more sessions than run at once.
     let is_brief = cfg!(debug_assertions) && !Part::Latency.is_chosen(bench);
-    let sessions = if is_brief { AT_ONCE } else { SESSIONS };
+    let sessions = if is_brief { MAX_CONCURRENCY } else { SESSIONS };
     bench
         .progress
         .set_message(format!("{FULL}: {sessions} sessions"));
@@ -233,7 +233,7 @@ async fn closed(
         bench
             .progress
             .set_message(format!("{name}, round {nth} of {}", bench.rounds));
-        let buyers = (0..AT_ONCE).map(|_| {
+        let buyers = (0..MAX_CONCURRENCY).map(|_| {
             let shoppers = shoppers.clone();
             async move || shoppers.buy().await.ok().map(|_: CheckoutResult| 1)
         });

@@ -18,7 +18,7 @@ const OTHER_DESCRIPTORS: u64 = 600;
 const FROM_ONE_ADDRESS: usize = 2_000;
 
 /// Connections that open at the same time. This is less than the backlog of any listener.
-const OPENING: usize = 256;
+const CONCURRENT_CONNECTS: usize = 256;
 
 /// Raises the limit of open files for this process and its children. Returns the number of
 /// connections that the limit allows, at most `wanted`. Root can exceed the hard limit.
@@ -70,7 +70,7 @@ pub(crate) async fn open(
     };
     let opened = stream::iter(0..connections)
         .map(one)
-        .buffer_unordered(OPENING)
+        .buffer_unordered(CONCURRENT_CONNECTS)
         .try_collect()
         .await;
     opened.with_context(|| format!("cannot open {connections} connections to {address}"))
@@ -90,7 +90,7 @@ async fn ask(wire: &mut Wire, request: &[u8]) -> io::Result<()> {
 pub(crate) async fn alive(wires: &mut [Wire], request: &[u8]) -> usize {
     let asked = stream::iter(wires).map(async |wire| ask(wire, request).await.is_ok());
     asked
-        .buffer_unordered(OPENING)
+        .buffer_unordered(CONCURRENT_CONNECTS)
         .filter(|answered| std::future::ready(*answered))
         .count()
         .await

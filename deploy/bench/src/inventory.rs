@@ -20,7 +20,7 @@ const CALLERS: usize = 256;
 const SKUS: usize = 10_000;
 
 /// Commands in a batch, and the number of concurrent batches.
-const BATCH: usize = 1_000;
+const BATCH_SIZE: usize = 1_000;
 const BATCH_CALLERS: usize = 8;
 
 /// A random SKU. The random bits of a UUID are good enough.
@@ -44,8 +44,8 @@ pub(super) async fn run(
 ) -> anyhow::Result<()> {
     let leader = nodes.nodes[nodes.leader().await?].client.clone();
     let mut setup = Wire::open(&leader).await?;
-    for from in (0..SKUS).step_by(BATCH) {
-        receive(&mut setup, from..from + BATCH, &["eu-1"]).await?;
+    for from in (0..SKUS).step_by(BATCH_SIZE) {
+        receive(&mut setup, from..from + BATCH_SIZE, &["eu-1"]).await?;
     }
     let single =
         |sku: fn() -> usize| move |mut caller: Caller| async move || buy(&mut caller, sku()).await;
@@ -79,8 +79,9 @@ pub(super) async fn run(
             etcd.map(|etcd| (etcd, "put", 1)),
         )
         .await?;
-    let many =
-        |mut wire: Wire| async move || buy_many(&mut wire, (0..BATCH).map(|_| any_sku())).await;
+    let many = |mut wire: Wire| {
+        async move || buy_many(&mut wire, (0..BATCH_SIZE).map(|_| any_sku())).await
+    };
     bench
         .measure("inventory/purchase-batch", async || {
             Ok(connect(&leader, BATCH_CALLERS)

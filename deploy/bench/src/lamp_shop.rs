@@ -16,7 +16,7 @@ pub(super) const SKU: &str = "LAMP";
 pub(super) const COUPON: &str = "BENCH";
 
 /// By then, every region has the settings and the products.
-const SPREADING: Duration = Duration::from_secs(6);
+const PROPAGATION_TIME: Duration = Duration::from_secs(6);
 
 pub(super) fn sellers_sku() -> String {
     format!("{SELLER_PREFIX}potter:{SKU}")
@@ -72,6 +72,6 @@ async fn prepare(topology: &Topology) -> anyhow::Result<()> {
         "manufacturer": "Potter", "warnings": "Gets hot.", "variants": {sellers_sku(): {"price": price}}});
     owner.send("products", &lamp).await?;
     receive_with(&topology.inventory()?, &[sellers_sku().parse()?]).await?;
-    sleep(SPREADING).await;
+    sleep(PROPAGATION_TIME).await;
     Ok(())
 }

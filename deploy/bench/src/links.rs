@@ -12,7 +12,7 @@ use deploy_api::ProcessKind;
 use super::{
     Bench,
     bench_topology::BenchTopology,
-    checkout::{AT_ONCE, SESSIONS, shoppers::Shoppers},
+    checkout::{MAX_CONCURRENCY, SESSIONS, shoppers::Shoppers},
     drive::{Round, round},
     figures::Figure,
     purchases::receive_skus,
@@ -57,7 +57,7 @@ pub(super) fn run(
                 .set_message(format!("{NAME}, round {} of {}", nth + 1, bench.rounds));
             // Alternate which topology begins.
             for at in if nth % 2 == 0 { [0, 1] } else { [1, 0] } {
-                let buyers = (0..AT_ONCE).map(|_| {
+                let buyers = (0..MAX_CONCURRENCY).map(|_| {
                     let shoppers = shops[at].clone();
                     async move || shoppers.buy().await.ok().map(|_| 1)
                 });

@@ -18,7 +18,7 @@ use super::{
 const JSON: &str = "application/json";
 
 /// Enough units for any round.
-const PLENTY: u32 = 1_000_000_000;
+const INITIAL_STOCK: u32 = 1_000_000_000;
 
 /// A command, or the body of a single purchase.
 fn purchase(sku: usize, command: &str) -> String {
@@ -91,7 +91,7 @@ pub(super) async fn receive(
     let command = |(sku, location): (usize, &str)| {
         let id = Uuid::now_v7();
         format!(
-            r#"{{"command":"receive","id":"{id}","sku":"bench-{sku}","location":"{location}","quantity":{PLENTY}}}"#
+            r#"{{"command":"receive","id":"{id}","sku":"bench-{sku}","location":"{location}","quantity":{INITIAL_STOCK}}}"#
         )
     };
     let accepted = batch(wire, places.map(command)).await?;
@@ -158,7 +158,7 @@ pub(super) async fn receive_skus(nodes: &[String], skus: &[Sku]) -> anyhow::Resu
 
 pub(super) async fn receive_with(client: &InventoryClient, skus: &[Sku]) -> anyhow::Result<()> {
     let location = "eu-1".parse::<storefront_types::LocationId>()?;
-    let quantity = Quantity::new(PLENTY)?;
+    let quantity = Quantity::new(INITIAL_STOCK)?;
     let of = |sku: &Sku| {
         let id = CommandId::new(Uuid::now_v7());
         CommandRequest::Receive(ReceiveRequest {

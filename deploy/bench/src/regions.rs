@@ -25,7 +25,7 @@ const PLACEMENTS: [(&str, &str, &str, &str); 2] = [
 ];
 
 /// The leader moves to its region after ten seconds, and `orders` trusts it four seconds later.
-const SETTLING: Duration = Duration::from_secs(14);
+const SETTLING_TIME: Duration = Duration::from_secs(14);
 
 pub(super) fn run(
     programs: &Programs,
@@ -36,7 +36,7 @@ pub(super) fn run(
         let spec = Spec::read(Some(Path::new(topology)))?.with_wan();
         let shop = lamp_shop::start(spec.clone(), programs, runtime)?;
         let topology = shop.supervisor.topology();
-        std::thread::sleep(SETTLING);
+        std::thread::sleep(SETTLING_TIME);
         for region in ["eu", "us", "ap"] {
             bench.progress.set_message(format!("{name}: {region}"));
             let floor_ms = spec.round_trip_ms(region, leader) + spec.round_trip_ms(leader, voter);

@@ -15,10 +15,10 @@ use super::{
 const NAME: &str = "retention";
 
 /// Also the number of SKUs.
-const BATCH: usize = 1_000;
+const BATCH_SIZE: usize = 1_000;
 
 /// The allocator returns free memory within this time.
-const SETTLING: Duration = Duration::from_secs(5);
+const SETTLING_TIME: Duration = Duration::from_secs(5);
 
 pub(super) async fn run(programs: &Programs, bench: &mut Bench<'_>) -> anyhow::Result<()> {
     let name = format!("deploy/bench-retention-{}", std::process::id());
@@ -26,14 +26,14 @@ pub(super) async fn run(programs: &Programs, bench: &mut Bench<'_>) -> anyhow::R
     let leader = nodes.leader().await?;
     let follower = (leader + 1) % 3;
     let client = nodes.client().with_deadline(Duration::from_secs(60));
-    let skus = (0..BATCH).map(|nth| Sku::parse(&format!("bench-{nth}")));
+    let skus = (0..BATCH_SIZE).map(|nth| Sku::parse(&format!("bench-{nth}")));
     receive_with(&client, &skus.collect::<Result<Vec<_>, _>>()?).await?;
     let empty = nodes.resident(follower)?;
     let mut orders = 0;
     while orders < bench.args.orders {
         bench.progress.set_message(format!("{orders} orders"));
-        finish_orders(&client, BATCH).await?;
-        orders += BATCH as u64;
+        finish_orders(&client, BATCH_SIZE).await?;
+        orders += BATCH_SIZE as u64;
     }
     for (when, cleanly) in [
         ("while running", None),
@@ -45,7 +45,7 @@ pub(super) async fn run(programs: &Programs, bench: &mut Bench<'_>) -> anyhow::R
             let took = nodes.restart(follower, cleanly).await?;
             bench.figures.push(figure("start", took.as_secs_f64(), "s"));
         }
-        tokio::time::sleep(SETTLING).await;
+        tokio::time::sleep(SETTLING_TIME).await;
         let bytes = nodes.resident(follower)?;
         let each = bytes.saturating_sub(empty) / orders;
         bench.figures.extend([

@@ -16,7 +16,7 @@ use crate::{own_program::own_program, topology_dir::TopologyDir};
 /// catalog, which takes minutes for a large export.
 const START_LIMIT: Duration = Duration::from_secs(900);
 
-const POLL: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Runs this program again as the supervisor, with the same arguments, and waits until its topology
 /// is ready. Prints the supervisor's steps while it waits. Ctrl-C stops the topology.
@@ -59,8 +59,11 @@ pub(crate) fn spawn(dir: &TopologyDir, arguments: &[String]) -> anyhow::Result<T
         if let Some(status) = ended {
             bail!("the supervisor ended with {status}; see {}", log.display());
         }
-        let is_interrupted =
-            runtime.block_on(async { tokio::time::timeout(POLL, interrupts.recv()).await.is_ok() });
+        let is_interrupted = runtime.block_on(async {
+            tokio::time::timeout(POLL_INTERVAL, interrupts.recv())
+                .await
+                .is_ok()
+        });
         if is_interrupted || began.elapsed() > START_LIMIT {
             // The kernel then ends the supervisor's processes.
             supervisor.kill()?;

@@ -25,7 +25,7 @@ use throttle::Throttle;
 use voters::Voters;
 
 /// Pause between two checks for expired leases.
-const POLL: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Limit for the processes of one fault. A topology has a few dozen.
 const MAX_PROCESSES: usize = 1_000;
@@ -109,7 +109,7 @@ impl FaultLeases {
         let faults = self.clone();
         let supervisor = supervisor.clone();
         let poll = move || loop {
-            thread::sleep(POLL);
+            thread::sleep(POLL_INTERVAL);
             let _one = lock(&faults.changing);
             let expired = lock(&faults.leases).expire(faults.began.elapsed());
             for leased in expired {

@@ -18,7 +18,7 @@ use crate::{
     topology_dir::TopologyDir,
 };
 
-const POLL: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const RETRY: Duration = Duration::from_millis(500);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -148,7 +148,7 @@ pub(crate) fn wait_until_voter(node: &Process) -> anyhow::Result<()> {
             "{name} is no voter yet, and goes on trying; see `{} logs {name}`",
             launcher()
         );
-        thread::sleep(POLL);
+        thread::sleep(POLL_INTERVAL);
     }
     Ok(())
 }

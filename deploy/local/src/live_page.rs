@@ -22,7 +22,7 @@ const START_LIMIT: Duration = Duration::from_secs(30);
 /// The page ends at once, unless it has started a run. That gets a minute.
 const QUICK_STOP: Duration = Duration::from_secs(2);
 const STOP_LIMIT: Duration = Duration::from_secs(60);
-const POLL: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 pub(crate) struct LivePage(Child);
 
@@ -75,7 +75,7 @@ impl LivePage {
             if began.elapsed() > limit {
                 return false;
             }
-            thread::sleep(POLL);
+            thread::sleep(POLL_INTERVAL);
         }
         true
     }

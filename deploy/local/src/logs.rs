@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-const POLL: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The end of a log in which an error is searched. It has room for a backtrace.
 const TAIL_BYTES: u64 = 256 * 1024;
@@ -57,7 +57,7 @@ pub(crate) fn print(mut log: &File, tail: Option<usize>, follow: bool) -> io::Re
         if !follow {
             return Ok(());
         }
-        thread::sleep(POLL);
+        thread::sleep(POLL_INTERVAL);
     }
 }
 

@@ -22,7 +22,7 @@ use crate::{
 };
 
 /// Commands in one request.
-const BATCH: usize = 500;
+const BATCH_SIZE: usize = 500;
 
 /// Time limit for one request with its repetitions. A busy machine needs longer than a shopper would
 /// wait, and a failure would end the start.
@@ -170,7 +170,7 @@ fn receive(supervisor: &Supervisor, stock: &Path, again: bool) -> anyhow::Result
         }
         commands.extend(receipts(supervisor, &planned)?);
     }
-    for batch in commands.chunks(BATCH) {
+    for batch in commands.chunks(BATCH_SIZE) {
         let request = BatchRequest {
             commands: batch.to_vec(),
         };

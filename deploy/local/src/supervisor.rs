@@ -33,7 +33,7 @@ use crate::{
 };
 use layout::{Layout, ManagedProcess};
 
-const POLL: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// When a process starts, relative to the others.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -539,7 +539,7 @@ pub(crate) fn wait_for_stop(supervisor: &Supervisor) -> anyhow::Result<()> {
         .block_on(async {
             let mut terminate =
                 tokio::signal::unix::signal(tokio::signal::unix::SignalKind::terminate())?;
-            let mut look = tokio::time::interval(POLL);
+            let mut look = tokio::time::interval(POLL_INTERVAL);
             loop {
                 tokio::select! {
                     _ = terminate.recv() => return Ok(()),

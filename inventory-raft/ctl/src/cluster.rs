@@ -24,7 +24,7 @@ const ANSWERS_PER_READ: usize = 16;
 
 /// After a slower answer, one read less runs. The others would only wait at a busy leader, until
 /// they fail. From another continent, an answer takes half of this time.
-const QUICK: Duration = Duration::from_secs(1);
+const PROBE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Time limit for one of many reads with its repetitions. Its failure would end the whole command.
 const READ_DEADLINE: Duration = Duration::from_secs(30);
@@ -70,7 +70,7 @@ impl Cluster {
             self.quick_answers
                 .fetch_update(Ordering::Relaxed, Ordering::Relaxed, change)
         };
-        if began.elapsed() < QUICK {
+        if began.elapsed() < PROBE_TIMEOUT {
             let before = change(|count| (count < READS * ANSWERS_PER_READ).then_some(count + 1));
             if before.is_ok_and(|count| (count + 1).is_multiple_of(ANSWERS_PER_READ)) {
                 self.reads.add_permits(1);

@@ -28,7 +28,7 @@ use crate::{
 const MAX_SHEET_BYTES: u64 = 64 * 1024 * 1024;
 
 /// Rows in one request.
-const BATCH: usize = 200;
+const BATCH_SIZE: usize = 200;
 
 pub(crate) struct Import {
     pub(crate) file: PathBuf,
@@ -199,7 +199,7 @@ async fn preview(
     progress: &ProgressBar,
 ) -> anyhow::Result<Report> {
     let mut report = Report::begin(&mut sheet);
-    for rows in sheet.rows.chunks(BATCH) {
+    for rows in sheet.rows.chunks(BATCH_SIZE) {
         for (row, found) in rows.iter().zip(on_hand(cluster, rows).await?) {
             let found = report.found(row, found);
             match row.current {
@@ -261,7 +261,7 @@ async fn set(
     let client = &cluster.client;
     let hash = blake3::hash(text);
     let new_id = || CommandId::new(Uuid::new_v4());
-    for rows in sheet.rows.chunks(BATCH) {
+    for rows in sheet.rows.chunks(BATCH_SIZE) {
         let before: Vec<u64> = rows
             .iter()
             .zip(on_hand(cluster, rows).await?)

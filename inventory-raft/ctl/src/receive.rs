@@ -22,7 +22,7 @@ use crate::{
 
 /// Commands in one request. Receipts of one SKU are never split, so a SKU has all of its first
 /// stock or none.
-const BATCH: usize = 200;
+const BATCH_SIZE: usize = 200;
 
 /// One line of the file.
 #[derive(Deserialize)]
@@ -70,7 +70,7 @@ pub(crate) async fn run(
         }
         received += 1;
         commands.extend(receipts(&line.sku, shares(line, &named, locations)?)?);
-        if commands.len() >= BATCH {
+        if commands.len() >= BATCH_SIZE {
             send(client, std::mem::take(&mut commands)).await?;
         }
     }

@@ -13,7 +13,7 @@ use crate::{
 };
 
 /// Milliseconds between two injections of [`Bug::RefusalDropped`].
-const DROP_EVERY_MS: u128 = 50;
+const DROP_INTERVAL_MS: u128 = 50;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Fault {
@@ -115,7 +115,7 @@ impl FaultInjector {
             }
         }
         if world.plan.bug == Some(Bug::RefusalDropped)
-            && now.as_millis().is_multiple_of(DROP_EVERY_MS)
+            && now.as_millis().is_multiple_of(DROP_INTERVAL_MS)
         {
             let nodes: Vec<_> = world.state().nodes.values().cloned().collect();
             nodes

@@ -20,7 +20,7 @@ const MIN_VOTERS: usize = 3;
 const ATTEMPTS: u32 = 3;
 
 /// Time limit of an attempt.
-const PATIENCE: Duration = Duration::from_secs(3);
+const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Runs until the faults are over.
 pub(crate) async fn run(world: World, every_ms: u64, mut rng: Rng) -> turmoil::Result {
@@ -37,7 +37,7 @@ pub(crate) async fn run(world: World, every_ms: u64, mut rng: Rng) -> turmoil::R
         let change = next(&mut rng, &leader, &mut spare);
         for _ in 0..ATTEMPTS {
             let reply = caller
-                .once(&Request::Change(change.clone()), PATIENCE)
+                .once(&Request::Change(change.clone()), ATTEMPT_TIMEOUT)
                 .await?;
             if let Some(Reply::Changed(result)) = &reply {
                 world.note(&format_args!("operator {change:?}: {result:?}"));

@@ -100,7 +100,7 @@ pub(crate) struct Plan {
 }
 
 /// Nodes that may join later.
-const SPARE: u64 = 2;
+const SPARE_NODES: u64 = 2;
 
 const THREE_DAYS_MS: u64 = 3 * 24 * 60 * 60 * 1_000;
 
@@ -109,7 +109,7 @@ impl Plan {
     pub(crate) fn hosts(&self) -> u64 {
         self.nodes
             + if self.change_every.is_some() {
-                SPARE
+                SPARE_NODES
             } else {
                 0
             }

@@ -13,7 +13,7 @@ use crate::{background, storage::CheckpointStore};
 
 /// Pause between two writes. A long pause merges the changes of a page into one write. A clean stop
 /// then writes at most what changed in this time: about 300 MB at 200,000 commands a second.
-const WRITE_EVERY: Duration = Duration::from_secs(10);
+const WRITE_INTERVAL: Duration = Duration::from_secs(10);
 
 /// The running thread. If nothing calls `finish`, the checkpoint stays incomplete, and the next
 /// start ignores it.
@@ -27,7 +27,7 @@ impl Checkpointer {
         let (stop, stopped) = mpsc::channel();
         let run = move || {
             loop {
-                let waited = stopped.recv_timeout(WRITE_EVERY);
+                let waited = stopped.recv_timeout(WRITE_INTERVAL);
                 if waited == Err(mpsc::RecvTimeoutError::Disconnected) {
                     return Ok(());
                 }

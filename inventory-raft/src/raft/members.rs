@@ -31,7 +31,7 @@ const CHANGE_TIMEOUT: Duration = Duration::from_secs(20);
 const ALIVE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Pause before the heartbeats are checked again.
-const CHECK_EVERY: Duration = Duration::from_millis(20);
+const CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum MemberError {
@@ -193,7 +193,7 @@ impl RaftNode {
             if asked.elapsed() > ALIVE_TIMEOUT {
                 return Err(MemberError::WouldLoseQuorum { id, alive, voters });
             }
-            tokio::time::sleep(CHECK_EVERY).await;
+            tokio::time::sleep(CHECK_INTERVAL).await;
         }
     }
 

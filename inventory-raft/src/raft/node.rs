@@ -46,12 +46,12 @@ use crate::{
 const KEEP_ENTRIES: u64 = 2_000;
 
 /// Pause between two requests to the other members. Connections close after 30 s without a request.
-const PING_EVERY: Duration = Duration::from_secs(1);
+const PING_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A new leader needs a connection for entries and one for heartbeats, while a ping may have a third.
 /// Every tenth round of pings uses that many.
 const WARM_CONNECTIONS: usize = 3;
-const WARM_EVERY: usize = 10;
+const WARM_INTERVAL: usize = 10;
 
 /// Entries in one append request, which also has a limit in bytes.
 const MAX_APPEND_ENTRIES: u64 = 64;
@@ -526,7 +526,7 @@ impl RaftNode {
 /// Runs until Raft stops.
 async fn ping_members(raft: Raft, network: NetworkFactory) {
     let mut metrics = raft.server_metrics();
-    for round in (0..WARM_EVERY).cycle() {
+    for round in (0..WARM_INTERVAL).cycle() {
         let members: Vec<(u64, Peer)> = {
             let seen = metrics.borrow_watched();
             seen.membership_config
@@ -536,7 +536,7 @@ async fn ping_members(raft: Raft, network: NetworkFactory) {
         };
         let connections = if round == 0 { WARM_CONNECTIONS } else { 1 };
         network.ping(&members, connections).await;
-        if let Ok(Err(_)) = time::timeout(PING_EVERY, metrics.changed()).await {
+        if let Ok(Err(_)) = time::timeout(PING_INTERVAL, metrics.changed()).await {
             return;
         }
     }

@@ -19,7 +19,7 @@ use crate::{
 };
 
 /// At full speed, the log grows by about 20 MB in this time, which is far less than the reserve.
-const CHECK_EVERY: Duration = Duration::from_secs(1);
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// An alarm ends when the value is better than the limit by a tenth. Otherwise it could go on and
 /// off all the time.
@@ -203,7 +203,7 @@ impl Monitor {
             if let Err(error) = checked.map_err(io::Error::other).flatten() {
                 tracing::warn!(%error, "cannot check disk and memory");
             }
-            tokio::time::sleep(CHECK_EVERY).await;
+            tokio::time::sleep(CHECK_INTERVAL).await;
         }
     }
 }

@@ -24,7 +24,7 @@ use super::error::SendError;
 use crate::letter::Letter;
 
 /// A browser that is offline gets the message later.
-const VALID: Duration = Duration::from_secs(3 * 24 * 3600);
+const MESSAGE_TTL: Duration = Duration::from_secs(3 * 24 * 3600);
 
 pub(crate) struct PushServices {
     http: PublicClient,
@@ -131,7 +131,7 @@ impl PushServices {
             .ok()
             .context("the secret of a subscription has 16 bytes")?;
         let builder = WebPushBuilder::new(to.endpoint.parse()?, key, Auth::from(auth))
-            .with_valid_duration(VALID);
+            .with_valid_duration(MESSAGE_TTL);
         let mut request = builder.build(letter.push())?.map(Bytes::from);
         request.headers_mut().insert(
             "authorization",

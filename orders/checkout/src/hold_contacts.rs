@@ -18,19 +18,19 @@ use storefront_types::{Money, OrderId, ShopperId};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-const SAVE_EVERY: Duration = Duration::from_secs(1);
+const SAVE_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Limit for the contacts that wait for PostgreSQL. They take about 20 MB.
 const MAX_UNSAVED: usize = 100_000;
 
 /// Contacts that one statement saves.
-const BATCH: usize = 500;
+const BATCH_SIZE: usize = 500;
 
 /// A payment page is open for a day at most, and `notifications` has the rest of this time.
 const KEPT_DAYS: i32 = 3;
 
 /// Limit for the rows that one statement deletes, and for the list of voided payments.
-const AT_ONCE: i64 = 10_000;
+const MAX_ROWS: i64 = 10_000;
 
 #[derive(Clone)]
 struct HoldContact {
@@ -84,11 +84,17 @@ pub struct HoldContacts {
 impl HoldContacts {
     /// Never ends.
     pub(crate) async fn run(self, job: Job) {
-        job.every(SAVE_EVERY, || self.save()).await;
+        job.every(SAVE_INTERVAL, || self.save()).await;
     }
 
     async fn save(&self) -> Result<Progress, DatabaseError> {
-        let batch: Vec<HoldContact> = self.unsaved.lock().values().take(BATCH).cloned().collect();
+        let batch: Vec<HoldContact> = self
+            .unsaved
+            .lock()
+            .values()
+            .take(BATCH_SIZE)
+            .cloned()
+            .collect();
         if batch.is_empty() {
             return Ok(Progress::Done);
         }
@@ -100,7 +106,7 @@ impl HoldContacts {
             }
             self.unsaved.remove(contact.order);
         }
-        Ok(Progress::more_if(batch.len() == BATCH))
+        Ok(Progress::more_if(batch.len() == BATCH_SIZE))
     }
 
     async fn insert(&self, batch: &[HoldContact]) -> Result<Vec<()>, sqlx::Error> {
@@ -129,7 +135,7 @@ impl HoldContacts {
                  select order_id from hold_contact where created_at < now() - make_interval(days => $1)
                  limit $2 for update skip locked)",
         );
-        let delete = delete.bind(KEPT_DAYS).bind(AT_ONCE);
+        let delete = delete.bind(KEPT_DAYS).bind(MAX_ROWS);
         Ok(within(delete.execute(&self.sql)).await?.rows_affected())
     }
 
@@ -163,7 +169,7 @@ pub(crate) async fn voided_payments(
         "select order_id, contact, language, voided from hold_contact
          where voided is not null order by created_at desc limit $1",
     );
-    let rows = within(select.bind(AT_ONCE).fetch_all(sql)).await?;
+    let rows = within(select.bind(MAX_ROWS).fetch_all(sql)).await?;
     let payments =
         rows.into_iter().map(
             |(id, Json(contact), language, Json(amount))| VoidedPayment {

@@ -20,10 +20,10 @@ use crate::{
 };
 
 /// Pause between two passes.
-const EVERY: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Pause between two looks for payments that wait for their first parcel, or for old events.
-const CHECK_EVERY: Duration = Duration::from_secs(60);
+const CHECK_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Orders at a time.
 pub(crate) const PARALLEL: usize = 8;
@@ -44,18 +44,18 @@ pub struct PaymentRecovery {
 impl PaymentRecovery {
     /// Never ends.
     pub(crate) async fn run_captures(self, job: Job) {
-        job.every(EVERY, || self.capture_due()).await;
+        job.every(POLL_INTERVAL, || self.capture_due()).await;
     }
 
     /// Never ends.
     pub(crate) async fn run_checks(self, job: Job) {
-        job.pause(EVERY).await;
-        job.every(CHECK_EVERY, || self.check_waiting()).await;
+        job.pause(POLL_INTERVAL).await;
+        job.every(CHECK_INTERVAL, || self.check_waiting()).await;
     }
 
     /// Deletes old events of the provider, and the contacts of old holds. Never ends.
     pub(crate) async fn forget_events(self, job: Job) {
-        job.every(CHECK_EVERY, || async {
+        job.every(CHECK_INTERVAL, || async {
             let events = self.settlement().store.forget_events().await?;
             let contacts = self.contacts.delete_old().await?;
             Ok::<_, DatabaseError>(Progress::more_if(events > 0 || contacts > 0))

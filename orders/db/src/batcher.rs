@@ -24,10 +24,10 @@ use crate::DatabaseError;
 const QUEUE: usize = 4_096;
 
 /// Longest wait of a call. It covers the running batch and the call's own batch.
-const PATIENCE: Duration = Duration::from_millis(2_500);
+const CALL_TIMEOUT: Duration = Duration::from_millis(2_500);
 
 /// Longest wait of an optional call after a batch has timed out.
-const PATIENCE_IF_STALLED: Duration = Duration::from_millis(300);
+const STALLED_CALL_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// What each call of a batch adds to the distance to the next one. So batches grow until they reach
 /// [`Timing::spacing`] if more than 500 calls a second arrive, and shrink otherwise.
@@ -125,15 +125,15 @@ impl<Q: Send + Sync + 'static, A: Send + 'static> Batcher<Q, A> {
     }
 
     pub async fn load(&self, call: Q) -> Result<A, DatabaseError> {
-        in_database_span(self.load_within(call, PATIENCE)).await
+        in_database_span(self.load_within(call, CALL_TIMEOUT)).await
     }
 
     /// For a caller who can go on without the result, and so hardly waits while batches time out. The
     /// circuit breaker misses that case: a primary that has lost its synchronous standby still reads.
     pub async fn load_optional(&self, call: Q) -> Result<A, DatabaseError> {
         let patience = match self.is_stalled.load(Ordering::Relaxed) {
-            true => PATIENCE_IF_STALLED,
-            false => PATIENCE,
+            true => STALLED_CALL_TIMEOUT,
+            false => CALL_TIMEOUT,
         };
         in_database_span(self.load_within(call, patience)).await
     }
@@ -220,7 +220,7 @@ mod tests {
         assert!(batcher.load_optional(false).await.is_err());
         let began = Instant::now();
         assert!(batcher.load_optional(true).await.is_err());
-        assert_eq!(began.elapsed(), PATIENCE_IF_STALLED);
+        assert_eq!(began.elapsed(), STALLED_CALL_TIMEOUT);
         tokio::time::sleep(after).await;
         assert!(batcher.load_optional(true).await.is_ok());
     }

@@ -9,7 +9,7 @@
 use std::time::Duration;
 
 /// Time between two probes during an outage.
-pub(crate) const PROBE_EVERY: Duration = Duration::from_millis(1_000);
+pub(crate) const PROBE_INTERVAL: Duration = Duration::from_millis(1_000);
 
 #[derive(Debug)]
 pub(crate) struct CircuitBreaker {
@@ -44,7 +44,7 @@ impl CircuitBreaker {
         match &mut self.probe_at {
             None => true,
             Some(at) if *at <= now && !self.has_background_probe => {
-                *at = now + PROBE_EVERY;
+                *at = now + PROBE_INTERVAL;
                 true
             }
             Some(_) => false,
@@ -66,7 +66,7 @@ impl CircuitBreaker {
 
     /// Opens the circuit breaker.
     pub(crate) fn open(&mut self, now: Duration) {
-        self.probe_at = Some(now + PROBE_EVERY);
+        self.probe_at = Some(now + PROBE_INTERVAL);
     }
 }
 

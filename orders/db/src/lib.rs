@@ -25,7 +25,7 @@ use storefront_service::{
 };
 use tokio::sync::Notify;
 
-use circuit_breaker::{CircuitBreaker, PROBE_EVERY};
+use circuit_breaker::{CircuitBreaker, PROBE_INTERVAL};
 
 pub use batcher::{Batched, Batcher, Timing};
 pub use connections::Connections;
@@ -146,7 +146,7 @@ pub async fn watch(sql: Connections, job: Job) {
         }
         anyhow::Ok(())
     };
-    job.every(PROBE_EVERY, probe).await;
+    job.every(PROBE_INTERVAL, probe).await;
 }
 
 /// Commits a small transaction, as recording an order does. A server can accept connections while no

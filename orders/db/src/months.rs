@@ -19,7 +19,7 @@ const OLDEST_CART: time::Duration = time::Duration::days(31);
 const MONTHS: i32 = 5;
 
 /// Pause between two checks.
-const EVERY: Duration = Duration::from_secs(6 * 60 * 60);
+const POLL_INTERVAL: Duration = Duration::from_secs(6 * 60 * 60);
 
 /// Pause after a failure.
 const RETRY: Duration = Duration::from_secs(60);
@@ -48,7 +48,11 @@ pub async fn keep_months_ahead(sql: Connections, job: Job) {
         if let Some(created @ 1..) = created {
             tracing::info!(created, "created partitions for the coming months");
         }
-        job.pause(if created.is_some() { EVERY } else { RETRY })
-            .await;
+        job.pause(if created.is_some() {
+            POLL_INTERVAL
+        } else {
+            RETRY
+        })
+        .await;
     }
 }

@@ -11,13 +11,13 @@ use storefront_service::jobs::Job;
 use tokio::time::{Instant, sleep};
 
 /// With this many checkouts at once, they wait for each other. At 20 ms each, that is 400 a second.
-const RUSH: usize = 8;
+const RUSH_MIN_CHECKOUTS: usize = 8;
 
 /// Longest pause. So the work continues slowly, however long a sale takes.
 const LONGEST_PAUSE: Duration = Duration::from_secs(1);
 
 /// Interval at which paused work looks at the checkouts.
-const LOOK_EVERY: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 static CHECKOUTS: AtomicUsize = AtomicUsize::new(0);
 
@@ -68,8 +68,8 @@ impl Drop for RunningCheckout {
 /// Pauses during a rush. Call this before a batch of work, and never in a transaction.
 pub async fn give_way() {
     let until = Instant::now() + LONGEST_PAUSE;
-    while CHECKOUTS.load(Ordering::Relaxed) >= RUSH && Instant::now() < until {
-        sleep(LOOK_EVERY).await;
+    while CHECKOUTS.load(Ordering::Relaxed) >= RUSH_MIN_CHECKOUTS && Instant::now() < until {
+        sleep(POLL_INTERVAL).await;
     }
 }
 
@@ -100,7 +100,9 @@ mod tests {
 
     #[tokio::test]
     async fn work_pauses_during_a_rush_but_not_for_ever() {
-        let mut rush: Vec<_> = (0..RUSH).map(|_| RunningCheckout::begin()).collect();
+        let mut rush: Vec<_> = (0..RUSH_MIN_CHECKOUTS)
+            .map(|_| RunningCheckout::begin())
+            .collect();
         assert!(give_way().now_or_never().is_none());
         give_way().await;
         rush.pop();

@@ -17,7 +17,7 @@ use tokio::{sync::Notify, time::timeout};
 const WARM_FOR: Duration = Duration::from_secs(30);
 
 /// sqlx does not signal that a connection has returned, so the first waiter polls.
-const POLL_EVERY: Duration = Duration::from_millis(2);
+const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
 /// When the last outage began.
 static FAILED_AT: Mutex<Option<Instant>> = Mutex::new(None);
@@ -83,7 +83,7 @@ impl WarmPool {
                 if has_room {
                     break self.shared.claims.clone();
                 }
-                let _ = timeout(POLL_EVERY, self.shared.kept.notified()).await;
+                let _ = timeout(POLL_INTERVAL, self.shared.kept.notified()).await;
             };
             drop(turn);
             // From another continent, a new connection takes seven round trips, and a busy one is

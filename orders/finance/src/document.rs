@@ -43,13 +43,13 @@ pub(crate) use logos::Logos;
 pub(crate) use numbers::{Issued, Kind, Place};
 
 /// Pause between two looks at the queue.
-const EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Longest wait of a request for a document that is in the queue.
-const PATIENCE: Duration = Duration::from_secs(3);
+const QUEUE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Orders that are read at the same time.
-const AT_ONCE: usize = 8;
+const MAX_CONCURRENCY: usize = 8;
 
 /// The catalog may have other goods under the SKUs of older orders.
 const SAME_GOODS: time::Duration = time::Duration::days(1);
@@ -226,7 +226,7 @@ impl Documents {
                 });
             }
             // The documents before it may need a catalog that does not answer.
-            let left = PATIENCE.saturating_sub(began.elapsed());
+            let left = QUEUE_TIMEOUT.saturating_sub(began.elapsed());
             let issued = tokio::time::timeout(left, self.issue_next()).await;
             if issued.unwrap_or(Ok(0))? == 0 {
                 // The background task may have been faster.
@@ -238,7 +238,7 @@ impl Documents {
 
     /// Numbers the documents in the queue. Never ends.
     pub async fn run(self, job: Job) {
-        job.every(EVERY, || self.pass()).await;
+        job.every(POLL_INTERVAL, || self.pass()).await;
     }
 
     async fn pass(&self) -> Result<Progress, DatabaseError> {
@@ -259,7 +259,7 @@ impl Documents {
         }
         let ready: Vec<_> = stream::iter(due)
             .map(|due| async move { self.or_postpone(due, self.prepare(due).await).await })
-            .buffered(AT_ONCE)
+            .buffered(MAX_CONCURRENCY)
             .collect()
             .await;
         let ready = ready.into_iter().collect::<Result<Vec<_>, _>>()?;

@@ -31,7 +31,7 @@ use crate::{
 };
 
 /// Orders that one instance changes at the same time for a batch.
-pub(crate) const AT_ONCE: usize = 8;
+pub(crate) const MAX_CONCURRENCY: usize = 8;
 
 /// Orders of all batches that wait. A shop has ten colleagues who change as many as possible.
 pub(crate) const MAX_WAITING: i64 = 10_000;
@@ -40,12 +40,12 @@ pub(crate) const MAX_WAITING: i64 = 10_000;
 const MAX_DELAY_S: u32 = 600;
 
 /// Staff wait for the result, so an instance looks often.
-const EVERY: Duration = Duration::from_millis(300);
+const POLL_INTERVAL: Duration = Duration::from_millis(300);
 
 /// With a pause of 30 s after each, an order is tried for 10 minutes while a service does not answer.
 const MAX_ATTEMPTS: i32 = 20;
 
-const FORGET_EVERY: Duration = Duration::from_secs(3_600);
+const FORGET_INTERVAL: Duration = Duration::from_secs(3_600);
 
 /// The query of a command that can wait. Other parameters mean nothing.
 #[derive(Clone, Copy, Debug, IntoParams)]
@@ -369,7 +369,10 @@ impl App {
 
     /// Works on some orders.
     pub(crate) async fn work_on(&self, items: Claim) -> Result<Progress, DatabaseError> {
-        let items = self.states.claim_items(items, AT_ONCE as i64).await?;
+        let items = self
+            .states
+            .claim_items(items, MAX_CONCURRENCY as i64)
+            .await?;
         join_all(items.iter().map(|claimed| self.finish(claimed))).await;
         Ok(Progress::more_if(!items.is_empty()))
     }
@@ -383,11 +386,11 @@ impl App {
 
 /// Does the work that staff began at any instance. Never returns.
 pub(crate) async fn run_batches(app: App, job: Job) {
-    job.every(EVERY, || app.work_on(Claim::Due)).await;
+    job.every(POLL_INTERVAL, || app.work_on(Claim::Due)).await;
 }
 
 /// Deletes old batches. Never returns.
 pub(crate) async fn forget_batches(app: App, job: Job) {
-    job.every(FORGET_EVERY, || app.states.forget_batches())
+    job.every(FORGET_INTERVAL, || app.states.forget_batches())
         .await;
 }

@@ -19,7 +19,7 @@ use uuid::Uuid;
 use crate::store::{Filter, History};
 
 /// Orders in one statement, which has to end within the pool's statement timeout.
-const BATCH: usize = 250;
+const BATCH_SIZE: usize = 250;
 
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
@@ -103,7 +103,7 @@ async fn store(
     history: &History,
     Parsed { items, mut report }: Parsed<ImportedOrder>,
 ) -> Result<ImportReport, DatabaseError> {
-    for batch in items.chunks(BATCH) {
+    for batch in items.chunks(BATCH_SIZE) {
         give_way().await;
         report.count(batch.len(), history.add(batch).await?);
     }

@@ -23,7 +23,7 @@ use crate::{
 };
 
 /// Rows of one batch. An event has about 1 KiB.
-const BATCH: i64 = 200;
+const BATCH_SIZE: i64 = 200;
 
 /// Pause after a batch that was not full. Each batch costs a commit here and in every consumer, so
 /// small ones would take the processors from a sale. `notify` would be faster, but PostgreSQL
@@ -42,7 +42,7 @@ const ATTEMPTS: u32 = 3;
 const MAX_PARKED: i64 = 100_000;
 
 /// Interval between two clean-ups of the outbox.
-const CLEAN_UP_EVERY: Duration = Duration::from_secs(2);
+const CLEAN_UP_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The relay logs a writing transaction that is open for more seconds than this. Transactions of
 /// this service take milliseconds.
@@ -141,15 +141,15 @@ impl Relay {
         loop {
             // Clean up first, because sending fails while the sink is down, and the outbox must not
             // grow without limit.
-            if cleaned_at.is_none_or(|at| at.elapsed() > CLEAN_UP_EVERY) {
+            if cleaned_at.is_none_or(|at| at.elapsed() > CLEAN_UP_INTERVAL) {
                 cleaned_at = Some(Instant::now());
                 self.clean_up(&mut sql, cursor).await?;
             }
             let replayed = self.replay(&mut sql).await?;
-            let waiting = bounded(rows::waiting(&mut sql, cursor, BATCH)).await?;
+            let waiting = bounded(rows::waiting(&mut sql, cursor, BATCH_SIZE)).await?;
             self.send(&mut sql, &waiting, &mut cursor).await?;
             job.succeeded();
-            let is_full = i64::try_from(waiting.len()) == Ok(BATCH);
+            let is_full = i64::try_from(waiting.len()) == Ok(BATCH_SIZE);
             if !is_full && !replayed {
                 job.pause(IDLE).await;
             }
@@ -241,7 +241,7 @@ impl Relay {
 
     /// Sends parked events that an operator wants to replay. Returns whether there were any.
     async fn replay(&mut self, sql: &mut PgConnection) -> Result<bool, RelayError> {
-        let rows = bounded(rows::replayed(sql, &self.name, BATCH)).await?;
+        let rows = bounded(rows::replayed(sql, &self.name, BATCH_SIZE)).await?;
         let (messages, invalid) = sendable(&rows, &HashSet::new());
         let (taken, refusal) = match messages.is_empty() {
             true => (0, invalid),

@@ -9,7 +9,7 @@ const SECOND: Duration = Duration::from_secs(1);
 
 /// The limit can grow, and other instances can stop. After this time without a refusal, the gap gets
 /// 10 % shorter, then 20 %, 40 %, and from then on 50 % each time.
-const PATIENCE: Duration = Duration::from_secs(10);
+const RECOVERY_INTERVAL: Duration = Duration::from_secs(10);
 const SHORTER_PERCENT: [u32; 4] = [10, 20, 40, 50];
 
 /// Each refusal makes the gap longer by this.
@@ -65,7 +65,7 @@ impl RateLimiter {
     /// Returns the start of the next request, if that is before `latest`. Otherwise, returns how
     /// long the requests before it will take.
     pub(crate) fn start(&mut self, now: Instant, latest: Instant) -> Result<Instant, Duration> {
-        if !self.gap.is_zero() && now.duration_since(self.changed) >= PATIENCE {
+        if !self.gap.is_zero() && now.duration_since(self.changed) >= RECOVERY_INTERVAL {
             let shorter = SHORTER_PERCENT[self.calm.min(SHORTER_PERCENT.len() - 1)];
             self.gap = self.gap * (100 - shorter) / 100;
             if self.gap < SHORTEST_GAP {

@@ -10,7 +10,7 @@ use storefront_types::{OrderId, Sku};
 use uuid::Uuid;
 
 /// Orders of one pass.
-const CLAIMED: i64 = 20;
+const BATCH_SIZE: i64 = 20;
 
 /// Other instances leave a claimed order alone for this time.
 const LEASE: Duration = Duration::from_secs(10);
@@ -64,7 +64,7 @@ pub async fn claim(sql: &Connections) -> Result<Vec<OrderId>, DatabaseError> {
                             order by due_at limit $1 for update skip locked)
          returning order_id",
     );
-    let claim = claim.bind(CLAIMED).bind(LEASE.as_secs_f64());
+    let claim = claim.bind(BATCH_SIZE).bind(LEASE.as_secs_f64());
     let ids = within(claim.fetch_all(sql)).await?;
     Ok(ids.into_iter().map(OrderId::new).collect())
 }

@@ -17,7 +17,7 @@ use texts::clean;
 use url::Url;
 
 /// Edges get a copy in memory, so that no assistant waits for PostgreSQL in another region.
-const COPY_EVERY: Duration = Duration::from_secs(2);
+const COPY_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The object in the log of changes.
 const OBJECT: (&str, &str) = ("assistants", "shop");
@@ -124,7 +124,7 @@ impl AssistantStore {
 
     /// Keeps [`Self::last`] current. Never ends.
     pub async fn follow(self, job: Job) {
-        job.every(COPY_EVERY, || async { self.read().await.map(drop) })
+        job.every(COPY_INTERVAL, || async { self.read().await.map(drop) })
             .await;
     }
 }

@@ -20,7 +20,7 @@ use storefront_types::FieldError;
 use texts::{clean, zone::Zone};
 
 /// A change counts everywhere after this time.
-const EVERY: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The object in the log of changes.
 const OBJECT: (&str, &str) = ("business", "shop");
@@ -172,7 +172,7 @@ impl BusinessStore {
 
     /// Keeps [`Self::known`] current. Never ends.
     pub async fn follow(self, job: Job) {
-        job.every(EVERY, || async { self.read().await.map(drop) })
+        job.every(POLL_INTERVAL, || async { self.read().await.map(drop) })
             .await;
     }
 }

@@ -18,7 +18,7 @@ use time::OffsetDateTime;
 use uuid::Uuid;
 
 /// Orders of one request.
-const BATCH: usize = 1_000;
+const BATCH_SIZE: usize = 1_000;
 
 /// The inventory accepts an order before PostgreSQL records it, so it knows all orders that were
 /// recorded before the backup. The limit for `placed_at` uses an index. It leaves a week for an
@@ -78,7 +78,7 @@ pub(crate) async fn repeat_since(
     let rows = sqlx::query_as::<_, Row>(RECORDED_SINCE)
         .bind(since)
         .fetch(&mut sql);
-    let mut batches = rows.try_chunks(BATCH).map_err(|error| error.1);
+    let mut batches = rows.try_chunks(BATCH_SIZE).map_err(|error| error.1);
     while let Some(rows) = batches.try_next().await? {
         let done = sell(inventory, rows)
             .await

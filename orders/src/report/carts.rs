@@ -7,7 +7,7 @@ use storefront_service::Readiness;
 use tokio::time::{sleep, timeout};
 
 /// Edges fetch the report four times a second, and this adds little to that delay.
-const EVERY: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Without PostgreSQL, only this region's Redis has the latest changes of its carts, so they must come back.
 const LONGEST_WARM_UP: Duration = Duration::from_secs(10);
@@ -20,13 +20,13 @@ pub(super) async fn follow(carts: Carts, readiness: Readiness) {
     loop {
         readiness.with_report(|report| report.has_slow_carts = true);
         while carts.lacks_redis() {
-            sleep(EVERY).await;
+            sleep(POLL_INTERVAL).await;
         }
         // Others have served the carts meanwhile, so each one now needs its row.
         let _ = timeout(LONGEST_WARM_UP, warm_up(&carts)).await;
         while !carts.lacks_redis() {
             readiness.with_report(|report| report.has_slow_carts = false);
-            sleep(EVERY).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 }

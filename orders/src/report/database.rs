@@ -9,7 +9,7 @@ use storefront_service::{Readiness, jobs::Job};
 use storefront_tls::failover::{DatabaseReport, Standby};
 use tokio::time::{Instant, timeout};
 
-const EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Enough for seven round trips to another continent.
 const TIMEOUT: Duration = Duration::from_secs(2);
@@ -47,7 +47,7 @@ pub(super) async fn measure_regularly((sql, readiness): (Connections, Readiness)
         readiness.with_report(|report| report.database = measured.as_ref().ok().cloned());
         measured.map(drop)
     };
-    job.every(EVERY, pass).await;
+    job.every(POLL_INTERVAL, pass).await;
 }
 
 async fn measure(sql: &Connections) -> anyhow::Result<DatabaseReport> {

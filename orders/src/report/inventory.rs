@@ -15,7 +15,7 @@ use time::OffsetDateTime;
 use tokio::{sync::watch, time::timeout};
 use uuid::Uuid;
 
-const EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Longer than an election between continents, and shorter than a checkout waits for a leader. So the
 /// edge knows where to go when the first checkout is refused.
@@ -108,7 +108,7 @@ impl Reporter {
             publish_primary(&mut primary, current.unwrap_or("unknown"));
             job.note(exchanged);
             let changed = async { drop(shop_provider.changed().await) };
-            job.pause_until(EVERY, changed).await;
+            job.pause_until(POLL_INTERVAL, changed).await;
         }
     }
 

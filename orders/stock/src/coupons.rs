@@ -27,10 +27,10 @@ use time::OffsetDateTime;
 use uuid::Uuid;
 
 /// A new, changed or deleted coupon counts after this time.
-const EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Coupons of one pass.
-const AT_ONCE: i64 = 50;
+const BATCH_SIZE: i64 = 50;
 
 /// The next change of a coupon's stock. Older versions of `orders` also carry it out.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -59,7 +59,8 @@ struct Coupon {
 
 /// Never ends.
 pub(crate) async fn run_coupon_stock((sql, inventory): (Connections, InventoryClient), job: Job) {
-    job.every(EVERY, || stock_coupons(&sql, &inventory)).await;
+    job.every(POLL_INTERVAL, || stock_coupons(&sql, &inventory))
+        .await;
 }
 
 async fn stock_coupons(sql: &Connections, inventory: &InventoryClient) -> anyhow::Result<()> {
@@ -73,7 +74,7 @@ async fn stock_coupons(sql: &Connections, inventory: &InventoryClient) -> anyhow
              or (limited.id is not null and (setting_version is distinct from version or due_at <= now()))
          order by setting_version is not distinct from version, due_at limit $1",
     );
-    for coupon in within(due.bind(AT_ONCE).fetch_all(sql)).await? {
+    for coupon in within(due.bind(BATCH_SIZE).fetch_all(sql)).await? {
         skip_failed(&coupon.id, stock_coupon(sql, inventory, &coupon).await);
     }
     Ok(())

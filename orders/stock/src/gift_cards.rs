@@ -8,10 +8,10 @@ use orders_records::gift_cards::Balances;
 use storefront_service::jobs::{Job, skip_failed};
 
 /// A new gift card works after this time.
-const EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// New cards of one pass, and as many others.
-const AT_ONCE: i64 = 50;
+const BATCH_SIZE: i64 = 50;
 
 /// Never ends.
 pub(crate) async fn run_gift_cards((sql, inventory): (Connections, InventoryClient), job: Job) {
@@ -19,20 +19,20 @@ pub(crate) async fn run_gift_cards((sql, inventory): (Connections, InventoryClie
         sql: &sql,
         inventory: &inventory,
     };
-    job.every(EVERY, || pass(balances)).await;
+    job.every(POLL_INTERVAL, || pass(balances)).await;
 }
 
 async fn pass(balances: Balances<'_>) -> Result<(), DatabaseError> {
     let issued = sqlx::query_scalar::<_, String>(
         "select id from gift_card where not is_active order by created_at limit $1",
     );
-    for card in within(issued.bind(AT_ONCE).fetch_all(balances.sql)).await? {
+    for card in within(issued.bind(BATCH_SIZE).fetch_all(balances.sql)).await? {
         skip_failed(&card, balances.activate(&card).await);
     }
     let due = sqlx::query_scalar::<_, String>(
         "select id from gift_card where due_at <= now() order by due_at limit $1",
     );
-    for card in within(due.bind(AT_ONCE).fetch_all(balances.sql)).await? {
+    for card in within(due.bind(BATCH_SIZE).fetch_all(balances.sql)).await? {
         skip_failed(&card, balances.reconcile(&card).await);
     }
     Ok(())

@@ -21,7 +21,7 @@ use time::{Duration, OffsetDateTime};
 const CA_LIFE: Duration = Duration::days(20 * 365);
 
 /// Validity of an issued certificate, and the remaining validity at which it is replaced.
-const LIFE: Duration = Duration::days(365);
+const VALIDITY: Duration = Duration::days(365);
 const RENEW_BEFORE: Duration = Duration::days(90);
 
 /// Certificates become valid one hour before they are issued, because the clocks of containers
@@ -98,7 +98,7 @@ impl DevCa {
         if Tls::open(paths.clone()).is_ok_and(|found| is_good(&found)) {
             return Ok(paths);
         }
-        self.issue(stem, name, now - CLOCKS_DIFFER..now + LIFE)
+        self.issue(stem, name, now - CLOCKS_DIFFER..now + VALIDITY)
     }
 
     /// Issues a new certificate for this period. Processes that use the files reload them.

@@ -8,7 +8,7 @@ use std::{
 
 /// Work that follows a stream never returns a success. After this time without a failure, the next
 /// one begins a new outage.
-const QUIET: Duration = Duration::from_secs(120);
+const OUTAGE_ENDS_AFTER: Duration = Duration::from_secs(120);
 
 /// The state of one loop.
 #[derive(Debug)]
@@ -42,7 +42,7 @@ impl Outage {
             Err(error) => {
                 metrics::counter!("background_failures_total", "work" => work).increment(1);
                 let before = self.last_failure.replace(Instant::now());
-                if before.is_none_or(|before| before.elapsed() > QUIET) {
+                if before.is_none_or(|before| before.elapsed() > OUTAGE_ENDS_AFTER) {
                     tracing::warn!(work, error = format!("{error:#}"), "{}", self.consequence);
                 }
                 None

@@ -20,7 +20,7 @@ use crate::{
 };
 
 /// Entries are deleted after two years.
-const KEPT: Duration = Duration::days(730);
+const RETENTION: Duration = Duration::days(730);
 
 /// A conflict lists the changes of at most this many entries.
 const MAX_MISSED: u32 = 50;
@@ -176,7 +176,7 @@ pub async fn record_change(
             .request_id
             .to_string(),
     };
-    let expired_ms = u64::try_from((at - KEPT).unix_timestamp()).unwrap_or_default() * 1_000;
+    let expired_ms = u64::try_from((at - RETENTION).unix_timestamp()).unwrap_or_default() * 1_000;
     let expired = Builder::from_unix_timestamp_millis(expired_ms, &[0; 10]).into_uuid();
     let add = sqlx::query(ADD)
         .bind(entry.id)

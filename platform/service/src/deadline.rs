@@ -18,7 +18,7 @@ use crate::ProblemResponse;
 pub const DEADLINE_HEADER: &str = "x-deadline-ms";
 
 /// A larger value counts as no deadline, because no request takes an hour.
-const LONGEST: Duration = Duration::from_secs(3_600);
+const MAX_DEADLINE: Duration = Duration::from_secs(3_600);
 
 tokio::task_local! {
     static DEADLINE: Instant;
@@ -47,7 +47,7 @@ pub(crate) fn within<F: Future>(
 
 pub(crate) fn deadline_of(headers: &HeaderMap) -> Option<Duration> {
     let left = Duration::from_millis(headers.get(DEADLINE_HEADER)?.to_str().ok()?.parse().ok()?);
-    (left <= LONGEST).then_some(left)
+    (left <= MAX_DEADLINE).then_some(left)
 }
 
 /// Returns the response if it is ready before the deadline, else a problem document.

@@ -24,7 +24,7 @@ use crate::{background_context, connect_redis};
 pub const STREAM: &str = "events:orders";
 
 /// At most 25 MB, because an event has at most 256 KiB.
-const BATCH: usize = 100;
+const BATCH_SIZE: usize = 100;
 
 /// Time for which Redis waits for the next event before it responds.
 const BLOCK_MS: u32 = 2_000;
@@ -35,7 +35,7 @@ const REDIS_TIMEOUT: Duration = Duration::from_secs(5);
 const ORDERS_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A Redis that lost its data looks like one without news. So an idle reader asks `orders` too.
-const ASK_EVERY: Duration = Duration::from_secs(10);
+const IDLE_POLL_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Where a reader stands. It stores this in the transaction that does its work.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -146,7 +146,7 @@ impl EventStream {
 
     async fn entries(&mut self, after: Position) -> Result<Vec<StreamId>, RedisError> {
         let mut read = redis::cmd("XREAD");
-        read.arg("COUNT").arg(BATCH);
+        read.arg("COUNT").arg(BATCH_SIZE);
         if self.complete_at.is_some() {
             read.arg("BLOCK").arg(BLOCK_MS);
         }
@@ -159,7 +159,10 @@ impl EventStream {
 
     /// Returns events that were sent to Redis, although it has no further entry.
     async fn lost(&mut self, position: Position) -> Option<Events> {
-        if self.complete_at.is_some_and(|at| at.elapsed() < ASK_EVERY) {
+        if self
+            .complete_at
+            .is_some_and(|at| at.elapsed() < IDLE_POLL_INTERVAL)
+        {
             return None;
         }
         let found = self.missed(position, None).await.unwrap_or_else(|error| {

@@ -12,14 +12,14 @@ use redis::{
 /// Longest silence of a server that has a command. By default, Linux uses a broken connection for
 /// 15 minutes.
 #[cfg(target_os = "linux")]
-const SILENCE: Duration = Duration::from_secs(3);
+const DEAD_PEER_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Returns a connection that opens at its first command, and again after it broke. `limit` is the
 /// time limit of a command, and of connecting.
 pub fn connect_redis(url: &str, limit: Duration) -> RedisResult<ConnectionManager> {
     let tcp = TcpSettings::default().set_nodelay(true);
     #[cfg(target_os = "linux")]
-    let tcp = tcp.set_user_timeout(SILENCE);
+    let tcp = tcp.set_user_timeout(DEAD_PEER_TIMEOUT);
     let config = ConnectionManagerConfig::new()
         .set_response_timeout(Some(limit))
         .set_connection_timeout(Some(limit))

@@ -12,7 +12,7 @@ use utoipa::openapi::OpenApi;
 const DEADLINE: Duration = Duration::from_secs(120);
 
 /// Interval between two polls.
-const LOOK: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Polls until `ask` returns a value.
 ///
@@ -25,7 +25,7 @@ pub async fn eventually<T>(what: &str, mut ask: impl AsyncFnMut() -> Option<T>) 
             return answer;
         }
         assert!(began.elapsed() < DEADLINE, "not in time: {what}");
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 

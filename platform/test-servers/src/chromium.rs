@@ -23,7 +23,7 @@ const FLAGS: &str = "--headless=new --disable-gpu --disable-quic --no-first-run 
     --disable-background-networking --disable-component-update --disable-sync";
 
 /// Time limit for a page.
-const PATIENCE: Duration = Duration::from_secs(60);
+const PAGE_TIMEOUT: Duration = Duration::from_secs(60);
 
 pub struct Page {
     chromium: Child,
@@ -134,7 +134,7 @@ impl Page {
         let began = Instant::now();
         while !self.holds(condition) {
             assert!(
-                began.elapsed() < PATIENCE,
+                began.elapsed() < PAGE_TIMEOUT,
                 "{what} did not happen: {}",
                 self.run("document.body.innerText")
             );

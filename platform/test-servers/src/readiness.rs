@@ -9,7 +9,7 @@ use std::{
 /// Time limit for a process to become ready.
 pub const LIMIT: Duration = Duration::from_secs(60);
 
-const POLL: Duration = Duration::from_millis(25);
+const POLL_INTERVAL: Duration = Duration::from_millis(25);
 
 /// Polls `GET path` until the status is 200. `alive` returns whether the process still runs. The
 /// error has the last response.
@@ -23,7 +23,7 @@ pub fn wait(admin: &str, path: &str, mut alive: impl FnMut() -> bool) -> Result<
             Err(said) if began.elapsed() > LIMIT => {
                 return Err(format!("not ready after {LIMIT:?}: {said}"));
             }
-            Err(_) => std::thread::sleep(POLL),
+            Err(_) => std::thread::sleep(POLL_INTERVAL),
         }
     }
 }

@@ -31,7 +31,7 @@ use tokio::{
 use crate::{Redis, free_listener, free_port, readiness, serve};
 
 /// How often a test looks whether a process has ended.
-const POLL: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// A private Redis that ends with this value. Tests that stop their Redis, or count its keys, need
 /// one; the others can share the one of [`crate::redis_url`].
@@ -155,7 +155,7 @@ impl ServiceProcess {
             if matches!(answer, Ok(Ok(()))) {
                 return;
             }
-            sleep(POLL).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
@@ -188,7 +188,7 @@ impl ServiceProcess {
                 if let Some(status) = self.exit_status() {
                     return status;
                 }
-                sleep(POLL).await;
+                sleep(POLL_INTERVAL).await;
             }
         };
         let status = timeout(readiness::LIMIT, ended).await;

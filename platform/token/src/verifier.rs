@@ -21,13 +21,13 @@ use crate::{
 const MAX_BYTES: usize = 2_048;
 
 /// Verified tokens that are remembered. One takes about 200 bytes, so all of them take 10 MB.
-const REMEMBERED: usize = 50_000;
+const MAX_CACHED_TOKENS: usize = 50_000;
 
 /// A verification takes about 60 us, so a busy shopper's token is verified only once a minute.
 const REMEMBER_FOR: Duration = Duration::from_secs(60);
 
 /// After a token with an unknown key, the list of keys is read again, but not more often than this.
-const RELOAD_EVERY: Duration = Duration::from_secs(10);
+const RELOAD_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Why a token is refused. The visitor continues as a new guest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -71,7 +71,7 @@ impl Verifier {
             list: keys::read(path)?,
             read_at: Instant::now(),
         };
-        let verified = Arc::new(Cache::new(REMEMBERED));
+        let verified = Arc::new(Cache::new(MAX_CACHED_TOKENS));
         Ok(Self {
             path: Arc::new(path.to_owned()),
             keys: Arc::new(RwLock::new(keys)),
@@ -171,12 +171,12 @@ impl Verifier {
         {
             let keys = self.keys.read().unwrap_or_else(PoisonError::into_inner);
             let found = find(&keys);
-            if found.is_some() || keys.read_at.elapsed() < RELOAD_EVERY {
+            if found.is_some() || keys.read_at.elapsed() < RELOAD_INTERVAL {
                 return found;
             }
         }
         let mut keys = self.keys.write().unwrap_or_else(PoisonError::into_inner);
-        if keys.read_at.elapsed() >= RELOAD_EVERY {
+        if keys.read_at.elapsed() >= RELOAD_INTERVAL {
             keys.read_at = Instant::now();
             match keys::read(&self.path) {
                 Ok(list) => keys.list = list,

@@ -13,7 +13,7 @@ use texts::code::fold;
 use crate::identity::Caller;
 
 /// Products that one request asks the catalog for at the same time.
-const AT_ONCE: usize = 8;
+const MAX_CONCURRENCY: usize = 8;
 
 impl Caller<'_> {
     async fn read<T: DeserializeOwned>(&self, path: &str) -> Result<T, Problem> {
@@ -78,7 +78,10 @@ impl Caller<'_> {
             .into_iter()
             .map(|name| self.product(name, voice))
             .collect();
-        stream::iter(reads).buffered(AT_ONCE).try_collect().await
+        stream::iter(reads)
+            .buffered(MAX_CONCURRENCY)
+            .try_collect()
+            .await
     }
 
     /// Without the SKUs that the shop does not sell.

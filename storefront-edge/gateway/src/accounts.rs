@@ -32,7 +32,7 @@ const RENEWAL_TIMEOUT: Duration = Duration::from_secs(1);
 const RENEWALS: usize = 10_000;
 
 /// A sign-out works at every edge after this time.
-const FOLLOW_EVERY: Duration = Duration::from_secs(2);
+const FOLLOW_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Tokens of shoppers are valid for a day.
 const KEEP: Duration = Duration::from_secs(25 * 60 * 60);
@@ -196,7 +196,7 @@ impl Accounts {
             {
                 return;
             }
-            tokio::time::sleep(5 * FOLLOW_EVERY).await;
+            tokio::time::sleep(5 * FOLLOW_INTERVAL).await;
         }
         tracing::warn!(
             "a sign-out did not reach `accounts`; the token remains valid at other edges until it expires"
@@ -212,7 +212,7 @@ impl Accounts {
                 .ok_or("no instance of `accounts` lists the ended sessions");
             is_complete.map(|is_complete| Progress::more_if(!is_complete))
         };
-        job.every(FOLLOW_EVERY, pass).await;
+        job.every(FOLLOW_INTERVAL, pass).await;
     }
 
     /// Returns whether the list had no new entry. `None` if `accounts` does not answer.

@@ -43,7 +43,7 @@ use pseudonym::Pseudonyms;
 
 /// The edge always accepts this many requests at the same time. With fewer, a processor could be
 /// idle.
-const FEWEST: usize = 64;
+const MIN_PERMITS: usize = 64;
 
 /// One client can have this part of the permits for pages. So an overloaded edge, which has few
 /// permits, still has some for others.
@@ -85,7 +85,7 @@ pub struct AdmissionControl {
 impl AdmissionControl {
     pub fn new(region: &Region, args: &ProtectArgs) -> Self {
         let settings = LimitSettings {
-            fewest: FEWEST.min(args.max_requests),
+            fewest: MIN_PERMITS.min(args.max_requests),
             most: args.max_requests,
             slack: args.max_lag(),
         };
@@ -235,7 +235,7 @@ impl AdmissionControl {
         };
         // Without a limit for clients, they may all have the address of one proxy.
         let is_shared = class == Class::Browse && remaining.is_some();
-        let share = permits.limit().max(FEWEST) / SHARE_OF_CLIENT;
+        let share = permits.limit().max(MIN_PERMITS) / SHARE_OF_CLIENT;
         let reader = is_shared.then(|| self.readers.count_up_to(address, share));
         if let Some(None) = reader {
             return Self::overloaded(class);

@@ -20,7 +20,7 @@ pub use profiles::Profiles;
 pub const API_KEY_HEADER: &str = "x-api-key";
 
 /// A change in the dashboard counts after this time. An edge without such requests never asks.
-const FRESH: Duration = Duration::from_secs(2);
+const CACHE_TTL: Duration = Duration::from_secs(2);
 
 /// Longest wait for newer settings while the edge has older ones. It is enough for `orders` on
 /// another continent.
@@ -81,7 +81,7 @@ impl Assistants {
         let Some((last, read_at)) = self.last() else {
             return Ok(self.keep(Arc::new(read.await?)));
         };
-        if read_at.elapsed() < FRESH {
+        if read_at.elapsed() < CACHE_TTL {
             return Ok(last);
         }
         let Ok(_reading) = self.reading.try_lock() else {

@@ -16,7 +16,7 @@ use crate::storefront::Storefront;
 
 pub const PATH: &str = "/health/region";
 
-const PUBLISH_EVERY: Duration = Duration::from_secs(1);
+const PUBLISH_INTERVAL: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum RegionHealth {
@@ -78,5 +78,5 @@ pub async fn publish((shop, readiness): (Arc<Storefront>, Readiness), job: Job) 
         readiness.report_problem("checkouts", problem);
         anyhow::Ok(())
     };
-    job.every(PUBLISH_EVERY, pass).await;
+    job.every(PUBLISH_INTERVAL, pass).await;
 }

@@ -37,7 +37,7 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 /// Time limit for everything that a test waits for.
-const PATIENCE: Duration = Duration::from_secs(30);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A catalog and `orders` behind the edge. Requests for one order wait for the semaphore.
 #[derive(Clone)]
@@ -187,7 +187,7 @@ pub(crate) fn get_request(path: &str) -> String {
 pub(crate) async fn until_closed(stream: &mut TcpStream) -> String {
     let mut all = Vec::new();
     // Ignore errors: a reset also ends the connection.
-    let _ = tokio::time::timeout(PATIENCE, stream.read_to_end(&mut all))
+    let _ = tokio::time::timeout(WAIT_TIMEOUT, stream.read_to_end(&mut all))
         .await
         .expect("the connection stays open");
     String::from_utf8_lossy(&all).into_owned()
@@ -214,7 +214,7 @@ pub(crate) async fn answer(stream: &mut TcpStream) -> Option<(String, String)> {
             }
         }
     };
-    tokio::time::timeout(PATIENCE, read)
+    tokio::time::timeout(WAIT_TIMEOUT, read)
         .await
         .expect("no response")
 }
@@ -227,7 +227,7 @@ pub(crate) async fn ask(stream: &mut TcpStream, path: &str) -> Option<(String, S
 pub(crate) async fn eventually(mut is_so: impl AsyncFnMut() -> bool) {
     let began = Instant::now();
     while !is_so().await {
-        assert!(began.elapsed() < PATIENCE, "too late");
+        assert!(began.elapsed() < WAIT_TIMEOUT, "too late");
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
 }

@@ -54,7 +54,7 @@ const DEADLINE: HeaderName = HeaderName::from_static(DEADLINE_HEADER);
 
 /// A connection without any sign of life for this time is closed. Its region may have lost the
 /// network, and another one can take the request.
-const SILENCE: Duration = Duration::from_secs(1);
+const UNREACHABLE_AFTER: Duration = Duration::from_secs(1);
 
 /// Idle connections to each instance, and how long they stay open.
 const MAX_IDLE: usize = 256;
@@ -157,7 +157,10 @@ pub struct Upstream {
 impl Upstream {
     /// Creates the client for the shop's own services.
     pub fn new(protection: Protection) -> Self {
-        Self::over(service_connector().closing_after(SILENCE), protection)
+        Self::over(
+            service_connector().closing_after(UNREACHABLE_AFTER),
+            protection,
+        )
     }
 
     pub fn over(connector: Connector, protection: Protection) -> Self {

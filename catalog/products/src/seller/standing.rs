@@ -8,7 +8,7 @@ use time::{Date, Duration, macros::format_description};
 use uuid::Uuid;
 
 /// Regulation (EU) 2019/1150, Article 4, gives a seller this time before the shop ends the contract.
-const NOTICE: Duration = Duration::days(30);
+const NOTICE_PERIOD: Duration = Duration::days(30);
 
 const MAX_REASON: usize = 2_000;
 
@@ -119,7 +119,7 @@ fn last_day(decision: &SellerDecision, today: Date) -> Result<Date, Refusal> {
         (today - Duration::DAY, messages::date_in_past())
     } else {
         let reason = messages::notice_too_short();
-        (today + NOTICE, reason)
+        (today + NOTICE_PERIOD, reason)
     };
     let Some(day) = &decision.ends_on else {
         return Ok(earliest);

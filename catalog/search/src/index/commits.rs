@@ -9,7 +9,7 @@ use std::time::Duration;
 const BULK: usize = 1_000;
 
 /// An import has ended if no product has changed for this time.
-const QUIET: Duration = Duration::from_secs(1);
+const IMPORT_IDLE_AFTER: Duration = Duration::from_secs(1);
 
 /// Longest wait of a change during an import, also of one that staff make beside it.
 pub(super) const LONGEST_WAIT: Duration = Duration::from_secs(5);
@@ -22,7 +22,7 @@ pub(super) const MAX_PENDING: usize = 500_000;
 pub(super) fn is_due(pending: usize, since_commit: Duration, since_change: Duration) -> bool {
     match pending {
         0 => false,
-        BULK..MAX_PENDING => since_change >= QUIET || since_commit >= LONGEST_WAIT,
+        BULK..MAX_PENDING => since_change >= IMPORT_IDLE_AFTER || since_commit >= LONGEST_WAIT,
         _ => true,
     }
 }

@@ -41,13 +41,13 @@ pub(crate) const FILE: &str = "/v1/index/{generation}/{file}";
 
 /// The writer keeps the files of an old snapshot for this time after the last request for one of
 /// them.
-const KEPT: Duration = Duration::from_secs(60);
+const RETENTION: Duration = Duration::from_secs(60);
 
 /// Old snapshots that the writer keeps for others.
 const MAX_KEPT: usize = 100;
 
 /// Longest wait for a response or for the next part of a file.
-const SILENCE: Duration = Duration::from_secs(10);
+const READ_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Size limit of the list of files.
 const MAX_LIST_BYTES: usize = 16 * 1024 * 1024;
@@ -97,7 +97,7 @@ impl Copies {
         let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
         let (snapshots, count, _) = &mut *kept;
         *count += 1;
-        snapshots.retain(|kept| kept.used.elapsed() < KEPT);
+        snapshots.retain(|kept| kept.used.elapsed() < RETENTION);
         while snapshots.len() >= MAX_KEPT {
             snapshots.pop_front();
         }
@@ -233,7 +233,7 @@ impl Follower {
         let request = Request::get(url)
             .header(header::ACCEPT, "*/*")
             .body(Empty::new())?;
-        let response = timeout(SILENCE, self.http.send(request))
+        let response = timeout(READ_TIMEOUT, self.http.send(request))
             .await
             .context("no response in time")??;
         ensure!(
@@ -254,7 +254,7 @@ impl Follower {
             .unwrap_or_default();
         let body = self.get(&format!("http://{writer}{LIST}{known}")).await?;
         let body = http_body_util::Limited::new(body, MAX_LIST_BYTES).collect();
-        let body = timeout(SILENCE, body)
+        let body = timeout(READ_TIMEOUT, body)
             .await
             .context("the list of files is late")?;
         let manifest: Manifest =

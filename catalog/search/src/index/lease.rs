@@ -15,7 +15,7 @@ const EXPIRY: Duration = Duration::from_secs(5);
 const RENEWAL: Duration = Duration::from_secs(1);
 
 /// Longest wait for PostgreSQL. A connection that broke silently never gets an answer.
-const PATIENCE: Duration = Duration::from_secs(3);
+const QUERY_TIMEOUT: Duration = Duration::from_secs(3);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Lease {
@@ -35,7 +35,7 @@ pub struct Candidate {
 
 /// Takes or renews the lease, if no other catalog has it.
 pub(super) async fn claim(pool: &Pool, candidate: &Candidate) -> Result<Lease, sqlx::Error> {
-    timeout(PATIENCE, take(pool, candidate))
+    timeout(QUERY_TIMEOUT, take(pool, candidate))
         .await
         .unwrap_or(Err(sqlx::Error::PoolTimedOut))
 }

@@ -23,7 +23,7 @@ use crate::{
 const MAX_EXACT: u64 = 100_000;
 
 /// Searches reuse the counts of a snapshot for this time. Only the stock can change within it.
-const VALID: Duration = Duration::from_secs(5);
+const CACHE_TTL: Duration = Duration::from_secs(5);
 
 /// Chunks of a segment that a sample consists of. They are long, so that rare matches are not
 /// missed.
@@ -160,7 +160,7 @@ pub(crate) fn count(
     if let Some((_, counts)) = snapshot
         .counts
         .get(&key)
-        .filter(|(at, _)| at.elapsed() < VALID)
+        .filter(|(at, _)| at.elapsed() < CACHE_TTL)
     {
         return Ok(counts);
     }

@@ -21,7 +21,7 @@ use super::{
 use crate::{audit::Inventory, check::SkuTotals};
 
 /// Cards of one statement.
-const BATCH: usize = 1_000;
+const BATCH_SIZE: usize = 1_000;
 
 /// Refunds of second sales under the id of an order. No index finds them.
 const OF_SECOND_SALES: &str = "
@@ -121,7 +121,7 @@ pub(super) async fn check_sold(
     sold: &[Sold<'_>],
     report: &mut SaleReport,
 ) -> sqlx::Result<()> {
-    for sold in sold.chunks(BATCH) {
+    for sold in sold.chunks(BATCH_SIZE) {
         let secret = sqlx::query_scalar::<_, Vec<u8>>("select key from link_key");
         let secret = secret.fetch_one(&mut *sql).await?;
         let id = |one: &Sold<'_>| ids::sold_card(one.order, one.sku, one.nth, &secret);
@@ -160,7 +160,10 @@ pub(super) async fn check_balances(
     let mut after = String::new();
     loop {
         let ids = sqlx::query_scalar("select id from gift_card where id > $1 order by id limit $2");
-        let ids = ids.bind(&after).bind(BATCH as i64).fetch_all(&mut *sql);
+        let ids = ids
+            .bind(&after)
+            .bind(BATCH_SIZE as i64)
+            .fetch_all(&mut *sql);
         let ids: Vec<String> = ids.await.context("cannot read the gift cards")?;
         let Some(last) = ids.last() else {
             return check_unknown(sql, stock, report).await;
@@ -207,7 +210,7 @@ async fn check_unknown(
     let ids: Vec<&str> = skus
         .map_while(|(sku, _)| sku.strip_prefix(GIFT_CARD_PREFIX))
         .collect();
-    for ids in ids.chunks(BATCH) {
+    for ids in ids.chunks(BATCH_SIZE) {
         let unknown = sqlx::query_scalar::<_, String>(
             "select id from unnest($1::text[]) counted (id) where not exists (select from gift_card where id = counted.id)",
         );

@@ -18,7 +18,7 @@ use storefront_types::{Money, OrderId};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-use super::report::{Guarantee, MOST, SaleReport};
+use super::report::{Guarantee, MAX_VIOLATIONS, SaleReport};
 
 /// A daily or weekly audit sees each payment several times, also with its usual refunds.
 pub const DEFAULT_WINDOW: Duration = Duration::from_secs(30 * 24 * 60 * 60);
@@ -27,7 +27,7 @@ pub const DEFAULT_WINDOW: Duration = Duration::from_secs(30 * 24 * 60 * 60);
 const MAX_SHOPS: usize = 100;
 
 /// Payments of one statement.
-const BATCH: i64 = 1_000;
+const BATCH_SIZE: i64 = 1_000;
 
 /// A refund that is done can still fail, and the shop hears of it a moment later. If it was made at the
 /// provider, only the order's balance shows that.
@@ -201,7 +201,7 @@ impl Comparison<'_> {
                     && (strangers.len() < MAX_SHOPS || self.is_own(&payment))
                 {
                     let of_shop = strangers.entry(payment.shop.clone()).or_default();
-                    of_shop.extend((of_shop.len() < MOST).then_some(payment));
+                    of_shop.extend((of_shop.len() < MAX_VIOLATIONS).then_some(payment));
                 }
             }
             cursor = page.next_cursor;
@@ -291,7 +291,7 @@ impl Comparison<'_> {
         while !short.is_empty() && !self.report.is_full(KIND) {
             let rows = sqlx::query_as::<_, (Uuid, Option<String>, i64)>(CAPTURED);
             let rows = rows.bind(self.since).bind(self.began).bind(&short);
-            let rows = rows.bind(after).bind(BATCH).fetch_all(&mut *self.sql);
+            let rows = rows.bind(after).bind(BATCH_SIZE).fetch_all(&mut *self.sql);
             let rows = rows.await?;
             let Some((last, ..)) = rows.last() else { break };
             after = *last;

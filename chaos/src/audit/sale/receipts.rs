@@ -23,7 +23,7 @@ use crate::audit::Inventory;
 const MAX_MOVEMENTS: usize = 100_000;
 
 /// Concurrent SKUs. They share the leader's round trip to its quorum.
-const AT_ONCE: usize = 16;
+const MAX_CONCURRENCY: usize = 16;
 
 /// How far the clock of `orders` may be ahead of the inventory's.
 const SKEW_MS: i64 = 60 * 60 * 1_000;
@@ -64,7 +64,7 @@ pub(super) async fn check(
             comparisons.push_back(compare(inventory, std::mem::take(&mut of_sku)));
         }
         of_sku.push(done);
-        if comparisons.len() == AT_ONCE
+        if comparisons.len() == MAX_CONCURRENCY
             && let Some(found) = comparisons.next().await
         {
             report.add(Guarantee::Restocks, found?);

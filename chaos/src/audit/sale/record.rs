@@ -11,7 +11,7 @@ use sqlx::{FromRow, PgConnection, Row, postgres::PgRow};
 use uuid::Uuid;
 
 /// Orders of one snapshot. They take a few megabytes.
-pub(super) const BATCH: i64 = 1_000;
+pub(super) const BATCH_SIZE: i64 = 1_000;
 
 const ORDERS: &str = "
     select id, total_amount, currency::text, price::text, status, version, recorded_at < now() - make_interval(secs => $2) as is_old
@@ -344,7 +344,7 @@ pub(super) async fn batch(
     grace_s: f64,
 ) -> sqlx::Result<Vec<(Uuid, serde_json::Result<Record>)>> {
     let orders = sqlx::query_as::<_, Order>(ORDERS).persistent(false);
-    let orders = orders.bind(after).bind(grace_s).bind(BATCH);
+    let orders = orders.bind(after).bind(grace_s).bind(BATCH_SIZE);
     let orders = orders.fetch_all(&mut *sql).await?;
     let ids = orders.iter().map(|order| order.id).collect();
     let mut rows = Rows { sql, ids, grace_s };

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use guarantees::Violation;
 
 /// Limit for the violations of each kind, so that one fault of many orders hides no other.
-pub(super) const MOST: usize = 1_000;
+pub(super) const MAX_VIOLATIONS: usize = 1_000;
 
 /// The guarantees that stored data can show.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,7 +39,9 @@ impl SaleReport {
     }
 
     pub(super) fn is_full(&self, kind: &str) -> bool {
-        self.listed.get(kind).is_some_and(|count| *count >= MOST)
+        self.listed
+            .get(kind)
+            .is_some_and(|count| *count >= MAX_VIOLATIONS)
     }
 
     pub(super) fn add(&mut self, guarantee: Guarantee, found: impl IntoIterator<Item = Violation>) {

@@ -7,7 +7,7 @@ use sqlx::{AssertSqlSafe, PgConnection};
 
 use super::{
     record::Schema,
-    report::{Guarantee, MOST, SaleReport},
+    report::{Guarantee, MAX_VIOLATIONS, SaleReport},
 };
 
 const PAYMENTS: &str = "
@@ -69,7 +69,7 @@ pub(super) async fn check(
         checks.push((Guarantee::Limits, "licence_key_not_bought", KEYS));
     }
     for (guarantee, kind, statement) in checks {
-        let statement = AssertSqlSafe(format!("{statement} limit {MOST}"));
+        let statement = AssertSqlSafe(format!("{statement} limit {MAX_VIOLATIONS}"));
         let rows = sqlx::query_as::<_, (String, String)>(statement).fetch_all(&mut *sql);
         let rows = rows
             .await

@@ -14,7 +14,7 @@ const MOST_SINGLES: usize = 400;
 
 /// Limit for the decisions of one attempt. It may let steps happen at any later time or never, so
 /// it can take much longer than the search did.
-const TRIES: u64 = 20_000;
+const MAX_ATTEMPTS: u64 = 20_000;
 
 pub(super) struct Counterexample {
     pub(super) what: String,
@@ -103,7 +103,7 @@ fn fails(start: &State, steps: &[Step]) -> bool {
         steps: steps.to_vec(),
     };
     matches!(
-        search(&problem, TRIES + steps.len() as u64),
+        search(&problem, MAX_ATTEMPTS + steps.len() as u64),
         Found::None { .. }
     )
 }
@@ -184,6 +184,6 @@ fn after(start: &State, steps: &[Step]) -> Option<State> {
             start: start.clone(),
             steps: steps.to_vec(),
         },
-        TRIES + steps.len() as u64,
+        MAX_ATTEMPTS + steps.len() as u64,
     )
 }

@@ -14,7 +14,7 @@ use crate::{
     history::{Op, Operation, Out},
 };
 
-const TRIES: u64 = 1_000_000;
+const MAX_ATTEMPTS: u64 = 1_000_000;
 
 fn line(op: Op, id: &str, qty: u64, time: (u64, u64), out: Out) -> Operation {
     let client = 1;
@@ -50,7 +50,11 @@ fn versioned(
 }
 
 fn decided(lines: &[Operation]) -> Decision {
-    decide("cup", &lines.iter().enumerate().collect::<Vec<_>>(), TRIES)
+    decide(
+        "cup",
+        &lines.iter().enumerate().collect::<Vec<_>>(),
+        MAX_ATTEMPTS,
+    )
 }
 
 /// Expects a violation, and returns its description and proof.

@@ -11,7 +11,7 @@ use super::{EFFECT_WITHIN, Observation, Proof, SLOW_POLL};
 use crate::site::{Site, SiteFault};
 
 /// A connected node responds, and applies a committed entry, within this time.
-const PATIENCE: Duration = Duration::from_secs(1);
+const NODE_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub(super) async fn verify(
     (site, admin): (&Site, &AdminClient),
@@ -53,7 +53,7 @@ pub(super) async fn verify(
 }
 
 async fn view(admin: &AdminClient, node: &Process) -> Option<ClusterView> {
-    timeout(PATIENCE, admin.view_of(&node.http))
+    timeout(NODE_TIMEOUT, admin.view_of(&node.http))
         .await
         .ok()?
         .ok()
@@ -71,7 +71,7 @@ async fn is_cut_off(admin: &AdminClient, node: &Process, others: &[Process]) -> 
     let newest = views.into_iter().flatten();
     let newest = newest.max_by_key(|view| (view.term, view.applied_index));
     let outside = newest.ok_or("cannot be compared, because no other node responds")?;
-    sleep(PATIENCE).await;
+    sleep(NODE_TIMEOUT).await;
     match view(admin, node).await {
         None => Ok("does not respond".to_owned()),
         Some(inside) if inside.applied_index < outside.applied_index => {

@@ -18,7 +18,7 @@ use crate::{
 };
 
 /// A traveller who does not see the cart within this time goes back.
-const TRAVEL_PATIENCE: Duration = Duration::from_secs(2);
+const TRAVEL_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Includes the lines that the shop no longer sells.
 pub(super) fn units(cart: &Cart) -> Units {
@@ -152,7 +152,7 @@ impl Visitor<'_> {
     pub(super) async fn change_region(&mut self) {
         let before = self.at;
         self.next_edge();
-        let request = self.get(paths::CART).timeout(TRAVEL_PATIENCE);
+        let request = self.get(paths::CART).timeout(TRAVEL_TIMEOUT);
         if !self
             .ask_cart("change-region", None, request)
             .await

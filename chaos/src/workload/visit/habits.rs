@@ -13,7 +13,7 @@ const LINGER_MS: Range<u64> = 1_600..5_000;
 
 /// When an impatient shopper closes the connection: before, while or after the shop executes the
 /// request.
-const PATIENCE_MS: Range<u64> = 2..120;
+const DISCONNECT_AFTER_MS: Range<u64> = 2..120;
 
 /// How the goods get into the cart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -117,7 +117,7 @@ impl Habits {
     /// In a flash sale, nobody has time for more than buying.
     pub(super) fn draw(nth: u64, is_sale: bool, random: &mut ChaCha8Rng) -> Self {
         let hang_up = HangUp {
-            after: ms(random, PATIENCE_MS),
+            after: ms(random, DISCONNECT_AFTER_MS),
             comes_back: random.random_bool(0.5),
         };
         let plain = Self {
@@ -174,7 +174,7 @@ impl Habits {
 impl Rethink {
     fn draw(random: &mut ChaCha8Rng) -> Self {
         use Edit::*;
-        let patience = ms(random, PATIENCE_MS) / 4;
+        let patience = ms(random, DISCONNECT_AFTER_MS) / 4;
         let pause = ms(random, LINGER_MS);
         Self {
             before: ms(random, 0..LINGER_MS.start),

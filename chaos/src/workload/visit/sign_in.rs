@@ -9,8 +9,8 @@ use tokio::time::{sleep, timeout};
 use super::visitor::Visitor;
 
 /// A shopper whose code takes longer buys as a guest.
-const MAIL_PATIENCE: Duration = Duration::from_secs(4);
-const POLL: Duration = Duration::from_millis(200);
+const MAIL_TIMEOUT: Duration = Duration::from_secs(4);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 const CODE_DIGITS: usize = 6;
 
@@ -26,13 +26,13 @@ impl Visitor<'_> {
         }
         let code = async {
             loop {
-                sleep(POLL).await;
+                sleep(POLL_INTERVAL).await;
                 if let Some(code) = code_in(&self.shop.http, mailbox, &self.email).await {
                     return code;
                 }
             }
         };
-        let Ok(code) = timeout(MAIL_PATIENCE, code).await else {
+        let Ok(code) = timeout(MAIL_TIMEOUT, code).await else {
             return true;
         };
         let proof = json!({"email": self.email, "code": code});

@@ -9,7 +9,7 @@ use storefront_types::CallContext;
 use uuid::Uuid;
 
 /// Pause between two polls.
-const EVERY: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 const LIMIT: Duration = Duration::from_secs(600);
 
@@ -54,7 +54,7 @@ pub(super) async fn recorded(topology: &Topology) -> anyhow::Result<Backlog> {
             began.elapsed() < LIMIT,
             "some orders are not recorded after {LIMIT:?}; see the log of orders"
         );
-        tokio::time::sleep(EVERY).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
     Ok(Backlog {
         orders,

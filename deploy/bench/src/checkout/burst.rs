@@ -28,14 +28,14 @@ pub(super) const SHOPPERS: usize = 10_000;
 const UNITS: u64 = 500;
 
 /// All shoppers come within this time.
-const WITHIN: Duration = Duration::from_secs(1);
+const ARRIVAL_WINDOW: Duration = Duration::from_secs(1);
 
 /// Target on a machine with two cores: all shoppers have a final response by then.
 const LONGEST_S: f64 = 10.0;
 
 /// Request timeout. An edge keeps a checkout in the waiting line for up to 15 s, and then processes
 /// it for up to 15 s.
-const PATIENCE: Duration = Duration::from_secs(35);
+const CHECKOUT_TIMEOUT: Duration = Duration::from_secs(35);
 
 /// A shopper without a final response gives up after this time. An edge sends shoppers away for up
 /// to 5 minutes.
@@ -189,10 +189,10 @@ impl Burst {
             Some(wire) => wire,
             None => Wire::open(&self.edge).await?,
         };
-        let mut reply = timeout(PATIENCE, check_out(&mut wire, token, key, ticket)).await?;
+        let mut reply = timeout(CHECKOUT_TIMEOUT, check_out(&mut wire, token, key, ticket)).await?;
         if reply.is_err() && !is_new {
             wire = Wire::open(&self.edge).await?;
-            reply = timeout(PATIENCE, check_out(&mut wire, token, key, ticket)).await?;
+            reply = timeout(CHECKOUT_TIMEOUT, check_out(&mut wire, token, key, ticket)).await?;
         }
         self.idle.borrow_mut().extend(reply.is_ok().then_some(wire));
         reply
@@ -234,8 +234,8 @@ pub(super) async fn run(
         .progress
         .set_message(format!("{NAME}: {SHOPPERS} shoppers check out"));
     pace(
-        SHOPPERS as f64 / WITHIN.as_secs_f64(),
-        WITHIN,
+        SHOPPERS as f64 / ARRIVAL_WINDOW.as_secs_f64(),
+        ARRIVAL_WINDOW,
         |nth, due| {
             let burst = burst.clone();
             let nth = usize::try_from(nth).unwrap_or_default();

@@ -12,7 +12,7 @@ use crate::{Bench, browser::Browser, figures::Figure, lamp_shop};
 const NAME: &str = "checkout/browser";
 
 /// Enough to keep two cores busy.
-const AT_ONCE: usize = 16;
+const MAX_CONCURRENCY: usize = 16;
 
 pub(super) fn run(
     programs: &Programs,
@@ -36,7 +36,7 @@ pub(super) fn run(
             }
             anyhow::Ok(orders)
         };
-        let orders: Vec<u64> = try_join_all((0..AT_ONCE).map(&buy)).await?;
+        let orders: Vec<u64> = try_join_all((0..MAX_CONCURRENCY).map(&buy)).await?;
         let orders: u64 = orders.iter().sum();
         let per_s = orders as f64 / began.elapsed().as_secs_f64();
         // Captures, invoices and e-mails count too.

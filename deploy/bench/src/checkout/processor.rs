@@ -11,9 +11,9 @@ use crate::figures::Figure;
 /// The figure with the sum.
 pub(crate) const OF_ALL_PROGRAMS: &str = "processor time of a checkout: all programs";
 
-/// A shop is quiet if it uses at most `QUIET` of processor time within `LOOK`.
-const LOOK: Duration = Duration::from_millis(500);
-const QUIET: Duration = Duration::from_millis(100);
+/// A shop is quiet if it uses at most `MAX_IDLE_CPU_TIME` of processor time within `SAMPLE_WINDOW`.
+const SAMPLE_WINDOW: Duration = Duration::from_millis(500);
+const MAX_IDLE_CPU_TIME: Duration = Duration::from_millis(100);
 
 /// On a slow machine, even an idle shop may never be that quiet.
 const LONGEST_WAIT: Duration = Duration::from_secs(15);
@@ -25,8 +25,8 @@ pub(crate) async fn until_quiet(topology: &Topology) {
     let began = Instant::now();
     while began.elapsed() < LONGEST_WAIT {
         let before = used();
-        sleep(LOOK).await;
-        if used().saturating_sub(before) <= QUIET {
+        sleep(SAMPLE_WINDOW).await;
+        if used().saturating_sub(before) <= MAX_IDLE_CPU_TIME {
             return;
         }
     }

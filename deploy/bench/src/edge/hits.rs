@@ -22,7 +22,7 @@ pub(super) const BODY_BYTES: usize = 4 * 1024;
 const AT_LEAST: f64 = 1.5;
 
 /// Attempts for one run. A single error of the machine must not end a benchmark of several minutes.
-const TRIES: usize = 3;
+const MAX_ATTEMPTS: usize = 3;
 
 /// One of the compared servers.
 pub(super) struct Target<'a> {
@@ -74,7 +74,7 @@ impl<'a> Target<'a> {
                 processor_us: spent.map(|spent| spent.as_secs_f64() * 1e6 / hits),
             })
         };
-        for _ in 1..TRIES {
+        for _ in 1..MAX_ATTEMPTS {
             match once() {
                 Ok(run) => return Ok(run),
                 Err(error) => eprintln!("{}: repeating a failed run: {error:#}", self.system),

@@ -20,7 +20,7 @@ const NAME: &str = "edge-idle";
 const IDLE: usize = 100_000;
 
 /// Connections with constant load.
-const BUSY: u32 = 64;
+const BUSY_CONNECTIONS: u32 = 64;
 
 /// Limit for the edge's memory for one idle connection, in KiB.
 const AT_MOST_KIB: f64 = 12.0;
@@ -54,10 +54,10 @@ fn kernel() -> anyhow::Result<u64> {
 async fn round(edge: &Server, wrk: &Wrk, seconds: u64, connections: usize) -> anyhow::Result<Seen> {
     let target = Target::of("ours", edge);
     let request = get(PATH);
-    let alone = target.run(wrk, BUSY, seconds)?.round.ops_per_s;
+    let alone = target.run(wrk, BUSY_CONNECTIONS, seconds)?.round.ops_per_s;
     let before = (resident(edge.pid())?, kernel()?);
     let mut crowd = crowd::open(&edge.address, connections, Some(&request)).await?;
-    let beside = target.run(wrk, BUSY, seconds)?.round.ops_per_s;
+    let beside = target.run(wrk, BUSY_CONNECTIONS, seconds)?.round.ops_per_s;
     // By now, all connections have been idle for a while.
     let after = (resident(edge.pid())?, kernel()?);
     let each_kib = |grown: u64| grown as f64 / connections as f64 / 1024.0;

@@ -21,7 +21,7 @@ use crate::{
 pub(super) const USEFUL_WITHIN: Duration = Duration::from_secs(1);
 
 /// Request timeout.
-const PATIENCE: Duration = Duration::from_secs(2);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Limit for open connections. Further requests are not sent, and count as failed.
 pub(super) const MAX_CONNECTIONS: usize = 16_000;
@@ -211,7 +211,7 @@ fn send(clients: &Rc<Clients>, due: Instant, nth: u64) {
     }
     let clients = clients.clone();
     tokio::task::spawn_local(async move {
-        let heard = timeout_at(due + PATIENCE, clients.ask(kind, nth))
+        let heard = timeout_at(due + REQUEST_TIMEOUT, clients.ask(kind, nth))
             .await
             .ok()
             .flatten();

@@ -236,13 +236,13 @@ mod tests {
     use super::*;
     use crate::edge::{
         open_loop::MIX,
-        shop::{CATALOG_AT_ONCE, CATALOG_TAKES},
+        shop::{CATALOG_CONCURRENCY, CATALOG_TAKES},
     };
 
     #[test]
     fn the_steps_exceed_the_capacity_of_the_catalog() {
         let last = (0..MAX_STEPS).fold(FIRST_RATE, |rate, _| next(rate));
-        let capacity = CATALOG_AT_ONCE as f64 / CATALOG_TAKES.as_secs_f64();
+        let capacity = CATALOG_CONCURRENCY as f64 / CATALOG_TAKES.as_secs_f64();
         let misses =
             MIX.iter().filter(|kind| **kind == Kind::Miss).count() as f64 / MIX.len() as f64;
         assert!(

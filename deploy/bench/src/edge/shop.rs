@@ -26,7 +26,7 @@ use super::{
 };
 
 /// The catalog's capacity: concurrent responses, and the duration of each.
-pub(super) const CATALOG_AT_ONCE: usize = 8;
+pub(super) const CATALOG_CONCURRENCY: usize = 8;
 pub(super) const CATALOG_TAKES: Duration = Duration::from_millis(20);
 
 /// `orders` must not be the bottleneck.
@@ -53,7 +53,7 @@ pub(super) struct Shop {
 impl Shop {
     pub(super) fn start(body_bytes: usize, directory: &Path) -> anyhow::Result<Self> {
         let body = Bytes::from(vec![b'x'; body_bytes]);
-        let places = Arc::new(Semaphore::new(CATALOG_AT_ONCE));
+        let places = Arc::new(Semaphore::new(CATALOG_CONCURRENCY));
         let catalog = BackgroundServer::start(move |request: Request<Incoming>| {
             browse(request, body.clone(), places.clone())
         })?;

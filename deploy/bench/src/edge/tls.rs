@@ -40,7 +40,7 @@ const NAME: &str = "localhost";
 const AT_LEAST: f64 = 1.5;
 
 /// Connections that open at the same time.
-const HANDSHAKES_AT_ONCE: u32 = 16;
+const CONCURRENT_HANDSHAKES: u32 = 16;
 
 pub(super) fn run(
     bench: &mut Bench<'_>,
@@ -85,7 +85,13 @@ pub(super) fn run(
             trusted: certificate.der.clone(),
             kind,
         };
-        measure(bench, &load, (name, HANDSHAKES_AT_ONCE), &targets, AT_LEAST)?;
+        measure(
+            bench,
+            &load,
+            (name, CONCURRENT_HANDSHAKES),
+            &targets,
+            AT_LEAST,
+        )?;
     }
     Ok(())
 }

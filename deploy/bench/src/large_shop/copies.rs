@@ -27,7 +27,7 @@ const ACCOUNTS: &str = include_str!("accounts.sql");
 const MESSAGES: &str = include_str!("messages.sql");
 
 /// Orders of one transaction.
-const AT_ONCE: i64 = 10_000;
+const BATCH_SIZE: i64 = 10_000;
 
 /// Connections that copy orders at the same time. More would wait for the disk.
 const MAX_WRITERS: usize = 4;
@@ -227,7 +227,7 @@ impl<'a> Copies<'a> {
         self.prepare(&mut sql, goods).await?;
         while self.begun.get() < self.orders {
             let before = self.begun.get();
-            self.begun.set(self.orders.min(before + AT_ONCE));
+            self.begun.set(self.orders.min(before + BATCH_SIZE));
             progress.set_message(format!("writing order {before} of {}", self.orders));
             sqlx::query("select pg_temp.copy_orders($1, $2, $3, $4, $5)")
                 .bind(before + 1)

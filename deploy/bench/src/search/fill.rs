@@ -22,7 +22,7 @@ use crate::{
 const PAUSE: Duration = Duration::from_millis(50);
 
 /// Copies of one transaction.
-const AT_ONCE: u32 = 500_000;
+const BATCH_SIZE: u32 = 500_000;
 
 /// Connections that copy products at the same time.
 const WRITERS: usize = 2;
@@ -152,9 +152,12 @@ impl Shop<'_> {
     async fn some_copies(&self, writer: usize, imported: u32, copies: u32) -> anyhow::Result<()> {
         let mut sql = PgConnection::connect(self.url).await?;
         prepare_session(&mut sql).await?;
-        for part in (0..copies.div_ceil(AT_ONCE)).skip(writer).step_by(WRITERS) {
-            let first = part * AT_ONCE + 1;
-            let last = copies.min((part + 1) * AT_ONCE);
+        for part in (0..copies.div_ceil(BATCH_SIZE))
+            .skip(writer)
+            .step_by(WRITERS)
+        {
+            let first = part * BATCH_SIZE + 1;
+            let last = copies.min((part + 1) * BATCH_SIZE);
             copy_products(&mut sql, imported.into(), first.into()..=last.into(), false).await?;
         }
         Ok(())

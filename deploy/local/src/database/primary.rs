@@ -15,7 +15,7 @@ use test_servers::{
 
 use crate::secrets::{DATABASES, Secrets};
 
-const POLL: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// One PostgreSQL server.
 pub(crate) struct Member {
@@ -81,7 +81,7 @@ fn wait<T>(
                 names.join(&format!("` and `{} logs ", launcher()))
             );
         }
-        thread::sleep(POLL);
+        thread::sleep(POLL_INTERVAL);
     }
 }
 

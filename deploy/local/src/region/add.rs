@@ -26,7 +26,7 @@ const RESTARTED: [ProcessKind; 3] = [
 
 /// Time for a ready process to catch up and to report, even with an election between continents.
 const SETTLE_LIMIT: Duration = Duration::from_secs(30);
-const POLL: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 pub(super) fn run(shop: &Shop, control: &Control, region: &str, file: &Path) -> anyhow::Result<()> {
     // The supervisor has another working directory.
@@ -104,7 +104,7 @@ fn wait(check: impl Fn() -> anyhow::Result<()>) -> anyhow::Result<()> {
     let began = Instant::now();
     loop {
         match check() {
-            Err(_) if began.elapsed() < SETTLE_LIMIT => thread::sleep(POLL),
+            Err(_) if began.elapsed() < SETTLE_LIMIT => thread::sleep(POLL_INTERVAL),
             done => return done.context("the region is only partly added; repeat the command"),
         }
     }

@@ -21,7 +21,7 @@ use crate::{
 
 /// Longest wait for the result of one step. A switchover takes some seconds.
 const LIMIT: Duration = Duration::from_secs(120);
-const POLL: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// A new leader has the reports of all instances after this time, also of those on another continent.
 const REPORTS_ARRIVE: Duration = Duration::from_secs(3);
@@ -284,7 +284,7 @@ impl Mover<'_> {
             if began.elapsed() > LIMIT {
                 bail!("{failure} after {} s", LIMIT.as_secs());
             }
-            thread::sleep(POLL);
+            thread::sleep(POLL_INTERVAL);
         }
         Ok(())
     }

@@ -10,7 +10,7 @@ use tokio::sync::Notify;
 use crate::{ClusterView, NodeState};
 
 /// Pause between two looks at the first node while the client uses another one.
-const RETURN_EVERY: Duration = Duration::from_secs(5);
+const FAILBACK_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The last known leader. Only a leader with a higher term replaces it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -102,7 +102,7 @@ impl Members {
         if inner.next == 0
             || inner
                 .first_tried_at
-                .is_some_and(|at| now < at + RETURN_EVERY)
+                .is_some_and(|at| now < at + FAILBACK_INTERVAL)
         {
             return None;
         }
@@ -212,7 +212,10 @@ mod tests {
         assert_eq!(members.left_first(now).as_deref(), Some("a"));
         assert_eq!(members.left_first(now), None);
         assert_eq!(members.any(), "b");
-        assert_eq!(members.left_first(now + RETURN_EVERY).as_deref(), Some("a"));
+        assert_eq!(
+            members.left_first(now + FAILBACK_INTERVAL).as_deref(),
+            Some("a")
+        );
         members.use_first();
         assert_eq!(members.any(), "a");
     }

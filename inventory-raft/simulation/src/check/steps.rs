@@ -16,7 +16,7 @@ use super::stock_sums;
 
 /// The outcomes of every entry are compared. Whole ledgers are compared only every fourth entry,
 /// and after a start or a snapshot, because hashing them is slow.
-const COMPARE_EVERY: u64 = 4;
+const COMPARE_INTERVAL: u64 = 4;
 
 type Content = [u8; 32];
 type Checked = Result<(), String>;
@@ -145,7 +145,7 @@ impl Steps {
                 known.outcomes
             ));
         }
-        if position.index.is_multiple_of(COMPARE_EVERY) || !self.checked.contains_key(&node) {
+        if position.index.is_multiple_of(COMPARE_INTERVAL) || !self.checked.contains_key(&node) {
             return self.compare(node, position.index, entry.inventory);
         }
         self.checked.insert(node, position.index);

@@ -24,10 +24,10 @@ use super::{Carts, Shortage, redis_store::RedisStore};
 use crate::ports::Inventory;
 
 /// Most people buy one or two units of a product.
-const FEW: u32 = 2;
+const TYPICAL_UNITS: u32 = 2;
 
 /// Unpaid orders that people need who try another card, or who come back later.
-const FORGIVEN: u32 = 3;
+const TOLERATED_UNPAID_ORDERS: u32 = 3;
 
 /// Time for which an order that ended unpaid is remembered.
 const MEMORY: Duration = Duration::from_secs(24 * 60 * 60);
@@ -36,10 +36,10 @@ const MEMORY: Duration = Duration::from_secs(24 * 60 * 60);
 const MAX_COUNTED: u32 = 1_000;
 
 /// Longest wait for the stock of a product. Without it, the product has no limit.
-const PATIENCE: Duration = Duration::from_millis(300);
+const STOCK_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// Parallel reads of stock.
-const AT_ONCE: usize = 8;
+const MAX_CONCURRENCY: usize = 8;
 
 /// `KEYS[1]` names the entries of the order, and the others have the unpaid orders of a client and a
 /// product: `ID:UNITS` with the time when the units are free again.
@@ -54,12 +54,12 @@ static HOLD: LazyLock<Script> = LazyLock::new(|| {
              local units, limit = tonumber(ARGV[2 * at]), tonumber(ARGV[2 * at + 1])
              redis.call('zremrangebyscore', KEYS[at], '-inf', now - {memory})
              local unpaid = redis.call('zcount', KEYS[at], '-inf', now)
-             if unpaid > {FORGIVEN} then redis.call('zremrangebyrank', KEYS[at], 0, unpaid - {FORGIVEN} - 1) end
+             if unpaid > {TOLERATED_UNPAID_ORDERS} then redis.call('zremrangebyrank', KEYS[at], 0, unpaid - {TOLERATED_UNPAID_ORDERS} - 1) end
              local entries = redis.call('zrangebyscore', KEYS[at], '(' .. now, '+inf', 'withscores', 'limit', 0, {MAX_COUNTED})
              local open = 0
              for i = 1, #entries, 2 do open = open + string.match(entries[i], '%d+$') end
              -- A small order is no attack, and a large one alone can be a good customer.
-             local is_trusted = unpaid < {FORGIVEN} and (open == 0 or units <= {FEW})
+             local is_trusted = unpaid < {TOLERATED_UNPAID_ORDERS} and (open == 0 or units <= {TYPICAL_UNITS})
              if not is_trusted and open + units > limit then
                  local left, free_at = open, 0
                  for i = 1, #entries, 2 do
@@ -253,7 +253,7 @@ impl Holds {
             let Count { sku, percent, .. } = &counts[place];
             async move {
                 let stock = inventory
-                    .stock(context, sku, Consistency::Local, PATIENCE)
+                    .stock(context, sku, Consistency::Local, STOCK_TIMEOUT)
                     .await;
                 let limit = match stock {
                     Ok(Some(stock)) => {
@@ -270,7 +270,7 @@ impl Holds {
             }
         };
         stream::iter(refused.iter().map(limit))
-            .buffer_unordered(AT_ONCE)
+            .buffer_unordered(MAX_CONCURRENCY)
             .collect()
             .await
     }

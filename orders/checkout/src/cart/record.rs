@@ -29,7 +29,7 @@ use super::{
 };
 
 /// The record notes confirmed prices once a minute.
-const NOTE_PRICES_EVERY_S: i64 = 60;
+const NOTE_PRICES_INTERVAL_S: i64 = 60;
 
 /// Older carts that wait to join the live one. With more, the guest's cart stays with the guest.
 const MAX_PARKED: usize = 4;
@@ -383,7 +383,7 @@ impl CartRecord {
             self.shown_price = self.shown_price.or(list_price);
         }
         // An unchanged cart is not written again for each look at it.
-        if has_changed || now - self.priced_at >= NOTE_PRICES_EVERY_S {
+        if has_changed || now - self.priced_at >= NOTE_PRICES_INTERVAL_S {
             self.priced_at = now;
         }
         has_changed

@@ -34,7 +34,7 @@ const READ_TIMING: Timing = Timing {
 const IDLE_DAYS: i64 = 30;
 
 /// Carts that one statement deletes, so that it holds few locks.
-const DELETE_AT_ONCE: i64 = 500;
+const DELETE_BATCH_SIZE: i64 = 500;
 
 /// What carts need from PostgreSQL.
 #[async_trait]
@@ -262,7 +262,7 @@ pub(crate) async fn delete_idle(
         "with idle as (select shopper_id, changed_on from cart where changed_on < $1 order by changed_on, shopper_id limit $2)
          delete from cart using idle where cart.shopper_id = idle.shopper_id and cart.changed_on = idle.changed_on",
         (now - time::Duration::days(IDLE_DAYS)).date(),
-        DELETE_AT_ONCE,
+        DELETE_BATCH_SIZE,
     );
     Ok(within(delete.execute(sql)).await?.rows_affected())
 }

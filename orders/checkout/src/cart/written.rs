@@ -18,7 +18,7 @@ const MAX_BYTES: u64 = 16 * 1024 * 1024;
 const USUAL_CARTS: usize = 16 * 1024;
 
 /// A cart can contain an e-mail address, and its erasure reaches only one instance.
-const KEPT: Duration = Duration::from_secs(10 * 60);
+const RETENTION: Duration = Duration::from_secs(10 * 60);
 
 /// A cart as this instance wrote it. Another instance may have changed it since.
 #[derive(Debug)]
@@ -62,13 +62,13 @@ impl WrittenCarts {
     /// Never ends.
     pub(super) async fn keep_forgetting(self) {
         loop {
-            tokio::time::sleep(KEPT / 10).await;
+            tokio::time::sleep(RETENTION / 10).await;
             self.forget_old(Instant::now());
         }
     }
 
     fn forget_old(&self, now: Instant) {
-        self.0.retain(|_, written| now < written.at + KEPT);
+        self.0.retain(|_, written| now < written.at + RETENTION);
     }
 }
 

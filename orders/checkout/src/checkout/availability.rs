@@ -6,7 +6,7 @@ use orders_api::{Cart, CartChange, CartLine};
 use super::Checkouts;
 
 /// Parallel reads. A node answers each from memory.
-const AT_ONCE: usize = 8;
+const MAX_CONCURRENCY: usize = 8;
 
 impl Checkouts {
     /// Adds notes about missing stock. If the inventory does not answer, the checkout decides.
@@ -20,7 +20,7 @@ impl Checkouts {
         };
         let reads = futures_util::stream::iter(cart.lines.clone())
             .map(read)
-            .buffered(AT_ONCE);
+            .buffered(MAX_CONCURRENCY);
         let stocks = tokio::time::timeout(own.timeout(), reads.collect::<Vec<_>>()).await;
         for (line, stock) in cart.lines.iter_mut().zip(stocks.unwrap_or_default()) {
             let Some(stock) = stock else { continue };

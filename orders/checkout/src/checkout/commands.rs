@@ -27,7 +27,7 @@ const TIMING: Timing = Timing {
 const LANES: usize = 256;
 
 /// Longer than the client tries.
-const PATIENCE: Duration = Duration::from_secs(6);
+const COMMAND_TIMEOUT: Duration = Duration::from_secs(6);
 
 struct Call {
     context: CallContext,
@@ -72,13 +72,15 @@ impl Inventory for Commands {
             Command::Purchase(..) | Command::Reserve(..) | Command::Replace(..) => &self.purchases,
             Command::Confirm(_) => &self.confirmations,
         };
-        let sent = batcher.load_within(Call { context, command }, PATIENCE);
+        let sent = batcher.load_within(Call { context, command }, COMMAND_TIMEOUT);
         sent.await.unwrap_or_else(|error| {
             Err(match error {
                 DatabaseError::Full => ClientError::NotExecuted {
                     waited: Duration::ZERO,
                 },
-                _ => ClientError::OutcomeUnknown { waited: PATIENCE },
+                _ => ClientError::OutcomeUnknown {
+                    waited: COMMAND_TIMEOUT,
+                },
             })
         })
     }

@@ -16,13 +16,13 @@ pub(crate) const FORWARD_PATH: &str = "/internal/v1/forwarded-purchases";
 /// The edge gives up an attempt after this time.
 const TIMEOUT: Duration = Duration::from_secs(9);
 
-const PROBE_EVERY: Duration = Duration::from_millis(500);
+const PROBE_INTERVAL: Duration = Duration::from_millis(500);
 
 /// An instance without a newer report is paused or cut off. This allows for a round trip of 700 ms, and
 /// is shorter than an election between continents.
 const MAX_REPORT_AGE: Duration = Duration::from_millis(1_200);
 
-const CHECK_EVERY: Duration = Duration::from_millis(100);
+const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
 pub struct LiveForwarder {
     peers: Peers,
@@ -40,7 +40,7 @@ impl LiveForwarder {
         let mut becomes_far = is_far.clone();
         tokio::spawn(async move {
             if becomes_far.wait_for(|is_far| *is_far).await.is_ok() {
-                probed.start_probes(PROBE_EVERY);
+                probed.start_probes(PROBE_INTERVAL);
             }
         });
         Self {
@@ -75,7 +75,7 @@ impl LiveForwarder {
         // A bank can take seconds, so a timeout could not tell a slow instance from a lost one.
         let lost = async {
             while self.is_target(health) {
-                sleep(CHECK_EVERY).await;
+                sleep(CHECK_INTERVAL).await;
             }
             PeerError::Unknown("the instance is silent, or has lost a store".to_owned())
         };

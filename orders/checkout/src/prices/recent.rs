@@ -11,10 +11,10 @@ use catalog_api::PriceQuote;
 use storefront_types::Sku;
 
 /// During a rush, a new price counts up to this much later.
-const VALID: Duration = Duration::from_secs(1);
+const CACHE_TTL: Duration = Duration::from_secs(1);
 
 /// Calls within that time that make a rush. A quieter shop always asks the catalog.
-const RUSH: u32 = 50;
+const RUSH_MIN_CALLS: u32 = 50;
 
 /// A few megabytes.
 const MAX_QUOTES: usize = 10_000;
@@ -39,9 +39,9 @@ impl RecentPrices {
     /// Counts a call, and returns the price that it may use.
     pub(super) fn find(&mut self, sku: &Sku, now: Instant) -> Option<PriceQuote> {
         let age = now.saturating_duration_since(self.since);
-        if age >= VALID {
+        if age >= CACHE_TTL {
             *self = Self {
-                was_rush: self.calls >= RUSH && age < 2 * VALID,
+                was_rush: self.calls >= RUSH_MIN_CALLS && age < 2 * CACHE_TTL,
                 ..Self::new(now)
             };
         }
@@ -51,7 +51,7 @@ impl RecentPrices {
 
     /// `asked` is the time before the request to the catalog.
     pub(super) fn keep(&mut self, quote: &PriceQuote, asked: Instant) {
-        let is_rush = self.was_rush || self.calls >= RUSH;
+        let is_rush = self.was_rush || self.calls >= RUSH_MIN_CALLS;
         if is_rush && asked >= self.since && self.quotes.len() < MAX_QUOTES {
             self.quotes.insert(quote.sku.clone(), quote.clone());
         }
@@ -69,18 +69,18 @@ mod tests {
         let quote: PriceQuote = serde_json::from_value(json!({"sku": "LAMP", "title": "Lamp", "handle": "lamp", "unit_price": {"amount": 100, "currency": "USD"}})).unwrap();
         let start = Instant::now();
         let mut recent = RecentPrices::new(start);
-        for _ in 0..RUSH {
+        for _ in 0..RUSH_MIN_CALLS {
             assert!(recent.find(&quote.sku, start).is_none());
             recent.keep(&quote, start);
         }
-        assert!(recent.find(&quote.sku, start + VALID / 2).is_some());
-        assert!(recent.find(&quote.sku, start + VALID).is_none());
+        assert!(recent.find(&quote.sku, start + CACHE_TTL / 2).is_some());
+        assert!(recent.find(&quote.sku, start + CACHE_TTL).is_none());
         recent.keep(&quote, start);
         assert!(
-            recent.find(&quote.sku, start + VALID).is_none(),
+            recent.find(&quote.sku, start + CACHE_TTL).is_none(),
             "the response is older than a second"
         );
-        recent.keep(&quote, start + VALID);
-        assert!(recent.find(&quote.sku, start + VALID).is_some());
+        recent.keep(&quote, start + CACHE_TTL);
+        assert!(recent.find(&quote.sku, start + CACHE_TTL).is_some());
     }
 }

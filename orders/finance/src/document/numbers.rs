@@ -15,7 +15,7 @@ use super::content::Content;
 
 /// Documents of one transaction. It takes some milliseconds, because events wait for the oldest
 /// transaction.
-const BATCH: i64 = 100;
+const BATCH_SIZE: i64 = 100;
 
 /// Old documents that get their numbers in one transaction. It reads as many addresses, and writes as
 /// many rows to two tables with five indexes, which takes about 0.1 s. So two million documents need
@@ -257,7 +257,7 @@ pub(super) async fn next(sql: &Connections) -> Result<Vec<Due>, DatabaseError> {
         "select order_id, kind, version, taxed_at from document_due where try_after <= now()
          order by only_content, taxed_at, order_id, version limit $1",
     );
-    let rows = within(async { next.bind(BATCH).fetch_all(sql).await }).await?;
+    let rows = within(async { next.bind(BATCH_SIZE).fetch_all(sql).await }).await?;
     let due = |row: &PgRow| {
         Ok(Due {
             order: OrderId::new(row.try_get("order_id")?),

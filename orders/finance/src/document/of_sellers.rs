@@ -17,7 +17,7 @@ use super::{
 };
 
 /// Documents of one transaction, and sellers of one query.
-pub(super) const BATCH: usize = 100;
+pub(super) const BATCH_SIZE: usize = 100;
 
 const READ: &str = "
     select kind, number, order_id, issued_at, taxed_at, address, content, invoice, invoice_issued_at, invoice_taxed_at
@@ -82,7 +82,7 @@ pub(super) async fn waiting(
     );
     let next = next
         .bind(after.map_or("", SellerId::as_str))
-        .bind(BATCH as i64);
+        .bind(BATCH_SIZE as i64);
     Ok(sellers(&within(next.fetch_all(sql)).await?))
 }
 
@@ -137,10 +137,10 @@ pub(super) async fn number(
             "insert into seller_document_number (seller) values ($1) on conflict (seller) do update set seller = excluded.seller",
         );
         lock.bind(seller.as_str()).execute(&mut *transaction).await?;
-        let number = sqlx::query(NUMBER).bind(seller.as_str()).bind(Json(&named)).bind(BATCH as i64);
+        let number = sqlx::query(NUMBER).bind(seller.as_str()).bind(Json(&named)).bind(BATCH_SIZE as i64);
         let count: i64 = number.fetch_one(&mut *transaction).await?.try_get(0)?;
         transaction.commit().await?;
-        Ok(count == BATCH as i64)
+        Ok(count == BATCH_SIZE as i64)
     })
     .await
 }

@@ -12,7 +12,7 @@ use storefront_types::{Currency, SellerId};
 use time::{Date, OffsetDateTime};
 
 use super::{
-    DocumentError, Documents, PATIENCE, commission,
+    DocumentError, Documents, QUEUE_TIMEOUT, commission,
     numbers::{self, Due, Issued, Kind, Place},
     of_sellers, print,
     shown::Shown,
@@ -20,7 +20,7 @@ use super::{
 };
 
 /// Pause between two looks at the documents that wait. Whoever opens one needs not wait for this.
-const EVERY: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
 
 impl Documents {
     /// Stores what is due for each seller. It also books an order that gift cards have paid, which
@@ -59,7 +59,7 @@ impl Documents {
     ) -> Result<Vec<Shown>, DocumentError> {
         let began = Instant::now();
         while numbers::is_due(&self.sql, order.id).await? {
-            let left = PATIENCE.saturating_sub(began.elapsed());
+            let left = QUEUE_TIMEOUT.saturating_sub(began.elapsed());
             let issued = tokio::time::timeout(left, self.issue_next()).await;
             if issued.unwrap_or(Ok(0))? == 0 && numbers::is_due(&self.sql, order.id).await? {
                 return Err(DocumentError::InQueue);
@@ -69,7 +69,7 @@ impl Documents {
         let mut missing: Vec<String> = Vec::new();
         for waiting in of_sellers::waiting_in(&self.sql, key).await? {
             if seller.is_none_or(|seller| *seller == waiting) {
-                let left = PATIENCE.saturating_sub(began.elapsed());
+                let left = QUEUE_TIMEOUT.saturating_sub(began.elapsed());
                 let numbered = tokio::time::timeout(left, self.number_those_of(&waiting)).await;
                 missing.extend(numbered.unwrap_or(Err(DocumentError::InQueue))?);
             }
@@ -113,12 +113,13 @@ impl Documents {
 
     /// Numbers the documents of sellers. Never ends.
     pub(crate) async fn run_for_sellers(self, job: Job) {
-        job.every(EVERY, || self.number_waiting()).await;
+        job.every(POLL_INTERVAL, || self.number_waiting()).await;
     }
 
     /// Invoices the commission of sellers. Never ends.
     pub(crate) async fn run_commissions(self, job: Job) {
-        job.every(EVERY, || self.invoice_commissions()).await;
+        job.every(POLL_INTERVAL, || self.invoice_commissions())
+            .await;
     }
 
     async fn number_waiting(&self) -> Result<(), DocumentError> {
@@ -129,7 +130,7 @@ impl Documents {
             for seller in &sellers {
                 skip_failed(seller, self.number_those_of(seller).await);
             }
-            if sellers.len() < of_sellers::BATCH {
+            if sellers.len() < of_sellers::BATCH_SIZE {
                 return Ok(());
             }
             last = sellers.pop();

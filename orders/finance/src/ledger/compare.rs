@@ -18,7 +18,7 @@ use super::payout::{Payout, PayoutState};
 const DIFFERS: u8 = 4;
 
 /// Orders of one query.
-const BATCH: i64 = 1_000;
+const BATCH_SIZE: i64 = 1_000;
 
 /// The report lists this many differences, and then ends.
 const MAX_DIFFERENCES: usize = 10_000;
@@ -84,7 +84,9 @@ async fn compare_orders(sql: &mut PgConnection, report: &mut Report) -> sqlx::Re
         snapshot
             .execute("set transaction isolation level repeatable read, read only")
             .await?;
-        let ids = sqlx::query_scalar::<_, Uuid>(ORDERS).bind(last).bind(BATCH);
+        let ids = sqlx::query_scalar::<_, Uuid>(ORDERS)
+            .bind(last)
+            .bind(BATCH_SIZE);
         let ids = ids.fetch_all(&mut *snapshot).await?;
         for id in &ids {
             let Some(order) = read_aggregate(&mut snapshot, OrderId::new(*id)).await? else {

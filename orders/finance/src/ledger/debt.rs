@@ -7,7 +7,7 @@ use storefront_types::{Money, SellerId};
 use super::state::{Ledger, Outcome, in_time, seller_of};
 
 /// Bookings of one round. Each seller among them needs the sum of all own bookings.
-const BATCH: i64 = 100;
+const BATCH_SIZE: i64 = 100;
 
 impl Ledger {
     /// Looks at the sellers who had a refund or a charge since the last call.
@@ -15,7 +15,7 @@ impl Ledger {
         let next = sqlx::query(
             "select seller, array_agg(booking_id) as bookings from debt_check group by seller order by min(booking_id) limit $1",
         );
-        for row in in_time(async { Ok(next.bind(BATCH).fetch_all(&self.sql).await?) }).await? {
+        for row in in_time(async { Ok(next.bind(BATCH_SIZE).fetch_all(&self.sql).await?) }).await? {
             let seller = seller_of(&row)?;
             if skip_failed(&seller, self.check_debt(&seller).await).is_none() {
                 continue;

@@ -7,7 +7,7 @@ use storefront_service::jobs::Job;
 use super::state::{Ledger, Outcome, in_time};
 
 /// Pause between two rounds.
-const EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Pause in a shop in which no seller has sold anything yet.
 const UNTIL_FIRST_SALE: Duration = Duration::from_secs(3);
@@ -16,13 +16,13 @@ impl Ledger {
     /// Never ends.
     pub(crate) async fn run_debts(self, job: Job) {
         self.until_first_sale(&job).await;
-        job.every(EVERY, || self.check_debts()).await;
+        job.every(POLL_INTERVAL, || self.check_debts()).await;
     }
 
     /// Pays with Stripe. Never ends.
     pub(crate) async fn run_transfers(self, job: Job) {
         self.until_first_sale(&job).await;
-        job.every(EVERY, || self.transfer()).await;
+        job.every(POLL_INTERVAL, || self.transfer()).await;
     }
 
     async fn until_first_sale(&self, job: &Job) {

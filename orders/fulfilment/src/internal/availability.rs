@@ -16,7 +16,7 @@ use storefront_types::{CallContext, Sku};
 use crate::app::App;
 
 /// Parallel reads. A node answers each from memory.
-const AT_ONCE: usize = 8;
+const MAX_CONCURRENCY: usize = 8;
 
 /// The stock of some SKUs, with their titles and pages. SKUs that the shop does not sell are
 /// missing.
@@ -62,7 +62,7 @@ pub(crate) async fn stock(
     };
     let mut items: Vec<SkuOnSale> = stream::iter(prices)
         .map(look)
-        .buffered(AT_ONCE)
+        .buffered(MAX_CONCURRENCY)
         .filter_map(std::future::ready)
         .collect()
         .await;

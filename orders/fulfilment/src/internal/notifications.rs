@@ -18,7 +18,7 @@ use uuid::Uuid;
 use crate::app::App;
 
 /// After this time, a response contains the orders that were read so far. Callers wait for 3 s.
-const READING: Duration = Duration::from_secs(2);
+const READ_BUDGET: Duration = Duration::from_secs(2);
 
 /// An order with its history for `notifications`, which has no staff token.
 pub(crate) async fn order(State(app): State<Arc<App>>, Path(id): Path<String>) -> Answer {
@@ -36,7 +36,7 @@ pub(crate) async fn orders(
         let reason = format!("send at most {MAX_ORDERS_TO_TELL} ids");
         return Err(invalid("ids", &reason));
     }
-    let until = Instant::now() + READING;
+    let until = Instant::now() + READ_BUDGET;
     give_way().await;
     after_sale(read_orders(&app, request, until)).await
 }

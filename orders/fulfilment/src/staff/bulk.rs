@@ -26,7 +26,7 @@ use uuid::Uuid;
 
 use crate::{
     app::App,
-    bulk_actions::{AT_ONCE, Action, Delay, Item, MAX_WAITING, new_batch, permission},
+    bulk_actions::{Action, Delay, Item, MAX_CONCURRENCY, MAX_WAITING, new_batch, permission},
     redaction::for_staff,
 };
 
@@ -111,7 +111,7 @@ pub(crate) async fn change(
         .map(|item| action.transition_request(item, &headers))
         .collect::<Result<Vec<_>, _>>()?;
     let outcomes = stream::iter(requests).map(|request| app.outcome(request));
-    let outcomes = outcomes.buffered(AT_ONCE).collect().await;
+    let outcomes = outcomes.buffered(MAX_CONCURRENCY).collect().await;
     Ok(private(StatusCode::OK, &BatchOutcomes { outcomes }))
 }
 

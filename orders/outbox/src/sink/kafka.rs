@@ -26,7 +26,7 @@ use crate::{
 const DELIVERY_MS: &str = "10000";
 
 /// Longer than `DELIVERY_MS`, so that only a producer that hangs reaches this limit.
-const STUCK: Duration = Duration::from_secs(15);
+const PRODUCER_TIMEOUT: Duration = Duration::from_secs(15);
 
 pub struct Kafka {
     config: ClientConfig,
@@ -130,7 +130,7 @@ impl Kafka {
             );
         }
         let answered = join_all(sent.into_iter().map(async |sent| {
-            match tokio::time::timeout(STUCK, sent?).await {
+            match tokio::time::timeout(PRODUCER_TIMEOUT, sent?).await {
                 Ok(Ok(Ok(_))) => Ok(()),
                 Ok(Ok(Err((error, _)))) => Err(error),
                 // The producer was dropped, or it hangs.

@@ -23,7 +23,7 @@ use super::{
 };
 
 /// Longer than a shop waits for an answer.
-const LATE: Duration = Duration::from_secs(6);
+const LATE_RESPONSE_DELAY: Duration = Duration::from_secs(6);
 
 /// A payment page is open for 30 minutes at least, and for a day at most and by default.
 const SHORTEST_PAGE_S: i64 = 30 * 60;
@@ -187,7 +187,7 @@ async fn create_intent(
         Outcome::Silent => std::future::pending().await,
         Outcome::Lost if is_first => break_off(),
         Outcome::Late if is_first => {
-            tokio::time::sleep(LATE).await;
+            tokio::time::sleep(LATE_RESPONSE_DELAY).await;
             response
         }
         _ => response,

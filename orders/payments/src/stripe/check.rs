@@ -26,7 +26,7 @@ const MARK: &str = "payment-check";
 const RETURN_URL: &str = "https://example.com/";
 
 /// Refunds and transfers take from the available balance, which other test cards reach only after days.
-const AVAILABLE_AT_ONCE: &str = "pm_card_bypassPending";
+const BYPASS_PENDING_CARD: &str = "pm_card_bypassPending";
 
 /// Each payment is this many times the smallest one, so that half of it can go back.
 const TIMES_SMALLEST: i64 = 20;
@@ -157,7 +157,7 @@ impl Check {
     }
 
     async fn sale(&self, currency: Currency) -> Step {
-        let charge = charge(currency, Some(AVAILABLE_AT_ONCE));
+        let charge = charge(currency, Some(BYPASS_PENDING_CARD));
         let reference = self.captured(&charge).await?;
         let found = bounded(self.stripe().find(charge.order, None)).await?;
         ensure!(
@@ -249,7 +249,7 @@ impl Check {
             is_ready == Some(true),
             "{account} accepts no transfers; complete the sign-up of --seller-country first"
         );
-        let charge = charge(currency, Some(AVAILABLE_AT_ONCE));
+        let charge = charge(currency, Some(BYPASS_PENDING_CARD));
         self.captured(&charge).await?;
         let transfer = NewTransfer {
             payout: Uuid::now_v7(),

@@ -18,14 +18,14 @@ const LONG_CALLING_CODES: &str =
 
 /// Phone numbers in one query. The work of the index grows with the square of this number: all 550
 /// in one query take 140 ms among two million orders, and 25 ms in groups.
-const NUMBERS_AT_ONCE: usize = 16;
+const NUMBERS_PER_QUERY: usize = 16;
 
 /// Returns queries of which an order must fit one. There are none if the text has no word.
 pub(crate) fn queries(search: &str) -> Vec<String> {
     match &groups(&clean::line(search))[..] {
         [word] => {
             let meanings = meanings(word);
-            let some = meanings.chunks(NUMBERS_AT_ONCE);
+            let some = meanings.chunks(NUMBERS_PER_QUERY);
             some.map(|meanings| meanings.join(" | ")).collect()
         }
         _ => words(search).into_iter().collect(),

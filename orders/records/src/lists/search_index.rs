@@ -45,7 +45,7 @@ const ORDERS_OF_SKU: &str = "
 
 /// Pause between two runs of [`index_new_words`]. It must come before 4 MB of words wait, because
 /// the statement that records orders would otherwise index them, while its checkouts wait.
-const INDEX_EVERY: Duration = Duration::from_secs(5);
+const INDEX_INTERVAL: Duration = Duration::from_secs(5);
 
 /// PostgreSQL keeps the words of new orders in an unsorted list of up to 4 MB, which each search
 /// reads. For a phone number without a country, 10,000 such orders take half a second. So this task
@@ -53,7 +53,7 @@ const INDEX_EVERY: Duration = Duration::from_secs(5);
 pub(crate) async fn index_new_words(sql: Connections, job: Job) {
     let index = "select gin_clean_pending_list(inhrelid) from pg_inherits where inhparent = 'shop_order_by_word'::regclass";
     let pass = || async { within(sqlx::query(index).execute(&sql)).await.map(drop) };
-    job.every(INDEX_EVERY, pass).await;
+    job.every(INDEX_INTERVAL, pass).await;
 }
 
 /// A condition on rows of `shop_order` that has an index without their times.

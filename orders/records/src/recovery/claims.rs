@@ -15,7 +15,7 @@ use uuid::Uuid;
 
 /// Longest wait for PostgreSQL. Then this instance closes the connection, which releases its
 /// claims.
-const ANSWER: Duration = Duration::from_secs(2);
+const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The first number of the advisory locks for claimed orders (`pg_try_advisory_lock(int, int)`).
 const KIND: i32 = 0x7265_636F;
@@ -24,7 +24,7 @@ const KIND: i32 = 0x7265_636F;
 pub enum ClaimError {
     #[error("PostgreSQL: {0}")]
     Sql(#[from] sqlx::Error),
-    #[error("PostgreSQL did not answer within {ANSWER:?}")]
+    #[error("PostgreSQL did not answer within {QUERY_TIMEOUT:?}")]
     NoAnswer,
 }
 
@@ -41,7 +41,7 @@ impl Clone for Claims {
 }
 
 async fn bounded<T>(work: impl Future<Output = Result<T, sqlx::Error>>) -> Result<T, ClaimError> {
-    Ok(timeout(ANSWER, work)
+    Ok(timeout(QUERY_TIMEOUT, work)
         .await
         .map_err(|_| ClaimError::NoAnswer)??)
 }

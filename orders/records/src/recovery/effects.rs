@@ -29,10 +29,10 @@ use crate::{
 };
 
 /// Pause between two passes, unless a new effect wakes the task earlier.
-const EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Effects of one pass. Each takes a few milliseconds.
-const CLAIMED: i64 = 50;
+const BATCH_SIZE: i64 = 50;
 
 /// Other instances leave a claimed effect alone for this time. If the instance dies, the effect
 /// waits as long. Two instances may try a slow effect at the same time, which is harmless.
@@ -111,7 +111,8 @@ fn later(error: impl std::fmt::Display) -> NotDone {
 impl Effects {
     pub(crate) async fn run(self, job: Job) {
         loop {
-            job.pause_until(EVERY, self.states.wanted.notified()).await;
+            job.pause_until(POLL_INTERVAL, self.states.wanted.notified())
+                .await;
             while let Some(1..) = job.note(self.pass().await) {}
         }
     }
@@ -440,7 +441,7 @@ async fn claim(sql: &Connections) -> Result<Vec<Claimed>, DatabaseError> {
                where id in (select id from order_effect where done_at is null and next_attempt_at <= now()
                             order by next_attempt_at limit $1 for update skip locked)
                returning id, order_id, version, body, attempts"#,
-            CLAIMED,
+            BATCH_SIZE,
             LEASE_S,
         );
         let rows = rows.fetch_all(sql).await?.into_iter();

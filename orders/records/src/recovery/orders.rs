@@ -15,7 +15,7 @@ use super::claims::Claims;
 use crate::{AcceptedOrder, NewOrder, OrderStore, RecordError};
 
 /// Pause between two passes.
-const EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Reservations of one page.
 const PAGE: u32 = 200;
@@ -44,7 +44,7 @@ impl OrderRecovery {
     /// Never ends.
     pub async fn run(mut self, older_than_ms: u64, job: Job) {
         loop {
-            job.pause(EVERY).await;
+            job.pause(POLL_INTERVAL).await;
             if let Some(pass) = job.note(self.pass(older_than_ms).await)
                 && pass.recorded > 0
             {

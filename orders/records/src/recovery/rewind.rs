@@ -18,10 +18,10 @@ use uuid::Uuid;
 use super::orders::record;
 use crate::OrderStore;
 
-const EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A comparison reads the orders of this time before the last state that the database knows.
-const CHECKPOINT_EVERY: Duration = Duration::from_secs(60);
+const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The clocks of PostgreSQL and the inventory differ by less.
 const MAX_SKEW: Duration = Duration::from_secs(60);
@@ -74,7 +74,7 @@ struct Checkpoint {
 impl RewindGuard {
     /// Never ends.
     pub(crate) async fn run(self, job: Job) {
-        job.every(EVERY, || self.pass()).await;
+        job.every(POLL_INTERVAL, || self.pass()).await;
     }
 
     async fn pass(&self) -> anyhow::Result<()> {
@@ -89,7 +89,7 @@ impl RewindGuard {
         metrics::gauge!("orders_restored_orders").set(last.restored as f64);
         match &last.incarnation {
             Some(known) if *known != last.current => self.compare(&last).await?,
-            Some(_) if last.now < last.checked_until + CHECKPOINT_EVERY => {}
+            Some(_) if last.now < last.checked_until + CHECKPOINT_INTERVAL => {}
             _ => {
                 within(async { save(&mut *self.sql.acquire().await?, &last).await }).await?;
             }

@@ -10,7 +10,7 @@ use storefront_types::OrderId;
 use crate::{OrderCommand, StateStore, TransitionError, TransitionRequest, unpaid};
 
 /// Pause between two passes. The merchant sets the time in days.
-const EVERY: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Orders of one pass. Each takes some milliseconds.
 const PAGE: i64 = 100;
@@ -20,7 +20,7 @@ const REASON: &str = "No money came in time.";
 
 /// Never ends.
 pub(crate) async fn run(states: StateStore, job: Job) {
-    job.every(EVERY, || pass(&states)).await;
+    job.every(POLL_INTERVAL, || pass(&states)).await;
 }
 
 async fn pass(states: &StateStore) -> Result<Progress, DatabaseError> {

@@ -11,10 +11,10 @@ use tokio::sync::watch;
 use super::{SettingStore, names};
 
 /// A changed price rule counts everywhere after this time.
-const EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Longest wait of a checkout right after the start of the process.
-const PATIENCE: Duration = Duration::from_secs(2);
+const FIRST_LOAD_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A copy in Redis, for an instance that starts while PostgreSQL is unavailable.
 const COPY: &str = "price-settings";
@@ -45,7 +45,8 @@ impl CurrentSettings {
             return Some(settings.clone());
         }
         let mut settings = self.settings.subscribe();
-        let known = tokio::time::timeout(PATIENCE, settings.wait_for(Option::is_some)).await;
+        let known =
+            tokio::time::timeout(FIRST_LOAD_TIMEOUT, settings.wait_for(Option::is_some)).await;
         known.ok()?.ok()?.clone()
     }
 
@@ -73,7 +74,7 @@ impl CurrentSettings {
             if job.note(pass.await).is_none() && self.settings.borrow().is_none() {
                 self.read_copy().await;
             }
-            job.pause(EVERY).await;
+            job.pause(POLL_INTERVAL).await;
         }
     }
 

@@ -13,7 +13,7 @@ use uuid::Uuid;
 use super::Digital;
 
 /// Receipts of one pass.
-const AT_ONCE: i64 = 50;
+const BATCH_SIZE: i64 = 50;
 
 /// The keys of a SKU.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, ToSchema, sqlx::FromRow)]
@@ -132,7 +132,7 @@ pub(super) async fn receive(sql: &Connections, inventory: &InventoryClient) -> a
     let due = sqlx::query_as::<_, (Uuid, String, i32)>(
         "select command, sku, units from licence_key_receipt limit $1",
     );
-    for (command, sku, units) in within(due.bind(AT_ONCE).fetch_all(sql)).await? {
+    for (command, sku, units) in within(due.bind(BATCH_SIZE).fetch_all(sql)).await? {
         let received = async {
             let location = virtual_location().ok_or_else(|| anyhow::anyhow!("no location"))?;
             let request = ReceiveRequest {

@@ -10,7 +10,7 @@ use time::OffsetDateTime;
 use super::{Digital, file};
 
 /// A link works for this time. The order's page always has a new one.
-const VALID: Duration = Duration::from_secs(30 * 24 * 60 * 60);
+const LINK_TTL: Duration = Duration::from_secs(30 * 24 * 60 * 60);
 
 /// What a link proves. Neither an order id nor a time has a line break, and the SKU comes last.
 fn statement(order: OrderId, sku: &Sku, until: i64) -> String {
@@ -28,7 +28,7 @@ impl Digital {
         let Some(file) = file::current(&self.sql, sku).await? else {
             return Ok(None);
         };
-        let valid_until = (OffsetDateTime::now_utc() + VALID)
+        let valid_until = (OffsetDateTime::now_utc() + LINK_TTL)
             .replace_nanosecond(0)
             .unwrap_or_else(|_| OffsetDateTime::now_utc());
         let until = valid_until.unix_timestamp();

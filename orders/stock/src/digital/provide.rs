@@ -16,7 +16,7 @@ use storefront_types::{Money, OrderId, Sku};
 use super::{Digital, file, key, take_back};
 
 /// Shoppers look at the page of their order right after they have paid.
-const EVERY: Duration = Duration::from_millis(300);
+const POLL_INTERVAL: Duration = Duration::from_millis(300);
 
 /// Runs in every instance.
 #[derive(Clone)]
@@ -42,13 +42,15 @@ enum NotProvided {
 impl Provider {
     /// Never ends.
     pub(crate) async fn run(self, job: Job) {
-        job.every(EVERY, || self.pass()).await;
+        job.every(POLL_INTERVAL, || self.pass()).await;
     }
 
     /// Never ends.
     pub(crate) async fn stock_keys(self, job: Job) {
-        job.every(EVERY, || key::receive(&self.digital.sql, &self.inventory))
-            .await;
+        job.every(POLL_INTERVAL, || {
+            key::receive(&self.digital.sql, &self.inventory)
+        })
+        .await;
     }
 
     async fn pass(&self) -> Result<(), DatabaseError> {

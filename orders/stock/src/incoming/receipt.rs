@@ -22,7 +22,7 @@ use crate::shelf::ShelfReader;
 const PAUSE: Duration = Duration::from_secs(2);
 
 /// Receipts of one look.
-const AT_ONCE: i64 = 100;
+const BATCH_SIZE: i64 = 100;
 
 const WAITING: &str =
     "select * from incoming_receipt where answered_at is null order by command limit $1";
@@ -90,7 +90,7 @@ pub async fn book_again_since(
         "update incoming_receipt set answered_at = null where answered_at >= $1 and not is_refused";
     sqlx::query(again).bind(since).execute(&mut *sql).await?;
     loop {
-        let waiting = sqlx::query(WAITING).bind(AT_ONCE);
+        let waiting = sqlx::query(WAITING).bind(BATCH_SIZE);
         let rows = waiting.fetch_all(&mut *sql).await?;
         if rows.is_empty() {
             return Ok(());
@@ -154,7 +154,7 @@ impl Receipts {
     }
 
     async fn book_waiting(&self) -> Result<(), DatabaseError> {
-        let waiting = sqlx::query(WAITING).bind(AT_ONCE);
+        let waiting = sqlx::query(WAITING).bind(BATCH_SIZE);
         for row in within(waiting.fetch_all(&self.sql)).await? {
             if let Some(request) = skip_failed("a receipt", command(&row)) {
                 skip_failed(&request.sku, self.attempt(&request).await);

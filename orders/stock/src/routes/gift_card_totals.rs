@@ -23,7 +23,7 @@ use utoipa::ToSchema;
 use crate::app::App;
 
 /// After this time, the response has the sums of the cards that were read so far.
-const READING: Duration = Duration::from_secs(2);
+const READ_BUDGET: Duration = Duration::from_secs(2);
 
 #[derive(Debug, Serialize, ToSchema)]
 pub(super) struct GiftCardTotals {
@@ -63,7 +63,7 @@ impl App {
 #[utoipa::path(get, path = "/admin/v1/gift-card-totals", operation_id = "gift_card_totals", extensions(("x-permission" = json!("gift-cards"))),
     responses((status = 200, body = GiftCardTotals), (status = 503, body = Problem)))]
 pub(super) async fn show(State(app): State<Arc<App>>) -> Answer {
-    let until = Instant::now() + READING;
+    let until = Instant::now() + READ_BUDGET;
     let mut sums = BTreeMap::<Currency, i64>::new();
     let mut last = String::new();
     let is_complete = loop {

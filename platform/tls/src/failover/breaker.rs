@@ -11,7 +11,7 @@ const SLICES: u32 = 10;
 /// If all instances of a service look bad, each one that is open still gets this many requests at
 /// the same time. So shoppers notice at once when it works again, and only a few of them wait for
 /// one that does not answer.
-const TRIALS_AT_ONCE: u32 = 16;
+const MAX_CONCURRENT_TRIALS: u32 = 16;
 
 #[derive(Clone, Debug)]
 pub struct BreakerSettings {
@@ -176,7 +176,7 @@ impl Breaker {
     /// better.
     pub(super) fn admit(&mut self, now: Duration, is_last_resort: bool) -> Option<Ticket> {
         let role = if !self.would_admit(now) {
-            if !is_last_resort || self.trials >= TRIALS_AT_ONCE {
+            if !is_last_resort || self.trials >= MAX_CONCURRENT_TRIALS {
                 return None;
             }
             self.trials += 1;

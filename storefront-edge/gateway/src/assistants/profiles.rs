@@ -22,7 +22,7 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 const MAX_CACHED: usize = 1_000;
 
 /// The protocol's shortest time. So a new key works, and a removed one stops, within a minute.
-const FRESH: Duration = Duration::from_secs(60);
+const CACHE_TTL: Duration = Duration::from_secs(60);
 
 /// A copy serves this long while the platform's server does not answer.
 const STALE: Duration = Duration::from_secs(24 * 60 * 60);
@@ -154,7 +154,7 @@ impl Profiles {
         fetch: impl Future<Output = Found>,
     ) -> Found {
         let cached = self.cache.get(address);
-        if let Some(fresh) = cached.as_ref().filter(|one| now < one.tried_at + FRESH) {
+        if let Some(fresh) = cached.as_ref().filter(|one| now < one.tried_at + CACHE_TTL) {
             return fresh.found.clone();
         }
         let mut usable = cached.filter(|old| old.found.is_ok() && now < old.fetched_at + STALE);

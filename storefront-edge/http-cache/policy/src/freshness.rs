@@ -216,7 +216,7 @@ mod tests {
     use crate::http_date;
 
     const NOW_MS: u64 = 1_795_000_000_000;
-    const AT_ONCE: Times = Times {
+    const NO_DELAY: Times = Times {
         asked_ms: NOW_MS,
         answered_ms: NOW_MS,
     };
@@ -230,7 +230,7 @@ mod tests {
     }
 
     fn fresh_s(pairs: &[(&'static str, String)]) -> Option<u64> {
-        Lifetime::of(Profile::RFC, StatusCode::OK, &headers(pairs), AT_ONCE)
+        Lifetime::of(Profile::RFC, StatusCode::OK, &headers(pairs), NO_DELAY)
             .map(|lifetime| lifetime.fresh_s)
     }
 
@@ -266,7 +266,7 @@ mod tests {
     #[test]
     fn the_age_comes_from_the_header_or_the_clock() {
         let age_s =
-            |pairs: &[(&'static str, String)]| initial_age_ms(&headers(pairs), AT_ONCE) / 1_000;
+            |pairs: &[(&'static str, String)]| initial_age_ms(&headers(pairs), NO_DELAY) / 1_000;
         assert_eq!(age_s(&[("age", "30".into()), ("date", ago(10))]), 30);
         assert_eq!(age_s(&[("age", "5".into()), ("date", ago(10))]), 10);
         assert_eq!(age_s(&[("age", "7, 90".into()), ("age", "100".into())]), 7);
@@ -287,7 +287,7 @@ mod tests {
         #[test]
         fn a_response_is_fresh_until_the_end_of_its_lifetime(fresh in 0u64..100, age in 0u64..100, waited in 0u64..200_000) {
             let pairs = [("cache-control", format!("max-age={fresh}")), ("age", age.to_string())];
-            let lifetime = Lifetime::of(Profile::RFC, StatusCode::OK, &headers(&pairs), AT_ONCE).unwrap();
+            let lifetime = Lifetime::of(Profile::RFC, StatusCode::OK, &headers(&pairs), NO_DELAY).unwrap();
             let now_ms = NOW_MS + waited;
             prop_assert_eq!(lifetime.age_ms(now_ms), age * 1_000 + waited);
             prop_assert_eq!(lifetime.is_fresh(now_ms), age * 1_000 + waited < fresh * 1_000);

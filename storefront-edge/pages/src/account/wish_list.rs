@@ -27,7 +27,7 @@ const COOKIE: &str = "wishes";
 const MAX_OF_GUEST: usize = 50;
 
 /// The catalog takes no more ids in one query.
-const AT_ONCE: usize = 50;
+const BATCH_SIZE: usize = 50;
 
 #[derive(Debug, Deserialize)]
 pub(super) struct WishForm {
@@ -132,7 +132,7 @@ pub(super) async fn show(
         Err(problem) => return account_pages::refused(&shop, &problem),
     };
     let parts = products
-        .chunks(AT_ONCE)
+        .chunks(BATCH_SIZE)
         .map(|ids| look_up(&shop, &context, ids));
     let items: Vec<_> = match try_join_all(parts).await {
         Ok(parts) => parts.into_iter().flat_map(|page| page.items).collect(),

@@ -20,7 +20,7 @@ use crate::{
 };
 
 /// Products that the edge asks for at the same time, if the catalog cannot send all at once.
-const PRODUCTS_AT_ONCE: usize = 8;
+const MAX_CONCURRENCY: usize = 8;
 
 /// Timeout for the catalog. The page itself waits less.
 const TIMEOUT: std::time::Duration = std::time::Duration::from_millis(500);
@@ -132,7 +132,7 @@ async fn ask_for_each(
         .collect();
     let products = stream::iter(handles)
         .map(async |handle| product(shop, context, &handle, language).await)
-        .buffer_unordered(PRODUCTS_AT_ONCE)
+        .buffer_unordered(MAX_CONCURRENCY)
         .collect::<Vec<_>>()
         .await;
     Some(products.into_iter().flatten().flat_map(goods_of).collect())

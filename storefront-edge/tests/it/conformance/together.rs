@@ -11,7 +11,7 @@ use super::{
     step::Seen,
 };
 
-const AT_ONCE: usize = 50;
+const MAX_CONCURRENCY: usize = 50;
 
 /// All requests arrive before the origin responds.
 fn slow(answer: Answer) -> Answer {
@@ -22,9 +22,9 @@ fn slow(answer: Answer) -> Answer {
 /// origin.
 async fn at_once(answer: Answer, field: impl Fn(usize) -> String) -> (Vec<Seen>, usize) {
     let stage = Stage::open().await;
-    stage.origin.will_say(vec![answer; AT_ONCE]);
+    stage.origin.will_say(vec![answer; MAX_CONCURRENCY]);
     let address = stage.address;
-    let asking = (0..AT_ONCE).map(|nth| {
+    let asking = (0..MAX_CONCURRENCY).map(|nth| {
         let bytes = format!("GET /t HTTP/1.1\r\nHost: a\r\n{}\r\n", field(nth));
         async move { exchange(address, bytes.as_bytes(), "GET").await }
     });
@@ -49,18 +49,18 @@ assert_eq!(asked, 1);
     };
     no_store_is_not_shared: {
         let (seen, asked) = at_once(slow(ok("no-store")), |_| String::new()).await;
-        assert_eq!(bodies(&seen), AT_ONCE);
-assert_eq!(asked, AT_ONCE);
+        assert_eq!(bodies(&seen), MAX_CONCURRENCY);
+assert_eq!(asked, MAX_CONCURRENCY);
     };
     private_is_not_shared: {
         let (seen, asked) = at_once(slow(ok("private, max-age=3600")), |_| String::new()).await;
-        assert_eq!(bodies(&seen), AT_ONCE);
-assert_eq!(asked, AT_ONCE);
+        assert_eq!(bodies(&seen), MAX_CONCURRENCY);
+assert_eq!(asked, MAX_CONCURRENCY);
     };
     credentials_are_not_shared: {
         let (seen, asked) = at_once(slow(ok("max-age=3600")), |nth| format!("Authorization: Basic {nth}\r\n")).await;
-        assert_eq!(bodies(&seen), AT_ONCE);
-assert_eq!(asked, AT_ONCE);
+        assert_eq!(bodies(&seen), MAX_CONCURRENCY);
+assert_eq!(asked, MAX_CONCURRENCY);
     };
     variants_are_not_shared: {
         let (seen, asked) = at_once(slow(ok("max-age=3600").with("Vary", "Foo")), |nth| format!("Foo: {}\r\n", nth % 2)).await;
@@ -73,8 +73,8 @@ assert_eq!(asked, AT_ONCE);
     };
     no_cache_is_validated_for_each: {
         let (seen, asked) = at_once(slow(ok("no-cache")), |_| String::new()).await;
-        assert_eq!(bodies(&seen), AT_ONCE);
-assert_eq!(asked, AT_ONCE);
+        assert_eq!(bodies(&seen), MAX_CONCURRENCY);
+assert_eq!(asked, MAX_CONCURRENCY);
     };
     failures_end_the_wait: {
         let (seen, _) = at_once(slow(ok("max-age=3600").framed(Framing::Nothing)), |_| String::new()).await;
@@ -83,7 +83,7 @@ assert_eq!(asked, AT_ONCE);
     errors_are_not_shared: {
         let (seen, asked) = at_once(slow(status(503)), |_| String::new()).await;
         assert!(seen.iter().all(|seen| seen.head.status() == 503));
-        assert_eq!(bodies(&seen), AT_ONCE);
-assert_eq!(asked, AT_ONCE);
+        assert_eq!(bodies(&seen), MAX_CONCURRENCY);
+assert_eq!(asked, MAX_CONCURRENCY);
     };
 }

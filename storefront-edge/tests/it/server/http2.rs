@@ -11,7 +11,7 @@ use tokio::{
 use tokio_rustls::client::TlsStream;
 
 use super::{
-    Origin, PATIENCE, eventually,
+    Origin, WAIT_TIMEOUT, eventually,
     tls::{Files, NAME, config, connect_with},
 };
 use crate::conformance::{answer::plain, play::Stage};
@@ -88,7 +88,7 @@ async fn next(stream: &mut (impl AsyncRead + Unpin)) -> (u8, Vec<u8>) {
             }
         }
     };
-    tokio::time::timeout(PATIENCE, read)
+    tokio::time::timeout(WAIT_TIMEOUT, read)
         .await
         .expect("the edge does not react")
 }

@@ -126,7 +126,7 @@ fn ask_at_once(edge: SocketAddr, wanted: &CertificateDer<'static>) -> String {
     // The connection keeps these bytes until the handshake is complete.
     connection.writer().write_all(request.as_bytes()).unwrap();
     let mut tcp = std::net::TcpStream::connect(edge).unwrap();
-    tcp.set_read_timeout(Some(super::PATIENCE)).unwrap();
+    tcp.set_read_timeout(Some(super::WAIT_TIMEOUT)).unwrap();
     let mut said = String::new();
     rustls::Stream::new(&mut connection, &mut tcp)
         .read_to_string(&mut said)

@@ -17,7 +17,7 @@ use std::{collections::BTreeMap, time::Duration};
 const INTERVAL: Duration = Duration::from_millis(100);
 
 /// Responses of a kind that are enough to judge it. With fewer, the interval continues.
-const ENOUGH: u32 = 5;
+const MIN_SAMPLES: u32 = 5;
 
 /// The limit after timeouts, in percent of the running requests.
 const AFTER_TIMEOUTS_PERCENT: usize = 50;
@@ -38,7 +38,7 @@ const RECOVERY: Duration = Duration::from_secs(1);
 
 /// At the lowest limit, each interval moves the quiet response time by this part towards the
 /// measured one. This takes some ten seconds.
-const RELEARN: u32 = 64;
+const BASELINE_SMOOTHING: u32 = 64;
 
 /// Kinds with their own times. The shop has about a dozen. In front of any other application,
 /// further kinds share the last entry.
@@ -84,7 +84,7 @@ impl Times {
         let mean = self.total / self.responses;
         let known = self.quiet.map_or(mean, |quiet| quiet.min(mean));
         let quiet = if is_lowest && self.timeouts == 0 {
-            known + (mean - known) / RELEARN
+            known + (mean - known) / BASELINE_SMOOTHING
         } else {
             known
         };
@@ -150,7 +150,12 @@ impl AdaptiveLimit {
         self.responses += 1;
         self.busiest = self.busiest.max(running);
         let elapsed = now.saturating_sub(self.since);
-        if elapsed >= INTERVAL && self.kinds.values().any(|kind| kind.responses >= ENOUGH) {
+        if elapsed >= INTERVAL
+            && self
+                .kinds
+                .values()
+                .any(|kind| kind.responses >= MIN_SAMPLES)
+        {
             self.decide(now, elapsed);
             self.since = now;
             self.responses = 0;
@@ -170,7 +175,7 @@ impl AdaptiveLimit {
         let mut judged = 0;
         let mut acceptable = Duration::ZERO;
         for times in self.kinds.values_mut() {
-            if times.responses < ENOUGH {
+            if times.responses < MIN_SAMPLES {
                 continue;
             }
             state = state.min(times.judge(slack, is_lowest));

@@ -12,7 +12,7 @@ use storefront_types::CallContext;
 use tower::retry::budget::Budget;
 
 use super::{
-    DEADLINE, SILENCE, Target, Upstream, UpstreamError,
+    DEADLINE, Target, UNREACHABLE_AFTER, Upstream, UpstreamError,
     answer::Answer,
     failure, left_ms,
     prefetch::{self, WithFollowUps},
@@ -80,7 +80,7 @@ impl Upstream {
         });
         let answered = tokio::select! {
             answered = tokio::time::timeout(timeout, exchange) => answered.ok(),
-            () = instance.health_probe.until_silent(SILENCE, || Box::pin(self.responds(address))), if call.class == Class::Checkout => None,
+            () = instance.health_probe.until_silent(UNREACHABLE_AFTER, || Box::pin(self.responds(address))), if call.class == Class::Checkout => None,
         };
         let Some(answered) = answered else {
             call.timed_out();
@@ -98,7 +98,7 @@ impl Upstream {
     /// another continent needs almost 1 s.
     async fn responds(&self, address: &str) -> bool {
         let uri = Uri::try_from(format!("http://{address}/")).unwrap_or_default();
-        let response = tokio::time::timeout(2 * SILENCE, self.client.get(uri)).await;
+        let response = tokio::time::timeout(2 * UNREACHABLE_AFTER, self.client.get(uri)).await;
         matches!(response, Ok(Ok(_)))
     }
 }

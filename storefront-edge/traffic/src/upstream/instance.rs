@@ -23,7 +23,7 @@ use crate::limits::{
 
 /// Requests for carts and orders that run at the same time at one instance. More would not be
 /// faster. Checkouts have a separate queue.
-const QUEUED_AT_ONCE: usize = 256;
+const MAX_CONCURRENT_CART_REQUESTS: usize = 256;
 
 /// A crowd of shoppers waits for its carts instead of being refused. The edge itself has fewer
 /// requests than this at the same time.
@@ -50,7 +50,7 @@ const NEXT_TRY: Duration = Duration::from_millis(50);
 
 /// Requests for parts that a page can do without, at the same time at one instance. They are in
 /// addition to the limit, so this stays small.
-const PARTS_AT_ONCE: usize = 32;
+const MAX_CONCURRENT_FRAGMENTS: usize = 32;
 
 /// Bounds of the adaptive limit. The responses of an instance may take twice as long as usual, plus
 /// `slack`. An instance that waits for something else than a processor needs more than a few
@@ -137,7 +137,7 @@ impl Instance {
             health_probe: HealthProbe::new(),
             counts_errors: protection.counts_errors,
             load,
-            parts: Semaphore::new(PARTS_AT_ONCE),
+            parts: Semaphore::new(MAX_CONCURRENT_FRAGMENTS),
         };
         instance.publish(State::Closed);
         instance
@@ -327,7 +327,7 @@ impl Instances {
     pub(super) fn queue_for(&self, addresses: &[String]) {
         let mut known = self.known.write().unwrap_or_else(PoisonError::into_inner);
         for address in addresses {
-            let load = Load::Fixed(Permits::new(QUEUED_AT_ONCE, CART_QUEUE));
+            let load = Load::Fixed(Permits::new(MAX_CONCURRENT_CART_REQUESTS, CART_QUEUE));
             let instance = Instance::new(address, &self.protection, load);
             known.insert(address.clone(), Arc::new(instance));
         }

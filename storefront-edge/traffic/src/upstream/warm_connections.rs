@@ -10,13 +10,13 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-use super::{SILENCE, Upstream};
+use super::{UNREACHABLE_AFTER, Upstream};
 
 /// The account's page makes this many calls at once.
 const CONNECTIONS: usize = 6;
 
 /// A service closes a connection after 30 s without a request.
-const EVERY: Duration = Duration::from_secs(20);
+const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(20);
 
 impl Upstream {
     /// Never returns.
@@ -27,11 +27,11 @@ impl Upstream {
             for address in self.remote_beside_primary(addresses) {
                 let request = || Request::head(format!("http://{address}/")).body(Body::empty());
                 for request in std::iter::repeat_with(request).take(CONNECTIONS).flatten() {
-                    calls.spawn(timeout(2 * SILENCE, self.client.request(request)));
+                    calls.spawn(timeout(2 * UNREACHABLE_AFTER, self.client.request(request)));
                 }
             }
             if !calls.join_all().await.is_empty() {
-                sleep(EVERY).await;
+                sleep(KEEP_ALIVE_INTERVAL).await;
             }
         }
     }

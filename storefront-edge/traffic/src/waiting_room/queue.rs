@@ -36,10 +36,10 @@ const SLOW_MS: u64 = 3_000;
 const SLOW_SHARE: usize = 8;
 
 /// After a reduction, the results of this time still show the old limit.
-const REDUCE_EVERY_MS: u64 = 2_000;
+const REDUCE_INTERVAL_MS: u64 = 2_000;
 
 /// Enough checkouts at once to notice that the services are well again.
-const MIN_AT_ONCE: usize = 4;
+const MIN_CONCURRENCY: usize = 4;
 
 /// A slot in the queue. The number separates shoppers who arrived in the same millisecond.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -118,9 +118,9 @@ impl<W> Queue<W> {
     }
 
     fn reduce(&mut self, now_ms: u64) {
-        if now_ms.saturating_sub(self.reduced_ms) >= REDUCE_EVERY_MS {
+        if now_ms.saturating_sub(self.reduced_ms) >= REDUCE_INTERVAL_MS {
             self.reduced_ms = now_ms;
-            self.set_limit((self.at_once / 2).max(MIN_AT_ONCE));
+            self.set_limit((self.at_once / 2).max(MIN_CONCURRENCY));
         }
     }
 
@@ -268,13 +268,13 @@ mod tests {
             .map(|nth| queue.finish(1_000 * nth, 5_000).len())
             .sum();
         assert!(
-            queue.running == MIN_AT_ONCE && started < 30,
+            queue.running == MIN_CONCURRENCY && started < 30,
             "{} run, {started} started",
             queue.running
         );
         while finish(&mut queue, 100_000).is_some() {}
         assert!(
-            queue.waiting.is_empty() && queue.at_once > MIN_AT_ONCE,
+            queue.waiting.is_empty() && queue.at_once > MIN_CONCURRENCY,
             "{}",
             queue.at_once
         );
@@ -299,7 +299,7 @@ mod tests {
         }
         let started: usize = (1..=6).map(|nth| queue.refuse(2_000 * nth).len()).sum();
         assert_eq!(started, 0);
-        assert_eq!(queue.at_once, MIN_AT_ONCE);
+        assert_eq!(queue.at_once, MIN_CONCURRENCY);
     }
 
     #[test]

@@ -19,7 +19,7 @@ use super::sql;
 use crate::running::{Running, eventually, program, text};
 
 /// Concurrent shoppers.
-const AT_ONCE: usize = 4;
+const MAX_CONCURRENCY: usize = 4;
 
 /// Audits without a pause would take a processor away from the shop.
 const BETWEEN_AUDITS: Duration = Duration::from_millis(500);
@@ -68,7 +68,7 @@ async fn keeps_passing(running: &Running) -> Infallible {
 async fn sell(shop: &Shop<'_>) -> Vec<String> {
     let sales = IN_ORDERS.iter().map(|(sale, ..)| *sale).chain(Sale::SOUND);
     let orders = stream::iter(sales).map(|sale| shop.sell(sale));
-    orders.buffered(AT_ONCE).collect().await
+    orders.buffered(MAX_CONCURRENCY).collect().await
 }
 
 async fn settled(running: &Running) {

@@ -17,7 +17,7 @@ const SHOPPERS: usize = 300;
 const COUPONS: u32 = 100;
 
 /// Concurrent shoppers.
-const AT_ONCE: usize = 60;
+const MAX_CONCURRENCY: usize = 60;
 
 /// Attempts of one shopper. An election takes several of them.
 const ATTEMPTS: usize = 60;
@@ -121,7 +121,7 @@ async fn a_coupon_works_a_hundred_times_while_the_leader_is_killed() {
 
     let mut shoppers = futures_util::stream::iter(0..SHOPPERS)
         .map(|nth| buy(&api, nth, &id))
-        .buffer_unordered(AT_ONCE);
+        .buffer_unordered(MAX_CONCURRENCY);
     let mut bought = 0;
     let mut discounted = 0;
     let mut leader = String::new();
