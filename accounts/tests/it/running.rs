@@ -10,7 +10,7 @@ use sqlx::{Connection, PgConnection, migrate::Migrator};
 use storefront_service::Listeners;
 pub(crate) use storefront_service::testing::eventually;
 use storefront_token::{Claims, Kind, Permission, testing::TestKeys};
-use test_servers::{ServiceProcess, TestRedis, database_from_template};
+use test_support::{ServiceProcess, TestRedis, database_from_template};
 use time::OffsetDateTime;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;

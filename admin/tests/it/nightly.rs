@@ -1,7 +1,7 @@
 //! The scripts of the dashboard, in Chromium.
 
 use serde_json::json;
-use test_servers::Page;
+use test_support::Page;
 
 use super::shop::Shop;
 

@@ -61,7 +61,7 @@ async fn carry(mut from: TcpStream, to: String, link: Arc<Link>) -> std::io::Res
 
 /// The dashboards of `eu`, beside the primary, and of `ap`.
 async fn dashboards() -> (Shop, Shop, Arc<Link>) {
-    let peer = format!("127.0.0.1:{}", test_servers::free_port().unwrap());
+    let peer = format!("127.0.0.1:{}", local_servers::free_port().unwrap());
     let near = Shop::start_with(&[], &["--region", "eu", "--peer-listen", &peer]).await;
     let link = Arc::new(Link::default());
     let (entrance, linked) = listener().await;

@@ -14,7 +14,7 @@ const KEYS: &str = r#"select array(select distinct key from unnest(product_skus(
 /// Otherwise, the indexes that exist would lack products.
 #[tokio::test]
 async fn faster_functions_return_the_same_keys() {
-    let url = test_servers::database("catalog").await;
+    let url = test_support::database("catalog").await;
     let mut sql = PgConnection::connect(&url).await.unwrap();
     let mut versions: Vec<Vec<(Vec<String>, String)>> = Vec::new();
     for migration in sqlx::migrate!().iter() {

@@ -54,7 +54,7 @@ async fn products_of_the_same_orders_are_recommended_together() {
     )
     .unwrap();
     database.import(&file, &[]);
-    let url = test_servers::redis_url();
+    let url = test_support::redis_url();
     let mut redis = redis::Client::open(&*url)
         .unwrap()
         .get_multiplexed_async_connection()

@@ -16,7 +16,7 @@ pub(crate) use storefront_service::testing::eventually;
 use storefront_token::{Claims, Kind, Permission, testing::TestKeys};
 use storefront_types::ShopperId;
 use tempfile::TempDir;
-use test_servers::database_from_template;
+use test_support::database_from_template;
 use time::OffsetDateTime;
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;

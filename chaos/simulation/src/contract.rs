@@ -120,8 +120,8 @@ async fn the_simulated_stores_keep_the_contract() {
 #[tokio::test]
 async fn redis_keeps_the_contract() {
     let folder = tempfile::tempdir().unwrap();
-    test_servers::ensure_installed(|text| eprintln!("{text}")).unwrap();
-    let server = test_servers::TestRedis::start(folder.path());
+    local_servers::ensure_installed(|text| eprintln!("{text}")).unwrap();
+    let server = test_support::TestRedis::start(folder.path());
     let redis = storefront_service::connect_redis(&server.url(), Duration::from_secs(60));
     check_cache(&RedisScripts(redis.unwrap())).await;
 }
@@ -129,7 +129,7 @@ async fn redis_keeps_the_contract() {
 const MAX_CONCURRENCY: u128 = 6;
 
 async fn postgresql(name: &'static str) -> (CartTable, PgConnection) {
-    let url = test_servers::database(name).await;
+    let url = test_support::database(name).await;
     let mut connection = PgConnection::connect(&url).await.unwrap();
     let migrations = sqlx::migrate!("../../orders/migrations");
     migrations.run(&mut connection).await.unwrap();

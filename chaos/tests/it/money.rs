@@ -4,7 +4,7 @@ use std::fs;
 
 use chaos::{audit::money, check::Difference};
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
-use test_servers::database;
+use test_support::database;
 
 const MIGRATIONS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../orders/migrations");
 

@@ -7,7 +7,7 @@ use indicatif::ProgressBar;
 use inventory_api::{InventoryClient, ReceiveRequest};
 use sqlx::{Connection, PgConnection};
 use storefront_types::{CommandId, Quantity, Sku};
-use test_servers::database;
+use test_support::database;
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 

@@ -10,9 +10,9 @@ use inventory_api::{
     BatchRequest, ClientError, CommandRequest, InventoryClient, LineRequest, MAX_BATCH_COMMANDS,
     OutcomeCode, PurchaseRequest, ReceiveRequest,
 };
+use local_servers::{Postgres, ensure_installed, free_port};
 use serde::Deserialize;
 use storefront_types::{CallContext, CommandId, Quantity, ReservationId, Sku};
-use test_servers::{Postgres, ensure_installed, free_port};
 use uuid::Uuid;
 
 use super::{figures::Figure, nodes::Nodes};

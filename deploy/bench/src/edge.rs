@@ -22,7 +22,7 @@ use std::{fs, path::PathBuf};
 
 use anyhow::Context;
 use deploy::{Programs, Spec, target_directory};
-use test_servers::ensure_packages;
+use local_servers::ensure_packages;
 use tokio::runtime::Runtime;
 
 use super::{Bench, Group, Peer, bench_topology::BenchTopology};

@@ -10,7 +10,7 @@ use std::{
 use anyhow::{Context, ensure};
 use chaos::experiment::show;
 use deploy::Programs;
-use test_servers::{free_port, guarded};
+use local_servers::{free_port, guarded};
 
 use super::drive::Round;
 

@@ -10,8 +10,8 @@ use std::{
 use anyhow::{Context, ensure};
 use deploy::Programs;
 use inventory_api::{Consistency, InventoryClient};
+use local_servers::{free_port, guarded};
 use storefront_types::CallContext;
-use test_servers::{free_port, guarded};
 use uuid::Uuid;
 
 /// Time limit for a node to become ready, and for an election.

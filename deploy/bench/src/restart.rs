@@ -6,8 +6,8 @@ use std::{path::Path, process::Command, time::Instant};
 use anyhow::{Context, ensure};
 use deploy::{Programs, Supervisor, target_directory};
 use deploy_api::ProcessKind;
+use local_servers::postgres_client;
 use sqlx::Executor;
-use test_servers::postgres_client;
 
 use super::{
     Bench,

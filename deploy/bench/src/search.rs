@@ -13,9 +13,9 @@ use std::{
 
 use anyhow::{Context, ensure};
 use deploy::{Programs, target_directory};
+use local_servers::{Postgres, ensure_installed, free_port};
 use sqlx::{Connection, Executor, PgConnection, Row};
 use storefront_token::Permission;
-use test_servers::{Postgres, ensure_installed, free_port};
 
 use super::{
     Bench,

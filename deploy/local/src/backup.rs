@@ -13,7 +13,7 @@ use std::{
 
 use anyhow::{Context, ensure};
 use deploy_api::{ProcessKind, TlsFiles, Topology};
-use test_servers::postgres_client;
+use local_servers::postgres_client;
 use url::Url;
 
 use crate::{

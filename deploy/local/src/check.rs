@@ -10,7 +10,7 @@ use std::{
 };
 
 use deploy_api::installation;
-use test_servers::{Postgres, Redis, ensure_installed, free_port};
+use local_servers::{Postgres, Redis, ensure_installed, free_port};
 
 use crate::{
     build::Programs,

@@ -6,7 +6,7 @@ mod primary;
 use std::path::PathBuf;
 
 use deploy_api::{NO_REGION, Process, ProcessKind};
-use test_servers::{Etcd, Haproxy, HttpRouter, Location, Passwords, Patroni, Upstream};
+use local_servers::{Etcd, Haproxy, HttpRouter, Location, Passwords, Patroni, Upstream};
 
 use crate::{
     links::{End, Links},

@@ -12,11 +12,11 @@ use anyhow::{Context, ensure};
 use bytes::Bytes;
 use deploy_api::ProcessKind;
 use http::{Method, Request, Response};
+use local_servers::Postgres;
 use serde_json::{Value, json};
 use storefront_tls::Peers;
 use storefront_token::{Permission, SigningKeys, testing::staff_token};
 use storefront_types::CallContext;
-use test_servers::Postgres;
 use uuid::Uuid;
 
 use crate::supervisor::Supervisor;

@@ -104,7 +104,7 @@ fn processes(dir: &TopologyDir, settings: &Settings) -> Finding {
         // Patroni's port has no such path.
         let is_service = process.kind != ProcessKind::Postgres;
         if let Some(admin) = process.admin.as_ref().filter(|_| is_service) {
-            let ready = test_servers::readiness::ask(admin, "/readyz");
+            let ready = local_servers::readiness::ask(admin, "/readyz");
             ensure!(
                 ready.is_ok(),
                 "{name} is not ready. See `{launcher} logs {name}`"

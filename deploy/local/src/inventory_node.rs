@@ -8,8 +8,8 @@ use std::{
 use anyhow::{Context, ensure};
 use deploy_api::{Control, Process, TlsFiles, installation::launcher};
 use inventory_api::{Accepted, AddLearnerRequest, AdminClient, MemberRequest, paths::admin};
+use local_servers::readiness::LIMIT;
 use storefront_tls::TlsPaths;
-use test_servers::readiness::LIMIT;
 
 use crate::{
     certificates::Certificates,

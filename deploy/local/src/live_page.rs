@@ -10,8 +10,8 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
+use local_servers::guarded;
 use rustix::process::{Pid, Signal, kill_process};
-use test_servers::guarded;
 
 use crate::{
     secrets::write_private, show::step, supervisor::Supervisor, topology_dir::without_other_shop,

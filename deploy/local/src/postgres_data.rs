@@ -7,7 +7,7 @@ use std::{
 };
 
 use anyhow::ensure;
-use test_servers::{move_old_data, postmaster};
+use local_servers::{move_old_data, postmaster};
 
 use crate::{process_runner::STOP_LIMIT, secrets::Secrets, show::step};
 
@@ -50,9 +50,9 @@ mod tests {
         // Its user must reach the data.
         let open = fs::Permissions::from_mode(0o755);
         fs::set_permissions(folder.path(), open).unwrap();
-        test_servers::ensure_installed(|text| eprintln!("{text}")).unwrap();
-        let port = test_servers::free_port().unwrap();
-        let mut running = test_servers::Postgres::start(&server, port, "test", &log).unwrap();
+        local_servers::ensure_installed(|text| eprintln!("{text}")).unwrap();
+        let port = local_servers::free_port().unwrap();
+        let mut running = local_servers::Postgres::start(&server, port, "test", &log).unwrap();
         assert!(postmaster(&server).is_some());
         let pid = rustix::process::Pid::from_child(&running.child);
         rustix::process::kill_process(pid, rustix::process::Signal::INT).unwrap();

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use deploy_api::{Process, ProcessKind, Topology};
+use local_servers::{Patroni, readiness};
 use serde_json::Value;
-use test_servers::{Patroni, readiness};
 
 fn ask(server: &Process, path: &str) -> Option<Value> {
     serde_json::from_str(&readiness::get(server.admin.as_ref()?, path).ok()?).ok()

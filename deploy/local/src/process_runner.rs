@@ -15,10 +15,10 @@ use std::{
 };
 
 use deploy_api::{ProcessKind, children};
-use rustix::process::{Pid, Signal, kill_process};
-use test_servers::{
+use local_servers::{
     Etcd, Haproxy, HttpRouter, Location, Patroni, Postgres, Redis, guarded, postmaster, readiness,
 };
+use rustix::process::{Pid, Signal, kill_process};
 
 use crate::{
     build::Programs, inventory_node::InventoryNode, logs, scheduling,
@@ -259,7 +259,7 @@ fn start(
     // Address and path for the readiness check. An open port is enough for the other servers.
     let mut health_check: Option<(String, &str)> = None;
     let local = |port: u16| format!("127.0.0.1:{port}");
-    let failed = |error: test_servers::ServerError| error.to_string();
+    let failed = |error: local_servers::ServerError| error.to_string();
     let started = match kind {
         Kind::Postgres {
             directory,

@@ -177,6 +177,6 @@ pub(crate) fn read_json<T: DeserializeOwned>(file: &Path) -> anyhow::Result<Opti
 }
 
 pub(crate) fn write_private(file: &Path, bytes: &[u8]) -> anyhow::Result<()> {
-    test_servers::write_private(file, bytes)
+    local_servers::write_private(file, bytes)
         .with_context(|| format!("cannot write {}", file.display()))
 }

@@ -12,7 +12,7 @@ use std::{
 
 use anyhow::{Context, ensure};
 use deploy_api::installation;
-use test_servers::{Postgres, ensure_installed, free_port};
+use local_servers::{Postgres, ensure_installed, free_port};
 
 use crate::cargo::{WORKSPACE, cargo};
 

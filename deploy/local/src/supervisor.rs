@@ -16,7 +16,7 @@ use std::{
 
 use anyhow::{bail, ensure};
 use deploy_api::{Process, ProcessKind, TlsFiles, Topology};
-use test_servers::{ensure_installed, ensure_replication_installed};
+use local_servers::{ensure_installed, ensure_replication_installed};
 
 use crate::{
     build::Programs,

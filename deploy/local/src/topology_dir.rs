@@ -14,7 +14,7 @@ use deploy_api::{
     Control, ControlError, ProcessKind, TlsFiles, Topology,
     installation::{folder_of_shop, launcher},
 };
-use test_servers::free_listener;
+use local_servers::free_listener;
 
 use crate::secrets::write_private;
 

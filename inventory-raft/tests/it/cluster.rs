@@ -14,12 +14,12 @@ use inventory_api::{
     ClusterView, InventoryClient, LineRequest, Memo, Outcome, OutcomeCode, PurchaseRequest,
     ReceiveRequest, paths,
 };
+use local_servers::free_listener;
 use serde::de::DeserializeOwned;
 pub(crate) use storefront_service::testing::eventually;
 use storefront_tls::{Connector, ExpectedPeer, HttpClient, Tls};
 use storefront_types::{CallContext, CommandId, Quantity, ReservationId, Sku};
 use tempfile::TempDir;
-use test_servers::free_listener;
 use uuid::Uuid;
 
 use super::identities::{Identities, security};

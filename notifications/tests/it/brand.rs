@@ -7,7 +7,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 use storefront_service::background_context;
 use storefront_token::Permission;
-use test_servers::ServiceProcess;
+use test_support::ServiceProcess;
 use tokio::net::TcpListener;
 
 use super::running::{Running, eventually};

@@ -228,7 +228,7 @@ async fn a_code_reaches_an_address_that_bounced_before() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_upgrade_releases_addresses_that_the_first_version_blocked() {
-    let running = Running::start_on(test_servers::database("notifications").await).await;
+    let running = Running::start_on(test_support::database("notifications").await).await;
     let mut sql = running.sql().await;
     let mut released = sqlx::migrate!();
     released.migrations.to_mut().truncate(5);

@@ -5,7 +5,7 @@ use orders_api::CLIENT_HEADER;
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
 use storefront_token::Permission;
-use test_servers::ServiceProcess;
+use test_support::ServiceProcess;
 
 use super::running::Running;
 

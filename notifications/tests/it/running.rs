@@ -28,7 +28,7 @@ use storefront_service::{
     events::{MISSED_EVENTS, MissedEvents, MissedRequest, Place},
 };
 use storefront_token::{Permission, testing::TestKeys};
-use test_servers::{ServiceProcess, TestRedis, database_from_template, free_address};
+use test_support::{ServiceProcess, TestRedis, database_from_template, free_address};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;

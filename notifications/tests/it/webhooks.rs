@@ -10,7 +10,7 @@ use http::{HeaderMap, Method, StatusCode, Uri};
 use ring::hmac;
 use serde_json::{Value, json};
 use storefront_token::Permission;
-use test_servers::ServiceProcess;
+use test_support::ServiceProcess;
 use tokio::net::TcpListener;
 
 use super::running::{Running, eventually};

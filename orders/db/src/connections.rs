@@ -214,7 +214,7 @@ mod tests {
 
     #[tokio::test]
     async fn work_after_a_sale_leaves_connections_for_checkouts() {
-        let url = test_servers::database("after_sale").await;
+        let url = test_support::database("after_sale").await;
         let connections = Connections::new(url.parse().unwrap(), Session::new([]));
         let mut held = Vec::new();
         for _ in 0..AFTER_SALE_CONNECTIONS {
@@ -228,7 +228,7 @@ mod tests {
 
     #[tokio::test]
     async fn statements_reuse_a_warm_connection_and_starve_no_waiter() {
-        let url = test_servers::database("warm").await;
+        let url = test_support::database("warm").await;
         let connections = Connections::new(url.parse().unwrap(), Session::new([]));
         let backend = async || -> i32 {
             let pid = sqlx::query_scalar("select pg_backend_pid()");
@@ -249,7 +249,7 @@ mod tests {
     #[tokio::test]
     async fn concurrent_callers_find_a_rehearsed_statement_prepared() {
         let _alone = crate::tests::BREAKER_IN_USE.lock().await;
-        let url = test_servers::database("rehearse").await;
+        let url = test_support::database("rehearse").await;
         let connections = Connections::new(url.parse().unwrap(), Session::new([]));
         let rehearsed = connections.rehearse(|sql| {
             Box::pin(async { sqlx::query("select 'cart'").execute(sql).await.map(drop) })
@@ -267,7 +267,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_statement_takes_a_connection_that_is_free_before_a_new_one_is_open() {
-        let url = test_servers::database("slow_start").await;
+        let url = test_support::database("slow_start").await;
         let options: PgConnectOptions = url.parse().unwrap();
         let options = options.options([("search_path", "slow,pg_catalog")]);
         let connections = Connections::new(options, Session::new([]));
@@ -286,7 +286,7 @@ mod tests {
 
     #[tokio::test]
     async fn no_pool_reuses_a_connection_inside_a_transaction() {
-        let url = test_servers::database("leak").await;
+        let url = test_support::database("leak").await;
         let limits = PoolLimits {
             connections: 1,
             patience: ACQUIRE_TIMEOUT,
@@ -313,7 +313,7 @@ mod tests {
     /// After a failover, the address of the primary can lead to a server that only reads.
     #[tokio::test]
     async fn the_pool_waits_for_a_server_that_writes() {
-        let url = test_servers::database("standby").await;
+        let url = test_support::database("standby").await;
         let options: PgConnectOptions = url.parse().unwrap();
         let mut admin = PgConnection::connect_with(&options).await.unwrap();
         // The connections of the pool find this function before that of PostgreSQL.

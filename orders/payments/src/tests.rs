@@ -152,7 +152,7 @@ impl Provider {
 }
 
 async fn references() -> References {
-    let url = tokio::task::spawn_blocking(test_servers::redis_url);
+    let url = tokio::task::spawn_blocking(test_support::redis_url);
     let client = redis::Client::open(url.await.unwrap()).unwrap();
     References::new(client.get_connection_manager().await.unwrap())
 }

@@ -182,7 +182,7 @@ mod tests {
     use crate::columns::tests::new_order;
 
     async fn fresh() -> Connections {
-        let url = test_servers::database("recorder").await;
+        let url = test_support::database("recorder").await;
         orders_db::migrate(&url).await.unwrap();
         orders_db::pool(&url).unwrap()
     }

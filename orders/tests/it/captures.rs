@@ -3,7 +3,7 @@
 
 use serde_json::{Value, json};
 use sqlx::{AssertSqlSafe, Connection, Executor};
-use test_servers::ServiceProcess;
+use test_support::ServiceProcess;
 
 use super::{
     paying::{LONG_MS, Shop, books_balance, key, pay, recorded_payment},

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use sqlx::PgConnection;
 use storefront_service::events::{EventStream, MISSED_EVENTS, Position, STREAM};
-use test_servers::ServiceProcess;
+use test_support::ServiceProcess;
 
 use super::running::{Running, answer, eventually};
 

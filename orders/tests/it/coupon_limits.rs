@@ -5,7 +5,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 use sqlx::Executor;
 use storefront_types::CommandId;
-use test_servers::ServiceProcess;
+use test_support::ServiceProcess;
 use uuid::Uuid;
 
 use super::{

@@ -1,9 +1,10 @@
 //! Discounts for the first order, and with a number of uses for each customer.
 
 use inventory_api::{LineRequest, OutcomeCode, PurchaseRequest};
+use local_servers::{Postgres, free_port};
 use serde_json::{Value, json};
 use storefront_types::{Quantity, ReservationId, Sku};
-use test_servers::{Postgres, ServiceProcess, free_port};
+use test_support::ServiceProcess;
 use uuid::Uuid;
 
 use super::{

@@ -3,7 +3,7 @@
 use reqwest::Method;
 use serde_json::{Value, json};
 use storefront_token::Permission;
-use test_servers::ServiceProcess;
+use test_support::ServiceProcess;
 use uuid::Uuid;
 
 use super::{

@@ -4,7 +4,7 @@ use sqlx::{AssertSqlSafe, Connection, PgConnection};
 
 /// Creates a database with the schema, and returns its URL.
 pub(crate) async fn migrated() -> String {
-    let url = test_servers::database_from_template("orders", async |url| {
+    let url = test_support::database_from_template("orders", async |url| {
         orders_db::migrate(url).await.unwrap();
     })
     .await;

@@ -1,9 +1,10 @@
 //! Goods that nobody counted: some are made after the sale, and others leave without a parcel.
 
 use inventory_api::Consistency;
+use local_servers::{Postgres, free_port};
 use serde_json::{Value, json};
 use storefront_types::Sku;
-use test_servers::{Postgres, ServiceProcess, free_port};
+use test_support::ServiceProcess;
 
 use super::{
     paying::{LONG_MS, Shop, key, order_of, pay, problem},

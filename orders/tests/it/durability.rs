@@ -1,8 +1,8 @@
 //! `orders` reports an order as recorded only when the synchronous standby has it, even if another
 //! instance wrote it.
 
+use local_servers::{Postgres, free_port};
 use sqlx::{Connection, Executor, PgConnection};
-use test_servers::{Postgres, free_port};
 
 use super::{queries::queries, running::eventually};
 

@@ -2,9 +2,9 @@
 
 use std::{fs, process::Command};
 
+use local_servers::{Postgres, free_port};
 use reqwest::StatusCode;
 use serde_json::json;
-use test_servers::{Postgres, free_port};
 
 use super::running::{Running, eventually};
 

@@ -3,7 +3,7 @@
 use std::process::Command;
 
 use serde_json::{Value, json};
-use test_servers::{ServiceProcess, TestRedis};
+use test_support::{ServiceProcess, TestRedis};
 
 use super::{
     quotes::{buy, quote},

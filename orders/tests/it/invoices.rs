@@ -4,7 +4,7 @@ use futures_util::future::join_all;
 use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
 use sqlx::Executor;
-use test_servers::ServiceProcess;
+use test_support::ServiceProcess;
 
 use super::running::{Operator, Running, Shopper, TOKEN, answer, eventually};
 

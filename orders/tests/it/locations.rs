@@ -1,9 +1,10 @@
 //! Which location gives the units of an order, and what its shelf has afterwards.
 
+use local_servers::{Postgres, free_port};
 use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
 use sqlx::Executor;
-use test_servers::{Postgres, ServiceProcess, free_port};
+use test_support::ServiceProcess;
 use uuid::Uuid;
 
 use super::{

@@ -1,7 +1,7 @@
 //! A cart becomes one order, whatever happens to the responses.
 
 use serde_json::{Value, json};
-use test_servers::TestRedis;
+use test_support::TestRedis;
 
 use super::{
     quotes::{buy, quote},

@@ -2,8 +2,8 @@
 
 use std::{process::Command, time::Duration};
 
+use local_servers::{Postgres, free_port};
 use sqlx::Connection;
-use test_servers::{Postgres, free_port};
 
 use super::running::{Running, Shopper, eventually};
 

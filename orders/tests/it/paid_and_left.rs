@@ -2,7 +2,7 @@
 
 use inventory_api::ReservationState;
 use serde_json::Value;
-use test_servers::ServiceProcess;
+use test_support::ServiceProcess;
 
 use super::{
     paying::{LONG_MS, NEVER_MS, Shop, becomes, books_balance, problem},

@@ -3,7 +3,7 @@
 use inventory_api::{Reservation, ReservationState};
 use serde_json::{Value, json};
 use sqlx::Row;
-use test_servers::ServiceProcess;
+use test_support::ServiceProcess;
 use uuid::Uuid;
 
 use super::{

@@ -1,7 +1,7 @@
 //! A shopper comes back from the payment page, and goes on with the same cart.
 
 use serde_json::{Value, json};
-use test_servers::ServiceProcess;
+use test_support::ServiceProcess;
 
 use super::{
     paying::{LONG_MS, NEVER_MS, Shop, books_balance, key, order_of, problem},

@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use serde_json::Value;
-use test_servers::{ServiceProcess, TestRedis};
+use test_support::{ServiceProcess, TestRedis};
 
 use super::{
     paid_and_left::page_of,

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 use sqlx::Executor;
-use test_servers::ServiceProcess;
+use test_support::ServiceProcess;
 
 use super::running::{Running, Shopper, TOKEN, answer, eventually, run_job};
 

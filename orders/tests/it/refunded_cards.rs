@@ -3,7 +3,7 @@
 use orders_records::gift_cards::id_of;
 use serde_json::{Value, json};
 use sqlx::Executor;
-use test_servers::ServiceProcess;
+use test_support::ServiceProcess;
 
 use super::{
     paid_and_left::{behind_proxy, page_of},

@@ -1,7 +1,7 @@
 //! A backup that was restored into a new PostgreSQL server, whose transaction ids begin again.
 
 use sqlx::{Executor, PgConnection};
-use test_servers::TestRedis;
+use test_support::TestRedis;
 
 use super::running::{Running, Shopper, eventually};
 

@@ -5,7 +5,7 @@ use std::process::Command;
 use inventory_api::ReservationState;
 use serde_json::{Value, json};
 use sqlx::{AssertSqlSafe, Connection, Executor, PgConnection};
-use test_servers::{ServiceProcess, postgres_url};
+use test_support::{ServiceProcess, postgres_url};
 
 use super::{
     digital::sell_keys_and_cards,

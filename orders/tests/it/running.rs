@@ -12,7 +12,7 @@ use storefront_service::Listeners;
 pub(crate) use storefront_service::testing::eventually;
 use storefront_token::{Claims, Permission, testing::TestKeys};
 use storefront_types::{CallContext, CommandId, Quantity, ShopperId, Sku};
-use test_servers::{ServiceProcess, TestRedis, database_from_template, free_address, single_node};
+use test_support::{ServiceProcess, TestRedis, database_from_template, free_address, single_node};
 use time::OffsetDateTime;
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, path::Path, process::Command};
 
 use reqwest::Url;
 use serde_json::Value;
-use test_servers::ServiceProcess;
+use test_support::ServiceProcess;
 
 use super::{paying::SECRET, running::Running};
 

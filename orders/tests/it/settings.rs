@@ -2,7 +2,7 @@
 
 use reqwest::{Method, Response, StatusCode};
 use serde_json::{Value, json};
-use test_servers::ServiceProcess;
+use test_support::ServiceProcess;
 
 use super::running::{Running, TOKEN, eventually};
 

@@ -4,7 +4,7 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 use sqlx::Executor;
-use test_servers::{ServiceProcess, TestRedis};
+use test_support::{ServiceProcess, TestRedis};
 
 use super::{
     paying::{LONG_MS, Shop, key, order_of, pay, problem},

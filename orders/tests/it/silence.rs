@@ -6,7 +6,7 @@ use std::{net::SocketAddr, sync::Arc, time::Duration};
 use serde_json::json;
 use sqlx::postgres::PgPoolOptions;
 use storefront_service::database::{Pool, PoolLimits, ReturnLimit};
-use test_servers::ServiceProcess;
+use test_support::ServiceProcess;
 use tokio::{
     io::copy,
     net::{TcpListener, TcpStream},
@@ -225,7 +225,7 @@ async fn a_region_without_postgresql_and_the_inventory_starts_no_cart() {
 /// `accounts`, `catalog` and `notifications` share this pool.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_pool_of_the_other_services_replaces_connections_that_a_network_failure_left() {
-    let direct = test_servers::database("silence").await;
+    let direct = test_support::database("silence").await;
     let proxy = Proxy::start(&direct).await;
     let limits = PoolLimits {
         connections: 1,
@@ -251,7 +251,7 @@ async fn the_pool_of_the_other_services_replaces_connections_that_a_network_fail
 /// sqlx pings a returning connection after the hooks of its pool. The network fails between them.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_connection_that_dies_while_it_returns_frees_its_slot() {
-    let direct = test_servers::database("returning").await;
+    let direct = test_support::database("returning").await;
     let proxy = Arc::new(Proxy::start(&direct).await);
     let failing = proxy.clone();
     let pool = PgPoolOptions::new()
@@ -277,7 +277,7 @@ async fn a_connection_that_dies_while_it_returns_frees_its_slot() {
 /// On a starved machine, each handshake takes longer than a request may wait.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_migration_gets_a_connection_that_the_pool_would_abandon() {
-    let url = test_servers::database("starved").await;
+    let url = test_support::database("starved").await;
     let limits = PoolLimits {
         connections: 1,
         patience: Duration::ZERO,

@@ -1,7 +1,7 @@
 //! The numbers of a file apply only to shelves that have not changed since its upload.
 
 use serde_json::{Value, json};
-use test_servers::ServiceProcess;
+use test_support::ServiceProcess;
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 use uuid::Uuid;
 

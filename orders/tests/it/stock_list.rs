@@ -2,7 +2,7 @@
 
 use reqwest::Method;
 use serde_json::{Value, json};
-use test_servers::ServiceProcess;
+use test_support::ServiceProcess;
 use uuid::Uuid;
 
 use super::running::{Running, TOKEN, answer};

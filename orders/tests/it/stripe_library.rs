@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use test_servers::tools::{from_pypi, succeed};
+use test_support::tools::{from_pypi, succeed};
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/stripe_library");
 

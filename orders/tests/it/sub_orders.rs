@@ -3,7 +3,7 @@
 
 use reqwest::Method;
 use serde_json::{Value, json};
-use test_servers::ServiceProcess;
+use test_support::ServiceProcess;
 
 use super::{
     paying::{LONG_MS, Shop, key, order_of},

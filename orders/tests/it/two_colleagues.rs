@@ -1,7 +1,7 @@
 //! A command that names the version which its author saw never repeats what a colleague has done.
 
 use serde_json::{Value, json};
-use test_servers::ServiceProcess;
+use test_support::ServiceProcess;
 
 use super::{
     paying::{key, problem},

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use sqlx::Executor;
 use storefront_token::Permission;
-use test_servers::ServiceProcess;
+use test_support::ServiceProcess;
 use uuid::Uuid;
 
 use super::running::{Running, Shopper, answer, eventually, staff_token};

@@ -1,7 +1,7 @@
 //! Orders that are paid without the payment provider, and orders that their shoppers pick up.
 
 use serde_json::{Value, json};
-use test_servers::ServiceProcess;
+use test_support::ServiceProcess;
 use uuid::Uuid;
 
 use super::{

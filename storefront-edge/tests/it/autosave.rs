@@ -12,7 +12,7 @@ use axum::{
 use http::{HeaderMap, StatusCode, header};
 use orders_api::paths;
 use serde_json::{Value, json};
-use test_servers::Page;
+use test_support::Page;
 
 use super::{
     buying::{Browser, CART, NEXT_CART, quote},

@@ -14,7 +14,7 @@ use axum::{
 };
 use http::header;
 use serde_json::{Value, json};
-use test_servers::Page;
+use test_support::Page;
 
 use crate::scripted::{Asked, Edge, Scripted, catalog, plain};
 

@@ -11,7 +11,7 @@ use inventory_raft::{Config, RaftListener};
 use storefront_service::{Listeners, background_context};
 use storefront_types::{CommandId, Quantity, ReservationId, Sku};
 use tempfile::TempDir;
-use test_servers::{free_address, single_node};
+use test_support::{free_address, single_node};
 use tokio::{
     net::{TcpListener, TcpStream},
     task::JoinHandle,

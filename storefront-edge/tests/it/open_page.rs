@@ -2,7 +2,7 @@
 
 /// The script waits five seconds before it reports a lost connection.
 mod nightly {
-    use test_servers::Page;
+    use test_support::Page;
 
     use crate::{inventory::Inventory, shop::Shop};
 

@@ -11,7 +11,7 @@ use axum::{
 };
 use orders_api::paths;
 use serde_json::{Value, json};
-use test_servers::Page;
+use test_support::Page;
 
 use crate::{
     buying::{CART, quote},

@@ -7,9 +7,10 @@ use std::{
     process::{Child, Command, Stdio},
 };
 
+use local_servers::free_port;
 use reqwest::{Client, Method, Response, Url, header, redirect::Policy};
 use serde_json::{Value, json};
-use test_servers::{free_port, tools::from_npm};
+use test_support::tools::from_npm;
 
 use crate::running::{Running, eventually};
 

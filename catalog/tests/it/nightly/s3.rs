@@ -2,9 +2,10 @@
 
 use std::{fs, io::Cursor, path::Path, process::Command};
 
+use local_servers::{free_port, guarded};
 use reqwest::Client;
 use serde_json::{Value, json};
-use test_servers::{ServiceProcess, TestServer, free_port, guarded, tools::from_conda};
+use test_support::{ServiceProcess, TestServer, tools::from_conda};
 
 use crate::setup::{Database, KEYS, colleague_token, eventually};
 

@@ -29,7 +29,7 @@ impl BackgroundServer {
         A: Fn(Request<Incoming>) -> F + Clone + Send + 'static,
         F: Future<Output = Answer> + 'static,
     {
-        let listener = test_servers::free_listener().context("no free port")?;
+        let listener = local_servers::free_listener().context("no free port")?;
         listener.set_nonblocking(true)?;
         let address = listener.local_addr()?;
         let (running, stop) = oneshot::channel();

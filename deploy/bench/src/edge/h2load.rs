@@ -3,7 +3,7 @@
 use std::{fs, path::PathBuf, process::Command};
 
 use anyhow::{Context, ensure};
-use test_servers::Packaged;
+use local_servers::Packaged;
 
 use super::wrk::{LoadGenerator, threads};
 use crate::drive::Round;

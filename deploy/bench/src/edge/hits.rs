@@ -241,7 +241,7 @@ mod tests {
     /// Starts the real peers, as a benchmark does.
     #[tokio::test]
     async fn peers_answer_from_their_caches_and_delete_their_files() {
-        test_servers::ensure_packages(&[nginx::PACKAGE, varnish::PACKAGE], |text| {
+        local_servers::ensure_packages(&[nginx::PACKAGE, varnish::PACKAGE], |text| {
             eprintln!("{text}")
         })
         .unwrap();
@@ -271,7 +271,7 @@ mod tests {
     #[tokio::test]
     async fn an_uncacheable_response_is_not_a_hit() {
         let folder = tempfile::tempdir().unwrap();
-        test_servers::ensure_packages(&[nginx::PACKAGE], |text| eprintln!("{text}")).unwrap();
+        local_servers::ensure_packages(&[nginx::PACKAGE], |text| eprintln!("{text}")).unwrap();
         let origin = Origin::start(Answers {
             control: "no-store",
             ..Answers::immediate(16)

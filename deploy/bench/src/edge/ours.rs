@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use deploy::Programs;
-use test_servers::{free_port, guarded};
+use local_servers::{free_port, guarded};
 
 use super::{
     origin::Origin,

@@ -9,11 +9,11 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
+use local_servers::serve;
 use rustix::{
     fs::{StatVfsMountFlags, statvfs},
     process::{Pid, Signal, kill_process},
 };
-use test_servers::serve;
 use tokio_rustls::rustls::pki_types::CertificateDer;
 
 use super::origin::Origin;

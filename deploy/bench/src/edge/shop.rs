@@ -13,9 +13,9 @@ use futures_util::{StreamExt, stream};
 use http::{Method, Request, Response, StatusCode};
 use http_body_util::{BodyExt, Full, StreamBody};
 use hyper::body::{Frame, Incoming};
+use local_servers::write_private;
 use orders_api::paths as orders;
 use storefront_token::{Claims, Kind, SigningKeys, add_key};
-use test_servers::write_private;
 use time::OffsetDateTime;
 use tokio::sync::Semaphore;
 

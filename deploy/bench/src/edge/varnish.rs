@@ -3,7 +3,7 @@
 use std::{fs, path::Path};
 
 use anyhow::Context;
-use test_servers::{Packaged, free_port, guarded};
+use local_servers::{Packaged, free_port, guarded};
 
 use super::{
     origin::Origin,

@@ -6,8 +6,8 @@ use std::{
 };
 
 use anyhow::{Context, bail, ensure};
+use local_servers::Packaged;
 use serde::Deserialize;
-use test_servers::Packaged;
 
 use crate::drive::Round;
 

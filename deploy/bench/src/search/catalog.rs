@@ -8,8 +8,8 @@ use std::{
 
 use anyhow::Context;
 use deploy::Programs;
+use local_servers::{free_port, guarded};
 use storefront_token::testing::TestKeys;
-use test_servers::{free_port, guarded};
 
 use crate::{
     nodes::{MIB, memory},

@@ -8,7 +8,7 @@ use std::{
 
 use anyhow::bail;
 use deploy_api::{Process, installation::launcher};
-use test_servers::{
+use local_servers::{
     Postgres, password_hash,
     readiness::{self, LIMIT},
 };

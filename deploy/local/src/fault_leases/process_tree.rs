@@ -3,8 +3,8 @@
 
 use anyhow::Context;
 use deploy_api::{Process, ProcessKind, children};
+use local_servers::postmaster;
 use rustix::process::{Pid, Signal, kill_process};
-use test_servers::postmaster;
 
 /// Limit for the depth of the process tree.
 const MAX_DEPTH: usize = 4;

@@ -142,7 +142,7 @@ impl Move {
             fs::remove_dir_all(&self.copy)?;
         }
         // If it outlived the launcher, it would write into the copy of the next attempt.
-        let mut cp = test_servers::guarded(Path::new("cp"), None, "KILL");
+        let mut cp = local_servers::guarded(Path::new("cp"), None, "KILL");
         let output = cp.arg("-aT").args([&self.from, &self.copy]).output()?;
         if !output.status.success() {
             // The disk may be full.

@@ -3,9 +3,9 @@
 use std::sync::LazyLock;
 
 use serde_json::json;
-use test_servers::Page;
+use test_support::Page;
 
-use test_servers::tools;
+use test_support::tools;
 
 /// The script of axe-core, which finds pages that some people cannot use.
 static AXE: LazyLock<String> = LazyLock::new(|| {

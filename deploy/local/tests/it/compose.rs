@@ -11,7 +11,7 @@ use std::{
 
 use serde_json::Value;
 use tempfile::TempDir;
-use test_servers::tools::{from_conda, from_pypi};
+use test_support::tools::{from_conda, from_pypi};
 
 use super::running::text;
 

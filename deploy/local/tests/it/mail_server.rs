@@ -5,10 +5,11 @@ use std::{
     sync::{Arc, Mutex},
 };
 
+use local_servers::free_port;
 use serde_json::Value;
 use storefront_tls::PublicTls;
 use storefront_token::{Permission, testing::TestKeys};
-use test_servers::{ServiceProcess, database, free_address, free_port, redis_url};
+use test_support::{ServiceProcess, database, free_address, redis_url};
 use tokio::{
     io::{AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt, BufReader},
     net::TcpListener,

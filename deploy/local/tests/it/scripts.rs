@@ -2,7 +2,7 @@
 
 use std::{ffi::OsStr, process::Command};
 
-use test_servers::tools::{from_npm, from_pypi, succeed};
+use test_support::tools::{from_npm, from_pypi, succeed};
 
 const WORKSPACE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 

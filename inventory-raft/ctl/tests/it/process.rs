@@ -8,9 +8,9 @@ use std::{
 };
 
 use dev_ca::DevCa;
+use local_servers::free_listener;
 use serde_json::Value;
 use tempfile::TempDir;
-use test_servers::free_listener;
 
 const DEADLINE: Duration = Duration::from_secs(30);
 

@@ -8,8 +8,9 @@ use std::{
     process::Command,
 };
 
-use test_servers::{
-    TestServer, free_address, guarded,
+use local_servers::guarded;
+use test_support::{
+    TestServer, free_address,
     tools::{from_debian, open_folder, succeed},
 };
 

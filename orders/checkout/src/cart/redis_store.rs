@@ -387,9 +387,9 @@ mod tests {
         asked.query_async(&mut redis.clone()).await.unwrap()
     }
 
-    fn start_redis(folder: &std::path::Path) -> test_servers::TestRedis {
-        test_servers::ensure_installed(|text| eprintln!("{text}")).unwrap();
-        test_servers::TestRedis::start(folder)
+    fn start_redis(folder: &std::path::Path) -> test_support::TestRedis {
+        local_servers::ensure_installed(|text| eprintln!("{text}")).unwrap();
+        test_support::TestRedis::start(folder)
     }
 
     fn cart(version: i64) -> CartRecord {
@@ -540,7 +540,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_change_keeps_the_version_that_postgresql_has() {
-        let url = tokio::task::spawn_blocking(test_servers::redis_url)
+        let url = tokio::task::spawn_blocking(test_support::redis_url)
             .await
             .unwrap();
         let redis = redis::Client::open(url)

@@ -104,7 +104,7 @@ mod tests {
 
     #[tokio::test(flavor = "multi_thread")]
     async fn no_two_instances_work_on_one_order_and_a_dead_one_gives_its_orders_back() {
-        let url = tokio::task::spawn_blocking(test_servers::postgres_url)
+        let url = tokio::task::spawn_blocking(test_support::postgres_url)
             .await
             .unwrap();
         let mut one = Claims::new(&url);

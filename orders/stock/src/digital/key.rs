@@ -161,7 +161,7 @@ mod tests {
 
     #[tokio::test(flavor = "multi_thread")]
     async fn keys_of_cancelled_units_are_for_others() {
-        let url = test_servers::database("keys").await;
+        let url = test_support::database("keys").await;
         orders_db::migrate(&url).await.unwrap();
         let sql = orders_db::pool(&url).unwrap();
         let sku = Sku::parse("KEY").unwrap();

@@ -3,14 +3,15 @@
 
 use std::{collections::BTreeSet, path::Path, process::Command, time::Duration};
 
+use local_servers::{free_port, guarded};
 use rdkafka::{
     ClientConfig, Message, Offset, TopicPartitionList,
     consumer::{Consumer, StreamConsumer},
     mocking::MockCluster,
 };
 use serde_json::Value;
-use test_servers::{
-    TestServer, free_port, guarded,
+use test_support::{
+    TestServer,
     tools::{from_crates, succeed},
 };
 use uuid::Uuid;

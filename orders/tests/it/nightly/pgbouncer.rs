@@ -2,9 +2,10 @@
 
 use std::{fs, path::Path, time::Duration};
 
+use local_servers::{Packaged, ensure_packages, free_port, guarded};
 use reqwest::Url;
 use storefront_service::database::{PoolLimits, pool};
-use test_servers::{Packaged, TestServer, ensure_packages, free_port, guarded, tools::open_folder};
+use test_support::{TestServer, tools::open_folder};
 
 use crate::running::{Running, Shopper, eventually};
 

@@ -2,8 +2,9 @@
 
 use std::{fs, path::Path, time::Duration};
 
+use local_servers::{free_port, guarded};
 use redis::FromRedisValue;
-use test_servers::{TestRedis, TestServer, free_port, guarded};
+use test_support::{TestRedis, TestServer};
 use tokio::{
     io::copy_bidirectional,
     net::{TcpListener, TcpStream},

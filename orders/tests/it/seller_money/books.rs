@@ -5,7 +5,7 @@ use std::process::Command;
 use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
 use sqlx::{AssertSqlSafe, Executor};
-use test_servers::ServiceProcess;
+use test_support::ServiceProcess;
 use time::OffsetDateTime;
 
 use crate::{

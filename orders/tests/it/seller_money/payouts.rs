@@ -4,7 +4,7 @@ use std::process::Command;
 
 use futures_util::future::join_all;
 use serde_json::json;
-use test_servers::tools::{from_pypi, succeed};
+use test_support::tools::{from_pypi, succeed};
 
 use super::books::{Books, CUP, IBAN, OIL, OWNER, each, euros};
 use crate::running::{answer, eventually};

@@ -17,7 +17,7 @@ use queries::Query;
 use source::Source;
 
 async fn connect() -> PgConnection {
-    let url = test_servers::database("sql_check").await;
+    let url = test_support::database("sql_check").await;
     PgConnection::connect(&url).await.expect("a test database")
 }
 

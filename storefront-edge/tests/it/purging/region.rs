@@ -50,15 +50,15 @@ pub(crate) async fn origin() -> Scripted {
 pub(crate) struct RegionRedis {
     pub(crate) region: &'static str,
     folder: PathBuf,
-    server: test_servers::Redis,
+    server: local_servers::Redis,
     edges: AtomicUsize,
 }
 
 impl RegionRedis {
     pub(crate) fn start(folder: &tempfile::TempDir, region: &'static str) -> Self {
-        test_servers::ensure_installed(|text| eprintln!("{text}")).unwrap();
+        local_servers::ensure_installed(|text| eprintln!("{text}")).unwrap();
         let folder = folder.path().join(format!("redis-{region}"));
-        let server = run_redis(&folder, test_servers::free_port().unwrap());
+        let server = run_redis(&folder, local_servers::free_port().unwrap());
         Self {
             region,
             folder,
@@ -139,8 +139,8 @@ impl Drop for RegionRedis {
     }
 }
 
-fn run_redis(folder: &Path, port: u16) -> test_servers::Redis {
-    test_servers::Redis::start(folder, port, &folder.with_extension("log")).unwrap()
+fn run_redis(folder: &Path, port: u16) -> local_servers::Redis {
+    local_servers::Redis::start(folder, port, &folder.with_extension("log")).unwrap()
 }
 
 pub(crate) struct Got {

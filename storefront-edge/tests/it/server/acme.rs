@@ -2,8 +2,9 @@
 
 use std::path::Path;
 
+use local_servers::free_listener;
 use rustls::pki_types::{CertificateDer, pem::PemObject};
-use test_servers::{Pebble, free_listener};
+use test_support::Pebble;
 
 use super::{Edge, Origin, eventually, get_request, tls, until_closed};
 

@@ -9,9 +9,9 @@ use chaos::{
 };
 use deploy::Spec;
 use deploy_api::ProcessKind;
+use local_servers::postgres_client;
 use reqwest::Url;
 use serde_json::{Value, json};
-use test_servers::postgres_client;
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 use uuid::Uuid;
 

@@ -4,7 +4,7 @@ use deploy::{Payments, Spec};
 use deploy_api::ProcessKind;
 use reqwest::Client;
 use serde_json::{Value, json};
-use test_servers::Page;
+use test_support::Page;
 
 use crate::{
     running::{Running, eventually},

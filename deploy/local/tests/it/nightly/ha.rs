@@ -13,8 +13,8 @@ use chaos::{
     workload::{CheckoutResult, Journeys, Shopper},
 };
 use deploy::{Payments, Spec};
+use local_servers::ensure_replication_installed;
 use serde_json::Value;
-use test_servers::ensure_replication_installed;
 use tokio::task::spawn_blocking;
 use uuid::Uuid;
 

@@ -6,8 +6,8 @@ use std::{
     process::Command,
 };
 
+use local_servers::{Packaged, ensure_packages};
 use tempfile::TempDir;
-use test_servers::{Packaged, ensure_packages};
 
 use crate::running::text;
 

@@ -9,8 +9,8 @@ use std::{
 };
 
 use deploy_api::Topology;
+use local_servers::{Packaged, ensure_packages};
 use tempfile::TempDir;
-use test_servers::{Packaged, ensure_packages};
 
 use crate::buyer::Buyer;
 

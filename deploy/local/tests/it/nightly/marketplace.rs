@@ -3,7 +3,7 @@
 use deploy::{Payments, Spec};
 use deploy_api::ProcessKind;
 use serde_json::json;
-use test_servers::Page;
+use test_support::Page;
 
 use super::passkeys::owner_link;
 use crate::{

@@ -10,7 +10,7 @@ use chaos::{
 };
 use deploy_api::ProcessKind;
 use serde_json::json;
-use test_servers::Page;
+use test_support::Page;
 
 use super::passkeys::{owner_link, sign_in};
 use crate::{accessibility::check, running::Running};

@@ -4,7 +4,7 @@
 use deploy_api::ProcessKind;
 use reqwest::{RequestBuilder, Response, StatusCode};
 use serde_json::{Value, json};
-use test_servers::Page;
+use test_support::Page;
 use uuid::Uuid;
 
 use super::passkeys::owner_link;

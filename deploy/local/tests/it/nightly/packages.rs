@@ -2,7 +2,7 @@
 
 use std::{fs, path::Path, process::Command};
 
-use test_servers::tools::succeed;
+use test_support::tools::succeed;
 
 use super::{
     images::Images,

@@ -3,7 +3,7 @@
 use deploy_api::ProcessKind;
 use reqwest::Client;
 use serde_json::{Value, json};
-use test_servers::Page;
+use test_support::Page;
 use uuid::Uuid;
 
 use crate::running::{Running, eventually, program};

@@ -4,7 +4,8 @@
 use std::process::Command;
 
 use deploy::TopologyDir;
-use test_servers::{postgres_client, tools::from_conda};
+use local_servers::postgres_client;
+use test_support::tools::from_conda;
 
 use super::backup::a_new_order_causes_an_event;
 use crate::{

@@ -70,7 +70,7 @@ fn audited(running: &Running) -> (i32, Vec<String>) {
 
 /// Makes changes that no service would make.
 fn tamper(running: &Running, sql: &str) {
-    let mut psql = Command::new(test_servers::postgres_client("psql"));
+    let mut psql = Command::new(local_servers::postgres_client("psql"));
     let done = psql
         .arg(&running.topology().databases["orders"])
         .args(["-v", "ON_ERROR_STOP=1", "-c", sql])

@@ -226,9 +226,9 @@ impl Owner<'_> {
 }
 
 fn execute(running: &Running, statement: &str) {
-    let mut psql = Command::new(test_servers::postgres_client("psql"));
+    let mut psql = Command::new(local_servers::postgres_client("psql"));
     psql.arg(&running.topology().databases["orders"]);
-    test_servers::tools::succeed(psql.args(["-v", "ON_ERROR_STOP=1", "-c", statement]));
+    test_support::tools::succeed(psql.args(["-v", "ON_ERROR_STOP=1", "-c", statement]));
 }
 
 async fn buy(owner: &Owner<'_>, api: &Api, shopper: &str) -> String {

@@ -8,7 +8,7 @@ use std::{
 
 use deploy::Spec;
 use rustix::process::{Pid, Signal, kill_process};
-use test_servers::free_address;
+use test_support::free_address;
 use tokio::task::spawn_blocking;
 
 use crate::{

@@ -167,7 +167,7 @@ fn a_failed_start_leaves_no_process(name: &str, up: &[&str]) {
     for process in left.processes {
         assert_eq!(process.pid, None, "{}", process.name);
         if let (ProcessKind::Postgres, Some(data)) = (process.kind, &process.data_dir) {
-            assert_eq!(test_servers::postmaster(data), None);
+            assert_eq!(local_servers::postmaster(data), None);
         }
     }
 }

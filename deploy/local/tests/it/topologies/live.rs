@@ -9,7 +9,7 @@ use chaos::workload::{CheckoutResult, Shopper};
 use reqwest::Client;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
-use test_servers::Page;
+use test_support::Page;
 
 use crate::{
     running::{Running, eventually, lamps},

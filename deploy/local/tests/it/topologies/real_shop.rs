@@ -13,10 +13,11 @@ use std::{
 };
 
 use deploy_api::{Control, ProcessKind, Topology};
+use local_servers::{free_port, guarded};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 use storefront_tls::PublicClient;
-use test_servers::{Pebble, TestServer, free_port, guarded};
+use test_support::{Pebble, TestServer};
 
 use super::installed::User;
 use crate::running::{ONE_AT_A_TIME, eventually, program, text};
@@ -255,7 +256,7 @@ fn mistakes_stop_the_start_and_doctor_says_what_to_do() {
         .unwrap();
     user.fails("up", 2, &format!("shop.env:{line}: SMTP_URL needs a value"));
 
-    let taken = test_servers::free_listener().unwrap();
+    let taken = local_servers::free_listener().unwrap();
     user.set(&[
         ("SMTP_URL", &format!("smtp://127.0.0.1:{closed}")),
         ("HTTPS", "proxy"),

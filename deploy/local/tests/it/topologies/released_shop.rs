@@ -21,10 +21,10 @@ use std::{
 
 use deploy::{Payments, Spec, TopologyDir};
 use deploy_api::ProcessKind;
+use local_servers::{Postgres, free_port, postgres_client};
 use serde_json::{Value, json};
 use storefront_token::{Claims, SigningKeys};
 use storefront_types::ShopperId;
-use test_servers::{Postgres, free_port, postgres_client};
 use time::OffsetDateTime;
 use uuid::Uuid;
 

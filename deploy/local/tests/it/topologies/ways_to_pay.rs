@@ -68,7 +68,7 @@ pub(super) async fn ask(
 
 /// Returns the values without their names.
 pub(crate) fn sql(running: &Running, database: &str, statement: &str) -> String {
-    let mut psql = Command::new(test_servers::postgres_client("psql"));
+    let mut psql = Command::new(local_servers::postgres_client("psql"));
     let psql = psql.arg(&running.topology().databases[database]).args([
         "-v",
         "ON_ERROR_STOP=1",

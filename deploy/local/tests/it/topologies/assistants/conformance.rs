@@ -7,7 +7,7 @@ use deploy_api::{
     assistant::{PROFILE, PROFILES_FILE, profile},
 };
 use serde_json::{Value, json};
-use test_servers::tools::from_pypi;
+use test_support::tools::from_pypi;
 
 use super::{market::Market, platform::Platform};
 use crate::running::{eventually, text};

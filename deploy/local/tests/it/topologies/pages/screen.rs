@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
-use test_servers::Page;
+use test_support::Page;
 
 use crate::{accessibility, running::Running};
 

@@ -1,7 +1,7 @@
 //! What the merchant and the first shopper do in Chromium.
 
 use serde_json::json;
-use test_servers::Page;
+use test_support::Page;
 
 use super::{NAME, assert_own};
 

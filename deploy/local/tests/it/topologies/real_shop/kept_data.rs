@@ -11,7 +11,7 @@ use std::{
 };
 
 use deploy_api::ProcessKind;
-use test_servers::{free_port, postgres_client};
+use local_servers::{free_port, postgres_client};
 
 use super::{User, installed_program};
 use crate::running::{ONE_AT_A_TIME, eventually, lamps, text};

@@ -7,7 +7,7 @@ use std::{
     thread,
 };
 
-use test_servers::{Packaged, ensure_installed, ensure_packages, guarded};
+use local_servers::{Packaged, ensure_installed, ensure_packages, guarded};
 use time::OffsetDateTime;
 
 const FAKETIME: Packaged = Packaged {

@@ -7,7 +7,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use test_servers::{TestServer, free_port, guarded};
+use local_servers::{free_port, guarded};
+use test_support::TestServer;
 
 use crate::{
     running::{Running, program},

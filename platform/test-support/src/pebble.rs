@@ -5,7 +5,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use crate::{Packaged, TestServer, ensure_packages, free_listener, guarded};
+use crate::TestServer;
+use local_servers::{Packaged, ensure_packages, free_listener, guarded};
 
 const PEBBLE: Packaged = Packaged {
     program: "/usr/bin/pebble",

@@ -12,7 +12,7 @@ use std::{
 
 use tempfile::TempDir;
 
-use crate::install::{Packaged, ensure_packages};
+use local_servers::{Packaged, ensure_packages};
 
 const NPM: [Packaged; 2] = [
     Packaged {

@@ -3,7 +3,7 @@
 //! ```no_run
 //! # async fn start(folder: &std::path::Path) {
 //! use std::process::Command;
-//! use test_servers::{ServiceProcess, TestRedis, database};
+//! use test_support::{ServiceProcess, TestRedis, database};
 //!
 //! let redis = TestRedis::start(folder);
 //! let mut command = Command::new("orders");
@@ -28,7 +28,7 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-use crate::{Redis, free_listener, free_port, readiness, serve};
+use local_servers::{Redis, free_listener, free_port, readiness, serve};
 
 /// How often a test looks whether a process has ended.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -77,7 +77,7 @@ impl Drop for TestRedis {
 pub struct TestServer(Child);
 
 impl TestServer {
-    /// Runs a [`crate::guarded`] command, and waits until `port` accepts connections.
+    /// Runs a [`local_servers::guarded`] command, and waits until `port` accepts connections.
     ///
     /// # Panics
     /// If the server does not start.
@@ -226,7 +226,7 @@ mod tests {
     use std::net::TcpStream;
 
     use super::*;
-    use crate::ensure_installed;
+    use local_servers::ensure_installed;
 
     #[test]
     fn a_redis_ends_with_its_test() {

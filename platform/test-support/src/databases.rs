@@ -9,7 +9,8 @@ use std::{
 use ring::rand::{SystemRandom, generate};
 use tokio::task::spawn_blocking;
 
-use crate::{postgres_client, postgres_url};
+use crate::postgres_url;
+use local_servers::postgres_client;
 
 /// Creates a database with a name that begins with `kind`, and returns its URL.
 ///

@@ -10,7 +10,7 @@ use std::{
 
 use serde_json::{Value, json};
 
-use crate::{Packaged, ensure_packages};
+use local_servers::{Packaged, ensure_packages};
 
 const CHROMIUM: Packaged = Packaged {
     program: "/usr/bin/chromium",

@@ -8,7 +8,7 @@ use std::{
     thread,
 };
 
-use crate::{Postgres, Redis, ensure_installed, free_port};
+use local_servers::{Postgres, Redis, ensure_installed, free_port};
 
 /// Password of the private PostgreSQL. It need not be secret: the server listens only on the
 /// loopback interface, and ends with the tests.
