@@ -24,7 +24,7 @@ FILES = ["--file", "deploy/compose.yaml", "--file", "deploy/compose.regions.yaml
 NODES = {1: "inventory", 2: "inventory-us", 3: "inventory-ap"}
 ADDRESS = {"name": "Ada", "line1": "Main St 1", "city": "Berlin", "postal_code": "10115", "country": "DE"}
 PAUSE_S = 1
-# A group of shoppers may wait this long for an accepted order. docs/operate/compose.md has typical times.
+# A group of shoppers may wait this long for an accepted order. docs/operate/capacity.md has typical times.
 LIMIT_S = 20
 # Longer than the limit. Otherwise, no outage could exceed it.
 FAULT_S = 25
