@@ -249,6 +249,42 @@ async fn only_staff_with_the_permission_choose_who_gets_digital_goods() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn links_of_a_former_contact_open_no_digital_goods() {
+    let bought = Bought::by_customer(Running::shared().await).await;
+    let Bought {
+        api, path, manager, ..
+    } = &bought;
+    let open = async |path: &str| sent(api.http.get(api.url(0, path))).await;
+    let mut former: Vec<(String, String)> = Vec::new();
+    for email in [new_email(), bought.email.clone(), new_email()] {
+        let detail = manager.read(path).await;
+        let (_, query) = detail["order"]["link"]
+            .as_str()
+            .unwrap()
+            .split_once('?')
+            .unwrap();
+        let track = format!("/v1/{path}/track?{query}&postal_code=10115");
+        let street = json!({"delivery_address": {"line1": format!("{} Elm St", former.len())}});
+        assert_eq!(bought.correct(manager, street).await.0, 200);
+        let (_, order) = open(&track).await;
+        assert!(order.contains(&bought.secrets[0]), "{order}");
+        let query = order.split("/download?").nth(1).unwrap().split('"').next();
+        let download = format!("/{path}/download?{}", query.unwrap());
+        assert_eq!(open(&download).await.0, 200);
+        former.push((track, download));
+
+        let contact = json!({"contact": {"email": email}});
+        assert_eq!(bought.correct(manager, contact).await.0, 200);
+        for (track, download) in &former {
+            let (status, order) = open(track).await;
+            assert_eq!(status, 200, "{order}");
+            bought.assert_hidden("a former link", &order);
+            assert_eq!(open(download).await.0, 404);
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_page_export_or_log_shows_a_secret() {
     let bought = Bought::by_customer(Running::shared().await).await;
     let running = &bought.running;

@@ -274,6 +274,18 @@ async fn a_resent_form_leads_to_its_order() {
     shopper.change_cart("add", "Red", 1).await;
     assert_eq!(shopper.resend(&form).await, order);
     assert_eq!(shopper.resend(&released).await, order);
+    // None of these could buy without another page.
+    for (field, changed) in [
+        ("way_to_pay=invoice", "way_to_pay=cash_on_delivery"),
+        ("shipping_method=standard", "shipping_method=lisbon"),
+        ("contact=ada%40example.org", "contact="),
+        ("contact=ada%40example.org", "contact=ada"),
+        ("&code=", "&code=UNKNOWN"),
+    ] {
+        assert!(form.contains(field), "{form}");
+        let form = form.replace(field, changed);
+        assert_eq!(shopper.resend(&form).await, order, "{changed}");
+    }
     assert_eq!(shopper.orders(&shop.running).await, 1);
 }
 
