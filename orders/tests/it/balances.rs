@@ -1,20 +1,20 @@
 //! Each order has one balance, whatever its payment method. Staff find, settle and correct it.
 
 use serde_json::{Value, json};
+use test_support::{Staff, eventually, until};
 
 use super::{
     paying::{LONG_MS, Shop, key, order_of, pay},
     refunds::{bought, given_back},
-    running::{Operator, Running, Shopper, TOKEN, answer, eventually},
+    requests::act,
+    running::{Running, as_owner, new_guest},
     transitions::at_rest,
     ways_to_pay::{awaited, buy, dollars, open, quote},
 };
 
-async fn done(operator: &Operator, id: &str, command: &str, body: Value) -> Value {
-    let path = format!("{id}/{command}");
-    let (status, told) = operator.send(&path, Some(&key()), body).await;
-    assert_eq!(status, 200, "{command}: {told}");
-    told
+async fn done(staff: &Staff, id: &str, command: &str, body: Value) -> Value {
+    let request = act(staff, id, command, body).new_key();
+    request.await.expect(200).json()
 }
 
 fn amount(cents: i64) -> Value {
@@ -25,33 +25,32 @@ fn lamps(quantity: u32) -> Value {
     json!({"lines": [{"sku": "LAMP", "quantity": quantity}]})
 }
 
-async fn owes(operator: &Operator, id: &str, cents: i64) -> Value {
+async fn owes(staff: &Staff, id: &str, cents: i64) -> Value {
     eventually("the balance", async || {
-        let told = operator.get(&format!("/{id}")).await;
+        let told = staff.get(&format!("orders/{id}")).await.json();
         (told["balance"]["owed"] == dollars(cents)).then_some(told)
     })
     .await
 }
 
-async fn payment_status(operator: &Operator) -> Value {
-    operator.get("?sort=-placed_at").await["items"][0]["payment_status"].clone()
+async fn payment_status(staff: &Staff) -> Value {
+    staff.read("orders?sort=-placed_at").await["items"][0]["payment_status"].clone()
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_order_without_a_payment_method_is_a_debt_until_it_is_settled() {
-    let (running, orders) = Running::with_stock().await;
-    let operator = Operator::at(&running, &orders);
-    let id = Shopper::guest(&running, &orders).buy(&[("LAMP", 3)]).await;
+    let (_running, orders) = Running::with_stock().await;
+    let staff = as_owner(&orders);
+    let id = new_guest(&orders).buy(&[("LAMP", 3)]).await;
     let listed = async || {
-        awaited(&running, &orders)
+        awaited(&staff)
             .await
             .pop()
             .map(|debt| debt["missing"].clone())
     };
-    assert_eq!(awaited(&running, &orders).await[0]["has_no_method"], true);
+    assert_eq!(awaited(&staff).await[0]["has_no_method"], true);
     for (kind, count) in [("no_method", 1), ("unpaid", 0), ("refund", 0)] {
-        let url = format!("{}/admin/v1/awaited-payments?kind={kind}", orders.url());
-        let (_, page) = answer(running.http.get(url).bearer_auth(&*TOKEN)).await;
+        let page = staff.read(&format!("awaited-payments?kind={kind}")).await;
         assert_eq!(page["items"].as_array().unwrap().len(), count, "{kind}");
     }
     for (command, body, owed, status) in [
@@ -62,169 +61,152 @@ async fn an_order_without_a_payment_method_is_a_debt_until_it_is_settled() {
         ("refund", lamps(1), -2_000, "refund_owed"),
         ("pay-back", amount(2_000), 0, "partially_refunded"),
     ] {
-        let told = done(&operator, &id, command, body).await;
+        let told = done(&staff, &id, command, body).await;
         assert_eq!(told["balance"]["owed"], dollars(owed), "{command}");
         assert_eq!(
             listed().await,
             (owed != 0).then(|| dollars(owed)),
             "{command}"
         );
-        assert_eq!(payment_status(&operator).await, status, "{command}");
+        assert_eq!(payment_status(&staff).await, status, "{command}");
     }
-    let told = at_rest(&operator, &id).await;
+    let told = at_rest(&staff, &id).await;
     assert_eq!(told["order"]["refunds"][1]["state"], "done");
     assert_eq!(told["balance"]["due"], dollars(3_500));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_typing_mistake_is_reversed_and_an_accepted_shortfall_lowers_the_invoice() {
-    let (running, orders) = open(&json!({"bank_transfer": {"is_on": true, "days": 7}})).await;
-    let shopper = Shopper::guest(&running, &orders);
-    let operator = Operator::at(&running, &orders);
+    let (_running, orders) = open(&json!({"bank_transfer": {"is_on": true, "days": 7}})).await;
+    let shopper = new_guest(&orders);
+    let staff = as_owner(&orders);
     shopper.fill(&[("LAMP", 3)]).await;
     let order = buy(&shopper, &quote(&shopper, "bank_transfer", None).await).await;
     let id = order["id"].as_str().unwrap();
-    let told = done(&operator, id, "pay", amount(600_000)).await;
+    let told = done(&staff, id, "pay", amount(600_000)).await;
     let wrong = &told["balance"]["manual_payments"][0]["version"];
     let reverse = format!("payments/{wrong}/reverse");
-    let told = done(&operator, id, &reverse, json!({})).await;
+    let told = done(&staff, id, &reverse, json!({})).await;
     assert_eq!(told["order"]["status"], "placed");
     assert_eq!(told["balance"]["owed"], dollars(6_000));
     assert_eq!(told["balance"]["paid"], dollars(0));
-    let again = format!("{id}/{reverse}");
-    assert_eq!(operator.send(&again, None, json!({})).await.0, 409);
-    let ship = format!("{id}/ship");
+    act(&staff, id, &reverse, json!({}))
+        .await
+        .expect(409)
+        .json();
     let parcel = json!({"carrier": "DHL"});
-    assert_eq!(operator.send(&ship, Some("p"), parcel).await.0, 409);
+    act(&staff, id, "ship", parcel)
+        .key("p")
+        .await
+        .expect(409)
+        .json();
 
     let enough = json!({"amount": dollars(5_000), "is_enough": true});
-    let told = done(&operator, id, "pay", enough).await;
+    let told = done(&staff, id, "pay", enough).await;
     assert_eq!(told["order"]["status"], "paid");
     assert_eq!(told["balance"]["due"], dollars(5_000));
     assert_eq!(told["balance"]["owed"], dollars(0));
-    let url = format!(
-        "{}/admin/v1/orders/{id}/documents/credit-note-1",
-        orders.url()
-    );
-    let note = running
-        .http
-        .get(url)
-        .bearer_auth(&*TOKEN)
-        .send()
-        .await
-        .unwrap();
-    assert_eq!(note.status(), 200);
-    assert!(note.text().await.unwrap().contains("10.00"));
+    let note = format!("orders/{id}/documents/credit-note-1");
+    staff.get(&note).await.expect(200).has("10.00");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_failed_refund_is_a_task_that_staff_retry_or_settle() {
     let (mut shop, orders) = Shop::open(10, LONG_MS).await;
     shop.provider.tell(&orders).await;
-    let running = &shop.running;
-    let operator = Operator::at(running, &orders);
+    let staff = as_owner(&orders);
     let ada = shop.shopper(&orders, 2).await;
     let bought = pay(&ada, &key(), "pm_card_refundFail").await.unwrap();
     let id = order_of(&bought);
     shop.comes_to(id, "captured").await;
-    done(&operator, id, "refund", amount(700)).await;
-    owes(&operator, id, -700).await;
-    let tasks = format!("{}/admin/v1/tasks", orders.url());
-    eventually("the task", async || {
-        let (_, tasks) = answer(running.http.get(&tasks).bearer_auth(&*TOKEN)).await;
-        (tasks["refunds_owed"] == 1).then_some(())
+    done(&staff, id, "refund", amount(700)).await;
+    owes(&staff, id, -700).await;
+    until("the task", async || {
+        staff.get("tasks").await.json()["refunds_owed"] == 1
     })
     .await;
 
-    let told = done(&operator, id, "retry-refund", json!({})).await;
+    let told = done(&staff, id, "retry-refund", json!({})).await;
     assert_eq!(told["balance"]["refunding"], dollars(700));
-    owes(&operator, id, -700).await;
+    owes(&staff, id, -700).await;
     assert_eq!(
-        given_back(running, &shop.provider, id).await,
+        given_back(&shop.provider, id).await,
         [700, 700],
         "both failed"
     );
-    let told = done(&operator, id, "pay-back", amount(700)).await;
+    let told = done(&staff, id, "pay-back", amount(700)).await;
     assert_eq!(told["order"]["refunds"][0]["state"], "done");
-    assert!(awaited(running, &orders).await.is_empty());
-    let retry = format!("{id}/retry-refund");
-    assert_eq!(operator.send(&retry, None, json!({})).await.0, 409);
+    assert!(awaited(&staff).await.is_empty());
+    act(&staff, id, "retry-refund", json!({}))
+        .await
+        .expect(409)
+        .json();
 
-    done(&operator, id, "refund", amount(900)).await;
-    let told = owes(&operator, id, -900).await;
+    done(&staff, id, "refund", amount(900)).await;
+    let told = owes(&staff, id, -900).await;
     assert_eq!(told["order"]["refunds"][0]["state"], "done");
     assert_eq!(told["order"]["refunds"][1]["state"], "by_hand");
-    let told = done(&operator, id, "retry-refund", json!({})).await;
+    let told = done(&staff, id, "retry-refund", json!({})).await;
     assert_eq!(told["balance"]["refunding"], dollars(900));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_refund_that_the_provider_refuses_is_owed_with_the_reason() {
     let (mut shop, orders) = Shop::open(10, LONG_MS).await;
-    let shopper = Shopper::guest(&shop.running, &orders);
-    let operator = Operator::at(&shop.running, &orders);
-    let id = bought(&shop.running, &shop.provider, &shopper, 2).await;
+    let shopper = new_guest(&orders);
+    let staff = as_owner(&orders);
+    let id = bought(&shop.provider, &shopper, 2).await;
     shop.comes_to(&id, "captured").await;
     shop.provider.restart("forgotten.jsonl").await;
-    done(&operator, &id, "cancel", lamps(1)).await;
-    let told = owes(&operator, &id, -2_000).await;
+    done(&staff, &id, "cancel", lamps(1)).await;
+    let told = owes(&staff, &id, -2_000).await;
     let reason = told["balance"]["refund_error"].as_str().unwrap();
     assert!(reason.contains("refused"), "{reason}");
 
     shop.provider.restart(super::sandbox::BOOK).await;
-    done(&operator, &id, "retry-refund", json!({})).await;
-    let told = at_rest(&operator, &id).await;
+    done(&staff, &id, "retry-refund", json!({})).await;
+    let told = at_rest(&staff, &id).await;
     assert_eq!(told["balance"]["owed"], dollars(0));
-    assert_eq!(
-        given_back(&shop.running, &shop.provider, &id).await,
-        [2_000]
-    );
+    assert_eq!(given_back(&shop.provider, &id).await, [2_000]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn money_that_moved_outside_of_the_shop_counts_once() {
     let (mut shop, orders) = Shop::open(10, LONG_MS).await;
     shop.provider.tell(&orders).await;
-    let running = &shop.running;
-    let shopper = Shopper::guest(running, &orders);
-    let operator = Operator::at(running, &orders);
-    let id = bought(running, &shop.provider, &shopper, 3).await;
+    let shopper = new_guest(&orders);
+    let staff = as_owner(&orders);
+    let id = bought(&shop.provider, &shopper, 3).await;
     shop.comes_to(&id, "captured").await;
-    let payment = shop.provider.payments(running, &id).await[0]["id"].clone();
-    shop.provider
-        .refund(running, payment.as_str().unwrap(), 2_000)
-        .await;
-    owes(&operator, &id, 2_000).await;
-    assert_eq!(awaited(running, &orders).await[0]["way"], "online");
-    done(&operator, &id, "cancel", lamps(1)).await;
-    let told = at_rest(&operator, &id).await;
+    let payment = shop.provider.payments(&id).await[0]["id"].clone();
+    shop.provider.refund(payment.as_str().unwrap(), 2_000).await;
+    owes(&staff, &id, 2_000).await;
+    assert_eq!(awaited(&staff).await[0]["way"], "online");
+    done(&staff, &id, "cancel", lamps(1)).await;
+    let told = at_rest(&staff, &id).await;
     assert_eq!(told["balance"]["owed"], dollars(0));
-    assert_eq!(given_back(running, &shop.provider, &id).await, [2_000]);
-    assert!(awaited(running, &orders).await.is_empty());
+    assert_eq!(given_back(&shop.provider, &id).await, [2_000]);
+    assert!(awaited(&staff).await.is_empty());
 
     // The shopper also sends a bank transfer.
-    let told = done(&operator, &id, "pay", amount(4_000)).await;
+    let told = done(&staff, &id, "pay", amount(4_000)).await;
     assert_eq!(told["balance"]["owed"], dollars(-4_000));
-    let told = done(&operator, &id, "pay-back", amount(4_000)).await;
+    let told = done(&staff, &id, "pay-back", amount(4_000)).await;
     assert_eq!(told["balance"]["owed"], dollars(0));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn what_is_cancelled_before_the_first_parcel_is_never_captured() {
     let shop = Shop::at_the_sandbox(10).await;
-    let running = &shop.running;
-    let mut flags = shop.provider.flags();
-    flags.extend(["--capture", "shipment"].map(str::to_owned));
-    let flags: Vec<&str> = flags.iter().map(String::as_str).collect();
-    let orders = running.orders(None, &flags).await;
-    let operator = Operator::at(running, &orders);
+    let orders = shop.orders_with(None, &["--capture", "shipment"]).await;
+    let staff = as_owner(&orders);
     for (last, stage, received) in [("ship", "captured", 4_000), ("cancel", "voided", 0)] {
         let shopper = shop.shopper(&orders, 3).await;
         let bought = pay(&shopper, &key(), "pm_card_visa").await.unwrap();
         let id = order_of(&bought);
-        done(&operator, id, "cancel", lamps(1)).await;
+        done(&staff, id, "cancel", lamps(1)).await;
         let told = eventually("a look at the refund", async || {
-            let told = operator.get(&format!("/{id}")).await;
+            let told = staff.get(&format!("orders/{id}")).await.json();
             let mut effects = told["effects"].as_array()?.iter();
             effects
                 .all(|effect| effect["attempts"] != 0)
@@ -232,19 +214,19 @@ async fn what_is_cancelled_before_the_first_parcel_is_never_captured() {
         })
         .await;
         assert_eq!(told["balance"]["authorized"], dollars(4_000));
-        assert_eq!(payment_status(&operator).await, "authorized");
+        assert_eq!(payment_status(&staff).await, "authorized");
         assert_eq!(shop.stage(id).await, "authorised");
         let body = match last {
             "ship" => json!({"carrier": "DHL"}),
             _ => json!({}),
         };
-        done(&operator, id, last, body).await;
+        done(&staff, id, last, body).await;
         shop.comes_to(id, stage).await;
-        let told = at_rest(&operator, id).await;
+        let told = at_rest(&staff, id).await;
         assert_eq!(told["balance"]["paid"], dollars(received));
         assert_eq!(told["balance"]["owed"], dollars(0));
-        let payment = &shop.provider.payments(running, id).await[0];
+        let payment = &shop.provider.payments(id).await[0];
         assert_eq!(payment["amount_received"], received);
-        assert!(given_back(running, &shop.provider, id).await.is_empty());
+        assert!(given_back(&shop.provider, id).await.is_empty());
     }
 }

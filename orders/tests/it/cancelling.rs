@@ -2,9 +2,11 @@
 
 use serde_json::json;
 use sqlx::Executor;
+use test_support::eventually;
 
 use super::{
-    running::{Operator, Running, Shopper, eventually},
+    requests::ask_for,
+    running::{Running, as_owner, new_guest},
     transitions::at_rest,
 };
 
@@ -14,14 +16,13 @@ async fn units_come_back_once_though_the_process_dies_at_every_step() {
     running.receive("LAMP", "eu-1", 2).await;
     running.receive("LAMP", "us-1", 3).await;
     let mut orders = running.orders(Some("after-transition"), &[]).await;
-    let shopper = Shopper::guest(&running, &orders);
+    let shopper = new_guest(&orders);
     let id = shopper.buy(&[("LAMP", 4)]).await;
     assert_eq!(running.stock("LAMP").await.on_hand(), 1);
     // The process crashes after the SQL commit, so the response is lost.
     assert!(
-        shopper
-            .post(&format!("/v1/orders/{id}/cancel"), &json!({}))
-            .send()
+        ask_for(&shopper, &id, "cancel", json!({}))
+            .try_send()
             .await
             .is_err()
     );
@@ -36,11 +37,11 @@ async fn units_come_back_once_though_the_process_dies_at_every_step() {
         let mut orders = running.orders(Some(point), &[]).await;
         orders.crashed().await;
         // Do not wait until the lease of the crashed process ends.
-        running.sql().await.execute(sooner).await.unwrap();
+        running.execute(sooner).await;
     }
     let orders = running.orders(None, &[]).await;
-    let operator = Operator::at(&running, &orders);
-    let told = at_rest(&operator, &id).await;
+    let staff = as_owner(&orders);
+    let told = at_rest(&staff, &id).await;
     assert_eq!(told["order"]["status"], json!("cancelled"));
     assert_eq!(told["order"]["refunds"][0]["state"], json!("nothing_taken"));
     assert_eq!(
@@ -53,26 +54,17 @@ async fn units_come_back_once_though_the_process_dies_at_every_step() {
         "5 at first, 4 again"
     );
     // A repeated cancellation at another process changes nothing.
-    let shopper = Shopper {
-        base: orders.url(),
-        ..shopper
-    };
-    let again = shopper
-        .post(&format!("/v1/orders/{id}/cancel"), &json!({}))
-        .send()
+    let shopper = shopper.at(orders.http);
+    ask_for(&shopper, &id, "cancel", json!({}))
         .await
-        .unwrap();
-    assert_eq!(again.status(), 200);
-    let told = at_rest(&operator, &id).await;
+        .expect(200);
+    let told = at_rest(&staff, &id).await;
     assert_eq!(told["version"].as_i64(), Some(2));
     assert_eq!(running.stock("LAMP").await.on_hand(), 5);
-    let stranger = Shopper::guest(&running, &orders);
-    let refused = stranger
-        .post(&format!("/v1/orders/{id}/cancel"), &json!({}))
-        .send()
+    let stranger = new_guest(&orders);
+    ask_for(&stranger, &id, "cancel", json!({}))
         .await
-        .unwrap();
-    assert_eq!(refused.status(), 404);
+        .expect(404);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -83,7 +75,7 @@ async fn an_order_that_is_accepted_and_not_yet_recorded_can_be_called_off() {
     let orders = running
         .orders(None, &["--reconcile-after-ms", "3600000"])
         .await;
-    let shopper = Shopper::guest(&running, &orders);
+    let shopper = new_guest(&orders);
     shopper.fill(&[("MUG", 2)]).await;
     let mut sql = running.sql().await;
     // PostgreSQL responds, but cannot store an order.
@@ -94,38 +86,22 @@ async fn an_order_that_is_accepted_and_not_yet_recorded_can_be_called_off() {
     assert_eq!(status, 202, "{order}");
     assert_eq!(order["status"], json!("accepted"), "{order}");
     let cancel = format!("/v1/orders/{}/cancel", order["id"].as_str().unwrap());
-    assert_eq!(
-        shopper
-            .post(&cancel, &json!({}))
-            .send()
-            .await
-            .unwrap()
-            .status(),
-        500
-    );
+    shopper.post(&cancel, json!({})).await.expect(500);
     sql.execute("alter table shop_order_elsewhere rename to shop_order")
         .await
         .unwrap();
     let done = eventually("`orders` to use PostgreSQL again", async || {
         let answer = shopper
-            .post(&cancel, &json!({"reason": "changed my mind"}))
-            .send()
-            .await
-            .unwrap();
-        (answer.status() == 200).then_some(answer)
+            .post(&cancel, json!({"reason": "changed my mind"}))
+            .await;
+        (answer.status == 200).then_some(answer)
     })
     .await;
-    assert_eq!(
-        done.json::<serde_json::Value>().await.unwrap()["status"],
-        "cancelled"
-    );
-    let operator = Operator::at(&running, &orders);
-    at_rest(&operator, order["id"].as_str().unwrap()).await;
+    assert_eq!(done.json()["status"], "cancelled");
+    let staff = as_owner(&orders);
+    at_rest(&staff, order["id"].as_str().unwrap()).await;
     assert_eq!(running.stock("MUG").await.on_hand(), 3);
-    let events = eventually("both events", async || {
-        Some(running.events().await).filter(|events| events.len() == 2)
-    })
-    .await;
+    let events = running.until_events(2).await;
     let kinds: Vec<_> = events
         .iter()
         .map(|event| event["type"].as_str().unwrap())

@@ -1,13 +1,14 @@
 //! One instance captures the payment of a recorded order, once. It never captures the payment of a
 //! cancelled order, and reports each payment that it gives up.
 
-use serde_json::{Value, json};
+use reqwest::Method;
+use serde_json::json;
 use sqlx::{AssertSqlSafe, Connection, Executor};
-use test_support::ServiceProcess;
+use test_support::{ServiceProcess, eventually, until};
 
 use super::{
     paying::{LONG_MS, Shop, books_balance, key, pay, recorded_payment},
-    running::{TOKEN, eventually},
+    running::{as_owner, metrics_of},
     sandbox::BOOK,
 };
 
@@ -23,50 +24,34 @@ async fn uncaptured(shop: &Shop) -> String {
         .unwrap()
 }
 
-async fn sql(shop: &Shop, text: String) {
-    shop.running
-        .sql()
-        .await
-        .execute(AssertSqlSafe(text))
-        .await
-        .unwrap();
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_order_is_recorded_with_its_payment_or_not_at_all() {
     let (shop, orders) = Shop::open(3, LONG_MS).await;
     let ada = shop.shopper(&orders, 2).await;
     // PostgreSQL responds, but cannot store a payment.
-    sql(
-        &shop,
-        "alter table payment rename to payment_elsewhere".to_owned(),
-    )
-    .await;
+    shop.running
+        .execute("alter table payment rename to payment_elsewhere")
+        .await;
     let (status, order) = pay(&ada, &key(), "pm_card_visa").await.unwrap();
     assert_eq!(status, 202, "{order}");
     assert_eq!(order["status"], json!("accepted"), "{order}");
-    let recorded: i64 = sqlx::query_scalar("select count(*) from shop_order")
-        .fetch_one(&mut shop.running.sql().await)
-        .await
-        .unwrap();
+    let recorded = shop.running.count("shop_order").await;
     assert_eq!(
         recorded, 0,
         "a shopper could cancel an order without its payment, and the shop would keep the money"
     );
-    sql(
-        &shop,
-        "alter table payment_elsewhere rename to payment".to_owned(),
-    )
-    .await;
+    shop.running
+        .execute("alter table payment_elsewhere rename to payment")
+        .await;
     let order = order["id"].as_str().unwrap();
     let cancel = format!("/v1/orders/{order}/cancel");
-    eventually("the cancellation", async || {
-        (ada.post(&cancel, &json!({})).send().await.unwrap().status() == 200).then_some(())
+    until("the cancellation", async || {
+        ada.post(&cancel, json!({})).await.status == 200
     })
     .await;
     shop.comes_to(order, "voided").await;
-    eventually("the units", async || {
-        (shop.running.stock("LAMP").await.on_hand() == 3).then_some(())
+    until("the units", async || {
+        shop.running.stock("LAMP").await.on_hand() == 3
     })
     .await;
 }
@@ -80,21 +65,23 @@ async fn one_instance_works_on_a_payment_and_only_on_its_own_providers_and_on_no
         orders.push(uncaptured(&shop).await);
     }
     let [busy, foreign, cancelled, free] = [0, 1, 2, 3].map(|at: usize| orders[at].as_str());
-    sql(
-        &shop,
-        format!("update payment set provider = 'other' where order_id = '{foreign}'"),
-    )
-    .await;
-    sql(
-        &shop,
-        format!("update shop_order set status = 'cancelled' where id = '{cancelled}'"),
-    )
-    .await;
+    shop.running
+        .execute(&format!(
+            "update payment set provider = 'other' where order_id = '{foreign}'"
+        ))
+        .await;
+    shop.running
+        .execute(&format!(
+            "update shop_order set status = 'cancelled' where id = '{cancelled}'"
+        ))
+        .await;
     // `free` is due last, so an instance that captures it has skipped the others.
     let due = format!(
         "now() - case when order_id = '{free}' then interval '0' else interval '1 hour' end"
     );
-    sql(&shop, format!("update payment set due_at = {due}")).await;
+    shop.running
+        .execute(&format!("update payment set due_at = {due}"))
+        .await;
     let mut other = shop.running.sql().await;
     let mut working = other.begin().await.unwrap();
     working
@@ -116,56 +103,11 @@ async fn one_instance_works_on_a_payment_and_only_on_its_own_providers_and_on_no
     );
 }
 
-struct Operators<'a> {
-    shop: &'a Shop,
-    at: &'a ServiceProcess,
-}
-
-impl Operators<'_> {
-    async fn list(&self, state: &str) -> Value {
-        let url = format!("{}/admin/v1/payments?state={state}", self.at.url());
-        self.shop
-            .running
-            .http
-            .get(url)
-            .bearer_auth(&*TOKEN)
-            .send()
-            .await
-            .unwrap()
-            .json()
-            .await
-            .unwrap()
-    }
-
-    async fn retry(&self, order: &str) -> (u16, Value) {
-        let url = format!("{}/admin/v1/payments/{order}/retry", self.at.url());
-        let answer = self
-            .shop
-            .running
-            .http
-            .post(url)
-            .bearer_auth(&*TOKEN)
-            .send()
-            .await
-            .unwrap();
-        (answer.status().as_u16(), answer.json().await.unwrap())
-    }
-}
-
 /// Returns how many captures the instances have given up.
-async fn given_up(shop: &Shop, instances: &[ServiceProcess]) -> usize {
+async fn given_up(instances: &[ServiceProcess]) -> usize {
     let mut sum = 0;
     for instance in instances {
-        let told = shop
-            .running
-            .http
-            .get(format!("{}/metrics", instance.admin_url()))
-            .send()
-            .await
-            .unwrap()
-            .text()
-            .await
-            .unwrap();
+        let told = metrics_of(instance).await;
         let line = told.lines().find(|line| {
             line.starts_with("orders_payments_failed_total") && line.contains("given_up")
         });
@@ -182,14 +124,13 @@ async fn a_capture_that_is_refused_is_tried_for_long_then_told_and_an_operator_b
     let order = uncaptured(&shop).await;
     // A provider that does not know the payment refuses to capture it.
     shop.provider.restart("forgotten.jsonl").await;
-    sql(&shop, "update payment set due_at = now()".to_owned()).await;
+    shop.running
+        .execute("update payment set due_at = now()")
+        .await;
     let instances = [shop.orders(None).await, shop.orders(None).await];
-    let operators = Operators {
-        shop: &shop,
-        at: &instances[0],
-    };
+    let staff = as_owner(&instances[0]);
     let waiting = eventually("the first attempt", async || {
-        let waiting = operators.list("authorised").await["items"][0].clone();
+        let waiting = staff.get("payments?state=authorised").await.json()["items"][0].clone();
         waiting["last_error"].is_string().then_some(waiting)
     })
     .await;
@@ -207,13 +148,11 @@ async fn a_capture_that_is_refused_is_tried_for_long_then_told_and_an_operator_b
         waiting["last_error"].as_str().unwrap().contains("404"),
         "{waiting}"
     );
-    sql(
-        &shop,
-        "update payment set attempts = 50, due_at = now()".to_owned(),
-    )
-    .await;
+    shop.running
+        .execute("update payment set attempts = 50, due_at = now()")
+        .await;
     let failed = eventually("the end of it", async || {
-        let failed = operators.list("failed").await["items"]
+        let failed = staff.get("payments?state=failed").await.json()["items"]
             .as_array()
             .unwrap()
             .first()
@@ -222,31 +161,25 @@ async fn a_capture_that_is_refused_is_tried_for_long_then_told_and_an_operator_b
     })
     .await;
     assert_eq!(failed["attempts"], 51);
-    eventually("the alarm", async || {
-        (given_up(&shop, &instances).await == 1).then_some(())
-    })
-    .await;
+    until("the alarm", async || given_up(&instances).await == 1).await;
     drop(instances);
 
     shop.provider.restart(BOOK).await;
     let instance = shop.orders(None).await;
-    let operators = Operators {
-        shop: &shop,
-        at: &instance,
-    };
-    let (status, retried) = operators.retry(&order).await;
-    assert_eq!(status, 200);
+    let staff = as_owner(&instance);
+    let retry = |order: &str| staff.request(Method::POST, &format!("payments/{order}/retry"));
+    let retried = retry(&order).await.expect(200).json();
     assert_eq!(retried["state"], json!("authorised"));
     assert_eq!(retried["attempts"], json!(0));
     shop.comes_to(&order, "captured").await;
     assert_eq!(
-        operators.retry(&order).await.0,
+        retry(&order).await.parts().0,
         409,
         "there is nothing to capture any more"
     );
-    assert_eq!(operators.retry(&key()).await.0, 404);
+    retry(&key()).await.expect(404).json();
     assert_eq!(
-        operators.list("captured").await["invalid_params"][0]["name"],
+        staff.get("payments?state=captured").await.json()["invalid_params"][0]["name"],
         "state"
     );
     assert_eq!(books_balance(&shop.running, "LAMP", 10).await, [order]);

@@ -3,9 +3,9 @@
 use serde_json::{Value, json};
 use sqlx::PgConnection;
 use storefront_service::events::{EventStream, MISSED_EVENTS, Position, STREAM};
-use test_support::ServiceProcess;
+use test_support::{Client, ServiceProcess, until};
 
-use super::running::{Running, answer, eventually};
+use super::running::Running;
 
 /// Follows the stream as `notifications` and the catalog do.
 struct Reader {
@@ -49,11 +49,11 @@ async fn publish(sql: &mut PgConnection, first: i64, last: i64) {
     insert.execute(&mut *sql).await.unwrap();
 }
 
-async fn until(running: &Running, condition: &'static str) {
-    eventually(condition, async || {
+async fn until_true(running: &Running, condition: &'static str) {
+    until(condition, async || {
         let mut sql = running.sql().await;
         let is_true = sqlx::query_scalar::<_, bool>(condition);
-        is_true.fetch_one(&mut sql).await.unwrap().then_some(())
+        is_true.fetch_one(&mut sql).await.unwrap()
     })
     .await;
 }
@@ -76,29 +76,29 @@ async fn a_reader_gets_each_event_in_order_whatever_redis_has_lost() {
     let orders = running.orders(None, &[]).await;
     let mut sql = running.sql().await;
     publish(&mut sql, 1, 5).await;
-    until(&running, ALL_PUT_ASIDE).await;
+    until_true(&running, ALL_PUT_ASIDE).await;
     let mut reader = Reader::new(&running, &orders, Position::default());
     reader.read_up_to(5).await;
 
     // Redis keeps only the latest events.
     publish(&mut sql, 6, 300).await;
-    until(&running, ALL_PUT_ASIDE).await;
+    until_true(&running, ALL_PUT_ASIDE).await;
     publish(&mut sql, 301, 450).await;
-    until(&running, ALL_SENT).await;
+    until_true(&running, ALL_SENT).await;
     in_redis(&running, "XTRIM", &["MAXLEN", "10"]).await;
     reader.read_up_to(450).await;
 
     // Redis loses its data, and further events follow.
     publish(&mut sql, 451, 460).await;
-    until(&running, ALL_SENT).await;
+    until_true(&running, ALL_SENT).await;
     in_redis(&running, "DEL", &[]).await;
     publish(&mut sql, 461, 470).await;
-    until(&running, ALL_SENT).await;
+    until_true(&running, ALL_SENT).await;
     reader.read_up_to(470).await;
 
     // No further event shows the gap.
     publish(&mut sql, 471, 480).await;
-    until(&running, ALL_SENT).await;
+    until_true(&running, ALL_SENT).await;
     in_redis(&running, "DEL", &[]).await;
     reader.read_up_to(480).await;
     assert_eq!(reader.numbers, (1..=480).collect::<Vec<_>>());
@@ -114,11 +114,11 @@ async fn the_outbox_forgets_an_event_after_seven_days_and_says_so() {
          from unnest(array[169, 167]) hours",
     );
     insert.execute(&mut running.sql().await).await.unwrap();
-    until(&running, "select exists (select from outbox_forgotten)").await;
+    until_true(&running, "select exists (select from outbox_forgotten)").await;
 
     let all = json!({"region": "eu", "after": {"transaction_id": 0, "row_id": 0}, "until": null});
-    let url = format!("{}{MISSED_EVENTS}", orders.url());
-    let (_, missed) = answer(running.http.post(url).json(&all)).await;
+    let reader = Client::new(orders.http);
+    let missed = reader.post(MISSED_EVENTS, all).await.json();
     assert_eq!(missed["has_forgotten"], true);
     let [kept] = &missed["events"].as_array().unwrap()[..] else {
         panic!("{missed}");

@@ -2,9 +2,7 @@
 
 use std::process::Command;
 
-use sqlx::Executor;
-
-use crate::running::{Running, Shopper, eventually};
+use crate::running::{Running, new_guest};
 
 /// Runs `orders`, and expects an exit code and a part of its message.
 fn says(database_url: &str, line: &str, code: i32, part: &str) -> String {
@@ -33,13 +31,10 @@ fn wrong_arguments_get_advice() {
 #[tokio::test(flavor = "multi_thread")]
 async fn outbox_commands_can_be_repeated_and_spare_a_sink_that_works() {
     let (running, orders) = Running::with_stock().await;
-    let order = Shopper::guest(&running, &orders).buy(&[("MUG", 1)]).await;
-    eventually("the event", async || {
-        running.has_event_of(&order).await.then_some(())
-    })
-    .await;
+    let order = new_guest(&orders).buy(&[("MUG", 1)]).await;
+    running.until_event_of(&order).await;
     let removed = "insert into outbox_sink (name) values ('redis:us')";
-    running.sql().await.execute(removed).await.unwrap();
+    running.execute(removed).await;
     for (line, code, part) in [
         ("outbox replay --sink redis:xx", 1, "unknown sink"),
         ("outbox drop --sink redis:xx --row 1", 1, "unknown sink"),

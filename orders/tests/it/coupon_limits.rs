@@ -1,41 +1,37 @@
 //! The uses left of a coupon are its limit minus its uses.
 
-use inventory_api::AdjustRequest;
 use reqwest::Method;
 use serde_json::{Value, json};
-use sqlx::Executor;
-use storefront_types::CommandId;
-use test_support::ServiceProcess;
-use uuid::Uuid;
+use test_support::{ServiceProcess, Shopper};
 
 use super::{
     paid_and_left::{behind_proxy, page_of},
     paying::{LONG_MS, Shop, key, order_of, pay, problem},
     quotes::{buy, quote, winter, with_code},
-    running::{Operator, Running, Shopper, TOKEN, answer, context, run_job},
+    requests::act,
+    running::{Running, as_owner},
     transitions::at_rest,
 };
 
 const SKU: &str = "coupon:winter";
 
-async fn write(running: &Running, orders: &ServiceProcess, method: Method, body: &Value) {
-    let url = format!("{}/admin/v1/discounts/winter", orders.url());
-    let read = running.http.get(&url).bearer_auth(&*TOKEN).send().await;
-    let request = running.http.request(method, url).bearer_auth(&*TOKEN);
-    let request = request.header("if-match", &read.unwrap().headers()["etag"]);
-    let written = request.json(body).send().await.unwrap();
-    written.error_for_status().unwrap();
+pub(super) async fn write_winter(orders: &ServiceProcess, method: Method, body: &Value) {
+    let staff = as_owner(orders);
+    let seen = staff.get("discounts/winter").await;
+    let request = staff.request(method, "discounts/winter").json(body);
+    let written = request.header("if-match", seen.header("etag")).await;
+    written.expect_success();
 }
 
-async fn set_limit(running: &Running, orders: &ServiceProcess, limit: u32) {
+async fn set_limit(orders: &ServiceProcess, limit: u32) {
     let patch = json!({"max_redemptions": limit});
-    write(running, orders, Method::PATCH, &patch).await;
+    write_winter(orders, Method::PATCH, &patch).await;
 }
 
 async fn left(running: &Running, orders: &ServiceProcess) -> u64 {
     // The first pass may only finish an earlier change.
     for _ in 0..2 {
-        run_job(orders, "coupons").await;
+        orders.run_job("coupons").await;
     }
     running.stock(SKU).await.available()
 }
@@ -54,20 +50,17 @@ async fn redeem(shop: &Shop, orders: &ServiceProcess) -> String {
     order_of(&bought).to_owned()
 }
 
-pub(super) async fn cancel(running: &Running, orders: &ServiceProcess, id: &str) {
-    let operator = Operator::at(running, orders);
-    let (status, told) = operator
-        .send(&format!("{id}/cancel"), None, json!({}))
-        .await;
-    assert_eq!(status, 200, "{told}");
-    at_rest(&operator, id).await;
+pub(super) async fn cancel(orders: &ServiceProcess, id: &str) {
+    let staff = as_owner(orders);
+    act(&staff, id, "cancel", json!({})).await.expect(200);
+    at_rest(&staff, id).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn raises_cancellations_and_released_holds_count_against_a_lowered_limit() {
     let (shop, orders) = Shop::open(100, LONG_MS).await;
     let running = &shop.running;
-    winter(running, &orders, 4).await;
+    winter(&orders, 4).await;
     let mut bought = Vec::new();
     for _ in 0..3 {
         bought.push(redeem(&shop, &orders).await);
@@ -75,24 +68,24 @@ async fn raises_cancellations_and_released_holds_count_against_a_lowered_limit()
     let paying = with_coupon(&shop, &orders).await;
     page_of(&paying.check_out().await);
     for (limit, uses_left) in [(1, 0), (4, 0), (5, 1), (2, 0)] {
-        set_limit(running, &orders, limit).await;
+        set_limit(&orders, limit).await;
         assert_eq!(left(running, &orders).await, uses_left, "limit {limit}");
     }
 
     let nothing = json!({"sku": "LAMP", "quantity": 0});
-    answer(paying.post("/v1/cart/update", &nothing)).await;
+    paying.post("/v1/cart/update", &nothing).await;
     assert_eq!(running.stock(SKU).await.reserved(), 0);
     assert_eq!(left(running, &orders).await, 0, "3 uses of 2");
 
     let before = running.stock(SKU).await.version;
-    cancel(running, &orders, &bought[0]).await;
+    cancel(&orders, &bought[0]).await;
     assert_eq!(left(running, &orders).await, 0, "2 uses of 2");
     let after = running.stock(SKU).await.version;
     assert_eq!(after, before, "the use was free for a moment");
 
-    cancel(running, &orders, &bought[1]).await;
+    cancel(&orders, &bought[1]).await;
     assert_eq!(left(running, &orders).await, 1, "1 use of 2");
-    set_limit(running, &orders, 10).await;
+    set_limit(&orders, 10).await;
     assert_eq!(left(running, &orders).await, 9);
 }
 
@@ -100,28 +93,28 @@ async fn raises_cancellations_and_released_holds_count_against_a_lowered_limit()
 async fn a_coupon_with_the_id_of_a_deleted_one_gets_none_of_its_uses() {
     let (shop, orders) = Shop::open(100, LONG_MS).await;
     let running = &shop.running;
-    winter(running, &orders, 5).await;
+    winter(&orders, 5).await;
     let first = redeem(&shop, &orders).await;
     let paying = with_coupon(&shop, &orders).await;
     page_of(&paying.check_out().await);
-    write(running, &orders, Method::DELETE, &json!({})).await;
-    winter(running, &orders, 2).await;
+    write_winter(&orders, Method::DELETE, &json!({})).await;
+    winter(&orders, 2).await;
     assert_eq!(left(running, &orders).await, 1, "the hold counts");
     let nothing = json!({"sku": "LAMP", "quantity": 0});
-    answer(paying.post("/v1/cart/update", &nothing)).await;
-    cancel(running, &orders, &first).await;
+    paying.post("/v1/cart/update", &nothing).await;
+    cancel(&orders, &first).await;
     assert_eq!(left(running, &orders).await, 2);
 
     let second = redeem(&shop, &orders).await;
     assert_eq!(left(running, &orders).await, 1);
-    cancel(running, &orders, &second).await;
+    cancel(&orders, &second).await;
     assert_eq!(left(running, &orders).await, 2);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_region_without_postgresql_sells_with_no_ended_or_deleted_coupon() {
     let (mut shop, orders) = Shop::open(100, LONG_MS).await;
-    winter(&shop.running, &orders, 5).await;
+    winter(&orders, 5).await;
     let (far, proxy) = behind_proxy(&mut shop).await;
     let running = &shop.running;
     let mut quoted = Vec::new();
@@ -133,15 +126,15 @@ async fn a_region_without_postgresql_sells_with_no_ended_or_deleted_coupon() {
     let until = |time: Value| json!({"conditions": {"until": time}});
 
     let ended = until(json!("2020-01-01T00:00:00Z"));
-    write(running, &orders, Method::PATCH, &ended).await;
+    write_winter(&orders, Method::PATCH, &ended).await;
     assert_eq!(left(running, &orders).await, 0);
     let (price, shopper) = &quoted[0];
     assert_eq!(problem(&buy(shopper, price).await), (409, "price-changed"));
 
-    write(running, &orders, Method::PATCH, &until(Value::Null)).await;
+    write_winter(&orders, Method::PATCH, &until(Value::Null)).await;
     assert_eq!(left(running, &orders).await, 5);
 
-    write(running, &orders, Method::DELETE, &json!({})).await;
+    write_winter(&orders, Method::DELETE, &json!({})).await;
     assert_eq!(left(running, &orders).await, 0);
     let (price, shopper) = &quoted[1];
     assert_eq!(problem(&buy(shopper, price).await), (409, "price-changed"));
@@ -151,25 +144,19 @@ async fn a_region_without_postgresql_sells_with_no_ended_or_deleted_coupon() {
 async fn a_coupon_loses_the_uses_that_a_released_version_gave_it_beyond_its_limit() {
     let (shop, mut orders) = Shop::open(100, LONG_MS).await;
     let running = &shop.running;
-    winter(running, &orders, 2).await;
+    winter(&orders, 2).await;
     for _ in 0..2 {
         redeem(&shop, &orders).await;
     }
     orders.kill();
     // What those versions leave after the limits 1 and 2.
-    let lower = AdjustRequest {
-        id: CommandId::new(Uuid::new_v4()),
-        sku: SKU.parse().unwrap(),
-        location: "virtual".parse().unwrap(),
-        quantity: -1,
-    };
-    running.inventory.adjust(&context(), &lower).await.unwrap();
+    running.adjust(SKU, "virtual", -1).await;
     running.receive(SKU, "virtual", 1).await;
     let row = "delete from coupon_stock; insert into coupon_stock (discount_id, units) values ('winter', 2)";
-    running.sql().await.execute(row).await.unwrap();
+    running.execute(row).await;
 
     let orders = shop.orders(None).await;
     assert_eq!(left(running, &orders).await, 0);
-    set_limit(running, &orders, 3).await;
+    set_limit(&orders, 3).await;
     assert_eq!(left(running, &orders).await, 1);
 }

@@ -4,29 +4,13 @@ use inventory_api::Consistency;
 use local_servers::{Postgres, free_port};
 use serde_json::{Value, json};
 use storefront_types::Sku;
-use test_support::ServiceProcess;
+use test_support::{Client, ServiceProcess, Shopper, Staff, eventually, until};
 
 use super::{
     paying::{LONG_MS, Shop, key, order_of, pay, problem},
-    running::{Operator, Running, Shopper, TOKEN, answer, context, eventually},
+    requests::{act, add_setting, ask_for, ask_quote, enter_code},
+    running::{Running, as_owner, context, new_guest},
 };
-
-/// Sends a command of staff to `orders`.
-async fn staff(running: &Running, orders: &ServiceProcess, path: &str, body: &Value) -> Value {
-    let request = running
-        .http
-        .post(format!("{}/admin/v1/{path}", orders.url()));
-    let (status, told) = answer(request.bearer_auth(&*TOKEN).json(body)).await;
-    assert!([200, 201].contains(&status), "{path}: {told}");
-    told
-}
-
-async fn told(running: &Running, orders: &ServiceProcess, path: &str) -> Value {
-    let request = running
-        .http
-        .get(format!("{}/admin/v1/{path}", orders.url()));
-    answer(request.bearer_auth(&*TOKEN)).await.1
-}
 
 /// Waits until shoppers can buy this number of units.
 async fn has_available(running: &Running, sku: &str, units: u64) {
@@ -44,11 +28,13 @@ pub(crate) async fn sell_keys_and_cards(running: &Running, orders: &ServiceProce
     // 19 % of a price in dollars is tax.
     let market = json!({"id": "dollar", "currency": "USD", "countries": ["DE"], "default_country": "DE",
         "language": "en", "tax_included": true});
-    staff(running, orders, "markets", &market).await;
+    add_setting(orders, "markets", &market).await;
     running.sell("KEY", "licence_key", 1_190, None).await;
     running.sell("CARD", "gift_card", 2_500, None).await;
     let keys = json!({"keys": ["K-1", "K-2", "K-3", "K-1"]});
-    let stock = staff(running, orders, "stock/KEY/keys", &keys).await;
+    let stock = as_owner(orders).post("stock/KEY/keys", keys).await;
+    assert!([200, 201].contains(&stock.status), "{stock}");
+    let stock = stock.json();
     assert_eq!(stock["keys"]["free"], 3, "{stock}");
     has_available(running, "KEY", 3).await;
 }
@@ -62,7 +48,7 @@ async fn left_once(
     id: &str,
 ) -> String {
     let order = eventually("the digital goods", async || {
-        let order = shopper.get(&format!("/v1/orders/{id}")).await;
+        let order = shopper.get(&format!("/v1/orders/{id}")).await.json();
         (order["status"] == "delivered").then_some(order)
     })
     .await;
@@ -75,17 +61,17 @@ async fn left_once(
     let card = of("CARD");
     assert_eq!(card["codes"].as_array().unwrap().len(), 1, "{order}");
     assert_eq!(card["balance"], json!({"amount": 2_500, "currency": "USD"}));
-    let stock = told(running, orders, "stock/KEY/digital").await;
+    let stock = as_owner(orders).read("stock/KEY/digital").await;
     assert_eq!(stock["keys"], json!({"free": 1, "sold": 2}));
-    let cards = told(running, orders, "gift-cards").await;
+    let cards = as_owner(orders).read("gift-cards").await;
     assert_eq!(cards["items"].as_array().unwrap().len(), 1, "{cards}");
-    eventually("the event", async || {
+    until("the event", async || {
         let events = running.events().await;
         let is_it =
             |event: &&Value| event["subject"] == id && event["type"] == "orders.order-delivered.v1";
         let count = events.iter().filter(is_it).count();
         assert!(count < 2, "the goods left twice");
-        (count == 1).then_some(())
+        count == 1
     })
     .await;
     card["codes"][0].as_str().unwrap().to_owned()
@@ -98,46 +84,48 @@ async fn digital_goods_leave_once_after_a_crash_and_a_sold_gift_card_pays() {
     let running = &shop.running;
     let mut orders = shop.orders(Some("after-prepare")).await;
     sell_keys_and_cards(running, &orders).await;
-    let mut shopper = Shopper::guest(running, &orders);
+    let mut shopper = new_guest(&orders);
     shopper.fill(&[("CARD", 1)]).await;
     let berlin = json!({"delivery_address": {"country": "DE"}});
-    let (status, quote) = answer(shopper.post("/v1/checkout/quote", &berlin)).await;
-    assert_eq!(status, 200, "{quote}");
+    let quote = ask_quote(&shopper, &berlin).await.expect(200).json();
     assert_eq!(quote["tax"]["amount"], 0, "the card can pay for anything");
     assert_eq!(quote["shipping_method"], "electronic", "{quote}");
     shopper.fill(&[("KEY", 2)]).await;
-    let (_, quote) = answer(shopper.post("/v1/checkout/quote", &berlin)).await;
+    let quote = ask_quote(&shopper, &berlin).await.json();
     assert_eq!(quote["tax"]["amount"], 380, "{quote}");
     assert_eq!(quote["total"]["amount"], 2_500 + 2 * 1_190, "{quote}");
 
     // The process may end before the response arrives.
-    let cart = shopper.get("/v1/cart").await["id"].clone();
+    let cart = shopper.cart().await["id"].clone();
     let cart = cart.as_str().unwrap();
     pay(&shopper, cart, "pm_card_visa").await;
     orders.crashed().await;
     let orders = shop.orders(None).await;
-    shopper.base = orders.url();
+    shopper = shopper.at(orders.http);
     let again = pay(&shopper, cart, "pm_card_visa").await.unwrap();
     let code = left_once(running, &orders, &shopper, order_of(&again)).await;
-    let order = told(running, &orders, &format!("orders/{}", order_of(&again))).await;
+    let order = as_owner(&orders)
+        .read(&format!("orders/{}", order_of(&again)))
+        .await;
     let customer = order["shopper_id"].as_str().unwrap();
-    let data = format!("{}/internal/v1/customer-data/{customer}", orders.url());
-    let (_, data) = answer(running.http.get(data)).await;
+    let data = format!("/internal/v1/customer-data/{customer}");
+    let data = Client::new(orders.http).read(&data).await;
     assert_eq!(data["licence_keys"][1]["content"], "K-2", "{data}");
 
-    let friend = Shopper::guest(running, &orders);
+    let friend = new_guest(&orders);
     friend.fill(&[("LAMP", 1)]).await;
     let with_code = json!({"code": code});
-    let (status, cart) = answer(friend.post("/v1/cart/coupons", &with_code)).await;
-    assert_eq!(status, 200, "{cart}");
+    friend
+        .post("/v1/cart/coupons", &with_code)
+        .await
+        .expect(200);
     let quote = eventually("the balance", async || {
-        let (_, quote) = answer(friend.post("/v1/checkout/quote", &berlin)).await;
+        let quote = ask_quote(&friend, &berlin).await.json();
         (quote["to_pay"]["amount"] == 0).then_some(quote)
     })
     .await;
     let quoted = json!({"quote_id": quote["quote_id"]});
-    let (status, order) = answer(friend.checkout(quoted)).await;
-    assert_eq!(status, 201, "{order}");
+    let order = friend.checkout(quoted).await.expect(201).json();
     assert_eq!(order["gift_cards"][0]["amount"]["amount"], 2_000);
 }
 
@@ -146,7 +134,7 @@ async fn digital_goods_leave_if_an_older_version_took_the_money() {
     let running = Running::start().await;
     let orders = running.orders(None, &[]).await;
     sell_keys_and_cards(&running, &orders).await;
-    let shopper = Shopper::guest(&running, &orders);
+    let shopper = new_guest(&orders);
     let id = shopper.buy(&[("KEY", 1)]).await;
     // An older version writes the payment, and nothing about the goods.
     let pay = "with paid as (update shop_order set status = 'paid', version = 2 where id = $1::uuid returning id)
@@ -155,9 +143,9 @@ async fn digital_goods_leave_if_an_older_version_took_the_money() {
     let mut sql = running.sql().await;
     let paid = sqlx::query(pay).bind(&id).execute(&mut sql).await;
     assert_eq!(paid.unwrap().rows_affected(), 1);
-    eventually("the key", async || {
-        let order = shopper.get(&format!("/v1/orders/{id}")).await;
-        (order["digital"][0]["codes"] == json!(["K-1"])).then_some(())
+    until("the key", async || {
+        let order = shopper.get(&format!("/v1/orders/{id}")).await.json();
+        order["digital"][0]["codes"] == json!(["K-1"])
     })
     .await;
 }
@@ -178,7 +166,7 @@ async fn digital_goods_leave_once_after_a_failure_of_postgresql() {
     let running = &shop.running;
     let orders = shop.orders(None).await;
     sell_keys_and_cards(running, &orders).await;
-    let shopper = Shopper::guest(running, &orders);
+    let shopper = new_guest(&orders);
     shopper.fill(&[("CARD", 1), ("KEY", 2)]).await;
 
     super::outage::stop(&mut server);
@@ -196,7 +184,7 @@ async fn the_shop_sells_as_many_as_it_may_make_and_received_units_go_to_the_firs
     let orders = running.orders(None, &[]).await;
     let chair = running.sell("CHAIR", "on_order", 20_000, Some(3)).await;
     has_available(&running, "CHAIR", 3).await;
-    let shopper = Shopper::guest(&running, &orders);
+    let shopper = new_guest(&orders);
     let first = shopper.buy(&[("CHAIR", 2)]).await;
     shopper.fill(&[("CHAIR", 2)]).await;
     let refused = shopper.check_out().await;
@@ -210,14 +198,15 @@ async fn the_shop_sells_as_many_as_it_may_make_and_received_units_go_to_the_firs
     let stock = running.stock("CHAIR").await;
     assert_eq!(stock.available(), 1 + 3);
     assert_eq!(running.on_hand("CHAIR").await, [("eu-1".to_owned(), 1)]);
-    let operator = Operator::at(&running, &orders);
+    let staff = as_owner(&orders);
     let paid = json!({"reference": "bank 7"});
-    let (status, told) = operator.send(&format!("{first}/pay"), None, paid).await;
-    assert_eq!(status, 200, "{told}");
+    act(&staff, &first, "pay", paid).await.expect(200);
     let parcel = json!({"carrier": "DHL"});
-    let ship = format!("{first}/ship");
-    let (status, told) = operator.send(&ship, Some("p-1"), parcel).await;
-    assert_eq!(status, 200, "{told}");
+    let told = act(&staff, &first, "ship", parcel)
+        .key("p-1")
+        .await
+        .expect(200)
+        .json();
     assert_eq!(told["order"]["status"], "shipped", "{told}");
 
     // The merchant counts the chairs from now on.
@@ -234,14 +223,15 @@ async fn units_sold_in_advance_ship_after_they_arrive_unless_nobody_tracks_them(
     running.sell("PRINT", "on_order", 2_000, None).await;
     has_available(&running, "CHAIR", 3).await;
     running.until_for_sale("PRINT").await;
-    let shopper = Shopper::guest(&running, &orders);
+    let shopper = new_guest(&orders);
     let id = shopper.buy(&[("CHAIR", 2), ("PRINT", 1)]).await;
-    let operator = Operator::at(&running, &orders);
+    let staff = as_owner(&orders);
     let ship = async |key: &str, query: &str, lines: Value| {
         let parcel = json!({"carrier": "DHL", "lines": lines});
-        operator
-            .send(&format!("{id}/ship{query}"), Some(key), parcel)
+        act(&staff, &id, &format!("ship{query}"), parcel)
+            .key(key)
             .await
+            .parts()
     };
     let one = |sku: &str| json!([{"sku": sku, "quantity": 1}]);
     for query in ["", "?delay_s=30"] {
@@ -268,12 +258,11 @@ async fn units_sold_in_advance_ship_after_they_arrive_unless_nobody_tracks_them(
 }
 
 /// Buys these units, pays, and returns the order when its digital goods have left.
-async fn get(operator: &Operator, shopper: &Shopper, lines: &[(&str, u32)]) -> Value {
+async fn get(staff: &Staff, shopper: &Shopper, lines: &[(&str, u32)]) -> Value {
     let id = shopper.buy(lines).await;
-    let (status, told) = operator.send(&format!("{id}/pay"), None, json!({})).await;
-    assert_eq!(status, 200, "{told}");
+    act(staff, &id, "pay", json!({})).await.expect(200);
     eventually("the digital goods", async || {
-        let order = shopper.get(&format!("/v1/orders/{id}")).await;
+        let order = shopper.get(&format!("/v1/orders/{id}")).await.json();
         (order["status"] == "delivered").then_some(order)
     })
     .await
@@ -281,13 +270,13 @@ async fn get(operator: &Operator, shopper: &Shopper, lines: &[(&str, u32)]) -> V
 
 async fn withdraw(shopper: &Shopper, id: &str, sku: &str, quantity: u32) -> (u16, Value) {
     let said = json!({"lines": [{"sku": sku, "quantity": quantity}], "name": "Ada", "contact": {"email": "ada@example.org"}});
-    answer(shopper.post(&format!("/v1/orders/{id}/withdrawals"), &said)).await
+    ask_for(shopper, id, "withdrawals", &said).await.parts()
 }
 
 /// Waits until the shop has taken back the withdrawn goods by itself.
 async fn is_refunded(shopper: &Shopper, id: &str, amount: i64) {
     let order = eventually("the refund", async || {
-        let order = shopper.get(&format!("/v1/orders/{id}")).await;
+        let order = shopper.get(&format!("/v1/orders/{id}")).await.json();
         (order["returns"][0]["state"] == "received").then_some(order)
     })
     .await;
@@ -297,11 +286,10 @@ async fn is_refunded(shopper: &Shopper, id: &str, amount: i64) {
 /// Puts a lamp and a gift card into the cart. Returns the quote in which the card pays.
 async fn quote_with_card(shopper: &Shopper, code: &Value) -> Value {
     shopper.fill(&[("LAMP", 1)]).await;
-    let (status, cart) = answer(shopper.post("/v1/cart/coupons", &json!({"code": code}))).await;
-    assert_eq!(status, 200, "{cart}");
+    enter_code(shopper, code).await.expect(200);
     let berlin = json!({"delivery_address": {"country": "DE"}});
     eventually("the balance", async || {
-        let (_, quote) = answer(shopper.post("/v1/checkout/quote", &berlin)).await;
+        let quote = ask_quote(shopper, &berlin).await.json();
         (quote["to_pay"]["amount"] == 0).then(|| json!({"quote_id": quote["quote_id"]}))
     })
     .await
@@ -311,17 +299,17 @@ async fn quote_with_card(shopper: &Shopper, code: &Value) -> Value {
 async fn nobody_gets_both_the_balance_of_a_gift_card_and_its_price_back() {
     let (running, orders) = Running::with_stock().await;
     running.sell("CARD", "gift_card", 2_500, None).await;
-    let operator = Operator::at(&running, &orders);
-    let buyer = Shopper::guest(&running, &orders);
-    let order = get(&operator, &buyer, &[("CARD", 3)]).await;
+    let staff = as_owner(&orders);
+    let buyer = new_guest(&orders);
+    let order = get(&staff, &buyer, &[("CARD", 3)]).await;
     let id = order["id"].as_str().unwrap();
     let codes = &order["digital"][0]["codes"];
-    let first = Shopper::guest(&running, &orders);
+    let first = new_guest(&orders);
     let quoted = quote_with_card(&first, &codes[0]).await;
-    assert_eq!(answer(first.checkout(quoted)).await.0, 201);
-    let third = Shopper::guest(&running, &orders);
+    first.checkout(quoted).await.expect(201);
+    let third = new_guest(&orders);
     let quoted = quote_with_card(&third, &codes[2]).await;
-    let watcher = Shopper::guest(&running, &orders);
+    let watcher = new_guest(&orders);
     quote_with_card(&watcher, &codes[2]).await;
 
     // The used card stays with its buyer, and the withdrawn one ends.
@@ -330,24 +318,29 @@ async fn nobody_gets_both_the_balance_of_a_gift_card_and_its_price_back() {
     assert_eq!(status, 200, "{told}");
     assert_eq!(told["digital"][0]["codes"], json!([codes[0], codes[1]]));
     let berlin = json!({"delivery_address": {"country": "DE"}});
-    eventually("the end of the withdrawn card", async || {
-        let (_, quote) = answer(watcher.post("/v1/checkout/quote", &berlin)).await;
-        (quote["to_pay"]["amount"] == 2_000).then_some(())
+    until("the end of the withdrawn card", async || {
+        let quote = ask_quote(&watcher, &berlin).await.json();
+        quote["to_pay"]["amount"] == 2_000
     })
     .await;
-    let (status, refused) = answer(third.checkout(quoted)).await;
+    let (status, refused) = third.checkout(quoted).await.parts();
     assert_eq!(status, 409, "an earlier quote does not help: {refused}");
 
     is_refunded(&buyer, id, 2_500).await;
 
-    let refund = format!("{id}/refund");
     let cards = |quantity: u32| json!({"lines": [{"sku": "CARD", "quantity": quantity}]});
-    let (status, refused) = operator.send(&refund, Some("both"), cards(2)).await;
-    assert_eq!(status, 409);
+    let refused = act(&staff, id, "refund", cards(2))
+        .key("both")
+        .await
+        .expect(409)
+        .json();
     assert!(refused.to_string().contains("has paid for"), "{refused}");
-    assert_eq!(operator.send(&refund, Some("one"), cards(1)).await.0, 200);
+    act(&staff, id, "refund", cards(1))
+        .key("one")
+        .await
+        .expect(200);
     eventually("the end of the refunded card", async || {
-        let cards = self::told(&running, &orders, "gift-cards").await;
+        let cards = staff.get("gift-cards").await.json();
         let cards = cards["items"].as_array()?.iter();
         (cards.filter(|card| card["is_blocked"] == true).count() == 2).then_some(())
     })
@@ -358,18 +351,13 @@ async fn nobody_gets_both_the_balance_of_a_gift_card_and_its_price_back() {
 async fn the_link_to_a_file_ends_with_a_withdrawal() {
     let (running, orders) = Running::with_stock().await;
     running.sell("BOOK", "download", 900, None).await;
-    staff(
-        &running,
-        &orders,
-        "stock/BOOK/file?name=book.json",
-        &json!("text"),
-    )
-    .await;
+    let upload = as_owner(&orders).post("stock/BOOK/file?name=book.json", "text");
+    assert!([200, 201].contains(&upload.await.status));
     running.until_for_sale("BOOK").await;
-    let operator = Operator::at(&running, &orders);
+    let staff = as_owner(&orders);
     for withdraws in [false, true] {
-        let shopper = Shopper::guest(&running, &orders);
-        let order = get(&operator, &shopper, &[("BOOK", 1)]).await;
+        let shopper = new_guest(&orders);
+        let order = get(&staff, &shopper, &[("BOOK", 1)]).await;
         let id = order["id"].as_str().unwrap();
         if withdraws {
             assert_eq!(withdraw(&shopper, id, "BOOK", 1).await.0, 200);
@@ -377,8 +365,8 @@ async fn the_link_to_a_file_ends_with_a_withdrawal() {
         }
         let link = order["digital"][0]["download"]["url"].as_str().unwrap();
         let (_, query) = link.split_once('?').unwrap();
-        let file = format!("{}/internal/v1/orders/{id}/download?{query}", orders.url());
-        let status = running.http.get(file).send().await.unwrap().status();
+        let file = format!("/internal/v1/orders/{id}/download?{query}");
+        let status = Client::new(orders.http).get(&file).await.status;
         assert_eq!(status, if withdraws { 404 } else { 200 });
         assert_eq!(withdraw(&shopper, id, "BOOK", 1).await.0, 409);
     }
@@ -388,20 +376,18 @@ async fn the_link_to_a_file_ends_with_a_withdrawal() {
 async fn a_parcel_before_the_money_leaves_the_digital_goods_for_later() {
     let (running, orders) = Running::with_stock().await;
     running.sell("CARD", "gift_card", 2_500, None).await;
-    let operator = Operator::at(&running, &orders);
-    let shopper = Shopper::guest(&running, &orders);
+    let staff = as_owner(&orders);
+    let shopper = new_guest(&orders);
     let id = shopper.buy(&[("CARD", 1), ("LAMP", 1)]).await;
     let parcel = json!({"carrier": "DHL"});
-    let (_, told) = operator
-        .send(&format!("{id}/ship"), Some("p"), parcel)
-        .await;
+    let told = act(&staff, &id, "ship", parcel).key("p").await.json();
     let packed = &told["order"]["parcels"][0]["lines"];
     assert_eq!(*packed, json!([{"sku": "LAMP", "quantity": 1}]), "{told}");
-    operator.send(&format!("{id}/pay"), None, json!({})).await;
+    act(&staff, &id, "pay", json!({})).await;
     // The message with the code follows from this parcel.
-    eventually("the gift card", async || {
-        let order = shopper.get(&format!("/v1/orders/{id}")).await;
-        (order["parcels"][1]["lines"][0]["sku"] == "CARD").then_some(())
+    until("the gift card", async || {
+        let order = shopper.get(&format!("/v1/orders/{id}")).await.json();
+        order["parcels"][1]["lines"][0]["sku"] == "CARD"
     })
     .await;
 }

@@ -9,11 +9,12 @@ use http::Request;
 use serde_json::{Value, json};
 use sqlx::{AssertSqlSafe, PgConnection};
 use storefront_service::{Readiness, jobs::Jobs};
+use test_support::{address, until};
 use tower::ServiceExt;
 
 use super::{
     paying::{books_balance, key},
-    running::{Running, TOKEN, eventually},
+    running::{Running, TOKEN, guest_token},
 };
 
 const LAMPS: u32 = 1_000;
@@ -65,7 +66,7 @@ impl Shop {
         ]);
         let readiness = Readiness::new(&["database"]);
         let (routes, jobs) = orders::assemble(&args, &readiness).unwrap();
-        eventually("the schema", async || readiness.is_ready().then_some(())).await;
+        until("the schema", async || readiness.is_ready()).await;
         Self {
             sql: running.sql().await,
             running,
@@ -108,8 +109,8 @@ impl Shop {
         };
         assert!(polls > 1 || !has_ended, "nothing was dropped");
         let open = "pg_stat_activity where datname = current_database() and state like 'idle in transaction%'";
-        eventually("no open transaction", async || {
-            (self.count(&[open]).await == [0]).then_some(())
+        until("no open transaction", async || {
+            self.count(&[open]).await == [0]
         })
         .await;
         has_ended
@@ -142,21 +143,17 @@ impl Shop {
     }
 
     async fn checkout(&self) -> Call {
-        let token = self.running.guest_token();
+        let token = guest_token();
         let add = call(
             "/v1/cart/add",
             &token,
             json!({"sku": "LAMP", "quantity": 1}),
         );
-        eventually("a price", async || {
-            (self.send(&add).await.0 == 200).then_some(())
-        })
-        .await;
-        let address = json!({"name": "Ada", "line1": "1 Main St", "city": "Berlin", "postal_code": "10115", "country": "DE"});
+        until("a price", async || self.send(&add).await.0 == 200).await;
         call(
             "/v1/orders/checkout",
             &token,
-            json!({"delivery_address": address}),
+            json!({"delivery_address": address("Berlin")}),
         )
     }
 
@@ -201,8 +198,8 @@ async fn a_dropped_cancellation_is_whole_or_absent() {
             break;
         }
     }
-    eventually("all lamps back", async || {
-        (shop.running.stock("LAMP").await.on_hand() == u64::from(LAMPS)).then_some(())
+    until("all lamps back", async || {
+        shop.running.stock("LAMP").await.on_hand() == u64::from(LAMPS)
     })
     .await;
 }

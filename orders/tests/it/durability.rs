@@ -3,8 +3,9 @@
 
 use local_servers::{Postgres, free_port};
 use sqlx::{Connection, Executor, PgConnection};
+use test_support::until;
 
-use super::{queries::queries, running::eventually};
+use super::queries::queries;
 
 const PASSWORD: &str = "test";
 
@@ -71,10 +72,10 @@ async fn recording_an_existing_order_waits_for_the_standby_too() {
                 .unwrap();
         }
     });
-    eventually("a commit that waits for the standby", async || {
+    until("a commit that waits for the standby", async || {
         let waits = "select count(*) from pg_stat_activity where wait_event = 'SyncRep' and query like 'execute record%'";
         let waiting: i64 = sqlx::query_scalar(waits).fetch_one(&mut sql).await.unwrap();
-        (waiting == 1).then_some(())
+        waiting == 1
     })
     .await;
     record.abort();

@@ -3,10 +3,8 @@
 use std::{fs, process::Command};
 
 use local_servers::{Postgres, free_port};
-use reqwest::StatusCode;
-use serde_json::json;
 
-use super::running::{Running, eventually};
+use super::running::{Running, new_guest};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn carts_work_with_a_postgres_and_a_redis_that_require_tls() {
@@ -72,19 +70,7 @@ async fn carts_work_with_a_postgres_and_a_redis_that_require_tls() {
     let orders = running
         .orders_in("eu", &format!("rediss://localhost:{redis_port}"), None, &[])
         .await;
-    eventually("a cart", async || {
-        let add = running
-            .http
-            .post(format!("{}/v1/cart/add", orders.url()))
-            .bearer_auth(running.guest_token());
-        let answer = add
-            .json(&json!({"sku": "LAMP", "quantity": 1}))
-            .send()
-            .await
-            .ok()?;
-        (answer.status() == StatusCode::OK).then_some(())
-    })
-    .await;
+    new_guest(&orders).fill(&[("LAMP", 1)]).await;
     let encrypted = "select count(*) from pg_stat_ssl join pg_stat_activity using (pid) where ssl and application_name like 'orders%'";
     assert_ne!(Postgres::query(port, "secret", encrypted).unwrap(), "0");
     let _ = (

@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 use sqlx::{Connection, Executor, PgConnection};
+use test_support::{eventually, until};
 use uuid::Uuid;
 
-use super::running::{Running, eventually};
+use super::running::Running;
 
 /// Inserts an event while holding the order's lock, as every change of an order does.
 pub(crate) async fn write(sql: &mut PgConnection, order: Uuid, sequence: i32, payload: &str) {
@@ -98,12 +99,8 @@ async fn after_crashes_every_event_arrives_and_the_events_of_an_order_stay_in_or
         2,
         "the event is sent again after the crash"
     );
-    eventually("an empty outbox", async || {
-        let left: i64 = sqlx::query_scalar("select count(*) from outbox")
-            .fetch_one(&mut sql)
-            .await
-            .unwrap();
-        (left == 0).then_some(())
+    until("an empty outbox", async || {
+        running.count("outbox").await == 0
     })
     .await;
     drop(second);
@@ -128,22 +125,19 @@ async fn a_transaction_that_commits_late_is_not_skipped() {
         "select max(query_start)::text from pg_stat_activity where datname = current_database()
                   and application_name = 'orders outbox redis:eu' and query like '%from outbox%'";
     let mut reads = BTreeSet::new();
-    eventually("the relay to read the outbox three times", async || {
+    until("the relay to read the outbox three times", async || {
         let read: Option<String> = sqlx::query_scalar(last_read)
             .fetch_one(&mut sql)
             .await
             .unwrap();
         reads.extend(read);
-        (reads.len() > 3).then_some(())
+        reads.len() > 3
     })
     .await;
     assert!(running.events().await.is_empty());
     slow.execute("commit").await.unwrap();
     write(&mut sql, last, 1, "{}").await;
-    let events = eventually("three events", async || {
-        Some(running.events().await).filter(|events| events.len() == 3)
-    })
-    .await;
+    let events = running.until_events(3).await;
     assert_eq!(
         events
             .iter()

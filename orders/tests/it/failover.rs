@@ -3,12 +3,11 @@
 use std::process::Command;
 
 use serde_json::{Value, json};
-use test_support::{ServiceProcess, TestRedis};
+use test_support::{Proxy, ServiceProcess, Shopper, TestRedis, eventually, until};
 
 use super::{
     quotes::{buy, quote},
-    running::{Running, Shopper, answer, eventually, until_saved},
-    silence::Proxy,
+    running::{Running, new_guest},
 };
 
 /// A shopper of `eu` whose saved cart has a lamp and two mugs.
@@ -27,19 +26,16 @@ impl Regions {
         let (mut running, home) = Running::with_stock().await;
         let folder = tempfile::tempdir_in(running.folder.path()).unwrap().keep();
         let redis = TestRedis::start(&folder);
-        let line = Proxy::start(&running.database_url).await;
+        let line = Proxy::to(&running.database_url).await;
         let url = line.url(&running.database_url);
         let direct = std::mem::replace(&mut running.database_url, url);
         let other = running.orders_in("us", &redis.url(), None, &[]).await;
         running.database_url = direct;
-        let at_home = Shopper::guest(&running, &home);
+        let at_home = new_guest(&home);
         at_home.fill(&[("LAMP", 1), ("MUG", 2)]).await;
         // Until Redis knows of the save, a failback merges, and asks for a new confirmation.
-        until_saved(&running).await;
-        let away = Shopper {
-            base: other.url(),
-            ..at_home.clone()
-        };
+        home.settle().await;
+        let away = at_home.at(other.http);
         Self {
             running,
             home,
@@ -52,7 +48,7 @@ impl Regions {
 
     async fn restart_home(&mut self) {
         self.home = self.running.orders(None, &[]).await;
-        self.at_home.base = self.home.url();
+        self.at_home = self.at_home.at(self.home.http);
     }
 }
 
@@ -66,9 +62,11 @@ fn units(cart: &Value) -> String {
 
 async fn change(shopper: &Shopper, how: &str, sku: &str, quantity: u32) -> Value {
     let body = json!({"sku": sku, "quantity": quantity});
-    let (status, cart) = answer(shopper.post(&format!("/v1/cart/{how}"), &body)).await;
-    assert_eq!(status, 200, "{cart}");
-    cart
+    shopper
+        .post(&format!("/v1/cart/{how}"), &body)
+        .await
+        .expect(200)
+        .json()
 }
 
 fn is(problem: &Value, kind: &str) -> bool {
@@ -97,7 +95,7 @@ async fn a_graceful_shutdown_saves_the_last_change() {
     let terminated = Command::new("sh").args(["-c", "kill $0", &pid]).status();
     assert!(terminated.unwrap().success());
     eventually("the shutdown", async || regions.home.exit_status()).await;
-    assert_eq!(units(&regions.away.get("/v1/cart").await), "2 MUG");
+    assert_eq!(units(&regions.away.cart().await), "2 MUG");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -117,15 +115,18 @@ async fn a_purchase_in_another_region_leaves_later_lines_in_the_cart() {
 #[tokio::test(flavor = "multi_thread")]
 async fn another_region_asks_for_a_confirmation_and_its_refusal_is_final() {
     let regions = Regions::start().await;
-    let id = regions.at_home.get("/v1/cart").await["id"].clone();
+    let id = regions.at_home.cart().await["id"].clone();
     let request = json!({"cart_id": id});
-    let (status, refusal) = answer(regions.away.checkout(request.clone())).await;
-    assert_eq!(status, 409, "{refusal}");
+    let refusal = regions
+        .away
+        .checkout(request.clone())
+        .await
+        .expect(409)
+        .json();
     assert!(is(&refusal, "price-changed"), "{refusal}");
 
     // The first attempt has waited in the home region.
-    let (status, late) = answer(regions.at_home.checkout(request)).await;
-    assert_eq!(status, 409, "{late}");
+    regions.at_home.checkout(request).await.expect(409).json();
     assert_eq!(regions.running.stock("LAMP").await.on_hand(), 100);
 
     let (status, order) = buy(&regions.away, &refusal["quote"]).await;
@@ -136,15 +137,14 @@ async fn another_region_asks_for_a_confirmation_and_its_refusal_is_final() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_key_that_the_home_region_may_have_used_buys_nothing_elsewhere() {
     let regions = Regions::start().await;
-    let with_key = |shopper: &Shopper| shopper.checkout(json!({})).header("idempotency-key", "k");
+    let with_key = |shopper: &Shopper| shopper.checkout(json!({})).key("k");
     let second = with_key(&regions.away).header("earlier-attempt", "1");
-    assert_eq!(answer(second).await.0, 504);
-    regions.away.get("/v1/cart").await;
-    assert_eq!(answer(with_key(&regions.away)).await.0, 504);
+    second.await.expect(504).json();
+    regions.away.get("/v1/cart").await.json();
+    with_key(&regions.away).await.expect(504).json();
 
-    let (status, order) = answer(with_key(&regions.at_home)).await;
-    assert_eq!(status, 201, "{order}");
-    assert_eq!(answer(with_key(&regions.away)).await.1["id"], order["id"]);
+    let order = with_key(&regions.at_home).await.expect(201).json();
+    assert_eq!(with_key(&regions.away).await.json()["id"], order["id"]);
     assert_eq!(regions.running.stock("LAMP").await.on_hand(), 99);
 }
 
@@ -153,8 +153,7 @@ async fn a_key_that_the_inventory_does_not_know_needs_a_confirmation_elsewhere()
     let mut regions = Regions::start().await;
     regions.home.kill();
     let request = regions.away.checkout(json!({}));
-    let (status, refusal) = answer(request.header("idempotency-key", "k")).await;
-    assert_eq!(status, 409, "{refusal}");
+    let refusal = request.key("k").await.expect(409).json();
     assert!(is(&refusal, "price-changed"), "{refusal}");
 }
 
@@ -164,7 +163,7 @@ async fn without_the_home_region_and_postgresql_a_shopper_starts_a_cart_and_buys
     regions.home.kill();
     regions.line.drop_packets();
     let away = regions.away.clone();
-    assert_eq!(units(&away.get("/v1/cart").await), "");
+    assert_eq!(units(&away.cart().await), "");
     change(&away, "add", "LAMP", 3).await;
     let (status, order) = away.check_out().await;
     assert_eq!(status, 202, "{order}");
@@ -174,9 +173,9 @@ async fn without_the_home_region_and_postgresql_a_shopper_starts_a_cart_and_buys
 
     regions.line.heal();
     regions.restart_home().await;
-    eventually("both carts in one", async || {
-        let cart = regions.at_home.get("/v1/cart").await;
-        (units(&cart) == "2 MUG, 5 LAMP").then_some(())
+    until("both carts in one", async || {
+        let cart = regions.at_home.get("/v1/cart").await.json();
+        units(&cart) == "2 MUG, 5 LAMP"
     })
     .await;
 }

@@ -1,12 +1,15 @@
 //! Invoices and credit notes, the month for the tax adviser, and sales.
 
 use futures_util::future::join_all;
-use reqwest::{Method, RequestBuilder};
+use reqwest::Method;
 use serde_json::{Value, json};
 use sqlx::Executor;
-use test_support::ServiceProcess;
+use test_support::{Client, ServiceProcess, Shopper, Staff, eventually, until};
 
-use super::running::{Operator, Running, Shopper, TOKEN, answer, eventually};
+use super::{
+    requests::{act, add_setting, ask_quote, edit},
+    running::{Running, as_owner, new_guest},
+};
 
 /// Brings the orders of a former version into the queue.
 const NUMBER_PAID_ORDERS: &str = include_str!("../../migrations/0019_number_paid_orders.sql");
@@ -16,7 +19,7 @@ struct Shop {
     running: Running,
     orders: ServiceProcess,
     shopper: Shopper,
-    operator: Operator,
+    staff: Staff,
 }
 
 impl Shop {
@@ -29,29 +32,18 @@ impl Shop {
         let orders = running.orders(None, flags).await;
         running.receive("LAMP", "eu-1", 50).await;
         Self {
-            shopper: Shopper::guest(&running, &orders),
-            operator: Operator::at(&running, &orders),
+            shopper: new_guest(&orders),
+            staff: as_owner(&orders),
             running,
             orders,
         }
     }
 
-    fn staff(&self, method: Method, path: &str) -> RequestBuilder {
-        let url = format!("{}/admin/v1/{path}", self.orders.url());
-        self.running.http.request(method, url).bearer_auth(&*TOKEN)
-    }
-
-    async fn get(&self, path: &str) -> Value {
-        let (status, answer) = answer(self.staff(Method::GET, path)).await;
-        assert_eq!(status, 200, "{path}: {answer}");
-        answer
-    }
-
     /// Returns the status and the text of a document.
     async fn document(&self, order: &str, name: &str) -> (u16, String) {
         let path = format!("orders/{order}/documents/{name}");
-        let answer = self.staff(Method::GET, &path).send().await.unwrap();
-        (answer.status().as_u16(), answer.text().await.unwrap())
+        let page = self.staff.get(&path).await;
+        (page.status, page.text)
     }
 
     async fn number(&self, order: &str, name: &str) -> String {
@@ -61,25 +53,15 @@ impl Shop {
     }
 
     async fn pay(&self, order: &str) {
-        let path = format!("{order}/pay");
-        let (status, paid) = self.operator.send(&path, None, json!({})).await;
-        assert_eq!(status, 200, "{paid}");
+        act(&self.staff, order, "pay", json!({})).await.expect(200);
     }
 
     async fn refund_lamp(&self, order: &str) {
         let lamp = json!({"lines": [{"sku": "LAMP", "quantity": 1}]});
-        let path = format!("{order}/refund");
-        let refunded = self.operator.send(&path, Some("refund"), lamp).await;
-        assert_eq!(refunded.0, 200, "{refunded:?}");
-    }
-
-    async fn change_business(&self, patch: Value) {
-        let version = self.get("business").await["version"].clone();
-        let change = self
-            .staff(Method::PATCH, "business")
-            .header("if-match", format!("\"{version}\""));
-        let (status, changed) = answer(change.json(&patch)).await;
-        assert_eq!(status, 200, "{changed}");
+        act(&self.staff, order, "refund", lamp)
+            .key("refund")
+            .await
+            .expect(200);
     }
 }
 
@@ -101,15 +83,12 @@ async fn an_invoice_keeps_the_brand_that_the_shop_had_when_it_was_issued() {
     let (first, before) = sell().await;
     assert!(before.contains("<address>Bean There<br>"), "{before}");
 
-    let catalog = |method: Method, path: &str| {
-        let url = format!("http://{}/admin/v1/{path}", shop.running.catalog);
-        shop.running.http.request(method, url).bearer_auth(&*TOKEN)
-    };
+    let catalog = &shop.running.merchant;
     let brand = json!({"name": "Roast", "color": "#a03020"});
-    let change = catalog(Method::PATCH, "shop").header("if-match", "\"0\"");
-    assert_eq!(answer(change.json(&brand)).await.0, 200);
+    catalog.patch("shop", brand).if_match(0).await.expect(200);
     let logo: &[u8] = include_bytes!("../../../deploy/contract/picture.png");
-    let (_, logo) = answer(catalog(Method::POST, "shop/images/logo").body(logo)).await;
+    let upload = catalog.request(Method::POST, "shop/images/logo");
+    let logo = upload.body(logo).await.json();
     let (order, page) = eventually("the logo", async || {
         // The shop has few lamps.
         tokio::time::sleep(std::time::Duration::from_millis(500)).await;
@@ -148,9 +127,10 @@ async fn an_invoice_gets_its_number_when_the_money_arrives() {
     );
     // A purchase on invoice: the first parcel leaves before the money comes.
     let parcel = json!({"carrier": "DHL"});
-    let ship = format!("{}/ship", ids[2]);
-    let (status, sent) = shop.operator.send(&ship, Some("p"), parcel).await;
-    assert_eq!(status, 200, "{sent}");
+    act(&shop.staff, &ids[2], "ship", parcel)
+        .key("p")
+        .await
+        .expect(200);
     assert_eq!(shop.number(&ids[2], "invoice").await, "INV-000003");
     shop.pay(&ids[2]).await;
 
@@ -160,9 +140,9 @@ async fn an_invoice_gets_its_number_when_the_money_arrives() {
     for part in ["INV-000002", "<td>19%</td><td>$16.80</td><td>$3.20</td>"] {
         assert!(note.contains(part), "{part}: {note}");
     }
-    let cancel = format!("{}/cancel", ids[3]);
-    let (status, cancelled) = shop.operator.send(&cancel, None, json!({})).await;
-    assert_eq!(status, 200, "{cancelled}");
+    act(&shop.staff, &ids[3], "cancel", json!({}))
+        .await
+        .expect(200);
     assert_eq!(shop.document(&ids[3], "invoice").await.0, 409);
     assert_eq!(shop.document(&ids[3], "credit-note-1").await.0, 409);
     shop.pay(&ids[4]).await;
@@ -172,24 +152,17 @@ async fn an_invoice_gets_its_number_when_the_money_arrives() {
     // again.
     let again = "insert into document_due (order_id, kind, version, taxed_at)
                  select order_id, kind, version, now() + interval '1 day' from document";
-    shop.running.sql().await.execute(again).await.unwrap();
-    let count = async |what: &'static str| -> i64 {
-        let count = sqlx::query_scalar(what);
-        count
-            .fetch_one(&mut shop.running.sql().await)
-            .await
-            .unwrap()
-    };
-    eventually("an empty queue", async || {
-        (count("select count(*) from document_due").await == 0).then_some(())
+    shop.running.execute(again).await;
+    until("an empty queue", async || {
+        shop.running.count("document_due").await == 0
     })
     .await;
-    let moved = count("select count(*) from document where taxed_at > now()").await;
+    let moved = shop.running.count("document where taxed_at > now()").await;
     assert_eq!(moved, 0, "an invoice never changes");
 
-    let stranger = Shopper::guest(&shop.running, &shop.orders);
+    let stranger = new_guest(&shop.orders);
     let path = format!("/v1/orders/{}/invoice", ids[0]);
-    assert_eq!(stranger.get(&path).await["status"], 404);
+    assert_eq!(stranger.get(&path).await.json()["status"], 404);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -198,11 +171,11 @@ async fn an_invoice_that_postgresql_refuses_keeps_no_other_waiting() {
     let refused = shop.shopper.buy(&[("LAMP", 3)]).await;
     let other = shop.shopper.buy(&[("LAMP", 1)]).await;
     let rule = "alter table document add check (total is distinct from 6000)";
-    shop.running.sql().await.execute(rule).await.unwrap();
+    shop.running.execute(rule).await;
     shop.pay(&refused).await;
     shop.pay(&other).await;
-    eventually("the other invoice", async || {
-        (shop.document(&other, "invoice").await.0 == 200).then_some(())
+    until("the other invoice", async || {
+        shop.document(&other, "invoice").await.0 == 200
     })
     .await;
     assert_eq!(shop.number(&other, "invoice").await, "INV-000001");
@@ -215,26 +188,23 @@ async fn an_invoice_that_is_not_paid_says_how_to_pay() {
     let ways = json!({"invoice": {"is_on": true, "text": "Within 14 days.\nIBAN DE02 1203 <b>", "fee": 119}});
     let market = json!({"id": "dollar", "currency": "USD", "countries": ["DE"], "default_country": "DE",
         "language": "en", "tax_included": true, "ways_to_pay": ways});
-    let (status, created) = answer(shop.staff(Method::POST, "markets").json(&market)).await;
-    assert_eq!(status, 201, "{created}");
+    add_setting(&shop.orders, "markets", &market).await;
     shop.shopper.fill(&[("LAMP", 1)]).await;
     let wanted = json!({"delivery_address": {"country": "DE"}, "way_to_pay": "invoice"});
     let quote = eventually("the purchase on invoice", async || {
-        let (status, quote) = answer(shop.shopper.post("/v1/checkout/quote", &wanted)).await;
+        let (status, quote) = ask_quote(&shop.shopper, &wanted).await.parts();
         (status == 200).then_some(quote)
     })
     .await;
     let accepted = json!({"quote_id": quote["quote_id"]});
-    let (status, order) = answer(shop.shopper.checkout(accepted)).await;
-    assert_eq!(status, 201, "{order}");
+    let order = shop.shopper.checkout(accepted).await.expect(201).json();
     let id = order["id"].as_str().unwrap();
     assert_eq!(shop.document(id, "invoice").await.0, 409);
     let parcel = json!({"carrier": "DHL"});
-    let (status, sent) = shop
-        .operator
-        .send(&format!("{id}/ship"), Some("p"), parcel)
-        .await;
-    assert_eq!(status, 200, "{sent}");
+    act(&shop.staff, id, "ship", parcel)
+        .key("p")
+        .await
+        .expect(200);
     let (status, page) = shop.document(id, "invoice").await;
     assert_eq!(status, 200, "{page}");
     for part in [
@@ -249,34 +219,32 @@ async fn an_invoice_that_is_not_paid_says_how_to_pay() {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_invoice_has_the_language_of_the_purchase_and_the_seller_of_the_settings() {
     let shop = Shop::open().await;
-    assert_eq!(shop.get("business").await["name"], "Lamps Ltd");
-    assert_eq!(shop.get("business").await["zone"], "Europe/Berlin");
+    assert_eq!(shop.staff.read("business").await["name"], "Lamps Ltd");
+    assert_eq!(shop.staff.read("business").await["zone"], "Europe/Berlin");
     let business = json!({
         "name": "Lampen GmbH", "address": "Hauptstr. 1\n10115 Berlin", "tax_number": "DE123456789", "contact": "hallo@example.org",
         "time_zone": "Pacific/Kiritimati",
     });
-    shop.change_business(business).await;
+    edit(&shop.staff, "business", business).await.expect(200);
     let wrong = shop
-        .staff(Method::PATCH, "business")
-        .header("if-match", "\"1\"")
-        .json(&json!({"time_zone": "Berlin"}));
-    let (status, problem) = answer(wrong).await;
-    assert_eq!(status, 400);
+        .staff
+        .patch("business", json!({"time_zone": "Berlin"}))
+        .if_match(1);
+    let problem = wrong.await.expect(400).json();
     assert_eq!(problem["invalid_params"][0]["name"], "time_zone");
     let late = shop
-        .staff(Method::PATCH, "business")
-        .header("if-match", "\"0\"")
-        .json(&json!({"name": "Other"}));
-    assert_eq!(answer(late).await.0, 412);
+        .staff
+        .patch("business", json!({"name": "Other"}))
+        .if_match(0);
+    late.await.expect(412).json();
 
     shop.shopper.fill(&[("LAMP", 2)]).await;
     let bought = shop
         .shopper
         .checkout(json!({}))
-        .header("idempotency-key", "german")
+        .key("german")
         .header("accept-language", "de-AT,de;q=0.9");
-    let (status, order) = answer(bought).await;
-    assert_eq!(status, 201, "{order}");
+    let order = bought.await.expect(201).json();
     let id = order["id"].as_str().unwrap();
     shop.pay(id).await;
     let (status, page) = shop.document(id, "invoice").await;
@@ -298,16 +266,9 @@ async fn an_invoice_has_the_language_of_the_purchase_and_the_seller_of_the_setti
     }
     let (_, pdf) = shop.document(id, "invoice.pdf").await;
     assert!(pdf.starts_with("%PDF-"));
-    let own = shop
-        .running
-        .http
-        .get(format!(
-            "{}/v1/orders/{id}/invoice?format=pdf",
-            shop.orders.url()
-        ))
-        .bearer_auth(&shop.shopper.token);
-    let own = own.send().await.unwrap();
-    assert_eq!(own.headers()["content-type"], "application/pdf");
+    let own = format!("/v1/orders/{id}/invoice?format=pdf");
+    let own = shop.shopper.get(&own).await;
+    assert_eq!(own.header("content-type"), "application/pdf");
 }
 
 fn billing() -> Value {
@@ -319,12 +280,11 @@ fn billing() -> Value {
 async fn documents_name_the_billed_company_and_erasure_spares_only_them() {
     let shop = Shop::open().await;
     let buy = async |billing: Value| {
-        let cart = shop.shopper.get("/v1/cart").await["id"].clone();
-        answer(
-            shop.shopper
-                .checkout(json!({"cart_id": cart, "billing": billing})),
-        )
-        .await
+        let cart = shop.shopper.cart().await["id"].clone();
+        shop.shopper
+            .checkout(json!({"cart_id": cart, "billing": billing}))
+            .await
+            .parts()
     };
     shop.shopper.fill(&[("LAMP", 2)]).await;
     let mut wrong = billing();
@@ -350,17 +310,16 @@ async fn documents_name_the_billed_company_and_erasure_spares_only_them() {
     assert_eq!(status, 201, "{order}");
     assert_eq!(order["billing"], billing());
     let id = order["id"].as_str().unwrap();
-    let listed = shop.shopper.get("/v1/orders").await;
+    let listed = shop.shopper.read("/v1/orders").await;
     assert_eq!(listed["items"][0]["billing"], billing());
     shop.pay(id).await;
     shop.number(id, "invoice").await;
     let earlier = "update document set issued_at = '2026-03-02 12:00Z'";
-    shop.running.sql().await.execute(earlier).await.unwrap();
+    shop.running.execute(earlier).await;
     shop.refund_lamp(id).await;
     shop.number(id, "credit-note-1").await;
-    let link = format!("{}/v1/orders/{id}/invoice", shop.orders.url());
-    let own = shop.running.http.get(link).bearer_auth(&shop.shopper.token);
-    let page = own.send().await.unwrap().text().await.unwrap();
+    let link = format!("/v1/orders/{id}/invoice");
+    let page = shop.shopper.get(&link).await.text;
     let buyer = "<address>Ada &#38; Co<br>Accounts &#60;b&#62;<br>5 Tower Road<br>20095 Hamburg<br>Germany<br>VAT number: DE987654321<br>";
     for (part, times) in [
         (buyer, 2),
@@ -378,25 +337,22 @@ async fn documents_name_the_billed_company_and_erasure_spares_only_them() {
     shop.shopper.fill(&[("LAMP", 1)]).await;
     let (_, unpaid) = buy(json!({"company": "Never Invoiced"})).await;
     for order in [id, unpaid["id"].as_str().unwrap()] {
-        let cancel = format!("{order}/cancel");
-        assert_eq!(shop.operator.send(&cancel, None, json!({})).await.0, 200);
+        act(&shop.staff, order, "cancel", json!({}))
+            .await
+            .expect(200);
     }
-    let shopper = shop.get(&format!("orders/{id}")).await["shopper_id"].clone();
-    let internal = format!("{}/internal/v1", shop.orders.url());
+    let shopper = shop.staff.read(&format!("orders/{id}")).await["shopper_id"].clone();
+    let internal = Client::new(format!("{}/internal/v1", shop.orders.url()));
     let export = async || {
-        let url = format!("{internal}/customer-data/{}", shopper.as_str().unwrap());
-        answer(shop.running.http.get(url)).await.1.to_string()
+        let url = format!("/customer-data/{}", shopper.as_str().unwrap());
+        internal.get(&url).await.json().to_string()
     };
     assert!(export().await.contains("Never Invoiced"));
-    let erase = shop.running.http.post(format!("{internal}/erasures"));
-    let erased = erase
-        .json(&json!({"shopper_id": shopper, "home": "eu"}))
-        .send()
-        .await;
-    assert!(erased.unwrap().status().is_success());
+    let erasure = json!({"shopper_id": shopper, "home": "eu"});
+    internal.post("/erasures", erasure).await.expect_success();
     assert!(!export().await.contains("Never Invoiced"));
     assert_eq!(
-        shop.get(&format!("orders/{id}")).await["order"]["billing"],
+        shop.staff.read(&format!("orders/{id}")).await["order"]["billing"],
         billing()
     );
 }
@@ -412,11 +368,10 @@ async fn the_postcode_decides_about_the_tax_and_an_export_says_why_it_has_none()
         shop.shopper.fill(&[("LAMP", 1)]).await;
         let to = json!({"name": "Ada", "line1": "1", "city": "Town", "region": region, "postal_code": postal_code, "country": country});
         let wanted = json!({"delivery_address": to});
-        let (_, quote) = answer(shop.shopper.post("/v1/checkout/quote", &wanted)).await;
+        let quote = ask_quote(&shop.shopper, &wanted).await.json();
         assert_eq!(quote["tax"]["amount"] == 0, is_export, "{quote}");
         let accepted = json!({"delivery_address": to, "quote_id": quote["quote_id"]});
-        let (status, order) = answer(shop.shopper.checkout(accepted)).await;
-        assert_eq!(status, 201, "{order}");
+        let order = shop.shopper.checkout(accepted).await.expect(201).json();
         let id = order["id"].as_str().unwrap();
         shop.pay(id).await;
         let (_, page) = shop.document(id, "invoice").await;
@@ -430,11 +385,10 @@ async fn the_postcode_decides_about_the_tax_and_an_export_says_why_it_has_none()
     // The region alone brings no price without tax to the checkout.
     shop.shopper.fill(&[("LAMP", 1)]).await;
     let wanted = json!({"delivery_address": {"country": "ES", "region": "TF"}});
-    let (_, quote) = answer(shop.shopper.post("/v1/checkout/quote", &wanted)).await;
+    let quote = ask_quote(&shop.shopper, &wanted).await.json();
     let madrid = json!({"name": "Ada", "line1": "1", "city": "Madrid", "region": "TF", "postal_code": "28001", "country": "ES"});
     let accepted = json!({"delivery_address": madrid, "quote_id": quote["quote_id"]});
-    let (status, refused) = answer(shop.shopper.checkout(accepted)).await;
-    assert_eq!(status, 409, "{refused}");
+    let refused = shop.shopper.checkout(accepted).await.expect(409).json();
     assert_eq!(refused["quote"]["tax"]["amount"], 347);
 }
 
@@ -444,15 +398,15 @@ async fn the_table_corrects_the_quarter_of_an_old_invoice() {
     shop.shopper.fill(&[("LAMP", 2)]).await;
     let paris = json!({"name": "Ada", "line1": "1", "city": "Paris", "postal_code": "75001", "country": "FR"});
     let wanted = json!({"delivery_address": paris, "billing": {"company": "Lampes SA"}});
-    let (_, order) = answer(shop.shopper.checkout(wanted).header("idempotency-key", "k")).await;
+    let order = shop.shopper.checkout(wanted).key("k").await.json();
     let id = order["id"].as_str().unwrap();
     shop.pay(id).await;
     shop.refund_lamp(id).await;
     shop.number(id, "credit-note-1").await;
     let dated = "update document set taxed_at = case kind when 'invoice' then '2026-03-02 12:00Z' else '2026-07-02 12:00Z' end::timestamptz";
-    shop.running.sql().await.execute(dated).await.unwrap();
-    let table = shop.staff(Method::GET, "accounting/table?month=2026-07");
-    let table = table.send().await.unwrap().text().await.unwrap();
+    shop.running.execute(dated).await;
+    let table = shop.staff.get("accounting/table?month=2026-07");
+    let table = table.await.text;
     assert!(table.contains(",Lampes SA,FR,"), "{table}");
     let correction = ",Correction for the one-stop shop,,,,,FR,20%,-16.66,-3.34,-20.00,USD,2026-Q1";
     assert_eq!(table.lines().last(), Some(correction), "{table}");
@@ -528,7 +482,7 @@ async fn old_invoices_get_their_numbers_before_their_content() {
     // Documents whose order cannot be read wait for an hour.
     let at_once = "update document_due set try_after = now()";
     let numbered = eventually("the numbers", async || {
-        shop.running.sql().await.execute(at_once).await.unwrap();
+        shop.running.execute(at_once).await;
         let orders = "select order_id::text from document where content is null order by number";
         let orders: Vec<String> = sqlx::query_scalar(orders)
             .fetch_all(&mut shop.running.sql().await)
@@ -541,14 +495,9 @@ async fn old_invoices_get_their_numbers_before_their_content() {
 
     let readable = "alter table order_item_elsewhere rename to order_item";
     sql.execute(readable).await.unwrap();
-    eventually("the content", async || {
-        shop.running.sql().await.execute(at_once).await.unwrap();
-        let complete = "select count(*) from document where total = 2000";
-        let complete: i64 = sqlx::query_scalar(complete)
-            .fetch_one(&mut shop.running.sql().await)
-            .await
-            .unwrap();
-        (complete == 3).then_some(())
+    until("the content", async || {
+        shop.running.execute(at_once).await;
+        shop.running.count("document where total = 2000").await == 3
     })
     .await;
     assert_eq!(shop.number(&ids[2], "invoice").await, "INV-000001");
@@ -562,7 +511,7 @@ async fn sales_and_the_month_have_what_was_paid_minus_refunds() {
     shop.pay(&paid).await;
     shop.number(&paid, "invoice").await;
     let total = async || {
-        let sales = shop.get("sales?from=2020-01-01&to=2100-01-01").await;
+        let sales = shop.staff.read("sales?from=2020-01-01&to=2100-01-01").await;
         sales[0]["total"]["amount"].clone()
     };
     assert_eq!(total().await, 4_000, "{unpaid} is not paid");
@@ -570,17 +519,21 @@ async fn sales_and_the_month_have_what_was_paid_minus_refunds() {
     shop.number(&paid, "credit-note-1").await;
     assert_eq!(total().await, 2_000);
     let sold = shop
-        .get("sales/products?from=2020-01-01&to=2100-01-01")
+        .staff
+        .read("sales/products?from=2020-01-01&to=2100-01-01")
         .await;
     assert_eq!(sold[0]["sku"], "LAMP");
     assert_eq!(sold[0]["units"], 1);
     assert_eq!(sold[0]["total"]["amount"], 2_000);
     assert_eq!(sold.as_array().unwrap().len(), 1, "{sold}");
-    let earlier = shop.get("sales/products?from=2020-01-01&to=2020-12-31");
+    let earlier = shop
+        .staff
+        .read("sales/products?from=2020-01-01&to=2020-12-31");
     assert_eq!(earlier.await, json!([]));
     assert_eq!(sold[0]["before"], Value::Null);
     let countries = shop
-        .get("sales/countries?from=2020-01-01&to=2100-01-01")
+        .staff
+        .read("sales/countries?from=2020-01-01&to=2100-01-01")
         .await;
     assert_eq!(countries[0]["country"], "DE");
     assert_eq!(countries[0]["orders"], 1);
@@ -589,7 +542,7 @@ async fn sales_and_the_month_have_what_was_paid_minus_refunds() {
     // The same orders in the time before.
     let later = "from=2100-01-02&to=2100-02-01&before_from=2020-01-01&before_to=2100-01-01";
     for list in ["products", "countries"] {
-        let sold = shop.get(&format!("sales/{list}?{later}")).await;
+        let sold = shop.staff.read(&format!("sales/{list}?{later}")).await;
         assert_eq!(sold[0]["total"]["amount"], 0, "{sold}");
         assert_eq!(sold[0]["before"]["amount"], 2_000, "{sold}");
     }
@@ -597,14 +550,13 @@ async fn sales_and_the_month_have_what_was_paid_minus_refunds() {
     let zone: texts::zone::Zone = "Europe/Berlin".parse().unwrap();
     let today = texts::spreadsheet::day(zone.local(time::OffsetDateTime::now_utc()));
     let month = &today[..7];
-    let sums = shop.get(&format!("accounting?month={month}")).await;
+    let sums = shop.staff.read(&format!("accounting?month={month}")).await;
     assert_eq!(sums["time_zone"], "Europe/Berlin");
     assert_eq!(sums["sums"][0]["invoices"], 1);
     assert_eq!(sums["sums"][0]["credit_notes"], 1);
     assert_eq!(sums["sums"][0]["tax"]["amount"], 319);
     let table = format!("accounting/table?month={month}&language=de");
-    let table = shop.staff(Method::GET, &table).send().await.unwrap();
-    let table = table.text().await.unwrap();
+    let table = shop.staff.get(&table).await.text;
     for part in [
         "Invoice;INV-000001;",
         ";DE;19%;33,61;6,39;40,00;USD;",
@@ -615,11 +567,11 @@ async fn sales_and_the_month_have_what_was_paid_minus_refunds() {
     }
     for period in [month, &today] {
         let pdf = format!("accounting/invoices?month={period}");
-        let pdf = shop.staff(Method::GET, &pdf).send().await.unwrap();
-        assert!(pdf.bytes().await.unwrap().starts_with(b"%PDF-"), "{period}");
+        let pdf = shop.staff.get(&pdf).await;
+        assert!(pdf.bytes.starts_with(b"%PDF-"), "{period}");
     }
-    let wrong = shop.staff(Method::GET, "accounting?month=December");
-    assert_eq!(answer(wrong).await.0, 400);
+    let wrong = shop.staff.get("accounting?month=December");
+    wrong.await.expect(400).json();
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -630,8 +582,7 @@ async fn an_invoice_leaves_out_what_was_cancelled_before_it() {
     let withdrawal = json!({"lines": [{"sku": "LAMP", "quantity": 1}, {"sku": "MUG", "quantity": 1}],
         "name": "Ada", "contact": {"email": "ada@example.org"}});
     let path = format!("/v1/orders/{id}/withdrawals");
-    let (status, told) = answer(shop.shopper.post(&path, &withdrawal)).await;
-    assert_eq!(status, 200, "{told}");
+    shop.shopper.post(&path, &withdrawal).await.expect(200);
     shop.pay(&id).await;
     let (_, page) = shop.document(&id, "invoice").await;
     assert!(page.contains("$40.00"), "{page}");
@@ -639,19 +590,20 @@ async fn an_invoice_leaves_out_what_was_cancelled_before_it() {
     let (status, why) = shop.document(&id, "credit-note-1").await;
     assert_eq!(status, 409);
     assert!(why.contains("cancelled before the invoice"), "{why}");
-    let sales = shop.get("sales?from=2020-01-01&to=2100-01-01").await;
+    let sales = shop.staff.read("sales?from=2020-01-01&to=2100-01-01").await;
     assert_eq!(sales[0]["total"]["amount"], 4_000);
     // The credit note for the rest takes back exactly the invoice.
-    let cancel = format!("{id}/cancel");
-    assert_eq!(shop.operator.send(&cancel, None, json!({})).await.0, 200);
+    act(&shop.staff, &id, "cancel", json!({})).await.expect(200);
     assert_eq!(shop.number(&id, "credit-note-2").await, "CN-000001");
-    let sales = shop.get("sales?from=2020-01-01&to=2100-01-01").await;
+    let sales = shop.staff.read("sales?from=2020-01-01&to=2100-01-01").await;
     assert_eq!(sales[0]["total"]["amount"], 0);
     let (_, note) = shop.document(&id, "credit-note-2").await;
     let taxes = "<td>19%</td><td>$33.61</td><td>$6.39</td>";
     assert!(page.contains(taxes), "{page}");
     assert!(note.contains(taxes), "{note}");
-    let sold = shop.get("sales/products?from=2020-01-01&to=2100-01-01");
+    let sold = shop
+        .staff
+        .read("sales/products?from=2020-01-01&to=2100-01-01");
     assert_eq!(sold.await[0]["units"], 0);
 }
 
@@ -664,13 +616,12 @@ async fn a_sold_gift_card_is_no_sale_until_it_pays() {
     let (_, page) = shop.document(&id, "invoice").await;
     assert!(page.contains("$45.00"), "{page}");
     assert!(!page.contains("Shipped on"), "the lamp is here: {page}");
-    let sales = shop.get("sales?from=2020-01-01&to=2100-01-01").await;
+    let sales = shop.staff.read("sales?from=2020-01-01&to=2100-01-01").await;
     assert_eq!(sales[0]["total"]["amount"], 2_000);
     let zone: texts::zone::Zone = "Europe/Berlin".parse().unwrap();
     let today = texts::spreadsheet::day(zone.local(time::OffsetDateTime::now_utc()));
     let table = format!("accounting/table?month={}", &today[..7]);
-    let table = shop.staff(Method::GET, &table).send().await.unwrap();
-    let table = table.text().await.unwrap();
+    let table = shop.staff.get(&table).await.text;
     assert!(table.contains(",gift cards,25.00,0.00,25.00,"), "{table}");
     assert!(!table.contains(",0%,"), "{table}");
 }
@@ -690,8 +641,7 @@ async fn an_invoice_has_the_address_layout_of_the_country_unless_it_was_issued_w
             "name": "Ada", "line1": "1 Main St", "city": "Town", "region": region,
             "postal_code": postal_code, "country": country,
         }}));
-        let (status, order) = answer(bought.header("idempotency-key", country)).await;
-        assert_eq!(status, 201, "{order}");
+        let order = bought.key(country).await.expect(201).json();
         let id = order["id"].as_str().unwrap();
         shop.pay(id).await;
         let (_, page) = shop.document(id, "invoice").await;
@@ -700,7 +650,7 @@ async fn an_invoice_has_the_address_layout_of_the_country_unless_it_was_issued_w
         ids.push(id.to_owned());
     }
     let released = "update document set content = content::jsonb - 'has_country_layout'";
-    shop.running.sql().await.execute(released).await.unwrap();
+    shop.running.execute(released).await;
     let (_, page) = shop.document(&ids[0], "invoice").await;
     assert!(page.contains("78701 Town<br>TX<br>United States"), "{page}");
 }

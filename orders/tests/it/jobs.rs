@@ -1,11 +1,11 @@
 //! One bad item blocks no background job, and the job reports it.
 
 use serde_json::json;
-use sqlx::{AssertSqlSafe, Executor};
+use test_support::{saw, until};
 
 use super::{
-    paying::key,
-    running::{Operator, Running, Shopper, TOKEN, answer, eventually, run_job},
+    requests::{act, issue_card},
+    running::{Running, as_owner, new_guest},
 };
 
 /// Runs a statement of PL/pgSQL before each write that meets the condition.
@@ -14,51 +14,28 @@ async fn plant(running: &Running, write: &str, condition: &str, statement: &str)
         "create function planted() returns trigger language plpgsql as $$ begin {statement}; end $$;
          create trigger planted before {write} for each row when ({condition}) execute function planted()"
     );
-    running
-        .sql()
-        .await
-        .execute(AssertSqlSafe(trigger))
-        .await
-        .unwrap();
+    running.execute(&trigger).await;
 }
 
 async fn heal(running: &Running) {
-    running
-        .sql()
-        .await
-        .execute("drop function planted cascade")
-        .await
-        .unwrap();
+    running.execute("drop function planted cascade").await;
 }
 
 async fn until_count(running: &Running, rows: &str, wanted: i64) {
-    let mut sql = running.sql().await;
-    eventually(rows, async || {
-        let count =
-            sqlx::query_scalar::<_, i64>(AssertSqlSafe(format!("select count(*) from {rows}")));
-        (count.fetch_one(&mut sql).await.unwrap() == wanted).then_some(())
-    })
-    .await;
+    until(rows, async || saw(running.count(rows).await) == wanted).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cart_that_postgresql_refuses_keeps_no_other_cart_unsaved() {
     let (running, orders) = Running::with_stock().await;
-    let draft = running
-        .http
-        .put(format!("{}/internal/v1/draft", orders.url()));
-    let draft = draft.bearer_auth(running.guest_token());
-    assert_eq!(
-        answer(draft.json(&json!({"version": 0, "content": "a\0b"})))
-            .await
-            .0,
-        200
-    );
+    let draft = json!({"version": 0, "content": "a\0b"});
+    let guest = new_guest(&orders);
+    guest.put("/internal/v1/draft", draft).await.expect(200);
     for _ in 0..5 {
-        Shopper::guest(&running, &orders).fill(&[("LAMP", 1)]).await;
+        new_guest(&orders).fill(&[("LAMP", 1)]).await;
     }
     until_count(&running, "cart where record -> 'lines' <> '[]'", 5).await;
-    let job = run_job(&orders, "carts").await;
+    let job = orders.run_job("carts").await;
     assert_eq!(job["state"], "failing");
     assert!(job["error"].as_str().unwrap().starts_with("cart:"), "{job}");
     assert!(running.log().await.contains("carts are not saved"));
@@ -75,14 +52,10 @@ async fn a_gift_card_that_fails_keeps_no_other_card_waiting() {
     )
     .await;
     for amount in [13, 14] {
-        let issue = running
-            .http
-            .post(format!("{}/admin/v1/gift-cards", orders.url()));
-        let issue = issue.bearer_auth(&*TOKEN).header("idempotency-key", key());
-        answer(issue.json(&json!({"balance": {"amount": amount, "currency": "USD"}}))).await;
+        issue_card(&as_owner(&orders), amount).new_key().await;
     }
     until_count(&running, "gift_card where is_active", 1).await;
-    assert_eq!(run_job(&orders, "gift-cards").await["state"], "failing");
+    assert_eq!(orders.run_job("gift-cards").await["state"], "failing");
     heal(&running).await;
     until_count(&running, "gift_card where is_active", 2).await;
 }
@@ -90,7 +63,7 @@ async fn a_gift_card_that_fails_keeps_no_other_card_waiting() {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_invoice_that_fails_keeps_no_other_invoice_waiting() {
     let (running, orders) = Running::with_stock().await;
-    let shopper = Shopper::guest(&running, &orders);
+    let shopper = new_guest(&orders);
     let bad = shopper.buy(&[("LAMP", 1)]).await;
     let good = shopper.buy(&[("LAMP", 1)]).await;
     plant(
@@ -101,12 +74,10 @@ async fn an_invoice_that_fails_keeps_no_other_invoice_waiting() {
     )
     .await;
     for id in [&bad, &good] {
-        Operator::at(&running, &orders)
-            .send(&format!("{id}/pay"), None, json!({}))
-            .await;
+        act(&as_owner(&orders), id, "pay", json!({})).await;
     }
     until_count(&running, "document", 1).await;
-    let job = run_job(&orders, "documents").await;
+    let job = orders.run_job("documents").await;
     assert!(job["error"].as_str().unwrap().contains(&bad), "{job}");
 }
 
@@ -116,13 +87,9 @@ async fn the_inventory_keeps_an_order_whose_write_only_seemed_to_succeed() {
     running.receive("LAMP", "eu-1", 2).await;
     let orders = running.orders(None, &["--reconcile-after-ms", "300"]).await;
     plant(&running, "insert on shop_order", "true", "return null").await;
-    Shopper::guest(&running, &orders).buy(&[("LAMP", 1)]).await;
-    eventually("a warning", async || {
-        running
-            .log()
-            .await
-            .contains("PostgreSQL lacks an order")
-            .then_some(())
+    new_guest(&orders).buy(&[("LAMP", 1)]).await;
+    until("a warning", async || {
+        running.log().await.contains("PostgreSQL lacks an order")
     })
     .await;
     heal(&running).await;

@@ -47,6 +47,7 @@ mod quotes;
 mod refunded_cards;
 mod refunds;
 mod registering;
+mod requests;
 mod restoring;
 mod rewind;
 mod roles;

@@ -1,9 +1,8 @@
 //! Lists of a shop that has more orders with a word than it sorts.
 
 use serde_json::Value;
-use sqlx::Executor;
 
-use super::running::{Operator, Running};
+use super::running::{Running, as_owner};
 
 /// The order `n` is `n` hours old, and has its number as its city. Only the oldest ones are from a
 /// sale, and only every tenth one has a mug.
@@ -28,8 +27,8 @@ fn cities(page: &Value) -> Vec<&str> {
 async fn rare_common_and_formerly_common_words_have_the_right_pages() {
     let running = Running::start().await;
     let orders = running.orders(None, &[]).await;
-    running.sql().await.execute(FILL).await.unwrap();
-    let operator = Operator::at(&running, &orders);
+    running.execute(FILL).await;
+    let staff = as_owner(&orders);
     for (filter, first, second) in [
         ("q=rita&sort=-placed_at", ["7", "14"], ["21", "28"]),
         (
@@ -59,11 +58,11 @@ async fn rare_common_and_formerly_common_words_have_the_right_pages() {
         ("q=mug&sort=-placed_at", ["10", "20"], ["30", "40"]),
         ("q=mug&days=35", ["830", "820"], ["810", "800"]),
     ] {
-        let page = operator.get(&format!("?limit=2&{filter}")).await;
+        let page = staff.read(&format!("orders?limit=2&{filter}")).await;
         assert_eq!(cities(&page), first, "{filter}");
         let cursor = page["next_cursor"].as_str().unwrap();
-        let next = format!("?limit=2&{filter}&cursor={cursor}");
-        assert_eq!(cities(&operator.get(&next).await), second, "{filter}");
+        let next = format!("orders?limit=2&{filter}&cursor={cursor}");
+        assert_eq!(cities(&staff.read(&next).await), second, "{filter}");
     }
     for filter in [
         "q=anna&tag=sale",
@@ -71,7 +70,7 @@ async fn rare_common_and_formerly_common_words_have_the_right_pages() {
         "q=anna&status=cancelled",
         "tag=other",
     ] {
-        let page = operator.get(&format!("?{filter}")).await;
+        let page = staff.read(&format!("orders?{filter}")).await;
         assert!(cities(&page).is_empty(), "{filter}: {page}");
     }
 }

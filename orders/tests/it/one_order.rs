@@ -1,28 +1,13 @@
 //! A cart becomes one order, whatever happens to the responses.
 
 use serde_json::{Value, json};
-use test_support::TestRedis;
+use test_support::{Shopper, TestRedis, eventually, until};
 
 use super::{
+    paying::problem,
     quotes::{buy, quote},
-    running::{Running, Shopper, answer, eventually, until_saved},
+    running::{Running, new_guest},
 };
-
-async fn cart(shopper: &Shopper) -> Value {
-    shopper.get("/v1/cart").await
-}
-
-fn kind(answer: &(u16, Value)) -> (u16, &str) {
-    (
-        answer.0,
-        answer.1["type"]
-            .as_str()
-            .unwrap_or_default()
-            .rsplit('/')
-            .next()
-            .unwrap(),
-    )
-}
 
 /// Units of each line.
 fn units(cart: &Value) -> Vec<(String, u64)> {
@@ -42,40 +27,36 @@ async fn sold(running: &Running, sku: &str) -> u64 {
 #[tokio::test(flavor = "multi_thread")]
 async fn two_tabs_another_key_and_a_repetition_lead_to_the_same_order() {
     let (running, orders) = Running::with_stock().await;
-    let shopper = Shopper::guest(&running, &orders);
+    let shopper = new_guest(&orders);
     shopper.fill(&[("LAMP", 2)]).await;
-    let id = cart(&shopper).await["id"].clone();
-    let buy = |key: &str| {
-        shopper
-            .checkout(json!({"cart_id": id}))
-            .header("idempotency-key", key)
-    };
-    let tabs = tokio::join!(answer(buy("one")), answer(buy("two")), answer(buy("one")));
-    for tab in [&tabs.0, &tabs.1, &tabs.2] {
-        assert!([201, 202].contains(&tab.0), "{tab:?}");
-        assert_eq!(tab.1["id"], tabs.0.1["id"]);
+    let id = shopper.cart().await["id"].clone();
+    let buy = |key: &str| shopper.checkout(json!({"cart_id": id})).key(key);
+    let tabs = tokio::join!(buy("one"), buy("two"), buy("one"));
+    let order = tabs.0.json();
+    for tab in [tabs.0, tabs.1, tabs.2] {
+        assert!([201, 202].contains(&tab.status), "{tab}");
+        assert_eq!(tab.json()["id"], order["id"]);
     }
     // Another tab adds something before the browser repeats a lost request.
     shopper.fill(&[("MUG", 1)]).await;
     for request in [
         buy("one"),
         buy("three"),
-        shopper.checkout(json!({})).header("idempotency-key", "one"),
+        shopper.checkout(json!({})).key("one"),
     ] {
-        assert_eq!(answer(request).await.1["id"], tabs.0.1["id"]);
+        assert_eq!(request.await.json()["id"], order["id"]);
     }
     assert_eq!(sold(&running, "LAMP").await, 2);
     assert_eq!(sold(&running, "MUG").await, 0);
-    assert_eq!(units(&cart(&shopper).await), [("MUG".to_owned(), 1)]);
-    let unnamed = answer(shopper.checkout(json!({}))).await;
-    assert_eq!(kind(&unnamed), (400, "missing-idempotency-key"));
-    let reused = answer(
-        shopper
-            .checkout(json!({"cart_id": cart(&shopper).await["id"]}))
-            .header("idempotency-key", "one"),
-    )
-    .await;
-    assert_eq!(kind(&reused), (422, "idempotency-key-reused"));
+    assert_eq!(units(&shopper.cart().await), [("MUG".to_owned(), 1)]);
+    let unnamed = shopper.checkout(json!({})).await.parts();
+    assert_eq!(problem(&unnamed), (400, "missing-idempotency-key"));
+    let reused = shopper
+        .checkout(json!({"cart_id": shopper.cart().await["id"]}))
+        .key("one")
+        .await
+        .parts();
+    assert_eq!(problem(&reused), (422, "idempotency-key-reused"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -86,13 +67,13 @@ async fn a_reload_after_a_crash_finds_the_order_and_keeps_new_lines() {
     let mut dying = running
         .orders(Some("after-purchase"), &["--reconcile-after-ms", "3600000"])
         .await;
-    let shopper = Shopper::guest(&running, &dying);
+    let shopper = new_guest(&dying);
     shopper.fill(&[("LAMP", 2)]).await;
     assert!(
         shopper
             .checkout(json!({}))
-            .header("idempotency-key", "k")
-            .send()
+            .key("k")
+            .try_send()
             .await
             .is_err()
     );
@@ -102,24 +83,24 @@ async fn a_reload_after_a_crash_finds_the_order_and_keeps_new_lines() {
     let orders = running
         .orders(None, &["--reconcile-after-ms", "3600000"])
         .await;
-    let shopper = Shopper {
-        base: orders.url(),
-        ..shopper
-    };
+    let shopper = shopper.at(orders.http);
     shopper.fill(&[("MUG", 1)]).await;
-    let shown = cart(&shopper).await;
+    let shown = shopper.cart().await;
     assert_eq!(
         units(&shown),
         [("MUG".to_owned(), 1)],
         "a look at the cart finds the order"
     );
     let history = eventually("the order", async || {
-        let first = answer(shopper.checkout(json!({})).header("idempotency-key", "k")).await;
+        let first = shopper.checkout(json!({})).key("k").await.parts();
         (first.0 == 201 || first.0 == 202).then_some(first.1)
     });
     let first = history.await;
     assert_eq!(first["lines"][0]["quantity"], 2);
-    let second = answer(shopper.checkout(json!({"cart_id": shown["id"]}))).await;
+    let second = shopper
+        .checkout(json!({"cart_id": shown["id"]}))
+        .await
+        .parts();
     assert_eq!(second.0, 201);
     assert_eq!(second.1["lines"][0]["sku"].clone(), json!("MUG"));
     assert_ne!(second.1["id"], first["id"]);
@@ -130,26 +111,28 @@ async fn a_reload_after_a_crash_finds_the_order_and_keeps_new_lines() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_refused_cart_can_be_bought_with_fewer_lines_or_after_new_stock() {
     let (running, orders) = Running::with_stock().await;
-    let shopper = Shopper::guest(&running, &orders);
+    let shopper = new_guest(&orders);
     shopper.fill(&[("LAMP", 101), ("MUG", 1)]).await;
-    let first = cart(&shopper).await["id"].clone();
-    let refused = answer(shopper.checkout(json!({"cart_id": first}))).await;
-    assert_eq!(kind(&refused), (409, "insufficient-stock"));
+    let first = shopper.cart().await["id"].clone();
+    let refused = shopper.checkout(json!({"cart_id": first})).await.parts();
+    assert_eq!(problem(&refused), (409, "insufficient-stock"));
     assert_eq!(refused.1["lines"][0]["available"], json!(100));
     assert_eq!(
-        answer(shopper.checkout(json!({"cart_id": first}))).await,
+        shopper.checkout(json!({"cart_id": first})).await.parts(),
         refused,
         "a repetition gets the same response"
     );
-    let update = shopper.post("/v1/cart/update", &json!({"sku": "LAMP", "quantity": 1}));
-    let changed = answer(update).await.1;
-    let bought = answer(shopper.checkout(json!({"cart_id": changed["id"]}))).await;
-    assert_eq!(bought.0, 201);
+    let update = shopper.post("/v1/cart/update", json!({"sku": "LAMP", "quantity": 1}));
+    let changed = update.await.json();
+    shopper
+        .checkout(json!({"cart_id": changed["id"]}))
+        .await
+        .expect(201);
     assert_eq!(sold(&running, "LAMP").await, 1);
 
     shopper.fill(&[("LAMP", 100)]).await;
     assert_eq!(
-        kind(&shopper.check_out().await),
+        problem(&shopper.check_out().await),
         (409, "insufficient-stock")
     );
     running.receive("LAMP", "eu-1", 1).await;
@@ -161,15 +144,11 @@ async fn a_refused_cart_can_be_bought_with_fewer_lines_or_after_new_stock() {
 async fn two_instances_of_a_region_see_the_changes_of_each_other() {
     let (running, orders) = Running::with_stock().await;
     let second = running.orders(None, &[]).await;
-    let here = Shopper::guest(&running, &orders);
-    let there = Shopper {
-        base: second.url(),
-        ..here.clone()
-    };
+    let here = new_guest(&orders);
+    let there = here.at(second.http);
     let set_mugs = async |shopper: &Shopper, quantity: u32| {
         let body = json!({"sku": "MUG", "quantity": quantity});
-        let (status, cart) = answer(shopper.post("/v1/cart/update", &body)).await;
-        assert_eq!(status, 200, "{cart}");
+        shopper.post("/v1/cart/update", &body).await.expect(200);
     };
     here.fill(&[("LAMP", 1)]).await;
     there.fill(&[("MUG", 1)]).await;
@@ -183,7 +162,7 @@ async fn two_instances_of_a_region_see_the_changes_of_each_other() {
     assert_eq!(sold(&running, "LAMP").await, 3);
     assert_eq!(sold(&running, "MUG").await, 2);
     there.fill(&[("MUG", 1)]).await;
-    assert_eq!(units(&cart(&here).await), [("MUG".to_owned(), 1)]);
+    assert_eq!(units(&here.cart().await), [("MUG".to_owned(), 1)]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -192,15 +171,12 @@ async fn two_regions_sell_one_cart_once() {
     let folder = tempfile::tempdir().unwrap();
     let redis = TestRedis::start(folder.path());
     let far = running.orders_in("us", &redis.url(), None, &[]).await;
-    let shopper = Shopper::guest(&running, &home);
-    let away = Shopper {
-        base: far.url(),
-        ..shopper.clone()
-    };
+    let shopper = new_guest(&home);
+    let away = shopper.at(far.http);
     shopper.fill(&[("LAMP", 1)]).await;
-    let id = cart(&shopper).await["id"].clone();
-    eventually("the cart in the other region", async || {
-        (cart(&away).await["id"] == id).then_some(())
+    let id = shopper.cart().await["id"].clone();
+    until("the cart in the other region", async || {
+        away.get("/v1/cart").await.json()["id"] == id
     })
     .await;
     let quote = quote(&shopper, "DE").await;
@@ -213,16 +189,17 @@ async fn two_regions_sell_one_cart_once() {
     assert_eq!(sold(&running, "LAMP").await, 1);
     // The home region may have a newer cart that PostgreSQL lacks, and this closes its id.
     let newer = away.checkout(json!({"cart_id": "01910000-0000-8000-8000-000000000001"}));
-    assert_eq!(kind(&answer(newer).await), (409, "checkout-given-up"));
+    assert_eq!(problem(&newer.await.parts()), (409, "checkout-given-up"));
 
     // A later save of the home region would merge the copies, and ask for a new confirmation.
-    until_saved(&running).await;
+    home.settle().await;
     // The home region is lost for a while, and has an older copy of the cart afterwards.
     away.fill(&[("MUG", 2)]).await;
     assert_eq!(away.check_out().await.0, 201);
     shopper.fill(&[("MUG", 1)]).await;
-    eventually("one cart in both regions", async || {
-        (cart(&shopper).await["id"] == cart(&away).await["id"]).then_some(())
+    until("one cart in both regions", async || {
+        let here = shopper.get("/v1/cart").await.json();
+        here["id"] == away.get("/v1/cart").await.json()["id"]
     })
     .await;
     let _ = shopper.check_out().await;
@@ -232,7 +209,7 @@ async fn two_regions_sell_one_cart_once() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_retry_after_days_buys_nothing_again() {
     let (running, orders) = Running::with_stock().await;
-    let shopper = Shopper::guest(&running, &orders);
+    let shopper = new_guest(&orders);
     shopper.fill(&[("LAMP", 1)]).await;
     let mut redis = redis::Client::open(running.redis_url.as_str())
         .unwrap()
@@ -250,7 +227,7 @@ async fn a_retry_after_days_buys_nothing_again() {
         .await
         .unwrap();
     let order = shopper.check_out().await.1;
-    until_saved(&running).await;
+    orders.settle().await;
 
     // An old copy of the cart comes back, and the inventory has forgotten the sale: PostgreSQL must
     // remember it.

@@ -2,7 +2,10 @@
 
 use serde_json::{Value, json};
 
-use super::running::{Operator, Running, Shopper, answer};
+use super::{
+    requests::{act, ask_for},
+    running::{Running, as_owner, new_guest},
+};
 
 /// What happens to an order whose lamps and mugs have left.
 #[derive(Clone, Copy, Debug)]
@@ -48,19 +51,20 @@ fn lines(sku: &str, quantity: u32) -> Value {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_returned_unit_counts_for_one_request_of_its_sku() {
-    let (running, orders) = Running::with_stock().await;
-    let operator = Operator::at(&running, &orders);
+    let (_running, orders) = Running::with_stock().await;
+    let staff = as_owner(&orders);
     for story in STORIES {
-        let shopper = Shopper::guest(&running, &orders);
+        let shopper = new_guest(&orders);
         let id = shopper.buy(&[("LAMP", 2), ("MUG", 1)]).await;
-        let ship = format!("{id}/ship");
-        let shipped = operator.send(&ship, Some("ship"), json!({"carrier": "DHL"}));
-        assert_eq!(shipped.await.0, 200);
+        act(&staff, &id, "ship", json!({"carrier": "DHL"}))
+            .key("ship")
+            .await
+            .expect(200);
         for (nth, (step, waits)) in story.iter().enumerate() {
             let key = format!("step-{nth}");
             let ask = async |path: &str, body: Value| {
-                let request = shopper.post(&format!("/v1/orders/{id}/{path}"), &body);
-                answer(request.header("idempotency-key", &key)).await
+                let request = ask_for(&shopper, &id, path, &body);
+                request.key(&key).await.parts()
             };
             let (status, told) = match *step {
                 Request(sku, units) => ask("returns", json!({"lines": lines(sku, units)})).await,
@@ -71,22 +75,21 @@ async fn a_returned_unit_counts_for_one_request_of_its_sku() {
                     ask("withdrawals", body).await
                 }
                 Decline(number) => {
-                    let path = format!("{id}/returns/{number}/decline");
-                    operator.send(&path, None, json!({})).await
+                    act(&staff, &id, &format!("returns/{number}/decline"), json!({}))
+                        .await
+                        .parts()
                 }
                 Arrive(sku, units) => {
                     let body = json!({"lines": [{"sku": sku, "quantity": units, "restock": true}]});
-                    operator
-                        .send(&format!("{id}/return"), Some(&key), body)
-                        .await
+                    act(&staff, &id, "return", body).key(&key).await.parts()
                 }
             };
             assert_eq!(status, 200, "{step:?}: {told}");
-            let order = shopper.get(&format!("/v1/orders/{id}")).await;
+            let order = shopper.read(&format!("/v1/orders/{id}")).await;
             let mut requests = order["returns"].as_array().into_iter().flatten();
             let is_open = requests.any(|request| request["state"] == "requested");
             assert_eq!(is_open, *waits, "{story:?}, step {nth}: {order}");
-            let listed = operator.get("?returns=requested").await;
+            let listed = staff.read("orders?returns=requested").await;
             let is_listed = listed["items"][0]["id"] == id;
             assert_eq!(is_listed, *waits, "{story:?}, step {nth}: {listed}");
         }

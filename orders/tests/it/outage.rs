@@ -3,9 +3,9 @@
 use std::{process::Command, time::Duration};
 
 use local_servers::{Postgres, free_port};
-use sqlx::Connection;
+use test_support::{Client, until};
 
-use super::running::{Running, Shopper, eventually};
+use super::running::{Running, new_guest};
 
 const PASSWORD: &str = "test";
 
@@ -35,38 +35,25 @@ async fn a_restart_while_postgresql_is_stopped_does_not_close_the_region() {
     running.timeout_scale = 1;
     running.database_url = server.url(PASSWORD, "postgres");
     let orders = running.orders(None, &[]).await;
-    Shopper::guest(&running, &orders).buy(&[("MUG", 1)]).await;
+    new_guest(&orders).buy(&[("MUG", 1)]).await;
     drop(orders);
     stop(&mut server);
 
     // This waits until the new process is ready.
     let orders = running.orders(None, &[]).await;
-    let shopper = Shopper::guest(&running, &orders);
+    let shopper = new_guest(&orders);
     shopper.fill(&[("MUG", 2)]).await;
     let (status, order) = shopper.check_out().await;
     assert_eq!(status, 202, "{order}");
 
     let mut server = start();
     let path = format!("/v1/orders/{}", order["id"].as_str().unwrap());
-    eventually("the recorded order", async || {
-        (shopper.get(&path).await["status"] == "placed").then_some(())
+    until("the recorded order", async || {
+        shopper.get(&path).await.json()["status"] == "placed"
     })
     .await;
-    let mut sql = sqlx::PgConnection::connect(&running.database_url)
-        .await
-        .unwrap();
-    let recorded: i64 = sqlx::query_scalar("select count(*) from shop_order")
-        .fetch_one(&mut sql)
-        .await
-        .unwrap();
-    assert_eq!(recorded, 2);
-    let ready = running
-        .http
-        .get(format!("{}/readyz", orders.admin_url()))
-        .send()
-        .await
-        .unwrap();
-    assert_eq!(ready.status(), 200);
+    assert_eq!(running.count("shop_order").await, 2);
+    Client::new(orders.admin).get("/readyz").await.expect(200);
     stop(&mut server);
 }
 
@@ -87,7 +74,7 @@ async fn a_full_redis_does_not_close_the_region() {
     let (running, orders) = Running::with_stock().await;
     // Redis answers reads, and refuses to write.
     limit_memory(&running, 1).await;
-    let shopper = Shopper::guest(&running, &orders);
+    let shopper = new_guest(&orders);
     shopper.buy(&[("MUG", 1)]).await;
     limit_memory(&running, 0).await;
     shopper.buy(&[("MUG", 2)]).await;

@@ -2,9 +2,10 @@
 
 use serde_json::Value;
 use sqlx::Executor;
+use test_support::{eventually, until};
 use uuid::Uuid;
 
-use super::running::{Running, eventually};
+use super::running::{Running, metrics_of};
 
 /// Returns a statement that inserts events of different orders.
 fn insert_events(count: u32) -> sqlx::AssertSqlSafe<String> {
@@ -33,10 +34,7 @@ async fn a_full_outbox_drops_events_and_counts_them_for_a_sink_that_is_down() {
         .unwrap();
     for (count, received) in [(900, 900), (600, 1500)] {
         sql.execute(insert_events(count)).await.unwrap();
-        eventually("Redis to receive the events", async || {
-            (running.events().await.len() == received).then_some(())
-        })
-        .await;
+        running.until_events(received).await;
     }
     let listed = eventually("the outbox to drop the oldest events", async || {
         let listed = running.outbox(&["list"]);
@@ -53,8 +51,8 @@ async fn a_full_outbox_drops_events_and_counts_them_for_a_sink_that_is_down() {
     );
     // After the sink is removed, the outbox keeps no events for it.
     running.outbox(&["forget", "--sink", "redis:us"]);
-    eventually("an empty outbox", async || {
-        (running.outbox(&["list"])["rows"] == 0).then_some(())
+    until("an empty outbox", async || {
+        running.outbox(&["list"])["rows"] == 0
     })
     .await;
 }
@@ -84,9 +82,9 @@ async fn operators_see_which_transaction_holds_events_back() {
         .await
         .unwrap();
     // Other tests use the same server. Their transactions may be older, but they end soon.
-    eventually("`orders outbox list` to show the transaction", async || {
+    until("`orders outbox list` to show the transaction", async || {
         let held = running.outbox(&["list"])["held_back_by"].clone();
-        (held["pid"] == pid && held["application"] == "a long report").then_some(())
+        held["pid"] == pid && held["application"] == "a long report"
     })
     .await;
     eventually("a log line that names the transaction", async || {
@@ -98,23 +96,12 @@ async fn operators_see_which_transaction_holds_events_back() {
         line(running.log().await).filter(|line| line.contains("a long report"))
     })
     .await;
-    let metrics = running
-        .http
-        .get(format!("{}/metrics", orders.admin_url()))
-        .send()
-        .await
-        .unwrap()
-        .text()
-        .await
-        .unwrap();
+    let metrics = metrics_of(&orders).await;
     let held_s = metrics
         .lines()
         .find_map(|line| line.strip_prefix("orders_events_held_back_seconds "));
     assert!(held_s.unwrap().parse::<f64>().unwrap() > 1.0);
     assert!(running.events().await.is_empty());
     slow.execute("commit").await.unwrap();
-    eventually("the event", async || {
-        (running.events().await.len() == 1).then_some(())
-    })
-    .await;
+    running.until_events(1).await;
 }

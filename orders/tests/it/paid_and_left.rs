@@ -2,21 +2,20 @@
 
 use inventory_api::ReservationState;
 use serde_json::Value;
-use test_support::ServiceProcess;
+use test_support::{Proxy, ServiceProcess, eventually};
 
 use super::{
     paying::{LONG_MS, NEVER_MS, Shop, becomes, books_balance, problem},
     payments::choose,
     quotes::{buy, quote},
-    running::{context, eventually, run_job},
-    silence::Proxy,
+    running::context,
 };
 
 /// Starts a process of `orders` whose way to PostgreSQL the test can cut.
 pub(crate) async fn behind_proxy(shop: &mut Shop) -> (ServiceProcess, Proxy) {
     let direct = shop.running.database_url.clone();
     let scale = shop.running.timeout_scale;
-    let proxy = Proxy::start(&direct).await;
+    let proxy = Proxy::to(&direct).await;
     shop.running.database_url = proxy.url(&direct);
     shop.running.timeout_scale = 1;
     let orders = shop.orders(None).await;
@@ -81,14 +80,11 @@ async fn a_payment_without_units_is_voided_only_when_postgresql_has_answered() {
     proxy.drop_packets();
     choose(page_of(&waiting), "pm_card_visa").await;
     eventually("the recovery to skip the payment", async || {
-        let job = run_job(&orders, "payments").await;
+        let job = orders.run_job("payments").await;
         job["error"].as_str()?.contains(id).then_some(())
     })
     .await;
     assert_eq!(shop.stage(id).await, "authorised");
     proxy.heal();
-    eventually("the end of the payment", async || {
-        (shop.stage(id).await == "voided").then_some(())
-    })
-    .await;
+    shop.until_voided(id).await;
 }

@@ -3,11 +3,12 @@
 
 use serde_json::json;
 use sqlx::Executor;
+use test_support::{eventually, until};
 use uuid::Uuid;
 
 use super::{
     events::write,
-    running::{Running, eventually},
+    running::{Running, metrics_of},
 };
 
 #[tokio::test(flavor = "multi_thread")]
@@ -42,8 +43,8 @@ async fn a_refused_event_is_parked_with_the_later_ones_of_its_order_until_it_is_
             })
             .collect()
     };
-    eventually("the event of the unaffected order", async || {
-        (received(unaffected).await == ["1"]).then_some(())
+    until("the event of the unaffected order", async || {
+        received(unaffected).await == ["1"]
     })
     .await;
     let listed = eventually("four parked events", async || {
@@ -73,15 +74,7 @@ async fn a_refused_event_is_parked_with_the_later_ones_of_its_order_until_it_is_
     assert_eq!(listed["sinks"][0]["parked"], json!(4));
 
     let reports = async |parked: u32| {
-        let metrics = running
-            .http
-            .get(format!("{}/metrics", orders.admin_url()))
-            .send()
-            .await
-            .unwrap()
-            .text()
-            .await
-            .unwrap();
+        let metrics = metrics_of(&orders).await;
         metrics
             .contains(&format!(
                 "orders_events_parked{{sink=\"redis:eu\"}} {parked}\n"
@@ -128,8 +121,8 @@ async fn a_refused_event_is_parked_with_the_later_ones_of_its_order_until_it_is_
         "--order",
         &repaired.to_string(),
     ]);
-    eventually("all four events", async || {
-        (received(repaired).await == ["1", "2", "3", "4"]).then_some(())
+    until("all four events", async || {
+        received(repaired).await == ["1", "2", "3", "4"]
     })
     .await;
     // After an operator drops the event, the relay sends the later ones.
@@ -138,13 +131,13 @@ async fn a_refused_event_is_parked_with_the_later_ones_of_its_order_until_it_is_
         running.outbox(&["drop", "--sink", "redis:eu", "--row", &row])["replayed"],
         1
     );
-    eventually("the third event", async || {
-        (received(dropped).await == ["1", "3"]).then_some(())
+    until("the third event", async || {
+        received(dropped).await == ["1", "3"]
     })
     .await;
     write(&mut sql, dropped, 4, "{}").await;
-    eventually("the fourth event", async || {
-        (received(dropped).await == ["1", "3", "4"]).then_some(())
+    until("the fourth event", async || {
+        received(dropped).await == ["1", "3", "4"]
     })
     .await;
     assert_eq!(running.outbox(&["list"])["parked"], json!([]));

@@ -1,13 +1,15 @@
 //! A shop that takes payments, and shoppers who pay.
 
+use std::time::Duration;
+
 use inventory_api::{Reservation, ReservationState};
 use serde_json::{Value, json};
 use sqlx::Row;
-use test_support::ServiceProcess;
+use test_support::{ServiceProcess, Shopper, eventually, eventually_within, until};
 use uuid::Uuid;
 
 use super::{
-    running::{Running, Shopper, context, eventually},
+    running::{Running, context, new_guest},
     sandbox::Sandbox,
 };
 
@@ -22,6 +24,9 @@ pub(crate) const LONG_MS: &str = "60000";
 
 /// Longer than any test, so the recovery ignores all authorisations.
 pub(crate) const NEVER_MS: &str = "600000";
+
+/// After a fault, a capture can wait 30 s for a lease and 30 s for its retry.
+const CAPTURE_DEADLINE: Duration = Duration::from_secs(120);
 
 pub(crate) struct Shop {
     pub(crate) running: Running,
@@ -58,27 +63,28 @@ impl Shop {
     }
 
     pub(crate) async fn orders(&self, fault: Option<&str>) -> ServiceProcess {
-        let mut flags = self.provider.flags();
-        let times = [
+        let flags = [
             "--payment-hold-ms",
             self.hold_ms,
             "--payment-reconcile-after-ms",
             self.reconcile_after_ms,
+            "--reconcile-after-ms",
+            "300",
         ];
-        flags.extend(
-            times
-                .iter()
-                .chain(&["--reconcile-after-ms", "300"])
-                .map(|text| (*text).to_owned()),
-        );
-        self.running
-            .orders(fault, &flags.iter().map(String::as_str).collect::<Vec<_>>())
-            .await
+        self.orders_with(fault, &flags).await
+    }
+
+    /// With the provider, but without the durations of this shop.
+    pub(crate) async fn orders_with(&self, fault: Option<&str>, more: &[&str]) -> ServiceProcess {
+        let provider = self.provider.flags();
+        let mut flags = Vec::from_iter(provider.iter().map(String::as_str));
+        flags.extend(more);
+        self.running.orders(fault, &flags).await
     }
 
     /// Returns a shopper with this number of lamps in the cart.
     pub(crate) async fn shopper(&self, orders: &ServiceProcess, units: u32) -> Shopper {
-        let shopper = Shopper::guest(&self.running, orders);
+        let shopper = new_guest(orders);
         shopper.fill(&[("LAMP", units)]).await;
         shopper
     }
@@ -88,10 +94,7 @@ impl Shop {
     pub(crate) async fn crash(&self, point: &str, method: &str) -> (Shopper, String) {
         let mut orders = self.orders(Some(point)).await;
         let shopper = self.shopper(&orders, 1).await;
-        let cart = shopper.get("/v1/cart").await["id"]
-            .as_str()
-            .unwrap()
-            .to_owned();
+        let cart = shopper.cart().await["id"].as_str().unwrap().to_owned();
         assert!(
             pay(&shopper, &cart, method).await.is_none(),
             "{point} was not reached"
@@ -101,12 +104,16 @@ impl Shop {
     }
 
     pub(crate) async fn stage(&self, order: &str) -> String {
-        self.provider.stage(&self.running, order).await
+        self.provider.stage(order).await
+    }
+
+    pub(crate) async fn until_voided(&self, order: &str) {
+        until("the void", async || self.stage(order).await == "voided").await;
     }
 
     /// Waits until the payment has this state, both at the provider and in PostgreSQL.
     pub(crate) async fn comes_to(&self, order: &str, wanted: &str) {
-        eventually(wanted, async || {
+        eventually_within(CAPTURE_DEADLINE, wanted, async || {
             let noted = recorded_payment(&self.running, order).await;
             (self.stage(order).await == wanted && noted.as_deref() == Some(wanted)).then_some(())
         })
@@ -126,11 +133,8 @@ pub(crate) fn key() -> String {
 
 /// Buys the cart with a card. `None`: there was no response.
 pub(crate) async fn pay(shopper: &Shopper, key: &str, method: &str) -> Option<(u16, Value)> {
-    let request = shopper
-        .checkout(json!({"payment_method": method}))
-        .header("idempotency-key", key);
-    let response = request.send().await.ok()?;
-    Some((response.status().as_u16(), response.json().await.ok()?))
+    let request = shopper.checkout(json!({"payment_method": method}));
+    Some(request.key(key).try_send().await.ok()?.parts())
 }
 
 /// Returns the status, and the last part of the problem's type.
@@ -147,7 +151,8 @@ pub(crate) fn problem(answer: &(u16, Value)) -> (u16, &str) {
 }
 
 pub(crate) async fn state(shopper: &Shopper, key: &str) -> Value {
-    shopper.get(&format!("/v1/orders/checkout/{key}")).await
+    let path = format!("/v1/orders/checkout/{key}");
+    shopper.get(&path).await.json()
 }
 
 /// Waits until the checkout has this state.

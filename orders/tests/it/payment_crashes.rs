@@ -1,9 +1,11 @@
 //! A process crashes after each step of a paid checkout. Another process finishes the checkout,
 //! also if the shopper does not repeat the request.
 
+use test_support::eventually;
+
 use super::{
     paying::{Shop, books_balance, pay, recorded_payment},
-    running::{Running, eventually},
+    running::Running,
     sandbox::Sandbox,
 };
 
@@ -22,7 +24,7 @@ async fn rest(
         .filter(|id| !before.contains(id))
         .collect();
     eventually("the payment to rest", async || {
-        let stage = sandbox.stage(running, order).await;
+        let stage = sandbox.stage(order).await;
         let noted = recorded_payment(running, order).await;
         match made.as_slice() {
             [id] if id == order => {
@@ -46,7 +48,7 @@ async fn after(points: &[&str], method: &str, asked_again: bool) {
     for point in points {
         let (mut shopper, order) = shop.crash(point, method).await;
         let orders = shop.orders(None).await;
-        shopper.base = orders.url();
+        shopper = shopper.at(orders.http);
         if asked_again {
             let answer = pay(&shopper, &order, method).await.unwrap();
             let wanted = if method == "pm_card_chargeDeclined" {

@@ -1,13 +1,16 @@
 //! A shopper comes back from the payment page, and goes on with the same cart.
 
+use reqwest::Method;
 use serde_json::{Value, json};
-use test_support::ServiceProcess;
+use test_support::{Client, ServiceProcess, Shopper, until};
 
 use super::{
+    coupon_limits::write_winter,
     paying::{LONG_MS, NEVER_MS, Shop, books_balance, key, order_of, problem},
     payments::choose,
-    quotes::{buy, quote, staff, winter, with_code},
-    running::{Operator, Running, Shopper, TOKEN, answer, eventually},
+    quotes::{buy, quote, winter, with_code},
+    requests::{add_setting, ask_quote, issue_card},
+    running::{Running, as_owner, new_account, new_guest},
     sign_in::join,
 };
 
@@ -30,27 +33,17 @@ fn page_of(answer: &(u16, Value)) -> String {
     answer.1["next_action"]["url"].as_str().unwrap().to_owned()
 }
 
-async fn is_open(shop: &Shop, page: &str) -> bool {
-    shop.running.http.get(page).send().await.unwrap().status() == 200
+async fn is_open(page: &str) -> bool {
+    Client::new(page).get("").await.status == 200
 }
 
 async fn send(shopper: &Shopper, key: &str, fields: &Value) -> (u16, Value) {
-    answer(
-        shopper
-            .checkout(fields.clone())
-            .header("idempotency-key", key),
-    )
-    .await
+    shopper.checkout(fields.clone()).key(key).await.parts()
 }
 
 /// Returns the code of a card of 6.00.
 async fn gift_card(running: &Running, orders: &ServiceProcess) -> String {
-    let issue = running
-        .http
-        .post(format!("{}/admin/v1/gift-cards", orders.url()));
-    let issue = issue.bearer_auth(&*TOKEN).header("idempotency-key", key());
-    let (_, card) =
-        answer(issue.json(&json!({"balance": {"amount": 600, "currency": "USD"}}))).await;
+    let card = issue_card(&as_owner(orders), 600).new_key().await.json();
     running
         .until_for_sale(&format!(
             "{}{}",
@@ -62,26 +55,13 @@ async fn gift_card(running: &Running, orders: &ServiceProcess) -> String {
 }
 
 /// Deletes the coupon, and waits until prices lack it.
-async fn end_winter(running: &Running, orders: &ServiceProcess) {
-    let other = Shopper::guest(running, orders);
+async fn end_winter(orders: &ServiceProcess) {
+    let other = new_guest(orders);
     other.fill(&[("LAMP", 1)]).await;
     with_code(&other, "WINTER10").await;
-    let url = format!("{}/admin/v1/discounts/winter", orders.url());
-    let read = running
-        .http
-        .get(&url)
-        .bearer_auth(&*TOKEN)
-        .send()
-        .await
-        .unwrap();
-    let delete = running.http.delete(url).bearer_auth(&*TOKEN);
-    let deleted = delete
-        .header("if-match", &read.headers()["etag"])
-        .send()
-        .await;
-    deleted.unwrap().error_for_status().unwrap();
-    eventually("the coupon to end", async || {
-        (other.get("/v1/cart").await["total"]["amount"] == 2_000).then_some(())
+    write_winter(orders, Method::DELETE, &json!({})).await;
+    until("the coupon to end", async || {
+        other.get("/v1/cart").await.json()["total"]["amount"] == 2_000
     })
     .await;
 }
@@ -109,10 +89,7 @@ async fn the_order_is_the_last_confirmation_in_every_field() {
         *last.pointer_mut(field).unwrap() = json!(value);
         last_key = key();
         let next = page_of(&send(&ada, &last_key, &last).await);
-        assert!(
-            !is_open(&shop, &page).await,
-            "the page before the new {field}"
-        );
+        assert!(!is_open(&page).await, "the page before the new {field}");
         page = next;
     }
     let late_retry = send(&ada, "first", &first).await;
@@ -123,9 +100,7 @@ async fn the_order_is_the_last_confirmation_in_every_field() {
     let id = order_of(&bought);
     shop.comes_to(id, "captured").await;
     assert_eq!(bought.1["delivery_address"], last["delivery_address"]);
-    let stored = Operator::at(&shop.running, &orders)
-        .get(&format!("/{id}"))
-        .await;
+    let stored = as_owner(&orders).read(&format!("orders/{id}")).await;
     assert_eq!(stored["contact"], last["contact"]);
     assert_eq!(books_balance(&shop.running, "LAMP", 5).await, [id]);
 }
@@ -135,15 +110,15 @@ async fn other_billing_details_at_the_same_quote_are_another_confirmation() {
     let (shop, orders) = open(1).await;
     let ada = shop.shopper(&orders, 1).await;
     let wanted = json!({"delivery_address": {"country": "DE"}});
-    let (_, seen) = answer(ada.post("/v1/checkout/quote", &wanted)).await;
+    let seen = ask_quote(&ada, &wanted).await.json();
     let confirm = async |company: &str| {
         let fields = json!({"quote_id": seen["quote_id"], "billing": {"company": company}});
-        answer(ada.checkout(fields)).await
+        ada.checkout(fields).await.parts()
     };
     let first = page_of(&confirm("Old Ltd").await);
     assert_eq!(page_of(&confirm("Old Ltd").await), first);
     let second = page_of(&confirm("New Ltd").await);
-    assert!(!is_open(&shop, &first).await);
+    assert!(!is_open(&first).await);
     choose(&second, "pm_card_visa").await;
     assert_eq!(confirm("New Ltd").await.1["billing"]["company"], "New Ltd");
 }
@@ -152,35 +127,30 @@ async fn other_billing_details_at_the_same_quote_are_another_confirmation() {
 async fn what_a_cart_holds_is_available_to_it_and_to_no_other() {
     let (shop, orders) = open(1).await;
     let running = &shop.running;
-    winter(running, &orders, 1).await;
+    winter(&orders, 1).await;
     let effect = json!({"kind": "order", "off": {"ppm": 100_000}});
     let once = json!({"id": "once", "code": "ONCE", "effect": effect, "conditions": {"max_uses_per_customer": 1}});
-    staff(running, &orders, "discounts", &once).await;
+    add_setting(&orders, "discounts", &once).await;
     let bob = shop.shopper(&orders, 1).await;
     for code in ["WINTER10", "ONCE", &gift_card(running, &orders).await] {
-        let ada = Shopper {
-            token: running.account_token(),
-            ..bob.clone()
-        };
+        let ada = new_account(&orders);
         ada.fill(&[("LAMP", 1)]).await;
         with_code(&ada, code).await;
-        let cart = ada.get("/v1/cart").await;
+        let cart = ada.cart().await;
         let price = quote(&ada, "DE").await;
         assert_ne!(price["to_pay"]["amount"], 2_000, "{code}");
         let page = page_of(&buy(&ada, &price).await);
 
-        assert_eq!(ada.get("/v1/cart").await, cart, "{code}");
+        assert_eq!(ada.cart().await, cart, "{code}");
         let again = quote(&ada, "DE").await;
         assert_eq!(again["to_pay"], price["to_pay"], "{code}");
         assert_eq!(page_of(&buy(&ada, &again).await), page, "{code}");
-        assert_eq!(bob.get("/v1/cart").await["changes"][0]["available"], 0);
+        assert_eq!(bob.cart().await["changes"][0]["available"], 0);
 
-        let remove = ada
-            .http
-            .delete(format!("{}/v1/cart/coupons/{code}", ada.base));
-        assert_eq!(answer(remove.bearer_auth(&ada.token)).await.0, 200);
+        let coupon = format!("/v1/cart/coupons/{code}");
+        ada.delete(&coupon).await.expect(200);
         assert_eq!(running.stock("LAMP").await.reserved(), 0, "{code}");
-        assert!(!is_open(&shop, &page).await, "{code}");
+        assert!(!is_open(&page).await, "{code}");
     }
 }
 
@@ -190,13 +160,13 @@ async fn removing_units_releases_them_and_closes_the_payment_page() {
     let ada = shop.shopper(&orders, 2).await;
     for quantity in [1, 0] {
         let page = page_of(&ada.check_out().await);
-        answer(ada.post(
+        ada.post(
             "/v1/cart/update",
-            &json!({"sku": "LAMP", "quantity": quantity}),
-        ))
+            json!({"sku": "LAMP", "quantity": quantity}),
+        )
         .await;
         assert_eq!(shop.running.stock("LAMP").await.reserved(), 0);
-        assert!(!is_open(&shop, &page).await);
+        assert!(!is_open(&page).await);
     }
     ada.fill(&[("LAMP", 2)]).await;
     let bought = send(&ada, &key(), &json!({"payment_method": "pm_card_visa"})).await;
@@ -209,28 +179,29 @@ async fn removing_units_releases_them_and_closes_the_payment_page() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_retry_continues_the_stored_purchase_at_its_price() {
     let (shop, orders) = open(5).await;
-    winter(&shop.running, &orders, 10).await;
+    winter(&orders, 10).await;
     let mut paying = Vec::new();
     for name in ["key", "cart_id", "quote_id"] {
         let ada = shop.shopper(&orders, 1).await;
         with_code(&ada, "WINTER10").await;
         with_code(&ada, &gift_card(&shop.running, &orders).await).await;
-        let request = match name {
-            "key" => ada.checkout(json!({})).header("idempotency-key", key()),
-            _ => ada.checkout(json!({name: quote(&ada, "DE").await[name]})),
+        let fields = match name {
+            "key" => json!({}),
+            _ => json!({name: quote(&ada, "DE").await[name]}),
         };
-        let page = page_of(&answer(request.try_clone().unwrap()).await);
+        let request = move || match name {
+            "key" => ada.checkout(fields.clone()).key("k"),
+            _ => ada.checkout(fields.clone()),
+        };
+        let page = page_of(&request().await.parts());
         paying.push((request, page));
     }
-    end_winter(&shop.running, &orders).await;
+    end_winter(&orders).await;
     for (request, page) in paying {
-        assert_eq!(page_of(&answer(request.try_clone().unwrap()).await), page);
+        assert_eq!(page_of(&request().await.parts()), page);
         choose(&page, "pm_card_visa").await;
-        let bought = answer(request).await;
-        let payments = shop
-            .provider
-            .payments(&shop.running, order_of(&bought))
-            .await;
+        let bought = request().await.parts();
+        let payments = shop.provider.payments(order_of(&bought)).await;
         assert_eq!(payments[0]["amount"], 1_200);
     }
 }
@@ -238,9 +209,9 @@ async fn a_retry_continues_the_stored_purchase_at_its_price() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_checkout_without_a_quote_never_charges_more_than_the_cart_showed() {
     let (running, orders) = Running::with_stock().await;
-    winter(&running, &orders, 10).await;
+    winter(&orders, 10).await;
     let card = gift_card(&running, &orders).await;
-    let [with_coupon, with_card, spender] = [(); 3].map(|()| Shopper::guest(&running, &orders));
+    let [with_coupon, with_card, spender] = [(); 3].map(|()| new_guest(&orders));
     for (shopper, code) in [
         (&with_coupon, "WINTER10"),
         (&with_card, &card),
@@ -249,14 +220,14 @@ async fn a_checkout_without_a_quote_never_charges_more_than_the_cart_showed() {
         shopper.fill(&[("LAMP", 1)]).await;
         with_code(shopper, code).await;
     }
-    end_winter(&running, &orders).await;
+    end_winter(&orders).await;
     assert_eq!(spender.check_out().await.0, 201);
     for shopper in [with_coupon, with_card] {
         // The shopper may never have got the first refusal.
         for _ in 0..2 {
             assert_eq!(problem(&shopper.check_out().await), (409, "price-changed"));
         }
-        shopper.get("/v1/cart").await;
+        shopper.cart().await;
         assert_eq!(shopper.check_out().await.0, 201);
     }
 }
@@ -267,13 +238,10 @@ async fn after_a_sign_in_no_payment_page_makes_an_order_that_the_account_cannot_
     let fields = json!({"contact": {"email": "ada@example.org"}});
     for (address, stays_open) in [("ada@example.org", true), ("office@example.org", false)] {
         let guest = shop.shopper(&orders, 1).await;
-        let account = Shopper {
-            token: shop.running.account_token(),
-            ..guest.clone()
-        };
+        let account = new_account(&orders);
         let page = page_of(&send(&guest, "first", &fields).await);
         assert_eq!(join(&guest, &account, address).await, 204);
-        assert_eq!(is_open(&shop, &page).await, stays_open);
+        assert_eq!(is_open(&page).await, stays_open);
         choose(
             &page_of(&send(&account, "next", &fields).await),
             "pm_card_visa",
@@ -281,7 +249,7 @@ async fn after_a_sign_in_no_payment_page_makes_an_order_that_the_account_cannot_
         .await;
         let bought = send(&account, "next", &fields).await;
         assert_eq!(
-            account.get("/v1/orders").await["items"][0]["id"],
+            account.read("/v1/orders").await["items"][0]["id"],
             order_of(&bought)
         );
     }
@@ -291,17 +259,14 @@ async fn after_a_sign_in_no_payment_page_makes_an_order_that_the_account_cannot_
 async fn a_sign_in_on_another_device_brings_the_held_units_into_the_joined_cart() {
     let (shop, orders) = open(1).await;
     shop.running.receive("MUG", "eu-1", 1).await;
-    let guest = Shopper::guest(&shop.running, &orders);
-    let account = Shopper {
-        token: shop.running.account_token(),
-        ..guest.clone()
-    };
+    let guest = new_guest(&orders);
+    let account = new_account(&orders);
     account.fill(&[("LAMP", 1)]).await;
     let page = page_of(&account.check_out().await);
     guest.fill(&[("MUG", 1)]).await;
     assert_eq!(join(&guest, &account, "ada@example.org").await, 204);
-    assert!(!is_open(&shop, &page).await);
-    assert_eq!(account.get("/v1/cart").await["total"]["amount"], 2_500);
+    assert!(!is_open(&page).await);
+    assert_eq!(account.cart().await["total"]["amount"], 2_500);
     let bought = send(&account, &key(), &json!({"payment_method": "pm_card_visa"})).await;
     assert_eq!(
         books_balance(&shop.running, "LAMP", 1).await,
@@ -317,7 +282,8 @@ async fn a_retry_that_finds_its_order_takes_the_goods_out_of_the_cart() {
     choose(&page_of(&buy(&ada, &price).await), "pm_card_visa").await;
     shop.comes_to(price["cart_id"].as_str().unwrap(), "captured")
         .await;
-    answer(ada.post("/v1/cart/update", &json!({"sku": "LAMP", "quantity": 1}))).await;
+    ada.post("/v1/cart/update", json!({"sku": "LAMP", "quantity": 1}))
+        .await;
     assert_eq!(order_of(&buy(&ada, &price).await), price["cart_id"]);
     assert_eq!(problem(&ada.check_out().await).1, "empty-cart");
 }

@@ -2,14 +2,16 @@
 
 use std::time::Duration;
 
+use reqwest::Method;
 use serde_json::json;
+use test_support::{Client, eventually};
 
 use super::{
     paying::{
         HOLD_MS, LONG_MS, NEVER_MS, Shop, becomes, books_balance, key, order_of, pay, problem,
         state,
     },
-    running::{Running, Shopper, answer, eventually, run_job},
+    running::{Running, new_guest},
     sandbox::Sandbox,
 };
 
@@ -91,23 +93,9 @@ async fn another_card_for_the_same_cart_replaces_the_first_payment() {
 
 /// Chooses an answer on a page of the provider. Returns where the page sends the shopper.
 pub(crate) async fn choose(page: &str, choice: &str) -> String {
-    let browser = reqwest::Client::builder()
-        .redirect(reqwest::redirect::Policy::none())
-        .build()
-        .unwrap();
-    let request = browser
-        .post(page)
-        .header("content-type", "application/x-www-form-urlencoded");
-    let response = request
-        .body(format!("choice={choice}"))
-        .send()
-        .await
-        .unwrap();
-    response
-        .url()
-        .join(response.headers()["location"].to_str().unwrap())
-        .unwrap()
-        .to_string()
+    let chosen = Client::new(page).form("", [("choice", choice)]).await;
+    assert_ne!(chosen.location(), "", "{chosen}");
+    chosen.url.join(chosen.location()).unwrap().into()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -120,8 +108,8 @@ async fn a_shopper_pays_on_the_providers_page_and_confirms_with_the_bank() {
     };
     for leaves in [false, true] {
         let ada = shop.shopper(&orders, 1).await;
-        let cart = ada.get("/v1/cart").await["id"].as_str().unwrap().to_owned();
-        let buy = || answer(ada.checkout(json!({"cart_id": cart})));
+        let cart = ada.cart().await["id"].as_str().unwrap().to_owned();
+        let buy = async || ada.checkout(json!({"cart_id": cart})).await.parts();
         let page = page_of(&buy().await);
         assert_eq!(
             page_of(&buy().await),
@@ -185,17 +173,9 @@ async fn a_pending_payment_is_finished_by_the_providers_word() {
         .unwrap()
         .unwrap();
     let send = async |signature: &str, body: &str| {
-        let request = running
-            .http
-            .post(format!("{}/v1/payments/webhooks", orders.url()))
-            .body(body.to_owned());
-        request
-            .header("stripe-signature", signature)
-            .send()
-            .await
-            .unwrap()
-            .status()
-            .as_u16()
+        let request = Client::new(orders.http).request(Method::POST, "/v1/payments/webhooks");
+        let request = request.body(body.to_owned());
+        request.header("stripe-signature", signature).await.status
     };
     assert_eq!(
         send(&signature, &body.replace("requires_capture", "succeeded")).await,
@@ -211,11 +191,7 @@ async fn a_pending_payment_is_finished_by_the_providers_word() {
         books_balance(running, "LAMP", 5).await,
         [placed["order_id"].as_str().unwrap()]
     );
-    let mut sql = running.sql().await;
-    let taken: i64 = sqlx::query_scalar("select count(*) from payment_event")
-        .fetch_one(&mut sql)
-        .await
-        .unwrap();
+    let taken = running.count("payment_event").await;
     assert_eq!(taken, 1, "an event sent twice is taken once");
 }
 
@@ -227,10 +203,7 @@ async fn what_was_lost_on_the_way_is_found_and_never_doubled() {
         let bought = pay(&ada, &key(), method).await.unwrap();
         shop.comes_to(order_of(&bought), "captured").await;
         assert_eq!(
-            shop.provider
-                .payments(&shop.running, order_of(&bought))
-                .await
-                .len(),
+            shop.provider.payments(order_of(&bought)).await.len(),
             1,
             "{method}"
         );
@@ -251,32 +224,26 @@ async fn a_payment_that_comes_too_late_is_voided_and_its_shopper_is_told() {
     let (shop, orders) = Shop::open(2, HOLD_MS).await;
     let leave_at_the_page = async |email: &str| {
         let shopper = shop.shopper(&orders, 1).await;
-        let cart = shopper.get("/v1/cart").await["id"].take();
+        let cart = shopper.cart().await["id"].take();
         let checkout = shopper.checkout(json!({"cart_id": cart, "contact": {"email": email}}));
-        let page = answer(checkout).await.1["next_action"]["url"].take();
-        run_job(&orders, "hold-contacts").await;
+        let page = checkout.await.json()["next_action"]["url"].take();
+        orders.run_job("hold-contacts").await;
         (shopper, cart, page)
     };
     let (ada, cart, page) = leave_at_the_page("ada@example.org").await;
     leave_at_the_page("never-pays@example.org").await;
-    eventually("the end of the holds", async || {
-        (shop.running.stock("LAMP").await.reserved() == 0).then_some(())
-    })
-    .await;
+    shop.running.until_holds_end("LAMP").await;
     choose(page.as_str().unwrap(), "pm_card_visa").await;
-    let url = format!("{}/internal/v1/voided-payments", orders.url());
+    let internal = Client::new(orders.http);
     let told = eventually("the notice", async || {
-        let told = answer(reqwest::Client::new().get(&url)).await.1;
+        let told = internal.get("/internal/v1/voided-payments").await.json();
         told.as_array().filter(|told| !told.is_empty()).cloned()
     })
     .await;
     assert_eq!(told.len(), 1);
     assert_eq!(told[0]["id"], cart);
     assert_eq!(told[0]["contact"]["email"], "ada@example.org");
-    eventually("the void", async || {
-        (shop.stage(cart.as_str().unwrap()).await == "voided").then_some(())
-    })
-    .await;
+    shop.until_voided(cart.as_str().unwrap()).await;
     assert!(books_balance(&shop.running, "LAMP", 2).await.is_empty());
     let bought = pay(&ada, &key(), "pm_card_visa").await.unwrap();
     shop.comes_to(order_of(&bought), "captured").await;
@@ -291,7 +258,7 @@ async fn a_provider_that_is_away_takes_nothing_and_holds_nothing_for_long() {
         orders,
     ) = Shop::open(1, HOLD_MS).await;
     drop(provider);
-    let ada = Shopper::guest(&running, &orders);
+    let ada = new_guest(&orders);
     ada.fill(&[("LAMP", 1)]).await;
     let first = key();
     assert_eq!(

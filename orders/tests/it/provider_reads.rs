@@ -3,32 +3,28 @@
 use std::time::Instant;
 
 use serde_json::Value;
-use test_support::{ServiceProcess, TestRedis};
+use test_support::{Client, ServiceProcess, TestRedis, eventually, until};
 
 use super::{
     paid_and_left::page_of,
     paying::{LONG_MS, Shop, key, order_of, pay},
     payments::choose,
     quotes::{buy, quote},
-    running::{answer, eventually, run_job},
     sandbox::Sandbox,
 };
 
 async fn reads(shop: &Shop) -> u64 {
-    let requests = shop.provider.requests(&shop.running).await.into_iter();
+    let requests = shop.provider.requests().await.into_iter();
     let reads = requests.filter(|(endpoint, _)| endpoint.starts_with("GET "));
     reads.map(|(_, count)| count).sum()
 }
 
 /// Waits until the job has finished this many passes by itself.
-async fn passes(shop: &Shop, orders: &ServiceProcess, job: &str, count: usize) {
+async fn passes(orders: &ServiceProcess, job: &str, count: usize) {
+    let admin = Client::new(orders.admin);
     let mut ends = Vec::new();
     eventually("passes of the job", async || {
-        let jobs = shop
-            .running
-            .http
-            .get(format!("{}/jobs", orders.admin_url()));
-        let jobs = answer(jobs).await.1;
+        let jobs = admin.read("/jobs").await;
         let job = jobs.as_array()?.iter().find(|of| of["name"] == job)?;
         ends.push(job["last_success"].as_str()?.to_owned());
         ends.dedup();
@@ -65,8 +61,8 @@ async fn open_page(shop: &Shop, orders: &ServiceProcess) -> String {
 }
 
 async fn until_sold(shop: &Shop, left: u64) {
-    eventually("the sale", async || {
-        (shop.running.stock("LAMP").await.on_hand() == left).then_some(())
+    until("the sale", async || {
+        shop.running.stock("LAMP").await.on_hand() == left
     })
     .await;
 }
@@ -80,14 +76,14 @@ async fn instances_share_their_reads_and_make_none_without_a_hold() {
     let all = instances(&shop, &redis).await;
     let ada = shop.shopper(&all[0], 1).await;
     order_of(&pay(&ada, &key(), "pm_card_visa").await.unwrap());
-    passes(&shop, &all[3], "payments", 3).await;
+    passes(&all[3], "payments", 3).await;
     // The period of the sweep may end during the test, and an instance may see the hold.
     let idle = reads(&shop).await;
     assert!(idle <= 3, "{idle} reads without a hold");
 
     let began = Instant::now();
     let page = open_page(&shop, &all[0]).await;
-    passes(&shop, &all[3], "payments", 4).await;
+    passes(&all[3], "payments", 4).await;
     let held = reads(&shop).await - idle;
     let seconds = began.elapsed().as_secs();
     assert!(held <= seconds + 2, "{held} reads in {seconds} s");
@@ -95,10 +91,10 @@ async fn instances_share_their_reads_and_make_none_without_a_hold() {
     choose(&page, "pm_card_visa").await;
     until_sold(&shop, 3).await;
     for orders in &all {
-        run_job(orders, "open-holds").await;
+        orders.run_job("open-holds").await;
     }
     let sold = reads(&shop).await;
-    passes(&shop, &all[3], "payments", 3).await;
+    passes(&all[3], "payments", 3).await;
     assert!(reads(&shop).await <= sold + 1);
 }
 
@@ -111,7 +107,7 @@ async fn whoever_pays_gets_the_order_after_the_loss_of_the_region() {
     shop.hold_ms = LONG_MS;
     let folder = tempfile::tempdir().unwrap();
     let redis = TestRedis::start(folder.path());
-    run_job(&in_us(&shop, &redis).await, "settings").await;
+    in_us(&shop, &redis).await.run_job("settings").await;
     let eu = shop.orders(None).await;
     let page = open_page(&shop, &eu).await;
     drop(eu);
@@ -129,15 +125,9 @@ async fn a_late_payment_is_voided_soon_after_a_restart() {
     let price = quote(&ada, "DE").await;
     let waiting = buy(&ada, &price).await;
     drop(orders);
-    eventually("the end of the hold", async || {
-        (shop.running.stock("LAMP").await.reserved() == 0).then_some(())
-    })
-    .await;
+    shop.running.until_holds_end("LAMP").await;
     choose(page_of(&waiting), "pm_card_visa").await;
     let _orders = shop.orders(None).await;
     let id = price["cart_id"].as_str().unwrap();
-    eventually("the void", async || {
-        (shop.stage(id).await == "voided").then_some(())
-    })
-    .await;
+    shop.until_voided(id).await;
 }

@@ -2,12 +2,12 @@
 
 use sqlx::{AssertSqlSafe, Executor};
 
-use crate::running::{Running, Shopper, TOKEN, answer};
+use crate::running::{Running, TOKEN, new_guest};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_missing_column_is_an_internal_error_in_every_feature() {
     let (running, orders) = Running::with_stock().await;
-    let shopper = Shopper::guest(&running, &orders);
+    let shopper = new_guest(&orders);
     let order = format!("/admin/v1/orders/{}", shopper.buy(&[("LAMP", 1)]).await);
     let mut sql = running.sql().await;
     for (path, token, table, column) in [
@@ -17,14 +17,7 @@ async fn a_missing_column_is_an_internal_error_in_every_feature() {
         (&order, &*TOKEN, "order_note", "order_id"),
         ("/v1/orders", &shopper.token, "shop_order", "placed_at"),
     ] {
-        let get = || {
-            answer(
-                running
-                    .http
-                    .get(format!("{}{path}", orders.url()))
-                    .bearer_auth(token),
-            )
-        };
+        let get = async || shopper.get(path).token(token).await.parts();
         assert_eq!(get().await.0, 200, "{path}");
         let rename = format!("alter table {table} rename {column} to renamed");
         sql.execute(AssertSqlSafe(rename)).await.unwrap();

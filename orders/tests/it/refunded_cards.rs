@@ -2,15 +2,16 @@
 
 use orders_records::gift_cards::id_of;
 use serde_json::{Value, json};
-use sqlx::Executor;
-use test_support::ServiceProcess;
+use test_support::{ServiceProcess, Shopper, Staff, eventually, until};
 
 use super::{
     paid_and_left::{behind_proxy, page_of},
     paying::{LONG_MS, Shop, key, order_of, pay, problem},
     payments::choose,
     quotes::{buy, quote, with_code},
-    running::{Operator, Shopper, TOKEN, answer, eventually, run_job},
+    refunds::given_back,
+    requests::{act, ask_for},
+    running::{as_owner, new_guest},
     transitions::at_rest,
 };
 
@@ -26,12 +27,12 @@ struct Sold {
 async fn open() -> (Shop, ServiceProcess, Sold) {
     let (shop, orders) = Shop::open(100, LONG_MS).await;
     shop.running.sell("CARD", "gift_card", 2_500, None).await;
-    let buyer = Shopper::guest(&shop.running, &orders);
+    let buyer = new_guest(&orders);
     buyer.fill(&[("CARD", 1)]).await;
     let bought = pay(&buyer, &key(), "pm_card_visa").await.unwrap();
     let order = order_of(&bought).to_owned();
     let code = eventually("the code", async || {
-        let order = buyer.get(&format!("/v1/orders/{order}")).await;
+        let order = buyer.get(&format!("/v1/orders/{order}")).await.json();
         Some(order["digital"][0]["codes"][0].as_str()?.to_owned())
     })
     .await;
@@ -61,28 +62,22 @@ impl Sold {
         (shopper, price)
     }
 
-    async fn refund(&self, operator: &Operator, key: &str, body: Value) -> u16 {
-        let path = format!("{}/refund", self.order);
-        operator.send(&path, Some(key), body).await.0
+    async fn refund(&self, staff: &Staff, key: &str, body: Value) -> u16 {
+        let refund = act(staff, &self.order, "refund", body);
+        refund.key(key).await.parts().0
     }
 
     /// What the provider has paid back to the buyer.
-    async fn refunded(&self, shop: &Shop, operator: &Operator) -> i64 {
-        at_rest(operator, &self.order).await;
-        let provider = &shop.provider;
-        let payments = provider.payments(&shop.running, &self.order).await;
-        let payment = payments[0]["id"].as_str().unwrap();
-        let refunds = provider.list(&shop.running, "refunds", "payment_intent", payment);
-        let amount = |refund: &Value| refund["amount"].as_i64().unwrap();
-        refunds.await.iter().map(amount).sum()
+    async fn refunded(&self, shop: &Shop, staff: &Staff) -> i64 {
+        at_rest(staff, &self.order).await;
+        given_back(&shop.provider, &self.order).await.iter().sum()
     }
 
     /// Returns the balance that staff see.
-    async fn set_blocked(&self, shop: &Shop, orders: &ServiceProcess, is_blocked: bool) -> Value {
-        let url = format!("{}/admin/v1/gift-cards/{}", orders.url(), self.id);
-        let patch = shop.running.http.patch(url).bearer_auth(&*TOKEN);
-        let (status, card) = answer(patch.json(&json!({"is_blocked": is_blocked}))).await;
-        assert_eq!(status, 200, "{card}");
+    async fn set_blocked(&self, orders: &ServiceProcess, is_blocked: bool) -> Value {
+        let path = format!("gift-cards/{}", self.id);
+        let patch = as_owner(orders).patch(&path, json!({"is_blocked": is_blocked}));
+        let card = patch.await.expect(200).json();
         card["balance"]["amount"].clone()
     }
 
@@ -103,23 +98,23 @@ fn amount(amount: i64) -> Value {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_card_on_the_payment_page_is_refunded_only_after_its_hold_has_ended() {
     let (shop, orders, card) = open().await;
-    let operator = Operator::at(&shop.running, &orders);
+    let staff = as_owner(&orders);
     let (spender, price) = card.spender(&shop, &orders, 2).await;
     page_of(&buy(&spender, &price).await);
     let returned = json!({"lines": [{"sku": "CARD", "quantity": 1}], "goods": "restock"});
     for body in [the_card(), returned, amount(2_500)] {
-        assert_eq!(card.refund(&operator, &key(), body).await, 409);
+        assert_eq!(card.refund(&staff, &key(), body).await, 409);
     }
     let nothing = json!({"sku": "LAMP", "quantity": 0});
-    answer(spender.post("/v1/cart/update", &nothing)).await;
+    spender.post("/v1/cart/update", &nothing).await;
     assert_eq!(shop.running.stock(&card.sku).await.available(), 2_500);
 
     for _ in 0..2 {
-        assert_eq!(card.refund(&operator, "once", the_card()).await, 200);
+        assert_eq!(card.refund(&staff, "once", the_card()).await, 200);
         assert_eq!(card.spendable(&shop).await, 0);
     }
-    assert_eq!(card.refunded(&shop, &operator).await, 2_500);
-    assert_eq!(card.set_blocked(&shop, &orders, false).await, 0);
+    assert_eq!(card.refunded(&shop, &staff).await, 2_500);
+    assert_eq!(card.set_blocked(&orders, false).await, 0);
     assert_eq!(card.spendable(&shop).await, 0);
 }
 
@@ -131,10 +126,10 @@ async fn a_region_without_postgresql_cannot_spend_a_withdrawn_card() {
     proxy.drop_packets();
     let said = json!({"lines": the_card()["lines"], "name": "Ada", "contact": {"email": "ada@example.org"}});
     let path = format!("/v1/orders/{}/withdrawals", card.order);
-    assert_eq!(answer(card.buyer.post(&path, &said)).await.0, 200);
-    let operator = Operator::at(&shop.running, &orders);
-    eventually("the refund", async || {
-        (card.refunded(&shop, &operator).await == 2_500).then_some(())
+    card.buyer.post(&path, &said).await.expect(200);
+    let staff = as_owner(&orders);
+    until("the refund", async || {
+        card.refunded(&shop, &staff).await == 2_500
     })
     .await;
     let late = buy(&spender, &price).await;
@@ -144,45 +139,42 @@ async fn a_region_without_postgresql_cannot_spend_a_withdrawn_card() {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_amount_refunds_what_is_left_of_a_partly_spent_card_and_no_more() {
     let (shop, orders, card) = open().await;
-    let operator = Operator::at(&shop.running, &orders);
+    let staff = as_owner(&orders);
     let (spender, price) = card.spender(&shop, &orders, 1).await;
     order_of(&buy(&spender, &price).await);
-    assert_eq!(card.refund(&operator, "more", amount(501)).await, 409);
+    assert_eq!(card.refund(&staff, "more", amount(501)).await, 409);
     assert_eq!(card.spendable(&shop).await, 500);
-    assert_eq!(card.refund(&operator, "first", amount(100)).await, 200);
+    assert_eq!(card.refund(&staff, "first", amount(100)).await, 200);
     assert_eq!(card.spendable(&shop).await, 400);
 
-    assert_eq!(card.set_blocked(&shop, &orders, true).await, 400);
-    assert_eq!(card.refund(&operator, "more", amount(401)).await, 409);
-    assert_eq!(card.refund(&operator, "second", amount(300)).await, 200);
-    assert_eq!(card.set_blocked(&shop, &orders, false).await, 100);
+    assert_eq!(card.set_blocked(&orders, true).await, 400);
+    assert_eq!(card.refund(&staff, "more", amount(401)).await, 409);
+    assert_eq!(card.refund(&staff, "second", amount(300)).await, 200);
+    assert_eq!(card.set_blocked(&orders, false).await, 100);
     assert_eq!(card.spendable(&shop).await, 100);
-    assert_eq!(card.refunded(&shop, &operator).await, 400);
+    assert_eq!(card.refunded(&shop, &staff).await, 400);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_blocked_card_has_no_hold_and_no_stock_until_it_is_allowed_again() {
     let (shop, orders, card) = open().await;
-    let operator = Operator::at(&shop.running, &orders);
+    let staff = as_owner(&orders);
     let (first, price) = card.spender(&shop, &orders, 1).await;
     let bought = buy(&first, &price).await;
     let (second, price) = card.spender(&shop, &orders, 1).await;
     let waiting = buy(&second, &price).await;
-    assert_eq!(card.set_blocked(&shop, &orders, true).await, 500);
+    assert_eq!(card.set_blocked(&orders, true).await, 500);
     assert_eq!(card.spendable(&shop).await, 0);
     choose(page_of(&waiting), "pm_card_visa").await;
-    eventually("the end of the payment", async || {
-        (shop.stage(price["cart_id"].as_str()?).await == "voided").then_some(())
-    })
-    .await;
+    shop.until_voided(price["cart_id"].as_str().unwrap()).await;
 
     let id = order_of(&bought);
-    let cancel = first.post(&format!("/v1/orders/{id}/cancel"), &json!({}));
-    assert_eq!(answer(cancel).await.0, 200);
-    at_rest(&operator, id).await;
-    run_job(&orders, "gift-cards").await;
+    let cancel = ask_for(&first, id, "cancel", json!({}));
+    cancel.await.expect(200);
+    at_rest(&staff, id).await;
+    orders.run_job("gift-cards").await;
     assert_eq!(card.spendable(&shop).await, 0);
-    assert_eq!(card.set_blocked(&shop, &orders, false).await, 2_500);
+    assert_eq!(card.set_blocked(&orders, false).await, 2_500);
     assert_eq!(card.spendable(&shop).await, 2_500);
 }
 
@@ -191,21 +183,19 @@ async fn a_crash_between_the_inventory_and_the_refund_loses_no_balance() {
     let (shop, mut orders, card) = open().await;
     orders.kill();
     let mut dying = shop.orders(Some("after-withhold")).await;
-    let url = format!("{}/admin/v1/orders/{}/refund", dying.url(), card.order);
-    let refund = shop.running.http.post(url).bearer_auth(&*TOKEN);
-    let refund = refund.header("idempotency-key", "once").json(&the_card());
-    assert!(refund.send().await.is_err());
+    let refund = act(&as_owner(&dying), &card.order, "refund", the_card()).key("once");
+    assert!(refund.try_send().await.is_err());
     dying.crashed().await;
     assert_eq!(card.spendable(&shop).await, 0);
 
     let expire = "update gift_card set claimed_until = now()";
-    shop.running.sql().await.execute(expire).await.unwrap();
+    shop.running.execute(expire).await;
     let orders = shop.orders(None).await;
-    let operator = Operator::at(&shop.running, &orders);
+    let staff = as_owner(&orders);
     shop.running.until_for_sale(&card.sku).await;
     assert_eq!(card.spendable(&shop).await, 2_500);
-    assert_eq!(card.refunded(&shop, &operator).await, 0);
-    assert_eq!(card.refund(&operator, "once", the_card()).await, 200);
+    assert_eq!(card.refunded(&shop, &staff).await, 0);
+    assert_eq!(card.refund(&staff, "once", the_card()).await, 200);
     assert_eq!(card.spendable(&shop).await, 0);
-    assert_eq!(card.refunded(&shop, &operator).await, 2_500);
+    assert_eq!(card.refunded(&shop, &staff).await, 2_500);
 }

@@ -2,41 +2,36 @@
 
 use serde_json::{Value, json};
 use sqlx::{AssertSqlSafe, Executor};
-use test_support::ServiceProcess;
+use test_support::{ServiceProcess, Shopper, Staff, eventually, until};
 use uuid::Uuid;
 
 use super::{
     paying::{LONG_MS, Shop, key, order_of, pay, recorded_payment},
-    running::{Operator, Running, Shopper, eventually},
+    requests::{act, ask_for},
+    running::{as_owner, new_guest},
     sandbox::Sandbox,
     transitions::at_rest,
 };
 
-pub(crate) async fn bought(
-    running: &Running,
-    sandbox: &Sandbox,
-    shopper: &Shopper,
-    units: u32,
-) -> String {
+pub(crate) async fn bought(sandbox: &Sandbox, shopper: &Shopper, units: u32) -> String {
     shopper
-        .post("/v1/cart/remove", &json!({"sku": "LAMP"}))
-        .send()
-        .await
-        .unwrap();
+        .post("/v1/cart/remove", json!({"sku": "LAMP"}))
+        .await;
     shopper.fill(&[("LAMP", units)]).await;
     let (status, order) = pay(shopper, &key(), "pm_card_visa").await.unwrap();
     assert_eq!(status, 201, "{order}");
     let id = order["id"].as_str().unwrap().to_owned();
-    eventually("the capture", async || {
-        (sandbox.stage(running, &id).await == "captured").then_some(())
+    until("the capture", async || {
+        sandbox.stage(&id).await == "captured"
     })
     .await;
     id
 }
 
-async fn paid(operator: &Operator, id: &str) -> Value {
+async fn paid(staff: &Staff, id: &str) -> Value {
     let told = eventually("the order to be paid", async || {
-        Some(operator.get(&format!("/{id}")).await).filter(|told| told["order"]["status"] == "paid")
+        Some(staff.get(&format!("orders/{id}")).await.json())
+            .filter(|told| told["order"]["status"] == "paid")
     })
     .await;
     assert_eq!(told["history"][1]["by"], json!("payments"));
@@ -45,14 +40,12 @@ async fn paid(operator: &Operator, id: &str) -> Value {
 }
 
 /// The amounts that the provider refunded.
-pub(crate) async fn given_back(running: &Running, sandbox: &Sandbox, id: &str) -> Vec<i64> {
-    let payment = sandbox.payments(running, id).await[0]["id"]
+pub(crate) async fn given_back(sandbox: &Sandbox, id: &str) -> Vec<i64> {
+    let payment = sandbox.payments(id).await[0]["id"]
         .as_str()
         .unwrap()
         .to_owned();
-    let refunds = sandbox
-        .list(running, "refunds", "payment_intent", &payment)
-        .await;
+    let refunds = sandbox.list("refunds", "payment_intent", &payment).await;
     let mut amounts: Vec<i64> = refunds
         .iter()
         .map(|refund| refund["amount"].as_i64().unwrap())
@@ -67,104 +60,74 @@ async fn what_was_paid_is_given_back_once_and_in_parts() {
     let running = &shop.running;
     let sandbox = &shop.provider;
     let mut orders: ServiceProcess = shop.orders(None).await;
-    let shopper = Shopper::guest(running, &orders);
-    let operator = Operator::at(running, &orders);
-    let returned = bought(running, sandbox, &shopper, 3).await;
-    let cancelled = bought(running, sandbox, &shopper, 2).await;
-    paid(&operator, &returned).await;
-    paid(&operator, &cancelled).await;
-    operator
-        .send(&format!("{returned}/allocate"), None, json!({}))
-        .await;
-    operator
-        .send(
-            &format!("{returned}/ship"),
-            Some("p"),
-            json!({"carrier": "DHL"}),
-        )
+    let shopper = new_guest(&orders);
+    let staff = as_owner(&orders);
+    let returned = bought(sandbox, &shopper, 3).await;
+    let cancelled = bought(sandbox, &shopper, 2).await;
+    paid(&staff, &returned).await;
+    paid(&staff, &cancelled).await;
+    act(&staff, &returned, "allocate", json!({})).await;
+    act(&staff, &returned, "ship", json!({"carrier": "DHL"}))
+        .key("p")
         .await;
     for (nth, quantity) in [(1, 1), (2, 2)] {
         let back = json!({"lines": [{"sku": "LAMP", "quantity": quantity, "restock": true}]});
-        let path = format!("{returned}/return");
-        let first = operator
-            .send(&path, Some(&format!("r-{nth}")), back.clone())
-            .await;
-        assert_eq!(first.0, 200);
-        assert_eq!(
-            operator
-                .send(&path, Some(&format!("r-{nth}")), back)
-                .await
-                .0,
-            200
-        );
+        act(&staff, &returned, "return", &back)
+            .key(format!("r-{nth}"))
+            .await
+            .expect(200);
+        act(&staff, &returned, "return", back)
+            .key(format!("r-{nth}"))
+            .await
+            .expect(200);
     }
-    let told = at_rest(&operator, &returned).await;
+    let told = at_rest(&staff, &returned).await;
     assert_eq!(told["order"]["refunds"][0]["state"], json!("done"));
-    assert_eq!(
-        given_back(running, sandbox, &returned).await,
-        vec![2_000, 4_000]
-    );
+    assert_eq!(given_back(sandbox, &returned).await, vec![2_000, 4_000]);
 
     // The shopper cancels the rest after one unit was shipped.
-    let parted = bought(running, sandbox, &shopper, 2).await;
-    operator
-        .send(&format!("{parted}/allocate"), None, json!({}))
-        .await;
+    let parted = bought(sandbox, &shopper, 2).await;
+    act(&staff, &parted, "allocate", json!({})).await;
     let parcel = json!({"carrier": "DHL", "lines": [{"sku": "LAMP", "quantity": 1}]});
-    operator
-        .send(&format!("{parted}/ship"), Some("p"), parcel)
-        .await;
-    assert_eq!(
-        operator
-            .send(&format!("{parted}/cancel"), None, json!({}))
-            .await
-            .0,
-        200
-    );
-    at_rest(&operator, &parted).await;
-    assert_eq!(given_back(running, sandbox, &parted).await, [2_000]);
+    act(&staff, &parted, "ship", parcel).key("p").await;
+    act(&staff, &parted, "cancel", json!({})).await.expect(200);
+    at_rest(&staff, &parted).await;
+    assert_eq!(given_back(sandbox, &parted).await, [2_000]);
 
     // The process crashes between the cancellation and the refund.
     orders.kill();
     orders = shop.orders(Some("after-transition")).await;
-    let shopper = Shopper {
-        base: orders.url(),
-        ..shopper
-    };
+    let shopper = shopper.at(orders.http);
     assert!(
-        shopper
-            .post(&format!("/v1/orders/{cancelled}/cancel"), &json!({}))
-            .send()
+        ask_for(&shopper, &cancelled, "cancel", json!({}))
+            .try_send()
             .await
             .is_err()
     );
     orders.crashed().await;
-    assert!(given_back(running, sandbox, &cancelled).await.is_empty());
+    assert!(given_back(sandbox, &cancelled).await.is_empty());
     let orders = shop.orders(None).await;
-    let operator = Operator::at(running, &orders);
-    let told = at_rest(&operator, &cancelled).await;
+    let staff = as_owner(&orders);
+    let told = at_rest(&staff, &cancelled).await;
     assert_eq!(told["order"]["status"], "cancelled");
-    assert_eq!(given_back(running, sandbox, &cancelled).await, [4_000]);
+    assert_eq!(given_back(sandbox, &cancelled).await, [4_000]);
     assert_eq!(running.stock("LAMP").await.on_hand(), 9);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn what_was_refunded_at_the_provider_is_not_refunded_again() {
     let shop = Shop::at_the_sandbox(10).await;
-    let running = &shop.running;
     let orders = shop.orders(None).await;
-    let shopper = Shopper::guest(running, &orders);
-    let operator = Operator::at(running, &orders);
-    let id = bought(running, &shop.provider, &shopper, 2).await;
-    paid(&operator, &id).await;
-    let payment = shop.provider.payments(running, &id).await[0]["id"].clone();
+    let shopper = new_guest(&orders);
+    let staff = as_owner(&orders);
+    let id = bought(&shop.provider, &shopper, 2).await;
+    paid(&staff, &id).await;
+    let payment = shop.provider.payments(&id).await[0]["id"].clone();
     let payment = payment.as_str().unwrap();
-    shop.provider.refund(running, payment, 1_000).await;
-    let cancel = format!("{id}/cancel");
-    let (status, told) = operator.send(&cancel, None, json!({})).await;
-    assert_eq!(status, 200, "{told}");
+    shop.provider.refund(payment, 1_000).await;
+    act(&staff, &id, "cancel", json!({})).await.expect(200);
     let refunds = eventually("both parts of the refund", async || {
-        let told = at_rest(&operator, &id).await;
+        let told = at_rest(&staff, &id).await;
         let refunds = told["order"]["refunds"].as_array().unwrap().clone();
         (refunds.len() == 2).then_some(refunds)
     })
@@ -175,11 +138,8 @@ async fn what_was_refunded_at_the_provider_is_not_refunded_again() {
             .find(|refund| refund["amount"]["amount"] == amount);
         assert_eq!(part.unwrap()["state"], state, "{refunds:?}");
     }
-    assert_eq!(
-        given_back(running, &shop.provider, &id).await,
-        [1_000, 3_000]
-    );
-    let balance = &operator.get(&format!("/{id}")).await["balance"];
+    assert_eq!(given_back(&shop.provider, &id).await, [1_000, 3_000]);
+    let balance = &staff.read(&format!("orders/{id}")).await["balance"];
     assert_eq!(balance["refunded_at_provider"]["amount"], 1_000);
     assert_eq!(balance["refunded"]["amount"], 4_000);
     assert_eq!(balance["owed"]["amount"], 0);
@@ -189,30 +149,23 @@ async fn what_was_refunded_at_the_provider_is_not_refunded_again() {
 #[tokio::test(flavor = "multi_thread")]
 async fn staff_who_record_a_payment_take_the_authorised_one() {
     let shop = Shop::at_the_sandbox(10).await;
-    let mut flags = shop.provider.flags();
-    flags.extend(["--capture", "shipment"].map(str::to_owned));
-    let flags: Vec<&str> = flags.iter().map(String::as_str).collect();
-    let orders = shop.running.orders(None, &flags).await;
+    let orders = shop.orders_with(None, &["--capture", "shipment"]).await;
     let shopper = shop.shopper(&orders, 1).await;
-    let operator = Operator::at(&shop.running, &orders);
+    let staff = as_owner(&orders);
     let bought = pay(&shopper, &key(), "pm_card_visa").await.unwrap();
     let id = order_of(&bought);
-    let pay = format!("{id}/pay");
     for _ in 0..2 {
         let reference = json!({"reference": "bank 7"});
-        let (status, told) = operator.send(&pay, None, reference).await;
-        assert_eq!(status, 200, "{told}");
+        let told = act(&staff, id, "pay", reference).await.expect(200).json();
         assert_eq!(told["order"]["status"], "paid", "{told}");
         assert_eq!(shop.stage(id).await, "captured");
     }
-    let told = operator.get(&format!("/{id}")).await;
+    let told = staff.read(&format!("orders/{id}")).await;
     assert_eq!(told["notes"].as_array().unwrap().len(), 1, "{told}");
-    let cancel = format!("{id}/cancel");
-    let (status, told) = operator.send(&cancel, None, json!({})).await;
-    assert_eq!(status, 200, "{told}");
-    let told = at_rest(&operator, id).await;
+    act(&staff, id, "cancel", json!({})).await.expect(200);
+    let told = at_rest(&staff, id).await;
     assert_eq!(told["order"]["refunds"][0]["state"], "done", "{told}");
-    assert_eq!(given_back(&shop.running, &shop.provider, id).await, [2_000]);
+    assert_eq!(given_back(&shop.provider, id).await, [2_000]);
 }
 
 /// After a restore of the inventory from a backup, a shopper can buy an old cart again under the id
@@ -223,11 +176,11 @@ async fn a_second_sale_under_the_id_of_an_order_is_undone() {
     let running = &shop.running;
     let sandbox = &shop.provider;
     running.receive("LAMP", "us-1", 5).await;
-    let first: Uuid = bought(running, sandbox, &Shopper::guest(running, &orders), 1)
+    let first: Uuid = bought(sandbox, &new_guest(&orders), 1)
         .await
         .parse()
         .unwrap();
-    paid(&Operator::at(running, &orders), &first.to_string()).await;
+    paid(&as_owner(&orders), &first.to_string()).await;
     let before = running.on_hand("LAMP").await;
 
     let mut sql = running.sql().await;
@@ -260,15 +213,12 @@ async fn a_second_sale_under_the_id_of_an_order_is_undone() {
         .await
         .unwrap();
 
-    eventually("the units to come back", async || {
-        (running.on_hand("LAMP").await == before).then_some(())
+    until("the units to come back", async || {
+        running.on_hand("LAMP").await == before
     })
     .await;
-    eventually("the payment to be voided", async || {
-        (shop.stage(id).await == "voided").then_some(())
-    })
-    .await;
-    let told = at_rest(&Operator::at(running, &orders), id).await;
+    shop.until_voided(id).await;
+    let told = at_rest(&as_owner(&orders), id).await;
     assert_eq!(told["order"]["status"], json!("paid"), "{told}");
     assert_eq!(told["order"]["lines"][0]["quantity"], json!(1), "{told}");
     assert_eq!(

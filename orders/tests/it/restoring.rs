@@ -3,7 +3,7 @@
 use sqlx::{Executor, PgConnection};
 use test_support::TestRedis;
 
-use super::running::{Running, Shopper, eventually};
+use super::running::{Running, new_guest};
 
 /// Leaves what `pg_restore` leaves in a new server: cursors and events with transaction ids that
 /// the server has not reached.
@@ -24,22 +24,16 @@ async fn after_a_restore_into_a_new_server_a_new_order_causes_its_event_in_each_
     let us_redis = TestRedis::start(us_folder.path());
     let us_url = us_redis.url();
     let us = running.orders_in("us", &us_url, None, &[]).await;
-    let old = Shopper::guest(&running, &eu).buy(&[("MUG", 1)]).await;
-    eventually("the old event", async || {
-        running.has_event_of(&old).await.then_some(())
-    })
-    .await;
+    let old = new_guest(&eu).buy(&[("MUG", 1)]).await;
+    running.until_event_of(&old).await;
     drop((eu, us));
 
     move_to_new_server(&mut running.sql().await).await;
 
     let eu = running.orders(None, &[]).await;
     let _us = running.orders_in("us", &us_url, None, &[]).await;
-    let new = Shopper::guest(&running, &eu).buy(&[("MUG", 1)]).await;
-    eventually("the new event in eu", async || {
-        running.has_event_of(&new).await.then_some(())
-    })
-    .await;
+    let new = new_guest(&eu).buy(&[("MUG", 1)]).await;
+    running.until_event_of(&new).await;
     let events = running.events().await;
     assert_eq!(
         events.last().unwrap()["subject"],
@@ -47,8 +41,5 @@ async fn after_a_restore_into_a_new_server_a_new_order_causes_its_event_in_each_
         "older events come first"
     );
     running.redis_url = us_url;
-    eventually("the new event in us", async || {
-        running.has_event_of(&new).await.then_some(())
-    })
-    .await;
+    running.until_event_of(&new).await;
 }

@@ -5,11 +5,12 @@ use std::process::Command;
 use inventory_api::ReservationState;
 use serde_json::{Value, json};
 use sqlx::{AssertSqlSafe, Connection, Executor, PgConnection};
-use test_support::{ServiceProcess, postgres_url};
+use test_support::{ServiceProcess, Shopper, eventually, postgres_url, until};
 
 use super::{
     digital::sell_keys_and_cards,
-    running::{Operator, Running, Shopper, context, eventually, run_job},
+    requests::act,
+    running::{Running, as_owner, context, new_guest},
 };
 
 /// Copies the database of a stopped shop, and returns the URL of the copy.
@@ -26,9 +27,9 @@ async fn copy(running: &Running) -> String {
 
 /// Returns when the inventory has let go of the order.
 async fn buy_key(running: &Running, orders: &ServiceProcess) -> (Shopper, String) {
-    let shopper = Shopper::guest(running, orders);
+    let shopper = new_guest(orders);
     let id = shopper.buy(&[("KEY", 1)]).await;
-    pay(running, orders, &id).await;
+    pay(orders, &id).await;
     until_acknowledged(running, &id).await;
     (shopper, id)
 }
@@ -44,17 +45,15 @@ async fn until_acknowledged(running: &Running, id: &str) {
     .await;
 }
 
-async fn pay(running: &Running, orders: &ServiceProcess, id: &str) {
-    let path = format!("{id}/pay");
-    let (status, paid) = Operator::at(running, orders)
-        .send(&path, None, json!({}))
-        .await;
-    assert_eq!(status, 200, "{paid}");
+async fn pay(orders: &ServiceProcess, id: &str) {
+    act(&as_owner(orders), id, "pay", json!({}))
+        .await
+        .expect(200);
 }
 
 async fn key_of(shopper: &Shopper, id: &str) -> Value {
     eventually("the key", async || {
-        let order = shopper.get(&format!("/v1/orders/{id}")).await;
+        let order = shopper.get(&format!("/v1/orders/{id}")).await.json();
         order["digital"][0]["codes"].get(0).cloned()
     })
     .await
@@ -62,10 +61,10 @@ async fn key_of(shopper: &Shopper, id: &str) -> Value {
 
 async fn invoices_become(running: &Running, expected: &[i64]) {
     let mut sql = running.sql().await;
-    eventually("the invoices", async || {
+    until("the invoices", async || {
         let numbers = sqlx::query_scalar("select number from document order by number");
         let numbers: Vec<i64> = numbers.fetch_all(&mut sql).await.unwrap();
-        (numbers == expected).then_some(())
+        numbers == expected
     })
     .await;
 }
@@ -85,7 +84,7 @@ async fn a_lost_order_returns_and_neither_its_key_nor_its_invoice_number_is_used
     let mut running = Running::start().await;
     let orders = running.orders(None, &[]).await;
     sell_keys_and_cards(&running, &orders).await;
-    run_job(&orders, "rewind").await;
+    orders.run_job("rewind").await;
     drop(orders);
     let old_state = copy(&running).await;
 
@@ -93,7 +92,7 @@ async fn a_lost_order_returns_and_neither_its_key_nor_its_invoice_number_is_used
     let (mut first, lost) = buy_key(&running, &orders).await;
     assert_eq!(key_of(&first, &lost).await, "K-1");
     invoices_become(&running, &[1]).await;
-    let unpaid = Shopper::guest(&running, &orders).buy(&[("KEY", 1)]).await;
+    let unpaid = new_guest(&orders).buy(&[("KEY", 1)]).await;
     until_acknowledged(&running, &unpaid).await;
     drop(orders);
 
@@ -101,11 +100,9 @@ async fn a_lost_order_returns_and_neither_its_key_nor_its_invoice_number_is_used
     let orders = running.orders(None, &[]).await;
     let (second, later) = buy_key(&running, &orders).await;
     assert_eq!(key_of(&second, &later).await, "K-3");
-    let cancel = format!("{unpaid}/cancel");
-    let (status, cancelled) = Operator::at(&running, &orders)
-        .send(&cancel, None, json!({}))
-        .await;
-    assert_eq!(status, 200, "{cancelled}");
+    act(&as_owner(&orders), &unpaid, "cancel", json!({}))
+        .await
+        .expect(200);
     let mut sql = running.sql().await;
     eventually("the key of the cancelled order", async || {
         let free =
@@ -113,15 +110,13 @@ async fn a_lost_order_returns_and_neither_its_key_nor_its_invoice_number_is_used
         free.fetch_optional(&mut sql).await.unwrap()
     })
     .await;
-    let order = Operator::at(&running, &orders)
-        .get(&format!("/{lost}"))
-        .await;
+    let order = as_owner(&orders).read(&format!("orders/{lost}")).await;
     assert!(order.to_string().contains("recorded it again"), "{order}");
-    pay(&running, &orders, &lost).await;
-    first.base = orders.url();
+    pay(&orders, &lost).await;
+    first = first.at(orders.http);
     assert_eq!(key_of(&first, &lost).await, "K-1");
 
-    assert_eq!(run_job(&orders, "documents").await["state"], "failing");
+    assert_eq!(orders.run_job("documents").await["state"], "failing");
     invoices_become(&running, &[]).await;
     let (code, listed) = resume(&running, &[]);
     assert_eq!(code, Some(4));
@@ -138,7 +133,7 @@ async fn a_database_that_moved_without_a_loss_needs_no_operator() {
     let orders = running.orders(None, &[]).await;
     sell_keys_and_cards(&running, &orders).await;
     buy_key(&running, &orders).await;
-    run_job(&orders, "rewind").await;
+    orders.run_job("rewind").await;
     drop(orders);
 
     running.database_url = copy(&running).await;

@@ -1,18 +1,22 @@
 //! Starts `orders` with a real inventory, catalog, PostgreSQL and Redis for each test.
 
-use std::{path::PathBuf, process::Command, sync::LazyLock};
+use std::{net::SocketAddr, path::PathBuf, process::Command, sync::LazyLock};
 
 use clap::Parser;
-use inventory_api::{Consistency, InventoryClient, OutcomeCode, ReceiveRequest, Stock};
+use inventory_api::{
+    AdjustRequest, Consistency, InventoryClient, OutcomeCode, ReceiveRequest, Stock,
+};
 use inventory_raft::RaftListener;
-use reqwest::{Client, RequestBuilder};
+use reqwest::Method;
 use serde_json::{Value, json};
-use sqlx::{Connection, PgConnection};
+use sqlx::{AssertSqlSafe, Connection, Executor, PgConnection};
 use storefront_service::Listeners;
-pub(crate) use storefront_service::testing::eventually;
 use storefront_token::{Claims, Permission, testing::TestKeys};
 use storefront_types::{CallContext, CommandId, Quantity, ShopperId, Sku};
-use test_support::{ServiceProcess, TestRedis, database_from_template, free_address, single_node};
+use test_support::{
+    Client, ServiceProcess, Shopper, Staff, TestRedis, database_from_template, eventually,
+    free_address, saw, single_node, until,
+};
 use time::OffsetDateTime;
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
@@ -22,17 +26,41 @@ use crate::database::migrated;
 /// A colleague with all permissions. The signature is valid for every shop of these tests.
 pub(crate) static TOKEN: LazyLock<String> = LazyLock::new(|| KEYS.staff_token(Permission::ALL));
 
-/// The token of a colleague with some permissions.
-pub(crate) fn staff_token(permissions: &[Permission]) -> String {
-    KEYS.staff_token(permissions)
-}
-
-/// The token of a seller's colleague.
-pub(crate) fn seller_token(seller: &str) -> String {
-    KEYS.seller_token(seller)
-}
-
 static KEYS: LazyLock<TestKeys> = LazyLock::new(TestKeys::new);
+
+pub(crate) fn as_owner(orders: &ServiceProcess) -> Staff {
+    Staff::new(orders.http, &*TOKEN)
+}
+
+pub(crate) fn as_staff(orders: &ServiceProcess, permissions: &[Permission]) -> Staff {
+    Staff::new(orders.http, KEYS.staff_token(permissions))
+}
+
+pub(crate) fn as_seller(orders: &ServiceProcess, seller: &str) -> Staff {
+    Staff::new(orders.http, KEYS.seller_token(seller))
+}
+
+/// A new guest of `eu`.
+pub(crate) fn guest_token() -> String {
+    let claims = Claims::new_guest(&"eu".parse().unwrap(), OffsetDateTime::now_utc()).unwrap();
+    KEYS.guest.sign(&claims)
+}
+
+pub(crate) fn new_guest(orders: &ServiceProcess) -> Shopper {
+    Shopper::new(orders.http, guest_token())
+}
+
+/// A signed-in shopper of `eu`.
+pub(crate) fn new_account(orders: &ServiceProcess) -> Shopper {
+    let account = ShopperId::new(Uuid::now_v7());
+    let home = "eu".parse().unwrap();
+    let claims = Claims::of_shopper(account, Uuid::new_v4(), &home, OffsetDateTime::now_utc());
+    Shopper::new(orders.http, KEYS.shopper.sign(&claims))
+}
+
+pub(crate) async fn metrics_of(process: &ServiceProcess) -> String {
+    Client::new(process.admin).get("/metrics").await.text
+}
 
 /// Three products. Tests add their stock.
 pub(crate) const PRODUCTS: &str = "Handle,Title,Type,Option1 Name,Option1 Value,Variant SKU,Variant Inventory Qty,Variant Price\n\
@@ -42,12 +70,14 @@ pub(crate) const PRODUCTS: &str = "Handle,Title,Type,Option1 Name,Option1 Value,
 
 /// Everything that `orders` needs.
 pub(crate) struct Running {
-    pub(crate) http: Client,
     pub(crate) inventory: InventoryClient,
     pub(crate) database_url: String,
     pub(crate) redis_url: String,
     pub(crate) inventory_address: String,
     pub(crate) catalog: String,
+    pub(crate) catalog_admin: SocketAddr,
+    /// The owner at the catalog.
+    pub(crate) merchant: Staff,
     pub(crate) folder: tempfile::TempDir,
     /// Multiplies the timeouts for PostgreSQL and Redis. Tests of these timeouts set it to 1.
     pub(crate) timeout_scale: u8,
@@ -69,19 +99,20 @@ impl Running {
         let stop = CancellationToken::new();
         KEYS.write(folder.path());
         let inventory_address = start_inventory(folder.path().join("node"), &stop).await;
-        let catalog = start_catalog(
+        let (catalog, catalog_admin) = start_catalog(
             folder.path().join("products.csv"),
             &inventory_address,
             &stop,
         )
         .await;
         let running = Self {
-            http: Client::new(),
             inventory: InventoryClient::new(vec![inventory_address.clone()]),
             database_url: migrated().await,
             redis_url: redis.url(),
             inventory_address,
+            merchant: Staff::new(&catalog, &*TOKEN),
             catalog,
+            catalog_admin,
             folder,
             timeout_scale: 4,
             _redis: redis,
@@ -92,13 +123,6 @@ impl Running {
         })
         .await;
         running
-    }
-
-    /// Sends a product to the catalog, or a change of one.
-    async fn write_product(&self, request: RequestBuilder, body: Value) -> Value {
-        let (status, product) = answer(request.bearer_auth(&*TOKEN).json(&body)).await;
-        assert!([200, 201].contains(&status), "{product}");
-        product
     }
 
     /// Publishes a product with one SKU. `in_advance` limits how many the shop sells before it has
@@ -112,14 +136,11 @@ impl Running {
     ) -> Value {
         let variant = json!({"price": {"amount": price, "currency": "USD"}, "supply": supply, "in_advance": in_advance});
         let product = json!({"state": "published", "title": sku, "handle": sku.to_lowercase(), "variants": {sku: variant}});
-        let request = self
-            .http
-            .post(format!("http://{}/admin/v1/products", self.catalog));
-        let product = self.write_product(request, product).await;
+        let created = self.merchant.post("products", product).await.expect(201);
         if supply == "gift_card" {
             self.until_for_sale(sku).await;
         }
-        product
+        created.json()
     }
 
     /// The catalog tells the inventory a moment later that a SKU needs no stock.
@@ -135,34 +156,26 @@ impl Running {
 
     /// Admits a seller, and publishes a product of it.
     pub(crate) async fn sell_for(&self, seller: &str, name: &str, sku: &str, price: u32) {
-        let url = |path: &str| format!("http://{}/admin/v1/{path}", self.catalog);
         let details = json!({
             "name": name, "address": "Mill Lane 1", "country": "DE", "email": format!("{seller}@example.org"), "phone": "+49 30 123456",
             "tax_number": "DE123456789", "register_number": "HRB 1", "promises_lawful_goods": true,
         });
         let new = json!({"id": seller, "details": details});
-        self.write_product(self.http.post(url("sellers")), new)
-            .await;
-        let check = self
-            .http
-            .put(url(&format!("sellers/{seller}/identity-check")));
-        assert_eq!(answer(check.bearer_auth(&*TOKEN)).await.0, 200);
+        self.merchant.post("sellers", new).await.expect(201);
+        let check = format!("sellers/{seller}/identity-check");
+        self.merchant.request(Method::PUT, &check).await.expect(200);
         let product = json!({
             "state": "published", "title": format!("Goods of {seller}"), "handle": seller, "owner": seller, "manufacturer": name, "warnings": "None",
             "variants": {sku: {"price": {"amount": price, "currency": "USD"}}},
         });
-        self.write_product(self.http.post(url("products")), product)
-            .await;
+        self.merchant.post("products", product).await.expect(201);
     }
 
     /// Changes a product with a merge patch.
     pub(crate) async fn change_product(&self, product: &Value, patch: Value) {
-        let id = product["id"].as_str().unwrap();
-        let path = format!("http://{}/admin/v1/products/{id}", self.catalog);
-        let request = self.http.patch(path);
-        let seen = format!("\"{}\"", product["version"]);
-        self.write_product(request.header("if-match", seen), patch)
-            .await;
+        let path = format!("products/{}", product["id"].as_str().unwrap());
+        let change = self.merchant.patch(&path, patch);
+        change.if_match(&product["version"]).await.expect(200);
     }
 
     /// Starts everything, with 100 lamps and 100 mugs in stock.
@@ -209,24 +222,6 @@ impl Running {
         ServiceProcess::start(command, &self.folder.path().join("orders.log")).await
     }
 
-    /// A new guest of `eu`.
-    pub(crate) fn guest_token(&self) -> String {
-        let claims = Claims::new_guest(&"eu".parse().unwrap(), OffsetDateTime::now_utc()).unwrap();
-        KEYS.guest.sign(&claims)
-    }
-
-    /// A new account of `eu`.
-    pub(crate) fn account_token(&self) -> String {
-        let account = ShopperId::new(Uuid::now_v7());
-        let sid = Uuid::new_v4();
-        KEYS.shopper.sign(&Claims::of_shopper(
-            account,
-            sid,
-            &"eu".parse().unwrap(),
-            OffsetDateTime::now_utc(),
-        ))
-    }
-
     /// Returns the log of all `orders` processes.
     pub(crate) async fn log(&self) -> String {
         tokio::fs::read_to_string(self.folder.path().join("orders.log"))
@@ -252,6 +247,23 @@ impl Running {
         );
     }
 
+    /// Adds or writes off units directly at the inventory.
+    pub(crate) async fn adjust(&self, sku: &str, location: &str, quantity: i64) -> OutcomeCode {
+        let request = AdjustRequest {
+            id: CommandId::new(Uuid::now_v7()),
+            sku: Sku::parse(sku).unwrap(),
+            location: location.parse().unwrap(),
+            quantity,
+        };
+        let adjusted = self.inventory.adjust(&context(), &request).await;
+        adjusted.unwrap().outcome
+    }
+
+    pub(crate) async fn until_holds_end(&self, sku: &str) {
+        let have_ended = async || self.stock(sku).await.reserved() == 0;
+        until("the end of the holds", have_ended).await;
+    }
+
     pub(crate) async fn stock(&self, sku: &str) -> Stock {
         self.inventory
             .stock(
@@ -275,6 +287,17 @@ impl Running {
 
     pub(crate) async fn sql(&self) -> PgConnection {
         PgConnection::connect(&self.database_url).await.unwrap()
+    }
+
+    pub(crate) async fn execute(&self, statements: &str) {
+        let statements = AssertSqlSafe(statements.to_owned());
+        self.sql().await.execute(statements).await.unwrap();
+    }
+
+    /// `rows` is a table, perhaps with a `where` clause.
+    pub(crate) async fn count(&self, rows: &str) -> i64 {
+        let count = sqlx::query_scalar(AssertSqlSafe(format!("select count(*) from {rows}")));
+        count.fetch_one(&mut self.sql().await).await.unwrap()
     }
 
     /// Runs `orders outbox`, and returns its JSON.
@@ -316,20 +339,21 @@ impl Running {
             .collect()
     }
 
-    pub(crate) async fn has_event_of(&self, order: &str) -> bool {
-        self.events()
-            .await
-            .iter()
-            .any(|event| event["subject"] == order)
+    /// Any open transaction of the shared PostgreSQL holds events back, so `settle` cannot serve.
+    pub(crate) async fn until_events(&self, count: usize) -> Vec<Value> {
+        eventually(&format!("{count} events"), async || {
+            Some(self.events().await).filter(|events| saw(events.len()) == count)
+        })
+        .await
     }
-}
 
-/// Runs one pass of a job instead of waiting for it, and returns the status of the job.
-pub(crate) async fn run_job(orders: &ServiceProcess, job: &str) -> Value {
-    let url = format!("{}/jobs/{job}/run", orders.admin_url());
-    let (status, job) = answer(Client::new().post(url)).await;
-    assert_eq!(status, 200, "{job}");
-    job
+    pub(crate) async fn until_event_of(&self, order: &str) {
+        until("the event of the order", async || {
+            let events = self.events().await;
+            events.iter().any(|event| event["subject"] == order)
+        })
+        .await;
+    }
 }
 
 pub(crate) fn context() -> CallContext {
@@ -363,8 +387,12 @@ async fn import(csv: PathBuf, products: &str, url: &str) {
     assert_eq!(catalog::run_tool(import.command).await.unwrap(), 0);
 }
 
-/// Returns its address.
-async fn start_catalog(csv: PathBuf, inventory: &str, stop: &CancellationToken) -> String {
+/// Returns its main address and that of its admin port.
+async fn start_catalog(
+    csv: PathBuf,
+    inventory: &str,
+    stop: &CancellationToken,
+) -> (String, SocketAddr) {
     #[derive(Parser)]
     struct Line {
         #[command(flatten)]
@@ -376,6 +404,7 @@ async fn start_catalog(csv: PathBuf, inventory: &str, stop: &CancellationToken) 
     let url = database_from_template("catalog", async |url| import(csv, PRODUCTS, url).await).await;
     let listeners = Listeners::loopback().await.unwrap();
     let address = listeners.http_addr().unwrap().to_string();
+    let admin = listeners.admin_addr().unwrap();
     let keys = keys.to_str().unwrap();
     let data = data.to_str().unwrap();
     let line = [
@@ -392,138 +421,5 @@ async fn start_catalog(csv: PathBuf, inventory: &str, stop: &CancellationToken) 
     ];
     let args = Line::parse_from(line).args;
     tokio::spawn(catalog::serve(args, listeners, stop.clone()));
-    address
-}
-
-/// A shopper who sends requests to one process of `orders`, with a token.
-#[derive(Clone)]
-pub(crate) struct Shopper {
-    pub(crate) http: Client,
-    pub(crate) base: String,
-    pub(crate) token: String,
-}
-
-impl Shopper {
-    pub(crate) fn guest(running: &Running, orders: &ServiceProcess) -> Self {
-        Self {
-            http: running.http.clone(),
-            base: orders.url(),
-            token: running.guest_token(),
-        }
-    }
-
-    pub(crate) fn post(&self, path: &str, body: &Value) -> RequestBuilder {
-        self.http
-            .post(format!("{}{path}", self.base))
-            .bearer_auth(&self.token)
-            .json(body)
-    }
-
-    pub(crate) async fn get(&self, path: &str) -> Value {
-        let answer = self
-            .http
-            .get(format!("{}{path}", self.base))
-            .bearer_auth(&self.token)
-            .send()
-            .await
-            .unwrap();
-        answer.json().await.unwrap()
-    }
-
-    /// Puts lines into the cart, and waits for the catalog to know their prices.
-    pub(crate) async fn fill(&self, lines: &[(&str, u32)]) {
-        for (sku, quantity) in lines {
-            let body = json!({"sku": sku, "quantity": quantity});
-            eventually("a price", async || {
-                (self.post("/v1/cart/add", &body).send().await.ok()?.status() == 200).then_some(())
-            })
-            .await;
-        }
-    }
-
-    /// Sends a checkout, with the fields of `more` beside the address.
-    pub(crate) fn checkout(&self, more: Value) -> RequestBuilder {
-        let address = json!({"name": "Ada", "line1": "1 Main St", "city": "Berlin", "postal_code": "10115", "country": "DE"});
-        let mut body = json!({"delivery_address": address});
-        body.as_object_mut()
-            .unwrap()
-            .extend(more.as_object().unwrap().clone());
-        self.post("/v1/orders/checkout", &body)
-    }
-
-    /// Buys the cart with a new key. Returns the status and the order.
-    pub(crate) async fn check_out(&self) -> (u16, Value) {
-        answer(
-            self.checkout(json!({}))
-                .header("idempotency-key", Uuid::new_v4().to_string()),
-        )
-        .await
-    }
-
-    /// Buys these units, and returns the id of the order.
-    pub(crate) async fn buy(&self, lines: &[(&str, u32)]) -> String {
-        self.fill(lines).await;
-        let (status, order) = self.check_out().await;
-        assert_eq!(status, 201, "{order}");
-        order["id"].as_str().unwrap().to_owned()
-    }
-}
-
-pub(crate) async fn answer(request: RequestBuilder) -> (u16, Value) {
-    let response = request.send().await.unwrap();
-    (response.status().as_u16(), response.json().await.unwrap())
-}
-
-/// A colleague who sends commands on orders.
-pub(crate) struct Operator {
-    http: Client,
-    base: String,
-}
-
-impl Operator {
-    pub(crate) fn at(running: &Running, orders: &ServiceProcess) -> Self {
-        Self {
-            http: running.http.clone(),
-            base: format!("{}/admin/v1/orders", orders.url()),
-        }
-    }
-
-    /// Sends a command. Returns the status and the response.
-    pub(crate) async fn send(&self, path: &str, key: Option<&str>, body: Value) -> (u16, Value) {
-        let mut request = self
-            .http
-            .post(format!("{}/{path}", self.base))
-            .bearer_auth(&*TOKEN)
-            .json(&body);
-        if let Some(key) = key {
-            request = request.header("idempotency-key", key);
-        }
-        let answer = request.send().await.unwrap();
-        (answer.status().as_u16(), answer.json().await.unwrap())
-    }
-
-    pub(crate) async fn get(&self, path: &str) -> Value {
-        self.http
-            .get(format!("{}{path}", self.base))
-            .bearer_auth(&*TOKEN)
-            .send()
-            .await
-            .unwrap()
-            .json()
-            .await
-            .unwrap()
-    }
-}
-
-/// Waits until the home region has saved its carts in PostgreSQL.
-pub(crate) async fn until_saved(running: &Running) {
-    let redis = redis::Client::open(running.redis_url.as_str()).unwrap();
-    let mut redis = redis.get_multiplexed_async_connection().await.unwrap();
-    eventually("PostgreSQL to have the carts", async || {
-        let unsaved: u32 = redis::AsyncCommands::scard(&mut redis, "carts-unsaved")
-            .await
-            .unwrap();
-        (unsaved == 0).then_some(())
-    })
-    .await;
+    (address, admin)
 }

@@ -7,7 +7,7 @@ use orders_api::{OrdersToTell, paths};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::running::{Running, Shopper, answer};
+use super::running::{Running, new_guest};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn each_of_many_shoppers_gets_their_own_outcome_and_the_same_one_again() {
@@ -16,16 +16,16 @@ async fn each_of_many_shoppers_gets_their_own_outcome_and_the_same_one_again() {
     let mut shoppers = Vec::new();
     // Every second one wants more than there is.
     for nth in 0..16 {
-        let shopper = Shopper::guest(&running, &orders);
+        let shopper = new_guest(&orders);
         let wanted = if nth % 2 == 0 { 1 } else { units + 20 };
         shopper.fill(&[("MUG", wanted)]).await;
         shoppers.push((shopper, Uuid::new_v4().to_string()));
     }
     running.receive("MUG", "eu-1", 8).await;
     let all_at_once = async || -> Vec<(u16, Value)> {
-        let requests = shoppers.iter().map(|(shopper, key)| {
-            answer(shopper.checkout(json!({})).header("idempotency-key", key))
-        });
+        let requests = shoppers
+            .iter()
+            .map(async |(shopper, key)| shopper.checkout(json!({})).key(key).await.parts());
         join_all(requests).await
     };
     let first = all_at_once().await;
@@ -41,14 +41,14 @@ async fn each_of_many_shoppers_gets_their_own_outcome_and_the_same_one_again() {
         .collect();
     assert_eq!(ids.len(), 8);
     assert_eq!(running.stock("MUG").await.available(), u64::from(units));
-    let cart = shoppers[0].0.get("/v1/cart").await;
+    let cart = shoppers[0].0.cart().await;
     assert_eq!(cart["lines"], json!([]));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_batch_of_messages_gets_its_orders_with_one_request() {
     let (running, orders) = Running::with_stock().await;
-    let shopper = Shopper::guest(&running, &orders);
+    let shopper = new_guest(&orders);
     let mut ids = Vec::new();
     for _ in 0..3 {
         ids.push(shopper.buy(&[("MUG", 1)]).await);
@@ -60,8 +60,7 @@ async fn a_batch_of_messages_gets_its_orders_with_one_request() {
     browser.bind(&ids[1]).execute(&mut sql).await.unwrap();
 
     let request = json!({"ids": [ids[0], Uuid::new_v4()], "if_with_browsers": [ids[1], ids[2]]});
-    let (_, found) = answer(shopper.post(paths::ORDERS_TO_TELL, &request)).await;
-    let found: OrdersToTell = serde_json::from_value(found).unwrap();
+    let found: OrdersToTell = shopper.post(paths::ORDERS_TO_TELL, request).await.parse();
     let read = found
         .orders
         .iter()

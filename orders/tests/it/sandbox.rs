@@ -4,9 +4,9 @@ use std::{collections::BTreeMap, path::Path, process::Command};
 
 use reqwest::Url;
 use serde_json::Value;
-use test_support::ServiceProcess;
+use test_support::{Client, ServiceProcess};
 
-use super::{paying::SECRET, running::Running};
+use super::{paying::SECRET, running::metrics_of};
 
 /// The file with the payments. A test that restarts the provider with another file loses them.
 pub(crate) const BOOK: &str = "payments.jsonl";
@@ -16,7 +16,7 @@ pub(crate) const CONNECT_SECRET: &str = "whsec_of_the_endpoint_for_sellers";
 
 pub(crate) struct Sandbox {
     process: ServiceProcess,
-    pub(crate) url: String,
+    api: Client,
     webhooks: Vec<String>,
     /// Further flags.
     pub(crate) more: &'static [&'static str],
@@ -58,7 +58,7 @@ impl Sandbox {
         let command = command(folder.path(), BOOK, webhooks, more);
         let process = ServiceProcess::start(command, &folder.path().join("log")).await;
         Self {
-            url: process.url(),
+            api: Client::new(process.http).with_token("sk_test_of_the_tests"),
             process,
             webhooks: webhooks.to_vec(),
             more,
@@ -82,10 +82,8 @@ impl Sandbox {
     }
 
     /// Returns the number of requests to each endpoint since the last start.
-    pub(crate) async fn requests(&self, running: &Running) -> BTreeMap<String, u64> {
-        let url = format!("{}/metrics", self.process.admin_url());
-        let metrics = running.http.get(url).send().await.unwrap();
-        let metrics = metrics.text().await.unwrap();
+    pub(crate) async fn requests(&self) -> BTreeMap<String, u64> {
+        let metrics = metrics_of(&self.process).await;
         let count = |line: &str| {
             let (_, rest) = line
                 .strip_prefix("payment_sandbox_requests_total")?
@@ -106,7 +104,7 @@ impl Sandbox {
             "--payments",
             "stripe",
             "--payment-url",
-            &self.url,
+            &self.api.base,
             "--payment-key-file",
             &key,
         ];
@@ -118,44 +116,28 @@ impl Sandbox {
     }
 
     /// Refunds a part of a payment, as the merchant can do on the provider's own pages.
-    pub(crate) async fn refund(&self, running: &Running, payment: &str, amount: i64) {
-        let request = running
-            .http
-            .post(format!("{}/v1/refunds", self.url))
-            .bearer_auth("sk_test_of_the_tests")
-            .header("content-type", "application/x-www-form-urlencoded")
-            .body(format!("payment_intent={payment}&amount={amount}"));
-        let answer = request.send().await.unwrap();
-        assert_eq!(answer.status(), 200);
+    pub(crate) async fn refund(&self, payment: &str, amount: i64) {
+        let form = format!("payment_intent={payment}&amount={amount}");
+        self.submit("refunds", &form).await;
+    }
+
+    /// Changes something at the provider, past the shop.
+    pub(crate) async fn submit(&self, path: &str, form: &str) {
+        let path = format!("/v1/{path}");
+        self.api.encoded_form(&path, form).await.expect(200);
     }
 
     /// Reads a list of the API.
-    pub(crate) async fn list(
-        &self,
-        running: &Running,
-        path: &str,
-        filter: &str,
-        value: &str,
-    ) -> Vec<Value> {
-        let url =
-            Url::parse_with_params(&format!("{}/v1/{path}", self.url), [(filter, value)]).unwrap();
-        let page: Value = running
-            .http
-            .get(url)
-            .bearer_auth("sk_test_of_the_tests")
-            .send()
-            .await
-            .unwrap()
-            .json()
-            .await
-            .unwrap();
+    pub(crate) async fn list(&self, path: &str, filter: &str, value: &str) -> Vec<Value> {
+        let url = self.api.url(&format!("/v1/{path}"));
+        let url = Url::parse_with_params(&url, [(filter, value)]).unwrap();
+        let page = self.api.read(url.as_str()).await;
         page["data"].as_array().unwrap().clone()
     }
 
     /// The provider's payments of an order.
-    pub(crate) async fn payments(&self, running: &Running, order: &str) -> Vec<Value> {
+    pub(crate) async fn payments(&self, order: &str) -> Vec<Value> {
         self.list(
-            running,
             "payment_intents/search",
             "query",
             &format!("metadata['order_id']:'{order}'"),
@@ -164,8 +146,8 @@ impl Sandbox {
     }
 
     /// The state of an order's payment, in the words of `orders`.
-    pub(crate) async fn stage(&self, running: &Running, order: &str) -> String {
-        let payments = self.payments(running, order).await;
+    pub(crate) async fn stage(&self, order: &str) -> String {
+        let payments = self.payments(order).await;
         assert!(payments.len() < 2, "an order has one payment: {payments:?}");
         match payments
             .first()

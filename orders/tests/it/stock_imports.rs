@@ -1,13 +1,14 @@
 //! The numbers of a file apply only to shelves that have not changed since its upload.
 
+use inventory_api::OutcomeCode;
 use serde_json::{Value, json};
-use test_support::ServiceProcess;
+use test_support::{ServiceProcess, Staff};
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
-use uuid::Uuid;
 
-use super::running::{Running, Shopper, TOKEN, answer};
+use super::running::{Running, as_owner, new_guest};
 
 struct Shop {
+    staff: Staff,
     running: Running,
     orders: ServiceProcess,
 }
@@ -25,21 +26,21 @@ impl Shop {
             running.sell(sku, "counted", 1_000, None).await;
             running.receive(sku, "eu-1", 5).await;
         }
-        Self { running, orders }
+        Self {
+            staff: as_owner(&orders),
+            running,
+            orders,
+        }
     }
 
     async fn post(&self, path: &str, body: Value) -> Value {
-        let url = format!("{}/admin/v1/{path}", self.orders.url());
-        let request = self.running.http.post(url).bearer_auth(&*TOKEN);
-        let request = request.header("idempotency-key", Uuid::new_v4().to_string());
-        let (status, told) = answer(request.json(&body)).await;
-        assert_eq!(status, 200, "{path}: {told}");
-        told
+        let request = self.staff.post(path, body).new_key();
+        request.await.expect(200).json()
     }
 
     /// Returns the path of an order of three units.
     async fn buy(&self, sku: &str) -> String {
-        let shopper = Shopper::guest(&self.running, &self.orders);
+        let shopper = new_guest(&self.orders);
         format!("orders/{}", shopper.buy(&[(sku, 3)]).await)
     }
 
@@ -134,10 +135,47 @@ async fn a_shipped_sku_needs_a_confirmation_and_a_file_sets_it_once() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_old_file_brings_back_no_unit_that_has_left_its_shelf() {
+    let lost = ["MOVED", "ADJUSTED", "COUNTED", "SHORT", "BROKEN"];
+    let kept = ["SOLD", "CANCELLED", "RECEIVED"];
+    let skus = [&lost[..], &kept].concat();
+    let shop = Shop::with(&skus).await;
+    let transfer = json!({"sku": "MOVED", "location": "eu-1", "to": "us-1", "quantity": 2});
+    shop.post("stock/move", transfer).await;
+    let written_off = shop.running.adjust("ADJUSTED", "eu-1", -2).await;
+    assert_eq!(written_off, OutcomeCode::Ok);
+    let shopper = new_guest(&shop.orders);
+    shopper.buy(&[("SHORT", 5)]).await;
+    for sku in ["COUNTED", "SHORT"] {
+        let count = json!({"sku": sku, "location": "eu-1", "shelf": 4});
+        shop.post("stock/count", count).await;
+    }
+    for (sku, restock) in [("BROKEN", false), ("CANCELLED", true)] {
+        let cancel = format!("{}/cancel", shop.buy(sku).await);
+        shop.post(&cancel, json!({"restock": restock})).await;
+    }
+    shop.buy("SOLD").await;
+    shop.running.receive("RECEIVED", "eu-1", 1).await;
+    shop.orders.settle().await;
+
+    let shelf: Value = skus.iter().map(|sku| (*sku, 8)).collect();
+    let file = json!({"location": "eu-1", "shelf": shelf, "uploaded_at": now()});
+    let asked = shop.import(&file, json!({})).await;
+    let confirmed = shop.import(&file, json!({"overwrite_shipped": true})).await;
+    for sku in lost {
+        assert_eq!(asked[sku][0], "shipped", "{sku}: {asked}");
+        assert_eq!(confirmed[sku][0], "counted", "{sku}: {confirmed}");
+    }
+    for sku in kept {
+        assert_eq!(asked[sku][0], "counted", "{sku}: {asked}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_total_goes_to_one_location() {
     let shop = Shop::with(&["VASE"]).await;
     // The sold units are still on their shelf.
-    let shopper = Shopper::guest(&shop.running, &shop.orders);
+    let shopper = new_guest(&shop.orders);
     shopper.buy(&[("VASE", 5)]).await;
     let file = json!({"shelf": {"VASE": 5, "NEW": 5}, "uploaded_at": now(), "is_total": true, "is_new": true});
     let at = |location: &str| shop.import(&file, json!({"location": location}));

@@ -1,14 +1,14 @@
 //! One order with goods of the shop and of two sellers, as the shopper, the sellers and the owner see
 //! it.
 
-use reqwest::Method;
 use serde_json::{Value, json};
-use test_support::ServiceProcess;
+use test_support::{ServiceProcess, Shopper, Staff, eventually, until};
 
 use super::{
-    paying::{LONG_MS, Shop, key, order_of},
+    paying::{LONG_MS, Shop, order_of},
     refunds::given_back,
-    running::{Shopper, TOKEN, answer, eventually, seller_token},
+    requests::ask_quote,
+    running::{as_owner, as_seller, new_guest},
 };
 
 const OIL: &str = "seller:oilmill:OIL";
@@ -19,6 +19,9 @@ struct Market {
     shop: Shop,
     orders: ServiceProcess,
     shopper: Shopper,
+    owner: Staff,
+    oilmill: Staff,
+    potter: Staff,
 }
 
 /// The owner, or a seller by its short name.
@@ -30,8 +33,11 @@ impl Market {
         let running = &shop.running;
         running.sell_for("oilmill", "Oil Mill", OIL, 4_500).await;
         running.sell_for("potter", "The Potter", CUP, 1_000).await;
-        let shopper = Shopper::guest(running, &orders);
+        let shopper = new_guest(&orders);
         let market = Self {
+            owner: as_owner(&orders),
+            oilmill: as_seller(&orders, "oilmill"),
+            potter: as_seller(&orders, "potter"),
             shop,
             orders,
             shopper,
@@ -66,38 +72,22 @@ impl Market {
         market
     }
 
-    async fn send(&self, who: &str, method: Method, path: &str, body: Value) -> (u16, Value) {
-        let token = match who {
-            OWNER => TOKEN.clone(),
-            seller => seller_token(seller),
-        };
-        let url = format!("{}/admin/v1/{path}", self.orders.url());
-        let mut request = self.shop.running.http.request(method, url);
-        if !body.is_null() {
-            request = request.header("idempotency-key", key()).json(&body);
+    fn staff(&self, who: &str) -> Staff {
+        match who {
+            OWNER => self.owner.clone(),
+            seller => as_seller(&self.orders, seller),
         }
-        answer(request.bearer_auth(token)).await
-    }
-
-    async fn get(&self, who: &str, path: &str) -> Value {
-        let (status, found) = self.send(who, Method::GET, path, Value::Null).await;
-        assert_eq!(status, 200, "{path}: {found}");
-        found
-    }
-
-    async fn post(&self, who: &str, path: &str, body: Value) -> u16 {
-        self.send(who, Method::POST, path, body).await.0
     }
 
     async fn done(&self, who: &str, path: &str, body: Value) -> Value {
-        let (status, done) = self.send(who, Method::POST, path, body).await;
+        let (status, done) = self.staff(who).post(path, body).new_key().await.parts();
         assert!([200, 201].contains(&status), "{path}: {done}");
         done
     }
 
     async fn quote(&self, country: &str, methods: Value) -> (u16, Value) {
         let wanted = json!({"delivery_address": {"country": country}, "seller_methods": methods});
-        answer(self.shopper.post("/v1/checkout/quote", &wanted)).await
+        ask_quote(&self.shopper, &wanted).await.parts()
     }
 
     /// Waits until the cart has this total with the cheapest methods.
@@ -113,20 +103,19 @@ impl Market {
     async fn buy(&self, quote: &Value) -> String {
         let contact = json!({"email": "ada@example.org"});
         let wanted = json!({"quote_id": quote["quote_id"], "payment_method": "pm_card_visa", "contact": contact});
-        let bought = answer(self.shopper.checkout(wanted)).await;
+        let bought = self.shopper.checkout(wanted).await.parts();
         let id = order_of(&bought).to_owned();
-        eventually("the payment", async || {
-            let order = self.get(OWNER, &format!("orders/{id}")).await;
-            (order["is_paid"] == true).then_some(())
+        until("the payment", async || {
+            let order = self.owner.read(&format!("orders/{id}")).await;
+            order["is_paid"] == true
         })
         .await;
         id
     }
 
     async fn has_given_back(&self, id: &str, amounts: &[i64]) {
-        eventually("the refunds", async || {
-            let given = given_back(&self.shop.running, &self.shop.provider, id).await;
-            (given == amounts).then_some(())
+        until("the refunds", async || {
+            given_back(&self.shop.provider, id).await == amounts
         })
         .await;
     }
@@ -141,7 +130,7 @@ fn each(list: &Value, pointer: &str) -> Value {
 #[tokio::test(flavor = "multi_thread")]
 async fn each_part_has_the_delivery_and_the_discounts_of_its_seller() {
     let market = Market::open().await;
-    let cart = market.shopper.get("/v1/cart").await;
+    let cart = market.shopper.cart().await;
     assert_eq!(
         each(&cart["parts"], "/name"),
         json!([null, "Oil Mill", "The Potter"])
@@ -154,7 +143,7 @@ async fn each_part_has_the_delivery_and_the_discounts_of_its_seller() {
     );
     let page = market
         .shopper
-        .get("/v1/delivery?currency=USD&country=DE&seller=potter")
+        .read("/v1/delivery?currency=USD&country=DE&seller=potter")
         .await;
     assert_eq!(each(&page["methods"], "/id"), json!(["potter_post"]));
 
@@ -179,7 +168,7 @@ async fn each_part_has_the_delivery_and_the_discounts_of_its_seller() {
         .quote("DE", json!({"oilmill": "oilmill_express"}))
         .await;
     let id = market.buy(&quote).await;
-    let order = market.shopper.get(&format!("/v1/orders/{id}")).await;
+    let order = market.shopper.read(&format!("/v1/orders/{id}")).await;
     assert_eq!(order["total"]["amount"], 9_900);
     assert_eq!(
         each(&order["parts"], "/shipping_method"),
@@ -200,7 +189,7 @@ async fn sellers_see_ship_and_refund_only_their_own_parts() {
     let cup = json!([{"sku": CUP, "quantity": 1}]);
     let dollars = |amount: i64| json!({"amount": amount, "currency": "USD"});
 
-    let version = market.get(OWNER, &order).await["version"].clone();
+    let version = market.owner.read(&order).await["version"].clone();
     for (who, command, body, status) in [
         (
             "oilmill",
@@ -222,40 +211,55 @@ async fn sellers_see_ship_and_refund_only_their_own_parts() {
         (OWNER, "refund", json!({"amount": dollars(2_001)}), 409),
     ] {
         assert_eq!(
-            market.post(who, &at(command), body).await,
+            market
+                .staff(who)
+                .post(&at(command), body)
+                .new_key()
+                .await
+                .parts()
+                .0,
             status,
             "{who} {command}"
         );
     }
-    assert_eq!(market.get(OWNER, &order).await["version"], version);
+    assert_eq!(market.owner.read(&order).await["version"], version);
 
     market
         .done(OWNER, &at("ship"), json!({"carrier": "DHL"}))
         .await;
     let again = market
-        .post(OWNER, &at("ship"), json!({"carrier": "DHL"}))
-        .await;
+        .owner
+        .post(&at("ship"), json!({"carrier": "DHL"}))
+        .new_key()
+        .await
+        .parts()
+        .0;
     assert_eq!(again, 400, "the rest belongs to sellers");
     for who in ["potter", "oilmill"] {
         market
             .done(who, &at("ship"), json!({"carrier": "DHL"}))
             .await;
     }
-    let whole = market.get(OWNER, &order).await;
+    let whole = market.owner.read(&order).await;
     assert_eq!(
         each(&whole["order"]["parcels"], "/lines/0/sku"),
         json!(["LAMP", CUP, OIL])
     );
     assert_eq!(whole["order"]["status"], "shipped");
-    assert_eq!(
-        market
-            .post("oilmill", &at("parcels/2/deliver"), json!({}))
-            .await,
-        404
-    );
+    market
+        .oilmill
+        .post(&at("parcels/2/deliver"), json!({}))
+        .new_key()
+        .await
+        .expect(404)
+        .json();
 
     let back = json!({"lines": [{"sku": CUP, "quantity": 1}, {"sku": OIL, "quantity": 1}]});
-    let (_, shown) = answer(market.shopper.post(&format!("/v1/{order}/returns"), &back)).await;
+    let shown = market
+        .shopper
+        .post(&format!("/v1/{order}/returns"), &back)
+        .await
+        .json();
     assert_eq!(each(&shown["returns"], "/lines/0/sku"), json!([OIL, CUP]));
     let addresses = json!([
         null,
@@ -263,13 +267,14 @@ async fn sellers_see_ship_and_refund_only_their_own_parts() {
         "The Potter\nMill Lane 1\nDE"
     ]);
     assert_eq!(each(&shown["parts"], "/return_address"), addresses);
-    assert_eq!(market.get("oilmill", "tasks").await["returns"], 1);
-    assert_eq!(
-        market
-            .post("oilmill", &at("returns/2/decline"), json!({}))
-            .await,
-        404
-    );
+    assert_eq!(market.oilmill.read("tasks").await["returns"], 1);
+    market
+        .oilmill
+        .post(&at("returns/2/decline"), json!({}))
+        .new_key()
+        .await
+        .expect(404)
+        .json();
 
     let oil = json!({"lines": [{"sku": OIL, "quantity": 1, "restock": true}]});
     market.done("oilmill", &at("return"), oil).await;
@@ -280,7 +285,7 @@ async fn sellers_see_ship_and_refund_only_their_own_parts() {
     market.done(OWNER, &at("refund"), gesture).await;
     market.has_given_back(&id, &[100, 1_000, 5_000]).await;
 
-    let own = market.get("oilmill", &order).await;
+    let own = market.oilmill.read(&order).await;
     assert_eq!(own["order"]["status"], "returned");
     assert_eq!(own["order"]["total"]["amount"], 5_000);
     assert_eq!(
@@ -294,7 +299,7 @@ async fn sellers_see_ship_and_refund_only_their_own_parts() {
     ] {
         assert!(!own.to_string().contains(hidden), "{hidden}: {own}");
     }
-    let listed = market.get("potter", "orders?returns=requested&q=cup").await;
+    let listed = market.potter.read("orders?returns=requested&q=cup").await;
     assert_eq!(each(&listed["items"], "/total/amount"), json!([2_300]));
     assert_eq!(each(&listed["items"], "/status"), json!(["shipped"]));
     for (who, query) in [
@@ -302,7 +307,7 @@ async fn sellers_see_ship_and_refund_only_their_own_parts() {
         ("potter", "q=LAMP"),
         ("stranger", ""),
     ] {
-        let listed = market.get(who, &format!("orders?{query}")).await;
+        let listed = market.staff(who).read(&format!("orders?{query}")).await;
         assert_eq!(listed["items"], json!([]), "{who} {query}");
     }
 }
@@ -311,17 +316,17 @@ async fn sellers_see_ship_and_refund_only_their_own_parts() {
 async fn the_owner_cancels_a_late_part_and_sellers_keep_to_their_stock_and_settings() {
     let market = Market::open().await;
     let id = market.buy(&market.costs(9_300).await).await;
-    assert_eq!(market.get(OWNER, "tasks").await["late_parts"], Value::Null);
-    assert_eq!(market.get("oilmill", "tasks").await["to_ship"], 1);
+    assert_eq!(market.owner.read("tasks").await["late_parts"], Value::Null);
+    assert_eq!(market.oilmill.read("tasks").await["to_ship"], 1);
 
     // A week passes. The oil mill promised two days, and the potter nothing.
     let mut sql = market.shop.running.sql().await;
     let earlier = sqlx::query("update seller_part set due_at = due_at - interval '7 days'");
     earlier.execute(&mut sql).await.unwrap();
-    assert_eq!(market.get(OWNER, "tasks").await["late_parts"], 1);
-    let late = market.get(OWNER, "late-parts").await;
+    assert_eq!(market.owner.read("tasks").await["late_parts"], 1);
+    let late = market.owner.read("late-parts").await;
     assert_eq!(each(&late["items"], "/name"), json!(["Oil Mill"]));
-    assert_eq!(market.get("potter", "late-parts").await["items"], json!([]));
+    assert_eq!(market.potter.read("late-parts").await["items"], json!([]));
 
     let cancel = format!("orders/{id}/cancel");
     let order = market
@@ -331,7 +336,7 @@ async fn the_owner_cancels_a_late_part_and_sellers_keep_to_their_stock_and_setti
         each(&order["order"]["parts"], "/status"),
         json!(["paid", "cancelled", "paid"])
     );
-    assert_eq!(market.get(OWNER, "late-parts").await["items"], json!([]));
+    assert_eq!(market.owner.read("late-parts").await["items"], json!([]));
     market
         .done(
             "potter",
@@ -342,20 +347,20 @@ async fn the_owner_cancels_a_late_part_and_sellers_keep_to_their_stock_and_setti
     market.has_given_back(&id, &[1_000, 5_000]).await;
 
     // After the lamp, only the potter has work.
-    assert_eq!(market.get(OWNER, "tasks").await["to_ship"], 1);
+    assert_eq!(market.owner.read("tasks").await["to_ship"], 1);
     let lamp = json!({"lines": [{"sku": "LAMP", "quantity": 1}]});
     market.done(OWNER, &cancel, lamp).await;
-    let tasks = market.get(OWNER, "tasks").await;
+    let tasks = market.owner.read("tasks").await;
     assert_eq!(tasks["to_ship"], 0);
     assert_eq!(tasks["oldest_to_ship"], Value::Null);
-    assert_eq!(market.get("potter", "tasks").await["to_ship"], 1);
-    let listed = market.get(OWNER, "orders").await;
+    assert_eq!(market.potter.read("tasks").await["to_ship"], 1);
+    let listed = market.owner.read("orders").await;
     assert_eq!(listed["items"][0]["waits_for_sellers"], true);
 
-    let stock = market.get("oilmill", "stock").await;
+    let stock = market.oilmill.read("stock").await;
     assert_eq!(each(&stock["items"], "/sku"), json!([OIL]));
     assert_eq!(stock["locations"], json!(["oilmill"]));
-    let methods = market.get("potter", "shipping").await;
+    let methods = market.potter.read("shipping").await;
     assert_eq!(each(&methods["items"], "/id"), json!(["potter_post"]));
     for path in [
         "stock/LAMP",
@@ -363,11 +368,22 @@ async fn the_owner_cancels_a_late_part_and_sellers_keep_to_their_stock_and_setti
         "shipping/potter_post",
         "shipping/standard",
     ] {
-        let (status, _) = market.send("oilmill", Method::GET, path, Value::Null).await;
-        assert_eq!(status, 404, "{path}");
+        market.oilmill.get(path).await.expect(404).json();
     }
     let count = json!({"sku": CUP, "location": "potter", "on_hand": 0});
-    assert_eq!(market.post("oilmill", "stock/count", count).await, 404);
+    market
+        .oilmill
+        .post("stock/count", count)
+        .new_key()
+        .await
+        .expect(404)
+        .json();
     let method = json!({"id": "free", "seller": "potter", "rates": [{"price": 0}]});
-    assert_eq!(market.post("oilmill", "shipping", method).await, 400);
+    market
+        .oilmill
+        .post("shipping", method)
+        .new_key()
+        .await
+        .expect(400)
+        .json();
 }

@@ -2,9 +2,12 @@
 
 use serde_json::{Value, json};
 use sqlx::{Executor, PgConnection};
-use test_support::ServiceProcess;
+use test_support::{Client, ServiceProcess, Staff};
 
-use super::running::{Running, TOKEN, answer};
+use super::{
+    requests::edit,
+    running::{Running, as_owner},
+};
 
 /// Documents of 40 days, in no order of time. Few products sell often, and a tenth goes back. Every
 /// seventh document gets its content later, like those of a former version.
@@ -39,7 +42,8 @@ const PERIODS: [(&str, &str); 4] = [
 ];
 
 struct Shop {
-    running: Running,
+    _running: Running,
+    staff: Staff,
     orders: ServiceProcess,
     sql: PgConnection,
 }
@@ -51,26 +55,16 @@ impl Shop {
         let mut sql = running.sql().await;
         sql.execute(DOCUMENTS).await.unwrap();
         Self {
-            running,
+            _running: running,
+            staff: as_owner(&orders),
             orders,
             sql,
         }
     }
 
-    fn url(&self, path: &str) -> String {
-        format!("{}/admin/v1/{path}", self.orders.url())
-    }
-
-    async fn get(&self, path: &str) -> Value {
-        let request = self.running.http.get(self.url(path));
-        let (status, answer) = answer(request.bearer_auth(&*TOKEN)).await;
-        assert_eq!(status, 200, "{path}: {answer}");
-        answer
-    }
-
     /// Returns some values of each row of a list.
     async fn rows(&self, path: &str, fields: &[&str]) -> Value {
-        let rows = self.get(path).await;
+        let rows = self.staff.read(path).await;
         let row = |row: &Value| -> Value {
             let values = fields.iter().map(|field| row.pointer(field).cloned());
             values.map(Option::unwrap).collect()
@@ -130,11 +124,8 @@ async fn days_follow_a_change_of_the_time_zone() {
         from signed where taxed_at >= $1::timestamptz and taxed_at < $2::timestamptz
         group by (taxed_at at time zone $3)::date, currency order by (taxed_at at time zone $3)::date, currency";
     for zone in ZONES {
-        let version = format!("\"{}\"", shop.get("business").await["version"]);
-        let change = shop.running.http.patch(shop.url("business"));
-        let change = change.bearer_auth(&*TOKEN).header("if-match", version);
-        let (status, told) = answer(change.json(&json!({"time_zone": zone}))).await;
-        assert_eq!(status, 200, "{told}");
+        let patch = json!({"time_zone": zone});
+        edit(&shop.staff, "business", patch).await.expect(200);
         for (from, to) in PERIODS {
             let path = format!("sales?from={from}&to={to}&by=day");
             let told = shop
@@ -154,7 +145,7 @@ async fn a_repeated_report_of_visits_counts_once() {
     let shop = Shop::open().await;
     // 2025-03-01 at noon in UTC.
     let noon = 1_740_830_400;
-    let url = format!("{}/internal/v1/visits", shop.orders.url());
+    let edge = Client::new(shop.orders.http);
     for (run, start, visits) in [
         (1, noon, 5),
         (1, noon, 5),
@@ -164,11 +155,16 @@ async fn a_repeated_report_of_visits_counts_once() {
     ] {
         let report =
             json!({"run": run, "quarters": [{"start": start, "counts": {"visits": visits}}]});
-        let sent = shop.running.http.post(&url).json(&report).send().await;
-        assert_eq!(sent.unwrap().status(), 204);
+        edge.post("/internal/v1/visits", report).await.expect(204);
     }
-    let day = shop.get("sales/visits?from=2025-03-01&to=2025-03-01").await;
+    let day = shop
+        .staff
+        .read("sales/visits?from=2025-03-01&to=2025-03-01")
+        .await;
     assert_eq!(day["visits"], 15);
-    let month = shop.get("sales/visits?from=2025-03-01&to=2025-03-31").await;
+    let month = shop
+        .staff
+        .read("sales/visits?from=2025-03-01&to=2025-03-31")
+        .await;
     assert_eq!(month["visits"], 115);
 }

@@ -1,17 +1,19 @@
 //! An order from its checkout to its return, as shopper and operators see it.
 
 use serde_json::{Value, json};
+use test_support::{Shopper, Staff, eventually};
 use uuid::Uuid;
 
 use super::{
-    running::{Operator, Running, Shopper, eventually},
+    requests::{act, ask_for},
+    running::{Running, as_owner, new_guest},
     schemas::validate,
 };
 
 /// Waits until all effects of an order are done.
-pub(crate) async fn at_rest(operator: &Operator, id: &str) -> Value {
+pub(crate) async fn at_rest(staff: &Staff, id: &str) -> Value {
     eventually("the order's effects", async || {
-        let told = operator.get(&format!("/{id}")).await;
+        let told = staff.get(&format!("orders/{id}")).await.json();
         let is_done = told["effects"]
             .as_array()?
             .iter()
@@ -21,38 +23,36 @@ pub(crate) async fn at_rest(operator: &Operator, id: &str) -> Value {
     .await
 }
 
-async fn shipped_in_parts(operator: &Operator, id: &str) {
+async fn shipped_in_parts(staff: &Staff, id: &str) {
     let parcel =
         json!({"carrier": "DHL", "tracking": "JD01", "lines": [{"sku": "LAMP", "quantity": 2}]});
     let back = json!({"lines": [{"sku": "LAMP", "quantity": 1, "restock": true}]});
-    let (status, problem) = operator
-        .send(&format!("{id}/return"), Some("r-0"), back)
-        .await;
-    assert_eq!(status, 409);
+    let problem = act(staff, id, "return", back)
+        .key("r-0")
+        .await
+        .expect(409)
+        .json();
     assert!(
         problem["detail"]
             .as_str()
             .unwrap()
             .contains("possible: pay, allocate, cancel")
     );
-    let (status, told) = operator
-        .send(&format!("{id}/pay"), None, json!({"reference": "bank 7"}))
-        .await;
-    assert_eq!(status, 200);
+    let told = act(staff, id, "pay", json!({"reference": "bank 7"}))
+        .await
+        .expect(200)
+        .json();
     assert_eq!(told["order"]["status"], json!("paid"));
-    let (_, told) = operator
-        .send(&format!("{id}/allocate"), None, json!({}))
-        .await;
+    let told = act(staff, id, "allocate", json!({})).await.json();
     assert_eq!(told["order"]["status"], "allocated");
-    let (status, _) = operator
-        .send(&format!("{id}/ship"), None, parcel.clone())
-        .await;
+    let (status, _) = act(staff, id, "ship", &parcel).await.parts();
     assert_eq!(status, 400, "a parcel needs a key");
     for _ in 0..2 {
-        let (status, told) = operator
-            .send(&format!("{id}/ship"), Some("p-1"), parcel.clone())
-            .await;
-        assert_eq!(status, 200);
+        let told = act(staff, id, "ship", &parcel)
+            .key("p-1")
+            .await
+            .expect(200)
+            .json();
         assert_eq!(told["order"]["status"], json!("partly_shipped"));
         assert_eq!(
             told["order"]["parcels"].as_array().unwrap().len(),
@@ -61,26 +61,23 @@ async fn shipped_in_parts(operator: &Operator, id: &str) {
         );
     }
     let other = json!({"carrier": "UPS"});
-    assert_eq!(
-        operator
-            .send(&format!("{id}/ship"), Some("p-1"), other.clone())
-            .await
-            .0,
-        422
-    );
+    act(staff, id, "ship", &other)
+        .key("p-1")
+        .await
+        .expect(422)
+        .json();
     let too_many = json!({"carrier": "UPS", "lines": [{"sku": "LAMP", "quantity": 2}]});
-    let (status, problem) = operator
-        .send(&format!("{id}/ship"), Some("p-2"), too_many)
-        .await;
-    assert_eq!(status, 409);
+    let problem = act(staff, id, "ship", too_many)
+        .key("p-2")
+        .await
+        .expect(409)
+        .json();
     assert_eq!(
         problem["lines"][0],
         json!({"sku": "LAMP", "requested": 2, "possible": 1})
     );
     // The remaining units.
-    let (_, told) = operator
-        .send(&format!("{id}/ship"), Some("p-3"), other)
-        .await;
+    let told = act(staff, id, "ship", other).key("p-3").await.json();
     assert_eq!(told["order"]["status"], json!("shipped"));
     assert_eq!(told["allowed"], json!(["deliver", "return", "refund"]));
     assert_eq!(
@@ -93,34 +90,23 @@ async fn shipped_in_parts(operator: &Operator, id: &str) {
 async fn what_was_not_shipped_can_be_called_off() {
     let running = Running::start().await;
     let orders = running.orders(None, &[]).await;
-    let shopper = Shopper::guest(&running, &orders);
-    let operator = Operator::at(&running, &orders);
+    let shopper = new_guest(&orders);
+    let staff = as_owner(&orders);
     running.receive("LAMP", "eu-1", 3).await;
     running.receive("MUG", "eu-1", 2).await;
     let id = shopper.buy(&[("LAMP", 3), ("MUG", 2)]).await;
-    operator
-        .send(&format!("{id}/allocate"), None, json!({}))
-        .await;
+    act(&staff, &id, "allocate", json!({})).await;
     let parcel = json!({"carrier": "DHL", "lines": [{"sku": "LAMP", "quantity": 1}]});
-    operator
-        .send(&format!("{id}/ship"), Some("p"), parcel)
-        .await;
+    act(&staff, &id, "ship", parcel).key("p").await;
     for _ in 0..2 {
-        let answer = shopper
-            .post(
-                &format!("/v1/orders/{id}/cancel"),
-                &json!({"reason": "too slow"}),
-            )
-            .send()
-            .await
-            .unwrap();
-        assert_eq!(answer.status(), 200);
-        let told: Value = answer.json().await.unwrap();
+        let answer = ask_for(&shopper, &id, "cancel", json!({"reason": "too slow"})).await;
+        assert_eq!(answer.status, 200);
+        let told: Value = answer.json();
         assert_eq!(told["status"], json!("shipped"));
         assert_eq!(told["lines"][0]["cancelled"], json!(2));
         assert_eq!(told["lines"][1]["cancelled"], json!(2));
     }
-    let told = at_rest(&operator, &id).await;
+    let told = at_rest(&staff, &id).await;
     assert_eq!(
         told["allowed"],
         json!(["pay", "deliver", "return", "refund"])
@@ -132,46 +118,37 @@ async fn what_was_not_shipped_can_be_called_off() {
     );
     assert_eq!(running.on_hand("LAMP").await, vec![("eu-1".to_owned(), 2)]);
     assert_eq!(running.on_hand("MUG").await, vec![("eu-1".to_owned(), 2)]);
-    let events = eventually("all events", async || {
-        Some(running.events().await).filter(|events| events.len() == 4)
-    })
-    .await;
+    let events = running.until_events(4).await;
     events.iter().for_each(validate);
     assert_eq!(events[3]["type"], json!("orders.order-partly-cancelled.v1"));
     assert_eq!(events[3]["data"]["reason"], json!("too slow"));
 }
 
-async fn returned_in_parts(operator: &Operator, id: &str) {
+async fn returned_in_parts(staff: &Staff, id: &str) {
     for (parcel, after) in [(2, "shipped"), (1, "delivered"), (1, "delivered")] {
-        let (_, told) = operator
-            .send(&format!("{id}/parcels/{parcel}/deliver"), None, json!({}))
-            .await;
+        let told = act(staff, id, &format!("parcels/{parcel}/deliver"), json!({}))
+            .await
+            .json();
         assert_eq!(told["order"]["status"], after);
     }
-    assert_eq!(
-        operator
-            .send(&format!("{id}/parcels/3/deliver"), None, json!({}))
-            .await
-            .0,
-        404
-    );
+    act(staff, id, "parcels/3/deliver", json!({}))
+        .await
+        .expect(404)
+        .json();
     let back =
         json!({"lines": [{"sku": "LAMP", "quantity": 2, "restock": true}], "reason": "too bright"});
     for _ in 0..2 {
-        let (_, told) = operator
-            .send(&format!("{id}/return"), Some("r-1"), back.clone())
-            .await;
+        let told = act(staff, id, "return", &back).key("r-1").await.json();
         assert_eq!(told["order"]["status"], "partly_returned");
     }
-    let (status, problem) = operator
-        .send(&format!("{id}/return"), Some("r-2"), back)
-        .await;
-    assert_eq!(status, 409);
+    let problem = act(staff, id, "return", back)
+        .key("r-2")
+        .await
+        .expect(409)
+        .json();
     assert_eq!(problem["lines"][0]["possible"], json!(1));
     let rest = json!({"lines": [{"sku": "LAMP", "quantity": 1, "restock": false}, {"sku": "MUG", "quantity": 2, "restock": true, "location": "us-1"}]});
-    let (_, told) = operator
-        .send(&format!("{id}/return"), Some("r-3"), rest)
-        .await;
+    let told = act(staff, id, "return", rest).key("r-3").await.json();
     assert_eq!(told["order"]["status"], json!("returned"));
     assert_eq!(told["allowed"], json!(["pay-back"]));
 }
@@ -180,25 +157,25 @@ async fn returned_in_parts(operator: &Operator, id: &str) {
 async fn an_order_lives_from_its_checkout_to_its_return() {
     let running = Running::start().await;
     let orders = running.orders(None, &[]).await;
-    let shopper = Shopper::guest(&running, &orders);
-    let operator = Operator::at(&running, &orders);
+    let shopper = new_guest(&orders);
+    let staff = as_owner(&orders);
     running.receive("LAMP", "eu-1", 10).await;
     running.receive("MUG", "eu-1", 10).await;
     let id = shopper.buy(&[("LAMP", 3), ("MUG", 2)]).await;
     assert_eq!(
-        operator.get("?status=placed").await["items"][0]["id"],
+        staff.read("orders?status=placed").await["items"][0]["id"],
         id.as_str()
     );
-    shipped_in_parts(&operator, &id).await;
-    returned_in_parts(&operator, &id).await;
-    at_rest(&operator, &id).await;
+    shipped_in_parts(&staff, &id).await;
+    returned_in_parts(&staff, &id).await;
+    at_rest(&staff, &id).await;
     assert_eq!(running.on_hand("LAMP").await, [("eu-1".to_owned(), 9)]);
     assert_eq!(
         running.on_hand("MUG").await,
         [("eu-1".to_owned(), 8), ("us-1".to_owned(), 2)]
     );
 
-    let told = operator.get(&format!("/{id}")).await;
+    let told = staff.read(&format!("orders/{id}")).await;
     let history = told["history"].as_array().unwrap();
     let by: Vec<_> = history
         .iter()
@@ -208,7 +185,7 @@ async fn an_order_lives_from_its_checkout_to_its_return() {
     assert_eq!(by[0], "shopper");
     assert_eq!(by[3].split(':').next().unwrap(), "staff");
     assert_eq!(history[7]["reason"], json!("too bright"));
-    let seen = shopper.get(&format!("/v1/orders/{id}")).await;
+    let seen = shopper.read(&format!("/v1/orders/{id}")).await;
     assert_eq!(seen["status"], json!("returned"));
     assert_eq!(seen["parcels"][0]["tracking"], json!("JD01"));
     let refunds: Vec<_> = seen["refunds"]
@@ -227,15 +204,12 @@ async fn an_order_lives_from_its_checkout_to_its_return() {
         [(4_000, json!("by_hand")), (3_000, json!("by_hand"))]
     );
     assert_eq!(
-        shopper.get("/v1/orders").await["items"][0]["status"],
+        shopper.read("/v1/orders").await["items"][0]["status"],
         "returned"
     );
-    assert_eq!(operator.get("?status=placed").await["items"], json!([]));
+    assert_eq!(staff.read("orders?status=placed").await["items"], json!([]));
 
-    let events = eventually("all events", async || {
-        Some(running.events().await).filter(|events| events.len() == 9)
-    })
-    .await;
+    let events = running.until_events(9).await;
     events.iter().for_each(validate);
     let told: Vec<_> = events
         .iter()
@@ -269,19 +243,16 @@ async fn an_order_lives_from_its_checkout_to_its_return() {
 async fn of_commands_that_race_as_many_succeed_as_there_are_units() {
     let running = Running::start().await;
     let orders = running.orders(None, &[]).await;
-    let shopper = Shopper::guest(&running, &orders);
-    let operator = Operator::at(&running, &orders);
+    let shopper = new_guest(&orders);
+    let staff = as_owner(&orders);
     running.receive("LAMP", "eu-1", 100).await;
     let id = shopper.buy(&[("LAMP", 5)]).await;
-    operator
-        .send(&format!("{id}/allocate"), None, json!({}))
-        .await;
-    let path = format!("{id}/ship");
+    act(&staff, &id, "allocate", json!({})).await;
     let parcel = json!({"carrier": "DHL", "lines": [{"sku": "LAMP", "quantity": 2}]});
     let keys: Vec<String> = (0..6).map(|_| Uuid::new_v4().to_string()).collect();
     let sent = futures_util::future::join_all(
         keys.iter()
-            .map(|key| operator.send(&path, Some(key), parcel.clone())),
+            .map(async |key| act(&staff, &id, "ship", &parcel).key(key).await.parts()),
     )
     .await;
     let statuses: Vec<u16> = sent.iter().map(|(status, _)| *status).collect();
@@ -298,16 +269,12 @@ async fn of_commands_that_race_as_many_succeed_as_there_are_units() {
     // If a cancellation and a parcel come at the same time, only one of them succeeds.
     for _ in 0..5 {
         let id = shopper_buys_again(&shopper).await;
-        operator
-            .send(&format!("{id}/allocate"), None, json!({}))
-            .await;
-        let cancel = format!("/v1/orders/{id}/cancel");
-        let ship = format!("{id}/ship");
+        act(&staff, &id, "allocate", json!({})).await;
         let (cancelled, shipped) = tokio::join!(
-            shopper.post(&cancel, &json!({})).send(),
-            operator.send(&ship, Some("s"), json!({"carrier": "DHL"})),
+            ask_for(&shopper, &id, "cancel", json!({})),
+            act(&staff, &id, "ship", json!({"carrier": "DHL"})).key("s"),
         );
-        let mut both = [cancelled.unwrap().status().as_u16(), shipped.0];
+        let mut both = [cancelled.status, shipped.parts().0];
         both.sort_unstable();
         assert_eq!(both, [200, 409]);
     }
@@ -315,10 +282,8 @@ async fn of_commands_that_race_as_many_succeed_as_there_are_units() {
 
 async fn shopper_buys_again(shopper: &Shopper) -> String {
     shopper
-        .post("/v1/cart/remove", &json!({"sku": "LAMP"}))
-        .send()
-        .await
-        .unwrap();
+        .post("/v1/cart/remove", json!({"sku": "LAMP"}))
+        .await;
     shopper.buy(&[("LAMP", 1)]).await
 }
 
@@ -326,27 +291,15 @@ async fn shopper_buys_again(shopper: &Shopper) -> String {
 async fn operators_are_asked_for_their_token_and_told_what_is_wrong() {
     let running = Running::start().await;
     let orders = running.orders(None, &[]).await;
-    let operator = Operator::at(&running, &orders);
-    let base = format!("{}/admin/v1/orders", orders.url());
-    let bare = running
-        .http
-        .get(format!("{base}?status=placed"))
-        .send()
+    let staff = as_owner(&orders);
+    let bare = staff.with_token("").get("orders?status=placed").await;
+    assert_eq!(bare.status, 401);
+    assert_eq!(bare.header("www-authenticate"), "Bearer");
+    staff
+        .get("orders?status=placed")
+        .token("operators-token-of-the-testS")
         .await
-        .unwrap();
-    assert_eq!(bare.status().as_u16(), 401);
-    assert_eq!(
-        bare.headers()["www-authenticate"].to_str().unwrap(),
-        "Bearer"
-    );
-    let wrong = running
-        .http
-        .get(format!("{base}?status=placed"))
-        .bearer_auth("operators-token-of-the-testS")
-        .send()
-        .await
-        .unwrap();
-    assert_eq!(wrong.status(), 401);
+        .expect(401);
     for (path, name) in [
         ("?status=eaten", "status"),
         ("?status=accepted", "status"),
@@ -355,19 +308,16 @@ async fn operators_are_asked_for_their_token_and_told_what_is_wrong() {
         ("/x", "id"),
     ] {
         assert_eq!(
-            operator.get(path).await["invalid_params"][0]["name"],
+            staff.get(&format!("orders{path}")).await.json()["invalid_params"][0]["name"],
             name,
             "{path}"
         );
     }
-    let nobody = Uuid::new_v4();
-    assert_eq!(
-        operator
-            .send(&format!("{nobody}/cancel"), None, json!({}))
-            .await
-            .0,
-        404
-    );
+    let nobody = Uuid::new_v4().to_string();
+    act(&staff, &nobody, "cancel", json!({}))
+        .await
+        .expect(404)
+        .json();
     for (body, name) in [
         (json!({"carrier": " "}), "carrier"),
         (
@@ -383,10 +333,11 @@ async fn operators_are_asked_for_their_token_and_told_what_is_wrong() {
             "reason",
         ),
     ] {
-        let (status, problem) = operator
-            .send(&format!("{nobody}/ship"), Some("k"), body)
-            .await;
-        assert_eq!(status, 400);
+        let problem = act(&staff, &nobody, "ship", body)
+            .key("k")
+            .await
+            .expect(400)
+            .json();
         assert_eq!(problem["invalid_params"][0]["name"], json!(name));
     }
 }

@@ -1,16 +1,18 @@
 //! A command that names the version which its author saw never repeats what a colleague has done.
 
+use reqwest::Method;
 use serde_json::{Value, json};
-use test_support::ServiceProcess;
+use test_support::{ServiceProcess, Staff, eventually};
 
 use super::{
     paying::{key, problem},
-    running::{Operator, Running, Shopper, TOKEN, answer, eventually},
+    requests::act,
+    running::{Running, as_owner, new_guest},
 };
 
 struct Colleagues {
-    running: Running,
-    orders: ServiceProcess,
+    _shop: (Running, ServiceProcess),
+    staff: Staff,
     id: String,
 }
 
@@ -18,35 +20,27 @@ impl Colleagues {
     /// With a new order of three lamps.
     async fn new() -> Self {
         let (running, orders) = Running::with_stock().await;
-        let id = Shopper::guest(&running, &orders).buy(&[("LAMP", 3)]).await;
+        let id = new_guest(&orders).buy(&[("LAMP", 3)]).await;
         Self {
-            running,
-            orders,
+            staff: as_owner(&orders),
+            _shop: (running, orders),
             id,
         }
     }
 
     async fn read(&self) -> Value {
-        let operator = Operator::at(&self.running, &self.orders);
-        operator.get(&format!("/{}", self.id)).await
+        self.staff.get(&format!("orders/{}", self.id)).await.json()
     }
 
     async fn send(&self, command: &str, key: &str, seen: &Value, body: &Value) -> (u16, Value) {
-        let url = format!(
-            "{}/admin/v1/orders/{}/{command}",
-            self.orders.url(),
-            self.id
-        );
-        let request = self.running.http.post(url).bearer_auth(&*TOKEN).json(body);
-        let request = request.header("if-match", format!("\"{}\"", seen["version"]));
-        answer(request.header("idempotency-key", key)).await
+        let request = act(&self.staff, &self.id, command, body).key(key);
+        request.if_match(&seen["version"]).await.parts()
     }
 
     async fn start(&self, batch: &Value) {
         let id = batch["id"].as_str().unwrap();
-        let url = format!("{}/admin/v1/order-batches/{id}/start", self.orders.url());
-        let (status, started) = answer(self.running.http.post(url).bearer_auth(&*TOKEN)).await;
-        assert_eq!(status, 200, "{started}");
+        let path = format!("order-batches/{id}/start");
+        self.staff.request(Method::POST, &path).await.expect(200);
     }
 }
 
@@ -100,9 +94,8 @@ async fn a_delayed_command_keeps_others_out_and_is_checked_again() {
         assert_eq!(refused.1["code"], "order_has_waiting_command");
     }
     // Routine during the delay is no conflict.
-    let operator = Operator::at(&shop.running, &shop.orders);
-    let allocate = format!("{}/allocate", shop.id);
-    assert_eq!(operator.send(&allocate, None, json!({})).await.0, 200);
+    let allocate = act(&shop.staff, &shop.id, "allocate", json!({}));
+    allocate.await.expect(200);
     shop.start(&batch).await;
     let seen = eventually("the cancellation", async || {
         Some(shop.read().await).filter(|seen| seen["order"]["lines"][0]["cancelled"] == 1)
@@ -110,11 +103,8 @@ async fn a_delayed_command_keeps_others_out_and_is_checked_again() {
     .await;
 
     let (_, batch) = shop.send(later, "third", &seen, &one_lamp()).await;
-    let cancel = format!("{}/cancel", shop.id);
-    assert_eq!(
-        operator.send(&cancel, Some("program"), one_lamp()).await.0,
-        200
-    );
+    let cancel = act(&shop.staff, &shop.id, "cancel", one_lamp());
+    cancel.key("program").await.expect(200);
     shop.start(&batch).await;
     let order = shop.read().await;
     assert_eq!(order["order"]["lines"][0]["cancelled"], 2, "{order}");

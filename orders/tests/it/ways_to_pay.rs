@@ -1,12 +1,13 @@
 //! Orders that are paid without the payment provider, and orders that their shoppers pick up.
 
 use serde_json::{Value, json};
-use test_support::ServiceProcess;
+use test_support::{ServiceProcess, Shopper, Staff, eventually, until};
 use uuid::Uuid;
 
 use super::{
     paying::{LONG_MS, Shop},
-    running::{Operator, Running, Shopper, TOKEN, answer, eventually, run_job},
+    requests::{act, add_setting, ask_for, ask_quote},
+    running::{Running, as_owner, new_guest},
     schemas::validate,
     transitions::at_rest,
 };
@@ -21,36 +22,16 @@ pub(crate) fn dollars(amount: i64) -> Value {
     json!({"amount": amount, "currency": "USD"})
 }
 
-/// Sends a setting or another command of staff.
-async fn staff(running: &Running, orders: &ServiceProcess, path: &str, body: &Value) -> Value {
-    let request = running
-        .http
-        .post(format!("{}/admin/v1/{path}", orders.url()));
-    let (status, created) = answer(request.bearer_auth(&*TOKEN).json(body)).await;
-    assert_eq!(status, 201, "{created}");
-    created
-}
-
-pub(crate) async fn awaited(running: &Running, orders: &ServiceProcess) -> Vec<Value> {
-    let url = format!("{}/admin/v1/awaited-payments", orders.url());
-    let (status, page) = answer(running.http.get(url).bearer_auth(&*TOKEN)).await;
-    assert_eq!(status, 200, "{page}");
+pub(crate) async fn awaited(staff: &Staff) -> Vec<Value> {
+    let page = staff.read("awaited-payments").await;
     page["items"].as_array().unwrap().clone()
-}
-
-/// The orders that staff can ship now.
-async fn to_ship(running: &Running, orders: &ServiceProcess) -> Value {
-    let url = format!("{}/admin/v1/tasks", orders.url());
-    let (status, tasks) = answer(running.http.get(url).bearer_auth(&*TOKEN)).await;
-    assert_eq!(status, 200, "{tasks}");
-    tasks["to_ship"].clone()
 }
 
 /// Waits for a price with this way to pay.
 pub(crate) async fn quote(shopper: &Shopper, way: &str, method: Option<&str>) -> Value {
     let wanted = json!({"delivery_address": {"country": "DE"}, "way_to_pay": way, "shipping_method": method});
     eventually("the way to pay", async || {
-        let (status, quote) = answer(shopper.post("/v1/checkout/quote", &wanted)).await;
+        let (status, quote) = ask_quote(shopper, &wanted).await.parts();
         (status == 200).then_some(quote)
     })
     .await
@@ -58,24 +39,26 @@ pub(crate) async fn quote(shopper: &Shopper, way: &str, method: Option<&str>) ->
 
 /// Buys at this price. Returns the order.
 pub(crate) async fn buy(shopper: &Shopper, quote: &Value) -> Value {
-    let (status, order) = answer(shopper.checkout(json!({"quote_id": quote["quote_id"]}))).await;
-    assert_eq!(status, 201, "{order}");
-    order
+    shopper
+        .checkout(json!({"quote_id": quote["quote_id"]}))
+        .await
+        .expect(201)
+        .json()
 }
 
 /// A shop with 100 lamps and 100 mugs, in which shoppers pay in these ways.
 pub(crate) async fn open(ways: &Value) -> (Running, ServiceProcess) {
     let (running, orders) = Running::with_stock().await;
-    staff(&running, &orders, "markets", &market(ways)).await;
+    add_setting(&orders, "markets", &market(ways)).await;
     (running, orders)
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn goods_for_a_transfer_leave_after_the_money() {
     let ways = json!({"bank_transfer": {"is_on": true, "text": "IBAN DE02 1203 0000 0000 2020 51", "fee": 119, "days": 7}});
-    let (running, orders) = open(&ways).await;
-    let shopper = Shopper::guest(&running, &orders);
-    let operator = Operator::at(&running, &orders);
+    let (_running, orders) = open(&ways).await;
+    let shopper = new_guest(&orders);
+    let staff = as_owner(&orders);
     shopper.fill(&[("LAMP", 1)]).await;
     let quote = quote(&shopper, "bank_transfer", None).await;
     assert_eq!(quote["total"], dollars(2_119), "{quote}");
@@ -93,73 +76,77 @@ async fn goods_for_a_transfer_leave_after_the_money() {
 
     let id = order["id"].as_str().unwrap();
     let parcel = json!({"carrier": "DHL"});
-    let early = operator
-        .send(&format!("{id}/ship"), Some("p-1"), parcel.clone())
-        .await;
-    assert_eq!(early.0, 409, "{}", early.1);
-    let pay = format!("{id}/pay");
+    act(&staff, id, "ship", &parcel)
+        .key("p-1")
+        .await
+        .expect(409)
+        .json();
     let some = json!({"amount": dollars(2_000), "reference": "bank 1"});
-    let unnamed = operator.send(&pay, None, some.clone()).await;
+    let unnamed = act(&staff, id, "pay", &some).await.parts();
     assert_eq!(unnamed.0, 400, "money that comes twice counts twice");
     for _ in 0..2 {
-        let (status, told) = operator.send(&pay, Some("m-1"), some.clone()).await;
-        assert_eq!(status, 200, "{told}");
+        let told = act(&staff, id, "pay", &some)
+            .key("m-1")
+            .await
+            .expect(200)
+            .json();
         assert_eq!(told["order"]["status"], "placed");
         assert_eq!(told["order"]["payment"]["missing"], dollars(119));
     }
-    let waits = awaited(&running, &orders).await;
+    let waits = awaited(&staff).await;
     assert_eq!(waits.len(), 1);
     assert_eq!(waits[0]["missing"], dollars(119));
     assert_eq!(waits[0]["name"], "Ada");
-    assert_eq!(to_ship(&running, &orders).await, 0);
-    let listed = operator.get("").await;
+    assert_eq!(staff.read("tasks").await["to_ship"], 0);
+    let listed = staff.read("orders").await;
     assert_eq!(listed["items"][0]["waits_for_transfer"], true, "{listed}");
 
     let more = json!({"amount": dollars(200)});
-    let (_, told) = operator.send(&pay, Some("m-2"), more).await;
+    let told = act(&staff, id, "pay", more).key("m-2").await.json();
     assert_eq!(told["order"]["status"], "paid", "{told}");
-    assert_eq!(to_ship(&running, &orders).await, 1);
+    assert_eq!(staff.read("tasks").await["to_ship"], 1);
     assert_eq!(told["order"]["payment"]["excess"], dollars(81));
     assert_eq!(
-        awaited(&running, &orders).await[0]["missing"],
+        awaited(&staff).await[0]["missing"],
         dollars(-81),
         "the shop has to send it back"
     );
-    let back = format!("{id}/pay-back");
     let too_much = json!({"amount": dollars(100)});
-    let (status, refused) = operator.send(&back, Some("b-1"), too_much).await;
-    assert_eq!(status, 409, "{refused}");
+    act(&staff, id, "pay-back", too_much)
+        .key("b-1")
+        .await
+        .expect(409)
+        .json();
     let exact = json!({"amount": dollars(81), "reference": "bank 2"});
-    let (status, told) = operator.send(&back, Some("b-2"), exact).await;
-    assert_eq!(status, 200, "{told}");
+    let told = act(&staff, id, "pay-back", exact)
+        .key("b-2")
+        .await
+        .expect(200)
+        .json();
     assert_eq!(told["order"]["payment"]["excess"], dollars(0));
-    assert!(awaited(&running, &orders).await.is_empty());
+    assert!(awaited(&staff).await.is_empty());
 
-    let (status, told) = operator
-        .send(&format!("{id}/ship"), Some("p-1"), parcel)
-        .await;
-    assert_eq!(status, 200, "{told}");
+    let told = act(&staff, id, "ship", parcel)
+        .key("p-1")
+        .await
+        .expect(200)
+        .json();
     assert_eq!(told["order"]["status"], "shipped");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn goods_on_invoice_leave_at_once_and_returned_ones_lower_the_bill() {
     let ways = json!({"invoice": {"is_on": true, "days": 30}});
-    let (running, orders) = open(&ways).await;
-    let shopper = Shopper::guest(&running, &orders);
-    let operator = Operator::at(&running, &orders);
+    let (_running, orders) = open(&ways).await;
+    let shopper = new_guest(&orders);
+    let staff = as_owner(&orders);
     shopper.fill(&[("LAMP", 2)]).await;
     let order = buy(&shopper, &quote(&shopper, "invoice", None).await).await;
     let id = order["id"].as_str().unwrap();
     let parcel = json!({"carrier": "DHL"});
-    let (status, told) = operator
-        .send(&format!("{id}/ship"), Some("p"), parcel)
-        .await;
-    assert_eq!(status, 200, "{told}");
+    act(&staff, id, "ship", parcel).key("p").await.expect(200);
     let lamp = json!({"lines": [{"sku": "LAMP", "quantity": 1, "restock": true}]});
-    let (_, told) = operator
-        .send(&format!("{id}/return"), Some("r"), lamp)
-        .await;
+    let told = act(&staff, id, "return", lamp).key("r").await.json();
     assert_eq!(
         told["order"]["payment"]["missing"],
         dollars(2_000),
@@ -167,19 +154,20 @@ async fn goods_on_invoice_leave_at_once_and_returned_ones_lower_the_bill() {
     );
     // The shop is content with less.
     let enough = json!({"amount": dollars(1_990), "is_enough": true});
-    let (status, told) = operator.send(&format!("{id}/pay"), Some("m"), enough).await;
-    assert_eq!(status, 200, "{told}");
+    let told = act(&staff, id, "pay", enough)
+        .key("m")
+        .await
+        .expect(200)
+        .json();
     let payment = &told["order"]["payment"];
     assert_eq!(payment["missing"], dollars(0));
     assert_eq!(payment["received"], dollars(1_990));
-    assert!(awaited(&running, &orders).await.is_empty());
+    assert!(awaited(&staff).await.is_empty());
     // It never sends back more than it got.
     let lamp = json!({"lines": [{"sku": "LAMP", "quantity": 1, "restock": true}]});
-    let (_, told) = operator
-        .send(&format!("{id}/return"), Some("r-2"), lamp)
-        .await;
+    let told = act(&staff, id, "return", lamp).key("r-2").await.json();
     assert_eq!(told["order"]["payment"]["excess"], dollars(1_990), "{told}");
-    at_rest(&operator, id).await;
+    at_rest(&staff, id).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -187,10 +175,10 @@ async fn without_money_in_time_the_units_return_and_late_money_goes_back() {
     let ways =
         json!({"bank_transfer": {"is_on": true, "days": 7}, "invoice": {"is_on": true, "days": 7}});
     let (running, orders) = open(&ways).await;
-    let operator = Operator::at(&running, &orders);
+    let staff = as_owner(&orders);
     let mut ids = Vec::new();
     for way in ["bank_transfer", "invoice"] {
-        let shopper = Shopper::guest(&running, &orders);
+        let shopper = new_guest(&orders);
         shopper.fill(&[("LAMP", 3)]).await;
         let order = buy(&shopper, &quote(&shopper, way, None).await).await;
         ids.push(order["id"].as_str().unwrap().to_owned());
@@ -200,27 +188,24 @@ async fn without_money_in_time_the_units_return_and_late_money_goes_back() {
     };
     // Staff decide about an order with a parcel on its way.
     let parcel = json!({"carrier": "DHL"});
-    let (status, told) = operator
-        .send(&format!("{invoice}/ship"), Some("p"), parcel)
-        .await;
-    assert_eq!(status, 200, "{told}");
+    act(&staff, invoice, "ship", parcel)
+        .key("p")
+        .await
+        .expect(200);
     sqlx::query(
         "update awaited_payment set until = now(), cancel_at = now() where cancel_at is not null",
     )
     .execute(&mut running.sql().await)
     .await
     .unwrap();
-    run_job(&orders, "unpaid").await;
-    let told = eventually("the end of the time limit", async || {
-        let told = operator.get(&format!("/{id}")).await;
-        (told["order"]["status"] == "cancelled").then_some(told)
-    })
-    .await;
+    orders.settle().await;
+    let told = staff.read(&format!("orders/{id}")).await;
+    assert_eq!(told["order"]["status"], "cancelled");
     let last = told["history"].as_array().unwrap().last().unwrap();
     assert_eq!(last["by"], "time-limit", "{last}");
-    at_rest(&operator, id).await;
+    at_rest(&staff, id).await;
     assert_eq!(running.on_hand("LAMP").await, [("eu-1".to_owned(), 97)]);
-    let kept = operator.get(&format!("/{invoice}")).await;
+    let kept = staff.read(&format!("orders/{invoice}")).await;
     assert_eq!(kept["order"]["status"], "shipped");
     let event = eventually("the event", async || {
         let events = running.events().await;
@@ -234,18 +219,19 @@ async fn without_money_in_time_the_units_return_and_late_money_goes_back() {
     assert_eq!(event["data"]["reason"], "No money came in time.");
 
     let late = json!({"amount": dollars(6_000), "reference": "bank 9"});
-    let (status, told) = operator
-        .send(&format!("{id}/pay"), Some("late"), late)
-        .await;
-    assert_eq!(status, 200, "{told}");
+    let told = act(&staff, id, "pay", late)
+        .key("late")
+        .await
+        .expect(200)
+        .json();
     assert_eq!(told["order"]["status"], "cancelled");
     assert_eq!(told["order"]["payment"]["excess"], dollars(6_000));
     let back = json!({"amount": dollars(6_000)});
-    let (status, told) = operator
-        .send(&format!("{id}/pay-back"), Some("back"), back)
-        .await;
-    assert_eq!(status, 200, "{told}");
-    let waits = awaited(&running, &orders).await;
+    act(&staff, id, "pay-back", back)
+        .key("back")
+        .await
+        .expect(200);
+    let waits = awaited(&staff).await;
     assert_eq!(waits.len(), 1, "{waits:?}");
     assert_eq!(waits[0]["order_id"], invoice.as_str());
 
@@ -256,8 +242,8 @@ async fn without_money_in_time_the_units_return_and_late_money_goes_back() {
         .execute(&mut running.sql().await)
         .await
         .unwrap();
-    eventually("the list without the cancelled order", async || {
-        (awaited(&running, &orders).await.len() == 1).then_some(())
+    until("the list without the cancelled order", async || {
+        awaited(&staff).await.len() == 1
     })
     .await;
 }
@@ -266,9 +252,9 @@ async fn without_money_in_time_the_units_return_and_late_money_goes_back() {
 async fn the_days_of_an_invoice_count_from_its_parcel_and_end_with_a_day() {
     let ways = json!({"bank_transfer": {"is_on": true, "days": 7}, "invoice": {"is_on": true, "days": 14}});
     let (running, orders) = open(&ways).await;
-    let operator = Operator::at(&running, &orders);
-    let shopper = Shopper::guest(&running, &orders);
-    run_job(&orders, "business").await;
+    let staff = as_owner(&orders);
+    let shopper = new_guest(&orders);
+    orders.run_job("business").await;
     let mut ids = Vec::new();
     for way in ["invoice", "bank_transfer"] {
         shopper.fill(&[("LAMP", 1)]).await;
@@ -286,11 +272,11 @@ async fn the_days_of_an_invoice_count_from_its_parcel_and_end_with_a_day() {
     let late = "with old as (update shop_order set placed_at = placed_at - interval '30 days' where id = $1::text::uuid)
                 update awaited_payment set cancel_at = now() where order_id = $1::text::uuid";
     sqlx::query(late).bind(id).execute(&mut sql).await.unwrap();
-    run_job(&orders, "unpaid").await;
-    let (status, told) = operator
-        .send(&format!("{id}/ship"), Some("p"), json!({"carrier": "DHL"}))
-        .await;
-    assert_eq!(status, 200, "{told}");
+    orders.run_job("unpaid").await;
+    act(&staff, id, "ship", json!({"carrier": "DHL"}))
+        .key("p")
+        .await
+        .expect(200);
     let deadlines = "select way, (until at time zone 'Europe/Berlin')::time::text,
             (until at time zone 'Europe/Berlin')::date - (coalesce(at, placed_at) at time zone 'Europe/Berlin')::date,
             cancel_at >= until + interval '2 days'
@@ -303,23 +289,13 @@ async fn the_days_of_an_invoice_count_from_its_parcel_and_end_with_a_day() {
     assert_eq!(deadlines.fetch_all(&mut sql).await.unwrap(), expected);
     let due = "select to_char(until at time zone 'Europe/Berlin', 'Mon FMDD, YYYY') from awaited_payment where way = 'invoice'";
     let due: String = sqlx::query_scalar(due).fetch_one(&mut sql).await.unwrap();
-    let url = format!("{}/v1/orders/{id}/invoice", orders.url());
-    let invoice = running
-        .http
-        .get(url)
-        .bearer_auth(&shopper.token)
-        .send()
-        .await;
-    let invoice = invoice.unwrap().text().await.unwrap();
-    assert!(
-        invoice.contains(&format!("<dt>Due on</dt><dd>{due}</dd>")),
-        "{invoice}"
-    );
+    let invoice = shopper.get(&format!("/v1/orders/{id}/invoice")).await;
+    invoice.has(&format!("<dt>Due on</dt><dd>{due}</dd>"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_fee_for_transfers_in_euros_gets_a_warning() {
-    let (running, orders) = Running::with_stock().await;
+    let (_running, orders) = Running::with_stock().await;
     for (id, currency, way, warns) in [
         ("a", "EUR", "bank_transfer", true),
         ("b", "EUR", "cash_on_delivery", false),
@@ -328,7 +304,7 @@ async fn a_fee_for_transfers_in_euros_gets_a_warning() {
         let mut market = market(&json!({way: {"is_on": true, "fee": 100}}));
         market["id"] = json!(id);
         market["currency"] = json!(currency);
-        let saved = staff(&running, &orders, "markets", &market).await;
+        let saved = add_setting(&orders, "markets", &market).await;
         let code = &saved["warning_messages"][0]["code"];
         assert_eq!(code == "transfer_fee_forbidden", warns, "{saved}");
     }
@@ -343,15 +319,15 @@ async fn a_shopper_picks_up_an_order_and_pays_there() {
     let place = json!({"address": address, "hours": "Mon to Fri 9:00 to 18:00"});
     let method =
         json!({"id": "main-street", "currency": "USD", "rates": [{"price": 0}], "pick_up": place});
-    staff(&running, &orders, "shipping", &method).await;
-    let shopper = Shopper::guest(&running, &orders);
-    let operator = Operator::at(&running, &orders);
+    add_setting(&orders, "shipping", &method).await;
+    let shopper = new_guest(&orders);
+    let staff = as_owner(&orders);
     shopper.fill(&[("LAMP", 1), ("MUG", 2)]).await;
     let seen = quote(&shopper, "at_pick_up", Some("main-street")).await;
     let methods = seen["shipping_methods"].as_array().unwrap();
     assert_eq!(methods.last().unwrap()["pick_up"], place, "{seen}");
     let parcel = json!({"delivery_address": {"country": "DE"}, "way_to_pay": "at_pick_up"});
-    let (status, refused) = answer(shopper.post("/v1/checkout/quote", &parcel)).await;
+    let (status, refused) = ask_quote(&shopper, &parcel).await.parts();
     assert_eq!(status, 400, "nobody stands at the shop: {refused}");
     assert_eq!(refused["invalid_params"][0]["name"], "way_to_pay");
 
@@ -359,27 +335,26 @@ async fn a_shopper_picks_up_an_order_and_pays_there() {
     let id = order["id"].as_str().unwrap();
     assert_eq!(order["pick_up"]["place"], place);
     assert!(order["payment"].get("until").is_none(), "{order}");
-    let parcel = operator
-        .send(&format!("{id}/ship"), Some("p"), json!({"carrier": "DHL"}))
-        .await;
-    assert_eq!(parcel.0, 409, "{}", parcel.1);
+    act(&staff, id, "ship", json!({"carrier": "DHL"}))
+        .key("p")
+        .await
+        .expect(409)
+        .json();
     for _ in 0..2 {
-        let (status, told) = operator.send(&format!("{id}/ready"), None, json!({})).await;
-        assert_eq!(status, 200, "{told}");
+        let told = act(&staff, id, "ready", json!({})).await.expect(200).json();
         assert!(told["order"]["pick_up"]["ready_at"].is_string(), "{told}");
         let until = &told["order"]["payment"]["until"];
         assert!(until.is_string(), "the days count from now: {told}");
     }
-    let (status, told) = operator.send(&format!("{id}/pay"), None, json!({})).await;
-    assert_eq!(status, 200, "{told}");
+    act(&staff, id, "pay", json!({})).await.expect(200);
     for _ in 0..2 {
-        let (status, told) = operator
-            .send(&format!("{id}/hand-over"), None, json!({}))
-            .await;
-        assert_eq!(status, 200, "{told}");
+        let told = act(&staff, id, "hand-over", json!({}))
+            .await
+            .expect(200)
+            .json();
         assert_eq!(told["order"]["status"], "delivered");
     }
-    at_rest(&operator, id).await;
+    at_rest(&staff, id).await;
     let events = eventually("all events", async || {
         let events = running.events().await;
         let is_done = |event: &Value| event["type"] == "orders.order-delivered.v1";
@@ -397,26 +372,19 @@ async fn a_shopper_picks_up_an_order_and_pays_there() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_shop_takes_the_money_when_the_shopper_picks_up_the_goods() {
     let shop = Shop::at_the_sandbox(10).await;
-    let mut flags = shop.provider.flags();
-    flags.extend(["--capture", "shipment"].map(str::to_owned));
-    let flags: Vec<&str> = flags.iter().map(String::as_str).collect();
-    let orders = shop.running.orders(None, &flags).await;
+    let orders = shop.orders_with(None, &["--capture", "shipment"]).await;
     let address = json!({"name": "Lamp Shop", "line1": "2 Main St", "city": "Berlin", "postal_code": "10115", "country": "DE"});
     let method = json!({"id": "main-street", "currency": "USD", "rates": [{"price": 0}],
         "pick_up": {"address": address, "hours": "Mon to Fri 9:00 to 18:00"}});
-    staff(&shop.running, &orders, "shipping", &method).await;
+    add_setting(&orders, "shipping", &method).await;
     let shopper = shop.shopper(&orders, 1).await;
     let seen = quote(&shopper, "online", Some("main-street")).await;
     let card = json!({"quote_id": seen["quote_id"], "payment_method": "pm_card_visa"});
-    let (status, order) = answer(shopper.checkout(card)).await;
-    assert_eq!(status, 201, "{order}");
+    let order = shopper.checkout(card).await.expect(201).json();
     let id = order["id"].as_str().unwrap();
     assert_eq!(shop.stage(id).await, "authorised");
-    let operator = Operator::at(&shop.running, &orders);
-    let (status, told) = operator
-        .send(&format!("{id}/hand-over"), None, json!({}))
-        .await;
-    assert_eq!(status, 200, "{told}");
+    let staff = as_owner(&orders);
+    act(&staff, id, "hand-over", json!({})).await.expect(200);
     shop.comes_to(id, "captured").await;
 }
 
@@ -427,7 +395,7 @@ async fn a_shop_offers_its_own_ways_beside_the_card() {
     let before = quote(&shopper, "online", None).await;
     assert!(before.get("ways_to_pay").is_none(), "{before}");
     let ways = json!({"cash_on_delivery": {"is_on": true, "fee": 500}});
-    staff(&shop.running, &orders, "markets", &market(&ways)).await;
+    add_setting(&orders, "markets", &market(&ways)).await;
     let cash = quote(&shopper, "cash_on_delivery", None).await;
     assert_eq!(cash["total"], dollars(2_500));
     let offered = cash["ways_to_pay"].as_array().unwrap();
@@ -438,13 +406,11 @@ async fn a_shop_offers_its_own_ways_beside_the_card() {
     let card = quote(&shopper, "online", None).await;
     assert_eq!(card["total"], dollars(2_000));
     let other = json!({"quote_id": card["quote_id"], "way_to_pay": "cash_on_delivery"});
-    let (status, refused) = answer(shopper.checkout(other)).await;
-    assert_eq!(status, 409, "{refused}");
+    let refused = shopper.checkout(other).await.expect(409).json();
     assert_eq!(refused["quote"]["total"], dollars(2_500), "{refused}");
     let card = quote(&shopper, "online", None).await;
     let bought = json!({"quote_id": card["quote_id"], "payment_method": "pm_card_visa"});
-    let (status, order) = answer(shopper.checkout(bought)).await;
-    assert_eq!(status, 201, "{order}");
+    let order = shopper.checkout(bought).await.expect(201).json();
     assert!(order.get("payment").is_none(), "{order}");
 
     let shopper = shop.shopper(&orders, 1).await;
@@ -459,19 +425,19 @@ async fn a_shop_offers_its_own_ways_beside_the_card() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn too_little_money_is_enough_after_the_shopper_withdrew_from_the_rest() {
-    let (running, orders) = open(&json!({"bank_transfer": {"is_on": true}})).await;
-    let shopper = Shopper::guest(&running, &orders);
-    let operator = Operator::at(&running, &orders);
+    let (_running, orders) = open(&json!({"bank_transfer": {"is_on": true}})).await;
+    let shopper = new_guest(&orders);
+    let staff = as_owner(&orders);
     shopper.fill(&[("LAMP", 2)]).await;
     let order = buy(&shopper, &quote(&shopper, "bank_transfer", None).await).await;
     let id = order["id"].as_str().unwrap();
     let half = json!({"amount": dollars(2_000)});
-    let (_, told) = operator.send(&format!("{id}/pay"), Some("m"), half).await;
+    let told = act(&staff, id, "pay", half).key("m").await.json();
     assert_eq!(told["order"]["status"], "placed", "{told}");
     let lamp = json!({"lines": [{"sku": "LAMP", "quantity": 1}], "name": "Ada", "contact": {"email": "ada@example.org"}});
-    let (_, told) = answer(shopper.post(&format!("/v1/orders/{id}/withdrawals"), &lamp)).await;
+    let told = ask_for(&shopper, id, "withdrawals", &lamp).await.json();
     assert_eq!(told["status"], "paid", "{told}");
     assert_eq!(told["refunds"][0]["state"], "nothing_taken", "{told}");
     assert_eq!(told["payment"]["received"], dollars(2_000));
-    assert_eq!(to_ship(&running, &orders).await, 1);
+    assert_eq!(staff.read("tasks").await["to_ship"], 1);
 }

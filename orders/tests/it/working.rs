@@ -2,9 +2,9 @@
 //! not stop it.
 
 use serde_json::json;
-use sqlx::Executor;
+use test_support::{Shopper, until};
 
-use super::running::{Running, Shopper, eventually};
+use super::running::{Running, metrics_of, new_guest};
 
 /// The first key of the advisory locks on orders that an instance is recording.
 const LOCK_KIND: i32 = 0x7265_636F;
@@ -19,12 +19,10 @@ async fn unrecorded_order(running: &Running) -> String {
     let mut orders = running
         .orders(Some("after-purchase"), &["--reconcile-after-ms", "3600000"])
         .await;
-    let shopper = Shopper::guest(running, &orders);
+    let shopper = new_guest(&orders);
     shopper.fill(&[("LAMP", 1)]).await;
-    let request = shopper
-        .checkout(json!({}))
-        .header("idempotency-key", uuid::Uuid::new_v4().to_string());
-    assert!(request.send().await.is_err(), "the instance died");
+    let request = shopper.checkout(json!({})).new_key();
+    assert!(request.try_send().await.is_err(), "the instance died");
     orders.crashed().await;
     let page = running
         .inventory
@@ -48,8 +46,8 @@ async fn an_instance_skips_orders_that_another_one_is_recording() {
         .bind(&theirs);
     claim.execute(&mut other).await.unwrap();
     let orders = running.orders(None, &["--reconcile-after-ms", "0"]).await;
-    eventually("our order to be recorded", async || {
-        (recorded(&running).await == [ours.clone()]).then_some(())
+    until("our order to be recorded", async || {
+        recorded(&running).await == [ours.clone()]
     })
     .await;
     // The task continues with other orders and skips this one.
@@ -64,14 +62,14 @@ async fn an_instance_skips_orders_that_another_one_is_recording() {
             .map(|left| left.id.uuid().to_string())
             .collect::<Vec<_>>()
     };
-    eventually("our order to be acknowledged", async || {
-        (acknowledged().await == [theirs.clone()]).then_some(())
+    until("our order to be acknowledged", async || {
+        acknowledged().await == [theirs.clone()]
     })
     .await;
     assert_eq!(recorded(&running).await.join(" "), ours);
     drop(other);
-    eventually("both orders to be recorded", async || {
-        (recorded(&running).await.len() == 2).then_some(())
+    until("both orders to be recorded", async || {
+        recorded(&running).await.len() == 2
     })
     .await;
     drop(orders);
@@ -83,29 +81,18 @@ async fn an_order_that_postgresql_refuses_delays_no_other_and_is_not_lost() {
     running.receive("LAMP", "eu-1", 100).await;
     let orders = running.orders(None, &["--reconcile-after-ms", "0"]).await;
     let poisoned = async || {
-        let metrics = running
-            .http
-            .get(format!("{}/metrics", orders.admin_url()))
-            .send()
-            .await
-            .unwrap()
-            .text()
-            .await
-            .unwrap();
+        let metrics = metrics_of(&orders).await;
         let mut lines = metrics.lines();
         let count = lines.find_map(|line| line.strip_prefix("orders_poisoned_total "));
         count.unwrap().to_owned()
     };
     assert_eq!(poisoned().await, "0", "an alert needs the first increase");
     running
-        .sql()
-        .await
         .execute("alter table shop_order add constraint poison check (total_amount <> 6000)")
-        .await
-        .unwrap();
+        .await;
     let mut shoppers = Vec::new();
     for nth in 0..12 {
-        let shopper = Shopper::guest(&running, &orders);
+        let shopper = new_guest(&orders);
         shopper
             .fill(&[("LAMP", if nth == 5 { 3 } else { 1 })])
             .await;
@@ -117,22 +104,19 @@ async fn an_order_that_postgresql_refuses_delays_no_other_and_is_not_lost() {
         assert_eq!(*status, if nth == 5 { 202 } else { 201 }, "{nth}: {order}");
     }
     assert_eq!(recorded(&running).await.len(), 11);
-    eventually("an error in the log and the metrics", async || {
+    until("an error in the log and the metrics", async || {
         let is_logged = running
             .log()
             .await
             .contains("PostgreSQL refuses an accepted order");
-        (is_logged && poisoned().await != "0").then_some(())
+        is_logged && poisoned().await != "0"
     })
     .await;
     running
-        .sql()
-        .await
         .execute("alter table shop_order drop constraint poison")
-        .await
-        .unwrap();
-    eventually("the refused order to be recorded", async || {
-        (recorded(&running).await.len() == 12).then_some(())
+        .await;
+    until("the refused order to be recorded", async || {
+        recorded(&running).await.len() == 12
     })
     .await;
 }

@@ -11,15 +11,12 @@ use rdkafka::{
 };
 use serde_json::Value;
 use test_support::{
-    TestServer,
+    TestServer, eventually,
     tools::{from_crates, succeed},
 };
 use uuid::Uuid;
 
-use crate::{
-    events::write,
-    running::{Running, eventually},
-};
+use crate::{events::write, running::Running};
 
 const TOPIC: &str = "orders.events";
 const PARTITIONS: i32 = 4;

@@ -5,9 +5,9 @@ use std::{fs, path::Path, time::Duration};
 use local_servers::{Packaged, ensure_packages, free_port, guarded};
 use reqwest::Url;
 use storefront_service::database::{PoolLimits, pool};
-use test_support::{TestServer, tools::open_folder};
+use test_support::{TestServer, tools::open_folder, until};
 
-use crate::running::{Running, Shopper, eventually};
+use crate::running::{Running, new_guest};
 
 const PGBOUNCER: Packaged = Packaged {
     program: "/usr/sbin/pgbouncer",
@@ -63,12 +63,9 @@ async fn a_shop_sells_and_keeps_its_time_limits_in_session_mode() {
     // The second process gets the sessions of the first one.
     for units in [1, 2] {
         let orders = running.orders(None, &[]).await;
-        let shopper = Shopper::guest(&running, &orders);
+        let shopper = new_guest(&orders);
         let order = shopper.buy(&[("MUG", units)]).await;
-        eventually("the event of the order", async || {
-            running.has_event_of(&order).await.then_some(())
-        })
-        .await;
+        running.until_event_of(&order).await;
     }
     assert!(!running.log().await.contains(WARNING));
 
@@ -89,8 +86,8 @@ async fn the_log_says_that_transaction_mode_does_not_work() {
     let mut running = Running::start().await;
     let (_pooler, url) = pgbouncer(folder.path(), &running.database_url, "transaction");
     running.database_url = url;
-    let warned = eventually("the error in the log", async || {
-        running.log().await.contains(WARNING).then_some(())
+    let warned = until("the error in the log", async || {
+        running.log().await.contains(WARNING)
     });
     // The process may never be ready.
     let serve = async {

@@ -4,13 +4,9 @@ use std::{fs, path::Path, time::Duration};
 
 use local_servers::{free_port, guarded};
 use redis::FromRedisValue;
-use test_support::{TestRedis, TestServer};
-use tokio::{
-    io::copy_bidirectional,
-    net::{TcpListener, TcpStream},
-};
+use test_support::{Proxy, Shopper, TestRedis, TestServer, eventually};
 
-use crate::running::{Running, Shopper, eventually};
+use crate::running::{Running, new_guest};
 
 async fn ask<T: FromRedisValue>(port: u16, command: &str) -> Option<T> {
     let url = format!("redis://127.0.0.1:{port}");
@@ -41,18 +37,8 @@ fn start_sentinel(folder: &Path, port: u16, first: u16) -> TestServer {
 
 /// Leads each new connection to the primary, and leaves open ones alone, as a name in DNS does.
 async fn address_of_primary(sentinel: u16) -> String {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let url = format!("redis://{}", listener.local_addr().unwrap());
-    tokio::spawn(async move {
-        while let Ok((mut client, _)) = listener.accept().await {
-            tokio::spawn(async move {
-                let port = primary(sentinel).await?;
-                let mut server = TcpStream::connect(("127.0.0.1", port)).await.ok()?;
-                copy_bidirectional(&mut client, &mut server).await.ok()
-            });
-        }
-    });
-    url
+    let resolve = move || async move { Some(format!("127.0.0.1:{}", primary(sentinel).await?)) };
+    format!("redis://{}", Proxy::resolving(resolve).await.address)
 }
 
 async fn follows(replica: u16) {
@@ -77,10 +63,7 @@ async fn buys_its_cart(running: &Running, shopper: &Shopper, after: &str) {
         "{after}: {order}"
     );
     let id = order["id"].as_str().unwrap();
-    eventually("the event of the order", async || {
-        running.has_event_of(id).await.then_some(())
-    })
-    .await;
+    running.until_event_of(id).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -101,7 +84,7 @@ async fn carts_and_events_survive_a_planned_failover_and_a_crash() {
     }
     let orders = running.orders(None, &[]).await;
 
-    let ann = Shopper::guest(&running, &orders);
+    let ann = new_guest(&orders);
     ann.fill(&[("MUG", 1)]).await;
     let failover = async || ask::<()>(sentinel, "SENTINEL FAILOVER shop").await;
     eventually("Sentinel to know the replica", failover).await;
@@ -110,7 +93,7 @@ async fn carts_and_events_survive_a_planned_failover_and_a_crash() {
     ann.fill(&[("LAMP", 1)]).await;
     buys_its_cart(&running, &ann, "after the planned failover").await;
 
-    let bob = Shopper::guest(&running, &orders);
+    let bob = new_guest(&orders);
     bob.fill(&[("MUG", 1)]).await;
     // A crash loses the changes of the last half second.
     eventually("PostgreSQL to have the cart", async || {

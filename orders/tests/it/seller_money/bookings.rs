@@ -1,12 +1,15 @@
 //! Each change of an order books its money, and the statement adds up.
 
-use reqwest::Method;
 use serde_json::{Value, json};
 use sqlx::Executor;
+use test_support::{eventually, until};
 use time::OffsetDateTime;
 
 use super::books::{Books, CUP, OIL, OWNER, VASE, each, euros, month_of};
-use crate::running::{answer, eventually};
+use crate::{
+    quotes::with_code,
+    requests::{ask_quote, edit},
+};
 
 const ACCOUNTS: [&str; 8] = [
     "payment",
@@ -21,7 +24,10 @@ const ACCOUNTS: [&str; 8] = [
 
 /// The kind, the seller and the amounts of each booking of an order.
 async fn rows(books: &Books, who: &str, order: &str) -> Value {
-    let found = books.get(who, &format!("bookings?order={order}")).await;
+    let found = books
+        .staff(who)
+        .read(&format!("bookings?order={order}"))
+        .await;
     let row = |row: &Value| {
         json!([
             row["kind"],
@@ -35,7 +41,8 @@ async fn rows(books: &Books, who: &str, order: &str) -> Value {
 async fn statement(books: &Books, seller: &str) -> Value {
     let month = month_of(OffsetDateTime::now_utc());
     let found = books
-        .get(seller, &format!("balances/{seller}/statements/{month}"))
+        .staff(seller)
+        .read(&format!("balances/{seller}/statements/{month}"))
         .await;
     let sums = found["sums"][0].as_object().unwrap().iter();
     let amounts =
@@ -57,7 +64,8 @@ async fn two_sellers_with_different_commissions_get_their_cents() {
     books.ship("oilmill", &order).await;
     let goodwill = json!({"amount": euros(333)});
     books
-        .done("potter", &format!("orders/{order}/refund"), goodwill)
+        .potter
+        .command(&format!("orders/{order}/refund"), goodwill)
         .await;
     assert_eq!(books.balance("oilmill").await, [0, 4_405, 0, 0]);
     books.take_back(&order, OIL).await;
@@ -83,7 +91,7 @@ async fn two_sellers_with_different_commissions_get_their_cents() {
     assert_eq!(statement(&books, "potter").await, sums);
     let month = month_of(OffsetDateTime::now_utc());
     let table = format!("balances/potter/statements/{month}/table?language=de");
-    let (_, table) = books.file("potter", &table).await;
+    let table = books.potter.get(&table).await.text;
     assert!(
         table.contains(";30,00;-6,30;-1,20;0,00;0,00;22,50;EUR"),
         "{table}"
@@ -98,9 +106,9 @@ async fn two_sellers_with_different_commissions_get_their_cents() {
         format!("bookings?seller=potter&month={month}"),
         "payouts?seller=potter".to_owned(),
     ] {
-        assert_eq!(books.file("oilmill", &path).await.0, 404, "{path}");
+        assert_eq!(books.oilmill.get(&path).await.status, 404, "{path}");
     }
-    assert_eq!(books.file("oilmill", "balances").await.0, 403);
+    books.oilmill.get("balances").await.expect(403);
 
     let mut sql = books.shop.running.sql().await;
     let unbalanced = sql.execute(
@@ -121,29 +129,28 @@ async fn two_sellers_with_different_commissions_get_their_cents() {
         (json!({"fee": euros(-1)}), "fee"),
         (json!({"return_days": 541}), "return_days"),
     ] {
-        let (status, problem) = books.patch("seller-terms/potter", patch).await;
-        assert_eq!(status, 400);
+        let problem = edit(&books.owner, "seller-terms/potter", patch)
+            .await
+            .expect(400)
+            .json();
         assert_eq!(each(&problem["invalid_params"], "/name"), json!([field]));
     }
-    assert_eq!(books.file(OWNER, "seller-terms/nobody").await.0, 404);
+    books.owner.get("seller-terms/nobody").await.expect(404);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_gift_card_pays_a_seller_and_a_debt_pauses_one() {
     let books = Books::open().await;
     let card = books
-        .done(OWNER, "gift-cards", json!({"balance": euros(5_000)}))
+        .owner
+        .command("gift-cards", json!({"balance": euros(5_000)}))
         .await;
     let shopper = books.shopper(&[(OIL, 1)]).await;
-    eventually("the gift card", async || {
-        let code = json!({"code": card["code"]});
-        (answer(shopper.post("/v1/cart/coupons", &code)).await.0 == 200).then_some(())
-    })
-    .await;
-    eventually("the balance of the card", async || {
+    with_code(&shopper, card["code"].as_str().unwrap()).await;
+    until("the balance of the card", async || {
         let wanted = json!({"delivery_address": {"country": "DE"}});
-        let (_, quote) = answer(shopper.post("/v1/checkout/quote", &wanted)).await;
-        (quote["to_pay"] == euros(0)).then_some(())
+        let quote = ask_quote(&shopper, &wanted).await.json();
+        quote["to_pay"] == euros(0)
     })
     .await;
     let order = books.check_out(&shopper).await;
@@ -163,27 +170,35 @@ async fn a_gift_card_pays_a_seller_and_a_debt_pauses_one() {
     books.ship("oilmill", &order).await;
     let path = "balances/oilmill/bookings";
     let by_hand = json!({"kind": "payout", "amount": euros(4_405), "reason": "Paid in cash"});
-    books.done(OWNER, path, by_hand).await;
-    let number = books.get(OWNER, &format!("orders/{order}")).await["order"]["number"].clone();
+    books.owner.command(path, by_hand).await;
+    let number = books.owner.read(&format!("orders/{order}")).await["order"]["number"].clone();
     let charge = |amount| json!({"kind": "charge", "amount": euros(amount), "order": number, "reason": "The bank took it back"});
-    assert_eq!(books.post("oilmill", path, charge(100)).await.0, 403);
-    assert_eq!(books.post(OWNER, path, charge(5_001)).await.0, 400);
-    assert_eq!(
-        books
-            .post(OWNER, "balances/potter/bookings", charge(100))
-            .await
-            .0,
-        400
-    );
+    books
+        .oilmill
+        .post(path, charge(100))
+        .new_key()
+        .await
+        .expect(403);
+    books
+        .owner
+        .post(path, charge(5_001))
+        .new_key()
+        .await
+        .expect(400);
+    books
+        .owner
+        .post("balances/potter/bookings", charge(100))
+        .new_key()
+        .await
+        .expect(400);
     for (amount, status) in [(3_000, 200), (3_000, 200), (1_000, 422)] {
-        let request = books
-            .request(OWNER, Method::POST, path)
-            .header("idempotency-key", "one-chargeback");
-        assert_eq!(answer(request.json(&charge(amount))).await.0, status);
+        let request = books.owner.post(path, charge(amount));
+        request.key("one-chargeback").await.expect(status).json();
     }
     assert_eq!(books.balance("oilmill").await, [0, -3_000, 0, 4_405]);
     let seller = eventually("the pause", async || {
-        Some(books.get(OWNER, "sellers/oilmill").await).filter(|seller| seller["state"] == "paused")
+        Some(books.catalog(OWNER).read("sellers/oilmill").await)
+            .filter(|seller| seller["state"] == "paused")
     })
     .await;
     let reason = seller["decision"]["reason"].as_str().unwrap();
@@ -193,10 +208,15 @@ async fn a_gift_card_pays_a_seller_and_a_debt_pauses_one() {
     );
 
     let payment = |amount| json!({"kind": "debt_payment", "amount": euros(amount), "reason": "Transfer of 3 March"});
-    let (status, problem) = books.post(OWNER, path, payment(3_001)).await;
-    assert_eq!(status, 400);
+    let problem = books
+        .owner
+        .post(path, payment(3_001))
+        .new_key()
+        .await
+        .expect(400)
+        .json();
     assert_eq!(problem["detail"], "amount: the seller owes only 30.00 EUR");
-    books.done(OWNER, path, payment(3_000)).await;
+    books.owner.command(path, payment(3_000)).await;
     let sums = json!({"opening": 0, "sales": 5_000, "refunds": 0, "commission": -500, "commission_tax": -95,
         "charges": -3_000, "payouts": -4_405, "debt_payments": 3_000, "closing": 0});
     assert_eq!(statement(&books, "oilmill").await, sums);

@@ -2,15 +2,15 @@
 
 use std::process::Command;
 
-use reqwest::{Method, RequestBuilder};
+use reqwest::Method;
 use serde_json::{Value, json};
-use sqlx::{AssertSqlSafe, Executor};
-use test_support::ServiceProcess;
+use test_support::{Client, ServiceProcess, Shopper, Staff, eventually, until};
 use time::OffsetDateTime;
 
 use crate::{
-    paying::{LONG_MS, Shop, key, order_of},
-    running::{Shopper, TOKEN, answer, eventually, run_job, seller_token},
+    paying::{LONG_MS, Shop, order_of},
+    requests::{ask_quote, edit},
+    running::{as_owner, as_seller, new_guest},
 };
 
 /// 60.00, from the shop.
@@ -28,6 +28,9 @@ pub(super) const OWNER: &str = "";
 pub(super) struct Books {
     pub(super) shop: Shop,
     pub(super) orders: ServiceProcess,
+    pub(super) owner: Staff,
+    pub(super) oilmill: Staff,
+    pub(super) potter: Staff,
 }
 
 pub(super) fn euros(amount: i64) -> Value {
@@ -49,7 +52,7 @@ pub(super) fn month_of(at: OffsetDateTime) -> String {
 impl Books {
     pub(super) async fn open() -> Self {
         let (shop, orders) = Shop::open(10, LONG_MS).await;
-        let books = Self { shop, orders };
+        let books = Self::of(shop, orders);
         books
             .change(
                 "seller-terms",
@@ -65,13 +68,10 @@ impl Books {
                 "phone": "+49 30 123456", "tax_number": tax_number, "register_number": "HRB 1", "promises_lawful_goods": true,
             });
             books
-                .done(OWNER, "sellers", json!({"id": seller, "details": details}))
+                .catalog(OWNER)
+                .command("sellers", json!({"id": seller, "details": details}))
                 .await;
-            let check = format!("sellers/{seller}/identity-check");
-            assert_eq!(
-                books.send(OWNER, Method::PUT, &check, Value::Null).await.0,
-                200
-            );
+            books.check_identity(seller).await;
         }
         for (owner, sku, price) in [
             (None, VASE, 6_000),
@@ -81,7 +81,7 @@ impl Books {
             let title = sku.rsplit(':').next().unwrap().to_lowercase();
             let product = json!({"state": "published", "title": title, "handle": title, "owner": owner, "manufacturer": "A maker",
                 "warnings": "None", "variants": {sku: {"price": euros(price)}}});
-            books.done(OWNER, "products", product).await;
+            books.catalog(OWNER).command("products", product).await;
             books.shop.running.receive(sku, "eu-1", 100).await;
         }
         books.money_of("potter").await;
@@ -93,88 +93,53 @@ impl Books {
             .await;
         // This setting comes last, so a quote that knows it knows the terms too.
         let post = json!({"id": "post", "currency": "EUR", "rates": [{"price": 500}]});
-        books.done("oilmill", "shipping", post).await;
+        books.oilmill.command("shipping", post).await;
         let shopper = books.shopper(&[(OIL, 1)]).await;
-        run_job(&books.orders, "settings").await;
-        eventually("the price of the delivery", async || {
+        books.orders.run_job("settings").await;
+        until("the price of the delivery", async || {
             let wanted = json!({"delivery_address": {"country": "DE"}});
-            let (_, quote) = answer(shopper.post("/v1/checkout/quote", &wanted)).await;
-            (quote["total"] == euros(5_000)).then_some(())
+            let quote = ask_quote(&shopper, &wanted).await.json();
+            quote["total"] == euros(5_000)
         })
         .await;
         books
     }
 
-    pub(super) fn request(&self, who: &str, method: Method, path: &str) -> RequestBuilder {
-        let token = match who {
-            OWNER => TOKEN.clone(),
-            seller => seller_token(seller),
-        };
-        let service = match path.starts_with("sellers") || path.starts_with("products") {
-            true => format!("http://{}", self.shop.running.catalog),
-            false => self.orders.url(),
-        };
-        let url = format!("{service}/admin/v1/{path}");
-        self.shop
-            .running
-            .http
-            .request(method, url)
-            .bearer_auth(token)
-    }
-
-    pub(super) async fn send(
-        &self,
-        who: &str,
-        method: Method,
-        path: &str,
-        body: Value,
-    ) -> (u16, Value) {
-        let mut request = self.request(who, method, path);
-        if !body.is_null() {
-            request = request.header("idempotency-key", key()).json(&body);
+    pub(super) fn of(shop: Shop, orders: ServiceProcess) -> Self {
+        Self {
+            owner: as_owner(&orders),
+            oilmill: as_seller(&orders, "oilmill"),
+            potter: as_seller(&orders, "potter"),
+            shop,
+            orders,
         }
-        let response = request.send().await.unwrap();
-        (
-            response.status().as_u16(),
-            response.json().await.unwrap_or_default(),
-        )
     }
 
-    pub(super) async fn post(&self, who: &str, path: &str, body: Value) -> (u16, Value) {
-        self.send(who, Method::POST, path, body).await
+    pub(super) fn staff(&self, who: &str) -> &Staff {
+        match who {
+            OWNER => &self.owner,
+            "oilmill" => &self.oilmill,
+            "potter" => &self.potter,
+            _ => panic!("no seller {who}"),
+        }
     }
 
-    pub(super) async fn done(&self, who: &str, path: &str, body: Value) -> Value {
-        let (status, done) = self.post(who, path, body).await;
-        assert!((200..300).contains(&status), "{path}: {done}");
-        done
+    pub(super) fn catalog(&self, who: &str) -> Staff {
+        Staff::new(&self.shop.running.catalog, &self.staff(who).token)
     }
 
-    pub(super) async fn get(&self, who: &str, path: &str) -> Value {
-        let (status, found) = self.send(who, Method::GET, path, Value::Null).await;
-        assert_eq!(status, 200, "{path}: {found}");
-        found
-    }
-
-    /// Returns the status and the text of a file.
-    pub(super) async fn file(&self, who: &str, path: &str) -> (u16, String) {
-        let response = self.request(who, Method::GET, path).send().await.unwrap();
-        (response.status().as_u16(), response.text().await.unwrap())
-    }
-
-    pub(super) async fn patch(&self, path: &str, patch: Value) -> (u16, Value) {
-        let seen = format!("\"{}\"", self.get(OWNER, path).await["version"]);
-        let request = self.request(OWNER, Method::PATCH, path);
-        answer(request.header("if-match", seen).json(&patch)).await
+    pub(super) async fn check_identity(&self, seller: &str) {
+        let path = format!("sellers/{seller}/identity-check");
+        let check = self.shop.running.merchant.request(Method::PUT, &path);
+        check.await.expect(200);
     }
 
     pub(super) async fn change(&self, path: &str, patch: Value) {
-        let (status, changed) = self.patch(path, patch).await;
-        assert_eq!(status, 200, "{path}: {changed}");
+        edit(&self.owner, path, patch).await.expect(200);
     }
 
     pub(super) async fn shopper(&self, lines: &[(&str, u32)]) -> Shopper {
-        let shopper = Shopper::guest(&self.shop.running, &self.orders);
+        let shopper = new_guest(&self.orders);
         shopper.fill(lines).await;
         shopper
     }
@@ -186,13 +151,13 @@ impl Books {
 
     pub(super) async fn pay_with(&self, shopper: &Shopper, card: &str) -> String {
         let wanted = json!({"delivery_address": {"country": "DE"}});
-        let (_, quote) = answer(shopper.post("/v1/checkout/quote", &wanted)).await;
+        let quote = ask_quote(shopper, &wanted).await.json();
         let wanted = json!({"quote_id": quote["quote_id"], "payment_method": card});
-        let bought = answer(shopper.checkout(wanted)).await;
+        let bought = shopper.checkout(wanted).await.parts();
         let id = order_of(&bought).to_owned();
-        eventually("the payment", async || {
-            let order = self.get(OWNER, &format!("orders/{id}")).await;
-            (order["is_paid"] == true).then_some(())
+        until("the payment", async || {
+            let order = self.owner.read(&format!("orders/{id}")).await;
+            order["is_paid"] == true
         })
         .await;
         id
@@ -203,14 +168,12 @@ impl Books {
     }
 
     pub(super) async fn ship(&self, seller: &str, order: &str) {
-        self.done(OWNER, &format!("orders/{order}/allocate"), json!({}))
+        self.owner
+            .command(&format!("orders/{order}/allocate"), json!({}))
             .await;
-        self.done(
-            seller,
-            &format!("orders/{order}/ship"),
-            json!({"carrier": "DHL"}),
-        )
-        .await;
+        self.staff(seller)
+            .command(&format!("orders/{order}/ship"), json!({"carrier": "DHL"}))
+            .await;
     }
 
     /// Sells and ships an oil, which brings its seller 44.05.
@@ -222,7 +185,8 @@ impl Books {
 
     pub(super) async fn take_back(&self, order: &str, sku: &str) {
         let lines = json!({"lines": [{"sku": sku, "quantity": 1, "restock": true}]});
-        self.done(OWNER, &format!("orders/{order}/return"), lines)
+        self.owner
+            .command(&format!("orders/{order}/return"), lines)
             .await;
     }
 
@@ -230,8 +194,8 @@ impl Books {
     pub(super) async fn money_of(&self, seller: &str) -> Value {
         let path = format!("balances/{seller}");
         eventually("the seller", async || {
-            let (status, money) = self.send(seller, Method::GET, &path, Value::Null).await;
-            (status == 200).then_some(money)
+            let money = self.staff(seller).get(&path).await;
+            (money.status == 200).then(|| money.json())
         })
         .await
     }
@@ -244,10 +208,7 @@ impl Books {
     }
 
     pub(super) async fn execute(&self, statements: &str) {
-        let mut sql = self.shop.running.sql().await;
-        sql.execute(AssertSqlSafe(statements.to_owned()))
-            .await
-            .unwrap();
+        self.shop.running.execute(statements).await;
     }
 
     /// Lets time pass for the ledger.
@@ -264,12 +225,12 @@ impl Books {
 
     /// Does what `notifications` does, and returns the messages.
     pub(super) async fn tell_sellers(&self) -> Value {
-        let http = &self.shop.running.http;
-        let url = format!("{}/internal/v1/bank-account-notices", self.orders.url());
-        let (_, notices) = answer(http.get(&url)).await;
+        let internal = Client::new(self.orders.http);
+        let path = "/internal/v1/bank-account-notices";
+        let notices = internal.read(path).await;
         for notice in notices.as_array().unwrap() {
-            let told = http.post(format!("{url}/{}", notice["id"].as_str().unwrap()));
-            assert_eq!(told.send().await.unwrap().status(), 204);
+            let told = format!("{path}/{}", notice["id"].as_str().unwrap());
+            internal.request(Method::POST, &told).await.expect(204);
         }
         notices
     }
@@ -279,13 +240,8 @@ impl Books {
             OWNER => "payouts/bank-account".to_owned(),
             seller => format!("balances/{seller}/bank-account"),
         };
-        self.send(
-            who,
-            Method::PUT,
-            &path,
-            json!({"iban": iban, "holder": holder}),
-        )
-        .await
+        let account = json!({"iban": iban, "holder": holder});
+        self.staff(who).put(&path, account).new_key().await.parts()
     }
 
     /// Runs `orders ledger`, and returns the kinds of differences.

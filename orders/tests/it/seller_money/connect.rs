@@ -1,20 +1,16 @@
 //! Payouts with Stripe Connect, against the test provider.
 
 use hmac::{Hmac, KeyInit, Mac};
-use reqwest::{Client, redirect::Policy};
+use reqwest::Method;
 use serde_json::{Value, json};
 use sha2::Sha256;
+use test_support::{Client, eventually, until};
 use time::OffsetDateTime;
 
-use super::books::{Books, CUP, OIL, OWNER, each, euros};
-use crate::{
-    running::eventually,
-    sandbox::{BOOK, CONNECT_SECRET},
-};
+use super::books::{Books, CUP, OIL, each, euros};
+use crate::sandbox::{BOOK, CONNECT_SECRET};
 
 const BACK: &str = "http://localhost/balances";
-
-const FORM: &str = "application/x-www-form-urlencoded";
 
 async fn open() -> Books {
     let books = Books::open().await;
@@ -27,58 +23,33 @@ async fn open() -> Books {
 /// Goes through the provider's page as a browser does.
 pub(super) async fn sign_up(books: &Books, seller: &str, choice: &str) {
     let path = format!("balances/{seller}/stripe");
-    let page = books.done(seller, &path, json!({"return_url": BACK})).await;
+    let page = books
+        .staff(seller)
+        .command(&path, json!({"return_url": BACK}))
+        .await;
     let url = page["url"].as_str().unwrap();
-    let browser = Client::builder().redirect(Policy::none()).build().unwrap();
-    let form = browser.get(url).send().await.unwrap().text().await.unwrap();
-    assert!(form.contains(&format!("value=\"{choice}\"")), "{form}");
-    let chosen = browser
-        .post(url)
-        .header("content-type", FORM)
-        .body(format!("choice={choice}"));
-    assert_eq!(chosen.send().await.unwrap().headers()["location"], BACK);
-    assert_eq!(
-        browser.get(url).send().await.unwrap().status(),
-        303,
-        "a link works once"
-    );
-}
-
-/// Does something on the provider's own pages.
-async fn at_stripe(books: &Books, path: &str, form: &str) {
-    let request = books
-        .shop
-        .running
-        .http
-        .post(format!("{}/v1/{path}", books.shop.provider.url));
-    let request = request
-        .bearer_auth("sk_test_of_the_tests")
-        .header("content-type", FORM);
-    assert_eq!(
-        request.body(form.to_owned()).send().await.unwrap().status(),
-        200
-    );
+    let browser = Client::new(url);
+    browser.get(url).await.has(&format!("value=\"{choice}\""));
+    let chosen = browser.form(url, [("choice", choice)]).await;
+    assert_eq!(chosen.location(), BACK);
+    assert_eq!(browser.get(url).await.status, 303, "a link works once");
 }
 
 pub(super) async fn transfers(books: &Books) -> Value {
     let shop = &books.shop;
-    Value::Array(
-        shop.provider
-            .list(&shop.running, "transfers", "limit", "100")
-            .await,
-    )
+    Value::Array(shop.provider.list("transfers", "limit", "100").await)
 }
 
 /// Waits until the seller's newest payout has this state. The owner repeats one without an answer.
 pub(super) async fn payout(books: &Books, seller: &str, state: &str) -> Value {
     eventually(state, async || {
         books.money_of(seller).await;
-        let newest = books.get(seller, "payouts").await["items"][0].clone();
+        let newest = books.staff(seller).read("payouts").await["items"][0].clone();
         if newest["state"] == state {
             return Some(newest);
         }
         if newest["state"] == "sent" && newest["reason"].is_string() {
-            books.done(OWNER, "payouts/transfers", json!({})).await;
+            books.owner.command("payouts/transfers", json!({})).await;
         }
         None
     })
@@ -94,15 +65,11 @@ async fn send_event(books: &Books, secret: &str, event: &Value) -> u16 {
             .finalize()
             .into_bytes(),
     );
-    let request = books
-        .shop
-        .running
-        .http
-        .post(format!("{}/v1/payments/webhooks", books.orders.url()));
+    let request = Client::new(books.orders.http).request(Method::POST, "/v1/payments/webhooks");
     let request = request
         .header("stripe-signature", format!("t={now},v1={tag}"))
         .body(body);
-    request.send().await.unwrap().status().as_u16()
+    request.await.status
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -113,12 +80,13 @@ async fn only_an_approved_account_gets_money_and_only_once() {
     let cups = books.buy(&[(CUP, 1)]).await;
     books.ship("potter", &cups).await;
     assert_eq!(books.money_of("oilmill").await["stripe"], "no_account");
-    let foreign = books.post(
-        "potter",
-        "balances/oilmill/stripe",
-        json!({"return_url": BACK}),
-    );
-    assert_eq!(foreign.await.0, 404);
+    let back = json!({"return_url": BACK});
+    books
+        .potter
+        .post("balances/oilmill/stripe", back)
+        .new_key()
+        .await
+        .expect(404);
     sign_up(&books, "potter", "restrict").await;
     sign_up(&books, "oilmill", "lose").await;
     let paid = payout(&books, "oilmill", "paid").await;
@@ -142,36 +110,34 @@ async fn only_an_approved_account_gets_money_and_only_once() {
     }
     assert_eq!(books.balance("oilmill").await, [0, 0, 0, 4_405]);
     let state = format!("payouts/{}/state", paid["id"].as_str().unwrap());
-    assert_eq!(
-        books
-            .post(OWNER, &state, json!({"state": "failed"}))
-            .await
-            .0,
-        422
-    );
+    books
+        .owner
+        .post(&state, json!({"state": "failed"}))
+        .new_key()
+        .await
+        .expect(422);
 
     // Stripe rejects the seller, and the owner takes the transfer back in two steps.
     let account = paid["destination"].as_str().unwrap();
-    at_stripe(
-        &books,
-        &format!("accounts/{account}/reject"),
-        "reason=fraud",
-    )
-    .await;
-    eventually("the event about the account", async || {
-        (books.money_of("oilmill").await["stripe"] == "restricted").then_some(())
+    books
+        .shop
+        .provider
+        .submit(&format!("accounts/{account}/reject"), "reason=fraud")
+        .await;
+    until("the event about the account", async || {
+        books.money_of("oilmill").await["stripe"] == "restricted"
     })
     .await;
     let reversals = format!(
         "transfers/{}/reversals",
         paid["reference"].as_str().unwrap()
     );
-    at_stripe(&books, &reversals, "amount=405").await;
-    eventually("a part of the money", async || {
-        (books.balance("oilmill").await[1] == 405).then_some(())
+    books.shop.provider.submit(&reversals, "amount=405").await;
+    until("a part of the money", async || {
+        books.balance("oilmill").await[1] == 405
     })
     .await;
-    at_stripe(&books, &reversals, "").await;
+    books.shop.provider.submit(&reversals, "").await;
     payout(&books, "oilmill", "failed").await;
     books.take_back(&order, OIL).await;
     assert_eq!(books.balance("oilmill").await, [0; 4]);
@@ -190,20 +156,15 @@ async fn a_seller_without_money_costs_no_daily_read() {
     sign_up(&books, "oilmill", "approve").await;
     payout(&books, "oilmill", "paid").await;
     let reads = async || {
-        let mut requests = books.shop.provider.requests(&books.shop.running).await;
+        let mut requests = books.shop.provider.requests().await;
         requests.retain(|endpoint, _| endpoint.contains("/accounts"));
         requests
     };
     let before = reads().await;
-    books.done(OWNER, "payouts/transfers", json!({})).await;
-    let mut sql = books.shop.running.sql().await;
-    eventually("the daily transfer", async || {
-        let is_over =
-            "select next_transfer_at > now() from ledger_account where seller = 'oilmill'";
-        let is_over = sqlx::query_scalar::<_, bool>(is_over).fetch_one(&mut sql);
-        is_over.await.unwrap().then_some(())
-    })
-    .await;
+    books.owner.command("payouts/transfers", json!({})).await;
+    books.orders.settle().await;
+    let is_over = "ledger_account where seller = 'oilmill' and next_transfer_at > now()";
+    assert_eq!(books.shop.running.count(is_over).await, 1);
     assert_eq!(reads().await, before);
 }
 
@@ -234,7 +195,8 @@ async fn a_crash_too_little_money_and_a_wrong_account_lose_nothing() {
     books
         .execute("update payout set next_attempt_at = now()")
         .await;
-    books.orders = books.shop.orders(None).await;
+    let orders = books.shop.orders(None).await;
+    let books = Books::of(books.shop, orders);
     let paid = payout(&books, "oilmill", "paid").await;
     assert_eq!(paid["amount"], euros(8_810));
     assert_eq!(each(&transfers(&books).await, "/amount"), json!([8_810]));
@@ -242,11 +204,11 @@ async fn a_crash_too_little_money_and_a_wrong_account_lose_nothing() {
     // The shop made this account for another seller.
     books.ship("potter", &order).await;
     books.execute("update stripe_account set seller = 'potter'; update ledger_account set next_transfer_at = now()").await;
-    eventually("the look at the account", async || {
-        (books.money_of("potter").await["stripe"] == "restricted").then_some(())
+    until("the look at the account", async || {
+        books.money_of("potter").await["stripe"] == "restricted"
     })
     .await;
-    assert_eq!(books.get("potter", "payouts").await["items"], json!([]));
+    assert_eq!(books.potter.read("payouts").await["items"], json!([]));
     // The shop finds its transfers under a new address too.
     let moved = ["--shop-url", "https://moved.example"];
     assert_eq!(books.differences(&moved).await, json!([]));
@@ -268,8 +230,13 @@ async fn sellers_sign_up_on_old_and_new_platforms_and_staff_read_each_refusal() 
     let mut books = open().await;
     become_account(&mut books, &["--account", "no-connect"]).await;
     let back = json!({"return_url": BACK});
-    let (status, problem) = books.post(OWNER, "balances/oilmill/stripe", back).await;
-    assert_eq!(status, 422);
+    let problem = books
+        .owner
+        .post("balances/oilmill/stripe", back)
+        .new_key()
+        .await
+        .expect(422)
+        .json();
     let detail = problem["detail"].as_str().unwrap();
     assert!(detail.contains("Sign up for Connect"), "{detail}");
 
@@ -279,7 +246,7 @@ async fn sellers_sign_up_on_old_and_new_platforms_and_staff_read_each_refusal() 
     become_account(&mut books, &["--settlement-currencies", "usd"]).await;
     sign_up(&books, "oilmill", "approve").await;
     books.sell_oil().await;
-    books.done(OWNER, "payouts/transfers", json!({})).await;
+    books.owner.command("payouts/transfers", json!({})).await;
     let failed = payout(&books, "oilmill", "failed").await;
     let reason = failed["reason"].as_str().unwrap();
     assert!(

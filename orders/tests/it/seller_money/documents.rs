@@ -1,11 +1,12 @@
 //! Invoices in the names of sellers, those for the commission, and the yearly report.
 
 use serde_json::{Value, json};
+use test_support::{Client, eventually};
 use time::{Duration, OffsetDateTime};
 use uuid::Uuid;
 
 use super::books::{Books, CUP, OIL, OWNER, VASE, each, euros, month_of};
-use crate::running::{answer, eventually, run_job};
+use crate::requests::{ask_quote, edit, enter_code};
 
 /// The numbers of the documents on a page, and those that they correct.
 fn numbers(page: &str) -> Vec<&str> {
@@ -22,7 +23,8 @@ fn numbers(page: &str) -> Vec<&str> {
 pub(super) async fn document(books: &Books, who: &str, order: &str, name: &str) -> (u16, String) {
     let path = format!("orders/{order}/documents/{name}");
     eventually("the document", async || {
-        Some(books.file(who, &path).await).filter(|(status, _)| *status != 503)
+        let page = books.staff(who).get(&path).await;
+        (page.status != 503).then_some((page.status, page.text))
     })
     .await
 }
@@ -35,8 +37,8 @@ async fn customer_data(books: &Books, order: &str) -> Value {
         "select shopper_id from shop_order where id = $1::text::uuid",
     );
     let shopper = shopper.bind(order).fetch_one(&mut sql).await.unwrap();
-    let url = format!("{}/internal/v1/customer-data/{shopper}", books.orders.url());
-    answer(running.http.get(url)).await.1
+    let path = format!("/internal/v1/customer-data/{shopper}");
+    Client::new(books.orders.http).read(&path).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -69,26 +71,17 @@ async fn each_seller_invoices_its_part_and_the_shop_counts_only_its_own() {
     let shopper = books.shopper(&[(OIL, 1), (CUP, 1)]).await;
     let second = books.check_out(&shopper).await;
     document(&books, OWNER, &second, "invoice").await;
-    books
-        .change(
-            "sellers/potter",
-            json!({"details": {"tax_number": "DE222222222"}}),
-        )
-        .await;
-    run_job(&books.orders, "seller-documents").await;
+    edit(
+        &books.catalog(OWNER),
+        "sellers/potter",
+        json!({"details": {"tax_number": "DE222222222"}}),
+    )
+    .await
+    .expect(200);
+    books.orders.run_job("seller-documents").await;
     let page = eventually("the potter's invoice", async || {
-        let url = format!("{}/v1/orders/{second}/invoice", shopper.base);
-        let page = shopper
-            .http
-            .get(url)
-            .bearer_auth(&shopper.token)
-            .send()
-            .await
-            .ok()?;
-        page.text()
-            .await
-            .ok()
-            .filter(|page| page.contains("DE222222222"))
+        let page = shopper.get(&format!("/v1/orders/{second}/invoice"));
+        Some(page.try_send().await.ok()?.text).filter(|page| page.contains("DE222222222"))
     })
     .await;
     assert_eq!(numbers(&page), ["OILMILL-INV-000002", "POTTER-INV-000002"]);
@@ -118,16 +111,15 @@ async fn each_seller_invoices_its_part_and_the_shop_counts_only_its_own() {
     );
 
     let month = month_of(OffsetDateTime::now_utc());
-    let sums = &books.get(OWNER, &format!("accounting?month={month}")).await["sums"][0];
+    let sums = &books.owner.read(&format!("accounting?month={month}")).await["sums"][0];
     assert_eq!(sums["total"], euros(12_000));
     assert_eq!(sums["tax"], euros(1_916));
     assert_eq!(sums["credit_notes"], 0);
-    let (_, sales) = books
-        .file(
-            "oilmill",
-            &format!("balances/oilmill/statements/{month}/sales"),
-        )
-        .await;
+    let sales = books
+        .oilmill
+        .get(&format!("balances/oilmill/statements/{month}/sales"))
+        .await
+        .text;
     assert_eq!(sales.lines().count(), 4, "{sales}");
     assert!(
         sales.contains(",-42.02,-7.98,-50.00,EUR,OILMILL-INV-000002"),
@@ -143,27 +135,28 @@ async fn open_invoices_name_the_buyer_and_ask_for_what_a_gift_card_left() {
         .change("markets/default", json!({"ways_to_pay": ways}))
         .await;
     let card = books
-        .done(OWNER, "gift-cards", json!({"balance": euros(7_500)}))
+        .owner
+        .command("gift-cards", json!({"balance": euros(7_500)}))
         .await;
     books
-        .done(OWNER, "gift-cards", json!({"balance": euros(1_000)}))
+        .owner
+        .command("gift-cards", json!({"balance": euros(1_000)}))
         .await;
-    let owed = async || books.get(OWNER, "gift-card-totals").await;
+    let owed = async || books.owner.read("gift-card-totals").await;
     assert_eq!(
         owed().await,
         json!({"balances": [euros(8_500)], "is_complete": true})
     );
     let shopper = books.shopper(&[(VASE, 1), (OIL, 1)]).await;
     let quote = eventually("the gift card and the way to pay", async || {
-        answer(shopper.post("/v1/cart/coupons", &json!({"code": card["code"]}))).await;
+        enter_code(&shopper, &card["code"]).await;
         let wanted = json!({"delivery_address": {"country": "DE"}, "way_to_pay": "invoice"});
-        let (_, quote) = answer(shopper.post("/v1/checkout/quote", &wanted)).await;
+        let quote = ask_quote(&shopper, &wanted).await.json();
         (quote["to_pay"] == euros(3_500)).then_some(quote)
     })
     .await;
     let accepted = json!({"quote_id": quote["quote_id"], "billing": {"company": "Ada Ltd"}});
-    let (status, order) = answer(shopper.checkout(accepted)).await;
-    assert_eq!(status, 201, "{order}");
+    let order = shopper.checkout(accepted).await.expect(201).json();
     assert_eq!(owed().await["balances"], json!([euros(1_000)]));
     let order = order["id"].as_str().unwrap();
     books.ship("oilmill", order).await;
@@ -183,11 +176,8 @@ async fn open_invoices_name_the_buyer_and_ask_for_what_a_gift_card_left() {
 
     books.take_back(order, OIL).await;
     document(&books, OWNER, order, "credit-note-1").await;
-    let link = shopper
-        .http
-        .get(format!("{}/v1/orders/{order}/invoice", shopper.base));
-    let page = link.bearer_auth(&shopper.token).send().await.unwrap();
-    let page = page.text().await.unwrap();
+    let link = format!("/v1/orders/{order}/invoice");
+    let page = shopper.get(&link).await.text;
     let expected = [
         "INV-000001",
         "OILMILL-INV-000001",
@@ -206,22 +196,24 @@ async fn the_shop_invoices_its_commission_and_reports_the_income() {
     books.wait_days(40).await;
     let month = month_of(OffsetDateTime::now_utc() - Duration::days(40));
     let path = format!("balances/oilmill/statements/{month}");
-    run_job(&books.orders, "commissions").await;
+    books.orders.run_job("commissions").await;
     let sums = eventually("the invoice", async || {
-        let sums = books.get("oilmill", &path).await["sums"][0].clone();
+        let sums = books.oilmill.read(&path).await["sums"][0].clone();
         sums["invoice"].is_string().then_some(sums)
     })
     .await;
     assert_eq!(sums["invoice"], "INV-000001");
     assert_eq!(sums["commission"], euros(-1_000));
     let invoice = format!("{path}/invoice?currency=EUR");
-    assert!(books.file("oilmill", &invoice).await.1.starts_with("%PDF"));
-    assert_eq!(books.file("potter", &invoice).await.0, 404);
+    assert!(books.oilmill.get(&invoice).await.text.starts_with("%PDF"));
+    books.potter.get(&invoice).await.expect(404);
     let without_tax_number = format!("balances/potter/statements/{month}/invoice?currency=EUR");
-    assert_eq!(books.file("potter", &without_tax_number).await.0, 404);
-    let (_, table) = books
-        .file(OWNER, &format!("accounting/table?month={month}"))
-        .await;
+    books.potter.get(&without_tax_number).await.expect(404);
+    let table = books
+        .owner
+        .get(&format!("accounting/table?month={month}"))
+        .await
+        .text;
     assert!(
         table.contains("Commission oilmill,Oil Mill,DE,19%,10.00,1.90,11.90,EUR"),
         "{table}"
@@ -229,23 +221,23 @@ async fn the_shop_invoices_its_commission_and_reports_the_income() {
     assert_eq!(table.lines().count(), 2, "{table}");
 
     let (year, number) = month.split_once('-').unwrap();
-    let (_, report) = books
-        .file(OWNER, &format!("seller-income?year={year}"))
-        .await;
+    let report = books
+        .owner
+        .get(&format!("seller-income?year={year}"))
+        .await
+        .text;
     let mut quarters = ["0.00,0.00,0"; 4];
     quarters[(number.parse::<usize>().unwrap() - 1) / 3] = "88.10,11.90,2";
     let lines: Vec<&str> = report.lines().collect();
     let facts = "oilmill,Oil Mill,\"Mill Lane 1, 10115 Berlin\",DE,DE111111111,HRB 1,,,,no,,EUR";
     assert_eq!(lines[1], format!("{facts},{}", quarters.join(",")));
     assert!(lines[2].contains(",no,tax number,EUR,"), "{report}");
-    assert_eq!(
-        books
-            .file("oilmill", &format!("seller-income?year={year}"))
-            .await
-            .0,
-        403
-    );
-    assert_eq!(books.file(OWNER, "seller-income?year=26").await.0, 400);
+    books
+        .oilmill
+        .get(&format!("seller-income?year={year}"))
+        .await
+        .expect(403);
+    books.owner.get("seller-income?year=26").await.expect(400);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -258,12 +250,13 @@ async fn a_seller_cannot_look_up_the_tracking_numbers_of_others() {
     ] {
         let path = format!("orders/{}", books.buy(lines).await);
         books
-            .done(OWNER, &format!("{path}/allocate"), json!({}))
+            .owner
+            .command(&format!("{path}/allocate"), json!({}))
             .await;
         let parcel = json!({"carrier": "DHL", "tracking": "JD01"});
-        let shipped = books.done("oilmill", &format!("{path}/ship"), parcel).await;
+        let shipped = books.oilmill.command(&format!("{path}/ship"), parcel).await;
         let known = json!({"number": shipped["order"]["number"], "postal_code": "10115"});
-        let (_, found) = answer(shopper.post("/v1/orders/find", &known)).await;
+        let found = shopper.post("/v1/orders/find", &known).await.json();
         assert_eq!(
             each(&found["tracked"]["parcels"], "/tracking"),
             json!([expected])

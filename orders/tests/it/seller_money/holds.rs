@@ -1,14 +1,14 @@
 //! Payouts wait for a blocked seller, a changed company and an open return.
 
-use reqwest::Method;
 use serde_json::{Value, json};
+use test_support::until;
 
 use super::{
     books::{Books, CUP, IBAN, OIL, OWNER, each, euros},
     connect::{payout, sign_up, transfers},
     documents::document,
 };
-use crate::running::{answer, eventually};
+use crate::requests::edit;
 
 /// Both sellers have an IBAN that counts.
 async fn open() -> Books {
@@ -22,7 +22,10 @@ async fn open() -> Books {
 
 async fn decide(books: &Books, who: &str, state: &str) {
     let decision = json!({"state": state, "reason": "Fraud"});
-    books.done(who, "sellers/oilmill/decisions", decision).await;
+    books
+        .catalog(who)
+        .command("sellers/oilmill/decisions", decision)
+        .await;
 }
 
 async fn balance(books: &Books) -> Value {
@@ -37,7 +40,12 @@ async fn release_path(books: &Books) -> String {
 
 /// Returns the total of a new bank file, or `null` if nobody is paid.
 async fn pay(books: &Books) -> Value {
-    let (status, mut made) = books.post(OWNER, "bank-files", json!({})).await;
+    let (status, mut made) = books
+        .owner
+        .post("bank-files", json!({}))
+        .new_key()
+        .await
+        .parts();
     assert!([201, 422].contains(&status), "{made}");
     made["total"].take()
 }
@@ -53,41 +61,55 @@ async fn a_blocked_seller_is_paid_only_after_the_owner_releases_the_hold() {
         books.ship(seller, &order).await;
     }
     let deliver = format!("orders/{order}/parcels/1/deliver");
-    assert_eq!(books.post("oilmill", &deliver, json!({})).await.0, 403);
-    books.done(OWNER, &deliver, json!({})).await;
+    books
+        .oilmill
+        .post(&deliver, json!({}))
+        .new_key()
+        .await
+        .expect(403);
+    books.owner.command(&deliver, json!({})).await;
     assert_eq!(books.set_account("oilmill", IBAN, "Eve").await.0, 403);
     let back = json!({"return_url": "http://localhost/"});
-    assert_eq!(
-        books
-            .post("oilmill", "balances/oilmill/stripe", back)
-            .await
-            .0,
-        403
-    );
+    books
+        .oilmill
+        .post("balances/oilmill/stripe", back)
+        .new_key()
+        .await
+        .expect(403);
 
     books.wait_days(21).await;
-    let all = books.get(OWNER, "balances").await;
+    let all = books.owner.read("balances").await;
     assert_eq!(each(&all["items"], "/obstacle"), json!(["blocked", null]));
     assert_eq!(each(&all["items"], "/held/amount"), json!([4_405, 0]));
     assert_eq!(each(&all["items"], "/payable/amount"), json!([0, 726]));
     assert_eq!(pay(&books).await, euros(726));
 
     let release = release_path(&books).await;
-    assert_eq!(books.post("oilmill", &release, json!({})).await.0, 403);
+    books
+        .oilmill
+        .post(&release, json!({}))
+        .new_key()
+        .await
+        .expect(403);
     let unknown = "balances/oilmill/holds/blocked-1/release";
-    assert_eq!(books.post(OWNER, unknown, json!({})).await.0, 404);
+    books
+        .owner
+        .post(unknown, json!({}))
+        .new_key()
+        .await
+        .expect(404);
     for _ in 0..2 {
-        books.done(OWNER, &release, json!({})).await;
+        books.owner.command(&release, json!({})).await;
     }
-    let made = books.done(OWNER, "bank-files", json!({})).await;
+    let made = books.owner.command("bank-files", json!({})).await;
     assert_eq!(made["total"], euros(4_405));
 
     // The release does not cover the next block, which also stops a file that is not sent yet.
     let file = format!("bank-files/{}", made["id"].as_str().unwrap());
     decide(&books, OWNER, "blocked").await;
-    assert_eq!(books.file(OWNER, &file).await.0, 422);
+    books.owner.get(&file).await.expect(422);
     decide(&books, OWNER, "active").await;
-    assert_eq!(books.file(OWNER, &file).await.0, 200);
+    books.owner.get(&file).await.expect(200);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -102,8 +124,7 @@ async fn an_open_withdrawal_holds_the_money_of_its_order() {
     let withdraw = async || {
         let one = json!({"name": "Ada", "contact": {"email": "ada@example.org"}, "lines": [{"sku": OIL, "quantity": 1}]});
         let path = format!("/v1/orders/{order}/withdrawals");
-        let (status, done) = answer(shopper.post(&path, &one)).await;
-        assert_eq!(status, 200, "{done}");
+        shopper.post(&path, &one).await.expect(200);
     };
     withdraw().await;
     books.wait_days(21).await;
@@ -114,7 +135,8 @@ async fn an_open_withdrawal_holds_the_money_of_its_order() {
     assert_eq!(balance(&books).await["obstacle"], "open_return");
 
     books
-        .done(OWNER, &release_path(&books).await, json!({}))
+        .owner
+        .command(&release_path(&books).await, json!({}))
         .await;
     assert_eq!(balance(&books).await["payable"], euros(8_369));
     withdraw().await;
@@ -132,15 +154,11 @@ async fn another_company_waits_for_its_check_and_credits_in_the_name_of_the_invo
     books.sell_oil().await;
     let order = books.sell_oil().await;
     assert_eq!(document(&books, OWNER, &order, "invoice").await.0, 200);
-    let version = books.get("oilmill", "sellers/oilmill").await["version"].take();
     let other = json!({"details": {"name": "Other Ltd", "tax_number": "DE999999999"}});
-    let change = books.request("oilmill", Method::PATCH, "sellers/oilmill");
-    let change = change
-        .header("if-match", format!("\"{version}\""))
-        .json(&other);
-    assert_eq!(answer(change).await.0, 200);
-    eventually("the new name", async || {
-        (books.money_of("oilmill").await["name"] == "Other Ltd").then_some(())
+    let seller = books.catalog("oilmill");
+    edit(&seller, "sellers/oilmill", other).await.expect(200);
+    until("the new name", async || {
+        books.money_of("oilmill").await["name"] == "Other Ltd"
     })
     .await;
     books.take_back(&order, OIL).await;
@@ -151,8 +169,7 @@ async fn another_company_waits_for_its_check_and_credits_in_the_name_of_the_invo
     books.wait_days(21).await;
     assert_eq!(balance(&books).await["obstacle"], "company_changed");
     assert_eq!(pay(&books).await, Value::Null);
-    let check = "sellers/oilmill/identity-check";
-    books.send(OWNER, Method::PUT, check, Value::Null).await;
+    books.check_identity("oilmill").await;
     assert_eq!(pay(&books).await, euros(4_405));
 }
 
@@ -166,19 +183,13 @@ async fn stripe_gets_no_transfer_for_a_blocked_seller() {
     decide(&books, OWNER, "blocked").await;
     books.ship("oilmill", &order).await;
     assert_eq!(books.money_of("oilmill").await["stripe"], "ready");
-    books.done(OWNER, "payouts/transfers", json!({})).await;
-    let mut sql = books.shop.running.sql().await;
-    eventually("the daily transfer", async || {
-        let is_over =
-            "select next_transfer_at > now() from ledger_account where seller = 'oilmill'";
-        let is_over: bool = sqlx::query_scalar(is_over)
-            .fetch_one(&mut sql)
-            .await
-            .unwrap();
-        is_over.then_some(())
+    books.owner.command("payouts/transfers", json!({})).await;
+    let is_over = "ledger_account where seller = 'oilmill' and next_transfer_at > now()";
+    until("the daily transfer", async || {
+        books.shop.running.count(is_over).await == 1
     })
     .await;
-    assert_eq!(books.get("oilmill", "payouts").await["items"], json!([]));
+    assert_eq!(books.oilmill.read("payouts").await["items"], json!([]));
 
     // This payout was planned just before the block.
     books
@@ -187,18 +198,19 @@ async fn stripe_gets_no_transfer_for_a_blocked_seller() {
              select gen_random_uuid(), seller, 'EUR', 100, 'stripe', 'planned', id from stripe_account",
         )
         .await;
-    eventually("the reason", async || {
-        let payouts = books.get("oilmill", "payouts").await;
-        (payouts["items"][0]["reason"] == "payouts to this seller are on hold").then_some(())
+    until("the reason", async || {
+        let payouts = books.oilmill.read("payouts").await;
+        payouts["items"][0]["reason"] == "payouts to this seller are on hold"
     })
     .await;
     assert_eq!(transfers(&books).await, json!([]));
     books.execute("delete from payout").await;
 
     books
-        .done(OWNER, &release_path(&books).await, json!({}))
+        .owner
+        .command(&release_path(&books).await, json!({}))
         .await;
-    books.done(OWNER, "payouts/transfers", json!({})).await;
+    books.owner.command("payouts/transfers", json!({})).await;
     assert_eq!(
         payout(&books, "oilmill", "paid").await["amount"],
         euros(4_405)
@@ -212,25 +224,23 @@ async fn a_refund_at_the_provider_holds_the_share_until_staff_record_it() {
     let order = books.sell_oil().await;
     books.wait_days(30).await;
     assert_eq!(books.balance("oilmill").await, [0, 4_405, 4_405, 0]);
-    let running = &books.shop.running;
-    let payment = books.shop.provider.payments(running, &order).await[0]["id"].clone();
+    let payment = books.shop.provider.payments(&order).await[0]["id"].clone();
     books
         .shop
         .provider
-        .refund(running, payment.as_str().unwrap(), 1_000)
+        .refund(payment.as_str().unwrap(), 1_000)
         .await;
-    eventually("the hold", async || {
+    until("the hold", async || {
         let money = books.money_of("oilmill").await;
-        (money["balances"][0]["obstacle"] == "refunded_at_provider").then_some(())
+        money["balances"][0]["obstacle"] == "refunded_at_provider"
     })
     .await;
     let amount = json!({"amount": {"amount": 1_000, "currency": "EUR"}});
     books
-        .done(OWNER, &format!("orders/{order}/refund"), amount)
+        .owner
+        .command(&format!("orders/{order}/refund"), amount)
         .await;
     // A job offsets the refund against that of the provider.
-    eventually("the end of the hold", async || {
-        (books.balance("oilmill").await == [0, 4_405, 4_405, 0]).then_some(())
-    })
-    .await;
+    books.orders.settle().await;
+    assert_eq!(books.balance("oilmill").await, [0, 4_405, 4_405, 0]);
 }

@@ -1,21 +1,18 @@
 //! Random order lives with two sellers, two colleagues, discounts, gift cards and a provider that
 //! sometimes fails. Each shopper pays for exactly what she keeps, less what staff chose to refund, and
-//! each seller gets exactly its share. `MONEY_SEED` chooses other lives, and `MONEY_ORDERS` more.
+//! each seller gets exactly its share. `TEST_SEED` chooses other lives, and `MONEY_ORDERS` more.
 
 use std::env;
 
 use rand::{RngExt, SeedableRng, rngs::StdRng, seq::IndexedRandom};
-use reqwest::Method;
 use serde_json::{Value, json};
+use test_support::{eventually, seed, until};
 
 use super::{
     books::{Books, CUP, OIL, OWNER, VASE, euros},
     model::{Order, Place, Unit},
 };
-use crate::{
-    paying::key,
-    running::{answer, eventually, run_job},
-};
+use crate::requests::{act, enter_code};
 
 /// 40.00 from the shop, and free with a vase.
 const BOWL: &str = "BOWL";
@@ -45,7 +42,7 @@ async fn open() -> Books {
     let mut books = Books::open().await;
     books.shop.provider.tell(&books.orders).await;
     let bowl = json!({"state": "published", "title": "bowl", "handle": "bowl", "variants": {BOWL: {"price": euros(4_000)}}});
-    books.done(OWNER, "products", bowl).await;
+    books.catalog(OWNER).command("products", bowl).await;
     for sku in [BOWL, VASE, OIL, CUP] {
         books.shop.running.receive(sku, "eu-1", 10_000).await;
     }
@@ -57,15 +54,10 @@ async fn open() -> Books {
         json!({"id": "gift", "combines_with": classes, "effect": gift}),
         json!({"id": "tenth", "code": "TENTH", "combines_with": classes, "effect": tenth}),
     ] {
-        books.done(OWNER, "discounts", discount).await;
+        books.owner.command("discounts", discount).await;
     }
-    run_job(&books.orders, "settings").await;
-    let shopper = books.shopper(&[]).await;
-    eventually("the bowl", async || {
-        let add = shopper.post("/v1/cart/add", &json!({"sku": BOWL, "quantity": 1}));
-        (answer(add).await.0 == 200).then_some(())
-    })
-    .await;
+    books.orders.run_job("settings").await;
+    books.shopper(&[(BOWL, 1)]).await;
     books
 }
 
@@ -106,7 +98,8 @@ async fn buy(books: &Books, random: &mut StdRng) -> Life {
     let mut gift_card = None;
     if random.random_bool(0.4) {
         let card = books
-            .done(OWNER, "gift-cards", json!({"balance": euros(GIFT_CARD)}))
+            .owner
+            .command("gift-cards", json!({"balance": euros(GIFT_CARD)}))
             .await;
         let id = card["id"].as_str().unwrap();
         books
@@ -118,14 +111,14 @@ async fn buy(books: &Books, random: &mut StdRng) -> Life {
         gift_card = Some(id.to_owned());
     }
     for code in codes {
-        let (status, cart) = answer(shopper.post("/v1/cart/coupons", &json!({"code": code}))).await;
-        assert_eq!(status, 200, "{cart}");
+        enter_code(&shopper, code).await.expect(200);
     }
     let id = books
         .pay_with(&shopper, CARDS.choose(random).unwrap())
         .await;
     books
-        .done(OWNER, &format!("orders/{id}/allocate"), json!({}))
+        .owner
+        .command(&format!("orders/{id}/allocate"), json!({}))
         .await;
     Life {
         id,
@@ -191,35 +184,25 @@ fn total(model: &Order) -> i64 {
 
 /// Two colleagues have the order open, and send the same form at once.
 async fn send_twice(books: &Books, id: &str, command: &str, body: &Value) {
-    let version = books.get(OWNER, &format!("orders/{id}")).await["version"].clone();
+    let version = books.owner.read(&format!("orders/{id}")).await["version"].clone();
     let send = || {
-        let request = books.request(OWNER, Method::POST, &format!("orders/{id}/{command}"));
-        let request = request.header("if-match", format!("\"{version}\""));
-        answer(request.header("idempotency-key", key()).json(body))
+        act(&books.owner, id, command, body)
+            .if_match(&version)
+            .new_key()
     };
     let (first, second) = tokio::join!(send(), send());
-    let mut statuses = [first.0, second.0];
+    let mut statuses = [first.parts().0, second.parts().0];
     statuses.sort_unstable();
-    assert_eq!(
-        statuses,
-        [200, 412],
-        "{command} {body}: {} {}",
-        first.1,
-        second.1
-    );
+    assert_eq!(statuses, [200, 412], "{command} {body}: {first} {second}");
 }
 
 /// The provider's id of the payment, and what it keeps of it. `None` while a refund is undecided.
 async fn at_provider(books: &Books, id: &str) -> Option<(String, i64)> {
-    let running = &books.shop.running;
     let provider = &books.shop.provider;
-    let payment = provider.payments(running, id).await.pop()?;
+    let payment = provider.payments(id).await.pop()?;
     let reference = payment["id"].as_str()?;
     let mut kept = payment["amount_received"].as_i64()?;
-    for refund in provider
-        .list(running, "refunds", "payment_intent", reference)
-        .await
-    {
+    for refund in provider.list("refunds", "payment_intent", reference).await {
         match refund["status"].as_str()? {
             "failed" => {}
             "succeeded" if !payment["payment_method"].to_string().contains("refundFail") => {
@@ -247,11 +230,11 @@ async fn live(books: &Books, life: &mut Life, random: &mut StdRng) {
 }
 
 /// Staff do what the order tells them. Returns the order.
-async fn settle(books: &Books, life: &mut Life) -> Value {
+async fn clear_balance(books: &Books, life: &mut Life) -> Value {
     let path = format!("orders/{}", life.id);
     let order = eventually("the shop to know what the provider keeps", async || {
         let (_, kept) = at_provider(books, &life.id).await?;
-        let order = books.get(OWNER, &path).await;
+        let order = books.owner.read(&path).await;
         let mut effects = order["effects"].as_array()?.iter();
         let cents = |name: &str| order["balance"][name]["amount"].as_i64();
         let on_card = life.gift_card.as_ref().map_or(0, |_| GIFT_CARD);
@@ -276,32 +259,23 @@ async fn settle(books: &Books, life: &mut Life) -> Value {
     order
 }
 
-fn setting(name: &str, default: u64) -> u64 {
-    env::var(name).map_or(default, |text| text.parse().unwrap())
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn shoppers_pay_for_what_they_keep_and_sellers_get_their_shares() {
-    let seed = setting("MONEY_SEED", 1);
-    println!("MONEY_SEED={seed}");
-    let random = &mut StdRng::seed_from_u64(seed);
+    let random = &mut StdRng::seed_from_u64(seed());
+    let orders: u32 = env::var("MONEY_ORDERS").map_or(12, |count| count.parse().unwrap());
     let books = open().await;
     let mut lives = Vec::new();
-    for _ in 0..setting("MONEY_ORDERS", 12) {
+    for _ in 0..orders {
         let mut life = buy(&books, random).await;
         if random.random_bool(0.25) {
             let (payment, _) = at_provider(&books, &life.id).await.unwrap();
-            books
-                .shop
-                .provider
-                .refund(&books.shop.running, &payment, 1_000)
-                .await;
+            books.shop.provider.refund(&payment, 1_000).await;
         }
         live(&books, &mut life, random).await;
         lives.push(life);
     }
     for life in &mut lives {
-        let order = settle(&books, life).await;
+        let order = clear_balance(&books, life).await;
         let (_, by_card) = at_provider(&books, &life.id).await.unwrap();
         let mut by_gift_card = 0;
         if let Some(card) = &life.gift_card {
@@ -332,8 +306,8 @@ async fn shoppers_pay_for_what_they_keep_and_sellers_get_their_shares() {
             assert_eq!(to_ship, on_shelf as u64, "{line} {order}");
         }
     }
-    eventually("no debt", async || {
-        (books.get(OWNER, "awaited-payments").await["items"] == json!([])).then_some(())
+    until("no debt", async || {
+        books.owner.read("awaited-payments").await["items"] == json!([])
     })
     .await;
     for (seller, percent, fee) in [("oilmill", 10, 0), ("potter", 20, 30)] {

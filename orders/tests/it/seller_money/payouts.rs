@@ -4,17 +4,26 @@ use std::process::Command;
 
 use futures_util::future::join_all;
 use serde_json::json;
-use test_support::tools::{from_pypi, succeed};
+use test_support::{
+    Client,
+    tools::{from_pypi, succeed},
+    until,
+};
 
 use super::books::{Books, CUP, IBAN, OIL, OWNER, each, euros};
-use crate::running::{answer, eventually};
+use crate::requests::edit;
 
 const SHOP_IBAN: &str = "AT611904300234573201";
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/bank_file");
 
 async fn make_file(books: &Books) -> (u16, serde_json::Value) {
-    books.post(OWNER, "bank-files", json!({})).await
+    books
+        .owner
+        .post("bank-files", json!({}))
+        .new_key()
+        .await
+        .parts()
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -59,16 +68,15 @@ async fn money_goes_out_once_after_the_return_window_and_to_a_known_iban() {
     assert_eq!(made.len(), 1, "{answers:?}");
     assert_eq!(made[0].1["total"], euros(4_405));
     let file = format!("bank-files/{}", made[0].1["id"].as_str().unwrap());
-    let text = books.file(OWNER, &file).await;
-    assert!(
-        text.1.contains("<InstdAmt Ccy=\"EUR\">44.05</InstdAmt>"),
-        "{text:?}"
-    );
-    assert_eq!(books.file(OWNER, &file).await, text);
-    assert_eq!(books.file("oilmill", &file).await.0, 403);
+    let first_copy = books.owner.get(&file).await.expect(200);
+    first_copy.has("<InstdAmt Ccy=\"EUR\">44.05</InstdAmt>");
+    let second_copy = books.owner.get(&file).await.expect(200);
+    assert_eq!(second_copy.text, first_copy.text);
+    books.oilmill.get(&file).await.expect(403);
     for state in ["sent", "paid"] {
         let changed = books
-            .done(OWNER, &format!("{file}/state"), json!({"state": state}))
+            .owner
+            .command(&format!("{file}/state"), json!({"state": state}))
             .await;
         assert_eq!(changed["state"], state);
     }
@@ -81,26 +89,28 @@ async fn money_goes_out_once_after_the_return_window_and_to_a_known_iban() {
     books.wait_days(21).await;
     assert_eq!(books.balance("oilmill").await, [0, 3_964, 3_964, 4_405]);
 
-    let payouts = books.get("oilmill", "payouts").await;
+    let payouts = books.oilmill.read("payouts").await;
     let state = format!(
         "payouts/{}/state",
         payouts["items"][0]["id"].as_str().unwrap()
     );
     for _ in 0..2 {
         books
-            .done(
-                OWNER,
+            .owner
+            .command(
                 &state,
                 json!({"state": "failed", "reason": "Account closed"}),
             )
             .await;
     }
     assert_eq!(books.balance("oilmill").await, [0, 8_369, 8_369, 0]);
-    assert_eq!(
-        books.post(OWNER, &state, json!({"state": "paid"})).await.0,
-        400
-    );
-    assert_eq!(books.file(OWNER, &file).await.0, 422);
+    books
+        .owner
+        .post(&state, json!({"state": "paid"}))
+        .new_key()
+        .await
+        .expect(400);
+    books.owner.get(&file).await.expect(422);
 
     // A restore from a dump makes the table again.
     books.execute("alter table payout rename to dumped; create table payout (like dumped including all); insert into payout table dumped").await;
@@ -110,18 +120,20 @@ async fn money_goes_out_once_after_the_return_window_and_to_a_known_iban() {
         problem["detail"].as_str().unwrap().contains("restored"),
         "{problem}"
     );
-    assert_eq!(books.get(OWNER, "balances").await["is_held"], true);
-    books.done(OWNER, "payouts/resume", json!({})).await;
+    assert_eq!(books.owner.read("balances").await["is_held"], true);
+    books.owner.command("payouts/resume", json!({})).await;
     assert_eq!(make_file(&books).await.1["total"], euros(8_369));
     assert_eq!(books.differences(&[]).await, json!([]));
 
     // A thief changes the e-mail address first, and then the IBAN twice.
     let thief = json!({"details": {"email": "thief@example.org"}});
-    books.change("sellers/oilmill", thief).await;
-    let url = format!("http://{}/v1/sellers/oilmill", books.shop.running.catalog);
-    eventually("the other address", async || {
-        let (_, seller) = answer(books.shop.running.http.get(&url)).await;
-        (seller["details"]["email"] == "thief@example.org").then_some(())
+    edit(&books.catalog(OWNER), "sellers/oilmill", thief)
+        .await
+        .expect(200);
+    let catalog = Client::new(&books.shop.running.catalog);
+    until("the other address", async || {
+        let seller = catalog.get("/v1/sellers/oilmill").await.json();
+        seller["details"]["email"] == "thief@example.org"
     })
     .await;
     for iban in [SHOP_IBAN, "DE02120300000000202051"] {
@@ -153,19 +165,18 @@ async fn the_bank_file_passes_the_schema_and_has_only_euros() {
     books.set_account(OWNER, SHOP_IBAN, "Common Goods").await;
     let (_, made) = make_file(&books).await;
     assert_eq!(made["payouts"], 2);
-    let balances = books.get(OWNER, "balances").await;
+    let balances = books.owner.read("balances").await;
     assert_eq!(
         each(&balances["items"], "/obstacle"),
         json!([null, null, "not_euro"])
     );
     assert_eq!(each(&balances["items"], "/due/amount"), json!([0, 0, 700]));
 
-    let (_, text) = books
-        .file(
-            OWNER,
-            &format!("bank-files/{}", made["id"].as_str().unwrap()),
-        )
-        .await;
+    let text = books
+        .owner
+        .get(&format!("bank-files/{}", made["id"].as_str().unwrap()))
+        .await
+        .text;
     assert!(text.contains("<CtrlSum>51.31</CtrlSum>"), "{text}");
     assert!(text.contains("<Nm>Olmuhle Gross + Sohne</Nm>"), "{text}");
     let path = books.shop.running.folder.path().join("bank-file.xml");
