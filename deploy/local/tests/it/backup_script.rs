@@ -7,10 +7,10 @@ use std::{
     path::{Path, PathBuf},
     process::{Command, Output},
     thread,
-    time::{Duration, Instant},
 };
 
 use tempfile::TempDir;
+use test_support::eventually_blocking;
 
 use super::running::text;
 
@@ -184,11 +184,7 @@ fn two_backups_with_one_name_do_not_disturb_each_other() {
     let mut slow = disk.save("today");
     slow.env("WAIT_FOR", &signal);
     let slow = thread::spawn(move || run(&mut slow));
-    let began = Instant::now();
-    while names(&disk.backups()).is_empty() {
-        assert!(began.elapsed() < Duration::from_secs(20));
-        thread::sleep(Duration::from_millis(10));
-    }
+    eventually_blocking("the first backup to begin", || names(&disk.backups()).pop());
     let quick = run(&mut disk.save("today"));
     assert!(quick.status.success(), "{}", text(&quick));
     fs::write(&signal, "").unwrap();

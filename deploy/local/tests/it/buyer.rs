@@ -1,11 +1,10 @@
 //! Buys something in a shop that a test has only just installed.
 
-use deploy_api::{ProcessKind, Topology};
-use reqwest::Client;
-use serde_json::Value;
-use uuid::Uuid;
+use deploy_api::Topology;
+use serde_json::{Value, json};
+use test_support::{Shopper, eventually};
 
-use crate::{running::eventually, shop::Api};
+use crate::shop::{Api, if_success, registration, try_read};
 
 pub(crate) struct Buyer {
     api: Api,
@@ -13,10 +12,7 @@ pub(crate) struct Buyer {
 
 impl Buyer {
     pub(crate) fn at(topology: &Topology) -> Self {
-        let api = Api {
-            http: Client::new(),
-            edges: topology.http_of(ProcessKind::Edge),
-        };
+        let api = Api::of(topology);
         Self { api }
     }
 
@@ -28,26 +24,24 @@ impl Buyer {
     }
 
     /// The session of a new shopper, as soon as the shop has time for one.
-    pub(crate) async fn shopper(&self) -> String {
+    pub(crate) async fn shopper(&self) -> Shopper {
         eventually("a session", async || {
-            let answer = self.api.try_register(0, "").await;
-            let session: Value = answer.json().await.ok()?;
-            session["session_token"].as_str().map(str::to_owned)
+            let user = if_success(registration(&self.api.at(0))).await?.json();
+            Some(self.api.session(user["session_token"].as_str()?))
         })
         .await
     }
 
     /// Orders one unit of a product that the shop has. Returns the id of the order.
-    pub(crate) async fn buy(&self, shopper: &str) -> Value {
+    pub(crate) async fn buy(&self, shopper: &Shopper) -> Value {
         // The catalog of a new shop learns of its products and their stock a moment after the start.
         let handle = eventually("a product with stock", async || {
-            let answer = self.api.get(0, "/v1/products?available=true", "").await;
-            let products: Value = answer.json().await.ok()?;
+            let products = try_read(&self.api.at(0), "/v1/products?available=true").await?;
             products["items"][0]["handle"].as_str().map(str::to_owned)
         })
         .await;
         let path = format!("/v1/products/{handle}");
-        let product: Value = self.api.get(0, &path, "").await.json().await.unwrap();
+        let product = self.api.at(0).get(&path).await.json();
         let variants = product["variants"].as_array().unwrap();
         let sku = variants
             .iter()
@@ -55,19 +49,15 @@ impl Buyer {
             .unwrap_or(&variants[0])["sku"]
             .as_str()
             .unwrap();
-        self.api.add(shopper, sku, 1).await;
-        let key = Uuid::new_v4().to_string();
-        let answer = self.api.checkout(0, shopper, &key, "Berlin").send().await;
-        let answer = answer.unwrap();
+        shopper.add(sku, 1).await.expect(200);
+        let answer = shopper.checkout(json!({})).new_key().await;
         // On a slow machine, the shop may accept an order before PostgreSQL has it.
-        assert!(answer.status().is_success(), "{answer:?}");
-        answer.json::<Value>().await.unwrap()["id"].clone()
+        answer.expect_success().json()["id"].clone()
     }
 
-    pub(crate) async fn has_order(&self, shopper: &str, order: &Value) {
+    pub(crate) async fn has_order(&self, shopper: &Shopper, order: &Value) {
         eventually("the order in the shop", async || {
-            let answer = self.api.get(0, "/v1/orders", shopper).await;
-            let orders: Value = answer.json().await.ok()?;
+            let orders = try_read(shopper, "/v1/orders").await?;
             let mut items = orders["items"].as_array()?.iter();
             items.any(|found| found["id"] == *order).then_some(())
         })

@@ -6,10 +6,9 @@ use std::{
 };
 
 use local_servers::free_port;
-use serde_json::Value;
 use storefront_tls::PublicTls;
 use storefront_token::{Permission, testing::TestKeys};
-use test_support::{ServiceProcess, database, free_address, redis_url};
+use test_support::{ServiceProcess, Staff, database, eventually, free_address, redis_url};
 use tokio::{
     io::{AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt, BufReader},
     net::TcpListener,
@@ -17,8 +16,9 @@ use tokio::{
 use tokio_rustls::TlsAcceptor;
 
 use crate::{
-    running::{eventually, program, text},
-    topologies::installed::User,
+    installed::User,
+    running::{program, text},
+    shop::try_read,
 };
 
 /// This leads to 127.0.0.1, but the shop takes it for the address of another machine.
@@ -125,11 +125,9 @@ async fn ask_service(user: &User, database: &str, url: &str) -> bool {
         .env("SSL_CERT_FILE", user.roots());
     let log = folder.path().join("log");
     let service = ServiceProcess::start_at(free_address(), command, &log).await;
+    let staff = Staff::new(service.url(), keys.staff_token(&[Permission::Settings]));
     eventually("the check of the mail server", async || {
-        let request = reqwest::Client::new()
-            .get(format!("{}/admin/v1/mail-server", service.url()))
-            .bearer_auth(keys.staff_token(&[Permission::Settings]));
-        let status: Value = request.send().await.ok()?.json().await.ok()?;
+        let status = try_read(&staff, "mail-server").await?;
         status["is_connected"].as_bool()
     })
     .await

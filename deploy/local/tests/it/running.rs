@@ -1,30 +1,38 @@
 //! The running shop that a test uses.
 //!
-//! `cargo deploy test` starts one topology and names it in `STOREFRONT_TEST_TOPOLOGY`. All tests
-//! that need no other flags share it, so each of them sells products of its own. A test that runs
-//! without that variable starts a topology for itself.
+//! `cargo deploy test` starts one topology and names it in `STOREFRONT_TEST_TOPOLOGY`. Shared and
+//! exclusive tests use it, so each of them sells products of its own. Without that variable, each
+//! starts a topology for itself.
 
 use std::{
     env, fs,
     path::{Path, PathBuf},
     process::{Command, Output, Stdio},
-    time::{Duration, Instant},
 };
 
 use deploy::{Programs, Spec, Supervisor, TopologyDir};
 use deploy_api::{Control, ProcessKind, Topology};
 use serde_json::Value;
 use storefront_token::{Permission, SigningKeys, testing::staff_token};
+use test_support::{Client, Staff, eventually, saw, settle, until};
 use tokio::{
     sync::{Semaphore, SemaphorePermit},
     task::spawn_blocking,
 };
+use uuid::Uuid;
 
-use super::stores::receive;
+use crate::stores::receive;
 
 /// On two processors, two topologies would run into each other's timeouts. `.config/nextest.toml`
 /// has the same limit for tests in separate processes.
 pub(crate) static ONE_AT_A_TIME: Semaphore = Semaphore::const_new(1);
+
+const SHARED_TOPOLOGY: &str = "STOREFRONT_TEST_TOPOLOGY";
+
+/// A part of a name that no other test has.
+pub(crate) fn new_tag() -> String {
+    Uuid::new_v4().simple().to_string()[..8].to_owned()
+}
 
 /// An export with two products: `SALE-{tag}` has no stock, and `CALM-{tag}` has 30 units. Each test
 /// on a shared topology has its own tag.
@@ -42,7 +50,7 @@ pub(crate) struct Running {
     pub(crate) control: Control,
     /// Stops the topology at the end of the test. `None` if tests share the topology.
     _own: Option<Own>,
-    _turn: SemaphorePermit<'static>,
+    _turn: Option<SemaphorePermit<'static>>,
 }
 
 /// A topology that ends with its test.
@@ -59,20 +67,24 @@ impl Drop for Own {
 }
 
 impl Running {
-    /// A token of a colleague with all permissions.
-    pub(crate) fn staff_token(&self) -> String {
-        let key =
-            SigningKeys::open(&self.file.with_file_name("data").join("staff-keys.json")).unwrap();
-        staff_token(&key, Permission::ALL)
+    /// Three regions with links and fault points, which other tests use at the same time.
+    pub(crate) async fn shared() -> Self {
+        match env::var_os(SHARED_TOPOLOGY) {
+            Some(file) => Self::open(file.into(), None),
+            None => Self::start_like_shared().await,
+        }
     }
 
-    /// Three regions with links and fault points, which other tests use too. Repairs what an
-    /// earlier test may have left broken.
-    pub(crate) async fn shared() -> Self {
-        let Some(file) = env::var_os("STOREFRONT_TEST_TOPOLOGY").map(PathBuf::from) else {
-            return Self::start(Spec::read(None).unwrap().with_links().with_fault_points()).await;
-        };
-        Self::at(file).await
+    /// The shared shop, for this test alone. Repairs what an earlier test may have left broken.
+    pub(crate) async fn exclusive() -> Self {
+        match env::var_os(SHARED_TOPOLOGY) {
+            Some(file) => Self::at(file.into()).await,
+            None => Self::start_like_shared().await,
+        }
+    }
+
+    async fn start_like_shared() -> Self {
+        Self::start(Spec::read(None).unwrap().with_links().with_fault_points()).await
     }
 
     /// The topology of this `topology.json`, which somebody else starts and stops.
@@ -84,7 +96,10 @@ impl Running {
 
     /// Like [`Self::at`], without a repair, which would leave traces in the shop.
     pub(crate) async fn attach(file: PathBuf) -> Self {
-        let turn = ONE_AT_A_TIME.acquire().await.unwrap();
+        Self::open(file, Some(ONE_AT_A_TIME.acquire().await.unwrap()))
+    }
+
+    fn open(file: PathBuf, turn: Option<SemaphorePermit<'static>>) -> Self {
         let control = Control::open(&Control::file_beside(&file), "test").unwrap();
         Self {
             file,
@@ -102,8 +117,7 @@ impl Running {
     }
 
     pub(crate) async fn start(spec: Spec) -> Self {
-        let id = uuid::Uuid::new_v4().simple().to_string();
-        Self::start_as(&format!("test-{}", &id[..8]), spec).await
+        Self::start_as(&format!("test-{}", new_tag()), spec).await
     }
 
     /// Starts a topology with this name, on the data that it has.
@@ -125,7 +139,7 @@ impl Running {
             file,
             control: dir.control().unwrap(),
             _own,
-            _turn: turn,
+            _turn: Some(turn),
         }
     }
 
@@ -165,13 +179,14 @@ impl Running {
         }
         let handle = csv.lines().last().unwrap().split(',').next().unwrap();
         for catalog in self.topology().http_of(ProcessKind::Catalog) {
-            eventually(
+            until(
                 &format!("the catalog {catalog} to sell {handle}"),
                 async || {
-                    let answer = reqwest::get(format!("http://{catalog}/v1/products/{handle}"))
+                    let product = Client::new(&catalog).get(&format!("/v1/products/{handle}"));
+                    product
+                        .try_send()
                         .await
-                        .ok()?;
-                    answer.status().is_success().then_some(())
+                        .is_ok_and(|reply| reply.is_success())
                 },
             )
             .await;
@@ -234,6 +249,58 @@ impl Running {
         self.control.status().unwrap()
     }
 
+    /// A file in the shop's data folder.
+    pub(crate) fn data(&self, name: &str) -> PathBuf {
+        self.file.with_file_name("data").join(name)
+    }
+
+    /// The keys that sign the tokens of `staff`, a `shopper` or a `guest`.
+    pub(crate) fn keys(&self, kind: &str) -> SigningKeys {
+        SigningKeys::open(&self.data(&format!("{kind}-keys.json"))).unwrap()
+    }
+
+    /// A token of a colleague with all permissions.
+    pub(crate) fn staff_token(&self) -> String {
+        staff_token(&self.keys("staff"), Permission::ALL)
+    }
+
+    /// That colleague at the first instance of a service.
+    pub(crate) fn staff(&self, service: ProcessKind) -> Staff {
+        Staff::new(self.address(service), self.staff_token())
+    }
+
+    /// `HOST:PORT` of the first process of a kind.
+    pub(crate) fn address(&self, kind: ProcessKind) -> String {
+        self.topology().http_of(kind).remove(0)
+    }
+
+    pub(crate) fn client(&self, kind: ProcessKind) -> Client {
+        Client::new(self.address(kind))
+    }
+
+    /// A URL for Chromium. Passkeys belong to a domain, and an IP address has none.
+    pub(crate) fn on_localhost(&self, kind: ProcessKind) -> String {
+        self.address(kind).replace("127.0.0.1", "http://localhost")
+    }
+
+    /// `name` includes the labels.
+    pub(crate) async fn counter(&self, process: &str, name: &str) -> u64 {
+        let admin = self.topology().process(process).unwrap().admin.clone();
+        let metrics = Client::new(admin.unwrap()).get("/metrics").await.text;
+        let count = metrics.lines().find_map(|line| line.strip_prefix(name));
+        saw(count.map_or(0, |count| count.trim().parse().unwrap()))
+    }
+
+    /// Runs the jobs of all running processes until none has work. Beside other tests or a drill,
+    /// the work would never end.
+    pub(crate) async fn settle(&self) {
+        use ProcessKind::{Accounts, Catalog, Edge, Inventory, Notifications, Orders};
+        let with_jobs = [Accounts, Catalog, Edge, Inventory, Notifications, Orders];
+        let mut processes = self.topology().processes;
+        processes.retain(|process| process.pid.is_some() && with_jobs.contains(&process.kind));
+        settle(processes.into_iter().map(|process| process.admin.unwrap())).await;
+    }
+
     pub(crate) fn edges(&self) -> Vec<String> {
         self.topology().http_of(ProcessKind::Edge)
     }
@@ -269,9 +336,7 @@ impl Running {
         let client = chaos::audit::inventory(&topology).unwrap();
         eventually("a leader", async || {
             let view = client
-                .cluster(&storefront_types::CallContext::background(
-                    uuid::Uuid::new_v4(),
-                ))
+                .cluster(&storefront_types::CallContext::background(Uuid::new_v4()))
                 .await
                 .ok()?;
             let leader = view.leader?.address;
@@ -300,19 +365,4 @@ pub(crate) fn text(output: &Output) -> String {
         String::from_utf8_lossy(&output.stdout),
         String::from_utf8_lossy(&output.stderr)
     )
-}
-
-/// Polls until `ask` returns a value. Fails after a minute.
-pub(crate) async fn eventually<T>(what: &str, mut ask: impl AsyncFnMut() -> Option<T>) -> T {
-    let began = Instant::now();
-    loop {
-        if let Some(answer) = ask().await {
-            return answer;
-        }
-        assert!(
-            began.elapsed() < Duration::from_secs(60),
-            "not in time: {what}"
-        );
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
 }

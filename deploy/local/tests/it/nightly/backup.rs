@@ -11,15 +11,15 @@ use deploy::Spec;
 use deploy_api::ProcessKind;
 use local_servers::postgres_client;
 use reqwest::Url;
-use serde_json::{Value, json};
+use serde_json::Value;
+use test_support::{eventually, until};
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 use uuid::Uuid;
 
-use super::reconcile::beside_orders;
 use crate::{
-    running::{Running, eventually, text},
-    shop::{Api, address},
-    stores::stores_agree,
+    orders::a_new_order_causes_an_event,
+    running::{Running, text},
+    stores::{beside_orders, stores_agree},
 };
 
 fn run(command: &mut Command) -> String {
@@ -45,7 +45,7 @@ async fn replace_postgres(running: &Running) {
     running.control.stop(&["postgres".to_owned()]).unwrap();
     fs::remove_dir_all(server.data_dir.as_ref().unwrap().join("data")).unwrap();
     running.start_process("postgres").await;
-    let secrets = running.file.with_file_name("data").join("secrets.json");
+    let secrets = running.data("secrets.json");
     let secrets: Value = serde_json::from_slice(&fs::read(secrets).unwrap()).unwrap();
     let password = secrets["postgres"].as_str().unwrap();
     let superuser = format!("postgres://postgres:{password}@{}/postgres", server.http);
@@ -58,27 +58,6 @@ async fn replace_postgres(running: &Running) {
         );
         sql(&superuser, &format!("create database {name} owner {name}"));
     }
-}
-
-/// Orders something, and waits for the confirmation. The event of the order causes it.
-pub(super) async fn a_new_order_causes_an_event(running: &Running) {
-    let api = Api::new(running);
-    let shopper = api.register().await;
-    api.add(&shopper, "CALM-1", 1).await;
-    let buyer = format!("{}@example.org", Uuid::new_v4().simple());
-    let body = json!({"delivery_address": address("Berlin"), "contact": {"email": buyer}});
-    let request = api
-        .post(0, "/v1/orders/checkout", &shopper, &body)
-        .header("idempotency-key", Uuid::new_v4().to_string());
-    let answer = request.send().await.unwrap();
-    assert!(answer.status().is_success(), "{answer:?}");
-    let mailbox = &running.topology().http_of(ProcessKind::Mailbox)[0];
-    let url = format!("http://{mailbox}/v1/messages?to={buyer}");
-    eventually("the confirmation", async || {
-        let found: Value = api.http.get(&url).send().await.ok()?.json().await.ok()?;
-        found["items"].get(0).map(drop)
-    })
-    .await;
 }
 
 /// Buys units of `CALM-1`, and waits until PostgreSQL has the order.
@@ -97,8 +76,8 @@ async fn buy(running: &Running, units: u32) -> Uuid {
     let CheckoutResult::Accepted(order) = heard else {
         panic!("{heard:?}")
     };
-    eventually("the order in PostgreSQL", async || {
-        orders(running).await.contains(&order).then_some(())
+    until("the order in PostgreSQL", async || {
+        orders(running).await.contains(&order)
     })
     .await;
     order
@@ -118,10 +97,8 @@ fn restore_inventory(running: &Running, snapshot: &Path) {
     let node = topology.process("inventory-eu").unwrap();
     let data = node.data_dir.as_ref().unwrap();
     fs::remove_dir_all(data).unwrap();
-    let ports: Value = serde_json::from_slice(
-        &fs::read(running.file.with_file_name("data").join("ports.json")).unwrap(),
-    )
-    .unwrap();
+    let ports: Value =
+        serde_json::from_slice(&fs::read(running.data("ports.json")).unwrap()).unwrap();
     let peer = format!(
         "1=eu@{}@127.0.0.1:{}",
         node.http, ports["inventory-raft-eu"]

@@ -14,8 +14,9 @@ use chaos::{
 };
 use deploy::Spec;
 use serde_json::Value;
+use test_support::until;
 
-use crate::running::{Running, eventually, program, text};
+use crate::running::{Running, program, text};
 
 /// A short experiment with few shoppers. It has no time limits, because the machine may be busy.
 fn experiment(folder: &Path, name: &str, step: &str) -> PathBuf {
@@ -174,14 +175,8 @@ async fn a_run_with_a_lost_leader_passes_and_an_early_healed_fault_makes_it_inva
         .run(&experiment(setup.folder.path(), "cut-short", pause))
         .spawn()
         .unwrap();
-    eventually("the fault", async || {
-        setup
-            .running
-            .topology()
-            .processes
-            .iter()
-            .any(is_paused)
-            .then_some(())
+    until("the fault", async || {
+        setup.running.topology().processes.iter().any(is_paused)
     })
     .await;
     Injector::open(&setup.running.file)
@@ -212,14 +207,8 @@ async fn heal_stops_the_run_and_heals_its_faults() {
         .run(&experiment(setup.folder.path(), "given-up", pause))
         .spawn()
         .unwrap();
-    eventually("the fault", async || {
-        setup
-            .running
-            .topology()
-            .processes
-            .iter()
-            .any(is_paused)
-            .then_some(())
+    until("the fault", async || {
+        setup.running.topology().processes.iter().any(is_paused)
     })
     .await;
     let second = setup

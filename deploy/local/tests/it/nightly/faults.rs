@@ -8,12 +8,13 @@ use std::{
 use deploy::Spec;
 use inventory_api::Member;
 use storefront_types::CallContext;
+use test_support::{eventually, until};
 use uuid::Uuid;
 
 use crate::{
-    running::{Running, eventually, text},
+    faults::{Row, active, all_run, take_effect_and_heal},
+    running::{Running, text},
     stores::stores_agree,
-    topologies::faults::{Row, active, all_run, take_effect_and_heal},
 };
 
 async fn start() -> Running {
@@ -106,10 +107,7 @@ async fn faults_heal_even_if_the_tool_is_killed() {
         let mut tool = injected(&running, fault).await;
         tool.kill().unwrap();
         tool.wait().unwrap();
-        eventually("the lease to expire", async || {
-            (active(&running) == 0).then_some(())
-        })
-        .await;
+        until("the lease to expire", async || active(&running) == 0).await;
         all_run(&running).await;
     }
     membership_heals(&running).await;
@@ -142,10 +140,7 @@ async fn faults_heal_even_if_the_tool_is_killed() {
             .spawn()
             .unwrap(),
     );
-    eventually("both faults", async || {
-        (active(&running) == 2).then_some(())
-    })
-    .await;
+    until("both faults", async || active(&running) == 2).await;
     for healed in ["Healed 2 faults", "No fault is active"] {
         let output = running.chaos(&["heal"]).output().unwrap();
         assert!(
@@ -231,17 +226,14 @@ async fn membership_heals(running: &Running) {
     running.kill(&leader).await;
     tool.kill().unwrap();
     tool.wait().unwrap();
-    eventually("the pending promotion", async || {
+    until("the pending promotion", async || {
         let said = text(&running.chaos(&["status"]).output().unwrap());
-        said.contains("promote-").then_some(())
+        said.contains("promote-")
     })
     .await;
     running.start_process(&leader).await;
     voters_are(running, 3).await;
-    eventually("the promotion", async || {
-        (active(running) == 0).then_some(())
-    })
-    .await;
+    until("the promotion", async || active(running) == 0).await;
     all_run(running).await;
 }
 

@@ -2,14 +2,10 @@
 
 use deploy::{Payments, Spec};
 use deploy_api::ProcessKind;
-use reqwest::Client;
-use serde_json::{Value, json};
-use test_support::Page;
+use serde_json::json;
+use test_support::{Client, Page, eventually};
 
-use crate::{
-    running::{Running, eventually},
-    stores::stores_agree,
-};
+use crate::{running::Running, shop::if_success, stores::stores_agree};
 
 const TYPED: [(&str, &str); 6] = [
     ("contact", "ada@example.com"),
@@ -19,16 +15,6 @@ const TYPED: [(&str, &str); 6] = [
     ("city", "Berlin"),
     ("country", "DE"),
 ];
-
-/// Sends a command of staff, which must succeed.
-async fn staff(running: &Running, kind: ProcessKind, path: &str, body: &Value) {
-    let address = &running.topology().http_of(kind)[0];
-    let request = Client::new().post(format!("http://{address}/admin/v1/{path}"));
-    let request = request.bearer_auth(running.staff_token()).json(body);
-    let answer = request.send().await.unwrap();
-    let status = answer.status();
-    assert!(status.is_success(), "{path}: {:?}", answer.text().await);
-}
 
 /// A shop with a payment provider, all other ways to pay, and a product of each kind.
 async fn open() -> Running {
@@ -46,19 +32,22 @@ async fn open() -> Running {
     let method = json!({"id": "shop", "currency": "USD", "rates": [{"price": 0}],
         "pick_up": {"address": address, "hours": "Mon to Fri"}});
     for (path, body) in [("markets", market), ("shipping", method)] {
-        staff(&running, ProcessKind::Orders, path, &body).await;
+        running.staff(ProcessKind::Orders).command(path, body).await;
     }
     for supply in ["on_order", "download", "licence_key", "gift_card"] {
         let variant = json!({"price": {"amount": 1_190, "currency": "USD"}, "supply": supply});
         let product = json!({"state": "published", "title": supply, "handle": supply.replace('_', "-"),
             "variants": {supply: variant}});
-        staff(&running, ProcessKind::Catalog, "products", &product).await;
+        running
+            .staff(ProcessKind::Catalog)
+            .command("products", product)
+            .await;
     }
     for (path, body) in [
         ("stock/download/file?name=guide.json", json!("A guide")),
         ("stock/licence_key/keys", json!({"keys": ["AAAA-1111"]})),
     ] {
-        staff(&running, ProcessKind::Orders, path, &body).await;
+        running.staff(ProcessKind::Orders).command(path, body).await;
     }
     running
 }
@@ -93,8 +82,7 @@ async fn shows(page: &mut Page, text: &str) {
 async fn buy(page: &mut Page, shop: &str, handle: &str, way: &str) {
     let product = format!("{shop}/products/{handle}");
     eventually(&format!("{handle} to be for sale"), async || {
-        let answer = reqwest::get(&product).await.ok()?.error_for_status().ok()?;
-        let text = answer.text().await.ok()?;
+        let text = if_success(Client::new(shop).get(&product)).await?.text;
         (!text.contains("<b>Sold out</b>")).then_some(())
     })
     .await;
@@ -147,8 +135,7 @@ async fn buy(page: &mut Page, shop: &str, handle: &str, way: &str) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn shoppers_buy_each_kind_of_goods_and_pay_in_each_way() {
     let running = open().await;
-    let shop =
-        running.topology().http_of(ProcessKind::Edge)[0].replace("127.0.0.1", "http://localhost");
+    let shop = running.on_localhost(ProcessKind::Edge);
     let mut page = Page::open();
     for (handle, way, told) in [
         ("download", "online", "guide.json"),

@@ -15,41 +15,41 @@ use chaos::{
 use deploy::{Payments, Spec};
 use local_servers::ensure_replication_installed;
 use serde_json::Value;
+use test_support::{Client, eventually, until};
 use tokio::task::spawn_blocking;
 use uuid::Uuid;
 
-use crate::running::{Running, eventually, text};
+use crate::{
+    running::{Running, text},
+    shop::if_success,
+};
 
 /// Number of shoppers who order while the region is down.
 const SHOPPERS: usize = 6;
 
-async fn patroni(
-    running: &Running,
-    member: &str,
-    path: &str,
-) -> reqwest::Result<reqwest::Response> {
+fn patroni(running: &Running, member: &str) -> Client {
     let address = running
         .topology()
         .process(member)
         .and_then(|process| process.admin.clone());
-    reqwest::get(format!("http://{}{path}", address.unwrap())).await
+    Client::new(address.unwrap())
 }
 
 /// True if Patroni's REST API confirms this path for a member.
 async fn says(running: &Running, member: &str, path: &str) -> bool {
-    let answer = patroni(running, member, path).await;
-    answer.is_ok_and(|answer| answer.status().is_success())
+    if_success(patroni(running, member).get(path))
+        .await
+        .is_some()
 }
 
 async fn start_time(running: &Running, member: &str) -> String {
-    let answer = patroni(running, member, "/patroni").await.unwrap();
-    let state: Value = answer.json().await.unwrap();
+    let state = patroni(running, member).get("/patroni").await.json();
     state["postmaster_start_time"].as_str().unwrap().to_owned()
 }
 
 async fn becomes(running: &Running, member: &str, path: &str) {
-    eventually(&format!("{member} at {path}"), async || {
-        says(running, member, path).await.then_some(())
+    until(&format!("{member} at {path}"), async || {
+        says(running, member, path).await
     })
     .await;
 }
@@ -146,8 +146,7 @@ async fn far_apart(payments: Payments) -> Running {
 }
 
 async fn health(edge: &str) -> Value {
-    let response = reqwest::get(format!("http://{edge}/health/region")).await;
-    response.unwrap().json::<Value>().await.unwrap()["status"].clone()
+    Client::new(edge).get("/health/region").await.json()["status"].take()
 }
 
 /// The promise of the runbook: the journeys begin 10 s after the new primary, and nothing is repeated.

@@ -6,11 +6,8 @@ use chaos::drill::DRILLS;
 use deploy::Spec;
 
 use crate::{
+    books::{self, Books, test_orders},
     running::text,
-    topologies::harmless::{
-        books::{self, Books},
-        test_orders,
-    },
 };
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -5,11 +5,12 @@ use std::{collections::BTreeMap, fs, path::Path};
 use deploy::Spec;
 use deploy_api::ProcessKind;
 use serde_json::Value;
+use test_support::until;
 
-use crate::running::{Running, eventually};
+use crate::running::Running;
 
 /// Several workers of a process can write the same line.
-const MOST_REPEATS: usize = 8;
+const MOST_REPEATS: u64 = 8;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_process_repeats_a_line_while_others_are_down() {
@@ -38,16 +39,13 @@ async fn no_process_repeats_a_line_while_others_are_down() {
     let notifications = left
         .iter()
         .find(|process| process.kind == ProcessKind::Notifications);
-    let admin = notifications.unwrap().admin.as_ref().unwrap();
-    eventually("many failed attempts", async || {
-        let metrics = reqwest::get(format!("http://{admin}/metrics")).await.ok()?;
-        let metrics = metrics.text().await.ok()?;
-        let (_, rest) = metrics.split_once("background_failures_total{work=\"events\"} ")?;
-        let attempts: usize = rest.lines().next()?.parse().ok()?;
-        (attempts > MOST_REPEATS).then_some(())
+    let name = &notifications.unwrap().name;
+    until("many failed attempts", async || {
+        let failures = "background_failures_total{work=\"events\"}";
+        running.counter(name, failures).await > MOST_REPEATS
     })
     .await;
-    let mut counts: BTreeMap<(&str, String), usize> = BTreeMap::new();
+    let mut counts: BTreeMap<(&str, String), u64> = BTreeMap::new();
     for (process, before) in left.iter().zip(before) {
         for line in log(&process.name)[before..].lines() {
             let line: Value = serde_json::from_str(line).unwrap_or_default();

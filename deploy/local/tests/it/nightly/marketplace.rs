@@ -3,13 +3,10 @@
 use deploy::{Payments, Spec};
 use deploy_api::ProcessKind;
 use serde_json::json;
-use test_support::Page;
+use test_support::{Page, until};
 
-use super::passkeys::owner_link;
 use crate::{
-    accessibility::check,
-    running::{Running, eventually},
-    topologies::{consumer_law::message, sql},
+    accessibility::check, mailbox::message, running::Running, sign_in::owner_link, stores::sql,
 };
 
 const OIL: &str = "seller:oilmill:OIL";
@@ -88,9 +85,9 @@ impl Person {
 
     /// Loads a page until it has a text.
     async fn sees(&mut self, path: &str, text: &str) {
-        eventually(&format!("{text} on {path}"), async || {
+        until(&format!("{text} on {path}"), async || {
             self.open(path);
-            self.read("main").contains(text).then_some(())
+            self.read("main").contains(text)
         })
         .await;
     }
@@ -247,8 +244,8 @@ async fn block(running: &Running, owner: &mut Person, oilmill: &mut Person, shop
 async fn two_sellers_sell_in_one_cart_ship_get_paid_and_take_back_a_return() {
     let spec = Spec::one_region().unwrap().with_payments(Payments::Sandbox);
     let running = Running::start(spec).await;
-    let [dashboard, shop] = [ProcessKind::Admin, ProcessKind::Edge]
-        .map(|kind| running.topology().http_of(kind)[0].replace("127.0.0.1", "http://localhost"));
+    let [dashboard, shop] =
+        [ProcessKind::Admin, ProcessKind::Edge].map(|kind| running.on_localhost(kind));
     let mut owner = Person::invited(&dashboard, &owner_link(&running, &dashboard));
     let mut oilmill = admit(&mut owner, "oilmill", "Oil Mill");
     let mut potter = admit(&mut owner, "potter", "The Potter");
@@ -307,9 +304,9 @@ async fn two_sellers_sell_in_one_cart_ship_get_paid_and_take_back_a_return() {
     owner.look();
 
     // A new IBAN counts three days after its seller got a message about it.
-    eventually("the messages about the IBANs", async || {
+    until("the messages about the IBANs", async || {
         let untold = "select count(*) from bank_account where counts_at is null";
-        (sql(&running, "orders", untold) == "0").then_some(())
+        sql(&running, "orders", untold) == "0"
     })
     .await;
     sql(

@@ -12,8 +12,11 @@ use deploy_api::ProcessKind;
 use serde_json::json;
 use test_support::Page;
 
-use super::passkeys::{owner_link, sign_in};
-use crate::{accessibility::check, running::Running};
+use crate::{
+    accessibility::check,
+    running::Running,
+    sign_in::{owner_link, sign_in_with_chromium},
+};
 
 /// Types into fields, and clicks a button.
 pub(super) fn submit(page: &mut Page, fields: &[(&str, &str)], button: &str) {
@@ -156,8 +159,8 @@ fn see_regions_and_the_last_drill(page: &mut Page, dashboard: &str) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_merchant_adds_a_product_sells_it_ships_it_and_takes_back_half() {
     let running = Running::start(deploy::Spec::read(None).unwrap()).await;
-    let [dashboard, shop] = [ProcessKind::Admin, ProcessKind::Edge]
-        .map(|kind| running.topology().http_of(kind)[0].replace("127.0.0.1", "http://localhost"));
+    let [dashboard, shop] =
+        [ProcessKind::Admin, ProcessKind::Edge].map(|kind| running.on_localhost(kind));
     let mut page = Page::open();
     let accept = |page: &mut Page, link: &str| {
         page.visit(link);
@@ -309,7 +312,7 @@ async fn a_merchant_adds_a_product_sells_it_ships_it_and_takes_back_half() {
     page.wait("the new text", "location.search.includes('done=saved') && !!document.querySelector('#order-shipped .badge')");
     check(&mut page);
 
-    sign_in(&mut page, &running, "ada@example.com").await;
+    sign_in_with_chromium(&mut page, &running, "ada@example.com").await;
     page.visit(&format!("{dashboard}/customers"));
     page.wait(
         "the customer",

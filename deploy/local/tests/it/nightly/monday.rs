@@ -2,16 +2,12 @@
 //! new colleague. The test counts clicks and typed fields, so that no task becomes longer unnoticed.
 
 use deploy_api::ProcessKind;
-use reqwest::{RequestBuilder, Response, StatusCode};
 use serde_json::{Value, json};
-use test_support::Page;
+use test_support::{Page, Reply, Request, Staff, eventually};
 use uuid::Uuid;
 
-use super::passkeys::owner_link;
 use crate::{
-    accessibility::check,
-    running::{Running, eventually},
-    shop::{Api, address},
+    accessibility::check, mailbox::inbox, running::Running, shop::Api, sign_in::owner_link,
 };
 
 const ORDERS: usize = 30;
@@ -127,10 +123,9 @@ impl Merchant {
 }
 
 /// Repeats a request while the shop asks for that, as it does on a busy machine.
-async fn answered(request: RequestBuilder) -> Response {
+async fn answered(request: impl Fn() -> Request) -> Reply {
     eventually("an answer other than 503", async || {
-        let answer = request.try_clone().unwrap().send().await.unwrap();
-        (answer.status() != StatusCode::SERVICE_UNAVAILABLE).then_some(answer)
+        Some(request().await).filter(|reply| reply.status != 503)
     })
     .await
 }
@@ -138,42 +133,29 @@ async fn answered(request: RequestBuilder) -> Response {
 /// The admin API of `orders`, which says what really happened.
 struct Books {
     api: Api,
-    base: String,
-    token: String,
+    staff: Staff,
 }
 
 impl Books {
-    async fn answer(&self, request: RequestBuilder) -> Value {
-        let answer = answered(request.bearer_auth(&self.token)).await;
-        answer.error_for_status().unwrap().json().await.unwrap()
-    }
-
-    async fn get(&self, path: &str) -> Value {
-        self.answer(self.api.http.get(format!("{}/{path}", self.base)))
-            .await
-    }
-
     async fn order(&self, order: &Value) -> Value {
         let path = format!("orders/{}", order["id"].as_str().unwrap());
-        self.get(&path).await["order"].take()
+        let reply = answered(|| self.staff.get(&path)).await;
+        reply.expect_success().json()["order"].take()
     }
 
     async fn paid_order(&self, nth: usize) -> Value {
         let sku = ["POT-1", "LAMP-1"][nth % 2];
-        let guest = self.api.add_at(0, "", sku, 1).await.unwrap();
+        let guest = self.api.guest(0, sku, 1).await;
         let contact = match nth {
             MOVED | LATE => json!({"phone_number": format!("+493012345{nth}")}),
             _ => json!({"email": format!("buyer-{nth}@example.org")}),
         };
-        let body = json!({"delivery_address": address("Berlin"), "contact": contact});
-        let request = self.api.post(0, "/v1/orders/checkout", &guest, &body);
-        let request = request.header("idempotency-key", Uuid::new_v4().to_string());
-        let answer = answered(request).await;
-        let status = answer.status();
-        let order: Value = answer.json().await.unwrap();
-        assert_eq!(status, StatusCode::CREATED, "{order}");
-        let pay = format!("{}/orders/{}/pay", self.base, order["id"].as_str().unwrap());
-        self.answer(self.api.http.post(pay).json(&json!({}))).await;
+        let key = Uuid::new_v4();
+        let checkout = || guest.checkout(json!({"contact": contact})).key(key);
+        let order = answered(checkout).await.expect(201).json();
+        let pay = format!("orders/{}/pay", order["id"].as_str().unwrap());
+        let paid = answered(|| self.staff.post(&pay, json!({}))).await;
+        paid.expect_success();
         order
     }
 }
@@ -318,21 +300,15 @@ fn refund_for_a_late_parcel(merchant: &mut Merchant) {
 async fn a_monday_with_thirty_orders_needs_few_clicks() {
     let running = Running::start(deploy::Spec::one_region().unwrap()).await;
     running.sell(PRODUCTS).await;
-    let topology = running.topology();
     let books = Books {
         api: Api::new(&running),
-        base: format!(
-            "http://{}/admin/v1",
-            topology.http_of(ProcessKind::Orders)[0]
-        ),
-        token: running.staff_token(),
+        staff: running.staff(ProcessKind::Orders),
     };
     let mut orders = Vec::new();
     for nth in 0..ORDERS {
         orders.push(books.paid_order(nth).await);
     }
-    let dashboard =
-        topology.http_of(ProcessKind::Admin)[0].replace("127.0.0.1", "http://localhost");
+    let dashboard = running.on_localhost(ProcessKind::Admin);
     let mut merchant = Merchant {
         page: Page::open(),
         effort: Effort::default(),
@@ -354,7 +330,7 @@ async fn a_monday_with_thirty_orders_needs_few_clicks() {
     plan_a_sale(&mut merchant);
     invite_a_packer(&mut merchant);
 
-    let mailbox = &topology.http_of(ProcessKind::Mailbox)[0];
+    let mailbox = running.client(ProcessKind::Mailbox);
     for (nth, order) in orders.iter().enumerate() {
         let tracking = format!("JD{nth:02}");
         let parcel = eventually("the parcel", async || {
@@ -366,11 +342,9 @@ async fn a_monday_with_thirty_orders_needs_few_clicks() {
         if [MOVED, LATE].contains(&nth) {
             continue;
         }
-        let url = format!("http://{mailbox}/v1/messages?to=buyer-{nth}@example.org");
         let told = eventually("the message about the parcel", async || {
-            let found: Value = reqwest::get(&url).await.ok()?.json().await.ok()?;
-            let texts = found["items"].as_array()?.iter();
-            let texts = texts.filter_map(|message| message["text"].as_str());
+            let found = inbox(&mailbox, &format!("buyer-{nth}@example.org")).await;
+            let texts = found.iter().filter_map(|message| message["text"].as_str());
             let told = texts.filter(|text| text.contains(&tracking)).count();
             (told > 0).then_some(told)
         })

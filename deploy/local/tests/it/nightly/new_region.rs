@@ -3,19 +3,19 @@
 use std::fs;
 
 use deploy::TopologyDir;
-use deploy_api::{ProcessKind, Topology};
+use deploy_api::Topology;
 use fault_proxy::ProxyClient;
 use inventory_api::{BatchRequest, CommandRequest, ReceiveRequest};
-use reqwest::Client;
-use serde_json::Value;
+use serde_json::json;
 use storefront_types::{CallContext, CommandId, Quantity};
+use test_support::eventually;
 use tokio::task::spawn_blocking;
 use uuid::Uuid;
 
 use crate::{
-    running::{eventually, text},
-    shop::Api,
-    topologies::launcher::{Named, run, status},
+    launcher::{Named, run, status},
+    running::text,
+    shop::{Api, try_read},
 };
 
 const THREE: &str = include_str!("../../../topologies/three-regions.toml");
@@ -28,17 +28,10 @@ fn deploy(name: &str, arguments: &[&str], code: i32) -> String {
     text(&output)
 }
 
-fn api(topology: &Topology) -> Api {
-    Api {
-        http: Client::new(),
-        edges: topology.http_of(ProcessKind::Edge),
-    }
-}
-
 /// A SKU that does not sell out.
 async fn stocked(topology: &Topology) -> String {
-    let api = api(topology);
-    let get = async |path: &str| api.get(0, path, "").await.json::<Value>().await.ok();
+    let api = Api::of(topology);
+    let get = async |path: &str| try_read(&api.at(0), path).await;
     let sku = eventually("a product", async || {
         let list = get("/v1/products?available=true").await?;
         let handle = list["items"][0]["handle"].as_str()?;
@@ -65,16 +58,10 @@ async fn stocked(topology: &Topology) -> String {
 
 /// Fills a cart at the edge `home`, and buys it at `edge`. No request is repeated.
 async fn buy(api: &Api, sku: &str, home: usize, edge: usize) {
-    let shopper = api.register_at(home, "").await;
-    api.add_at(home, &shopper, sku, 1).await;
-    let key = Uuid::new_v4().to_string();
-    let checkout = api.checkout(edge, &shopper, &key, "Berlin");
-    let response = checkout.send().await.unwrap();
-    assert!(
-        response.status().is_success(),
-        "{:?}",
-        response.text().await
-    );
+    let shopper = api.register_at(home).await;
+    shopper.add(sku, 1).await.expect(200);
+    let checkout = shopper.at(&api.edges[edge]).checkout(json!({}));
+    checkout.new_key().await.expect_success();
 }
 
 async fn voters(topology: &Topology) -> Vec<u64> {
@@ -143,7 +130,7 @@ async fn grows(built_in: &str, three: &str) {
         let add = add.map(str::to_owned);
         move || deploy(&name, &add.each_ref().map(String::as_str), 0)
     });
-    let old = api(&before);
+    let old = Api::of(&before);
     let mut purchases = 0;
     while !adding.is_finished() {
         buy(&old, &sku, purchases % 3, purchases % 3).await;
@@ -151,7 +138,7 @@ async fn grows(built_in: &str, three: &str) {
     }
     println!("{}{purchases} purchases meanwhile", adding.await.unwrap());
     let after = status(name).unwrap();
-    let new = api(&after);
+    let new = Api::of(&after);
     assert_eq!(voters(&after).await, [1, 2, 3, 4]);
     buy(&new, &sku, 3, 3).await;
     buy(&new, &sku, 3, 0).await;
@@ -174,7 +161,7 @@ async fn grows(built_in: &str, three: &str) {
     deploy(name, &["up", "--detach", "--topology", file], 0);
     let again = status(name).unwrap();
     assert_eq!(voters(&again).await, [1, 2, 3, 4]);
-    buy(&api(&again), &sku, 3, 3).await;
+    buy(&Api::of(&again), &sku, 3, 3).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -9,8 +9,9 @@ use super::{
     machine::{Machine, create},
 };
 use crate::{
+    installed::runs_a_whole_shop,
+    real_shop::opens_a_shop,
     running::{program, text},
-    topologies::{installed::runs_a_whole_shop, real_shop::opens_a_shop},
 };
 
 const ARCHIVE: &str = r#"

@@ -1,55 +1,22 @@
 //! Passkeys of shoppers and staff, in Chromium with its virtual authenticator.
 
 use deploy_api::ProcessKind;
-use reqwest::Client;
 use serde_json::{Value, json};
 use test_support::Page;
-use uuid::Uuid;
 
-use crate::running::{Running, eventually, program};
-
-/// Opens the shop's account of an e-mail address with the code that the shop sends.
-pub(super) async fn sign_in(page: &mut Page, running: &Running, address: &str) {
-    let topology = running.topology();
-    // Passkeys belong to a domain, and an IP address has none.
-    let [shop, mailbox] = [ProcessKind::Edge, ProcessKind::Mailbox]
-        .map(|kind| topology.http_of(kind)[0].replace("127.0.0.1", "http://localhost"));
-    page.visit(&format!("{shop}/sign-in"));
-    page.wait("the form", "!!document.querySelector('[name=contact]')");
-    page.run(&format!(
-        "document.querySelector('[name=contact]').value = '{address}'; document.querySelector('main form').submit()"
-    ));
-    page.wait(
-        "the question for the code",
-        "!!document.querySelector('[name=code]')",
-    );
-    let http = Client::new();
-    let url = format!("{mailbox}/v1/messages?to={address}");
-    let code = eventually("the code", async || {
-        let found: Value = http.get(&url).send().await.ok()?.json().await.ok()?;
-        let mut words = found["items"].get(0)?["text"].as_str()?.split_whitespace();
-        words
-            .find(|word| word.len() == 6 && word.bytes().all(|byte| byte.is_ascii_digit()))
-            .map(str::to_owned)
-    })
-    .await;
-    page.run(&format!(
-        "document.querySelector('[name=code]').value = '{code}'; document.querySelector('main form button').click()"
-    ));
-    page.wait(
-        "the account",
-        "location.pathname == '/account' && document.readyState == 'complete'",
-    );
-}
+use crate::{
+    mailbox::new_email,
+    running::Running,
+    sign_in::{owner_link, sign_in_with_chromium},
+};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_passkey_opens_the_account_from_the_form() {
-    let running = Running::shared().await;
-    let shop =
-        running.topology().http_of(ProcessKind::Edge)[0].replace("127.0.0.1", "http://localhost");
-    let address = format!("{}@example.org", Uuid::new_v4().simple());
+    let running = Running::exclusive().await;
+    let shop = running.on_localhost(ProcessKind::Edge);
+    let address = new_email();
     let mut page = Page::open();
-    sign_in(&mut page, &running, &address).await;
+    sign_in_with_chromium(&mut page, &running, &address).await;
     page.wait(
         "the button",
         "!!document.querySelector('[data-passkey=add]:not([hidden])')",
@@ -90,9 +57,8 @@ async fn a_passkey_opens_the_account_from_the_form() {
 /// A challenge ends after five minutes. Here, minutes take half a second.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_form_offers_passkeys_for_longer_than_a_challenge_is_valid() {
-    let running = Running::shared().await;
-    let shop =
-        running.topology().http_of(ProcessKind::Edge)[0].replace("127.0.0.1", "http://localhost");
+    let running = Running::exclusive().await;
+    let shop = running.on_localhost(ProcessKind::Edge);
     let mut page = Page::open();
     let spy = "const [wait, ask] = [setTimeout, fetch];
         window.setTimeout = (act, ms) => wait(act, ms >= 60000 ? 500 : ms);
@@ -114,23 +80,10 @@ async fn the_form_offers_passkeys_for_longer_than_a_challenge_is_valid() {
     );
 }
 
-/// `accounts create-owner` for this topology.
-pub(super) fn owner_link(running: &Running, dashboard: &str) -> String {
-    let mut invite = program("accounts");
-    invite
-        .args(["create-owner", "--admin-url", dashboard])
-        .env("DATABASE_URL", &running.topology().databases["accounts"]);
-    String::from_utf8(invite.output().unwrap().stdout)
-        .unwrap()
-        .trim()
-        .to_owned()
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_first_owner_opens_the_link_and_invites_a_packer() {
-    let running = Running::shared().await;
-    let dashboard =
-        running.topology().http_of(ProcessKind::Admin)[0].replace("127.0.0.1", "http://localhost");
+    let running = Running::exclusive().await;
+    let dashboard = running.on_localhost(ProcessKind::Admin);
     let mut page = Page::open();
     let accept = |page: &mut Page, link: &str, role: &str| {
         page.visit(link);
@@ -178,7 +131,7 @@ async fn the_first_owner_opens_the_link_and_invites_a_packer() {
             "fetch('/admin/v1/{path}', {options}).then(async (a) => [a.status, await a.json().catch(() => null)])"
         )
     };
-    let colleague = json!({"name": "Pat", "email": format!("{}@example.org", Uuid::new_v4().simple()), "role": "packer"});
+    let colleague = json!({"name": "Pat", "email": new_email(), "role": "packer"});
     let invited = page.run(&ask("POST", "staff", &colleague));
     assert_eq!(invited[0], 201, "{invited}");
     for path in ["orders?status=paid", "products", "staff", "discounts"] {

@@ -1,17 +1,14 @@
 //! The whole shop on other versions of PostgreSQL than that of the machine. The builds of 14 and 16
 //! lack lz4.
 
-use std::process::Command;
-
 use deploy::TopologyDir;
-use local_servers::postgres_client;
 use test_support::tools::from_conda;
 
-use super::backup::a_new_order_causes_an_event;
 use crate::{
+    launcher::Named,
+    orders::a_new_order_causes_an_event,
     running::{Running, lamps, program, text},
-    stores::stores_agree,
-    topologies::launcher::Named,
+    stores::{sql, stores_agree},
 };
 
 async fn sells_with(version: u32) {
@@ -30,16 +27,8 @@ async fn sells_with(version: u32) {
     stores_agree(&running).await;
     let facts = "select current_setting('server_version_num')::int / 10000, bool_and(success)
         from _sqlx_migrations";
-    for (name, url) in running.topology().databases {
-        let mut psql = Command::new(postgres_client("psql"));
-        let said = psql.args(["-Atc", facts, &url]).output().unwrap();
-        let facts = String::from_utf8_lossy(&said.stdout);
-        assert_eq!(
-            facts.trim(),
-            format!("{version}|t"),
-            "{name}: {}",
-            text(&said)
-        );
+    for name in running.topology().databases.keys() {
+        assert_eq!(sql(&running, name, facts), format!("{version}|t"), "{name}");
     }
 }
 

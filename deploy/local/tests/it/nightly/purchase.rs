@@ -47,10 +47,9 @@ fn insert(page: &mut Page, text: &str) {
 }
 
 async fn start(sku: &str) -> (Running, String, Page) {
-    let running = Running::shared().await;
+    let running = Running::exclusive().await;
     running.sell(&lamps(sku)).await;
-    let shop =
-        running.topology().http_of(ProcessKind::Edge)[0].replace("127.0.0.1", "http://localhost");
+    let shop = running.on_localhost(ProcessKind::Edge);
     (running, shop, Page::open())
 }
 

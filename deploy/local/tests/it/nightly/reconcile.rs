@@ -1,6 +1,6 @@
 //! `orders reconcile`, after all services that could have recorded the order were killed.
 
-use std::{path::Path, process::Command};
+use std::path::Path;
 
 use chaos::{
     audit,
@@ -11,28 +11,13 @@ use deploy::Spec;
 use inventory_api::{LineRequest, Memo, PurchaseRequest};
 use serde_json::Value;
 use storefront_types::{CallContext, Quantity, ReservationId, Sku};
+use test_support::eventually;
 use uuid::Uuid;
 
-use crate::running::{Running, eventually, program};
-
-/// A program with the settings that it has in a container of `orders`.
-pub(super) fn beside_orders(running: &Running, name: &str) -> Command {
-    let topology = running.topology();
-    let files = topology.inventory_tls.as_ref().unwrap();
-    let nodes = topology
-        .http_of(deploy_api::ProcessKind::Inventory)
-        .join(",");
-    let mut command = program(name);
-    command
-        .env("DATABASE_URL", &topology.databases["orders"])
-        .env("INVENTORY", &nodes)
-        .env("INVENTORY_ENDPOINTS", nodes);
-    command
-        .env("INVENTORY_TLS_CA", &files.ca)
-        .env("INVENTORY_TLS_CERT", &files.cert)
-        .env("INVENTORY_TLS_KEY", &files.key);
-    command
-}
+use crate::{
+    running::Running,
+    stores::{beside_orders, sql},
+};
 
 /// Runs the program as an operator does. Returns its exit code and output.
 fn reconcile(running: &Running, output: &str) -> (i32, String) {
@@ -66,21 +51,6 @@ fn audited(running: &Running) -> (i32, Vec<String>) {
     let mut kinds: Vec<String> = kinds.collect();
     kinds.sort();
     (done.status.code().unwrap(), kinds)
-}
-
-/// Makes changes that no service would make.
-fn tamper(running: &Running, sql: &str) {
-    let mut psql = Command::new(local_servers::postgres_client("psql"));
-    let done = psql
-        .arg(&running.topology().databases["orders"])
-        .args(["-v", "ON_ERROR_STOP=1", "-c", sql])
-        .output()
-        .unwrap();
-    assert!(
-        done.status.success(),
-        "{}",
-        String::from_utf8_lossy(&done.stderr)
-    );
 }
 
 fn done(running: &Running) -> (i32, Value) {
@@ -197,12 +167,12 @@ async fn an_operator_records_an_accepted_order() {
             vec!["order_lost", "order_not_recorded", "sold_not_ordered"],
         ),
     ];
-    for (sql, kinds) in steps {
-        tamper(&running, sql);
+    for (statement, kinds) in steps {
+        sql(&running, "orders", statement);
         assert_eq!(
             audited(&running),
             (4, kinds.into_iter().map(str::to_owned).collect()),
-            "{sql}"
+            "{statement}"
         );
     }
 }

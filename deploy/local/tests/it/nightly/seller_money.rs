@@ -9,15 +9,15 @@ use std::{
 use deploy::{Payments, Spec};
 use deploy_api::ProcessKind::{self, Catalog, Orders};
 use futures_util::future::join_all;
-use reqwest::{Client, Method, redirect::Policy};
+use reqwest::Method;
 use serde_json::{Value, json};
+use test_support::{Client, Shopper, Staff, eventually, until};
 use uuid::Uuid;
 
-use super::reconcile::beside_orders;
 use crate::{
-    running::{Running, eventually},
+    running::Running,
     shop::Api,
-    stores::{receive, stores_agree},
+    stores::{beside_orders, receive, sql, stores_agree},
 };
 
 const ORDERS: i64 = 24;
@@ -42,7 +42,6 @@ const FOR_THE_SELLER: i64 = 2_000 - 200 - 38;
 
 struct Owner<'a> {
     running: &'a Running,
-    http: Client,
     addresses: [(ProcessKind, String); 2],
     answered: AtomicU32,
     repeated: AtomicU32,
@@ -71,31 +70,23 @@ impl Owner<'_> {
             .find(|(kind, _)| *kind == service)
             .unwrap();
         let key = Uuid::new_v4().to_string();
-        let token = self.running.staff_token();
+        let staff = Staff::new(address, self.running.staff_token());
         eventually(path, async || {
-            let request = self
-                .http
-                .request(method.clone(), format!("http://{address}/admin/v1/{path}"));
-            let mut request = request
-                .bearer_auth(&token)
-                .header("idempotency-key", &key)
-                .header("if-match", "\"0\"");
+            let mut request = staff.request(method.clone(), path).key(&key).if_match(0);
             if !body.is_null() {
                 request = request.json(&body);
             }
             let answer = request
-                .send()
+                .try_send()
                 .await
                 .ok()
-                .filter(|answer| !answer.status().is_server_error());
+                .filter(|answer| answer.status < 500);
             let Some(answer) = answer else {
                 self.repeated.fetch_add(1, Relaxed);
                 return None;
             };
-            let status = answer.status().as_u16();
-            let body = answer.bytes().await.ok()?;
             self.answered.fetch_add(1, Relaxed);
-            Some((status, serde_json::from_slice(&body).unwrap_or_default()))
+            Some(answer.parts())
         })
         .await
     }
@@ -132,9 +123,9 @@ impl Owner<'_> {
         self.done(Catalog, Method::POST, "products", product).await;
         receive(self.running, &sku(seller), 1_000).await;
         let path = format!("balances/{seller}");
-        eventually("the catalog to know the seller", async || {
+        until("the catalog to know the seller", async || {
             let (status, _) = self.send(Orders, Method::GET, &path, Value::Null).await;
-            (status == 200).then_some(())
+            status == 200
         })
         .await;
     }
@@ -150,7 +141,11 @@ impl Owner<'_> {
                 .map(drop)
         })
         .await;
-        execute(self.running, "update bank_account set counts_at = now()");
+        sql(
+            self.running,
+            "orders",
+            "update bank_account set counts_at = now()",
+        );
         self.done(
             Orders,
             Method::PATCH,
@@ -162,12 +157,11 @@ impl Owner<'_> {
         let page = self
             .done(Orders, Method::POST, "balances/oilmill/stripe", back)
             .await;
-        let form = self.http.post(page["url"].as_str().unwrap());
-        let form = form.header("content-type", "application/x-www-form-urlencoded");
-        assert_eq!(
-            form.body("choice=approve").send().await.unwrap().status(),
-            303
-        );
+        let provider = Client::new(page["url"].as_str().unwrap());
+        provider
+            .encoded_form("", "choice=approve")
+            .await
+            .expect(303);
         assert_eq!(self.get("balances/oilmill").await["stripe"], "ready");
     }
 
@@ -214,8 +208,8 @@ impl Owner<'_> {
 
     async fn kill(&self) {
         for (after, names) in KILLS {
-            eventually("more commands", async || {
-                (self.answered.load(Relaxed) >= after).then_some(())
+            until("more commands", async || {
+                self.answered.load(Relaxed) >= after
             })
             .await;
             let names: Vec<String> = names.iter().map(|name| (*name).to_owned()).collect();
@@ -225,43 +219,26 @@ impl Owner<'_> {
     }
 }
 
-fn execute(running: &Running, statement: &str) {
-    let mut psql = Command::new(local_servers::postgres_client("psql"));
-    psql.arg(&running.topology().databases["orders"]);
-    test_support::tools::succeed(psql.args(["-v", "ON_ERROR_STOP=1", "-c", statement]));
-}
-
-async fn buy(owner: &Owner<'_>, api: &Api, shopper: &str) -> String {
+async fn buy(owner: &Owner<'_>, shopper: &Shopper) -> String {
     for seller in SELLERS {
-        eventually("a price", async || {
-            let line = json!({"sku": sku(seller), "quantity": 3});
-            api.post(0, "/v1/cart/add", shopper, &line)
-                .send()
-                .await
-                .ok()?
-                .error_for_status()
-                .ok()
-        })
-        .await;
+        shopper.fill(&[(&sku(seller), 3)]).await;
     }
-    let address = json!({"name": "Ada", "line1": "1 Main St", "city": "Berlin", "postal_code": "10115", "country": "DE"});
-    let wanted = json!({"delivery_address": address, "payment_method": "pm_card_bypassPending"});
     let key = Uuid::new_v4().to_string();
     let bought = eventually("a checkout", async || {
-        let checkout = api.post(0, "/v1/orders/checkout", shopper, &wanted);
-        let answer = checkout.header("idempotency-key", &key).send().await.ok()?;
-        (answer.status() != 429 && !answer.status().is_server_error()).then_some(answer)
+        let checkout = shopper.checkout(json!({"payment_method": "pm_card_bypassPending"}));
+        let answer = checkout.key(&key).try_send().await.ok()?;
+        (answer.status != 429 && answer.status < 500).then_some(answer)
     })
     .await;
-    let order: Value = bought.json().await.unwrap();
+    let order = bought.json();
     let id = order["id"]
         .as_str()
         .unwrap_or_else(|| panic!("{order}"))
         .to_owned();
-    eventually("the payment", async || {
+    until("the payment", async || {
         let path = format!("orders/{id}");
         let (_, order) = owner.send(Orders, Method::GET, &path, Value::Null).await;
-        (order["is_paid"] == true).then_some(())
+        order["is_paid"] == true
     })
     .await;
     id
@@ -281,7 +258,6 @@ async fn crashes_during_payouts_and_refunds_lose_no_cent() {
     let topology = running.topology();
     let owner = Owner {
         running: &running,
-        http: Client::builder().redirect(Policy::none()).build().unwrap(),
         addresses: [Catalog, Orders].map(|kind| (kind, topology.http_of(kind)[0].clone())),
         answered: AtomicU32::new(0),
         repeated: AtomicU32::new(0),
@@ -298,7 +274,7 @@ async fn crashes_during_payouts_and_refunds_lose_no_cent() {
     let shopper = api.register().await;
     let mut orders = Vec::new();
     for _ in 0..ORDERS {
-        orders.push(buy(&owner, &api, &shopper).await);
+        orders.push(buy(&owner, &shopper).await);
     }
 
     owner.answered.store(0, Relaxed);
@@ -309,7 +285,11 @@ async fn crashes_during_payouts_and_refunds_lose_no_cent() {
     tokio::join!(join_all(desks), owner.kill());
     assert!(owner.repeated.load(Relaxed) > 0, "no kill hit a command");
     // A transfer that a crash has cut off would wait for its next attempt.
-    execute(&running, "update payout set next_attempt_at = now()");
+    sql(
+        &running,
+        "orders",
+        "update payout set next_attempt_at = now()",
+    );
     let payouts = eventually("the last payouts", async || {
         owner.pay_out().await;
         let balances = owner.get("balances").await["items"].clone();
@@ -354,8 +334,9 @@ async fn crashes_during_payouts_and_refunds_lose_no_cent() {
         json!([])
     );
 
-    execute(
+    sql(
         &running,
+        "orders",
         "delete from booking where id = (select min(id) from booking where kind = 'refunded')",
     );
     let planted = report(&mut running.chaos(&["audit"]));

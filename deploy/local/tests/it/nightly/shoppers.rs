@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use crate::{
     running::{Running, program, text},
-    topologies::sql,
+    stores::sql,
 };
 
 const WRONG_ORDERS: &str = r#"
@@ -83,10 +83,7 @@ fn behaviours(history: &[ShopLine]) -> BTreeSet<String> {
 }
 
 async fn items(running: &Running, service: ProcessKind, path: &str) -> Vec<Value> {
-    let address = &running.topology().http_of(service)[0];
-    let request = reqwest::Client::new().get(format!("http://{address}/admin/v1/{path}"));
-    let response = request.bearer_auth(running.staff_token()).send().await;
-    let page: Value = response.unwrap().json().await.unwrap();
+    let page = running.staff(service).read(path).await;
     page["items"].as_array().unwrap().clone()
 }
 

@@ -20,7 +20,8 @@ use tokio_rustls::TlsAcceptor;
 
 use crate::{
     running::{Running, text},
-    topologies::{sites::Site, sql},
+    site::Site,
+    stores::sql,
 };
 
 const EXPERIMENT: &str = r#"

@@ -8,12 +8,12 @@ use std::{
 
 use deploy::Spec;
 use rustix::process::{Pid, Signal, kill_process};
-use test_support::free_address;
+use test_support::{Client, free_address, until};
 use tokio::task::spawn_blocking;
 
 use crate::{
-    running::{Running, eventually, text},
-    topologies::sql,
+    running::{Running, text},
+    stores::sql,
 };
 
 /// Watches the shop during `work`, and ends the watch with SIGTERM.
@@ -36,13 +36,9 @@ async fn watched(running: &Running, work: impl Future<Output = ()>) -> Output {
         .stdout(File::create(&log).unwrap());
     let watch = command.spawn().unwrap();
     let printed = || fs::read_to_string(&log).unwrap();
-    eventually("the watch", async || {
-        printed().contains("steady; watching").then_some(())
-    })
-    .await;
+    until("the watch", async || printed().contains("steady; watching")).await;
     work.await;
-    let scraped = reqwest::get(format!("http://{metrics}/metrics")).await;
-    let scraped = scraped.unwrap().text().await.unwrap();
+    let scraped = Client::new(&metrics).get("/metrics").await.text;
     kill_process(Pid::from_child(&watch), Signal::TERM).unwrap();
     let output = spawn_blocking(|| watch.wait_with_output().unwrap())
         .await

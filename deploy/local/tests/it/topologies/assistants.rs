@@ -1,6 +1,6 @@
 //! Links and assistants fill carts, and their buyers pay on the shop's pages.
 
-mod browser;
+mod buyer;
 mod catalog;
 mod checkouts;
 mod conformance;

@@ -10,13 +10,16 @@ use deploy::{Payments, Spec};
 use deploy_api::ProcessKind;
 use futures_util::{StreamExt, stream};
 use serde_json::Value;
+use test_support::until;
 
 use self::{
     errors::{IN_ORDERS, plant_outside_of_orders},
     sales::{Sale, Shop},
 };
-use super::sql;
-use crate::running::{Running, eventually, program, text};
+use crate::{
+    running::{Running, text},
+    stores::{beside_orders, sql},
+};
 
 /// Concurrent shoppers.
 const MAX_CONCURRENCY: usize = 4;
@@ -34,21 +37,11 @@ fn audit(command: &mut Command) -> (i32, Value) {
 
 /// The audit of a shop that the launcher did not start.
 fn with_variables_of_orders(running: &Running) -> Command {
-    let topology = running.topology();
-    let tls = topology.inventory_tls.as_ref().unwrap();
-    let provider = format!("http://{}", topology.http_of(ProcessKind::Payments)[0]);
-    let key = running.file.with_file_name("data").join("payment.key");
-    let mut command = program("chaos");
+    let provider = format!("http://{}", running.address(ProcessKind::Payments));
+    let key = running.data("payment.key");
+    let mut command = beside_orders(running, "chaos");
     command
         .arg("audit")
-        .env(
-            "INVENTORY",
-            topology.http_of(ProcessKind::Inventory).join(","),
-        )
-        .env("INVENTORY_TLS_CA", &tls.ca)
-        .env("INVENTORY_TLS_CERT", &tls.cert)
-        .env("INVENTORY_TLS_KEY", &tls.key)
-        .env("DATABASE_URL", &topology.databases["orders"])
         .env("PAYMENTS", "stripe")
         .env("PAYMENT_URL", provider)
         .env("PAYMENT_KEY_FILE", key);
@@ -74,8 +67,10 @@ async fn sell(shop: &Shop<'_>) -> Vec<String> {
 async fn settled(running: &Running) {
     let open = "select (select count(*) from order_effect where done_at is null) + (select count(*) from document_due)
         + (select count(*) from provision where done_at is null) + (select count(*) from payment where state = 'authorised')";
-    eventually("the background work", async || {
-        (sql(running, "orders", open) == "0").then_some(())
+    running.settle().await;
+    // A step that failed once is not due before its next attempt.
+    until("the background work", async || {
+        sql(running, "orders", open) == "0"
     })
     .await;
 }

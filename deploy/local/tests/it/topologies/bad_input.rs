@@ -1,19 +1,22 @@
 //! Tests that an edge answers bad input with a clear problem document, and that no stock remains
 //! reserved.
 
+mod refused;
+
 use std::fmt::Write;
 
-use reqwest::{Method, RequestBuilder, StatusCode};
+use reqwest::Method;
 use serde_json::{Value, json};
 use storefront_types::ProblemType as P;
+use test_support::{Request, Shopper, address};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use uuid::Uuid;
 
+use self::refused::{Row, invalid, row};
 use crate::{
     running::{Running, lamps},
-    shop::{Api, address},
+    shop::Api,
     stores::stores_agree,
-    topologies::refused::{self, Row, invalid, row},
 };
 
 /// Has more products than a cart may have lines.
@@ -29,56 +32,49 @@ fn catalog() -> String {
     csv
 }
 
-struct Shopper<'a> {
+/// Builds the bad requests of one shopper, for all edges.
+struct Sender<'a> {
     api: &'a Api,
-    token: String,
+    shopper: Shopper,
 }
 
-impl Shopper<'_> {
+impl Sender<'_> {
     /// A checkout with any body, under a new key.
-    fn raw(&self, body: impl Into<reqwest::Body>) -> RequestBuilder {
+    fn raw(&self, body: impl Into<reqwest::Body>) -> Request {
         let request = self
-            .api
-            .http
-            .post(self.api.url(1, "/v1/orders/checkout"))
-            .bearer_auth(&self.token)
+            .shopper
+            .at(&self.api.edges[1])
+            .request(Method::POST, "/v1/orders/checkout")
             .body(body);
-        request
-            .header("content-type", "application/json")
-            .header("idempotency-key", Uuid::new_v4().to_string())
+        request.header("content-type", "application/json").new_key()
     }
 
-    fn to(&self, address: &Value) -> RequestBuilder {
+    fn to(&self, address: &Value) -> Request {
         self.raw(json!({"delivery_address": address}).to_string())
     }
 
     /// A checkout with another value in one field of the address.
-    fn with(&self, field: &str, value: Value) -> RequestBuilder {
+    fn with(&self, field: &str, value: Value) -> Request {
         let mut address = address("Berlin");
         address[field] = value;
         self.to(&address)
     }
 
-    fn cart(&self, action: &str, body: impl Into<reqwest::Body>) -> RequestBuilder {
+    fn cart(&self, action: &str, body: impl Into<reqwest::Body>) -> Request {
         let request = self
-            .api
-            .http
-            .post(self.api.url(0, &format!("/v1/cart/{action}")))
-            .bearer_auth(&self.token);
+            .shopper
+            .request(Method::POST, &format!("/v1/cart/{action}"));
         request
             .header("content-type", "application/json")
             .body(body)
     }
 
-    fn get(&self, path: &str) -> RequestBuilder {
-        self.api
-            .http
-            .get(self.api.url(2, path))
-            .bearer_auth(&self.token)
+    fn get(&self, path: &str) -> Request {
+        self.shopper.at(&self.api.edges[2]).get(path)
     }
 }
 
-fn addresses(ada: &Shopper<'_>) -> Vec<Row> {
+fn addresses(ada: &Sender<'_>) -> Vec<Row> {
     let mut without = address("Berlin");
     without.as_object_mut().unwrap().remove("city");
     let mut atlantis = address("Fresno");
@@ -159,16 +155,14 @@ fn addresses(ada: &Shopper<'_>) -> Vec<Row> {
     ]
 }
 
-fn bodies(ada: &Shopper<'_>) -> Vec<Row> {
+fn bodies(ada: &Sender<'_>) -> Vec<Row> {
     let body = |more: &str| format!(r#"{{"delivery_address": {}{more}}}"#, address("Berlin"));
     let plain = |kind: &str| {
         let request = ada
-            .api
-            .http
-            .post(ada.api.url(0, "/v1/orders/checkout"))
-            .bearer_auth(&ada.token)
+            .shopper
+            .request(Method::POST, "/v1/orders/checkout")
             .body(body(""));
-        let request = request.header("idempotency-key", Uuid::new_v4().to_string());
+        let request = request.new_key();
         if kind.is_empty() {
             request
         } else {
@@ -245,25 +239,10 @@ fn bodies(ada: &Shopper<'_>) -> Vec<Row> {
     ]
 }
 
-fn keys(ada: &Shopper<'_>) -> Vec<Row> {
-    let under = |key: &[u8]| {
-        let request = ada.api.post(
-            0,
-            "/v1/orders/checkout",
-            &ada.token,
-            &json!({"delivery_address": address("Berlin")}),
-        );
-        request.header(
-            "idempotency-key",
-            reqwest::header::HeaderValue::from_bytes(key).unwrap(),
-        )
-    };
-    let no_key = ada.api.post(
-        0,
-        "/v1/orders/checkout",
-        &ada.token,
-        &json!({"delivery_address": address("Berlin")}),
-    );
+fn keys(ada: &Sender<'_>) -> Vec<Row> {
+    const KEY: &str = "idempotency-key";
+    let no_key = || ada.shopper.checkout(json!({}));
+    let under = |key: &[u8]| no_key().with(|request| request.header(KEY, key));
     let bad: [(&str, &[u8]); 7] = [
         ("an empty key", b""),
         ("an empty key in quotes", b"\"\""),
@@ -277,10 +256,10 @@ fn keys(ada: &Shopper<'_>) -> Vec<Row> {
         .into_iter()
         .map(|(what, key)| row(what, under(key), P::InvalidIdempotencyKey))
         .collect();
-    rows.push(row("no key", no_key, P::MissingIdempotencyKey));
+    rows.push(row("no key", no_key(), P::MissingIdempotencyKey));
     rows.push(row(
         "two keys",
-        under(b"one").header("idempotency-key", "two"),
+        under(b"one").with(|request| request.header(KEY, "two")),
         P::InvalidIdempotencyKey,
     ));
     rows.push(row(
@@ -296,7 +275,7 @@ fn keys(ada: &Shopper<'_>) -> Vec<Row> {
     rows
 }
 
-fn quantities(ada: &Shopper<'_>) -> Vec<Row> {
+fn quantities(ada: &Sender<'_>) -> Vec<Row> {
     let add = |quantity: &str| {
         ada.cart(
             "add",
@@ -410,13 +389,9 @@ fn quantities(ada: &Shopper<'_>) -> Vec<Row> {
     rows
 }
 
-fn others(ada: &Shopper<'_>, bobs_order: &str) -> Vec<Row> {
+fn others(ada: &Sender<'_>, bobs_order: &str) -> Vec<Row> {
     let bobs = format!("/v1/orders/{bobs_order}");
-    let method = ada
-        .api
-        .http
-        .request(Method::DELETE, ada.api.url(0, "/v1/cart"))
-        .bearer_auth(&ada.token);
+    let method = ada.shopper.delete("/v1/cart");
     vec![
         row("another shopper's order", ada.get(&bobs), P::NotFound),
         row(
@@ -448,15 +423,12 @@ fn others(ada: &Shopper<'_>, bobs_order: &str) -> Vec<Row> {
         ),
         row(
             "a forged session",
-            ada.api
-                .http
-                .get(ada.api.url(0, "/v1/orders"))
-                .bearer_auth("eu_forged"),
+            ada.api.at(0).get("/v1/orders").token("eu_forged"),
             P::Unauthenticated,
         ),
         row(
             "no session",
-            ada.api.http.get(ada.api.url(0, "/v1/orders")),
+            ada.api.at(0).get("/v1/orders"),
             P::Unauthenticated,
         ),
         row("an unsupported method", method, P::MethodNotAllowed),
@@ -486,45 +458,34 @@ async fn bad_input_is_explained_and_reserves_no_stock() {
     let running = Running::shared().await;
     running.sell(&catalog()).await;
     let api = Api::new(&running);
-    let ada = Shopper {
+    let ada = Sender {
         api: &api,
-        token: api.register().await,
+        shopper: api.register().await,
     };
     let bob = api.register().await;
-    api.add(&bob, "CALM-bad", 1).await;
-    let order: Value = api
-        .checkout(0, &bob, &Uuid::new_v4().to_string(), "Oslo")
-        .send()
+    bob.add("CALM-bad", 1).await.expect(200);
+    let order = bob
+        .checkout(json!({"delivery_address": address("Oslo")}))
+        .new_key()
         .await
-        .unwrap()
-        .json()
-        .await
-        .unwrap();
+        .json();
     for n in 0..49 {
-        api.add(&ada.token, &format!("MANY-{n}"), 1).await;
+        ada.shopper.add(&format!("MANY-{n}"), 1).await.expect(200);
     }
-    api.add(&ada.token, "CALM-bad", 1).await;
-    let set = ada
-        .cart("update", r#"{"sku": "MANY-0", "quantity": 9999}"#)
-        .send()
+    ada.shopper.add("CALM-bad", 1).await.expect(200);
+    ada.cart("update", r#"{"sku": "MANY-0", "quantity": 9999}"#)
         .await
-        .unwrap();
-    assert_eq!(set.status(), StatusCode::OK);
-    let before = api.cart(0, &ada.token).await["lines"].clone();
+        .expect(200);
+    let before = ada.shopper.cart().await["lines"].clone();
     refused::all(&running, quantities(&ada)).await;
     refused::all(&running, others(&ada, order["id"].as_str().unwrap())).await;
     refused::all(&running, addresses(&ada)).await;
     refused::all(&running, bodies(&ada)).await;
     refused::all(&running, keys(&ada)).await;
-    raw_heads(&api, &ada.token).await;
+    raw_heads(&api, &ada.shopper.token).await;
     stores_agree(&running).await;
     // The requests have not changed the cart, and have created no order.
-    assert_eq!(api.cart(0, &ada.token).await["lines"], before);
-    let history: Value = api
-        .get(0, "/v1/orders", &ada.token)
-        .await
-        .json()
-        .await
-        .unwrap();
+    assert_eq!(ada.shopper.cart().await["lines"], before);
+    let history = ada.shopper.get("/v1/orders").await.json();
     assert_eq!(history["items"], json!([]));
 }

@@ -1,12 +1,12 @@
 //! Carts report changes of price and stock before the shopper pays.
 
-use reqwest::StatusCode;
 use serde_json::{Value, json};
 use storefront_types::ProblemType;
+use test_support::until;
 use uuid::Uuid;
 
 use crate::{
-    running::{Running, eventually, lamps},
+    running::{Running, lamps},
     shop::{Api, problem},
     stores::stores_agree,
 };
@@ -24,8 +24,8 @@ fn members(value: &Value) -> Vec<&str> {
 /// A shopper pays the price that the cart showed, and sees a new price before the next order.
 async fn prices(running: &Running, api: &Api) {
     let ada = api.register().await;
-    api.add(&ada, "CALM-cart", 2).await;
-    let cart = api.cart(1, &ada).await;
+    ada.add("CALM-cart", 2).await.expect(200);
+    let cart = ada.at(&api.edges[1]).cart().await;
     assert_eq!(members(&cart), vec!["discounts", "id", "lines", "total"]);
     assert_eq!(
         members(&cart["lines"][0]),
@@ -37,27 +37,24 @@ async fn prices(running: &Running, api: &Api) {
     api.price_is("calm-cart", 1_100).await;
     let key = Uuid::new_v4().to_string();
     for edge in [2, 1] {
-        let bought = api
-            .checkout(edge, &ada, &key, "Berlin")
-            .send()
+        let bought = ada
+            .at(&api.edges[edge])
+            .checkout(json!({}))
+            .key(&key)
             .await
-            .unwrap();
-        assert_eq!(bought.status(), StatusCode::CREATED);
-        assert_eq!(
-            bought.json::<Value>().await.unwrap()["total"]["amount"],
-            1_900
-        );
+            .expect(201);
+        assert_eq!(bought.json()["total"]["amount"], 1_900);
     }
     stores_agree(running).await;
 
     running.import(&lamps("cart")).await;
     api.price_is("calm-cart", 950).await;
-    api.add(&ada, "CALM-cart", 1).await;
+    ada.add("CALM-cart", 1).await.expect(200);
     running
         .import(&lamps("cart").replace("9.50", "11.00"))
         .await;
     api.price_is("calm-cart", 1_100).await;
-    let cart = api.cart(1, &ada).await;
+    let cart = ada.at(&api.edges[1]).cart().await;
     let usd = |amount: u32| json!({"amount": amount, "currency": "USD"});
     let change = json!({"change": "price_changed", "sku": "CALM-cart", "title": "Calm Lamp", "from": usd(950), "to": usd(1_100)});
     assert_eq!(cart["total"], usd(1_100));
@@ -69,44 +66,40 @@ async fn prices(running: &Running, api: &Api) {
 /// The cart and the checkout name products that are out of stock or no longer sold.
 async fn stock(running: &Running, api: &Api) {
     let bob = api.register().await;
-    api.add(&bob, "CALM-cart", 1).await;
-    api.add(&bob, "SALE-cart", 3).await;
-    let cart = api.cart(0, &bob).await;
+    bob.add("CALM-cart", 1).await.expect(200);
+    bob.add("SALE-cart", 3).await.expect(200);
+    let cart = bob.cart().await;
     let short = json!({"change": "fewer_available", "sku": "SALE-cart", "title": "Sale Lamp", "wanted": 3, "available": 0});
     assert_eq!(cart["changes"], json!([short]));
     running
         .import(&lamps("cart").replace("SALE-cart", "NEXT-cart"))
         .await;
-    eventually("the end of SALE-cart", async || {
-        let cart = api.cart(0, &bob).await;
+    until("the end of SALE-cart", async || {
+        let cart = bob.cart().await;
         let gone = json!({"change": "sold_no_more", "sku": "SALE-cart", "quantity": 3});
-        (cart["changes"] == json!([gone]) && cart["lines"].as_array().unwrap().len() == 1)
-            .then_some(())
+        cart["changes"] == json!([gone]) && cart["lines"].as_array().unwrap().len() == 1
     })
     .await;
-    let (kind, refused) =
-        problem(api.checkout(1, &bob, &Uuid::new_v4().to_string(), "Berlin")).await;
+    let (kind, refused) = problem(bob.at(&api.edges[1]).checkout(json!({})).new_key()).await;
     assert_eq!(kind, ProblemType::InsufficientStock);
     assert_eq!(
         refused.lines,
         [json!({"sku": "SALE-cart", "requested": 3, "available": 0})]
     );
     stores_agree(running).await;
-    let removed = api
-        .post(2, "/v1/cart/remove", &bob, &json!({"sku": "SALE-cart"}))
-        .send()
-        .await
-        .unwrap();
+    let removed = bob
+        .at(&api.edges[2])
+        .post("/v1/cart/remove", json!({"sku": "SALE-cart"}))
+        .await;
     assert_eq!(
-        members(&removed.json().await.unwrap()),
+        members(&removed.json()),
         ["discounts", "id", "lines", "total"]
     );
-    let bought = api
-        .checkout(1, &bob, &Uuid::new_v4().to_string(), "Berlin")
-        .send()
+    bob.at(&api.edges[1])
+        .checkout(json!({}))
+        .new_key()
         .await
-        .unwrap();
-    assert_eq!(bought.status(), StatusCode::CREATED);
+        .expect(201);
     running.import(&lamps("cart")).await;
     stores_agree(running).await;
 }

@@ -3,13 +3,14 @@
 use std::time::Duration;
 
 use chaos::audit;
+use deploy_api::ProcessKind;
 use futures_util::StreamExt;
-use reqwest::StatusCode;
 use serde_json::{Value, json};
+use test_support::eventually;
 
 use crate::{
-    running::{Running, eventually, lamps},
-    shop::{Api, BETWEEN_GUESSES, address},
+    running::{Running, lamps, new_tag},
+    shop::{Api, BETWEEN_GUESSES, if_success},
     stores::{receive, stores_agree},
 };
 
@@ -23,65 +24,36 @@ const MAX_CONCURRENCY: usize = 60;
 const ATTEMPTS: usize = 60;
 
 async fn create_discount(running: &Running, id: &str) {
-    let admin = running
-        .topology()
-        .process("orders-eu")
-        .map(|process| process.http.clone())
-        .unwrap();
     let discount = json!({"id": id, "code": id, "max_redemptions": COUPONS, "effect": {"kind": "order", "off": {"ppm": 500_000}}});
-    let http = reqwest::Client::new();
-    let request = http
-        .post(format!("http://{admin}/admin/v1/discounts"))
-        .bearer_auth(running.staff_token())
-        .json(&discount);
-    assert_eq!(request.send().await.unwrap().status(), StatusCode::CREATED);
+    let staff = running.staff(ProcessKind::Orders);
+    staff.post("discounts", discount).await.expect(201);
 }
 
 /// Buys a lamp with the coupon, or without it if it is used up. Returns the number of discounts.
 async fn buy(api: &Api, nth: usize, coupon: &str) -> usize {
-    let token = eventually("the shop to take a lamp into the cart", async || {
-        let line = json!({"sku": "SALE-coupon", "quantity": 1});
-        let answer = api
-            .post(nth % 3, "/v1/cart/add", "", &line)
-            .send()
-            .await
-            .ok()?;
-        let session = answer
-            .status()
-            .is_success()
-            .then(|| answer.headers().get("session-token").cloned());
-        Some(session??.to_str().ok()?.to_owned())
+    let shopper = eventually("the shop to take a lamp into the cart", async || {
+        api.try_guest(nth % 3, "SALE-coupon").await
     })
     .await;
     let mut quote = Value::Null;
     let mut ticket = String::new();
     for attempt in 0..ATTEMPTS {
-        let edge = (nth + attempt) % 3;
+        let shopper = shopper.at(&api.edges[(nth + attempt) % 3]);
         if quote.is_null() {
-            let _ = api
-                .post(edge, "/v1/cart/coupons", &token, &json!({"code": coupon}))
-                .send()
-                .await
-                .unwrap();
+            shopper
+                .post("/v1/cart/coupons", json!({"code": coupon}))
+                .await;
             let to = json!({"delivery_address": {"country": "DE"}});
-            let answer = api
-                .post(edge, "/v1/checkout/quote", &token, &to)
-                .send()
-                .await
-                .unwrap();
-            if answer.status() != StatusCode::OK {
+            let answer = shopper.post("/v1/checkout/quote", &to).await;
+            if answer.status != 200 {
                 continue;
             }
-            quote = answer.json().await.unwrap();
+            quote = answer.json();
         }
-        let body = json!({"delivery_address": address("Berlin"), "cart_id": quote["cart_id"], "quote_id": quote["quote_id"]});
-        let request = api
-            .post(edge, "/v1/orders/checkout", &token, &body)
-            .header("waiting-ticket", &ticket);
-        let answer = request.send().await.unwrap();
-        let status = answer.status();
-        let answer: Value = answer.json().await.unwrap();
-        match status.as_u16() {
+        let quoted = json!({"cart_id": quote["cart_id"], "quote_id": quote["quote_id"]});
+        let request = shopper.checkout(quoted).header("waiting-ticket", &ticket);
+        let (status, answer) = request.await.parts();
+        match status {
             201 | 202 => return answer["discounts"].as_array().unwrap().len(),
             // The coupon was used up after this shopper saw a price with it.
             409 => quote = answer["quote"].clone(),
@@ -101,21 +73,16 @@ async fn buy(api: &Api, nth: usize, coupon: &str) -> usize {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_coupon_works_a_hundred_times_while_the_leader_is_killed() {
-    let running = Running::shared().await;
+    let running = Running::exclusive().await;
     running.sell(&lamps("coupon")).await;
     receive(&running, "SALE-coupon", u32::try_from(SHOPPERS).unwrap()).await;
-    let id = format!("half-{}", &uuid::Uuid::new_v4().simple().to_string()[..8]);
+    let id = format!("half-{}", new_tag());
     create_discount(&running, &id).await;
     let api = Api::new(&running);
-    let token = api.add_at(0, "", "SALE-coupon", 1).await.unwrap();
+    let shopper = api.guest(0, "SALE-coupon", 1).await;
     eventually("the coupon to work", async || {
         tokio::time::sleep(BETWEEN_GUESSES).await;
-        let answer = api
-            .post(0, "/v1/cart/coupons", &token, &json!({"code": id}))
-            .send()
-            .await
-            .ok()?;
-        answer.status().is_success().then_some(())
+        if_success(shopper.post("/v1/cart/coupons", json!({"code": id}))).await
     })
     .await;
 

@@ -1,10 +1,9 @@
 //! The first stock of a new product, in the dashboard of a running shop.
 
 use deploy_api::ProcessKind;
-use serde_json::{Value, json};
+use serde_json::json;
 
-use super::ways_to_pay::{Dashboard, staff};
-use crate::running::Running;
+use crate::{running::Running, staff::Dashboard};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_draft_gets_its_first_units_from_a_delivery() {
@@ -12,19 +11,19 @@ async fn a_draft_gets_its_first_units_from_a_delivery() {
     let [variant, other] = ["S", "M"]
         .map(|size| json!({"options": [size], "price": {"amount": 4_900, "currency": "USD"}}));
     let draft = json!({"state": "draft", "title": "Linen dress", "options": ["Size"], "variants": {"AWAITED": variant, "OTHER-SIZE": other}});
-    let (status, product) = staff(&running, ProcessKind::Catalog, "products", &draft).await;
-    assert_eq!(status, 201, "{product}");
+    running
+        .staff(ProcessKind::Catalog)
+        .post("products", &draft)
+        .await
+        .expect(201);
     let dashboard = Dashboard::open(&running).await;
     let page = dashboard.page("/stock/AWAITED").await;
     assert!(page.contains("action=\"/do/deliveries\""), "{page}");
 
-    let orders = &running.topology().http_of(ProcessKind::Orders)[0];
+    let staff = running.staff(ProcessKind::Orders);
     let new =
         json!({"sku": "AWAITED", "location": "eu-1", "quantity": 40, "expected_on": "2100-01-15"});
-    let request = reqwest::Client::new().post(format!("http://{orders}/admin/v1/deliveries"));
-    let request = request.bearer_auth(running.staff_token());
-    let request = request.header("idempotency-key", "awaited").json(&new);
-    let delivery: Value = request.send().await.unwrap().json().await.unwrap();
+    let delivery = staff.command("deliveries", new).await;
     for list in ["/stock?q=awaited", "/stock/AWAITED", "/deliveries"] {
         let page = dashboard.page(list).await;
         assert!(page.contains("Jan 15, 2100"), "{page}");

@@ -3,19 +3,18 @@
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use deploy_api::ProcessKind;
 use hmac::{Hmac, KeyInit, Mac};
-use reqwest::{Client, StatusCode};
-use serde_json::{Value, json};
+use serde_json::json;
 use sha2::Sha256;
-use uuid::Uuid;
+use test_support::{Client, eventually, field, until};
 
-use super::{
-    forms::{Browser, field},
-    ways_to_pay::{Dashboard, sql, staff},
-};
 use crate::{
-    running::{Running, eventually},
+    forms::{PRICED, add_to_cart, target_of, with_session},
+    mailbox::{mail_text, new_email},
+    products::{is_for_sale, publish},
+    running::Running,
     shop::{Api, BETWEEN_GUESSES},
-    stores::stores_agree,
+    staff::Dashboard,
+    stores::{sql, stores_agree},
 };
 
 /// No other test sells to Malta.
@@ -30,67 +29,30 @@ const ADDRESS: [(&str, &str); 5] = [
 /// The checkout offers a bank transfer.
 const TRANSFER: &str = "value=\"bank_transfer\"";
 
-const PRICED: [&str; 5] = ["cart_id", "quote_id", "quoted_method", "quoted_way", "seen"];
-
 /// Two parts of a file, and the beginning of a third one.
 const FILE_BYTES: usize = 2 * 1024 * 1024 + 3;
 
-/// Publishes a product with one SKU.
-pub(super) async fn sell(
-    running: &Running,
-    sku: &str,
-    supply: &str,
-    price: u32,
-    in_advance: Option<u32>,
-) {
-    let price = json!({"amount": price, "currency": "USD"});
-    let variant = json!({"price": price, "supply": supply, "in_advance": in_advance});
-    let product = json!({"state": "published", "title": format!("The {sku}"), "handle": sku.to_lowercase(),
-        "variants": {sku: variant}});
-    let (status, answer) = staff(running, ProcessKind::Catalog, "products", &product).await;
-    assert_eq!(status, 201, "{answer}");
-    let orders = &running.topology().http_of(ProcessKind::Orders)[0];
-    let url = format!("http://{orders}/admin/v1/stock/{sku}");
-    eventually(&format!("the dashboard to know {sku}"), async || {
-        let request = Client::new().get(&url).bearer_auth(running.staff_token());
-        let stock: Value = request.send().await.ok()?.json().await.ok()?;
-        (stock["supply"] == supply).then_some(())
-    })
-    .await;
-}
-
 /// A shop that takes bank transfers and sells a product of each digital kind.
 async fn open() -> (Running, Api, Dashboard) {
-    let running = Running::shared().await;
+    let running = Running::exclusive().await;
     let ways = json!({"bank_transfer": {"is_on": true, "text": "IBAN MT84 MALT", "days": 7}});
     let market = json!({"id": "malta", "currency": "USD", "countries": ["MT"], "default_country": "MT",
         "language": "en", "tax_included": true, "ways_to_pay": ways});
-    let (status, answer) = staff(&running, ProcessKind::Orders, "markets", &market).await;
-    assert_eq!(status, 201, "{answer}");
-    sell(&running, "PATTERN", "download", 1_180, None).await;
-    sell(&running, "PROGRAM", "licence_key", 2_360, None).await;
-    sell(&running, "VOUCHER", "gift_card", 5_000, None).await;
+    running
+        .staff(ProcessKind::Orders)
+        .post("markets", &market)
+        .await
+        .expect(201);
+    publish(&running, "PATTERN", "download", 1_180, None).await;
+    publish(&running, "PROGRAM", "licence_key", 2_360, None).await;
+    publish(&running, "VOUCHER", "gift_card", 5_000, None).await;
     let dashboard = Dashboard::open(&running).await;
     let api = Api::new(&running);
     (running, api, dashboard)
 }
 
-/// The page also has these words for scripts.
-const SOLD_OUT: &str = "<b>Sold out</b>";
-
-async fn is_for_sale(api: &Api, sku: &str) {
-    let path = format!("/products/{}", sku.to_lowercase());
-    eventually(&format!("{sku} to be for sale"), async || {
-        let page = api.get(0, &path, "").await;
-        let is_there = page.status().is_success();
-        let page = page.text().await.ok()?;
-        (is_there && !page.contains(SOLD_OUT)).then_some(())
-    })
-    .await;
-}
-
 struct Bought {
-    browser: Browser,
+    browser: Client,
     /// The path of the order's page.
     order: String,
     contact: String,
@@ -100,17 +62,14 @@ struct Bought {
 
 /// Buys one unit of each SKU, and what is in the cart of this browser. Waits until the checkout has
 /// the text `ready`.
-async fn buy(browser: Browser, skus: &[&str], ready: &str) -> Bought {
+async fn buy(browser: Client, skus: &[&str], ready: &str) -> Bought {
     for sku in skus {
-        let (status, _, page) = browser
-            .post("/cart/add", &[("sku", sku), ("quantity", "1")])
-            .await;
-        assert_eq!(status, StatusCode::SEE_OTHER, "{sku}: {page}");
+        add_to_cart(&browser, sku, "1").await.expect(303);
     }
-    let contact = format!("{}@example.org", Uuid::new_v4().simple());
+    let contact = new_email();
     let typed = [&ADDRESS[..], &[("contact", &contact)]].concat();
     let page = eventually(&format!("{ready:?} in the checkout"), async || {
-        let page = browser.post("/checkout/update", &typed).await.2;
+        let page = browser.form("/checkout/update", &typed).await.text;
         page.contains(ready).then_some(page)
     })
     .await;
@@ -119,14 +78,15 @@ async fn buy(browser: Browser, skus: &[&str], ready: &str) -> Bought {
         chosen.push(("way_to_pay", "bank_transfer"));
     }
     let typed = [&typed[..], &chosen].concat();
-    let checkout = browser.post("/checkout/update", &typed).await.2;
+    let checkout = browser.form("/checkout/update", &typed).await.text;
     let is_there = |name: &&str| checkout.contains(&format!("name=\"{name}\" value=\""));
     let priced = PRICED.into_iter().filter(is_there);
     let priced: Vec<_> = priced.map(|name| (name, field(&checkout, name))).collect();
-    let (status, order, page) = browser
-        .post("/checkout", &[&typed[..], &priced].concat())
-        .await;
-    assert_eq!(status, StatusCode::SEE_OTHER, "{skus:?}: {page}");
+    let order = target_of(
+        browser
+            .form("/checkout", [&typed[..], &priced].concat())
+            .await,
+    );
     Bought {
         browser,
         order,
@@ -146,7 +106,7 @@ async fn shows(bought: &Bought, text: &str) -> String {
 
 async fn order_page(bought: &Bought) -> String {
     let page = bought.browser.get(&bought.order).await;
-    page.replace("&#x2f;", "/").replace("&amp;", "&")
+    page.html().replace("&amp;", "&")
 }
 
 /// The link to the file on a page.
@@ -190,11 +150,13 @@ async fn shoppers_get_digital_goods_after_payment() {
     for sku in ["PATTERN", "PROGRAM", "VOUCHER"] {
         is_for_sale(&api, sku).await;
     }
-    let page = api.get(0, "/products/pattern", "").await.text().await;
-    assert!(page.unwrap().contains("Download after payment"));
+    api.at(0)
+        .get("/products/pattern")
+        .await
+        .has("Download after payment");
 
     // Nothing here needs a parcel.
-    let browser = Browser::new(api.clone(), api.register().await);
+    let browser = with_session(&api.register().await);
     let bought = buy(browser, &["PATTERN", "PROGRAM", "VOUCHER"], TRANSFER).await;
     let checkout = &bought.checkout;
     assert!(checkout.contains("right after payment"), "{checkout}");
@@ -213,33 +175,21 @@ async fn shoppers_get_digital_goods_after_payment() {
     assert!(page.contains("$50.00"), "{page}");
 
     let new = link(&page);
-    let http = Client::new();
-    let answer = http.get(&new).send().await.unwrap();
-    assert_eq!(answer.status(), StatusCode::OK);
-    let disposition = answer.headers()["content-disposition"].to_str().unwrap();
+    let visitor = api.at(0);
+    let answer = visitor.get(&new).await.expect(200);
+    let disposition = answer.header("content-disposition");
     assert!(disposition.contains("pattern%201%2Epdf") || disposition.contains("pattern%201.pdf"));
-    assert!(answer.bytes().await.unwrap() == file, "another file");
+    assert!(answer.bytes == file, "another file");
     let forged = format!("{new}A");
-    let answer = http.get(&forged).send().await.unwrap();
-    assert_eq!(answer.status(), StatusCode::NOT_FOUND);
+    visitor.get(&forged).await.expect(404);
     let id = bought.order.trim_start_matches("/orders/");
     let old = expired(&running, id, &new);
-    let answer = http.get(&old).send().await.unwrap();
-    assert_eq!(answer.status(), StatusCode::FORBIDDEN);
-    let page = answer.text().await.unwrap().replace("&#x2f;", "/");
+    let answer = visitor.get(&old).await.expect(403);
+    let page = answer.html();
     assert!(page.contains("This link has expired"), "{page}");
     assert!(page.contains(&bought.order), "{page}");
 
-    let mail = eventually("the message with the goods", async || {
-        let mailbox = &running.topology().http_of(ProcessKind::Mailbox)[0];
-        let url = format!("http://{mailbox}/v1/messages?to={}", bought.contact);
-        let found: Value = reqwest::get(&url).await.ok()?.json().await.ok()?;
-        let texts = found["items"].as_array()?.iter();
-        let mut texts = texts.filter_map(|mail| mail["text"].as_str());
-        let wanted = texts.find(|text| text.contains("AAAA-1111"));
-        wanted.map(str::to_owned)
-    })
-    .await;
+    let mail = mail_text(&running, &bought.contact, "AAAA-1111").await;
     assert!(mail.contains("/download?"), "{mail}");
 
     // The sold card pays like any other one.
@@ -248,55 +198,15 @@ async fn shoppers_get_digital_goods_after_payment() {
     let mut codes = codes.filter_map(|rest| rest.split("</code>").next());
     let code = codes.find(|code| *code != "AAAA-1111").unwrap();
     assert!(mail.contains(code), "{mail}");
-    let browser = Browser::new(api.clone(), api.register().await);
-    browser
-        .post("/cart/add", &[("sku", "PROGRAM"), ("quantity", "1")])
-        .await;
-    eventually("the shop to know the code", async || {
+    let browser = with_session(&api.register().await);
+    add_to_cart(&browser, "PROGRAM", "1").await;
+    until("the shop to know the code", async || {
         tokio::time::sleep(BETWEEN_GUESSES).await;
-        let (status, ..) = browser.post("/cart/codes", &[("code", code)]).await;
-        (status == StatusCode::SEE_OTHER).then_some(())
+        browser.form("/cart/codes", [("code", code)]).await.status == 303
     })
     .await;
     let paid = buy(browser, &[], "for $0.00").await;
     let page = shows(&paid, "BBBB-2222").await;
     assert!(page.contains("$23.60"), "{page}");
-    stores_agree(&running).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_gift_card_does_not_wait_for_the_chair_that_is_made_after_the_sale() {
-    let running = Running::shared().await;
-    sell(&running, "CHAIR", "on_order", 11_800, Some(1)).await;
-    sell(&running, "PRESENT", "gift_card", 1_000, None).await;
-    let api = Api::new(&running);
-    is_for_sale(&api, "CHAIR").await;
-    is_for_sale(&api, "PRESENT").await;
-    let page = api.get(0, "/products/chair", "").await.text().await;
-    let page = page.unwrap();
-    assert!(page.contains("Made to order"), "{page}");
-    let shopper = api.register().await;
-    api.add(&shopper, "CHAIR", 1).await;
-    api.add(&shopper, "PRESENT", 1).await;
-    let request = api.checkout(0, &shopper, &Uuid::new_v4().to_string(), "Berlin");
-    let answer = request.send().await.unwrap();
-    assert_eq!(answer.status(), StatusCode::CREATED);
-    let order: Value = answer.json().await.unwrap();
-    let id = order["id"].as_str().unwrap();
-    eventually("the chair to be sold out", async || {
-        let page = api.get(0, "/products/chair", "").await;
-        page.text().await.ok()?.contains(SOLD_OUT).then_some(())
-    })
-    .await;
-    let pay = format!("orders/{id}/pay");
-    let (status, told) = staff(&running, ProcessKind::Orders, &pay, &json!({})).await;
-    assert_eq!(status, 200, "{told}");
-    let order = eventually("the gift card", async || {
-        let answer = api.get(0, &format!("/v1/orders/{id}"), &shopper).await;
-        let order: Value = answer.json().await.ok()?;
-        order["digital"][0]["codes"][0].is_string().then_some(order)
-    })
-    .await;
-    assert_eq!(order["status"], "partly_shipped", "{order}");
     stores_agree(&running).await;
 }

@@ -12,11 +12,11 @@ use chaos::{
     run::Run,
 };
 use deploy_api::ProcessKind;
-use reqwest::RequestBuilder;
 use serde_json::{Value, json};
+use test_support::{Request, eventually, until};
 
 use crate::{
-    running::{Running, eventually, lamps, text},
+    running::{Running, lamps, text},
     shop::Api,
     stores::{receive, stores_agree},
 };
@@ -31,7 +31,7 @@ expect = { invariants = ["no_oversell"] }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_drill_buys_only_its_own_products_and_says_so() {
-    let running = Running::shared().await;
+    let running = Running::exclusive().await;
     running.sell(&lamps("drill")).await;
     receive(&running, "SALE-drill", 6).await;
     stores_agree(&running).await;
@@ -65,13 +65,12 @@ async fn a_drill_buys_only_its_own_products_and_says_so() {
     }
     after.retain(|sku, _| sku.starts_with("chaos-test:"));
     assert!(after.values().any(|stock| stock.sold > 0), "{ran}");
-    let catalog = &topology.http_of(ProcessKind::Catalog)[0];
+    let catalog = running.client(ProcessKind::Catalog);
     for (sku, stock) in after {
         assert_eq!(stock.on_hand, 0, "{sku}: {ran}");
         let handle = sku.replace("chaos-test:", "chaos-drill-");
-        eventually("the test product to disappear", async || {
-            let response = reqwest::get(format!("http://{catalog}/v1/products/{handle}")).await;
-            (response.ok()?.status() == 404).then_some(())
+        until("the test product to disappear", async || {
+            catalog.get(&format!("/v1/products/{handle}")).await.status == 404
         })
         .await;
     }
@@ -116,11 +115,9 @@ fn sku_counted_after_a_parcel(history: Vec<ShopLine>) -> Option<String> {
 
 /// Repeats an idempotent request until PostgreSQL has its result. A drill keeps a debug build so busy
 /// that some statements miss their deadline.
-async fn recorded(request: impl Fn() -> RequestBuilder) -> Value {
+async fn recorded(request: impl Fn() -> Request) -> Value {
     eventually("a recorded change", async || {
-        let response = request().send().await.unwrap();
-        let status = response.status().as_u16();
-        let body: Value = response.json().await.unwrap();
+        let (status, body) = request().await.parts();
         match status {
             200 | 201 => Some(body),
             202 | 503 | 504 => None,
@@ -132,7 +129,7 @@ async fn recorded(request: impl Fn() -> RequestBuilder) -> Value {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_drill_finds_a_sold_unit_that_a_count_offers_again() {
-    let running = Running::shared().await;
+    let running = Running::exclusive().await;
     let folder = tempfile::tempdir().unwrap();
     let out = folder.path().to_str().unwrap();
     let file = format!("{out}/stocktake.toml");
@@ -155,21 +152,19 @@ async fn a_drill_finds_a_sold_unit_that_a_count_offers_again() {
 
     // The shop forgets a committed unit: it books a parcel that nobody takes off the shelf.
     let api = Api::new(&running);
-    let shopper = api.register_at(0, "").await;
-    api.add_at(0, &shopper, &sku, 1).await;
-    let order = recorded(|| api.checkout(0, &shopper, &sku, "Berlin")).await;
+    let shopper = api.register().await;
+    shopper.add(&sku, 1).await.expect(200);
+    let order = recorded(|| shopper.checkout(json!({})).key(&sku)).await;
     let id = order["id"].as_str().unwrap();
-    let orders = &running.topology().http_of(ProcessKind::Orders)[0];
+    let staff = running.staff(ProcessKind::Orders);
     for (command, body) in [
         ("allocate", json!({})),
         ("ship", json!({"carrier": "Post"})),
     ] {
         recorded(|| {
-            api.http
-                .post(format!("http://{orders}/admin/v1/orders/{id}/{command}"))
-                .header("idempotency-key", format!("{command}-{id}"))
-                .bearer_auth(running.staff_token())
-                .json(&body)
+            staff
+                .post(&format!("orders/{id}/{command}"), &body)
+                .key(format!("{command}-{id}"))
         })
         .await;
     }

@@ -2,13 +2,13 @@
 
 use deploy::Spec;
 use deploy_api::ProcessKind;
-use reqwest::StatusCode;
-use serde_json::{Value, json};
-use uuid::Uuid;
+use serde_json::json;
+use test_support::eventually;
 
 use crate::{
-    running::{Running, eventually, lamps},
-    shop::{Api, address},
+    mailbox::{link_in, mail_text, new_email},
+    running::{Running, lamps},
+    shop::{Api, if_success},
     stores::receive,
 };
 
@@ -19,62 +19,26 @@ async fn a_shop_works_with_tls_between_its_services() {
     receive(&running, "CALM-tls", 30).await;
     let api = Api::new(&running);
     eventually("the page of the lamp", async || {
-        let page = api
-            .http
-            .get(api.url(0, "/products/calm-tls"))
-            .send()
-            .await
-            .ok()?;
-        page.status().is_success().then_some(())
+        if_success(api.at(0).get("/products/calm-tls")).await
     })
     .await;
-    let buyer = format!("{}@example.org", Uuid::new_v4().simple());
-    let started = api
-        .post(0, "/v1/sign-in/start", "", &json!({"email": buyer}))
-        .send()
+    let buyer = new_email();
+    api.at(0)
+        .post("/v1/sign-in/start", json!({"email": buyer}))
         .await
-        .unwrap();
-    assert_eq!(
-        started.status(),
-        StatusCode::ACCEPTED,
-        "{}",
-        started.text().await.unwrap()
-    );
+        .expect(202);
     let shopper = api.register().await;
-    api.add(&shopper, "CALM-tls", 1).await;
-    let body = json!({"delivery_address": address("Berlin"), "contact": {"email": buyer}});
-    let order = api
-        .post(0, "/v1/orders/checkout", &shopper, &body)
-        .header("idempotency-key", Uuid::new_v4().to_string());
-    assert_eq!(order.send().await.unwrap().status(), StatusCode::CREATED);
+    shopper.add("CALM-tls", 1).await.expect(200);
+    let request = shopper
+        .checkout(json!({"contact": {"email": buyer}}))
+        .new_key();
+    request.await.expect(201);
 
     // The message has a link to a page of `notifications`, which the edge forwards.
-    let mailbox = format!(
-        "http://{}/v1/messages?to={buyer}",
-        running.topology().http_of(ProcessKind::Mailbox)[0]
-    );
-    let link = eventually("the confirmation", async || {
-        let found: Value = api
-            .http
-            .get(&mailbox)
-            .send()
-            .await
-            .ok()?
-            .json()
-            .await
-            .ok()?;
-        let texts = found["items"]
-            .as_array()?
-            .iter()
-            .filter_map(|message| message["text"].as_str());
-        let mut words = texts.flat_map(str::split_whitespace);
-        words
-            .find(|word| word.contains("/notifications/stop?"))
-            .map(str::to_owned)
-    })
-    .await;
-    let page = api.http.get(&link).send().await.unwrap();
-    assert!(page.status().is_success() && page.text().await.unwrap().contains(&buyer));
+    let stop = "/notifications/stop?";
+    let mail = mail_text(&running, &buyer, stop).await;
+    let page = api.at(0).get(link_in(&mail, stop)).await;
+    page.expect_success().has(&buyer);
 
     for kind in [
         ProcessKind::Catalog,
@@ -82,14 +46,7 @@ async fn a_shop_works_with_tls_between_its_services() {
         ProcessKind::Accounts,
         ProcessKind::Notifications,
     ] {
-        let stranger = api
-            .http
-            .get(format!(
-                "http://{}/openapi.json",
-                running.topology().http_of(kind)[0]
-            ))
-            .send()
-            .await;
+        let stranger = running.client(kind).get("/openapi.json").try_send().await;
         assert!(
             stranger.is_err(),
             "{kind:?} answered a caller without a certificate"

@@ -3,17 +3,19 @@
 
 use std::time::{Duration, Instant};
 
-use deploy_api::Link;
-use fault_proxy::{Condition, Fault, Impairment, MAX_LEASE, ProxyClient};
-use reqwest::{StatusCode, redirect::Policy};
-use serde_json::Value;
+use deploy_api::{Link, ProcessKind};
+use fault_proxy::{Condition, Impairment};
+use serde_json::{Value, json};
+use test_support::{Client, eventually};
 use tokio::task::JoinSet;
-use uuid::Uuid;
 
-use super::{sign_in::code_for, ways_to_pay::sql};
 use crate::{
-    running::{Running, eventually, lamps},
-    shop::Api,
+    faults::{impair, link_proxy},
+    mailbox::new_email,
+    running::{Running, lamps},
+    shop::{Api, try_read},
+    sign_in::sign_in_at,
+    stores::sql,
 };
 
 const REGIONS: [&str; 3] = ["eu", "us", "ap"];
@@ -51,10 +53,10 @@ const NEEDS_POSTGRES: &str = "/v1/orders/{id}/track";
 
 /// The `GET` routes that need no account, from the document of the API itself.
 async fn public_routes(api: &Api) -> Vec<String> {
-    let document: Value = api.get(0, "/openapi.json", "").await.json().await.unwrap();
+    let document = api.at(0).get("/openapi.json").await.json();
     let is_public = |operation: &Value| {
         let ways = operation["security"].as_array();
-        ways.is_none_or(|ways| ways.iter().any(|way| way == &serde_json::json!({})))
+        ways.is_none_or(|ways| ways.iter().any(|way| way == &json!({})))
     };
     let paths = document["paths"].as_object().unwrap().iter();
     let public = paths.filter(|(path, operations)| {
@@ -76,46 +78,34 @@ async fn open_all(running: &Running, api: &Api, region: usize, routes: &[String]
     let edge = format!("edge-{}", REGIONS[region]);
     running.kill(&edge).await;
     running.start_process(&edge).await;
-    let http = reqwest::Client::builder()
-        .redirect(Policy::none())
-        .build()
-        .unwrap();
+    let visitor = Client::new(&api.edges[region]);
     let mut opening = JoinSet::new();
     for path in PAGES.into_iter().chain(routes.iter().map(String::as_str)) {
-        let request = http
-            .get(api.url(region, path))
-            .header("accept", "text/html");
+        let request = visitor.get(path).header("accept", "text/html");
         let path = path.to_owned();
         opening.spawn(async move {
             let began = Instant::now();
-            let status = request.send().await.unwrap().status();
+            let status = request.await.status;
             (path, status, began.elapsed())
         });
     }
     let opened = opening.join_all().await;
     let failed: Vec<_> = opened
         .iter()
-        .filter(|(_, status, _)| status.is_server_error())
+        .filter(|(_, status, _)| *status >= 500)
         .collect();
     assert!(failed.is_empty(), "{edge}, {when}: {failed:?}");
 }
 
 /// Buys at the edges of Europe and the United States until the test ends.
-fn buy(api: &Api) -> JoinSet<()> {
+fn buy(running: &Running) -> JoinSet<()> {
     let mut buyers = JoinSet::new();
     for edge in [0, 1] {
-        let api = api.clone();
+        let api = Api::new(running);
         buyers.spawn(async move {
             loop {
-                let cart = serde_json::json!({"sku": "CALM-far", "quantity": 1});
-                let added = api.post(edge, "/v1/cart/add", "", &cart).send().await;
-                let token = added.ok().and_then(|answer| {
-                    let token = answer.headers().get("session-token")?;
-                    Some(token.to_str().ok()?.to_owned())
-                });
-                if let Some(token) = token {
-                    let key = Uuid::new_v4().to_string();
-                    let _ = api.checkout(edge, &token, &key, "Berlin").send().await;
+                if let Some(guest) = api.try_guest(edge, "CALM-far").await {
+                    let _ = guest.checkout(json!({})).new_key().try_send().await;
                 }
                 tokio::time::sleep(Duration::from_millis(20)).await;
             }
@@ -126,20 +116,18 @@ fn buy(api: &Api) -> JoinSet<()> {
 
 /// A shopper of the most distant region buys, looks at the order, and cancels it.
 async fn cancel_from_afar(api: &Api) {
-    let shopper = api.add_at(2, "", "CALM-far", 1).await.unwrap();
-    let key = Uuid::new_v4().to_string();
-    let answer = api.checkout(2, &shopper, &key, "Berlin").send().await;
-    let order: Value = answer.unwrap().json().await.unwrap();
+    let shopper = api.guest(2, "CALM-far", 1).await;
+    let (_, order) = shopper.check_out().await;
     let id = order["id"].as_str().unwrap_or_else(|| panic!("{order}"));
     let path = format!("/v1/orders/{id}");
     eventually("PostgreSQL to have the order", async || {
-        let order: Value = api.get(2, &path, &shopper).await.json().await.ok()?;
+        let order = try_read(&shopper, &path).await?;
         (order["id"] == id && order["status"] != "accepted").then_some(())
     })
     .await;
     let path = format!("{path}/cancel");
-    let cancel = api.post(2, &path, &shopper, &serde_json::json!({}));
-    let order: Value = cancel.send().await.unwrap().json().await.unwrap();
+    let cancel = shopper.post(&path, json!({}));
+    let order = cancel.await.json();
     assert_eq!(order["status"], "cancelled", "{order}");
 }
 
@@ -147,30 +135,27 @@ async fn cancel_from_afar(api: &Api) {
 /// the instance beside PostgreSQL does all the work.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn sign_ins_and_reviews_cross_the_distance_once() {
-    let running = Running::shared().await;
+    let running = Running::exclusive().await;
     running.sell(&lamps("once")).await;
     let topology = running.topology();
     let api = Api::new(&running);
-    let proxy = ProxyClient::new(&topology.links[0].control, running.control.token()).unwrap();
+    let proxy = link_proxy(&running);
     let far = topology.links.iter().filter(|link| {
         ["accounts-ap", "catalog-ap"].contains(&link.from.as_str())
             && link.to.starts_with("postgres")
     });
     let far: Vec<String> = far.map(|link| link.name.clone()).collect();
     assert!(far.len() >= 2, "{far:?}");
-    set(&proxy, "once", far, Condition::cut()).await;
+    impair(&proxy, "once", far, Condition::cut()).await;
 
-    let address = format!("{}@example.org", Uuid::new_v4().simple());
-    let start = serde_json::json!({"email": address});
-    let started = api.post(2, "/v1/sign-in/start", "", &start).send().await;
-    assert_eq!(started.unwrap().status(), StatusCode::ACCEPTED);
-    let proof = serde_json::json!({"email": address, "code": code_for(&running, &address).await});
-    let signed_in = api.post(2, "/v1/sign-in/verify", "", &proof).send().await;
-    let signed_in: Value = signed_in.unwrap().json().await.unwrap();
-    let token = signed_in["session_token"].as_str().unwrap();
-    assert_eq!(api.get(2, "/v1/me", token).await.status(), StatusCode::OK);
-    let review = api.get(2, "/v1/products/calm-once/review", token).await;
-    assert_eq!(review.status(), StatusCode::NOT_FOUND);
+    let address = new_email();
+    let mailbox = running.client(ProcessKind::Mailbox);
+    let shopper = sign_in_at(&api.at(2), &mailbox, &address).await;
+    shopper.get("/v1/me").await.expect(200);
+    shopper
+        .get("/v1/products/calm-once/review")
+        .await
+        .expect(404);
     proxy.heal("once").await.unwrap();
 
     let home = format!(
@@ -179,30 +164,14 @@ async fn sign_ins_and_reviews_cross_the_distance_once() {
     assert_eq!(sql(&running, "accounts", &home), "ap");
 }
 
-/// Sets a condition until it is healed.
-pub(super) async fn set(
-    proxy: &ProxyClient,
-    id: &'static str,
-    links: Vec<String>,
-    condition: Condition,
-) {
-    let lease_ms = u64::try_from(MAX_LEASE.as_millis()).unwrap();
-    let fault = Fault {
-        links,
-        condition,
-        lease_ms,
-    };
-    proxy.set(id, &fault).await.unwrap();
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_region_opens_every_page_by_itself() {
-    let running = Running::shared().await;
+    let running = Running::exclusive().await;
     running.sell(&lamps("far")).await;
     let topology = running.topology();
     let api = Api::new(&running);
     let routes = public_routes(&api).await;
-    let proxy = ProxyClient::new(&topology.links[0].control, running.control.token()).unwrap();
+    let proxy = link_proxy(&running);
     // The inventory's leader decides about the stock for all regions, so these links stay as they
     // are. Heartbeats over longer distances would need other settings.
     let between = |link: &&Link| {
@@ -215,9 +184,9 @@ async fn each_region_opens_every_page_by_itself() {
         latency_us: u64::try_from(ONE_WAY.as_micros()).unwrap(),
         ..Impairment::default()
     });
-    set(&proxy, "far", names(&far), latency).await;
+    impair(&proxy, "far", names(&far), latency).await;
     cancel_from_afar(&api).await;
-    let mut buyers = buy(&api);
+    let mut buyers = buy(&running);
     for region in 0..3 {
         open_all(&running, &api, region, &routes, "with PostgreSQL").await;
     }
@@ -229,11 +198,10 @@ async fn each_region_opens_every_page_by_itself() {
     // A request to another region would now never return.
     let of_ap = |link: &&&Link| [&link.from_region, &link.to_region].contains(&&"ap".to_owned());
     let cut: Vec<&Link> = far.iter().filter(of_ap).copied().collect();
-    set(&proxy, "cut", names(&cut), Condition::cut()).await;
+    impair(&proxy, "cut", names(&cut), Condition::cut()).await;
     open_all(&running, &api, 2, &routes, "without the other regions").await;
     buyers.shutdown().await;
     proxy.heal("cut").await.unwrap();
     proxy.heal("far").await.unwrap();
-    let answer = api.get(2, "/products/calm-far", "").await;
-    assert_eq!(answer.status(), StatusCode::OK);
+    api.at(2).get("/products/calm-far").await.expect(200);
 }

@@ -11,14 +11,12 @@ use chaos::{
     workload::{CheckoutResult, Shopper},
 };
 use futures_util::StreamExt;
-use redis::AsyncCommands;
-use storefront_token::Verifier;
-use time::OffsetDateTime;
+use test_support::eventually;
 use uuid::Uuid;
 
 use crate::{
-    running::{Running, eventually, lamps},
-    stores::{receive, stores_agree},
+    running::{Running, lamps},
+    stores::{live_cart, receive, stores_agree},
 };
 
 const SHOPPERS: usize = 200;
@@ -75,7 +73,7 @@ async fn ready_shoppers(edges: &[String], http: &reqwest::Client) -> Vec<Shopper
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_unit_is_sold_twice_while_the_leader_is_killed() {
-    let running = Running::shared().await;
+    let running = Running::exclusive().await;
     running.sell(&lamps("flash")).await;
     receive(&running, "SALE-flash", UNITS).await;
     let edges = Arc::new(running.edges());
@@ -134,26 +132,9 @@ async fn no_unit_is_sold_twice_while_the_leader_is_killed() {
     assert_eq!(stock.reserved, 0);
 }
 
-/// The cart in the Redis of `eu`.
-pub(crate) async fn live_cart(running: &Running, token: &str) -> Option<String> {
-    let keys = running.file.with_file_name("data").join("token-keys.json");
-    let shopper = Verifier::open(&keys)
-        .ok()?
-        .verify(token, OffsetDateTime::now_utc())
-        .ok()?
-        .sub;
-    let redis = running.topology().process("redis-eu")?.http.clone();
-    let mut redis = redis::Client::open(format!("redis://{redis}"))
-        .ok()?
-        .get_multiplexed_async_connection()
-        .await
-        .ok()?;
-    redis.hget(format!("cart:{shopper}"), "record").await.ok()?
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn orders_survive_outages_of_postgres_and_redis() {
-    let running = Running::shared().await;
+    let running = Running::exclusive().await;
     running.sell(&lamps("dark")).await;
     let edges = running.edges();
     let http = reqwest::Client::new();

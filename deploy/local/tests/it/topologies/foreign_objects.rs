@@ -6,18 +6,15 @@
 use std::{collections::BTreeMap, fs, path::Path};
 
 use deploy_api::ProcessKind::{self, Accounts, Catalog, Notifications, Orders};
-use reqwest::{Client, Method};
+use reqwest::Method;
 use serde_json::{Value, json};
-use storefront_token::{Claims, Kind, Permission, SigningKeys};
+use storefront_token::{Claims, Kind, Permission};
 use storefront_types::ShopperId;
+use test_support::{Reply, Staff, eventually};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-use super::ways_to_pay::sql;
-use crate::{
-    running::{Running, eventually},
-    shop::Api,
-};
+use crate::{running::Running, shop::Api, stores::sql};
 
 const SERVICES: [(&str, ProcessKind); 4] = [
     ("catalog", Catalog),
@@ -60,19 +57,10 @@ fn operations() -> Vec<Operation> {
     all
 }
 
-fn sign(running: &Running, kind: &str, claims: &Claims) -> String {
-    let keys = running
-        .file
-        .with_file_name("data")
-        .join(format!("{kind}-keys.json"));
-    SigningKeys::open(&keys).unwrap().sign(claims)
-}
-
 /// The colleague of a seller, or the owner.
 struct Caller {
     id: Uuid,
     token: String,
-    http: Client,
     addresses: Vec<(ProcessKind, String)>,
 }
 
@@ -83,7 +71,6 @@ impl Caller {
         Self {
             id: Uuid::nil(),
             token: running.staff_token(),
-            http: Client::new(),
             addresses: SERVICES.map(address).into(),
         }
     }
@@ -114,7 +101,7 @@ impl Caller {
         let now = OffsetDateTime::now_utc();
         let claims = Claims::of_staff(Kind::Staff, id, permissions, &"eu".parse().unwrap(), now);
         let claims = claims.for_seller(seller.parse().unwrap());
-        let token = sign(running, "staff", &claims);
+        let token = running.keys("staff").sign(&claims);
         Self { id, token, ..owner }
     }
 
@@ -132,24 +119,18 @@ impl Caller {
             .iter()
             .find(|(kind, _)| *kind == service)
             .unwrap();
-        let request = self
-            .http
-            .request(method, format!("http://{address}/admin/v1/{path}"))
-            .bearer_auth(&self.token)
-            .header("idempotency-key", Uuid::new_v4().to_string())
-            .header("if-match", format!("\"{version}\""));
+        let request = Staff::new(address, &self.token)
+            .request(method, path)
+            .new_key()
+            .if_match(version);
         let request = match body {
             Value::Null => request,
             Value::String(file) => request.body(file.clone()),
             body => request.json(body),
         };
-        let answer = request.send().await.unwrap();
-        let status = answer.status().as_u16();
-        let text = answer.text().await.unwrap();
-        (
-            status,
-            serde_json::from_str(&text).unwrap_or(Value::String(text)),
-        )
+        let Reply { status, text, .. } = request.await;
+        let answer = serde_json::from_str(&text).unwrap_or(Value::String(text));
+        (status, answer)
     }
 
     async fn post(&self, service: ProcessKind, path: &str, body: Value) -> Value {
@@ -203,18 +184,8 @@ impl Objects {
 
         let api = Api::new(running);
         let shopper = api.register().await;
-        let order = eventually("the order", async || {
-            let line = json!({"sku": sku, "quantity": 5});
-            let added = api
-                .post(0, "/v1/cart/add", &shopper, &line)
-                .send()
-                .await
-                .unwrap();
-            added.error_for_status().ok()?;
-            let bought = api.checkout(0, &shopper, &Uuid::new_v4().to_string(), "Berlin");
-            Some(bought.send().await.unwrap().json::<Value>().await.unwrap())
-        });
-        let (order, _) = id_of(&order.await);
+        shopper.fill(&[(&sku, 5)]).await;
+        let (order, _) = id_of(&shopper.check_out().await.1);
         let lines = json!([{"sku": sku, "quantity": 2}]);
         own.post(
             Orders,
@@ -223,9 +194,9 @@ impl Objects {
         )
         .await;
         let back = json!({"lines": [{"sku": sku, "quantity": 1}]});
-        let back = api.post(0, &format!("/v1/orders/{order}/returns"), &shopper, &back);
-        let back = back.header("idempotency-key", Uuid::new_v4().to_string());
-        back.send().await.unwrap().error_for_status().unwrap();
+        let back = shopper.post(&format!("/v1/orders/{order}/returns"), &back);
+        let back = back.new_key();
+        back.await.expect_success();
 
         // Before the checkout, these could change its price.
         let method = json!({"id": "post", "currency": "USD", "rates": [{"price": 100}]});
@@ -233,20 +204,15 @@ impl Objects {
         let discount = json!({"id": "ten", "name": SECRET, "effect": {"kind": "order", "off": {"ppm": 100_000}}});
         let discount = own.post(Orders, "discounts", discount).await;
 
-        let review = api.url(0, &format!("/v1/products/{}/review", id_of(&product).0));
+        let path = format!("/v1/products/{}/review", id_of(&product).0);
         let account = ShopperId::new(Uuid::new_v4());
         let now = OffsetDateTime::now_utc();
         let author = Claims::of_shopper(account, Uuid::new_v4(), &"eu".parse().unwrap(), now);
-        let review = api
-            .http
-            .put(review)
-            .bearer_auth(sign(running, "shopper", &author));
-        let review = review
-            .json(&json!({"stars": 5, "author": "Ada"}))
-            .send()
-            .await
-            .unwrap();
-        let (review, _) = id_of(&review.json().await.unwrap());
+        let author = api.session(&running.keys("shopper").sign(&author));
+        let review = author
+            .put(&path, json!({"stars": 5, "author": "Ada"}))
+            .await;
+        let (review, _) = id_of(&review.json());
         let publish = format!(
             "update review set state = 'published', is_verified = true where id = '{review}' returning version"
         );
@@ -407,7 +373,7 @@ fn remove_times(value: &mut Value) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_operation_shows_or_changes_the_objects_of_another_seller() {
-    let running = Running::shared().await;
+    let running = Running::exclusive().await;
     let tag = Uuid::new_v4().simple().to_string();
     let other = format!("other-{}", &tag[..8]);
     let caller = Caller::seller(&running, &format!("caller-{}", &tag[..8]), "Caller").await;

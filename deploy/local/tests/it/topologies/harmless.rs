@@ -1,7 +1,5 @@
 //! Drills and their test orders leave the merchant's stock, documents, reports and messages alone.
 
-pub(crate) mod books;
-
 use std::{
     path::Path,
     process::{Child, Output, Stdio},
@@ -10,17 +8,18 @@ use std::{
 
 use chaos::audit::read_sale;
 use deploy::Spec;
-use reqwest::{Client, Method};
+use deploy_api::ProcessKind;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
-use storefront_token::{Permission, SigningKeys, testing::staff_token};
+use storefront_token::{Permission, testing::staff_token};
+use test_support::{Staff, eventually, until};
 use tokio::task::spawn_blocking;
 
-use self::books::{Books, CATALOG, ORDERS, buy, settled};
-use super::{sql, ways_to_pay::ask};
 use crate::{
-    running::{Running, eventually, text},
-    stores::{receive, stores_agree},
+    books::{self, Books, CATALOG, ORDERS, booked, buy, test_orders},
+    running::{Running, text},
+    shop::try_read,
+    stores::{receive, sql, stores_agree},
 };
 
 /// Starts a drill whose fault comes `at` this time after the steady state.
@@ -45,15 +44,10 @@ async fn ended(drill: Child) -> Output {
     ended.await.unwrap()
 }
 
-pub(crate) fn test_orders(running: &Running) -> u32 {
-    let count = "select count(*) from shop_order where is_test";
-    sql(running, "orders", count).parse().unwrap()
-}
-
 async fn until_drill_sells(running: &Running) {
     let before = test_orders(running);
-    eventually("new test orders", async || {
-        (test_orders(running) >= before + 5).then_some(())
+    until("new test orders", async || {
+        test_orders(running) >= before + 5
     })
     .await;
 }
@@ -81,7 +75,7 @@ async fn drills_change_nothing_that_the_merchant_sees_and_pass_beside_real_shopp
     until_drill_sells(&running).await;
     let (status, order) = buy(&running, &["CALM-1"], None).await;
     assert!([201, 202].contains(&status), "{order}");
-    settled(&running, 2).await;
+    booked(&running, 2).await;
     let books = Books::read(&running).await;
     let passed = ended(drill).await;
     assert_eq!(passed.status.code(), Some(0), "{}", text(&passed));
@@ -104,31 +98,15 @@ async fn drills_change_nothing_that_the_merchant_sees_and_pass_beside_real_shopp
     assert!(audit.contains("but CALM-1 is real"), "{audit}");
 }
 
-/// Sends a request with all permissions but `drills`, and returns the status and the response.
-async fn as_manager(
-    running: &Running,
-    (kind, method): (deploy_api::ProcessKind, Method),
-    path: &str,
-    body: &Value,
-) -> (u16, Value) {
-    let keys = running.file.with_file_name("data").join("staff-keys.json");
-    let mut permissions = Permission::ALL.to_vec();
-    permissions.retain(|permission| *permission != Permission::Drills);
-    let token = staff_token(&SigningKeys::open(&keys).unwrap(), &permissions);
-    let service = &running.topology().http_of(kind)[0];
-    let request = Client::new().request(method, format!("http://{service}/admin/v1/{path}"));
-    let request = request.bearer_auth(token).header("idempotency-key", "1");
-    let response = request.json(body).send().await.unwrap();
-    (response.status().as_u16(), response.json().await.unwrap())
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn test_goods_need_the_permission_and_meet_no_real_goods_or_money() {
     const SKU: &str = "chaos-test:1";
     let running = books::open(Spec::one_region().unwrap()).await;
-    let post = async |kind, path: &str, body: &Value| {
-        ask(&running, (kind, Method::POST), path, Some(body)).await
-    };
+    let post = async |kind, path: &str, body: &Value| running.staff(kind).command(path, body).await;
+    let mut permissions = Permission::ALL.to_vec();
+    permissions.retain(|permission| *permission != Permission::Drills);
+    let token = staff_token(&running.keys("staff"), &permissions);
+    let manager = |kind| Staff::new(running.address(kind), &token);
     let price = json!({"amount": 2_000, "currency": "USD"});
     let product = json!({"state": "published", "handle": "probe", "title": "Probe", "variants": {SKU: {"price": price}}});
     let card = |is_test| json!({"balance": {"amount": 100, "currency": "USD"}, "is_test": is_test});
@@ -136,13 +114,21 @@ async fn test_goods_need_the_permission_and_meet_no_real_goods_or_money() {
         (CATALOG, "products", &product),
         (ORDERS, "gift-cards", &card(true)),
     ] {
-        let (status, problem) = as_manager(&running, (kind, Method::POST), path, body).await;
-        assert_eq!(status, 403, "{problem}");
+        let problem = manager(kind)
+            .post(path, body)
+            .key(1)
+            .await
+            .expect(403)
+            .json();
         assert_eq!(problem["permission"], "drills");
     }
     let mut voucher = product.clone();
     voucher["variants"][SKU]["supply"] = json!("gift_card");
-    let (_, problem) = as_manager(&running, (CATALOG, Method::POST), "products", &voucher).await;
+    let (_, problem) = manager(CATALOG)
+        .post("products", &voucher)
+        .key(1)
+        .await
+        .parts();
     assert!(
         problem.to_string().contains("must be physical"),
         "{problem}"
@@ -150,12 +136,11 @@ async fn test_goods_need_the_permission_and_meet_no_real_goods_or_money() {
 
     post(CATALOG, "products", &product).await;
     receive(&running, SKU, 10).await;
-    let search = "products?q=probe";
-    let (_, found) = as_manager(&running, (CATALOG, Method::GET), search, &Value::Null).await;
+    let found = manager(CATALOG).read("products?q=probe").await;
     assert_eq!(found["items"], json!([]));
-    let page = format!("http://{}/v1/products/probe", running.edges()[0]);
+    let edge = running.client(ProcessKind::Edge);
     eventually("the test product", async || {
-        reqwest::get(&page).await.ok()?.error_for_status().ok()
+        try_read(&edge, "/v1/products/probe").await
     })
     .await;
 
@@ -166,9 +151,9 @@ async fn test_goods_need_the_permission_and_meet_no_real_goods_or_money() {
     for is_test in [true, false] {
         let issued = post(ORDERS, "gift-cards", &card(is_test)).await;
         let path = format!("gift-cards/{}", issued["id"].as_str().unwrap());
-        eventually("the balance", async || {
-            let card = ask(&running, (ORDERS, Method::GET), &path, None).await;
-            (card["balance"]["amount"] == 100).then_some(())
+        until("the balance", async || {
+            let card = running.staff(ORDERS).read(&path).await;
+            card["balance"]["amount"] == 100
         })
         .await;
         let (other, own) = if is_test {
@@ -185,11 +170,12 @@ async fn test_goods_need_the_permission_and_meet_no_real_goods_or_money() {
             assert_eq!(sql(&running, "orders", &by_card), paid, "{sku}: {issued}");
         }
     }
-    settled(&running, 3).await;
+    running.settle().await;
+    booked(&running, 3).await;
     stores_agree(&running).await;
 
     // The sandbox refuses a live key, so no checkout that reaches the provider can succeed.
-    let key = running.file.with_file_name("data").join("payment.key");
+    let key = running.data("payment.key");
     std::fs::write(key, "sk_live_of_the_merchant").unwrap();
     running.kill("orders-eu").await;
     running.start_process("orders-eu").await;
@@ -216,10 +202,7 @@ async fn test_goods_need_the_permission_and_meet_no_real_goods_or_money() {
         post(ORDERS, &format!("orders/{order}/{command}"), &body).await;
     }
     let open = "select count(*) from order_effect where done_at is null";
-    eventually("the refunds", async || {
-        (sql(&running, "orders", open) == "0").then_some(())
-    })
-    .await;
+    until("the refunds", async || sql(&running, "orders", open) == "0").await;
     let payments = format!(
         "select count(*) from payment where order_id in ('{}')",
         orders.join("', '")

@@ -2,42 +2,23 @@
 
 use std::{
     io::{BufRead, BufReader},
-    process::{Command, Output, Stdio},
+    process::{Command, Stdio},
 };
 
 use deploy_api::{ProcessKind, Topology};
 use inventory_api::Stock;
-use reqwest::{Client, StatusCode, Url};
+use reqwest::Url;
 use rustix::process::{Pid, Signal, kill_process};
-use serde_json::{Value, json};
+use serde_json::json;
 use storefront_types::CallContext;
+use test_support::{Client, eventually};
 use uuid::Uuid;
 
 use crate::{
-    running::{eventually, text},
-    shop::{Api, address},
+    launcher::{Named, run, status},
+    running::text,
+    shop::{Api, try_read},
 };
-
-pub(crate) fn run(name: &str, arguments: &[&str]) -> Output {
-    Command::new(env!("CARGO_BIN_EXE_deploy"))
-        .args(arguments)
-        .args(["--name", name])
-        // A shell keeps this after it has sourced the `env` of another shop.
-        .env("INVENTORY_PLAINTEXT", "true")
-        .output()
-        .unwrap()
-}
-
-pub(crate) fn status(name: &str) -> Option<Topology> {
-    serde_json::from_slice(&run(name, &["status", "--output", "json"]).stdout).ok()
-}
-
-fn api(topology: &Topology) -> Api {
-    Api {
-        http: Client::new(),
-        edges: topology.http_of(ProcessKind::Edge),
-    }
-}
 
 /// The first variant with stock.
 async fn in_stock(topology: &Topology) -> Stock {
@@ -54,22 +35,18 @@ async fn in_stock(topology: &Topology) -> Stock {
 
 /// `--payments sandbox` declines one test card and charges the other.
 async fn cards_are_declined_and_charged(topology: &Topology, sku: &str) {
-    let api = api(topology);
+    let api = Api::of(topology);
     let shopper = api.register().await;
-    api.add(&shopper, sku, 1).await;
+    shopper.add(sku, 1).await.expect(200);
     let pay = async |method: &str| {
-        let body = json!({"delivery_address": address("Berlin"), "payment_method": method});
-        let request = api
-            .post(0, "/v1/orders/checkout", &shopper, &body)
-            .header("idempotency-key", Uuid::new_v4().to_string());
-        let answer = request.send().await.unwrap();
-        (answer.status(), answer.json::<Value>().await.unwrap())
+        let checkout = shopper.checkout(json!({"payment_method": method}));
+        checkout.new_key().await.parts()
     };
     let (status, refused) = pay("pm_card_chargeDeclined").await;
-    assert_eq!(status, StatusCode::PAYMENT_REQUIRED);
+    assert_eq!(status, 402);
     assert_eq!(refused["title"].as_str(), Some("The payment was declined"));
     let (status, order) = pay("pm_card_visa").await;
-    assert_eq!(status, StatusCode::CREATED, "{order}");
+    assert_eq!(status, 201, "{order}");
     let sandbox = &topology.http_of(ProcessKind::Payments)[0];
     let query = format!("metadata['order_id']:'{}'", order["id"].as_str().unwrap());
     let url = Url::parse_with_params(
@@ -78,8 +55,8 @@ async fn cards_are_declined_and_charged(topology: &Topology, sku: &str) {
     )
     .unwrap();
     eventually("the capture", async || {
-        let search = api.http.get(url.clone()).bearer_auth("sk_test_launcher");
-        let found: Value = search.send().await.ok()?.json().await.ok()?;
+        let provider = Client::new(sandbox).with_token("sk_test_launcher");
+        let found = try_read(&provider, url.as_str()).await?;
         (found["data"][0]["status"] == "succeeded").then_some(())
     })
     .await;
@@ -97,25 +74,11 @@ async fn is_closed(topology: &Topology) {
             key.display()
         );
     }
-    let url = format!(
-        "http://{}/v1/cluster",
-        topology.http_of(ProcessKind::Inventory)[0]
-    );
+    let inventory = Client::new(&topology.http_of(ProcessKind::Inventory)[0]);
     assert!(
-        reqwest::get(url).await.is_err(),
+        inventory.get("/v1/cluster").try_send().await.is_err(),
         "the inventory answered in plaintext"
     );
-}
-
-/// Stops the topology and deletes its data, even if the test fails.
-pub(crate) struct Named(pub(crate) String);
-
-impl Drop for Named {
-    fn drop(&mut self) {
-        run(&self.0, &["down"]);
-        let dir = deploy::TopologyDir::of(&self.0).unwrap();
-        let _ = std::fs::remove_dir_all(dir.topology_file().parent().unwrap());
-    }
 }
 
 #[test]
@@ -188,7 +151,7 @@ async fn up_kill_start_down_and_up_again_keeps_the_data() {
     );
     let first = status(name).unwrap();
     assert_eq!(first.http_of(ProcessKind::Edge).len(), 3);
-    let session = api(&first).register().await;
+    let session = Api::of(&first).register().await;
     let stock = in_stock(&first).await;
     is_closed(&first).await;
     let authority = std::fs::read(&first.inventory_tls.as_ref().unwrap().ca).unwrap();
@@ -226,8 +189,12 @@ async fn up_kill_start_down_and_up_again_keeps_the_data() {
         "the ports have changed"
     );
     assert_eq!(
-        api(&again).get(0, "/v1/orders", &session).await.status(),
-        StatusCode::OK,
+        Api::of(&again)
+            .session(&session.token)
+            .get("/v1/orders")
+            .await
+            .status,
+        200,
         "the session is lost"
     );
     assert_eq!(

@@ -3,10 +3,11 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use deploy_api::{ProcessKind, Topology};
-use fault_proxy::{Condition, Fault, ProxyClient};
+use fault_proxy::{Condition, Fault};
 use inventory_api::ClusterView;
-use reqwest::StatusCode;
+use serde_json::json;
 use storefront_types::CallContext;
+use test_support::{eventually, until};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::TcpStream,
@@ -15,7 +16,8 @@ use tokio::{
 use uuid::Uuid;
 
 use crate::{
-    running::{Running, eventually, lamps},
+    faults::link_proxy,
+    running::{Running, lamps},
     shop::Api,
     stores::stores_agree,
 };
@@ -65,18 +67,13 @@ async fn answers(address: &str) -> bool {
         .is_ok()
 }
 
-async fn buys(api: &Api, edge: usize) -> StatusCode {
-    let token = api.add_at(edge, "", "CALM-cut", 1).await.unwrap();
-    api.checkout(edge, &token, &Uuid::new_v4().to_string(), "Berlin")
-        .send()
-        .await
-        .unwrap()
-        .status()
+async fn buys(api: &Api, edge: usize) -> u16 {
+    api.guest(edge, "CALM-cut", 1).await.check_out().await.0
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_region_survives_a_partition() {
-    let running = Running::shared().await;
+    let running = Running::exclusive().await;
     running.sell(&lamps("cut")).await;
     let topology = running.topology();
     let api = Api::new(&running);
@@ -86,15 +83,12 @@ async fn a_region_survives_a_partition() {
             .is_some_and(|process| process.kind == ProcessKind::Links)
     );
     for edge in 0..3 {
-        assert_eq!(buys(&api, edge).await, StatusCode::CREATED);
+        assert_eq!(buys(&api, edge).await, 201);
     }
     // No test buys this product, so no purge removes it from the cache.
-    assert_eq!(
-        api.get(2, "/v1/products/sale-cut", "").await.status(),
-        StatusCode::OK
-    );
+    api.at(2).get("/v1/products/sale-cut").await.expect(200);
     assert!(answers(&topology.links[0].address).await);
-    let proxy = ProxyClient::new(&topology.links[0].control, running.control.token()).unwrap();
+    let proxy = link_proxy(&running);
     let used = proxy.links().await.unwrap();
     let unused: Vec<&str> = used
         .iter()
@@ -151,8 +145,8 @@ async fn a_region_survives_a_partition() {
     );
     let before = view(&topology, "inventory-ap").await.unwrap().applied_index;
     for edge in 0..2 {
-        eventually("a checkout in another region", async || {
-            (buys(&api, edge).await == StatusCode::CREATED).then_some(())
+        until("a checkout in another region", async || {
+            buys(&api, edge).await == 201
         })
         .await;
     }
@@ -162,42 +156,17 @@ async fn a_region_survives_a_partition() {
         before,
         "the cut region received log entries"
     );
-    let alone = api
-        .http
-        .get(api.url(2, "/v1/products/sale-cut"))
-        .send()
-        .await
-        .unwrap();
-    assert_eq!(
-        alone.status(),
-        StatusCode::OK,
-        "the cut region does not show its cached pages"
-    );
+    // The cut region still shows its cached pages.
+    api.at(2).get("/v1/products/sale-cut").await.expect(200);
 
     renewed.abort();
     proxy.heal("cut").await.unwrap();
     level(&topology, &["inventory-eu", "inventory-us", "inventory-ap"]).await;
     assert!(view(&topology, "inventory-ap").await.unwrap().applied_index > before);
     eventually("a checkout in the healed region", async || {
-        let answer = api
-            .post(
-                2,
-                "/v1/cart/add",
-                "",
-                &serde_json::json!({"sku": "CALM-cut", "quantity": 1}),
-            )
-            .send()
-            .await
-            .ok()?;
-        let token = answer
-            .headers()
-            .get("session-token")?
-            .to_str()
-            .ok()?
-            .to_owned();
-        let key = Uuid::new_v4().to_string();
-        let answer = api.checkout(2, &token, &key, "Berlin").send().await.ok()?;
-        (answer.status() == StatusCode::CREATED).then_some(())
+        let guest = api.try_guest(2, "CALM-cut").await?;
+        let answer = guest.checkout(json!({})).new_key().try_send().await.ok()?;
+        (answer.status == 201).then_some(())
     })
     .await;
     stores_agree(&running).await;

@@ -6,13 +6,12 @@ use std::{
 };
 
 use chaos::workload::{CheckoutResult, Shopper};
-use reqwest::Client;
 use rustix::process::{Pid, Signal, kill_process};
-use serde_json::{Value, json};
-use test_support::Page;
+use serde_json::json;
+use test_support::{Client, Page, eventually};
 
 use crate::{
-    running::{Running, eventually, lamps},
+    running::{Running, lamps},
     stores::stores_agree,
 };
 
@@ -57,7 +56,7 @@ fn press(page: &mut Page, selector: &str) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_page_follows_the_loss_and_the_return_of_eu() {
-    let running = Running::shared().await;
+    let running = Running::exclusive().await;
     running.sell(&lamps("live")).await;
     let us = &running.edges()[1..2];
     let live = Live::start(&running, &["live", "--controls", "--fault-time", "5m"]);
@@ -75,7 +74,7 @@ async fn the_page_follows_the_loss_and_the_return_of_eu() {
     sees(page, "#primary", "unreachable");
     sees(page, "[data-key=us] .health", "selling");
     let shopper = eventually("a cart in us", async || {
-        Shopper::guest(Client::new(), &us[0], ("CALM-live", 1))
+        Shopper::guest(reqwest::Client::new(), &us[0], ("CALM-live", 1))
             .await
             .ok()
     })
@@ -107,29 +106,18 @@ async fn the_page_follows_the_loss_and_the_return_of_eu() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn buttons_need_the_token_and_the_flag() {
-    let running = Running::shared().await;
-    let http = Client::new();
+    let running = Running::exclusive().await;
     let file_as_drill = json!({"action": "drill", "name": "own.toml"});
     for (arguments, refusal) in [(&["live"][..], 403), (&["live", "--controls"], 400)] {
         let live = Live::start(&running, arguments);
         let (url, token) = live.url.split_once('#').unwrap();
-        let act = || http.post(format!("{url}actions")).json(&file_as_drill);
-        let status = || http.get(format!("{url}status"));
-        for request in [act(), act().bearer_auth("guess"), status()] {
-            assert_eq!(request.send().await.unwrap().status(), 401);
+        let act = || Client::new(url).post("actions", &file_as_drill);
+        let status = || Client::new(url).get("status");
+        for request in [act(), act().token("guess"), status()] {
+            request.await.expect(401);
         }
-        assert_eq!(
-            act().bearer_auth(token).send().await.unwrap().status(),
-            refusal
-        );
-        let shown: Value = status()
-            .bearer_auth(token)
-            .send()
-            .await
-            .unwrap()
-            .json()
-            .await
-            .unwrap();
+        act().token(token).await.expect(refusal);
+        let shown = status().token(token).await.json();
         assert_eq!(shown["controls"].is_null(), refusal == 403);
     }
 }

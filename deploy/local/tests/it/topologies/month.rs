@@ -1,26 +1,27 @@
 //! The merchant's month in the dashboard of a running shop: invoices, sales, and the files for the
 //! tax adviser.
 
-use serde_json::Value;
+use serde_json::json;
+use test_support::eventually;
 use texts::{spreadsheet, zone::Zone};
 use time::OffsetDateTime;
 
-use super::ways_to_pay::Dashboard;
 use crate::{
-    running::{Running, eventually, lamps},
+    running::{Running, lamps},
     shop::Api,
+    staff::Dashboard,
 };
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_paid_order_is_in_the_month_of_the_tax_adviser() {
-    let running = Running::shared().await;
+    let running = Running::exclusive().await;
     running.sell(&lamps("month")).await;
     let api = Api::new(&running);
-    let token = api.register().await;
-    api.add(&token, "CALM-month", 2).await;
-    let bought = api.checkout(0, &token, "month", "Berlin");
-    let bought = bought.header("accept-language", "de").send().await.unwrap();
-    let order: Value = bought.json().await.unwrap();
+    let shopper = api.register().await;
+    shopper.add("CALM-month", 2).await.expect(200);
+    let bought = shopper.checkout(json!({})).key("month");
+    let bought = bought.header("accept-language", "de").await;
+    let order = bought.json();
     let id = order["id"].as_str().unwrap();
     let number = order["number"].as_str().unwrap();
 

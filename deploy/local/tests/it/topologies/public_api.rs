@@ -3,18 +3,18 @@
 
 use std::time::Duration;
 
-use reqwest::StatusCode;
 use serde_json::{Value, json};
 use storefront_types::ProblemType;
+use test_support::{Shopper, eventually, until};
 use uuid::Uuid;
 
 use crate::{
-    running::{Running, eventually, lamps},
-    shop::{Api, named, problem},
+    running::{Running, lamps},
+    shop::{Api, named, problem, registration},
 };
 
 async fn accounts(api: &Api) {
-    let register = |body: Value| api.post(0, "/v1/users/register", "", &body);
+    let register = |body: Value| api.at(0).post("/v1/users/register", &body);
     assert_eq!(
         named(register(
             json!({"email": "ada", "phone_number": "+4930123456"})
@@ -31,36 +31,13 @@ async fn accounts(api: &Api) {
     );
     let known = json!({"email": "Known@example.org", "phone_number": "+4930123456"});
     for _ in 0..2 {
-        assert_eq!(
-            register(known.clone()).send().await.unwrap().status(),
-            StatusCode::CREATED
-        );
+        register(known.clone()).await.expect(201);
     }
     // A guest's cart starts a session. The shopper keeps the cart after registration.
-    let guest = api
-        .post(
-            0,
-            "/v1/cart/add",
-            "",
-            &json!({"sku": "CALM-api", "quantity": 2}),
-        )
-        .send()
-        .await
-        .unwrap();
-    let session = guest.headers()["session-token"]
-        .to_str()
-        .unwrap()
-        .to_owned();
-    let body = json!({"email": format!("{}@example.org", Uuid::new_v4().simple()), "phone_number": "+4930123456"});
-    let user: Value = api
-        .post(1, "/v1/users/register", &session, &body)
-        .send()
-        .await
-        .unwrap()
-        .json()
-        .await
-        .unwrap();
-    let cart = api.cart(2, user["session_token"].as_str().unwrap()).await;
+    let guest = api.guest(0, "CALM-api", 2).await;
+    let user = registration(&guest.at(&api.edges[1])).await.json();
+    let token = user["session_token"].as_str().unwrap();
+    let cart = Shopper::new(&api.edges[2], token).cart().await;
     assert_eq!(cart["lines"][0]["quantity"], json!(2));
     assert_eq!(cart["total"]["amount"], json!(1_900));
 }
@@ -69,64 +46,45 @@ async fn purchase(api: &Api) {
     let ada = api.register().await;
     let key = Uuid::new_v4().to_string();
     assert_eq!(
-        problem(api.checkout(0, "", &key, "Berlin")).await.0,
+        problem(api.at(0).checkout(json!({})).key(&key)).await.0,
         ProblemType::Unauthenticated
     );
-    api.add(&ada, "CALM-api", 1).await;
-    let order: Value = api
-        .checkout(0, &ada, &key, "Berlin")
-        .send()
+    ada.add("CALM-api", 1).await.expect(200);
+    let order = ada.checkout(json!({})).key(&key).await.json();
+    let state = ada
+        .at(&api.edges[1])
+        .get(&format!("/v1/orders/checkout/{key}"))
         .await
-        .unwrap()
-        .json()
-        .await
-        .unwrap();
-    let state: Value = api
-        .get(1, &format!("/v1/orders/checkout/{key}"), &ada)
-        .await
-        .json()
-        .await
-        .unwrap();
+        .json();
     assert_eq!(state["state"], json!("placed"));
     assert_eq!(state["order_id"], order["id"]);
-    assert_eq!(
-        api.get(
-            1,
-            &format!("/v1/orders/{}", order["id"].as_str().unwrap()),
-            &ada
-        )
+    ada.at(&api.edges[1])
+        .get(&format!("/v1/orders/{}", order["id"].as_str().unwrap()))
         .await
-        .status(),
-        StatusCode::OK
-    );
+        .expect(200);
 }
 
 async fn caching(api: &Api) {
     let path = "/v1/products/calm-api";
     // The purchase above may still cause a purge.
     let hit = eventually("an answer from the cache", async || {
-        let answer = api.get(0, path, "").await;
-        answer.headers()["cache-status"]
-            .to_str()
-            .unwrap()
+        let answer = api.at(0).get(path).await;
+        answer
+            .header("cache-status")
             .contains("hit")
             .then_some(answer)
     })
     .await;
-    let text = |name: &str| hit.headers()[name].to_str().unwrap().to_owned();
     assert!(
-        text("age").parse::<u64>().is_ok()
-            && text("x-edge-region") == "eu"
-            && hit.headers().get("surrogate-key").is_none()
+        hit.header("age").parse::<u64>().is_ok()
+            && hit.header("x-edge-region") == "eu"
+            && hit.headers.get("surrogate-key").is_none()
     );
     let again = api
-        .http
-        .get(format!("http://{}{path}", api.edges[0]))
-        .header("if-none-match", text("etag"));
-    assert_eq!(
-        again.send().await.unwrap().status(),
-        StatusCode::NOT_MODIFIED
-    );
+        .at(0)
+        .get(path)
+        .header("if-none-match", hit.header("etag"));
+    again.await.expect(304);
     for internal in [
         "/internal/v1/anything",
         "/v1/prices",
@@ -134,42 +92,34 @@ async fn caching(api: &Api) {
         "/admin/v1/state-hash",
     ] {
         assert_eq!(
-            api.post(0, internal, "", &json!({}))
-                .send()
-                .await
-                .unwrap()
-                .status(),
-            StatusCode::NOT_FOUND,
+            api.at(0).post(internal, json!({})).await.status,
+            404,
             "{internal}"
         );
     }
     // The purchase above soon changes the cached responses at every edge.
     for edge in 0..3 {
-        eventually("the stock in cached answers", async || {
-            let product: Value = api.get(edge, path, "").await.json().await.unwrap();
-            (product["variants"][0]["stock"]["available"] == 29).then_some(())
+        until("the stock in cached answers", async || {
+            let product = api.at(edge).get(path).await.json();
+            product["variants"][0]["stock"]["available"] == 29
         })
         .await;
     }
     let page = api
-        .http
-        .get(format!("http://{}/products/calm-api", api.edges[1]))
-        .timeout(Duration::from_secs(5))
-        .send()
-        .await
-        .unwrap();
+        .at(1)
+        .get("/products/calm-api")
+        .with(|request| request.timeout(Duration::from_secs(5)))
+        .await;
     assert!(
-        page.headers()["content-security-policy"]
-            .to_str()
-            .unwrap()
+        page.header("content-security-policy")
             .contains("default-src 'none'")
     );
-    assert!(page.text().await.unwrap().contains(">Calm Lamp</h1>"));
+    assert!(page.text.contains(">Calm Lamp</h1>"));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_response_follows_the_contract() {
-    let running = Running::shared().await;
+    let running = Running::exclusive().await;
     running.sell(&lamps("api")).await;
     let api = Api::new(&running);
     accounts(&api).await;

@@ -2,9 +2,9 @@
 //! price.
 
 use futures_util::future::join_all;
-use reqwest::StatusCode;
 use serde_json::{Value, json};
 use storefront_types::ProblemType;
+use test_support::{Shopper, address};
 use uuid::Uuid;
 
 use crate::{
@@ -20,8 +20,8 @@ fn key() -> String {
     Uuid::new_v4().to_string()
 }
 
-async fn orders_of(api: &Api, token: &str) -> Vec<Value> {
-    let history: Value = api.get(0, "/v1/orders", token).await.json().await.unwrap();
+async fn orders_of(shopper: &Shopper) -> Vec<Value> {
+    let history = shopper.get("/v1/orders").await.json();
     history["items"].as_array().unwrap().clone()
 }
 
@@ -31,15 +31,18 @@ async fn same_key(running: &Running, api: &Api) {
     for _ in 0..ROUNDS {
         let ada = api.register().await;
         let key = key();
-        api.add(&ada, "SALE-race", 2).await;
+        ada.add("SALE-race", 2).await.expect(200);
         let cities = ["Berlin", "Paris", "Oslo"];
-        let answers =
-            join_all((0..6).map(|n| api.checkout(n % 3, &ada, &key, cities[n % 3]).send())).await;
+        let answers = join_all((0..6).map(|n| {
+            ada.at(&api.edges[n % 3])
+                .checkout(json!({"delivery_address": address(cities[n % 3])}))
+                .key(&key)
+                .into_future()
+        }))
+        .await;
         let mut orders = Vec::new();
         for answer in answers {
-            let answer = answer.unwrap();
-            assert_eq!(answer.status(), StatusCode::CREATED);
-            let order: Value = answer.json().await.unwrap();
+            let order = answer.expect(201).json();
             orders.push((
                 order["id"].clone(),
                 order["placed_at"].clone(),
@@ -50,7 +53,7 @@ async fn same_key(running: &Running, api: &Api) {
             orders.windows(2).all(|pair| pair[0] == pair[1]),
             "{orders:?}"
         );
-        assert_eq!(orders_of(api, &ada).await.len(), 1);
+        assert_eq!(orders_of(&ada).await.len(), 1);
         stores_agree(running).await;
     }
 }
@@ -61,26 +64,19 @@ async fn other_tab(running: &Running, api: &Api) {
     for _ in 0..ROUNDS {
         let ada = api.register().await;
         let key = key();
-        api.add(&ada, "SALE-race", 1).await;
+        ada.add("SALE-race", 1).await.expect(200);
         let body = json!({"sku": "SALE-race", "quantity": 0});
-        let (bought, emptied) = tokio::join!(
-            api.checkout(1, &ada, &key, "Berlin").send(),
-            api.post(0, "/v1/cart/update", &ada, &body).send()
-        );
-        let bought = bought.unwrap();
-        let emptied = emptied.unwrap();
-        match bought.status() {
-            StatusCode::CREATED => assert_eq!(
-                bought.json::<Value>().await.unwrap()["lines"][0]["quantity"],
-                1
-            ),
+        let checkout = ada.at(&api.edges[1]).checkout(json!({})).key(&key);
+        let (bought, emptied) = tokio::join!(checkout, ada.post("/v1/cart/update", &body));
+        match bought.status {
+            201 => assert_eq!(bought.json()["lines"][0]["quantity"], 1),
             status => {
-                let refused: Value = bought.json().await.unwrap();
+                let refused = bought.json();
                 assert!(
                     status == 400 && refused["type"].as_str().unwrap().ends_with("/empty-cart"),
                     "{refused}"
                 );
-                assert_eq!(emptied.status(), StatusCode::OK);
+                assert_eq!(emptied.status, 200);
             }
         }
         stores_agree(running).await;
@@ -88,13 +84,12 @@ async fn other_tab(running: &Running, api: &Api) {
     }
     let ada = api.register().await;
     let key = key();
-    api.add(&ada, "SALE-race", 1).await;
-    api.post(2, "/v1/cart/remove", &ada, &json!({"sku": "SALE-race"}))
-        .send()
-        .await
-        .unwrap();
+    ada.add("SALE-race", 1).await.expect(200);
+    ada.at(&api.edges[2])
+        .post("/v1/cart/remove", json!({"sku": "SALE-race"}))
+        .await;
     assert_eq!(
-        problem(api.checkout(0, &ada, &key, "Berlin")).await.0,
+        problem(ada.checkout(json!({})).key(&key)).await.0,
         ProblemType::EmptyCart
     );
     stores_agree(running).await;
@@ -103,7 +98,10 @@ async fn other_tab(running: &Running, api: &Api) {
 /// Concurrent changes of a cart in all regions. None is lost.
 async fn one_cart_from_everywhere(api: &Api) {
     let ada = api.register().await;
-    join_all((0..12).map(|n| api.add_at(n % 3, &ada, "SALE-race", 1))).await;
+    let add = |n: usize| ada.at(&api.edges[n % 3]).add("SALE-race", 1).into_future();
+    for added in join_all((0..12).map(add)).await {
+        added.expect(200);
+    }
     api.cart_is(&ada, &[("SALE-race", 12)]).await;
 }
 
@@ -117,21 +115,16 @@ async fn price(running: &Running, api: &Api) {
         let mut shoppers = Vec::new();
         for _ in 0..8 {
             let ada = api.register().await;
-            api.add(&ada, "SALE-race", 1).await;
+            ada.add("SALE-race", 1).await.expect(200);
             shoppers.push((ada, key()));
         }
         let csv = lamps("race").replace("19.99", now);
         let buying = async {
             let mut answers = Vec::new();
             for (n, (ada, key)) in shoppers.iter().enumerate() {
-                let (first, second) = tokio::join!(
-                    api.checkout(n % 3, ada, key, "Berlin").send(),
-                    api.checkout((n + 1) % 3, ada, key, "Berlin").send()
-                );
-                answers.push([
-                    first.unwrap().status().as_u16(),
-                    second.unwrap().status().as_u16(),
-                ]);
+                let at = |n: usize| ada.at(&api.edges[n % 3]).checkout(json!({})).key(key);
+                let (first, second) = tokio::join!(at(n), at(n + 1));
+                answers.push([first.status, second.status]);
             }
             answers
         };
@@ -141,7 +134,7 @@ async fn price(running: &Running, api: &Api) {
                 statuses.iter().all(|status| [201, 409].contains(status)),
                 "{statuses:?} from {was} to {now}"
             );
-            let orders = orders_of(api, ada).await;
+            let orders = orders_of(ada).await;
             assert!(
                 orders.iter().all(|order| order["total"]["amount"] == shown),
                 "{orders:?}"
@@ -153,11 +146,9 @@ async fn price(running: &Running, api: &Api) {
             );
             // After the shopper has seen the new price, the same key buys at this price, or returns
             // the existing order.
-            let seen = api.cart(0, ada).await["total"]["amount"].clone();
-            let bought = api.checkout(0, ada, key, "Berlin").send().await.unwrap();
-            let status = bought.status();
-            let order: Value = bought.json().await.unwrap();
-            assert_eq!(status, StatusCode::CREATED, "{order}");
+            let seen = ada.cart().await["total"]["amount"].clone();
+            let bought = ada.checkout(json!({})).key(key).await;
+            let order = bought.expect(201).json();
             assert!(
                 order["total"]["amount"]
                     == if orders.is_empty() {
@@ -175,7 +166,7 @@ async fn price(running: &Running, api: &Api) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_key_creates_one_order_despite_concurrent_changes() {
-    let running = Running::shared().await;
+    let running = Running::exclusive().await;
     running.sell(&lamps("race")).await;
     receive(&running, "SALE-race", 500).await;
     let api = Api::new(&running);

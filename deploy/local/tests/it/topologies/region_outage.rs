@@ -2,12 +2,9 @@
 
 use deploy::Spec;
 use redis::{AsyncCommands, aio::MultiplexedConnection};
+use test_support::{eventually, until};
 
-use crate::{
-    running::{Running, eventually},
-    shop::Api,
-    stores::stores_agree,
-};
+use crate::{running::Running, shop::Api, stores::stores_agree};
 
 const REDIS: [&str; 3] = ["redis-eu", "redis-us", "redis-ap"];
 
@@ -26,9 +23,9 @@ async fn connect(running: &Running, name: &str) -> MultiplexedConnection {
 async fn are_saved(running: &Running) {
     for name in REDIS {
         let mut redis = connect(running, name).await;
-        eventually("PostgreSQL to have all carts", async || {
+        until("PostgreSQL to have all carts", async || {
             let waiting: u64 = redis.scard("carts-unsaved").await.unwrap();
-            (waiting == 0).then_some(())
+            waiting == 0
         })
         .await;
     }
@@ -36,8 +33,8 @@ async fn are_saved(running: &Running) {
 
 async fn without_redis(running: &Running, api: &Api) {
     let ada = api.register().await;
-    let guest = api.add_at(1, "", "CALM-1", 4).await.unwrap();
-    api.add(&ada, "CALM-1", 2).await;
+    let guest = api.guest(1, "CALM-1", 4).await;
+    ada.add("CALM-1", 2).await.expect(200);
     are_saved(running).await;
     for name in REDIS {
         let _: () = connect(running, name).await.flushall().await.unwrap();
@@ -47,7 +44,7 @@ async fn without_redis(running: &Running, api: &Api) {
     for redis in REDIS {
         running.kill(redis).await;
     }
-    api.add_at(2, &ada, "CALM-1", 1).await;
+    ada.at(&api.edges[2]).add("CALM-1", 1).await.expect(200);
     api.cart_is(&ada, &[("CALM-1", 3)]).await;
     for redis in REDIS {
         running.start_process(redis).await;
@@ -58,7 +55,7 @@ async fn without_redis(running: &Running, api: &Api) {
     let mut redis = connect(running, REDIS[0]).await;
     let before: Vec<String> = redis.keys("cart:*").await.unwrap();
     eventually("carts in Redis", async || {
-        api.add_at(0, "", "CALM-1", 1).await;
+        api.at(0).add("CALM-1", 1).await.expect(200);
         let carts: Vec<String> = redis.keys("cart:*").await.ok()?;
         (carts.len() > before.len()).then_some(())
     })
@@ -67,11 +64,11 @@ async fn without_redis(running: &Running, api: &Api) {
 
 async fn without_postgres(running: &Running, api: &Api) {
     let ada = api.register().await;
-    api.add(&ada, "CALM-1", 2).await;
+    ada.add("CALM-1", 2).await.expect(200);
     running.kill("postgres").await;
-    api.add(&ada, "CALM-1", 1).await;
-    let guest = api.add_at(0, "", "CALM-1", 7).await.unwrap();
-    api.add(&guest, "SALE-1", 1).await;
+    ada.add("CALM-1", 1).await.expect(200);
+    let guest = api.guest(0, "CALM-1", 7).await;
+    guest.add("SALE-1", 1).await.expect(200);
     let lines = [("CALM-1", 7), ("SALE-1", 1)];
     api.cart_is(&guest, &lines).await;
     running.start_process("postgres").await;
@@ -83,11 +80,11 @@ async fn without_postgres(running: &Running, api: &Api) {
 
 async fn without_the_home_region(running: &Running, api: &Api) {
     let ada = api.register().await;
-    api.add(&ada, "CALM-1", 1).await;
+    ada.add("CALM-1", 1).await.expect(200);
     are_saved(running).await;
     running.kill("orders-eu").await;
     api.cart_is(&ada, &[("CALM-1", 1)]).await;
-    api.add_at(1, &ada, "CALM-1", 4).await;
+    ada.at(&api.edges[1]).add("CALM-1", 4).await.expect(200);
     running.start_process("orders-eu").await;
     api.cart_is(&ada, &[("CALM-1", 5)]).await;
 }

@@ -74,7 +74,7 @@ fn columns(command: &mut Command) -> Value {
 
 #[tokio::test]
 async fn commands_print_what_they_printed_in_each_release() {
-    let running = Running::shared().await;
+    let running = Running::exclusive().await;
     running.sell(&lamps("printed")).await;
     let topology = running.topology();
     let inventory = topology

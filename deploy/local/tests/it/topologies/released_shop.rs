@@ -22,9 +22,11 @@ use std::{
 use deploy::{Payments, Spec, TopologyDir};
 use deploy_api::ProcessKind;
 use local_servers::{Postgres, free_port, postgres_client};
+use reqwest::Method;
 use serde_json::{Value, json};
-use storefront_token::{Claims, SigningKeys};
+use storefront_token::Claims;
 use storefront_types::ShopperId;
+use test_support::{Client, Shopper, Staff, address, eventually};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
@@ -34,11 +36,11 @@ use self::{
     marketplace::Marketplace,
     requests::{buy_by_card, post},
 };
-use super::sign_in::code_in;
 use crate::{
     contract::{assert_kept, compare, releases},
-    running::{ONE_AT_A_TIME, Running, eventually, lamps},
-    shop::{Api, address},
+    running::{ONE_AT_A_TIME, Running, lamps},
+    shop::{Api, try_read},
+    sign_in::sign_in_at,
     stores::stores_agree,
 };
 
@@ -81,9 +83,6 @@ const PASSING: [&str; 6] = [
 /// Far longer than today's programs need until they show what a release stored.
 const OPENING_TIME: Duration = Duration::from_secs(30);
 
-/// Longer than the interval of the background jobs that an order triggers.
-const SETTLING_TIME: Duration = Duration::from_secs(10);
-
 /// Seconds between the stop of a stored shop and its next start, by the shop's clock.
 const DOWNTIME_S: i64 = 60;
 
@@ -114,12 +113,10 @@ struct People {
 }
 
 impl People {
-    /// Tokens that today's edge and `accounts` could have issued.
-    fn tokens(&self, running: &Running) -> (String, String) {
-        let sign = |file: &str, claims: &Claims| {
-            let keys = running.file.with_file_name("data").join(file);
-            SigningKeys::open(&keys).unwrap().sign(claims)
-        };
+    /// Sessions that today's edge and `accounts` could have issued.
+    fn sessions(&self, running: &Running) -> (Shopper, Shopper) {
+        let api = Api::new(running);
+        let sign = |kind, claims: &Claims| api.session(&running.keys(kind).sign(claims));
         let now = OffsetDateTime::now_utc();
         let guest = Claims {
             iat: now.unix_timestamp(),
@@ -132,33 +129,31 @@ impl People {
             &guest.home,
             now,
         );
-        (
-            sign("guest-keys.json", &guest),
-            sign("shopper-keys.json", &customer),
-        )
+        (sign("guest", &guest), sign("shopper", &customer))
     }
 }
 
 async fn read_as_staff(running: &Running, service: &str, path: &str) -> Value {
     let service = running.topology().process(service).unwrap().http.clone();
-    let request = reqwest::Client::new().get(format!("http://{service}{path}"));
-    requests::body(request.bearer_auth(running.staff_token())).await
+    let staff = Staff::new(service, running.staff_token());
+    staff.pages.get(path).await.json()
 }
 
 async fn read(running: &Running, people: &People) -> Value {
     let api = Api::new(running);
-    let (guest, customer) = people.tokens(running);
+    let (guest, customer) = people.sessions(running);
     let mut found = json!({});
     for path in PUBLIC {
-        found[path] = api.get(0, path, "").await.json().await.unwrap();
+        found[path] = api.at(0).get(path).await.json();
     }
     for path in SHOPPERS {
-        found[path] = api.get(0, path, &customer).await.json().await.unwrap();
+        found[path] = customer.get(path).await.json();
     }
-    found["cart"] = api.get(0, "/v1/cart", &guest).await.json().await.unwrap();
+    found["cart"] = guest.get("/v1/cart").await.json();
     let picture = &found["/v1/products/calm-kept"]["images"][0]["src"];
-    let picture = api.get(0, picture.as_str().unwrap(), "").await;
-    found["picture"] = json!({"status": picture.status().as_u16()});
+    let picture = api.at(0).get(picture.as_str().unwrap());
+    let picture = api.at(0).follow(picture).await;
+    found["picture"] = json!({"status": picture.status});
     for (service, path) in STAFF {
         found[path] = read_as_staff(running, service, path).await;
     }
@@ -193,36 +188,14 @@ async fn changes(running: &Running, people: &People, before: &Value) -> Vec<Stri
 async fn fill(running: &Running, mailbox: &str) -> People {
     running.sell(&lamps("kept")).await;
     let api = Api::new(running);
-    let product: Value = api
-        .get(0, "/v1/products/calm-kept", "")
-        .await
-        .json()
-        .await
-        .unwrap();
+    let product = api.at(0).get("/v1/products/calm-kept").await.json();
     let id = product["id"].as_str().unwrap();
-    let catalog = running
-        .topology()
-        .process("catalog-eu")
-        .unwrap()
-        .http
-        .clone();
-    let uploaded = api
-        .http
-        .post(format!("http://{catalog}/admin/v1/products/{id}/pictures"))
-        .bearer_auth(running.staff_token())
-        .header("content-type", "image/png")
-        .body(PICTURE)
-        .send()
-        .await
-        .unwrap();
-    assert!(
-        uploaded.status().is_success(),
-        "{}",
-        uploaded.text().await.unwrap()
-    );
+    let catalog = running.staff(ProcessKind::Catalog);
+    let upload = catalog.request(Method::POST, &format!("products/{id}/pictures"));
+    let upload = upload.header("content-type", "image/png").body(PICTURE);
+    upload.await.expect_success();
     eventually("the picture", async || {
-        let answer = api.get(0, "/v1/products/calm-kept", "").await;
-        let product: Value = answer.json().await.ok()?;
+        let product = try_read(&api.at(0), "/v1/products/calm-kept").await?;
         product["images"][0]["src"].is_string().then_some(())
     })
     .await;
@@ -231,34 +204,29 @@ async fn fill(running: &Running, mailbox: &str) -> People {
     let discount = json!({"id": "spring", "code": "SPRING", "max_redemptions": 9, "effect": {"kind": "order", "off": {"ppm": 100_000}}});
     post(running, "discounts", discount).await;
 
-    let started = api.post(0, "/v1/sign-in/start", "", &json!({"email": CUSTOMER}));
-    assert!(started.send().await.unwrap().status().is_success());
-    let proof = json!({"email": CUSTOMER, "code": code_in(mailbox, CUSTOMER).await});
-    let signed_in = api.post(0, "/v1/sign-in/verify", "", &proof).send().await;
-    let signed_in: Value = signed_in.unwrap().json().await.unwrap();
-    let token = signed_in["session_token"].as_str().unwrap();
+    let customer = sign_in_at(&api.at(0), &Client::new(mailbox), CUSTOMER).await;
+    let profile = customer.read("/v1/me").await;
     let book = json!({"items": [address("Berlin")]});
     for (path, body) in [
         ("/v1/me/addresses", &book),
         ("/v1/me/wish-list", &json!({"products": [id]})),
     ] {
-        let put = api.http.put(api.url(0, path)).bearer_auth(token).json(body);
-        assert!(put.send().await.unwrap().status().is_success(), "{path}");
+        customer.put(path, body).await.expect_success();
     }
-    api.add(token, "CALM-kept", 2).await;
-    let order = buy_by_card(running, token).await;
+    customer.add("CALM-kept", 2).await.expect(200);
+    let order = buy_by_card(running, &customer).await;
     let ship = format!("orders/{order}/ship");
     post(running, &ship, json!({"carrier": "DHL"})).await;
 
     let home = "eu".parse().unwrap();
     let mut people = People {
         guest: Claims::new_guest(&home, OffsetDateTime::now_utc()).unwrap(),
-        customer: signed_in["user"]["id"].as_str().unwrap().parse().unwrap(),
+        customer: profile["id"].as_str().unwrap().parse().unwrap(),
         marketplace: None,
         dealings: None,
     };
-    let (guest, _) = people.tokens(running);
-    api.add(&guest, "CALM-kept", 3).await;
+    let (guest, _) = people.sessions(running);
+    guest.add("CALM-kept", 3).await.expect(200);
     stores_agree(running).await;
     people.marketplace = Some(Marketplace::fill(running).await);
     people.dealings = Some(Dealings::fill(running).await);
@@ -299,7 +267,7 @@ async fn write(release: &Path) {
     // Invoices, messages and the search index follow a moment after their cause.
     let found = eventually("the shop to settle", async || {
         let before = read(&running, &people).await;
-        tokio::time::sleep(SETTLING_TIME).await;
+        running.settle().await;
         changes(&running, &people, &before)
             .await
             .is_empty()
@@ -450,29 +418,19 @@ async fn restore_backup(release: &Path, stored: &Stored) {
 
 async fn sell_on(running: &Running, people: &People, provider: &str) {
     let api = Api::new(running);
-    let (guest, _) = people.tokens(running);
+    let (guest, _) = people.sessions(running);
     if let Some(marketplace) = &people.marketplace {
         marketplace.sell_on(running, provider).await;
         buy_by_card(running, &guest).await;
     } else {
-        let bought = api
-            .checkout(0, &guest, "on", "Berlin")
-            .send()
-            .await
-            .unwrap();
-        assert!(
-            bought.status().is_success(),
-            "{}",
-            bought.text().await.unwrap()
-        );
+        guest.checkout(json!({})).key("on").await.expect_success();
     }
     if let Some(dealings) = &people.dealings {
         dealings.sell_on(running).await;
     }
     stores_agree(running).await;
     eventually("the sold units to leave the stock", async || {
-        let answer = api.get(0, "/v1/products/calm-kept", "").await;
-        let product: Value = answer.json().await.ok()?;
+        let product = try_read(&api.at(0), "/v1/products/calm-kept").await?;
         (product["variants"][0]["stock"]["available"] == 25).then_some(())
     })
     .await;

@@ -3,33 +3,26 @@
 use std::fs;
 
 use deploy_api::ProcessKind;
-use reqwest::Method;
 use serde_json::{Value, json};
 use storefront_token::Permission;
+use test_support::{Client, Reply, Staff, address, eventually, until};
 use uuid::Uuid;
 
-use super::{
-    colleague::{Colleague, sent},
-    consumer_law::message,
-    digital_goods::sell,
-    forms::Browser,
-    sign_in::sign_in_as,
-    ways_to_pay::sql,
-};
 use crate::{
-    running::{Running, eventually},
-    shop::{Api, address},
+    mailbox::{message, new_email},
+    products::{is_for_sale, publish},
+    running::{Running, new_tag},
+    shop::{Api, try_read},
+    sign_in::sign_in_as,
+    staff::hire,
+    stores::sql,
 };
-
-fn new_email() -> String {
-    format!("{}@example.org", Uuid::new_v4().simple())
-}
 
 /// A paid order of a gift card, a licence key, a download and a cup.
 struct Bought {
     running: Running,
     api: Api,
-    manager: Colleague,
+    manager: Staff,
     /// In this order.
     skus: [String; 4],
     email: String,
@@ -43,46 +36,34 @@ struct Bought {
 impl Bought {
     async fn by_customer(running: Running) -> Self {
         let api = Api::new(&running);
-        let manager = Colleague::hire(&running, "manager");
-        let tag = &Uuid::new_v4().simple().to_string()[..8];
+        let manager = hire(&running, "manager");
+        let tag = new_tag();
         let supplies = ["gift_card", "licence_key", "download", "counted"];
         let skus = ["CARD", "KEY", "FILE", "CUP"].map(|name| format!("{name}-{tag}"));
         for (sku, supply) in skus.iter().zip(supplies) {
-            sell(&running, sku, supply, 1_000, None).await;
+            publish(&running, sku, supply, 1_000, None).await;
         }
         let [card, key, file, cup] = &skus;
         let keys = json!({"keys": [Uuid::new_v4(), Uuid::new_v4()]});
         manager.command(&format!("stock/{key}/keys"), &keys).await;
         let upload = format!("stock/{file}/file?name=guide.json");
-        manager.command(&upload, &json!("A guide")).await;
+        manager.command(&upload, json!("A guide")).await;
         let receipt = json!({"sku": cup, "location": "eu-1", "quantity": 9});
         manager.command("stock/receive", &receipt).await;
 
         let email = new_email();
-        let session = sign_in_as(&running, &api, &email).await;
+        let session = sign_in_as(&running, &email).await;
         for sku in &skus {
-            let line = json!({"sku": sku, "quantity": 1});
-            eventually(&format!("{sku} to be for sale"), async || {
-                let path = format!("/products/{}", sku.to_lowercase());
-                let page = api.get(0, &path, "").await.error_for_status().ok()?;
-                let page = page.text().await.ok()?;
-                (!page.contains("<b>Sold out</b>")).then_some(())
-            })
-            .await;
-            let added = sent(api.post(0, "/v1/cart/add", &session, &line)).await;
-            assert_eq!(added.0, 200, "{added:?}");
+            is_for_sale(&api, sku).await;
+            session.add(sku, 1).await.expect(200);
         }
-        let body = json!({"delivery_address": address("Berlin"), "contact": {"email": email}});
-        let checkout = api.post(0, "/v1/orders/checkout", &session, &body);
-        let (status, order) = sent(checkout.header("idempotency-key", tag)).await;
-        assert!(status < 300, "{order}");
-        let order: Value = serde_json::from_str(&order).unwrap();
+        let checkout = session.checkout(json!({"contact": {"email": email}}));
+        let order = checkout.key(tag).await.expect_success().json();
         let path = format!("orders/{}", order["id"].as_str().unwrap());
-        manager.command(&format!("{path}/pay"), &json!({})).await;
+        manager.command(&format!("{path}/pay"), json!({})).await;
         let token = |link: &Value| Some(link.as_str()?.split_once("token=")?.1.to_owned());
         let secrets = eventually("the digital goods", async || {
-            let own = api.get(0, &format!("/v1/{path}"), &session).await;
-            let own: Value = own.json().await.ok()?;
+            let own = try_read(&session, &format!("/v1/{path}")).await?;
             let of = |sku: &str| {
                 own["digital"]
                     .as_array()?
@@ -110,15 +91,14 @@ impl Bought {
 
     /// The mailbox of an address.
     async fn mails(&self, to: &str) -> String {
-        let mailbox = &self.running.topology().http_of(ProcessKind::Mailbox)[0];
-        let url = format!("http://{mailbox}/v1/messages?to={to}");
-        sent(self.api.http.get(url)).await.1
+        let mailbox = self.running.client(ProcessKind::Mailbox);
+        mailbox.get(&format!("/v1/messages?to={to}")).await.html()
     }
 
     async fn until_code_reaches(&self, to: &str) {
-        eventually(&format!("the code to reach {to}"), async || {
+        until(&format!("the code to reach {to}"), async || {
             let mails = self.mails(to).await;
-            mails.contains(&self.secrets[0]).then_some(())
+            mails.contains(&self.secrets[0])
         })
         .await;
     }
@@ -131,19 +111,18 @@ impl Bought {
         }
     }
 
-    async fn correct(&self, who: &Colleague, patch: Value) -> (u16, String) {
+    async fn correct(&self, who: &Staff, patch: Value) -> Reply {
         let version = &self.manager.read(&self.path).await["version"];
-        let request = who.request(Method::PATCH, &format!("/admin/v1/{}", self.path));
-        let request = request.header("if-match", format!("\"{version}\""));
-        sent(request.json(&patch)).await
+        let request = who.patch(&self.path, patch);
+        request.new_key().if_match(version).await
     }
 
-    async fn resend_all(&self, who: &Colleague) {
+    async fn resend_all(&self, who: &Staff) {
         let id = self.order["id"].as_str().unwrap();
         let messages = who.read(&format!("messages?order_id={id}")).await;
         for one in messages["items"].as_array().unwrap() {
             let path = format!("messages/{}/resend", one["id"].as_str().unwrap());
-            who.command(&path, &json!({})).await;
+            who.command(&path, json!({})).await;
         }
     }
 }
@@ -153,42 +132,40 @@ async fn who_knows_number_postcode_and_contact_obtains_no_secret() {
     let bought = Bought::by_customer(Running::shared().await).await;
     let Bought { api, path, .. } = &bought;
     let own = new_email();
-    let session = sign_in_as(&bought.running, api, &own).await;
-    let answer = api.get(0, &format!("/v1/{path}"), &session).await;
-    assert_eq!(answer.status(), 404);
+    let session = sign_in_as(&bought.running, &own).await;
+    session.get(&format!("/v1/{path}")).await.expect(404);
 
     let number = bought.order["number"].as_str().unwrap();
     let known =
         json!({"number": number, "postal_code": "10115", "contact": {"email": bought.email}});
-    let (_, found) = sent(api.post(0, "/v1/orders/find", &session, &known)).await;
+    let found = session.post("/v1/orders/find", &known).await.html();
     bought.assert_hidden("the lookup", &found);
     let found: Value = serde_json::from_str(&found).unwrap();
     let token = found["token"].as_str().unwrap();
     let proof = format!("token={token}&postal_code=10115");
     for page in ["track", "invoice"] {
-        let url = api.url(0, &format!("/v1/{path}/{page}?{proof}"));
+        let url = format!("/v1/{path}/{page}?{proof}");
         let text = eventually(page, async || {
-            let (status, text) = sent(api.http.get(&url)).await;
-            (status == 200).then_some(text)
+            let reply = api.at(0).get(&url).await;
+            (reply.status == 200).then(|| reply.html())
         });
         bought.assert_hidden(page, &text.await);
     }
-    let browser = Browser::new(api.clone(), session.clone());
+    let browser = Client::browser(&session.base).with_cookie("session", &session.token);
     let typed = [
         ("number", number),
         ("contact", &bought.email),
         ("postal_code", "10115"),
     ];
-    browser.post("/withdrawal", &typed).await;
-    let page = browser.get(&format!("/{path}/track")).await;
+    browser.form("/withdrawal", typed).await;
+    let page = browser.get(&format!("/{path}/track")).await.html();
     assert!(page.contains("1 Main St"), "{page}");
     bought.assert_hidden("the order's page", &page);
 
     let cup = json!([{"sku": bought.skus[3], "quantity": 1}]);
     let withdrawal = json!({"name": "Eve", "lines": cup, "contact": {"email": own}});
     let target = format!("/v1/{path}/withdrawals?{proof}");
-    let (status, answer) = sent(api.post(0, &target, &session, &withdrawal)).await;
-    assert_eq!(status, 200, "{answer}");
+    let answer = session.post(&target, &withdrawal).await.expect(200).html();
     bought.assert_hidden("the withdrawal", &answer);
     let confirmed = "We received your withdrawal";
     message(&bought.running, &own, confirmed).await;
@@ -196,7 +173,7 @@ async fn who_knows_number_postcode_and_contact_obtains_no_secret() {
     let notice = message(&bought.running, &bought.email, "A withdrawal from").await;
     assert!(notice.to_string().contains(&bought.secrets[3]), "{notice}");
 
-    let support = Colleague::hire(&bought.running, "support");
+    let support = hire(&bought.running, "support");
     bought.resend_all(&support).await;
     let mails = eventually("the copy of the confirmation", async || {
         let mails = bought.mails(&own).await;
@@ -211,17 +188,19 @@ async fn who_knows_number_postcode_and_contact_obtains_no_secret() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn only_staff_with_the_permission_choose_who_gets_digital_goods() {
     let bought = Bought::by_customer(Running::shared().await).await;
-    let support = Colleague::hire(&bought.running, "support");
+    let support = hire(&bought.running, "support");
     let own = new_email();
     let by_phone = json!({"email": null, "phone_number": "+4915112345678"});
     for contact in [json!({"email": own}), by_phone, Value::Null] {
-        let (status, told) = bought.correct(&support, json!({"contact": contact})).await;
-        assert_eq!(status, 403, "{contact}: {told}");
+        let told = bought
+            .correct(&support, json!({"contact": contact}))
+            .await
+            .expect(403)
+            .html();
         assert!(told.contains("gift-cards"), "{told}");
     }
     let street = json!({"delivery_address": {"line1": "2 Main St"}});
-    let (status, told) = bought.correct(&support, street).await;
-    assert_eq!(status, 200, "{told}");
+    let told = bought.correct(&support, street).await.expect(200).html();
     bought.assert_hidden("a correction", &told);
 
     let phone_order = |sku: &str, only_price: bool| {
@@ -230,20 +209,23 @@ async fn only_staff_with_the_permission_choose_who_gets_digital_goods() {
     };
     let [card, key, file, cup] = &bought.skus;
     for sku in [card, key, file] {
-        let (status, told) = support.post("orders", &phone_order(sku, false)).await;
-        assert_eq!(status, 403, "{sku}: {told}");
+        support
+            .post("orders", phone_order(sku, false))
+            .new_key()
+            .await
+            .expect(403);
     }
-    support.command("orders", &phone_order(card, true)).await;
-    let plain = support.command("orders", &phone_order(cup, false)).await;
+    support.command("orders", phone_order(card, true)).await;
+    let plain = support.command("orders", phone_order(cup, false)).await;
     let cancel = format!("orders/{}/cancel", plain["id"].as_str().unwrap());
-    support.command(&cancel, &json!({})).await;
+    support.command(&cancel, json!({})).await;
     message(&bought.running, &own, "was canceled").await;
     bought.assert_hidden("the mailbox of support", &bought.mails(&own).await);
 
     let manager = &bought.manager;
-    manager.command("orders", &phone_order(card, false)).await;
+    manager.command("orders", phone_order(card, false)).await;
     let corrected = json!({"contact": {"email": own}});
-    assert_eq!(bought.correct(manager, corrected).await.0, 200);
+    bought.correct(manager, corrected).await.expect(200);
     bought.resend_all(&support).await;
     bought.until_code_reaches(&own).await;
 }
@@ -254,7 +236,8 @@ async fn links_of_a_former_contact_open_no_digital_goods() {
     let Bought {
         api, path, manager, ..
     } = &bought;
-    let open = async |path: &str| sent(api.http.get(api.url(0, path))).await;
+    let visitor = api.at(0);
+    let open = |path: &str| visitor.follow(visitor.get(path));
     let mut former: Vec<(String, String)> = Vec::new();
     for email in [new_email(), bought.email.clone(), new_email()] {
         let detail = manager.read(path).await;
@@ -265,21 +248,20 @@ async fn links_of_a_former_contact_open_no_digital_goods() {
             .unwrap();
         let track = format!("/v1/{path}/track?{query}&postal_code=10115");
         let street = json!({"delivery_address": {"line1": format!("{} Elm St", former.len())}});
-        assert_eq!(bought.correct(manager, street).await.0, 200);
-        let (_, order) = open(&track).await;
+        bought.correct(manager, street).await.expect(200);
+        let order = open(&track).await.html();
         assert!(order.contains(&bought.secrets[0]), "{order}");
         let query = order.split("/download?").nth(1).unwrap().split('"').next();
         let download = format!("/{path}/download?{}", query.unwrap());
-        assert_eq!(open(&download).await.0, 200);
+        open(&download).await.expect(200);
         former.push((track, download));
 
         let contact = json!({"contact": {"email": email}});
-        assert_eq!(bought.correct(manager, contact).await.0, 200);
+        bought.correct(manager, contact).await.expect(200);
         for (track, download) in &former {
-            let (status, order) = open(track).await;
-            assert_eq!(status, 200, "{order}");
+            let order = open(track).await.expect(200).html();
             bought.assert_hidden("a former link", &order);
-            assert_eq!(open(download).await.0, 404);
+            open(download).await.expect(404);
         }
     }
 }
@@ -321,11 +303,11 @@ async fn no_page_export_or_log_shows_a_secret() {
         "/admin/v1/audit".to_owned(),
     ];
     for name in ["support", "packer", "marketing", &role] {
-        let colleague = Colleague::hire(running, name);
+        let colleague = hire(running, name);
         for way in &ways {
             let text = eventually(way, async || {
-                let (status, text) = colleague.get(way).await;
-                (status == 200 || status == 403 && name != role).then_some(text)
+                let reply = colleague.pages.get(way).await;
+                (reply.status == 200 || reply.status == 403 && name != role).then(|| reply.html())
             });
             bought.assert_hidden(&format!("{way} for {name}"), &text.await);
         }

@@ -8,19 +8,15 @@ use guarantees::shelf::{self, Shelf};
 use inventory_api::{Consistency, InventoryClient, ReserveRequest};
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
-use reqwest::Method;
 use serde_json::{Value, json};
 use storefront_types::{CallContext, ReservationId};
+use test_support::{eventually, field, seed, until};
 use uuid::Uuid;
 
-use super::{
-    colleague::{Colleague, sent},
-    forms::field,
-    ways_to_pay::{Dashboard, ask},
-};
 use crate::{
-    running::{Running, eventually},
-    shop::Api,
+    running::{Running, new_tag},
+    shop::{Api, try_read},
+    staff::{Dashboard, hire},
     stores::stores_agree,
 };
 
@@ -66,7 +62,7 @@ fn located(units: &Value) -> Vec<(String, u64)> {
 impl<'a> Model<'a> {
     /// Starts with five units at each location.
     async fn new(running: &'a Running) -> Self {
-        let sku = format!("VASE-{}", &Uuid::new_v4().simple().to_string()[..8]);
+        let sku = format!("VASE-{}", new_tag());
         let handle = sku.to_lowercase();
         let file = format!(
             "Handle,Title,Variant SKU,Variant Inventory Qty,Variant Price\n{handle},Vase,{sku},0,10\n"
@@ -89,12 +85,14 @@ impl<'a> Model<'a> {
     }
 
     async fn get(&self, path: &str) -> Value {
-        ask(self.running, (ProcessKind::Orders, Method::GET), path, None).await
+        self.running.staff(ProcessKind::Orders).read(path).await
     }
 
     async fn post(&self, path: &str, body: Value) -> Value {
-        let target = (ProcessKind::Orders, Method::POST);
-        ask(self.running, target, path, Some(&body)).await
+        self.running
+            .staff(ProcessKind::Orders)
+            .command(path, body)
+            .await
     }
 
     fn shelf(&mut self, location: &str) -> &mut u64 {
@@ -129,7 +127,7 @@ impl<'a> Model<'a> {
 
     /// The shop offers too much at no time. A restock may take a moment.
     async fn check(&self, story: &str) {
-        eventually(
+        until(
             &format!("the shop to agree with {:?} after {story}", self.shelves),
             async || {
                 let stock = self.get(&format!("stock/{}", self.sku)).await;
@@ -150,7 +148,7 @@ impl<'a> Model<'a> {
                 }
                 assert_eq!(shelves.len(), LOCATIONS.len(), "{stock}");
                 assert_eq!(shelf::excess(&shelves), None, "after {story}: {stock}");
-                (agrees && shelf::check(&shelves).is_none()).then_some(())
+                agrees && shelf::check(&shelves).is_none()
             },
         )
         .await;
@@ -163,17 +161,11 @@ impl<'a> Model<'a> {
     }
 
     async fn buy(&mut self, edge: usize, units: u32) {
-        let shopper = self.api.register_at(edge, "").await;
-        self.api.add_at(edge, &shopper, &self.sku, units).await;
-        let key = Uuid::new_v4().to_string();
-        let answer = self
-            .api
-            .checkout(edge, &shopper, &key, "Berlin")
-            .send()
-            .await
-            .unwrap();
-        let is_sold = answer.status().is_success();
-        let order: Value = answer.json().await.unwrap();
+        let shopper = self.api.register_at(edge).await;
+        shopper.add(&self.sku, units).await.expect(200);
+        let answer = shopper.checkout(json!({})).new_key().await;
+        let is_sold = answer.is_success();
+        let order = answer.json();
         assert_eq!(is_sold, u64::from(units) <= self.all_free(), "{order}");
         if is_sold {
             stores_have(self.running, &order).await;
@@ -250,11 +242,9 @@ impl<'a> Model<'a> {
         // The file has the present numbers, so it may overwrite a SKU that has shipped.
         let import = field(&page, "_import");
         let form = format!("_import={import}&location=eu-1&overwrite_shipped:flag=true");
-        let request = Colleague::hire(self.running, "manager")
-            .request(Method::POST, &format!("/do{PAGE}/stock"))
-            .header("content-type", "application/x-www-form-urlencoded");
-        let (status, told) = sent(request.body(form)).await;
-        assert_eq!(status, 303, "{told}");
+        let manager = hire(self.running, "manager").pages;
+        let request = manager.encoded_form(&format!("/do{PAGE}/stock"), &form);
+        request.new_key().await.expect(303);
         self.shelves = LOCATIONS
             .map(str::to_owned)
             .into_iter()
@@ -412,32 +402,19 @@ impl<'a> Model<'a> {
 
 /// An order that was accepted with `202` reaches PostgreSQL a moment later.
 async fn stores_have(running: &Running, order: &Value) {
-    let address = &running.topology().http_of(ProcessKind::Orders)[0];
-    let url = format!(
-        "http://{address}/admin/v1/orders/{}",
-        order["id"].as_str().unwrap()
-    );
+    let staff = running.staff(ProcessKind::Orders);
+    let path = format!("orders/{}", order["id"].as_str().unwrap());
     eventually("PostgreSQL to have the order", async || {
-        let request = reqwest::Client::new()
-            .get(&url)
-            .bearer_auth(running.staff_token());
-        request
-            .send()
-            .await
-            .ok()?
-            .status()
-            .is_success()
-            .then_some(())
+        try_read(&staff, &path).await
     })
     .await;
 }
 
-/// `SHELF_SEED` chooses another story.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_shop_offers_what_the_shelves_can_deliver() {
-    let seed = std::env::var("SHELF_SEED").map_or(1, |seed| seed.parse().unwrap());
+    let seed = seed();
     let mut random = ChaCha8Rng::seed_from_u64(seed);
-    let running = Running::shared().await;
+    let running = Running::exclusive().await;
     let mut model = Model::new(&running).await;
     let mut story = Vec::new();
     while story.len() < MIN_STEPS || BTreeSet::from_iter(&story).len() < ACTIONS {
@@ -453,7 +430,7 @@ async fn the_shop_offers_what_the_shelves_can_deliver() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn staff_see_which_order_a_count_leaves_uncovered() {
-    let running = Running::shared().await;
+    let running = Running::exclusive().await;
     let mut model = Model::new(&running).await;
     for edge in [0, 0, 1] {
         model.buy(edge, 2).await;
@@ -481,7 +458,7 @@ async fn staff_see_which_order_a_count_leaves_uncovered() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn staff_choose_the_location_of_a_parcel() {
-    let running = Running::shared().await;
+    let running = Running::exclusive().await;
     let mut model = Model::new(&running).await;
     model.buy(0, 7).await;
     let path = format!("/orders/{}", model.orders[0].id);
@@ -503,7 +480,7 @@ async fn staff_choose_the_location_of_a_parcel() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn counts_stay_right_while_shoppers_buy_in_all_regions() {
-    let running = Running::shared().await;
+    let running = Running::exclusive().await;
     let mut model = Model::new(&running).await;
     model.receive("eu-1", 35).await;
     let api = &model.api;
@@ -511,11 +488,10 @@ async fn counts_stay_right_while_shoppers_buy_in_all_regions() {
     let shopper = async |edge: usize| {
         let mut bought = 0;
         for _ in 0..20 {
-            let token = api.register_at(edge, "").await;
-            api.add_at(edge, &token, sku, 1).await;
-            let key = Uuid::new_v4().to_string();
-            let answer = api.checkout(edge, &token, &key, "Berlin").send().await;
-            bought += u32::from(answer.unwrap().status().is_success());
+            let shopper = api.register_at(edge).await;
+            shopper.add(sku, 1).await.expect(200);
+            let answer = shopper.checkout(json!({})).new_key().await;
+            bought += u32::from(answer.is_success());
         }
         bought
     };
@@ -536,7 +512,7 @@ async fn counts_stay_right_while_shoppers_buy_in_all_regions() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn backorders_follow_their_goods_and_the_oldest_is_first() {
     const SKU: &str = "TRESTLE";
-    let running = Running::shared().await;
+    let running = Running::exclusive().await;
     let model = Model::new(&running).await;
     running.sell("Handle,Title,Variant SKU,Variant Inventory Qty,Variant Price,Variant Supply\ntrestle,Trestle,TRESTLE,0,20,on_order 6\n").await;
     let sku = SKU.parse().unwrap();
@@ -550,14 +526,9 @@ async fn backorders_follow_their_goods_and_the_oldest_is_first() {
     .await;
     let mut orders = Vec::new();
     for _ in 0..3 {
-        let shopper = model.api.register_at(0, "").await;
-        model.api.add_at(0, &shopper, SKU, 2).await;
-        let checkout = model
-            .api
-            .checkout(0, &shopper, &Uuid::new_v4().to_string(), "Berlin")
-            .send()
-            .await;
-        let order: Value = checkout.unwrap().json().await.unwrap();
+        let shopper = model.api.register().await;
+        shopper.add(SKU, 2).await.expect(200);
+        let (_, order) = shopper.check_out().await;
         stores_have(&running, &order).await;
         orders.push(format!("orders/{}", order["id"].as_str().unwrap()));
     }

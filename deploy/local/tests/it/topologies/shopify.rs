@@ -1,39 +1,25 @@
 //! A merchant moves customers and past orders from Shopify.
 
 use deploy_api::ProcessKind;
-use reqwest::Client;
-use serde_json::{Value, json};
+use serde_json::json;
 use storefront_token::{
     Permission::{self, Customers, Import, Orders, Sales},
-    SigningKeys,
     testing::staff_token,
 };
+use test_support::{Staff, until};
 use uuid::Uuid;
 
-use super::{
-    forms::Browser,
-    sign_in::sign_in_as,
-    ways_to_pay::{Dashboard, sql},
-};
 use crate::{
-    running::{Running, eventually},
-    shop::Api,
+    forms::{assert_has, with_session},
+    mailbox::inbox,
+    running::Running,
+    sign_in::sign_in_as,
+    staff::Dashboard,
+    stores::sql,
 };
 
 const CUSTOMERS: &str = include_str!("../../../../../shopify/fixtures/customers.csv");
 const ORDERS: &str = include_str!("../../../../../shopify/fixtures/orders.csv");
-
-fn assert_has(page: &str, parts: &[&str]) {
-    for part in parts {
-        assert!(page.contains(part), "no {part:?}: {page}");
-    }
-}
-
-async fn messages_to(running: &Running, address: &str) -> Value {
-    let mailbox = &running.topology().http_of(ProcessKind::Mailbox)[0];
-    let found = reqwest::get(format!("http://{mailbox}/v1/messages?to={address}"));
-    found.await.unwrap().json::<Value>().await.unwrap()["items"].take()
-}
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn customers_find_their_address_and_their_orders_until_they_are_erased() {
@@ -51,7 +37,7 @@ async fn customers_find_their_address_and_their_orders_until_they_are_erased() {
         let file = ("export.csv", "text/csv");
         let export = own(export);
         let sent = dashboard.send_file("/customers/import", target, file, export.as_bytes());
-        sent.await.1
+        sent.await.text
     };
     let zoe = format!("zoe@{domain}");
     let number = format!("#{tag}-1001");
@@ -67,7 +53,8 @@ async fn customers_find_their_address_and_their_orders_until_they_are_erased() {
     assert_has(&report, &["3 orders imported", "Row 7", "is not a number"]);
     let report = import("/imported-orders/import", ORDERS).await;
     assert_has(&report, &["0 orders imported", "not changed: 3"]);
-    assert_eq!(messages_to(&running, &zoe).await, json!([]));
+    let mailbox = running.client(ProcessKind::Mailbox);
+    assert_eq!(json!(inbox(&mailbox, &zoe).await), json!([]));
     let live = dashboard.page(&format!("/admin/v1/orders?q={zoe}")).await;
     assert_has(&live, &["\"items\":[]"]);
 
@@ -89,22 +76,21 @@ async fn customers_find_their_address_and_their_orders_until_they_are_erased() {
         &["Mug &lt;b&gt;", "Harbor", &zoe],
     );
 
-    let api = Api::new(&running);
-    let session = sign_in_as(&running, &api, &zoe).await;
-    let browser = Browser::new(Api::new(&running), session);
-    assert_has(&browser.get("/account/addresses").await, &["1 Harbor St"]);
+    let browser = with_session(&sign_in_as(&running, &zoe).await);
+    assert_has(
+        &browser.get("/account/addresses").await.text,
+        &["1 Harbor St"],
+    );
     for path in ["/account", "/orders", "/account/data"] {
-        let page = browser.get(path).await;
+        let page = browser.get(path).await.text;
         assert_has(&page, &[&number, "House Blend", "02134"]);
         assert!(!page.contains("Filter papers"), "{page}");
     }
     let export = format!("/admin/v1/customers/{account}/export");
     assert_has(&dashboard.page(&export).await, &[&number]);
 
-    let orders = &running.topology().http_of(ProcessKind::Orders)[0];
-    let keys = running.file.with_file_name("data").join("staff-keys.json");
-    let keys = SigningKeys::open(&keys).unwrap();
-    let list = format!("http://{orders}/admin/v1/imported-orders");
+    let orders = running.address(ProcessKind::Orders);
+    let keys = running.keys("staff");
     let roles: [(&[Permission], u16); 4] = [
         (&[Orders, Sales, Customers], 200),
         (&[Orders, Sales, Import], 403),
@@ -112,16 +98,14 @@ async fn customers_find_their_address_and_their_orders_until_they_are_erased() {
         (&[Sales, Customers], 403),
     ];
     for (role, status) in roles {
-        let request = Client::new()
-            .get(&list)
-            .bearer_auth(staff_token(&keys, role));
-        assert_eq!(request.send().await.unwrap().status(), status, "{role:?}");
+        let request = Staff::new(&orders, staff_token(&keys, role)).get("imported-orders");
+        assert_eq!(request.await.status, status, "{role:?}");
     }
 
-    browser.post("/account/delete", &[("sure", "1")]).await;
-    eventually("the erasure", async || {
+    browser.form("/account/delete", [("sure", "1")]).await;
+    until("the erasure", async || {
         let page = dashboard.page(&order).await;
-        page.contains("Personal data erased").then_some(())
+        page.contains("Personal data erased")
     })
     .await;
     import("/imported-orders/import", ORDERS).await;

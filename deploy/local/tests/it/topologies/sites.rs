@@ -2,115 +2,18 @@
 
 use std::{
     collections::BTreeMap,
-    fmt::Write,
-    fs,
     io::{BufRead, BufReader},
-    process::{Command, Stdio},
+    process::Stdio,
 };
 
-use deploy_api::{NO_REGION, ProcessKind};
-use reqwest::Url;
 use serde_json::Value;
-use tempfile::TempDir;
-use tokio::task::spawn_blocking;
+use test_support::eventually;
 
-use crate::running::{Running, eventually, program, text};
-
-const DRIVER: &str = r#"
-[driver.faults."process.kill"]
-inject = '"$DEPLOY" kill "$NAME" --name "$SHOP"'
-verify = 'test ! -e "/proc/$PID"'
-heal = '"$DEPLOY" start "$NAME" --name "$SHOP"'
-
-[driver.faults."process.pause"]
-inject = 'kill -STOP "$PID"'
-verify = 'grep -q "^State:.T" "/proc/$PID/status"'
-heal = 'kill -CONT "$PID"'
-"#;
-
-/// A site file with the current processes of a shop, and its credentials.
-pub(crate) struct Site {
-    pub(crate) folder: TempDir,
-}
-
-impl Site {
-    /// `edges` replaces the URLs of some regions, and `credentials` has further lines of that section.
-    pub(crate) fn of(
-        running: &Running,
-        edges: &BTreeMap<String, String>,
-        credentials: &str,
-    ) -> Self {
-        use ProcessKind::*;
-        let folder = tempfile::tempdir().unwrap();
-        let topology = running.topology();
-        let tls = toml::Value::try_from(&topology.inventory_tls).unwrap();
-        let keys = running.file.with_file_name("data").join("staff-keys.json");
-        let mut file = format!(
-            "name = {shop:?}\n[credentials]\nstaff_keys = {keys:?}\ninventory_tls = {tls}\n{credentials}\n\
-             [driver]\nvars = {{ DEPLOY = {:?}, SHOP = {shop:?} }}\n{DRIVER}",
-            program("deploy").get_program(),
-            shop = topology.name,
-        );
-        for name in ["orders", "accounts"] {
-            let mut url = Url::parse(&topology.databases[name]).unwrap();
-            let password = format!("{}\n", url.password().unwrap());
-            fs::write(folder.path().join(name), password).unwrap();
-            url.set_password(None).unwrap();
-            writeln!(
-                file,
-                "[databases.{name}]\nurl = '{url}'\npassword_file = '{name}'"
-            )
-            .unwrap();
-        }
-        for process in topology.processes.iter().filter(|of| of.kind != Links) {
-            let kind = toml::Value::try_from(process.kind).unwrap();
-            let pid = process.pid.unwrap();
-            let name = &process.name;
-            writeln!(
-                file,
-                "[[process]]\nkind = {kind}\nname = '{name}'\nvars.PID = '{pid}'"
-            )
-            .unwrap();
-            if process.region != NO_REGION {
-                writeln!(file, "region = '{}'", process.region).unwrap();
-            }
-            match (process.kind, edges.get(&process.region)) {
-                (Edge, Some(url)) => writeln!(file, "url = '{url}'"),
-                (Edge | Admin | Mailbox | Payments, _) => {
-                    writeln!(file, "url = 'http://{}'", process.http)
-                }
-                (Inventory | Catalog | Orders, _) => writeln!(file, "address = '{}'", process.http),
-                _ => Ok(()),
-            }
-            .unwrap();
-        }
-        fs::write(folder.path().join("site.toml"), file).unwrap();
-        Self { folder }
-    }
-
-    pub(crate) fn chaos(&self, arguments: &str) -> Command {
-        let folder = self.folder.path();
-        let mut command = program("chaos");
-        command
-            .args(arguments.split(' '))
-            .args(["--site", "site.toml"]);
-        command.current_dir(folder);
-        command
-    }
-
-    /// Returns the output of a command that must end with this exit code.
-    pub(crate) async fn run(&self, arguments: &str, code: i32) -> String {
-        let mut command = self.chaos(arguments);
-        let done = spawn_blocking(move || command.output().unwrap());
-        let done = done.await.unwrap();
-        assert_eq!(done.status.code(), Some(code), "{}", text(&done));
-        text(&done)
-    }
-}
+use crate::{running::Running, site::Site};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_site_shows_its_commands_and_refuses_faults_that_it_lacks() {
-    let running = Running::shared().await;
+    let running = Running::exclusive().await;
     let site = Site::of(&running, &BTreeMap::new(), "");
     let before = running.topology();
 
@@ -141,7 +44,7 @@ async fn a_site_shows_its_commands_and_refuses_faults_that_it_lacks() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_fault_of_a_site_is_verified_and_heals_when_chaos_is_killed() {
-    let running = Running::shared().await;
+    let running = Running::exclusive().await;
     let site = Site::of(&running, &BTreeMap::new(), "");
     let pid = || running.topology().process("inventory-ap").unwrap().pid;
     let mut inject = site.chaos("inject process.kill --target inventory:ap --for 5m --lease 60s");

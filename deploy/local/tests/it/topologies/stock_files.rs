@@ -4,16 +4,13 @@ use std::fmt::Write;
 
 use reqwest::Method;
 use serde_json::{Value, json};
-use uuid::Uuid;
+use test_support::{Staff, address, eventually, field};
 
-use super::{
-    colleague::{Colleague, sent},
-    forms::field,
-    ways_to_pay::sql,
-};
 use crate::{
-    running::{Running, eventually},
-    shop::{Api, address},
+    running::{Running, new_tag},
+    shop::Api,
+    staff::hire,
+    stores::sql,
 };
 
 const PAGE: &str = "/products/import";
@@ -24,17 +21,17 @@ const OVERWRITE: &str = "overwrite_shipped:flag";
 
 struct Merchant {
     running: Running,
-    manager: Colleague,
+    manager: Staff,
     /// Begins the SKUs of this test.
     tag: String,
 }
 
 impl Merchant {
     async fn new() -> Self {
-        let running = Running::shared().await;
+        let running = Running::exclusive().await;
         Self {
-            manager: Colleague::hire(&running, "manager"),
-            tag: format!("f{}", &Uuid::new_v4().simple().to_string()[..8]),
+            manager: hire(&running, "manager"),
+            tag: format!("f{}", new_tag()),
             running,
         }
     }
@@ -48,11 +45,8 @@ impl Merchant {
 
     /// Uploads a file through the API.
     async fn upload(&self, file: String) {
-        let request = self
-            .manager
-            .request(Method::POST, "/admin/v1/products/import");
-        let (status, told) = sent(request.body(file)).await;
-        assert_eq!(status, 202, "{told}");
+        let request = self.manager.request(Method::POST, "products/import");
+        request.body(file).new_key().await.expect(202);
     }
 
     /// Applies the uploaded file. Returns the page with the form for its stock.
@@ -60,12 +54,10 @@ impl Merchant {
         let version = &self.until_state("preview").await["version"];
         let request = self
             .manager
-            .request(Method::POST, "/admin/v1/products/import/apply")
-            .header("if-match", format!("\"{version}\""));
-        let (status, told) = sent(request.json(&json!({"currency": "USD"}))).await;
-        assert_eq!(status, 202, "{told}");
+            .post("products/import/apply", json!({"currency": "USD"}));
+        request.if_match(version).new_key().await.expect(202);
         self.until_state("done").await;
-        self.manager.get(PAGE).await.1
+        self.manager.pages.get(PAGE).await.html()
     }
 
     /// Presses the button of this page.
@@ -74,9 +66,10 @@ impl Merchant {
         let form = format!("_import={import}&location=eu-1&_next={PAGE}&{OVERWRITE}={is_sure}");
         let request = self
             .manager
-            .request(Method::POST, &format!("/do{PAGE}/stock"));
-        let request = request.header("content-type", "application/x-www-form-urlencoded");
-        sent(request.body(form)).await
+            .pages
+            .encoded_form(&format!("/do{PAGE}/stock"), &form);
+        let reply = request.new_key().await;
+        (reply.status, reply.html())
     }
 
     /// Imports a product with five units, and returns its SKU and its file.
@@ -142,7 +135,7 @@ async fn a_shelf_that_has_changed_since_the_upload_keeps_its_units() {
 async fn the_merchant_is_asked_before_an_old_file_overwrites_a_shipped_sku() {
     let merchant = Merchant::new().await;
     let (sku, file) = merchant.product("vase").await;
-    let first_page = merchant.manager.get(PAGE).await.1;
+    let first_page = merchant.manager.pages.get(PAGE).await.html();
     merchant.ship_three(&sku).await;
     assert_eq!(merchant.set_stock(&first_page, true).await.0, 303);
     assert_eq!(merchant.shelf(&sku).await, 2, "after a second press");

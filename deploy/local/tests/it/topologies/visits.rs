@@ -1,11 +1,12 @@
 //! The edges count visits and carts, and the dashboard shows their sum for a period.
 
 use serde_json::Value;
+use test_support::until;
 
-use super::ways_to_pay::Dashboard;
 use crate::{
-    running::{Running, eventually, lamps},
+    running::{Running, lamps},
     shop::Api,
+    staff::Dashboard,
 };
 
 const REGIONS: [&str; 2] = ["eu", "us"];
@@ -20,7 +21,7 @@ async fn counted(dashboard: &Dashboard, period: &str, name: &str) -> u64 {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn visits_of_all_edges_outlast_a_restart() {
-    let running = Running::shared().await;
+    let running = Running::exclusive().await;
     running.sell(&lamps("visits")).await;
     let api = Api::new(&running);
     let dashboard = Dashboard::open(&running).await;
@@ -28,17 +29,16 @@ async fn visits_of_all_edges_outlast_a_restart() {
     let visits = counted(&dashboard, always, "visits").await;
     let carts = counted(&dashboard, always, "filled_carts").await;
     for edge in 0..REGIONS.len() {
-        api.add_at(edge, "", "CALM-visits", 1).await;
+        api.at(edge).add("CALM-visits", 1).await.expect(200);
         // The first page is rendered, and the second one comes from the cache.
         for site in ["cross-site", "none"] {
-            let page = api.http.get(api.url(edge, "/products/calm-visits"));
-            let page = page.header("sec-fetch-site", site).send().await.unwrap();
-            assert_eq!(page.status(), 200);
+            let page = api.at(edge).get("/products/calm-visits");
+            page.header("sec-fetch-site", site).await.expect(200);
         }
     }
     // Other tests visit the shop, too.
-    eventually("the reports of both edges", async || {
-        (counted(&dashboard, always, "visits").await >= visits + 4).then_some(())
+    until("the reports of both edges", async || {
+        counted(&dashboard, always, "visits").await >= visits + 4
     })
     .await;
     for region in REGIONS {

@@ -1,15 +1,16 @@
 //! An assistant prepares a cart or a checkout, and the buyer takes over.
 
+use deploy_api::ProcessKind;
 use reqwest::Method;
 use serde_json::{Value, json};
+use test_support::until;
 use uuid::Uuid;
 
 use super::{
-    browser::Browser,
+    buyer::Buyer,
     market::{Market, checkout},
     platform::{codes, line_items, send, text, totals},
 };
-use crate::running::eventually;
 
 fn path_of(checkout: &Value) -> String {
     format!("/checkout-sessions/{}", text(&checkout["id"]))
@@ -25,7 +26,7 @@ async fn google_hands_a_cart_over_without_any_proof() {
     let key = Uuid::new_v4().to_string();
     let create = |wish: &Value| {
         let request = google.request(Method::POST, "/carts");
-        send(request.header("idempotency-key", &key).json(wish))
+        send(request.key(&key).json(wish))
     };
     let (status, cart) = create(&wish).await;
     assert_eq!(status, 201, "{cart}");
@@ -49,15 +50,15 @@ async fn google_hands_a_cart_over_without_any_proof() {
     );
 
     // The buyer may reach another region than the platform did.
-    let mut buyer = Browser::at(&market.first_edge);
+    let buyer = Buyer::at(&market.first_edge);
     let page = buyer.open(text(&cart["continue_url"])).await;
-    assert_eq!(page.path, "/cart");
+    assert_eq!(page.url.path(), "/cart");
     page.has("$5.76");
 
     let (_, canceled) = google.post(&format!("{path}/cancel"), &json!({})).await;
     assert_eq!(canceled["line_items"], cart["line_items"]);
     assert_eq!(codes(&google.get(&path).await.1), ["not_found"]);
-    assert_eq!(buyer.open(text(&cart["continue_url"])).await.status, 410);
+    buyer.open(text(&cart["continue_url"])).await.expect(410);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -91,7 +92,7 @@ async fn a_buyer_pays_the_total_of_the_chat_once() {
     ];
     assert_eq!(totals(&free), expected);
     let link = text(&free["continue_url"]);
-    let mut buyer = Browser::at(&market.first_edge);
+    let buyer = Buyer::at(&market.first_edge);
     buyer.open(link).await.has("$85.00");
 
     // The buyer goes back to the chat, and wants less.
@@ -114,32 +115,31 @@ async fn a_buyer_pays_the_total_of_the_chat_once() {
     assert_eq!(codes(&tried), ["payment_required"]);
     assert_eq!(tried["payment"], json!({"instruments": []}));
 
-    let mut second = Browser::at(&platform.edge);
+    let second = Buyer::at(&platform.edge);
     let elsewhere = second.open(link).await;
     elsewhere.has("already open in another browser");
     assert_eq!(second.cart().await, [""; 0]);
 
     let page = buyer.open(link).await;
-    assert_eq!(page.path, "/checkout");
+    assert_eq!(page.url.path(), "/checkout");
     page.has("$39.50");
     let order = buyer.buy(&page, "NO").await;
-    assert!(order.path.starts_with("/orders/"), "{}", order.html);
+    assert!(order.url.path().starts_with("/orders/"), "{order}");
     order.has("Storgata 1");
 
     let (_, done) = platform.get(&path).await;
     assert_eq!(done["status"], "completed", "{done}");
     assert_eq!(totals(&done), expected);
     let id = text(&done["order"]["id"]);
-    assert!(order.path.contains(id), "{}", order.path);
+    assert!(order.url.path().contains(id), "{}", order.url.path());
     assert_eq!(platform.put(&path, &wish).await.0, 409);
     buyer.open(link).await.has("already been ordered");
     second.press(&elsewhere).await.has("already been ordered");
     assert_eq!(buyer.cart().await, [""; 0]);
 
-    eventually("the tag of the platform", async || {
-        let tagged = Market::admin(&market.running, Method::GET, "orders?tag=chat");
-        let tagged = tagged.send().await.ok()?.text().await.ok()?;
-        tagged.contains(id).then_some(())
+    until("the tag of the platform", async || {
+        let staff = market.running.staff(ProcessKind::Orders);
+        staff.get("orders?tag=chat").await.text.contains(id)
     })
     .await;
 }
@@ -152,7 +152,7 @@ async fn of_browsers_that_open_a_checkout_at_once_one_gets_it() {
     let link = text(&ready["continue_url"]);
     let edges = market.running.edges();
     let open = async |nth: usize| {
-        let mut browser = Browser::at(&edges[nth % edges.len()]);
+        let browser = Buyer::at(&edges[nth % edges.len()]);
         browser.open(link).await;
         browser.cart().await.len()
     };

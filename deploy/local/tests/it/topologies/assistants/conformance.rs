@@ -7,10 +7,10 @@ use deploy_api::{
     assistant::{PROFILE, PROFILES_FILE, profile},
 };
 use serde_json::{Value, json};
-use test_support::tools::from_pypi;
+use test_support::{tools::from_pypi, until};
 
 use super::{market::Market, platform::Platform};
-use crate::running::{eventually, text};
+use crate::running::text;
 
 /// The suite names this profile. The edge has it from its file, and does not fetch it.
 const SUITE: &str = "https://spck.dev/agent";
@@ -81,7 +81,7 @@ async fn spck_conformance_finds_no_deviation() {
     let edge = &market.first_edge;
     // Most of its checks send neither a signature nor a key.
     Market::set(running, &json!({"checkouts_without_proof": true})).await;
-    let file = running.file.with_file_name("data").join(PROFILES_FILE);
+    let file = running.data(PROFILES_FILE);
     fs::write(file, profiles(edge).to_string()).unwrap();
     let mut processes = running.topology().processes.into_iter();
     let process = processes.find(|one| one.kind == ProcessKind::Edge && one.http == *edge);
@@ -94,11 +94,11 @@ async fn spck_conformance_finds_no_deviation() {
         profile: address(edge, "signing"),
         key: None,
     };
-    eventually("the edge to know the suite", async || {
+    until("the edge to know the suite", async || {
         let (_, found) = listed
             .post("/catalog/product", &json!({"id": "GARDENIA"}))
             .await;
-        (found["product"]["variants"][0]["availability"]["available"] == false).then_some(())
+        found["product"]["variants"][0]["availability"]["available"] == false
     })
     .await;
 

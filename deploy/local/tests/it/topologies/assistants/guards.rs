@@ -1,14 +1,14 @@
 //! What a platform cannot do.
 
-use reqwest::{Client, Method};
+use reqwest::Method;
 use serde_json::json;
+use test_support::{Client, until};
 use uuid::Uuid;
 
 use super::{
     market::{Market, checkout},
     platform::{Platform, codes, line_items, send, text},
 };
-use crate::running::eventually;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_name_without_a_proof_gives_nothing() {
@@ -34,11 +34,11 @@ async fn a_name_without_a_proof_gives_nothing() {
     let as_cart = path.replace("checkout-sessions/co_", "carts/ct_");
     assert_eq!(codes(&platform.get(&as_cart).await.1), ["not_found"]);
 
-    let profile = format!("http://{}/.well-known/ucp", platform.edge);
-    assert_eq!(send(Client::new().get(&profile)).await.0, 200);
+    let profile = || Client::new(&platform.edge).get("/.well-known/ucp");
+    assert_eq!(send(profile()).await.0, 200);
     Market::set(&market.running, &json!({"is_on": false})).await;
-    eventually("the end of the profile", async || {
-        (send(Client::new().get(&profile)).await.0 == 404).then_some(())
+    until("the end of the profile", async || {
+        send(profile()).await.0 == 404
     })
     .await;
     assert_eq!(platform.get(&path).await.0, 404);

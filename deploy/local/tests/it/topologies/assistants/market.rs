@@ -1,14 +1,11 @@
 //! A shop that sells flowers to Norway, where no other test sells, and that serves assistants.
 
 use deploy_api::{ProcessKind, assistant::PROFILE};
-use reqwest::{Client, Method, RequestBuilder};
 use serde_json::{Value, json};
+use test_support::eventually;
 
 use super::platform::{Platform, line_items, text};
-use crate::{
-    running::{Running, eventually},
-    topologies::ways_to_pay::staff,
-};
+use crate::running::Running;
 
 const FLOWERS: &str = "\
 Handle,Title,Body (HTML),Type,Tags,Option1 Name,Option1 Value,Option2 Name,Option2 Value,Variant SKU,Variant Inventory Qty,Variant Price
@@ -82,36 +79,27 @@ pub(super) fn checkout(lines: &[(&str, u32)], option: &str, codes: &[&str]) -> V
 }
 
 impl Market {
-    pub(super) fn admin(running: &Running, method: Method, path: &str) -> RequestBuilder {
-        let orders = &running.topology().http_of(ProcessKind::Orders)[0];
-        let request = Client::new().request(method, format!("http://{orders}/admin/v1/{path}"));
-        request.bearer_auth(running.staff_token())
-    }
-
     /// Changes the settings for assistants, and returns the answer.
     pub(super) async fn set(running: &Running, patch: &Value) -> Value {
-        let before = Self::admin(running, Method::GET, "assistants")
-            .send()
-            .await
-            .unwrap();
-        let change = Self::admin(running, Method::PATCH, "assistants");
-        let change = change.header("if-match", &before.headers()["etag"]);
+        let staff = running.staff(ProcessKind::Orders);
+        let before = staff.get("assistants").await;
+        let change = staff.patch("assistants", patch);
         change
-            .json(patch)
-            .send()
+            .header("if-match", before.header("etag"))
             .await
-            .unwrap()
             .json()
-            .await
-            .unwrap()
     }
 
     /// `name` is the platform's. Wrong codes count for it, so each test has its own.
     pub(super) async fn open(name: &str) -> Self {
-        let running = Running::shared().await;
+        let running = Running::exclusive().await;
         running.sell(FLOWERS).await;
         for (path, setting) in settings() {
-            let (status, answer) = staff(&running, ProcessKind::Orders, path, &setting).await;
+            let (status, answer) = running
+                .staff(ProcessKind::Orders)
+                .post(path, &setting)
+                .await
+                .parts();
             // Another test may have created it.
             assert!([201, 409].contains(&status), "{status}: {answer}");
         }
@@ -122,7 +110,11 @@ impl Market {
         });
         assert_eq!(Self::set(&running, &patch).await["is_on"], true);
         let path = format!("assistants/platforms/{name}/key");
-        let (_, key) = staff(&running, ProcessKind::Orders, &path, &json!({})).await;
+        let (_, key) = running
+            .staff(ProcessKind::Orders)
+            .post(&path, json!({}))
+            .await
+            .parts();
         let edges = running.edges();
         let platform = Platform {
             edge: edges[edges.len() - 1].clone(),

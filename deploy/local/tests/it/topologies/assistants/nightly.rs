@@ -1,16 +1,16 @@
 //! An assistant prepares a cart with goods of the shop and of a seller.
 
 use deploy_api::ProcessKind;
-use reqwest::{Client, Method};
 use serde_json::{Value, json};
-use storefront_token::{SigningKeys, testing::seller_token};
+use storefront_token::testing::seller_token;
+use test_support::{Reply, eventually};
 
 use super::{
-    browser::Browser,
+    buyer::Buyer,
     market::{Market, checkout},
     platform::{Platform, text, totals},
 };
-use crate::{running::eventually, stores::receive, topologies::ways_to_pay::staff};
+use crate::stores::receive;
 
 const SELLER: &str = "fjordmill";
 const OIL: &str = "seller:fjordmill:OIL";
@@ -23,45 +23,21 @@ async fn admit_seller(market: &Market) {
         "phone": "030 123456", "register_number": "HRB 1", "promises_lawful_goods": true,
     });
     let seller = json!({"id": SELLER, "details": details});
-    staff(running, ProcessKind::Catalog, "sellers", &seller).await;
-    let send = async |kind, method, path: &str, token: String, body: &Value| {
-        let service = &running.topology().http_of(kind)[0];
-        let request = Client::new().request(method, format!("http://{service}/admin/v1/{path}"));
-        let answer = request.bearer_auth(token).json(body).send().await.unwrap();
-        let status = answer.status().as_u16();
-        assert!(
-            [200, 201, 409].contains(&status),
-            "{path}: {:?}",
-            answer.text().await
-        );
-    };
+    let catalog = running.staff(ProcessKind::Catalog);
+    catalog.post("sellers", seller).await;
+    let exists = |reply: Reply| assert!([200, 201, 409].contains(&reply.status), "{reply}");
     let check = format!("sellers/{SELLER}/identity-check");
-    let owner = running.staff_token();
-    send(ProcessKind::Catalog, Method::PUT, &check, owner, &json!({})).await;
-    let keys = running.file.with_file_name("data").join("staff-keys.json");
-    let token = || seller_token(&SigningKeys::open(&keys).unwrap(), SELLER);
+    exists(catalog.put(&check, json!({})).await);
+    let token = seller_token(&running.keys("staff"), SELLER);
     let oil = json!({
         "title": "Fjord Oil", "state": "published", "manufacturer": "Mill, Oslo", "warnings": "Keep cool",
         "variants": {"OIL": {"price": {"amount": 4_000, "currency": "USD"}}},
     });
-    send(
-        ProcessKind::Catalog,
-        Method::POST,
-        "products",
-        token(),
-        &oil,
-    )
-    .await;
+    exists(catalog.post("products", oil).token(&token).await);
+    let orders = running.staff(ProcessKind::Orders);
     for (id, price, days) in [("fjordmill_post", 400, 5), ("fjordmill_boat", 1_200, 2)] {
         let method = json!({"id": id, "currency": "USD", "rates": [{"price": price}], "days": {"from": 1, "to": days}});
-        send(
-            ProcessKind::Orders,
-            Method::POST,
-            "shipping",
-            token(),
-            &method,
-        )
-        .await;
+        exists(orders.post("shipping", method).token(&token).await);
     }
     receive(running, OIL, 5).await;
 }
@@ -104,8 +80,8 @@ async fn each_part_has_its_own_delivery_and_the_shop_shows_the_same_total() {
     assert_eq!(group["options"][0]["totals"][0]["amount"], 400);
     assert_eq!(group["options"][1]["id"], fastest);
 
-    let mut buyer = Browser::at(&market.first_edge);
+    let buyer = Buyer::at(&market.first_edge);
     let page = buyer.open(text(&ready["continue_url"])).await;
-    assert_eq!(page.path, "/checkout");
+    assert_eq!(page.url.path(), "/checkout");
     page.has("$86.50");
 }

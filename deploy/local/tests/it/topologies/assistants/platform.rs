@@ -2,8 +2,9 @@
 
 use std::{env, fs::OpenOptions, io::Write};
 
-use reqwest::{Client, Method, RequestBuilder};
+use reqwest::Method;
 use serde_json::{Value, json};
+use test_support::{Client, Request};
 
 #[derive(Clone)]
 pub(super) struct Platform {
@@ -25,15 +26,13 @@ fn record(path: &str, answer: &Value) {
     }
 }
 
-pub(super) async fn send(request: RequestBuilder) -> (u16, Value) {
-    let answer = request.send().await.unwrap();
-    let status = answer.status().as_u16();
-    let path = answer.url().path().to_owned();
-    let answer = answer.json().await.unwrap();
-    if status < 300 {
-        record(&path, &answer);
+pub(super) async fn send(request: Request) -> (u16, Value) {
+    let reply = request.await;
+    let answer = reply.parse();
+    if reply.is_success() {
+        record(reply.url.path(), &answer);
     }
-    (status, answer)
+    (reply.status, answer)
 }
 
 impl Platform {
@@ -44,15 +43,15 @@ impl Platform {
         }
     }
 
-    fn at(&self, method: Method, path: &str) -> RequestBuilder {
-        let request = Client::new().request(method, format!("http://{}{path}", self.edge));
+    fn at(&self, method: Method, path: &str) -> Request {
+        let request = Client::new(&self.edge).request(method, path);
         match &self.key {
             Some(key) => request.header("x-api-key", key),
             None => request,
         }
     }
 
-    pub(super) fn request(&self, method: Method, path: &str) -> RequestBuilder {
+    pub(super) fn request(&self, method: Method, path: &str) -> Request {
         let request = self.at(method, &format!("/ucp/v1{path}"));
         request.header("ucp-agent", format!("profile=\"{}\"", self.profile))
     }

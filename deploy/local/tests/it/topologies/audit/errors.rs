@@ -1,15 +1,15 @@
 //! The errors to plant, each with the `kind` that the audit has to report.
 
 use deploy_api::ProcessKind;
-use reqwest::{Client, Method, RequestBuilder};
 use serde_json::Value;
+use test_support::{Client, until};
 use uuid::Uuid;
 
 use super::sales::{
     Sale::{self, *},
     Shop, member,
 };
-use crate::{running::eventually, stores::receive, topologies::sql};
+use crate::stores::{receive, sql};
 
 /// Each statement changes an order of its own, which is `$1`.
 #[rustfmt::skip]
@@ -100,17 +100,14 @@ pub(super) async fn sell(shop: &Shop<'_>) -> Others {
     }
 }
 
-fn provider(shop: &Shop<'_>, method: Method, path: &str) -> RequestBuilder {
-    let provider = &shop.running.topology().http_of(ProcessKind::Payments)[0];
-    let request = Client::new().request(method, format!("http://{provider}/v1/{path}"));
-    request.bearer_auth("sk_test_by_hand")
+fn provider(shop: &Shop<'_>) -> Client {
+    let provider = shop.running.client(ProcessKind::Payments);
+    provider.with_token("sk_test_by_hand")
 }
 
 async fn at_provider(shop: &Shop<'_>, path: &str, form: String) -> Value {
-    let request = provider(shop, Method::POST, path);
-    let request = request.header("content-type", "application/x-www-form-urlencoded");
-    let answer = request.body(form).send().await.unwrap();
-    answer.error_for_status().unwrap().json().await.unwrap()
+    let request = provider(shop).encoded_form(&format!("/v1/{path}"), &form);
+    request.await.expect_success().json()
 }
 
 /// Captures a payment for the shop with this mark. Returns the id of its order, which nobody has.
@@ -147,9 +144,9 @@ pub(super) async fn plant_outside_of_orders(
             "update order_transition set at = at - interval '1 day' where order_id = '{order}';
              update order_effect set done_at = null, next_attempt_at = now(), body = jsonb_set(body, '{{{path}}}', '{value}') where {restock}"
         ));
-        eventually("the next attempt", async || {
+        until("the next attempt", async || {
             let tried = format!("select {outcome} is not null from order_effect where {restock}");
-            (query(tried) == "t").then_some(())
+            query(tried) == "t"
         })
         .await;
     }
@@ -169,9 +166,8 @@ pub(super) async fn plant_outside_of_orders(
     let refund = format!("payment_intent={payment}&amount=100");
     let refund = at_provider(shop, "refunds", refund).await;
     assert_eq!(refund["status"], "succeeded");
-    let payment = format!("payment_intents/{payment}");
-    let payment = provider(shop, Method::GET, &payment).send().await.unwrap();
-    let mark = member(&payment.json::<Value>().await.unwrap()["metadata"], "shop");
+    let path = format!("/v1/payment_intents/{payment}");
+    let mark = member(&provider(shop).read(&path).await["metadata"], "shop");
     let no_order = charge(shop, &mark).await;
 
     vec![

@@ -1,13 +1,14 @@
 //! Orders of each kind, as shoppers and staff make them.
 
 use deploy_api::ProcessKind::{self, Catalog, Orders};
-use reqwest::{Client, Method, RequestBuilder};
+use reqwest::Method;
 use serde_json::{Value, json};
+use test_support::{Request, Shopper, address, eventually, until};
 use uuid::Uuid;
 
 use crate::{
-    running::{Running, eventually},
-    shop::{Api, BETWEEN_GUESSES, address},
+    running::{Running, new_tag},
+    shop::{Api, BETWEEN_GUESSES, try_read},
     stores::receive,
 };
 
@@ -80,15 +81,13 @@ pub(super) fn member(object: &Value, name: &str) -> String {
 }
 
 /// Retries until the request succeeds, because services learn of each other's changes with a delay.
-async fn accepted(request: RequestBuilder) -> Value {
-    let request = request.header("idempotency-key", Uuid::new_v4().to_string());
+async fn accepted(request: impl Fn() -> Request) -> Value {
+    let key = Uuid::new_v4();
     eventually("the shop to accept a request", async || {
-        let answer = request.try_clone().unwrap().send().await.unwrap();
-        if answer.status().is_success() {
-            return Some(answer.json().await.unwrap_or_default());
+        let reply = request().key(key).await;
+        if reply.is_success() {
+            return Some(reply.json());
         }
-        let path = answer.url().path().to_owned();
-        eprintln!("{path}: {}", answer.text().await.unwrap());
         tokio::time::sleep(BETWEEN_GUESSES).await;
         None
     })
@@ -112,7 +111,8 @@ impl<'a> Shop<'a> {
             "phone": "030 123456", "tax_number": "DE123456789", "register_number": "HRB 1", "promises_lawful_goods": true});
         let seller = json!({"id": "potter", "details": details});
         shop.post(Catalog, "sellers", seller).await;
-        accepted(shop.admin(Catalog, Method::PUT, "sellers/potter/identity-check")).await;
+        let catalog = running.staff(Catalog);
+        accepted(|| catalog.request(Method::PUT, "sellers/potter/identity-check")).await;
         for mut product in [
             json!({"title": "Lamp", "variants": {"LAMP": {"price": euros(2_000)}}}),
             json!({"title": "Jar", "owner": "potter", "manufacturer": "Potter", "warnings": "None",
@@ -131,14 +131,8 @@ impl<'a> Shop<'a> {
         shop
     }
 
-    fn admin(&self, service: ProcessKind, method: Method, path: &str) -> RequestBuilder {
-        let address = &self.running.topology().http_of(service)[0];
-        let request = Client::new().request(method, format!("http://{address}/admin/v1/{path}"));
-        request.bearer_auth(self.running.staff_token())
-    }
-
     async fn post(&self, service: ProcessKind, path: &str, body: Value) -> Value {
-        accepted(self.admin(service, Method::POST, path).json(&body)).await
+        accepted(|| self.running.staff(service).post(path, &body)).await
     }
 
     async fn command(&self, order: &str, name: &str, body: Value) {
@@ -160,7 +154,7 @@ impl<'a> Shop<'a> {
 
     /// Returns its id, which is also its code.
     pub(super) async fn coupon(&self) -> String {
-        let id = format!("off-{}", &Uuid::new_v4().simple().to_string()[..8]);
+        let id = format!("off-{}", new_tag());
         let discount = json!({"id": id, "code": id, "max_redemptions": 3, "effect": {"kind": "order", "off": {"ppm": 100_000}}});
         self.post(Orders, "discounts", discount).await;
         id
@@ -172,9 +166,9 @@ impl<'a> Shop<'a> {
         lines: &[(&str, u32)],
         code: Option<&str>,
         card: Option<&str>,
-    ) -> (String, String) {
+    ) -> (Shopper, String) {
         let shopper = self.api.register().await;
-        let send = |path, body: &Value| accepted(self.api.post(0, path, &shopper, body));
+        let send = async |path, body: &Value| accepted(|| shopper.post(path, body)).await;
         for (sku, quantity) in lines {
             send("/v1/cart/add", &json!({"sku": sku, "quantity": quantity})).await;
         }
@@ -193,9 +187,9 @@ impl<'a> Shop<'a> {
             "way_to_pay": way, "payment_method": card});
         let order = member(&send("/v1/orders/checkout", &checkout).await, "id");
         let path = format!("orders/{order}");
-        eventually("the payment", async || {
-            let order = accepted(self.admin(Orders, Method::GET, &path)).await;
-            (card.is_none() || order["is_paid"] == true).then_some(())
+        until("the payment", async || {
+            let order = accepted(|| self.running.staff(Orders).get(&path)).await;
+            card.is_none() || order["is_paid"] == true
         })
         .await;
         (shopper, order)
@@ -206,7 +200,7 @@ impl<'a> Shop<'a> {
         let (shopper, order) = self.buy(&[(sku, units)], None, Some(CARD)).await;
         let path = format!("/v1/orders/{order}");
         let code = eventually("the digital goods", async || {
-            let order: Value = self.api.get(0, &path, &shopper).await.json().await.ok()?;
+            let order = try_read(&shopper, &path).await?;
             order["digital"][0]["codes"][0].as_str().map(str::to_owned)
         })
         .await;
@@ -222,9 +216,9 @@ impl<'a> Shop<'a> {
             Sale::FailedRefund => {
                 command("cancel", json!({})).await;
                 let path = format!("orders/{order}");
-                eventually("the news of the failed refund", async || {
-                    let order = accepted(self.admin(Orders, Method::GET, &path)).await;
-                    (order["order"]["refunds"][0]["state"] == "by_hand").then_some(())
+                until("the news of the failed refund", async || {
+                    let order = accepted(|| self.running.staff(Orders).get(&path)).await;
+                    order["order"]["refunds"][0]["state"] == "by_hand"
                 })
                 .await;
             }

@@ -12,9 +12,12 @@ use std::{
 
 use deploy_api::ProcessKind;
 use local_servers::{free_port, postgres_client};
+use test_support::until;
 
-use super::{User, installed_program};
-use crate::running::{ONE_AT_A_TIME, eventually, lamps, text};
+use crate::{
+    installed::{User, installed_program},
+    running::{ONE_AT_A_TIME, lamps, text},
+};
 
 const START: &str = "up --detach";
 
@@ -94,10 +97,7 @@ impl User {
     async fn interrupt(&self, line: &str, file: &Path) {
         let mut command = self.command(line);
         let mut running = command.stdout(Stdio::null()).spawn().unwrap();
-        eventually(&file.display().to_string(), async || {
-            file.exists().then_some(())
-        })
-        .await;
+        until(&file.display().to_string(), async || file.exists()).await;
         running.kill().unwrap();
         assert!(!running.wait().unwrap().success(), "{line} ended first");
     }

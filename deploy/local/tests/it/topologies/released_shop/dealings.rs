@@ -4,15 +4,10 @@
 use deploy_api::ProcessKind::{Accounts, Catalog};
 use reqwest::Method;
 use serde_json::{Value, json};
+use test_support::{Shopper, address, until};
 
-use super::requests::{
-    accepted, admin, body, buy, buy_by_card, euros, fill_cart, get, id, post, wait_until_paid,
-};
-use crate::{
-    running::{Running, eventually},
-    shop::{Api, address},
-    stores::receive,
-};
+use super::requests::{accepted, buy, buy_by_card, euros, get, id, once, post, wait_until_paid};
+use crate::{running::Running, shop::Api, stores::receive};
 
 const CUSTOMERS: &str = include_str!("../../../../../../shopify/fixtures/customers.csv");
 
@@ -39,20 +34,20 @@ pub(super) struct Dealings {
 
 async fn publish(running: &Running, mut product: Value) -> Value {
     product["state"] = "published".into();
-    accepted(admin(running, Catalog, Method::POST, "products").json(&product)).await
+    once(|| running.staff(Catalog).post("products", &product)).await
 }
 
-async fn quote(api: &Api, shopper: &str) -> Value {
+async fn quote(shopper: &Shopper) -> Value {
     let place = json!({"delivery_address": address("Berlin")});
-    accepted(api.post(0, "/v1/checkout/quote", shopper, &place)).await
+    accepted(|| shopper.post("/v1/checkout/quote", &place)).await
 }
 
 /// Enters the code, and waits for a quote that leaves `to_pay`.
-async fn redeem(api: &Api, shopper: &str, code: &str, to_pay: i64) {
-    accepted(api.post(0, "/v1/cart/coupons", shopper, &json!({"code": code}))).await;
-    eventually("the gift card's balance", async || {
-        let quote = quote(api, shopper).await;
-        (quote["to_pay"] == euros(to_pay)).then_some(())
+async fn redeem(shopper: &Shopper, code: &str, to_pay: i64) {
+    accepted(|| shopper.post("/v1/cart/coupons", json!({"code": code}))).await;
+    until("the gift card's balance", async || {
+        let quote = quote(shopper).await;
+        quote["to_pay"] == euros(to_pay)
     })
     .await;
 }
@@ -65,23 +60,23 @@ async fn refund_a_poster(running: &Running, order: &str) {
 async fn raise_price(running: &Running, api: &Api, mug: &Value) {
     let price = QUOTED_MUG_PRICE + 300;
     let change = json!({"variants": {MUG: {"price": euros(price)}}});
-    let request = admin(
-        running,
-        Catalog,
-        Method::PATCH,
-        &format!("products/{}", id(mug)),
-    )
-    .header("if-match", format!("\"{}\"", mug["version"]))
-    .header("content-type", "application/merge-patch+json");
-    accepted(request.body(change.to_string())).await;
+    let catalog = running.staff(Catalog);
+    once(|| {
+        catalog
+            .patch(&format!("products/{}", id(mug)), &change)
+            .if_match(&mug["version"])
+            .header("content-type", "application/merge-patch+json")
+    })
+    .await;
     api.price_is("mug", price.unsigned_abs()).await;
 }
 
 impl Dealings {
     /// Needs the market that the marketplace has opened.
     pub(super) async fn fill(running: &Running) -> Self {
-        let import = admin(running, Accounts, Method::POST, "customers/import");
-        accepted(import.header("content-type", "text/csv").body(CUSTOMERS)).await;
+        let accounts = running.staff(Accounts);
+        let import = || accounts.request(Method::POST, "customers/import");
+        once(|| import().header("content-type", "text/csv").body(CUSTOMERS)).await;
         let poster = json!({POSTER: {"price": euros(POSTER_PRICE), "supply": "on_order"}});
         publish(running, json!({"title": "Poster", "variants": poster})).await;
         let mug = json!({MUG: {"price": euros(QUOTED_MUG_PRICE)}});
@@ -90,7 +85,7 @@ impl Dealings {
 
         let api = Api::new(running);
         let buyer = api.register().await;
-        fill_cart(&api, &buyer, &[POSTER; 3]).await;
+        buyer.fill(&[(POSTER, 3)]).await;
         let refunded = buy_by_card(running, &buyer).await;
         let ship = format!("orders/{refunded}/ship");
         post(running, &ship, json!({"carrier": "DHL"})).await;
@@ -99,21 +94,21 @@ impl Dealings {
         let balance = json!({"balance": euros(GIFT_CARD_BALANCE)});
         let card = post(running, "gift-cards", balance).await;
         let gift_card = card["code"].as_str().unwrap().to_owned();
-        fill_cart(&api, &buyer, &[POSTER]).await;
-        redeem(&api, &buyer, &gift_card, 0).await;
-        let paid_by_gift_card = buy(&api, &buyer, json!({})).await;
+        buyer.fill(&[(POSTER, 1)]).await;
+        redeem(&buyer, &gift_card, 0).await;
+        let paid_by_gift_card = buy(&buyer, json!({})).await;
         wait_until_paid(running, &paid_by_gift_card).await;
 
         let quoted = api.register().await;
-        fill_cart(&api, &quoted, &[MUG]).await;
-        let quote = quote(&api, &quoted).await;
+        quoted.fill(&[(MUG, 1)]).await;
+        let quote = quote(&quoted).await;
         raise_price(running, &api, &mug).await;
         Self {
-            buyer,
+            buyer: buyer.token.clone(),
             refunded,
             paid_by_gift_card,
             gift_card,
-            quoted,
+            quoted: quoted.token.clone(),
             quote_id: quote["quote_id"].as_str().unwrap().to_owned(),
         }
     }
@@ -127,35 +122,32 @@ impl Dealings {
         ] {
             found[&path] = get(running, &path).await;
         }
-        let imported = admin(
-            running,
-            Accounts,
-            Method::GET,
-            "customers?q=zoe@example.org",
-        );
-        found["imported"] = body(imported).await;
+        let imported = running.staff(Accounts).get("customers?q=zoe@example.org");
+        found["imported"] = imported.await.json();
         found
     }
 
     /// Continues what the release began.
     pub(super) async fn sell_on(&self, running: &Running) {
         let api = Api::new(running);
+        let buyer = api.session(&self.buyer);
+        let quoted = api.session(&self.quoted);
         let checkout = json!({"quote_id": self.quote_id, "payment_method": "pm_card_visa"});
-        let order = buy(&api, &self.quoted, checkout).await;
+        let order = buy(&quoted, checkout).await;
         let path = format!("/v1/orders/{order}");
-        let order: Value = api.get(0, &path, &self.quoted).await.json().await.unwrap();
+        let order = quoted.get(&path).await.json();
         assert_eq!(order["total"], euros(QUOTED_MUG_PRICE));
 
-        fill_cart(&api, &self.buyer, &[POSTER; 2]).await;
+        buyer.fill(&[(POSTER, 2)]).await;
         let balance = GIFT_CARD_BALANCE - POSTER_PRICE;
         let to_pay = 2 * POSTER_PRICE - balance;
-        redeem(&api, &self.buyer, &self.gift_card, to_pay).await;
-        buy_by_card(running, &self.buyer).await;
+        redeem(&buyer, &self.gift_card, to_pay).await;
+        buy_by_card(running, &buyer).await;
 
         refund_a_poster(running, &self.refunded).await;
-        eventually("both refunds", async || {
+        until("both refunds", async || {
             let order = get(running, &format!("orders/{}", self.refunded)).await;
-            (order["balance"]["refunded"] == euros(2 * POSTER_PRICE)).then_some(())
+            order["balance"]["refunded"] == euros(2 * POSTER_PRICE)
         })
         .await;
     }

@@ -11,8 +11,8 @@ use local_servers::{free_port, guarded};
 use test_support::TestServer;
 
 use crate::{
+    installed::User,
     running::{Running, program},
-    topologies::installed::User,
 };
 
 const WEBHOOK_SECRET: &str = "whsec_of_the_merchant";

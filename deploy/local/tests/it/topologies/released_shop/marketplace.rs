@@ -2,17 +2,15 @@
 //! unpaid order, and a shopper on the payment page.
 
 use deploy_api::ProcessKind::{Catalog, Orders};
-use reqwest::{Client, Method, Url, redirect::Policy};
+use reqwest::{Method, Url};
 use serde_json::{Value, json};
+use test_support::{Client, Request, Shopper, address, eventually};
 
-use super::requests::{
-    accepted, admin, body, buy, buy_by_card, euros, fill_cart, get, id, post, wait_until_paid,
-};
+use super::requests::{accepted, buy, buy_by_card, euros, get, id, once, post, wait_until_paid};
 use crate::{
-    running::{Running, eventually},
-    shop::Api,
-    stores::{receive, stores_agree},
-    topologies::ways_to_pay::sql,
+    running::Running,
+    shop::{Api, try_read},
+    stores::{receive, sql, stores_agree},
 };
 
 const JAR: &str = "seller:potter:JAR";
@@ -39,10 +37,9 @@ pub(super) struct Marketplace {
     payment_page: String,
 }
 
-async fn order_with_key(api: &Api, shopper: &str, order: &str, key: &str) -> Value {
+async fn order_with_key(shopper: &Shopper, order: &str, key: &str) -> Value {
     eventually(key, async || {
-        let answer = api.get(0, &format!("/v1/orders/{order}"), shopper).await;
-        let order: Value = answer.json().await.ok()?;
+        let order = try_read(shopper, &format!("/v1/orders/{order}")).await?;
         order["digital"].to_string().contains(key).then_some(order)
     })
     .await
@@ -57,22 +54,16 @@ async fn ship_and_pay_out(running: &Running, order: &str) -> String {
 
 async fn admit_seller(running: &Running) {
     let terms = json!({"commission_ppm": 100_000, "tax_ppm": 190_000, "return_days": 0});
-    let request = admin(running, Orders, Method::PATCH, "seller-terms");
-    accepted(request.header("if-match", "\"0\"").json(&terms)).await;
+    let [catalog, orders] = [Catalog, Orders].map(|service| running.staff(service));
+    once(|| orders.patch("seller-terms", &terms).if_match(0)).await;
     let details = json!({"name": "Potter", "address": "Lane 1", "country": "DE", "email": "potter@example.org",
         "phone": "030 123456", "tax_number": "DE123456789", "register_number": "HRB 1", "promises_lawful_goods": true});
     let seller = json!({"id": "potter", "details": details});
-    accepted(admin(running, Catalog, Method::POST, "sellers").json(&seller)).await;
-    accepted(admin(
-        running,
-        Catalog,
-        Method::PUT,
-        "sellers/potter/identity-check",
-    ))
-    .await;
+    once(|| catalog.post("sellers", &seller)).await;
+    once(|| catalog.request(Method::PUT, "sellers/potter/identity-check")).await;
     let account = json!({"iban": "DE89370400440532013000", "holder": "A holder"});
     for path in ["payouts/bank-account", "balances/potter/bank-account"] {
-        accepted(admin(running, Orders, Method::PUT, path).json(&account)).await;
+        once(|| orders.put(path, &account)).await;
     }
     eventually("the message about the IBAN", async || {
         let balance = get(running, "balances/potter").await;
@@ -96,23 +87,24 @@ async fn stock_products(running: &Running) {
         json!({"title": "Editor", "variants": {"EDITOR": {"price": euros(2_000), "supply": "licence_key"}}}),
     ] {
         product["state"] = "published".into();
-        accepted(admin(running, Catalog, Method::POST, "products").json(&product)).await;
+        once(|| running.staff(Catalog).post("products", &product)).await;
     }
     receive(running, JAR, 10).await;
     receive(running, "VASE", 1).await;
-    let upload = admin(
-        running,
-        Orders,
-        Method::POST,
-        "stock/PATTERN/file?name=pattern.txt",
-    );
-    accepted(
-        upload
+    let orders = running.staff(Orders);
+    once(|| {
+        orders
+            .request(Method::POST, "stock/PATTERN/file?name=pattern.txt")
             .header("content-type", "application/octet-stream")
-            .body(FILE),
-    )
+            .body(FILE)
+    })
     .await;
     post(running, "stock/EDITOR/keys", json!({"keys": KEYS})).await;
+}
+
+fn check_out_vase(payer: &Shopper) -> Request {
+    let to = json!({"delivery_address": address("Hamburg")});
+    payer.checkout(to).key("vase")
 }
 
 impl Marketplace {
@@ -126,35 +118,35 @@ impl Marketplace {
 
         let api = Api::new(running);
         let buyer = api.register().await;
-        fill_cart(&api, &buyer, &[JAR]).await;
+        buyer.fill(&[(JAR, 1)]).await;
         let paid_out = buy_by_card(running, &buyer).await;
         let bank_file = ship_and_pay_out(running, &paid_out).await;
-        fill_cart(&api, &buyer, &["PATTERN", "EDITOR"]).await;
+        buyer.fill(&[("PATTERN", 1), ("EDITOR", 1)]).await;
         let digital = buy_by_card(running, &buyer).await;
-        order_with_key(&api, &buyer, &digital, KEYS[0]).await;
-        fill_cart(&api, &buyer, &[JAR, "EDITOR"]).await;
-        let unpaid = buy(&api, &buyer, json!({"way_to_pay": "bank_transfer"})).await;
-        fill_cart(&api, &buyer, &[JAR, "PATTERN"]).await;
+        order_with_key(&buyer, &digital, KEYS[0]).await;
+        buyer.fill(&[(JAR, 1), ("EDITOR", 1)]).await;
+        let unpaid = buy(&buyer, json!({"way_to_pay": "bank_transfer"})).await;
+        buyer.fill(&[(JAR, 1), ("PATTERN", 1)]).await;
         stores_agree(running).await;
 
         let payer = api.register().await;
-        fill_cart(&api, &payer, &["VASE"]).await;
-        let redirect = body(api.checkout(0, &payer, "vase", "Hamburg")).await;
+        payer.fill(&[("VASE", 1)]).await;
+        let redirect = check_out_vase(&payer).await.json();
         let page = Url::parse(redirect["next_action"]["url"].as_str().unwrap()).unwrap();
         let payment_page = page.path().to_owned();
         Self {
-            buyer,
+            buyer: buyer.token.clone(),
             paid_out,
             bank_file,
             digital,
             unpaid,
-            payer,
+            payer: payer.token.clone(),
             payment_page,
         }
     }
 
     pub(super) async fn read(&self, running: &Running) -> Value {
-        let api = Api::new(running);
+        let buyer = Api::new(running).session(&self.buyer);
         let mut found = json!({});
         for path in [
             "awaited-payments",
@@ -174,34 +166,31 @@ impl Marketplace {
             let path = format!("orders/{order}");
             found[&path] = get(running, &path).await;
         }
-        found["seller"] = body(admin(running, Catalog, Method::GET, "sellers/potter")).await;
-        found["cart"] = api
-            .get(0, "/v1/cart", &self.buyer)
-            .await
-            .json()
-            .await
-            .unwrap();
+        found["seller"] = running.staff(Catalog).get("sellers/potter").await.json();
+        found["cart"] = buyer.get("/v1/cart").await.json();
         found
     }
 
     /// Completes what the release left open.
     pub(super) async fn sell_on(&self, running: &Running, provider: &str) {
         let api = Api::new(running);
+        let buyer = api.session(&self.buyer);
         self.pay_for_the_vase(running, &api, provider).await;
 
-        let order = order_with_key(&api, &self.buyer, &self.digital, KEYS[0]).await;
+        let order = order_with_key(&buyer, &self.digital, KEYS[0]).await;
         let mut goods = order["digital"].as_array().unwrap().iter();
         let link = goods.find_map(|good| good["download"]["url"].as_str());
         // The link has the shop's public URL.
         let link = Url::parse(link.unwrap()).unwrap();
         let target = format!("{}?{}", link.path(), link.query().unwrap_or_default());
-        let file = api.get(0, target.trim_end_matches('?'), "").await;
-        assert_eq!(file.text().await.unwrap(), FILE);
+        let file = api.at(0).get(target.trim_end_matches('?')).await;
+        assert_eq!(file.text, FILE);
 
         post(running, &format!("orders/{}/pay", self.unpaid), json!({})).await;
-        order_with_key(&api, &self.buyer, &self.unpaid, KEYS[1]).await;
+        order_with_key(&buyer, &self.unpaid, KEYS[1]).await;
         // The databases come from a dump, and a restored shop pays nobody until staff allow it.
-        accepted(admin(running, Orders, Method::POST, "payouts/resume")).await;
+        let orders = running.staff(Orders);
+        once(|| orders.request(Method::POST, "payouts/resume")).await;
         let second_file = ship_and_pay_out(running, &self.unpaid).await;
         for file in [&self.bank_file, &second_file] {
             post(
@@ -214,17 +203,13 @@ impl Marketplace {
         let balances = get(running, "balances").await;
         assert_eq!(balances["items"][0]["paid_out"], euros(2 * SELLERS_SHARE));
 
-        buy_by_card(running, &self.buyer).await;
+        buy_by_card(running, &buyer).await;
     }
 
     async fn pay_for_the_vase(&self, running: &Running, api: &Api, provider: &str) {
-        let browser = Client::builder().redirect(Policy::none()).build().unwrap();
-        let form = browser
-            .post(format!("http://{provider}{}", self.payment_page))
-            .header("content-type", "application/x-www-form-urlencoded")
-            .body("choice=pm_card_visa");
-        assert_eq!(form.send().await.unwrap().status(), 303);
-        let order = accepted(api.checkout(0, &self.payer, "vase", "Hamburg")).await;
+        let form = Client::new(provider).encoded_form(&self.payment_page, "choice=pm_card_visa");
+        form.await.expect(303);
+        let order = accepted(|| check_out_vase(&api.session(&self.payer))).await;
         assert_eq!(order["delivery_address"]["city"], "Hamburg");
         assert_eq!(order["total"], euros(4_000));
         wait_until_paid(running, &id(&order)).await;

@@ -2,9 +2,13 @@ use std::{fs, os::unix::fs::symlink, path::Path, process::Command};
 
 use deploy_api::ProcessKind;
 use serde_json::Value;
+use test_support::eventually;
 
-use super::{START, User, backups, without};
-use crate::running::{ONE_AT_A_TIME, eventually, text};
+use super::{START, backups, without};
+use crate::{
+    installed::{User, installed_program},
+    running::{ONE_AT_A_TIME, text},
+};
 
 /// A stopped shop with products, and the command that restores its backup.
 fn stopped_shop() -> (User, String) {
@@ -184,7 +188,7 @@ async fn a_database_moves_out_of_var_tmp() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn fresh_deletes_a_demo_and_nothing_beside_it() {
     let _turn = ONE_AT_A_TIME.acquire().await.unwrap();
-    let user = User::new(&super::installed_program());
+    let user = User::new(&installed_program());
     let start = format!("{START} --topology one-region");
     user.succeeds(&start);
     user.succeeds("down");

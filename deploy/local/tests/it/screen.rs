@@ -8,9 +8,9 @@ use test_support::Page;
 use crate::{accessibility, running::Running};
 
 /// Widths in CSS pixels.
-pub(super) const PHONE: u32 = 360;
-pub(super) const TABLET: u32 = 768;
-pub(super) const DESKTOP: u32 = 1440;
+pub(crate) const PHONE: u32 = 360;
+pub(crate) const TABLET: u32 = 768;
+pub(crate) const DESKTOP: u32 = 1440;
 
 /// A page with its style sheet and scripts, as it is sent. A slow line needs a second for it.
 const MAX_BYTES: u64 = 50_000;
@@ -39,9 +39,9 @@ const MEASURE: &str = "(() => {
     };
 })()";
 
-pub(super) struct Screen {
-    pub(super) page: Page,
-    pub(super) width: u32,
+pub(crate) struct Screen {
+    pub(crate) page: Page,
+    pub(crate) width: u32,
     /// The address of the shop, with the prefix of the language.
     shop: String,
     has_axe: bool,
@@ -49,7 +49,7 @@ pub(super) struct Screen {
 
 impl Screen {
     /// `base` is the prefix of the language, such as `/de`.
-    pub(super) fn open(running: &Running, width: u32, base: &str) -> Self {
+    pub(crate) fn open(running: &Running, width: u32, base: &str) -> Self {
         let mut page = Page::open();
         let size = json!({"width": width, "height": 800, "deviceScaleFactor": 1, "mobile": false});
         page.send("Emulation.setDeviceMetricsOverride", size);
@@ -66,7 +66,7 @@ impl Screen {
     }
 
     /// Also checks each page with axe-core, in light and dark colors.
-    pub(super) fn with_axe(self) -> Self {
+    pub(crate) fn with_axe(self) -> Self {
         Self {
             has_axe: true,
             ..self
@@ -74,13 +74,13 @@ impl Screen {
     }
 
     /// 50 kB/s, with a delay of 400 ms.
-    pub(super) fn on_slow_line(mut self) -> Self {
+    pub(crate) fn on_slow_line(mut self) -> Self {
         let line = json!({"offline": false, "latency": 400, "downloadThroughput": 50_000, "uploadThroughput": 50_000});
         self.page.send("Network.emulateNetworkConditions", line);
         self
     }
 
-    pub(super) fn without_scripts(mut self) -> Self {
+    pub(crate) fn without_scripts(mut self) -> Self {
         self.page.send(
             "Emulation.setScriptExecutionDisabled",
             json!({"value": true}),
@@ -88,26 +88,26 @@ impl Screen {
         self
     }
 
-    pub(super) fn on_localhost(mut self) -> Self {
+    pub(crate) fn on_localhost(mut self) -> Self {
         self.shop = self.shop.replace("127.0.0.1", "localhost");
         self
     }
 
     /// Takes the cookies of another tab.
-    pub(super) fn share_cookies(&mut self, cookies: &BTreeMap<String, String>) {
+    pub(crate) fn share_cookies(&mut self, cookies: &BTreeMap<String, String>) {
         for (name, value) in cookies {
             let cookie = json!({"name": name, "value": value, "url": self.shop, "path": "/"});
             self.page.send("Network.setCookie", cookie);
         }
     }
 
-    pub(super) fn visit(&mut self, path: &str) {
+    pub(crate) fn visit(&mut self, path: &str) {
         let address = format!("{}{path}", self.shop);
         self.leave(&format!("location.assign({address:?})"));
     }
 
     /// Presses something that leads to another page.
-    pub(super) fn follow(&mut self, selector: &str) {
+    pub(crate) fn follow(&mut self, selector: &str) {
         self.sees(selector);
         self.leave(&format!("document.querySelector({selector:?}).click()"));
     }
@@ -123,14 +123,14 @@ impl Screen {
     }
 
     /// Presses something, and does not wait for the result.
-    pub(super) fn click(&mut self, selector: &str) {
+    pub(crate) fn click(&mut self, selector: &str) {
         self.sees(selector);
         let click = format!("document.querySelector({selector:?}).click()");
         self.page.run(&click);
     }
 
     /// Presses something that changes the same page, until it shows `result`.
-    pub(super) fn press(&mut self, selector: &str, result: &str) {
+    pub(crate) fn press(&mut self, selector: &str, result: &str) {
         self.click(selector);
         self.sees(result);
         self.check();
@@ -149,21 +149,21 @@ impl Screen {
         found
     }
 
-    pub(super) fn is_visible(&mut self, selector: &str) -> bool {
+    pub(crate) fn is_visible(&mut self, selector: &str) -> bool {
         self.page.run(&visible(selector)) == true
     }
 
-    pub(super) fn sees(&mut self, selector: &str) {
+    pub(crate) fn sees(&mut self, selector: &str) {
         self.page.wait(selector, &visible(selector));
     }
 
-    pub(super) fn reads(&mut self, selector: &str, text: &str) {
+    pub(crate) fn reads(&mut self, selector: &str, text: &str) {
         let has = format!("document.querySelector({selector:?})?.innerText.includes({text:?})");
         self.page.wait(&format!("{text:?} in {selector}"), &has);
     }
 
     /// Types one letter after the other, in place of the text of a field.
-    pub(super) fn write(&mut self, name: &str, text: &str) {
+    pub(crate) fn write(&mut self, name: &str, text: &str) {
         let field = format!("document.querySelector('main [name={name}]')");
         self.page.run(&format!("{field}.focus(); {field}.select()"));
         for letter in text.chars() {
@@ -171,7 +171,7 @@ impl Screen {
         }
     }
 
-    pub(super) fn choose(&mut self, name: &str, value: &str) {
+    pub(crate) fn choose(&mut self, name: &str, value: &str) {
         self.page.run(&format!(
             "(() => {{ const list = document.querySelector('main [name={name}]'); list.value = {value:?};
                 for (const event of ['input', 'change']) list.dispatchEvent(new Event(event, {{bubbles: true}})) }})()"
@@ -179,7 +179,7 @@ impl Screen {
     }
 
     /// Returns the value of a script as text.
-    pub(super) fn text(&mut self, script: &str) -> String {
+    pub(crate) fn text(&mut self, script: &str) -> String {
         self.page.run(script).as_str().unwrap().to_owned()
     }
 }

@@ -4,18 +4,14 @@ use std::collections::BTreeMap;
 
 use deploy::{Payments, Spec};
 use deploy_api::ProcessKind;
-use reqwest::Method;
 use serde_json::{Value, json};
+use test_support::{eventually, until};
 use time::{Duration, OffsetDateTime};
 
-use crate::{
-    running::{Running, eventually},
-    shop::{Api, address},
-    topologies::{sql, ways_to_pay::ask},
-};
+use crate::{running::Running, shop::Api, stores::sql};
 
-pub(super) const ORDERS: ProcessKind = ProcessKind::Orders;
-pub(super) const CATALOG: ProcessKind = ProcessKind::Catalog;
+pub(crate) const ORDERS: ProcessKind = ProcessKind::Orders;
+pub(crate) const CATALOG: ProcessKind = ProcessKind::Catalog;
 
 /// Lists and reports of `orders`.
 const LISTS: [&str; 13] = [
@@ -62,40 +58,30 @@ pub(crate) async fn open(spec: Spec) -> Running {
     let running = Running::of(spec.with_payments(Payments::Sandbox)).await;
     let effect = json!({"kind": "order", "off": {"ppm": 100_000}});
     let discount = json!({"id": "opening", "max_redemptions": 100, "effect": effect});
-    ask(
-        &running,
-        (ORDERS, Method::POST),
-        "discounts",
-        Some(&discount),
-    )
-    .await;
+    running.staff(ORDERS).command("discounts", &discount).await;
     let (status, order) = buy(&running, &["CALM-1"], None).await;
     assert_eq!(status, 201, "{order}");
-    settled(&running, 1).await;
+    booked(&running, 1).await;
+    // Any later effect of this order would look like that of a drill.
+    running.settle().await;
     running
 }
 
 /// Buys one unit of each SKU by card. Returns the first response that is no new price.
-pub(super) async fn buy(running: &Running, skus: &[&str], code: Option<&str>) -> (u16, Value) {
+pub(crate) async fn buy(running: &Running, skus: &[&str], code: Option<&str>) -> (u16, Value) {
     let api = Api::new(running);
-    let token = api.register().await;
+    let shopper = api.register().await;
     for sku in skus {
-        api.add(&token, sku, 1).await;
+        shopper.add(sku, 1).await.expect(200);
     }
     if let Some(code) = code {
-        let entered = api.post(0, "/v1/cart/coupons", &token, &json!({"code": code}));
-        entered.send().await.unwrap().error_for_status().unwrap();
+        let entered = shopper.post("/v1/cart/coupons", json!({"code": code}));
+        entered.await.expect_success();
     }
-    let mut body = json!({"delivery_address": address("Berlin"), "contact": {"email": "ada@example.org"}, "payment_method": "pm_card_visa"});
+    let mut body =
+        json!({"contact": {"email": "ada@example.org"}, "payment_method": "pm_card_visa"});
     eventually("a checkout", async || {
-        let checkout = api.post(0, "/v1/orders/checkout", &token, &body);
-        let response = checkout
-            .header("idempotency-key", "1")
-            .send()
-            .await
-            .unwrap();
-        let status = response.status().as_u16();
-        let answer: Value = response.json().await.unwrap();
+        let (status, answer) = shopper.checkout(body.clone()).key(1).await.parts();
         if answer["quote"]["quote_id"].is_string() {
             body["quote_id"] = answer["quote"]["quote_id"].clone();
             return None;
@@ -106,7 +92,7 @@ pub(super) async fn buy(running: &Running, skus: &[&str], code: Option<&str>) ->
 }
 
 /// Waits until this many orders have their invoice, their message and their effect on recommendations.
-pub(super) async fn settled(running: &Running, orders: usize) {
+pub(crate) async fn booked(running: &Running, orders: usize) {
     for (database, table) in [
         ("orders", "document"),
         (
@@ -116,14 +102,14 @@ pub(super) async fn settled(running: &Running, orders: usize) {
         ("catalog", "purchase"),
     ] {
         let count = format!("select count(*) from {table}");
-        eventually(&format!("{orders} rows in {table}"), async || {
-            (sql(running, database, &count) == orders.to_string()).then_some(())
+        until(&format!("{orders} rows in {table}"), async || {
+            sql(running, database, &count) == orders.to_string()
         })
         .await;
     }
-    eventually("the location in the stock list", async || {
-        let stock = ask(running, (ORDERS, Method::GET), "stock", None).await;
-        (stock["locations"] == json!(["eu-1"])).then_some(())
+    until("the location in the stock list", async || {
+        let stock = running.staff(ORDERS).read("stock").await;
+        stock["locations"] == json!(["eu-1"])
     })
     .await;
 }
@@ -161,7 +147,7 @@ async fn entries(running: &Running, period: &str) -> BTreeMap<&'static str, Stri
     let mut entries = BTreeMap::new();
     for list in LISTS {
         let path = list.replace("{period}", period);
-        let mut page = ask(running, (ORDERS, Method::GET), &path, None).await;
+        let mut page = running.staff(ORDERS).read(&path).await;
         forget_read_times(&mut page);
         entries.insert(list, page.to_string());
     }
@@ -169,14 +155,13 @@ async fn entries(running: &Running, period: &str) -> BTreeMap<&'static str, Stri
         "products?state=published",
         "products/variants?state=published",
     ] {
-        let page = ask(running, (CATALOG, Method::GET), list, None).await;
+        let page = running.staff(CATALOG).read(list).await;
         entries.insert(list, page.to_string());
     }
-    let catalog = &running.topology().http_of(CATALOG)[0];
+    let catalog = running.client(CATALOG);
     for path in PAGES {
-        let response = reqwest::get(format!("http://{catalog}{path}")).await;
-        let text = response.unwrap().error_for_status().unwrap().text().await;
-        entries.insert(path, text.unwrap().matches("chaos-").count().to_string());
+        let text = catalog.get(path).await.expect_success().text;
+        entries.insert(path, text.matches("chaos-").count().to_string());
     }
     for (database, name, statement) in TABLES {
         entries.insert(name, sql(running, database, statement));
@@ -194,4 +179,9 @@ fn forget_read_times(value: &mut Value) {
         Value::Array(items) => items.iter_mut().for_each(forget_read_times),
         _ => {}
     }
+}
+
+pub(crate) fn test_orders(running: &Running) -> u32 {
+    let count = "select count(*) from shop_order where is_test";
+    sql(running, "orders", count).parse().unwrap()
 }

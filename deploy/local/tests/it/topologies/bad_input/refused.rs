@@ -1,20 +1,19 @@
 //! Tables of requests that the shop must refuse, with the expected problem.
 
-use reqwest::{RequestBuilder, StatusCode};
-use serde_json::Value;
 use storefront_types::{Problem, ProblemType};
+use test_support::Request;
 
 use crate::{running::Running, stores::stores_agree};
 
 /// A request, its description, the expected problem, and the name of the invalid parameter, if any.
 pub(crate) struct Row {
     pub(crate) what: &'static str,
-    pub(crate) ask: RequestBuilder,
+    pub(crate) ask: Request,
     pub(crate) kind: ProblemType,
     pub(crate) param: Option<&'static str>,
 }
 
-pub(crate) fn row(what: &'static str, ask: RequestBuilder, kind: ProblemType) -> Row {
+pub(crate) fn row(what: &'static str, ask: Request, kind: ProblemType) -> Row {
     Row {
         what,
         ask,
@@ -24,7 +23,7 @@ pub(crate) fn row(what: &'static str, ask: RequestBuilder, kind: ProblemType) ->
 }
 
 /// Expects `invalid-request` for the parameter `param`.
-pub(crate) fn invalid(what: &'static str, ask: RequestBuilder, param: &'static str) -> Row {
+pub(crate) fn invalid(what: &'static str, ask: Request, param: &'static str) -> Row {
     Row {
         what,
         ask,
@@ -44,24 +43,18 @@ pub(crate) async fn all(running: &Running, rows: Vec<Row>) {
     } in rows
     {
         let answer = ask
-            .send()
+            .try_send()
             .await
             .unwrap_or_else(|error| panic!("{what}: {error}"));
-        let status = answer.status();
-        let headers = answer.headers().clone();
-        let text = answer.text().await.unwrap();
+        let text = &answer.text;
+        assert_eq!(answer.status, kind.status(), "{what}: {text}");
         assert_eq!(
-            status,
-            StatusCode::from_u16(kind.status()).unwrap(),
-            "{what}: {text}"
-        );
-        assert_eq!(
-            headers.get("content-type").unwrap(),
+            answer.header("content-type"),
             "application/problem+json",
             "{what}: {text}"
         );
         let problem: Problem =
-            serde_json::from_str(&text).unwrap_or_else(|error| panic!("{what}: {error} in {text}"));
+            serde_json::from_str(text).unwrap_or_else(|error| panic!("{what}: {error} in {text}"));
         assert_eq!(problem.kind(), Some(kind), "{what}: {text}");
         assert_eq!(problem.status, kind.status(), "{what}: {text}");
         let names: Vec<&str> = problem
@@ -87,7 +80,7 @@ pub(crate) async fn all(running: &Running, rows: Vec<Row>) {
             says || plain.contains(&kind),
             "{what}: no instructions: {text}"
         );
-        let value: Value = serde_json::from_str(&text).unwrap();
+        let value = answer.json();
         let known = [
             "type",
             "title",

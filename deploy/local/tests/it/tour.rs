@@ -1,12 +1,15 @@
 //! A shopper's way through each kind of page. It works in every language.
 
+use deploy_api::ProcessKind;
 use serde_json::json;
-use uuid::Uuid;
+use test_support::{eventually, until};
 
-use super::screen::{DESKTOP, Screen, TABLET};
 use crate::{
-    running::{Running, eventually},
-    topologies::{consumer_law::message, sign_in::code_for},
+    mailbox::message,
+    running::{Running, new_tag},
+    screen::{DESKTOP, Screen, TABLET},
+    shop::if_success,
+    sign_in::code_for,
 };
 
 /// Fields of the checkout, in the order of a German address.
@@ -35,14 +38,14 @@ fn jacket(tag: &str) -> String {
     export
 }
 
-pub(super) async fn take(running: &Running, screen: &mut Screen) {
-    let tag = format!("tour{}", &Uuid::new_v4().simple().to_string()[..8]);
+pub(crate) async fn take(running: &Running, screen: &mut Screen) {
+    let tag = format!("tour{}", new_tag());
     let email = format!("{tag}@example.org");
     running.sell(&jacket(&tag)).await;
-    let product = format!("http://{}/v1/products/{tag}", running.edges()[0]);
-    eventually("the stock of the jacket", async || {
-        let text = reqwest::get(&product).await.ok()?.text().await.ok()?;
-        (text.matches("\"available\":3").count() == 4).then_some(())
+    let edge = running.client(ProcessKind::Edge);
+    until("the stock of the jacket", async || {
+        let text = edge.get(&format!("/v1/products/{tag}")).await.text;
+        text.matches("\"available\":3").count() == 4
     })
     .await;
     for path in [
@@ -131,19 +134,10 @@ async fn follow_order(running: &Running, screen: &mut Screen, email: &str) {
     let is_german = screen.text("document.documentElement.lang") == "de";
     assert_eq!(subject.contains("Ihre Bestellung"), is_german, "{subject}");
     let number = subject.split(' ').find(|word| word.contains('-')).unwrap();
-    let orders = running
-        .topology()
-        .process("orders-eu")
-        .unwrap()
-        .http
-        .clone();
+    let staff = running.staff(ProcessKind::Orders);
     eventually("the parcel", async || {
-        let request = reqwest::Client::new()
-            .post(format!("http://{orders}/admin/v1/orders/{id}/ship"))
-            .bearer_auth(running.staff_token())
-            .header("idempotency-key", Uuid::new_v4().to_string())
-            .json(&json!({"carrier": "DHL", "tracking": "JD014600003"}));
-        request.send().await.ok()?.error_for_status().ok()
+        let parcel = json!({"carrier": "DHL", "tracking": "JD014600003"});
+        if_success(staff.post(&format!("orders/{id}/ship"), parcel).new_key()).await
     })
     .await;
     screen.visit("/orders");
