@@ -1,0 +1,12 @@
+//! Tests that start a shop of their own. They run one at a time, after the shared shop has stopped.
+
+mod audit;
+mod encrypted;
+mod harmless;
+mod installed;
+mod launcher;
+mod membership;
+mod real_shop;
+mod region_outage;
+mod released_shop;
+mod themes_and_cards;
