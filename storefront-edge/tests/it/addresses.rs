@@ -4,7 +4,8 @@ use axum::{Json, Router, routing::get};
 use serde_json::{Value, json};
 
 use super::{
-    buying::{Browser, CART, order},
+    buying::{CART, Guest, order},
+    scripted::serve,
     sessions::token,
     shop::Shop,
 };
@@ -12,56 +13,57 @@ use super::{
 const ADDRESS: &str = "cart_id=8a0c6a39-0d5e-8c5e-9d5e-3f9a5b1c2d3e&name=Ann&line1=Street+1\
     &city=Town&postal_code=1&contact=a%40b.example";
 
-async fn update(browser: &Browser, path: &str, place: &str) -> String {
-    let page = browser.post(path, &format!("{ADDRESS}&{place}")).await;
-    assert_eq!(page.status(), 200);
-    page.text().await.unwrap()
+async fn update(guest: &Guest, path: &str, place: &str) -> String {
+    guest
+        .encoded_form(path, &format!("{ADDRESS}&{place}"))
+        .await
+        .expect(200)
+        .text
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_form_lists_the_regions_of_the_country_in_the_language_of_the_page() {
-    let browser = Browser::start(&[]).await;
+    let guest = Guest::start(&[]).await;
     for typed in ["CA", "ca", "California", "Kalifornien", "Calif."] {
         let place = format!("country=US&region={typed}");
-        let page = update(&browser, "/checkout/update", &place).await;
+        let page = update(&guest, "/checkout/update", &place).await;
         let chosen = "<option value=\"CA\" selected>California</option>";
         assert!(page.contains(chosen), "{typed}: {page}");
     }
-    let german = update(&browser, "/de/checkout/update", "country=US&region=CA").await;
+    let german = update(&guest, "/de/checkout/update", "country=US&region=CA").await;
     assert!(german.contains("<option value=\"CA\" selected>Kalifornien</option>"));
     // The United Kingdom has no list, so people type.
-    let britain = update(&browser, "/checkout/update", "country=GB&region=Kent").await;
+    let britain = update(&guest, "/checkout/update", "country=GB&region=Kent").await;
     assert!(britain.contains("name=\"region\" value=\"Kent\""));
     // The form listed the regions of another country.
     let moved = "country=DE&region=CA&region_of=US";
-    let page = update(&browser, "/checkout/update", moved).await;
+    let page = update(&guest, "/checkout/update", moved).await;
     let list = "Please choose</option><option value=\"BW\">";
     assert!(page.contains(list), "{page}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_unknown_region_is_a_question_and_buys_nothing() {
-    let browser = Browser::start(&[]).await;
+    let guest = Guest::start(&[]).await;
     for (region, question) in [
         ("Califronia", "Did you mean California?"),
         ("Atlantis", "Please choose it from the list."),
         ("", "Please choose it from the list."),
     ] {
         let form = format!("{ADDRESS}&country=US&region={region}");
-        let answer = browser.post("/checkout", &form).await;
-        assert_eq!(answer.status(), 400, "{region}");
-        let page = answer.text().await.unwrap();
-        assert!(page.contains(question), "{region}: {page}");
-        assert!(page.contains(&format!("<option value=\"{region}\"")));
-        assert!(page.contains("value=\"Street 1\""));
+        let answer = guest.encoded_form("/checkout", &form).await;
+        assert_eq!(answer.status, 400, "{region}");
+        assert!(answer.text.contains(question), "{region}: {answer}");
+        answer.has(&format!("<option value=\"{region}\""));
+        answer.has("value=\"Street 1\"");
     }
-    assert_eq!(browser.asked(), 0);
+    assert_eq!(guest.asked(), 0);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_contact_may_be_copied_from_anywhere() {
-    let browser = Browser::start(&[]).await;
-    browser.will_say(503, "unavailable", &json!({}));
+    let guest = Guest::start(&[]).await;
+    guest.will_say(503, "unavailable", &json!({}));
     for (typed, sent) in [
         ("030+123456", json!({"phone_number": "030 123456"})),
         (
@@ -80,21 +82,21 @@ async fn a_contact_may_be_copied_from_anywhere() {
         let form = format!(
             "cart_id={CART}&name=Ann&line1=1&city=Berlin&postal_code=1&country=DE&contact={typed}"
         );
-        browser.post("/checkout", &form).await;
-        assert_eq!(browser.last()["contact"], sent, "{typed}");
+        guest.encoded_form("/checkout", &form).await;
+        assert_eq!(guest.last()["contact"], sent, "{typed}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_checkout_summarizes_the_address_in_the_layout_of_its_country() {
-    let browser = Browser::start(&[]).await;
+    let guest = Guest::start(&[]).await;
     for (place, expected) in [
         ("country=US&region=TX", "Town, TX 1"),
         ("country=DE", "1 Town"),
         ("country=GB&line2=%3Ci%3E", "&lt;i&gt;, Town, 1"),
         ("country=JP&region=13", "Town, Tokyo, 1"),
     ] {
-        let page = update(&browser, "/checkout/update", place).await;
+        let page = update(&guest, "/checkout/update", place).await;
         let expected = format!("<b>Ann</b>, Street 1, {expected}<br>");
         assert!(page.contains(&expected), "{expected}: {page}");
     }
@@ -102,14 +104,11 @@ async fn the_checkout_summarizes_the_address_in_the_layout_of_its_country() {
 
 async fn page_of(order: Value) -> String {
     let routes = Router::new().route(orders_api::paths::ORDER, get(Json(order)));
-    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let orders = format!("eu={}", listener.local_addr().unwrap());
-    tokio::spawn(async move { axum::serve(listener, routes).await });
+    let orders = format!("eu={}", serve(routes).await);
     // The same server stands in for an inventory without stock.
     let shop = Shop::start(&orders, &["--orders", &orders]).await;
-    let request = reqwest::Client::new().get(format!("{}/orders/{CART}", shop.base));
-    let page = request.bearer_auth(token("eu")).send().await.unwrap();
-    page.text().await.unwrap()
+    let page = shop.get(&format!("/orders/{CART}")).token(token("eu"));
+    page.await.text
 }
 
 #[tokio::test(flavor = "multi_thread")]

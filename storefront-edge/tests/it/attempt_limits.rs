@@ -2,14 +2,15 @@
 
 use axum::response::{IntoResponse, Response};
 use futures_util::future::join_all;
-use http::{HeaderMap, StatusCode};
+use http::{Method, StatusCode};
 use serde_json::json;
 use storefront_types::{Problem, ProblemType};
 use tempfile::tempdir;
+use test_support::{Request, until};
 
 use crate::{
     purging::region::RegionRedis,
-    scripted::{Asked, Edge, Scripted, catalog, eventually, plain},
+    scripted::{Asked, Edge, Scripted, catalog, plain},
     sessions::token,
 };
 
@@ -51,31 +52,19 @@ impl Shop {
         Self { edge, service }
     }
 
-    /// Sends a guess. Returns its status and headers.
-    async fn guess(&self, path: &str, (address, session): (&str, &str)) -> (u16, HeaderMap) {
-        self.send(path, (address, session), "wrong").await
+    /// Sends a wrong guess.
+    fn guess(&self, path: &str, (address, session): (&str, &str)) -> Request {
+        let browser = self.edge.with_token(session);
+        let request = if path.starts_with(INVOICE) {
+            browser.get(&format!("{path}?token=x&postal_code=1"))
+        } else {
+            browser.request(Method::POST, path).body("{}")
+        };
+        request.header("x-forwarded-for", address)
     }
 
-    async fn send(
-        &self,
-        path: &str,
-        (address, session): (&str, &str),
-        accept: &str,
-    ) -> (u16, HeaderMap) {
-        let url = format!("{}{path}", self.edge.base);
-        let request = if path.starts_with(INVOICE) {
-            self.edge.http.get(format!("{url}?token=x&postal_code=1"))
-        } else {
-            self.edge.http.post(url).body("{}")
-        };
-        let mut request = request
-            .header("x-forwarded-for", address)
-            .header("accept", accept);
-        if !session.is_empty() {
-            request = request.bearer_auth(session);
-        }
-        let response = request.send().await.unwrap();
-        (response.status().as_u16(), response.headers().clone())
+    fn guess_right(&self, path: &str, browser: (&str, &str)) -> Request {
+        self.guess(path, browser).header("accept", "right")
     }
 }
 
@@ -87,24 +76,26 @@ async fn a_browser_has_ten_guesses_an_hour_of_each_kind() {
     for (path, status) in [(COUPONS, 409), (VERIFY, 403), (INVOICE, 403)] {
         // Right guesses and other answers take nothing.
         for _ in 0..20 {
-            assert_eq!(shop.send(path, browser, "right").await.0, 200);
+            assert_eq!(shop.guess_right(path, browser).await.status, 200);
         }
         let asked = shop.service.times(path);
         // With many more requests, the limit for all requests of an address would answer.
-        let guesses = join_all((0..30).map(|_| shop.guess(path, browser))).await;
-        let answered = guesses.iter().filter(|(answer, _)| *answer == status);
+        let guesses = join_all((0..30).map(|_| shop.guess(path, browser).into_future())).await;
+        let answered = guesses.iter().filter(|answer| answer.status == status);
         assert_eq!(answered.count(), 10, "{path}");
         assert_eq!(shop.service.times(path), asked + 10, "{path}");
-        let (status, headers) = shop.guess(path, browser).await;
-        assert_eq!(status, 429);
-        let wait: u64 = headers["retry-after"].to_str().unwrap().parse().unwrap();
+        let refused = shop.guess(path, browser).await.expect(429);
+        let wait: u64 = refused.header("retry-after").parse().unwrap();
         assert!((300..=361).contains(&wait), "{path}: {wait}");
     }
     // The owner of the account or of the order is somebody else.
     let owner = token("eu");
     for address in ["203.0.113.1", "203.0.113.2"] {
-        assert_eq!(shop.guess(INVOICE, (address, &owner)).await.0, 403);
-        assert_eq!(shop.send(VERIFY, (address, &owner), "right").await.0, 200);
+        assert_eq!(shop.guess(INVOICE, (address, &owner)).await.status, 403);
+        assert_eq!(
+            shop.guess_right(VERIFY, (address, &owner)).await.status,
+            200
+        );
     }
 }
 
@@ -114,19 +105,22 @@ async fn new_sessions_give_an_address_no_further_guesses() {
     let address = "203.0.113.1";
     let without_session = (address, "");
     let mut answered = 0;
-    while shop.guess(VERIFY, without_session).await.0 == 403 {
+    while shop.guess(VERIFY, without_session).await.status == 403 {
         answered += 1;
     }
     assert_eq!(answered, 20, "the others are for browsers with a session");
     let mut answered = 0;
     for _ in 0..50 {
         let session = token("eu");
-        let status = shop.guess(VERIFY, (address, &session)).await.0;
+        let status = shop.guess(VERIFY, (address, &session)).await.status;
         answered += usize::from(status == 403);
     }
     assert_eq!(answered, 20);
     let other = token("eu");
-    assert_eq!(shop.guess(VERIFY, ("203.0.113.2", &other)).await.0, 403);
+    assert_eq!(
+        shop.guess(VERIFY, ("203.0.113.2", &other)).await.status,
+        403
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -139,9 +133,12 @@ async fn the_edges_of_a_region_count_together() {
     let guest = token("eu");
     let browser = ("203.0.113.1", guest.as_str());
     for _ in 0..10 {
-        assert_eq!(one.guess(COUPONS, browser).await.0, 409);
+        assert_eq!(one.guess(COUPONS, browser).await.status, 409);
     }
-    eventually(async || other.guess(COUPONS, browser).await.0 == 429).await;
+    until("the shared count", async || {
+        other.guess(COUPONS, browser).await.status == 429
+    })
+    .await;
     assert!(other.service.times(COUPONS) < 10);
 }
 
@@ -149,17 +146,8 @@ async fn the_edges_of_a_region_count_together() {
 async fn the_cart_says_how_long_to_wait() {
     let shop = Shop::start(&["--max-guesses", "1"]).await;
     let guest = token("eu");
-    let enter = || {
-        let request = shop
-            .edge
-            .http
-            .post(format!("{}/cart/codes", shop.edge.base));
-        let request = request
-            .bearer_auth(&guest)
-            .header("sec-fetch-site", "same-origin")
-            .header("content-type", "application/x-www-form-urlencoded");
-        request.body("code=SORRY-4711").send()
-    };
+    let browser = shop.edge.with_token(guest);
+    let enter = || browser.encoded_form("/cart/codes", "code=SORRY-4711");
     shop.service.answer(|asked: Asked| async move {
         if asked.path == COUPONS {
             return service(asked).await;
@@ -168,10 +156,8 @@ async fn the_cart_says_how_long_to_wait() {
         let line = json!({"sku": "LAMP", "title": "Lamp", "quantity": 1, "unit_price": price});
         axum::Json(json!({"lines": [line], "total": price})).into_response()
     });
-    assert_eq!(enter().await.unwrap().status(), 409);
-    let page = enter().await.unwrap();
-    assert_eq!(page.status(), 429);
-    assert!(page.headers()["retry-after"].to_str().unwrap().len() == 4);
-    let page = page.text().await.unwrap();
-    assert!(page.contains("try again in 60 minutes"), "{page}");
+    assert_eq!(enter().await.status, 409);
+    let page = enter().await.expect(429);
+    assert!(page.header("retry-after").len() == 4);
+    page.has("try again in 60 minutes");
 }

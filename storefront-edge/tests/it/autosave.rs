@@ -12,11 +12,11 @@ use axum::{
 use http::{HeaderMap, StatusCode, header};
 use orders_api::paths;
 use serde_json::{Value, json};
-use test_support::Page;
+use test_support::{Page, Reply};
 
 use super::{
-    buying::{Browser, CART, NEXT_CART, quote},
-    scripted::{Asked, Edge, catalog, plain},
+    buying::{CART, Guest, NEXT_CART, quote},
+    scripted::{Asked, Edge, catalog, plain, serve},
     sessions::token,
 };
 
@@ -27,8 +27,8 @@ const FORM: &str =
 const TAX_FREE: &str = "9170";
 
 /// The cookie that a response sets, as the browser sends it back.
-fn typed(response: &reqwest::Response) -> Option<String> {
-    let cookies = response.headers().get_all(header::SET_COOKIE).iter();
+fn typed(response: &Reply) -> Option<String> {
+    let cookies = response.headers.get_all(header::SET_COOKIE).iter();
     let mut cookies = cookies.filter_map(|cookie| cookie.to_str().ok()?.split(';').next());
     cookies
         .find(|cookie| cookie.starts_with("typed="))
@@ -37,7 +37,7 @@ fn typed(response: &reqwest::Response) -> Option<String> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn without_a_script_the_form_returns_after_a_look_at_another_page() {
-    let browser = Browser::start(&[]).await;
+    let guest = Guest::start(&[]).await;
     for (next, leads_to) in [
         ("cart", "/cart"),
         ("sign-in", "/sign-in?next=/checkout"),
@@ -45,12 +45,12 @@ async fn without_a_script_the_form_returns_after_a_look_at_another_page() {
         ("//a.example", "/sign-in?next=/checkout"),
     ] {
         let form = format!("{FORM}&next={next}");
-        let left = browser.post("/checkout/update", &form).await;
-        assert_eq!(left.status(), 303);
-        assert_eq!(left.headers()["location"], leads_to);
+        let left = guest.encoded_form("/checkout/update", &form).await;
+        assert_eq!(left.status, 303);
+        assert_eq!(left.location(), leads_to);
         let cookie = typed(&left).unwrap();
         for page in ["/checkout", "/de/checkout"] {
-            let page = browser.get(page, &cookie).await.text().await.unwrap();
+            let page = guest.get_with_cookie(page, &cookie).await.text;
             for text in ["ann@b.example", "Ann", "Street 1", "Oslo"] {
                 assert!(
                     page.contains(&format!("value=\"{text}\"")),
@@ -63,37 +63,30 @@ async fn without_a_script_the_form_returns_after_a_look_at_another_page() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_form_returns_after_a_refused_checkout_and_not_after_a_purchase() {
-    let browser = Browser::start(&[]).await;
+    let guest = Guest::start(&[]).await;
     let form = format!("cart_id={CART}&{FORM}");
     let line = json!({"sku": "LAMP-S", "requested": 2, "available": 0});
-    browser.will_say(409, "insufficient-stock", &json!({"lines": [line]}));
-    let refused = browser.post("/checkout", &form).await;
+    guest.will_say(409, "insufficient-stock", &json!({"lines": [line]}));
+    let refused = guest.encoded_form("/checkout", &form).await;
     let cookie = typed(&refused).unwrap();
-    assert!(refused.text().await.unwrap().contains("/cart/update"));
-    let page = browser
-        .get("/checkout", &cookie)
-        .await
-        .text()
-        .await
-        .unwrap();
-    assert!(page.contains("value=\"Street 1\""), "{page}");
+    refused.has("/cart/update");
+    let page = guest.get_with_cookie("/checkout", &cookie).await;
+    page.has("value=\"Street 1\"");
     let order = json!({"id": CART, "number": "1", "status": "placed", "lines": [], "total": {"amount": 1, "currency": "USD"},
         "placed_at": "2026-01-01T00:00:00Z", "discounts": [], "shipping": {"amount": 0, "currency": "USD"}, "shipping_method": "standard",
         "tax": {"amount": 0, "currency": "USD"}, "tax_included": true,
         "delivery_address": {"name": "Ann", "line1": "Street 1", "city": "Oslo", "postal_code": "1", "country": "NO"}});
-    browser.will_answer(order);
-    let bought = browser.post("/checkout", &form).await;
-    assert_eq!(bought.status(), 303);
+    guest.will_answer(order);
+    let bought = guest.encoded_form("/checkout", &form).await.expect(303);
     assert_eq!(typed(&bought).as_deref(), Some("typed="));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_next_person_at_the_device_sees_no_address() {
-    let browser = Browser::start(&[]).await;
-    let signed_out = browser.post("/sign-out", "").await;
-    assert_eq!(signed_out.status(), 303);
+    let guest = Guest::start(&[]).await;
+    let signed_out = guest.encoded_form("/sign-out", "").await.expect(303);
     assert_eq!(typed(&signed_out).as_deref(), Some("typed="));
-    let cookies = signed_out.headers().get_all(header::SET_COOKIE).iter();
+    let cookies = signed_out.headers.get_all(header::SET_COOKIE).iter();
     let mut cookies = cookies.filter_map(|cookie| cookie.to_str().ok());
     assert!(cookies.any(|cookie| cookie.starts_with("session=;")));
 }
@@ -146,9 +139,7 @@ async fn shop() -> (Edge, Arc<Mutex<Vec<Value>>>) {
                 (status, Json(problem))
             }),
         );
-    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let orders = format!("eu={}", listener.local_addr().unwrap());
-    tokio::spawn(async move { axum::serve(listener, routes).await });
+    let orders = format!("eu={}", serve(routes).await);
     let catalog = catalog(|_: Asked| async { plain(404, "") }).await;
     let edge = Edge::start(&catalog, &[], &[], &["--orders", &orders]).await;
     (edge, bought)

@@ -5,7 +5,7 @@ use std::{
         Arc,
         atomic::{AtomicBool, Ordering},
     },
-    time::{Duration, Instant},
+    time::Duration,
 };
 
 use axum::{
@@ -14,7 +14,7 @@ use axum::{
 };
 use http::header;
 use serde_json::{Value, json};
-use test_support::Page;
+use test_support::{Page, eventually_blocking};
 
 use crate::scripted::{Asked, Edge, Scripted, catalog, plain};
 
@@ -142,10 +142,9 @@ async fn a_failed_picture_comes_back_or_leaves_an_empty_shelf() {
     tokio::task::block_in_place(|| {
         let mut page = Page::open();
         page.visit(&format!("{base}/products"));
-        let began = Instant::now();
-        while broken.times("/images/2.svg") < 2 && began.elapsed() < Duration::from_secs(20) {
-            std::thread::sleep(Duration::from_millis(50));
-        }
+        eventually_blocking("a second request", || {
+            (broken.times("/images/2.svg") >= 2).then_some(())
+        });
         let shelves = "document.querySelectorAll('.shelf span.pic').length";
         page.wait("the other picture", &format!("{shelves} == 1"));
         // The browser had time to ask a third time.
@@ -227,17 +226,16 @@ async fn without_a_script_another_color_keeps_size_and_quantity() {
     let catalog = catalog(|asked: Asked| async move { answer(&asked) }).await;
     let edge = Edge::start(&catalog, &[], &[], &[]).await;
     let form = "currency=USD&sku=Moss-L&quantity=3&look=Clay";
-    let (status, _, page) = edge.get(&format!("/products/shirt?{form}")).await;
-    assert_eq!(status, 200);
-    assert!(page.contains("value=\"Clay-L\" required checked"), "{page}");
-    assert!(page.contains("max=\"10000\" value=\"3\""), "{page}");
-    let (_, _, page) = edge.get("/products/shirt?look=Ink&sku=Moss-L").await;
-    assert!(!page.contains(" checked"), "{page}");
-    assert!(page.contains("L is sold out here"), "{page}");
+    let page = edge.page(&format!("/products/shirt?{form}")).await;
+    assert_eq!(page.status, 200);
+    page.has("value=\"Clay-L\" required checked");
+    page.has("max=\"10000\" value=\"3\"");
+    let page = edge.page("/products/shirt?look=Ink&sku=Moss-L").await;
+    assert!(!page.text.contains(" checked"), "{page}");
+    page.has("L is sold out here");
     // A color that the merchant no longer has leads to the product.
-    let (status, _, page) = edge.get("/products/shirt?look=Red").await;
-    assert_eq!(status, 200);
-    assert!(page.contains("Choose a size"), "{page}");
+    let page = edge.page("/products/shirt?look=Red").await.expect(200);
+    page.has("Choose a size");
 }
 
 #[tokio::test(flavor = "multi_thread")]

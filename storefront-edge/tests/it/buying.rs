@@ -1,18 +1,21 @@
 //! The checkout form: what it sends, and the page for each outcome.
 
-use std::sync::{Arc, Mutex};
+use std::{
+    ops::Deref,
+    sync::{Arc, Mutex},
+};
 
 use axum::{
     Json, Router,
     extract::Path,
-    http::{HeaderMap, StatusCode},
+    http::StatusCode,
     routing::{delete, get, post},
 };
-use reqwest::{Response, redirect::Policy};
 use serde_json::{Value, json};
+use test_support::{Client, Request, field, until};
 
 use super::{
-    eventually,
+    scripted::serve,
     sessions::{account_token, token},
     shop::Shop,
 };
@@ -31,11 +34,20 @@ pub(crate) struct Orders {
     asked: Arc<Mutex<Vec<Value>>>,
 }
 
-pub(crate) struct Browser {
+/// A visitor of a shop with a scripted `orders`. It sends no other cookie than its session.
+pub(crate) struct Guest {
     shop: Shop,
     orders: Orders,
-    http: reqwest::Client,
+    client: Client,
     session: String,
+}
+
+impl Deref for Guest {
+    type Target = Client;
+
+    fn deref(&self) -> &Client {
+        &self.client
+    }
 }
 
 fn dollars(amount: i64) -> Value {
@@ -98,7 +110,7 @@ async fn undelivered_download() -> Json<Value> {
     Json(order)
 }
 
-impl Browser {
+impl Guest {
     pub(crate) async fn start(more: &[&str]) -> Self {
         let orders = Orders::default();
         let line =
@@ -144,19 +156,15 @@ impl Browser {
             .route("/v1/orders/{id}", get(undelivered_download))
             .route(orders_api::paths::CHECKOUT_STATE, get(checkout_state))
             .route(orders_api::paths::CHECKOUT, post(answer));
-        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let address = format!("eu={}", listener.local_addr().unwrap());
-        tokio::spawn(async move { axum::serve(listener, routes).await });
+        let address = format!("eu={}", serve(routes).await);
         let shop = Shop::start("eu=127.0.0.1:9", &[&["--orders", &address], more].concat()).await;
-        let http = reqwest::Client::builder()
-            .redirect(Policy::none())
-            .build()
-            .unwrap();
+        let session = format!("session={}", token("eu"));
+        let client = Client::new(&shop.base).with_header("cookie", &session);
         Self {
             shop,
             orders,
-            http,
-            session: format!("session={}", token("eu")),
+            client,
+            session,
         }
     }
 
@@ -177,30 +185,18 @@ impl Browser {
         *self.orders.response.lock().unwrap() = (200, response);
     }
 
-    pub(crate) async fn get(&self, path: &str, more: &str) -> Response {
-        let cookie = format!("{}; {more}", self.session);
-        self.http
-            .get(format!("{}{path}", self.shop.base))
-            .header("cookie", cookie)
-            .send()
-            .await
-            .unwrap()
+    pub(crate) fn get_with_cookie(&self, path: &str, cookie: &str) -> Request {
+        let cookies = format!("{}; {cookie}", self.session);
+        self.get(path).header("cookie", cookies)
     }
 
-    pub(crate) async fn post(&self, path: &str, form: &str) -> Response {
-        let request = self
-            .http
-            .post(format!("{}{path}", self.shop.base))
-            .header("origin", &self.shop.base);
-        let request = request
-            .header("content-type", "application/x-www-form-urlencoded")
-            .header("cookie", &self.session);
-        request.body(form.to_owned()).send().await.unwrap()
+    fn sign_in(&mut self) {
+        self.session = format!("session={}", account_token("eu"));
+        self.client = self.client.clone().with_header("cookie", &self.session);
     }
 
-    async fn buy(&self, form: &str) -> Response {
-        self.post("/checkout", &format!("cart_id={CART}{form}"))
-            .await
+    fn buy(&self, form: &str) -> Request {
+        self.encoded_form("/checkout", &format!("cart_id={CART}{form}"))
     }
 
     /// Number of checkouts and codes that `orders` received.
@@ -219,45 +215,31 @@ pub(crate) fn order() -> Value {
         "delivery_address": {"name": "Ann", "line1": "Street 1", "city": "Oslo", "postal_code": "1", "country": "NO"}})
 }
 
-fn location(headers: &HeaderMap) -> &str {
-    headers["location"].to_str().unwrap()
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn the_form_names_its_cart_and_asks_for_a_contact_but_never_for_a_card() {
-    let browser = Browser::start(&[]).await;
-    let page = browser.get("/checkout", "").await.text().await.unwrap();
-    assert!(
-        page.contains(&format!("name=\"cart_id\" value=\"{NEXT_CART}\""))
-            && page.contains("name=\"contact\""),
-        "{page}"
-    );
-    assert!(!page.contains("payment_method"), "{page}");
-    let refused = browser.buy(&format!("{ADDRESS}&contact=+")).await;
-    assert_eq!(refused.status(), 400);
-    assert!(
-        refused
-            .text()
-            .await
-            .unwrap()
-            .contains("id=\"wrong-contact\"")
-    );
-    browser.will_sell();
+    let guest = Guest::start(&[]).await;
+    let page = guest.get("/checkout").await;
+    page.has(&format!("name=\"cart_id\" value=\"{NEXT_CART}\""));
+    page.has("name=\"contact\"");
+    assert!(!page.text.contains("payment_method"), "{page}");
+    let refused = guest.buy(&format!("{ADDRESS}&contact=+")).await.expect(400);
+    refused.has("id=\"wrong-contact\"");
+    guest.will_sell();
     for (contact, sent) in [
         ("ann%40example.org", json!({"email": "ann@example.org"})),
         ("%2B4912", json!({"phone_number": "+4912"})),
     ] {
-        let bought = browser.buy(&format!("{ADDRESS}&contact={contact}")).await;
-        assert_eq!(bought.status().as_u16(), 303);
-        assert_eq!(location(bought.headers()), &*format!("/orders/{CART}"));
-        assert_eq!(browser.last()["cart_id"], json!(CART));
-        assert_eq!(browser.last()["contact"], sent);
+        let bought = guest.buy(&format!("{ADDRESS}&contact={contact}")).await;
+        assert_eq!(bought.status, 303);
+        assert_eq!(bought.location(), format!("/orders/{CART}"));
+        assert_eq!(guest.last()["cart_id"], json!(CART));
+        assert_eq!(guest.last()["contact"], sent);
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_checkout_without_an_order_keeps_the_form() {
-    let browser = Browser::start(&[]).await;
+    let guest = Guest::start(&[]).await;
     let members = json!({"quote": quote(CART, "NO", "standard")});
     // After a final refusal, the lines have a new cart id. Otherwise, the same cart has to be
     // bought or refused first.
@@ -282,99 +264,94 @@ async fn a_checkout_without_an_order_keeps_the_form() {
             NEXT_CART,
         ),
     ] {
-        browser.will_say(status, kind, &members);
-        let answer = browser
-            .buy(&format!("{ADDRESS}&contact=a%40b.example"))
-            .await;
-        assert_eq!(answer.status().as_u16(), status, "{kind}");
+        guest.will_say(status, kind, &members);
+        let answer = guest.buy(&format!("{ADDRESS}&contact=a%40b.example")).await;
+        assert_eq!(answer.status, status, "{kind}");
         assert_eq!(
-            answer.headers().contains_key("retry-after"),
+            answer.headers.contains_key("retry-after"),
             status == 503,
             "{kind}"
         );
-        let page = answer.text().await.unwrap();
         assert!(
-            page.contains(words) && page.contains("value=\"Street 1\"") && page.contains("Buy now"),
-            "{kind}: {page}"
+            answer.text.contains(words)
+                && answer.text.contains("value=\"Street 1\"")
+                && answer.text.contains("Buy now"),
+            "{kind}: {answer}"
         );
         assert!(
-            page.contains(&format!("name=\"cart_id\" value=\"{cart}\"")),
-            "{kind}: {page}"
+            answer
+                .text
+                .contains(&format!("name=\"cart_id\" value=\"{cart}\"")),
+            "{kind}: {answer}"
         );
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_cart_says_which_goods_need_a_consent() {
-    let browser = Browser::start(&[]).await;
+    let guest = Guest::start(&[]).await;
     for (country, is_asked) in [("NO", false), ("FI", true)] {
         let quote = quote(CART, country, "standard");
-        browser.will_say(409, "price-changed", &json!({"quote": quote}));
-        let answer = browser
-            .buy(&format!("{ADDRESS}&contact=a%40b.example"))
-            .await;
-        let page = answer.text().await.unwrap();
-        let asks = page.contains("name=\"no_withdrawal\"");
-        assert_eq!(asks, is_asked, "{country}: {page}");
+        guest.will_say(409, "price-changed", &json!({"quote": quote}));
+        let answer = guest.buy(&format!("{ADDRESS}&contact=a%40b.example")).await;
+        let asks = answer.text.contains("name=\"no_withdrawal\"");
+        assert_eq!(asks, is_asked, "{country}: {answer}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_amount_that_no_card_can_pay_is_named() {
-    let browser = Browser::start(&[]).await;
+    let guest = Guest::start(&[]).await;
     for (reason, words) in [
         ("amount_too_small", "too small for a card payment"),
         ("amount_too_large", "too large for one card payment"),
         ("insufficient_funds", "Your payment was declined"),
     ] {
-        browser.will_say(402, "payment-declined", &json!({"reason": reason}));
-        let answer = browser
-            .buy(&format!("{ADDRESS}&contact=a%40b.example"))
-            .await;
-        let page = answer.text().await.unwrap();
-        assert!(page.contains(words), "{reason}: {page}");
+        guest.will_say(402, "payment-declined", &json!({"reason": reason}));
+        let answer = guest.buy(&format!("{ADDRESS}&contact=a%40b.example")).await;
+        assert!(answer.text.contains(words), "{reason}: {answer}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cart_that_was_bought_before_leads_to_its_order() {
-    let browser = Browser::start(&[]).await;
-    browser.will_say(409, "already-ordered", &json!({"order": order()}));
-    let answer = browser
-        .buy(&format!("{ADDRESS}&contact=a%40b.example"))
-        .await;
-    assert_eq!(answer.status().as_u16(), 303);
-    assert_eq!(location(answer.headers()), &*format!("/orders/{CART}"));
+    let guest = Guest::start(&[]).await;
+    guest.will_say(409, "already-ordered", &json!({"order": order()}));
+    let answer = guest.buy(&format!("{ADDRESS}&contact=a%40b.example")).await;
+    assert_eq!(answer.status, 303);
+    assert_eq!(answer.location(), format!("/orders/{CART}"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn after_a_sign_in_the_return_repeats_only_a_checkout_of_the_account() {
     for (cart, is_claimed) in [(CART, false), (NEXT_CART, true)] {
-        let mut browser = Browser::start(&[]).await;
+        let mut guest = Guest::start(&[]).await;
         let action = json!({"next_action": {"type": "redirect", "url": "https://pay.example/c/1"}});
-        browser.will_say(402, "payment-declined", &action);
+        guest.will_say(402, "payment-declined", &action);
         let form = format!("cart_id={cart}{ADDRESS}&contact=a%40b.example");
-        let answer = browser.post("/checkout", &form).await;
-        let cookie = answer.headers()["set-cookie"].to_str().unwrap();
+        let answer = guest.encoded_form("/checkout", &form).await;
+        let cookie = answer.header("set-cookie");
         let cookie = cookie.split(';').next().unwrap();
 
-        browser.session = format!("session={}", account_token("eu"));
-        browser.will_sell();
-        let back = browser.get("/checkout/return", cookie).await;
-        assert_eq!(browser.asked(), 1 + usize::from(is_claimed));
-        assert_eq!(back.status().is_redirection(), is_claimed);
-        let page = back.text().await.unwrap();
-        assert_eq!(page.contains("began before you signed in"), !is_claimed);
+        guest.sign_in();
+        guest.will_sell();
+        let back = guest.get_with_cookie("/checkout/return", cookie).await;
+        assert_eq!(guest.asked(), 1 + usize::from(is_claimed));
+        assert_eq!((300..400).contains(&back.status), is_claimed);
+        assert_eq!(
+            back.text.contains("began before you signed in"),
+            !is_claimed
+        );
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_page_of_digital_goods_reloads_for_a_minute_after_the_purchase() {
-    let browser = Browser::start(&[]).await;
-    browser.will_sell();
+    let guest = Guest::start(&[]).await;
+    guest.will_sell();
     let form = format!("{ADDRESS}&contact=a%40b.example");
-    let answer = browser.buy(&form).await;
-    let cookies = answer.headers().get_all("set-cookie").iter();
+    let answer = guest.buy(&form).await;
+    let cookies = answer.headers.get_all("set-cookie").iter();
     let mut cookies = cookies.map(|cookie| cookie.to_str().unwrap());
     let bought = cookies
         .find(|cookie| cookie.starts_with("bought="))
@@ -384,25 +361,23 @@ async fn the_page_of_digital_goods_reloads_for_a_minute_after_the_purchase() {
         "{bought}"
     );
     for (cookie, reloads) in [(bought.split(';').next().unwrap(), true), ("", false)] {
-        let page = browser.get(location(answer.headers()), cookie).await;
-        assert_eq!(page.status(), StatusCode::OK);
-        assert_eq!(page.headers().contains_key("refresh"), reloads);
+        let page = guest.get_with_cookie(answer.location(), cookie).await;
+        assert_eq!(page.status, 200);
+        assert_eq!(page.headers.contains_key("refresh"), reloads);
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_shopper_pays_at_the_provider_and_comes_back_to_the_order() {
     const PROVIDER: &str = "https://pay.example/c/1?a=b&c=d";
-    let browser = Browser::start(&[]).await;
-    browser.will_say(
+    let guest = Guest::start(&[]).await;
+    guest.will_say(
         402,
         "payment-declined",
         &json!({"next_action": {"type": "redirect", "url": PROVIDER}}),
     );
-    let answer = browser
-        .buy(&format!("{ADDRESS}&contact=a%40b.example"))
-        .await;
-    let cookie = answer.headers()["set-cookie"].to_str().unwrap().to_owned();
+    let answer = guest.buy(&format!("{ADDRESS}&contact=a%40b.example")).await;
+    let cookie = answer.header("set-cookie").to_owned();
     assert!(
         cookie.contains("; HttpOnly; SameSite=Lax; Path=/checkout;"),
         "{cookie}"
@@ -414,67 +389,57 @@ async fn a_shopper_pays_at_the_provider_and_comes_back_to_the_order() {
             page.contains("pay.example"),
         )
     };
-    assert_eq!(leads(&answer.text().await.unwrap()), (true, true));
-    let first = browser.last();
+    assert_eq!(leads(&answer.text), (true, true));
+    let first = guest.last();
     // Not paid yet: a page that leads back to the provider by itself would never let the shopper
     // go.
     assert_eq!(
-        leads(
-            &browser
-                .get("/checkout/return", cookie)
-                .await
-                .text()
-                .await
-                .unwrap()
-        ),
+        leads(&guest.get_with_cookie("/checkout/return", cookie).await.text),
         (false, true)
     );
-    browser.will_sell();
-    let paid = browser.get("/checkout/return", cookie).await;
-    assert_eq!(paid.status().as_u16(), 303);
-    assert_eq!(location(paid.headers()), &*format!("/orders/{CART}"));
-    assert_eq!(browser.last(), first, "another checkout was sent");
-    assert_eq!(
-        location(browser.get("/checkout/return", "").await.headers()),
-        "/checkout"
-    );
+    guest.will_sell();
+    let paid = guest.get_with_cookie("/checkout/return", cookie).await;
+    assert_eq!(paid.status, 303);
+    assert_eq!(paid.location(), format!("/orders/{CART}"));
+    assert_eq!(guest.last(), first, "another checkout was sent");
+    assert_eq!(guest.get("/checkout/return").await.location(), "/checkout");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn billing_details_reach_the_checkout_also_after_the_payment_page() {
-    let browser = Browser::start(&[]).await;
+    let guest = Guest::start(&[]).await;
     let plain = format!("{ADDRESS}&contact=a%40b.example&billing_company=+&billing_country=");
-    browser.will_sell();
-    browser.buy(&plain).await;
-    assert_eq!(browser.last().get("billing"), None);
+    guest.will_sell();
+    guest.buy(&plain).await;
+    assert_eq!(guest.last().get("billing"), None);
 
     let form = format!(
         "{ADDRESS}&contact=a%40b.example&billing_company=A+%26+Co&billing_vat_number=NO1234\
         &billing_line1=Tower+5&billing_postal_code=5003&billing_city=Bergen"
     );
     let wrong = json!([{"name": "billing.address.city", "reason": "x"}, {"name": "billing.vat_number", "reason": "x"}]);
-    browser.will_say(400, "invalid-request", &json!({"invalid_params": wrong}));
-    let page = browser.buy(&form).await.text().await.unwrap();
+    guest.will_say(400, "invalid-request", &json!({"invalid_params": wrong}));
+    let page = guest.buy(&form).await;
     for part in [
         "id=\"billing\" open",
         "value=\"A &amp; Co\"",
         "id=\"wrong-billing_city\"",
         "Please enter a VAT number",
     ] {
-        assert!(page.contains(part), "{part}: {page}");
+        page.has(part);
     }
-    assert!(!page.contains("id=\"wrong-city\""), "{page}");
+    assert!(!page.text.contains("id=\"wrong-city\""), "{page}");
 
     let action = json!({"next_action": {"type": "redirect", "url": "https://pay.example/1"}});
-    browser.will_say(402, "payment-declined", &action);
-    let answer = browser.buy(&form).await;
-    let cookie = answer.headers()["set-cookie"].to_str().unwrap();
-    browser.will_sell();
-    let paid = browser
-        .get("/checkout/return", cookie.split(';').next().unwrap())
+    guest.will_say(402, "payment-declined", &action);
+    let answer = guest.buy(&form).await;
+    let cookie = answer.header("set-cookie");
+    guest.will_sell();
+    let paid = guest
+        .get_with_cookie("/checkout/return", cookie.split(';').next().unwrap())
         .await;
-    assert_eq!(paid.status().as_u16(), 303);
-    let sent = browser.last();
+    assert_eq!(paid.status, 303);
+    let sent = guest.last();
     let to = &sent["delivery_address"];
     let address = json!({"name": to["name"], "line1": "Tower 5", "postal_code": "5003", "city": "Bergen", "country": to["country"]});
     assert_eq!(
@@ -486,46 +451,24 @@ async fn billing_details_reach_the_checkout_also_after_the_payment_page() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_shopper_without_a_slot_sees_the_position_and_keeps_the_form() {
     // One checkout runs, and the line has no places.
-    let browser = Browser::start(&["--max-checkouts", "1", "--max-requests", "3"]).await;
-    *browser.orders.response.lock().unwrap() = (NEVER, json!({}));
-    let other = browser
-        .http
-        .post(format!("{}/v1/orders/checkout", browser.shop.base))
-        .bearer_auth(token("eu"))
-        .json(&json!({}));
-    let other = tokio::spawn(other.send());
-    eventually("the first checkout", async || {
-        (!browser.orders.asked.lock().unwrap().is_empty()).then_some(())
-    })
-    .await;
-    let answer = browser
-        .buy(&format!("{ADDRESS}&contact=a%40b.example"))
-        .await;
-    assert_eq!(answer.status().as_u16(), 429);
-    assert_eq!(answer.headers()["retry-after"].to_str().unwrap(), "1");
+    let guest = Guest::start(&["--max-checkouts", "1", "--max-requests", "3"]).await;
+    *guest.orders.response.lock().unwrap() = (NEVER, json!({}));
+    let other = guest.shop.post("/v1/orders/checkout", json!({}));
+    let other = tokio::spawn(other.token(token("eu")).try_send());
+    until("the first checkout", async || guest.asked() > 0).await;
+    let answer = guest.buy(&format!("{ADDRESS}&contact=a%40b.example")).await;
+    assert_eq!(answer.status, 429);
+    assert_eq!(answer.header("retry-after"), "1");
     assert!(
-        answer.headers()["content-security-policy"]
-            .to_str()
-            .unwrap()
+        answer
+            .header("content-security-policy")
             .contains("script-src 'self'")
     );
-    let page = answer.text().await.unwrap();
-    assert!(
-        page.contains("You are number 1 in line") && page.contains("data-retry-after=\"1\""),
-        "{page}"
-    );
-    assert!(
-        page.contains("name=\"line1\" value=\"Street 1\"")
-            && page.contains(&format!("value=\"{CART}\"")),
-        "{page}"
-    );
-    let ticket = page
-        .split_once("name=\"ticket\" value=\"")
-        .unwrap()
-        .1
-        .split('"')
-        .next()
-        .unwrap();
+    answer.has("You are number 1 in line");
+    answer.has("data-retry-after=\"1\"");
+    answer.has("name=\"line1\" value=\"Street 1\"");
+    answer.has(&format!("value=\"{CART}\""));
+    let ticket = field(&answer.text, "ticket");
     assert!(ticket.len() > 64, "{ticket}");
     other.abort();
 }

@@ -16,9 +16,11 @@ use axum::{
     response::{IntoResponse, Response},
     routing::get,
 };
+use http::Method;
+use test_support::until;
 use tokio_stream::StreamExt;
 
-use crate::scripted::{Edge, eventually};
+use crate::scripted::{Edge, is_hit, is_stale_after_error, serve, soon};
 
 /// A catalog that counts its requests. A test can make it fail or send purges.
 #[derive(Clone)]
@@ -73,135 +75,97 @@ async fn changes(State(catalog): State<Scripted>) -> Body {
     Body::from_stream(reset.chain(more).map(Ok::<_, std::convert::Infallible>))
 }
 
-struct Shop {
-    edge: Edge,
-    catalog: Scripted,
-}
-
-impl Shop {
-    async fn start() -> Self {
-        let catalog = Scripted {
-            asked: Arc::default(),
-            broken: Arc::default(),
-            changes: tokio::sync::broadcast::Sender::new(16),
-        };
-        let origin = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let address = origin.local_addr().unwrap().to_string();
-        let routes = Router::new()
-            .route("/v1/products", get(personal))
-            .route("/v1/products/{handle}", get(product))
-            .route("/v1/categories", get(categories))
-            .route("/v1/changes", get(changes))
-            .with_state(catalog.clone());
-        tokio::spawn(async move { axum::serve(origin, routes).await });
-        // On a busy machine, the lag of the edge does not mean that it is overloaded.
-        let shop = Self {
-            edge: Edge::in_front_of(&address, &["--max-lag-ms", "10000"]).await,
-            catalog,
-        };
-        // The first line of the feed makes all responses stale. Wait until the edge has read it.
-        eventually(async || shop.catalog.changes.receiver_count() > 0).await;
-        shop
-    }
-
-    async fn get(&self, path: &str) -> (String, String) {
-        let (_, headers, body) = self.edge.get(path).await;
-        (
-            headers
-                .get("cache-status")
-                .map(|value| value.to_str().unwrap().to_owned())
-                .unwrap_or_default(),
-            body,
-        )
-    }
+async fn start() -> (Edge, Scripted) {
+    let catalog = Scripted {
+        asked: Arc::default(),
+        broken: Arc::default(),
+        changes: tokio::sync::broadcast::Sender::new(16),
+    };
+    let routes = Router::new()
+        .route("/v1/products", get(personal))
+        .route("/v1/products/{handle}", get(product))
+        .route("/v1/categories", get(categories))
+        .route("/v1/changes", get(changes))
+        .with_state(catalog.clone());
+    let address = serve(routes).await;
+    // On a busy machine, the lag of the edge does not mean that it is overloaded.
+    let edge = Edge::in_front_of(&address, &["--max-lag-ms", "10000"]).await;
+    // The first line of the feed makes all responses stale. Wait until the edge has read it.
+    until("the feed", async || catalog.changes.receiver_count() > 0).await;
+    (edge, catalog)
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn two_hundred_concurrent_requests_cause_one_to_the_catalog() {
-    let edge = Arc::new(Shop::start().await);
-    let asking: Vec<_> = (0..200)
-        .map(|_| {
-            let edge = edge.clone();
-            tokio::spawn(async move { edge.get("/v1/products/hot").await.1 })
-        })
-        .collect();
+    let (edge, catalog) = start().await;
+    let asking: Vec<_> = (0..200).map(|_| edge.asking("/v1/products/hot")).collect();
     for asked in asking {
-        assert_eq!(asked.await.unwrap(), "answer 1");
+        assert_eq!(asked.await.unwrap().text, "answer 1");
     }
-    assert_eq!(edge.catalog.asked.load(Ordering::SeqCst), 1);
+    assert_eq!(catalog.asked.load(Ordering::SeqCst), 1);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_edge_applies_purges_and_sends_stale_responses_while_the_catalog_fails() {
-    let edge = Shop::start().await;
-    assert_eq!(edge.get("/v1/products/lamp").await.1, "answer 1");
-    assert!(edge.get("/v1/products/lamp").await.0.contains("hit"));
-    edge.catalog
+    let (edge, catalog) = start().await;
+    assert_eq!(edge.get("/v1/products/lamp").await.text, "answer 1");
+    assert!(is_hit(&edge.get("/v1/products/lamp").await));
+    catalog
         .changes
         .send(
             "{\"type\":\"purge\",\"epoch\":\"e\",\"sequence\":1,\"tags\":[\"product:1\"]}\n"
                 .to_owned(),
         )
         .unwrap();
-    eventually(async || edge.get("/v1/products/lamp").await.1 == "answer 2").await;
+    soon("the purge", async || {
+        edge.get("/v1/products/lamp").await.text == "answer 2"
+    })
+    .await;
     // After a gap in the sequence, all responses are stale. Then the catalog fails.
-    *edge.catalog.broken.lock().unwrap() = true;
-    edge.catalog
+    *catalog.broken.lock().unwrap() = true;
+    catalog
         .changes
         .send(
             "{\"type\":\"purge\",\"epoch\":\"e\",\"sequence\":9,\"tags\":[\"product:2\"]}\n"
                 .to_owned(),
         )
         .unwrap();
-    eventually(async || {
-        edge.get("/v1/products/lamp")
-            .await
-            .0
-            .contains("stale-if-error")
+    soon("the gap", async || {
+        is_stale_after_error(&edge.get("/v1/products/lamp").await)
     })
     .await;
-    assert_eq!(edge.get("/v1/products/lamp").await.1, "answer 2");
-    let missing = edge
-        .edge
-        .http
-        .get(format!("{}/v1/products/other", edge.edge.base))
-        .send()
-        .await
-        .unwrap();
-    assert_eq!(missing.status(), 500, "an error was made up or kept");
+    assert_eq!(edge.get("/v1/products/lamp").await.text, "answer 2");
+    let missing = edge.get("/v1/products/other").await;
+    assert_eq!(missing.status, 500, "an error was made up or kept");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn shoppers_see_the_old_version_of_a_changed_product_while_the_catalog_fails() {
-    let edge = Shop::start().await;
-    assert_eq!(edge.get("/v1/products/lamp").await.1, "answer 1");
-    *edge.catalog.broken.lock().unwrap() = true;
+    let (edge, catalog) = start().await;
+    assert_eq!(edge.get("/v1/products/lamp").await.text, "answer 1");
+    *catalog.broken.lock().unwrap() = true;
     let change = "{\"type\":\"purge\",\"epoch\":\"e\",\"sequence\":1,\"tags\":[\"product:1\"]}\n";
-    edge.catalog.changes.send(change.to_owned()).unwrap();
-    eventually(async || !edge.get("/v1/products/lamp").await.0.contains("hit")).await;
-    assert_eq!(edge.get("/v1/products/lamp").await.1, "answer 1");
+    catalog.changes.send(change.to_owned()).unwrap();
+    soon("the purge", async || {
+        !is_hit(&edge.get("/v1/products/lamp").await)
+    })
+    .await;
+    assert_eq!(edge.get("/v1/products/lamp").await.text, "answer 1");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_cache_never_stores_a_response_that_starts_a_session() {
-    let edge = Shop::start().await;
+    let (edge, _) = start().await;
     for _ in 0..3 {
-        assert!(!edge.get("/v1/products").await.0.contains("hit"));
+        assert!(!is_hit(&edge.get("/v1/products").await));
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_head_with_conditions_does_not_change_the_response_for_others() {
-    let edge = Shop::start().await;
-    let url = format!("{}/v1/categories", edge.edge.base);
-    let asked = edge
-        .edge
-        .http
-        .head(&url)
-        .header("if-match", "*")
-        .send()
-        .await
-        .unwrap();
-    assert_eq!(asked.status(), 200);
-    assert_eq!(edge.get("/v1/categories").await.1, "all of them");
+    let (edge, _) = start().await;
+    let head = edge.request(Method::HEAD, "/v1/categories");
+    let asked = head.header("if-match", "*").await;
+    assert_eq!(asked.status, 200);
+    assert_eq!(edge.get("/v1/categories").await.text, "all of them");
 }

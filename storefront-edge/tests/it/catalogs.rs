@@ -7,10 +7,11 @@ use std::{
 
 use axum::{body::Body, response::IntoResponse};
 use http::StatusCode;
+use test_support::until;
 use tokio::sync::broadcast;
 use tokio_stream::{StreamExt, wrappers::BroadcastStream};
 
-use crate::scripted::{Edge, Scripted, eventually, plain};
+use crate::scripted::{Edge, Scripted, is_hit, plain, soon};
 
 const PATH: &str = "/v1/products/lamp";
 
@@ -75,7 +76,7 @@ impl Catalog {
     /// Changes the product and sends its purge to the edge that follows.
     async fn rename(&self, title: &'static str, sequence: u64) {
         let feed = self.feed.lock().unwrap().clone().unwrap();
-        eventually(async || feed.receiver_count() > 0).await;
+        until("the feed", async || feed.receiver_count() > 0).await;
         *self.title.lock().unwrap() = title;
         let purge = format!(
             "{{\"type\":\"purge\",\"epoch\":\"{}\",\"sequence\":{sequence},\"tags\":[\"product:1\"]}}\n",
@@ -86,22 +87,19 @@ impl Catalog {
 }
 
 async fn shows(edge: &Edge, title: &str) {
-    eventually(async || {
-        let (status, _, body) = edge.get(PATH).await;
-        assert_eq!(status, 200, "a request failed although one catalog works");
-        body == title
+    soon(title, async || {
+        let reply = edge.get(PATH).await;
+        assert_eq!(
+            reply.status, 200,
+            "a request failed although one catalog works"
+        );
+        reply.text == title
     })
     .await;
 }
 
 async fn is_cached(edge: &Edge) {
-    eventually(async || {
-        edge.get(PATH).await.1["cache-status"]
-            .to_str()
-            .unwrap()
-            .contains("hit")
-    })
-    .await;
+    until("a hit", async || is_hit(&edge.get(PATH).await)).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -123,7 +121,7 @@ async fn an_edge_uses_another_catalog_while_its_own_fails_and_misses_no_purge() 
 
     near.dies();
     // No cache has this page.
-    assert_eq!(edge.get("/v1/products/other").await.0, 200);
+    assert_eq!(edge.get("/v1/products/other").await.status, 200);
     shows(&edge, "far").await;
     is_cached(&edge).await;
     far.rename("far 2", 1).await;

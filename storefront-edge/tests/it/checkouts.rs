@@ -3,13 +3,12 @@
 
 use std::sync::{Arc, Mutex};
 
-use http::HeaderMap;
 use orders_api::paths::CHECKOUT;
-use serde_json::Value;
+use test_support::{Reply, until};
 use tokio::sync::Semaphore;
 
 use crate::{
-    scripted::{Asked, Edge, Scripted, catalog, eventually, plain},
+    scripted::{Asked, Edge, Scripted, catalog, plain, soon},
     sessions::token,
 };
 
@@ -33,16 +32,19 @@ async fn a_checkout_runs_in_the_shoppers_region_or_else_nearby() {
     let edge = edge(&[&regions[0], &regions[1], &regions[2]], &[]).await;
     for region in ["eu", "us", "ap"] {
         assert_eq!(
-            edge.check_out_as(&token(region), "a").await.unwrap().2,
+            edge.check_out_as(&token(region), "a").await.unwrap().text,
             region
         );
     }
     assert_eq!(
-        edge.check_out_as(&token("gone"), "a").await.unwrap().2,
+        edge.check_out_as(&token("gone"), "a").await.unwrap().text,
         "eu",
         "this edge is in eu"
     );
-    assert_eq!(edge.check_out_as("eu_forged", "a").await.unwrap().0, 401);
+    assert_eq!(
+        edge.check_out_as("eu_forged", "a").await.unwrap().status,
+        401
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -59,10 +61,14 @@ async fn a_checkout_is_repeated_only_after_no_answer_503_and_504() {
     ] {
         let before = eu.times(CHECKOUT);
         eu.say(status, "{}");
-        let (said, _, body) = edge.check_out("a").await.unwrap();
-        assert_eq!(said, answer, "{body}");
-        assert_eq!(eu.times(CHECKOUT) - before, attempts, "{body}");
-        assert_eq!(body.contains("unknown-outcome"), status == 504, "{body}");
+        let reply = edge.check_out("a").await.unwrap();
+        assert_eq!(reply.status, answer, "{reply}");
+        assert_eq!(eu.times(CHECKOUT) - before, attempts, "{reply}");
+        assert_eq!(
+            reply.text.contains("unknown-outcome"),
+            status == 504,
+            "{reply}"
+        );
     }
     assert_eq!(us.times(CHECKOUT), 0, "the shopper's region answers");
     // The first attempt may have bought the cart. The second attempt returns the result.
@@ -73,7 +79,7 @@ async fn a_checkout_is_repeated_only_after_no_answer_503_and_504() {
         let status = if *nth == 1 { 504 } else { 201 };
         async move { plain(status, "found") }
     });
-    assert_eq!(edge.check_out("a").await.unwrap().2, "found");
+    assert_eq!(edge.check_out("a").await.unwrap().text, "found");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -81,9 +87,9 @@ async fn a_shopper_queues_while_the_payment_provider_takes_no_more() {
     let eu = orders("eu").await;
     let edge = edge(&[&eu], &[]).await;
     eu.say(429, "{}");
-    let (status, _, body) = edge.check_out("a").await.unwrap();
-    assert_eq!(status, 429);
-    let problem: Value = serde_json::from_str(&body).unwrap();
+    let reply = edge.check_out("a").await.unwrap();
+    assert_eq!(reply.status, 429);
+    let problem = reply.json();
     assert!(
         problem["type"].as_str().unwrap().ends_with("/waiting-line"),
         "{problem}"
@@ -104,9 +110,9 @@ async fn a_slow_refusal_ends_the_checkout() {
         plain(503, "no leader")
     });
     let edge = edge(&[&eu, &us], &[]).await;
-    let (status, _, body) = edge.check_out("a").await.unwrap();
-    assert_eq!(status, 503);
-    assert_eq!(&*body, "no leader");
+    let reply = edge.check_out("a").await.unwrap();
+    assert_eq!(reply.status, 503);
+    assert_eq!(reply.text, "no leader");
     assert_eq!(eu.times(CHECKOUT), 1);
     assert_eq!(us.times(CHECKOUT), 0);
 }
@@ -120,7 +126,7 @@ async fn another_region_takes_over_if_the_shoppers_region_does_not_answer() {
         .local_addr()
         .unwrap();
     let edge = edge(&[], &["--orders", &format!("eu={gone},us={}", us.address)]).await;
-    assert_eq!(edge.check_out("a").await.unwrap().2, "us");
+    assert_eq!(edge.check_out("a").await.unwrap().text, "us");
     let deadline: u64 = us.asked(CHECKOUT)[0]
         .header("x-deadline-ms")
         .parse()
@@ -133,7 +139,7 @@ async fn another_region_takes_over_from_one_that_accepts_requests_and_never_resp
     let paused = Scripted::start(|_| std::future::pending()).await;
     let us = orders("us").await;
     let edge = edge(&[&paused, &us], &[]).await;
-    assert_eq!(edge.check_out("a").await.unwrap().2, "us");
+    assert_eq!(edge.check_out("a").await.unwrap().text, "us");
     assert_eq!(
         paused.times("/"),
         2,
@@ -159,15 +165,19 @@ async fn slow_orders() -> (Scripted, Arc<Semaphore>) {
     (orders, permits)
 }
 
-fn problem(answer: &(u16, HeaderMap, String)) -> (u64, String, u64) {
-    let (status, headers, body) = answer;
-    let problem: Value = serde_json::from_str(body).unwrap();
+async fn until_waiting(edge: &Edge, count: f64) {
+    let has_count = async || edge.metric("edge_checkouts_waiting", "").await == count;
+    soon(&format!("{count} checkouts wait"), has_count).await;
+}
+
+fn problem(reply: &Reply) -> (u64, String, u64) {
+    let problem = reply.json();
     assert!(
-        *status == 429 && problem["type"].as_str().unwrap().ends_with("/waiting-line"),
-        "{body}"
+        reply.status == 429 && problem["type"].as_str().unwrap().ends_with("/waiting-line"),
+        "{reply}"
     );
     let ticket = problem["ticket"].as_str().unwrap();
-    let retry_after = headers["retry-after"].to_str().unwrap();
+    let retry_after = reply.header("retry-after");
     (
         problem["position"].as_u64().unwrap(),
         ticket.to_owned(),
@@ -180,25 +190,22 @@ async fn in_a_rush_shoppers_wait_in_the_order_of_their_arrival() {
     let (orders, permits) = slow_orders().await;
     // One checkout runs, and three wait.
     let edge = edge(&[&orders], &["--max-checkouts", "1", "--max-requests", "5"]).await;
-    let waiting = async |count: f64| {
-        eventually(async || edge.metric("edge_checkouts_waiting", "").await == count).await
-    };
     let first = edge.check_out("0");
-    eventually(async || orders.times(CHECKOUT) == 1).await;
+    until("a checkout", async || orders.times(CHECKOUT) == 1).await;
     let mut line = Vec::new();
     for nth in 1..=3 {
         line.push(edge.check_out(&nth.to_string()));
-        waiting(f64::from(nth)).await;
+        until_waiting(&edge, f64::from(nth)).await;
     }
     let shopper = token("eu");
     let (position, ticket, retry_after) = problem(&edge.check_out_as(&shopper, "4").await.unwrap());
     assert!(position > 1 && retry_after == 1, "{position} {retry_after}");
     // A shopper who arrived later takes the free place.
     permits.add_permits(1);
-    assert_eq!(first.await.unwrap().0, 201);
-    waiting(2.0).await;
+    assert_eq!(first.await.unwrap().status, 201);
+    until_waiting(&edge, 2.0).await;
     let late = edge.check_out("5");
-    waiting(3.0).await;
+    until_waiting(&edge, 3.0).await;
     let returned = edge.check_out_with(&shopper, "4", &ticket);
     assert_eq!(
         problem(&late.await.unwrap()).2,
@@ -207,7 +214,7 @@ async fn in_a_rush_shoppers_wait_in_the_order_of_their_arrival() {
     );
     permits.add_permits(4);
     for waited in line.into_iter().chain([returned]) {
-        assert_eq!(waited.await.unwrap().0, 201);
+        assert_eq!(waited.await.unwrap().status, 201);
     }
     let keys: Vec<_> = orders
         .asked(CHECKOUT)
@@ -227,25 +234,22 @@ async fn in_a_rush_shoppers_wait_in_the_order_of_their_arrival() {
 async fn a_client_that_hangs_up_leaves_the_waiting_room_and_carts_do_not_wait_in_it() {
     let (orders, permits) = slow_orders().await;
     let edge = edge(&[&orders], &["--max-checkouts", "1"]).await;
-    let waiting = async |count: f64| {
-        eventually(async || edge.metric("edge_checkouts_waiting", "").await == count).await
-    };
     let first = edge.check_out("0");
-    eventually(async || orders.times(CHECKOUT) == 1).await;
+    until("a checkout", async || orders.times(CHECKOUT) == 1).await;
     let shopper = token("eu");
     let gone = edge.check_out("gone");
-    waiting(1.0).await;
+    until_waiting(&edge, 1.0).await;
     let old_tab = edge.check_out_as(&shopper, "tab");
-    waiting(2.0).await;
+    until_waiting(&edge, 2.0).await;
     gone.abort();
-    waiting(1.0).await;
+    until_waiting(&edge, 1.0).await;
     let new_tab = edge.check_out_as(&shopper, "tab");
     problem(&old_tab.await.unwrap());
-    waiting(1.0).await;
+    until_waiting(&edge, 1.0).await;
     permits.add_permits(3);
-    assert_eq!(edge.get("/v1/cart").await.0, 201);
-    assert_eq!(first.await.unwrap().0, 201);
-    assert_eq!(new_tab.await.unwrap().0, 201);
+    assert_eq!(edge.get("/v1/cart").await.status, 201);
+    assert_eq!(first.await.unwrap().status, 201);
+    assert_eq!(new_tab.await.unwrap().status, 201);
     assert_eq!(orders.times(CHECKOUT), 2);
 }
 
@@ -255,14 +259,14 @@ async fn an_edge_that_stops_ends_running_checkouts_and_sends_the_others_away() {
     let mut edge = edge(&[&orders], &["--max-checkouts", "2", "--workers", "2"]).await;
     let running = edge.check_out("running");
     let gone = edge.check_out("gone");
-    eventually(async || orders.times(CHECKOUT) == 2).await;
+    until("two checkouts", async || orders.times(CHECKOUT) == 2).await;
     let waiting = edge.check_out("waiting");
-    eventually(async || edge.metric("edge_checkouts_waiting", "").await == 1.0).await;
+    until_waiting(&edge, 1.0).await;
     gone.abort();
     edge.stop.cancel();
     problem(&waiting.await.unwrap());
     permits.add_permits(2);
-    assert_eq!(running.await.unwrap().2, "bought");
+    assert_eq!(running.await.unwrap().text, "bought");
     (&mut edge.ended).await.unwrap().unwrap();
     assert_eq!(orders.times(CHECKOUT), 2, "the edge aborted a checkout");
     assert_eq!(

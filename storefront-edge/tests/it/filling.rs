@@ -8,12 +8,11 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use bytes::Bytes;
-use clap::Parser;
 use futures_util::{StreamExt, stream};
-use storefront_edge::Config;
+use test_support::{Reply, until};
 use tokio::sync::Semaphore;
 
-use crate::scripted::{Asked, Edge, Scripted, catalog, eventually};
+use crate::scripted::{Asked, Edge, Scripted, catalog, is_hit};
 
 /// A quarter of the cache's size, 256 KiB, is for arriving bodies. Each may have 64 KiB.
 const CACHE_BYTES: &str = "1048576";
@@ -48,27 +47,31 @@ async fn kept(edge: &Edge, origin: &Scripted, open: &Semaphore) -> usize {
     let not_kept = async || edge.metric("edge_fills_not_kept_total", "").await;
     let before = not_kept().await;
     let asking: Vec<_> = (0..FILLS).map(|nth| edge.asking(&path(nth))).collect();
-    eventually(async || not_kept().await >= before + 6.0).await;
+    until("six bodies beyond the limit", async || {
+        not_kept().await >= before + 6.0
+    })
+    .await;
     open.add_permits(100);
     for asked in asking {
-        let (status, body) = asked.await.unwrap();
+        let Reply {
+            status, text: body, ..
+        } = asked.await.unwrap();
         assert_eq!(status, 200, "{}", &body[..body.len().min(200)]);
         assert_eq!(body.len(), 2 * HALF, "{}", &body[..body.len().min(200)]);
         assert!(body.starts_with('a') && body.ends_with('b'));
     }
     assert_eq!(origin.times("/v1/products/"), FILLS);
-    let is_hit = async |nth| {
-        let (status, headers, body) = edge.get(&path(nth)).await;
-        assert_eq!(status, 200);
-        assert_eq!(body.len(), 2 * HALF);
-        headers["cache-status"].to_str().unwrap().contains("hit")
+    let is_stored = async |nth| {
+        let reply = edge.get(&path(nth)).await.expect(200);
+        assert_eq!(reply.text.len(), 2 * HALF);
+        is_hit(&reply)
     };
     let mut kept = 0;
     for nth in 0..FILLS {
-        match is_hit(nth).await {
+        match is_stored(nth).await {
             true => kept += 1,
             // Now there is enough room for a single one.
-            false => assert!(is_hit(nth).await, "the {nth}th is not kept"),
+            false => assert!(is_stored(nth).await, "the {nth}th is not kept"),
         }
     }
     kept
@@ -79,14 +82,7 @@ async fn bodies_beyond_the_memory_limit_reach_the_client_but_not_the_cache() {
     let open = Arc::new(Semaphore::new(0));
     let origin = Scripted::start(halves(open.clone())).await;
     let url = format!("http://{}", origin.address);
-    let edge = Edge::running(Config::parse_from([
-        "edge",
-        "--origin",
-        &url,
-        "--cache-bytes",
-        CACHE_BYTES,
-    ]))
-    .await;
+    let edge = Edge::for_origin(&url, &["--cache-bytes", CACHE_BYTES]).await;
     assert!((1..FILLS).contains(&kept(&edge, &origin, &open).await));
     // The shop's edge receives the complete response before it sends any of it.
     let open = Arc::new(Semaphore::new(0));

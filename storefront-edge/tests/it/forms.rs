@@ -2,13 +2,12 @@
 
 use std::sync::atomic::Ordering;
 
-use http::header;
-use reqwest::{Client, Response, redirect::Policy};
+use http::Method;
+use test_support::until;
 
 use super::{
-    eventually,
     inventory::Inventory,
-    scripted::{Scripted, plain},
+    scripted::{Scripted, is_stale_after_error, plain},
     shop::Shop,
 };
 
@@ -19,19 +18,14 @@ async fn the_edge_rejects_forms_of_other_sites() {
     let shop = Shop::start(NOBODY, &[]).await;
     let post = async |path: &str, headers: &[(&str, &str)]| {
         let mut request = shop
-            .http
-            .post(format!("{}{path}", shop.base))
+            .request(Method::POST, path)
             .body("sku=LAMP-S&quantity=1")
+            .header("content-type", "application/x-www-form-urlencoded")
             .header("accept", "text/html");
         for (name, value) in headers {
-            request = request.header(*name, *value);
+            request = request.header(name, value);
         }
-        let answer = request
-            .header("content-type", "application/x-www-form-urlencoded")
-            .send()
-            .await
-            .unwrap();
-        (answer.status().as_u16(), answer.text().await.unwrap())
+        shop.follow(request).await
     };
     let session = ("cookie", "session=eu_x");
     let own = shop.base.clone();
@@ -52,24 +46,27 @@ async fn the_edge_rejects_forms_of_other_sites() {
             ("origin", "null"),
             ("origin", "http://a.example"),
         ] {
-            let (status, page) = post(path, &[foreign, session]).await;
+            let page = post(path, &[foreign, session]).await;
             assert!(
-                status == 403 && page.contains("only from our own pages"),
-                "{path} {foreign:?}: {status}"
+                page.status == 403 && page.text.contains("only from our own pages"),
+                "{path} {foreign:?}: {page}"
             );
         }
-        let (status, page) = post(path, &[session]).await;
+        let page = post(path, &[session]).await;
         assert!(
-            status == 403 && page.contains("only from our own pages"),
-            "{path}: {status}"
+            page.status == 403 && page.text.contains("only from our own pages"),
+            "{path}: {page}"
         );
     }
     // The edge accepts the form. `orders` is unavailable in this test.
-    assert_eq!(post("/cart/add", &[("origin", &own), session]).await.0, 503);
+    assert_eq!(
+        post("/cart/add", &[("origin", &own), session]).await.status,
+        503
+    );
     assert_eq!(
         post("/cart/add", &[("sec-fetch-site", "same-origin"), session])
             .await
-            .0,
+            .status,
         503
     );
 }
@@ -112,8 +109,8 @@ async fn an_invalid_form_gets_a_page_with_the_reason() {
 async fn pages_have_a_content_security_policy() {
     let shop = Shop::start(NOBODY, &[]).await;
     let policy = async |path: &str| {
-        let answer = shop.get(path).await;
-        let text = |name: &str| answer.headers()[name].to_str().unwrap().to_owned();
+        let answer = shop.page(path).await;
+        let text = |name: &str| answer.header(name).to_owned();
         assert_eq!(text("x-content-type-options").as_str(), "nosniff", "{path}");
         assert_eq!(text("referrer-policy").as_str(), "same-origin", "{path}");
         assert_eq!(text("cross-origin-opener-policy"), "same-origin");
@@ -143,16 +140,11 @@ async fn pages_have_a_content_security_policy() {
             assert!(policy.contains(part), "{page}: {policy}");
         }
     }
-    let page = shop.text("/products/lamp").await;
+    let page = shop.page("/products/lamp").await.text;
     for asset in page.split('"').filter(|part| part.starts_with("/assets/")) {
-        let answer = shop.get(asset).await;
-        assert_eq!(answer.status(), 200, "{asset}");
-        assert!(
-            answer.headers()["cache-control"]
-                .to_str()
-                .unwrap()
-                .contains("immutable")
-        );
+        let answer = shop.page(asset).await;
+        assert_eq!(answer.status, 200, "{asset}");
+        assert!(answer.header("cache-control").contains("immutable"));
     }
     assert!(
         page.contains("data-stock=\"/v1/products/lamp/stock\"")
@@ -169,48 +161,33 @@ async fn a_page_shows_current_stock_while_the_catalog_is_unavailable() {
     shop.until_available(9).await;
     assert!(
         !shop
-            .text("/products/lamp")
+            .page("/products/lamp")
             .await
+            .text
             .contains("temporarily unavailable")
     );
     shop.catalog.is_broken.store(true, Ordering::SeqCst);
     shop.catalog.purge(5, "nothing that is here");
-    eventually("the page to say so", async || {
-        let answer = shop.get("/products/lamp").await;
-        let says = answer.headers()["cache-status"]
-            .to_str()
-            .unwrap()
-            .contains("stale-if-error");
-        (says
-            && answer
-                .text()
-                .await
-                .unwrap()
-                .contains("catalog is temporarily unavailable"))
-        .then_some(())
+    until("the page to say so", async || {
+        let answer = shop.page("/products/lamp").await;
+        is_stale_after_error(&answer) && answer.text.contains("catalog is temporarily unavailable")
     })
     .await;
     inventory.buy("LAMP-S", 2).await;
-    eventually("the stock", async || {
-        shop.text("/products/lamp")
-            .await
-            .contains("7 left<")
-            .then_some(())
-    })
-    .await;
+    shop.until_shown("/products/lamp", "7 left<").await;
     // Many shoppers look at the page, and the edge asks the catalog about once a second.
     let asked = shop.catalog.asked.load(Ordering::SeqCst);
     for _ in 0..200 {
-        shop.text("/products/lamp").await;
+        shop.page("/products/lamp").await;
     }
     assert!(shop.catalog.asked.load(Ordering::SeqCst) - asked < 20);
     shop.catalog.is_broken.store(false, Ordering::SeqCst);
-    eventually("all well", async || {
-        (!shop
-            .text("/products/lamp")
+    until("all well", async || {
+        !shop
+            .page("/products/lamp")
             .await
-            .contains("temporarily unavailable"))
-        .then_some(())
+            .text
+            .contains("temporarily unavailable")
     })
     .await;
 }
@@ -218,65 +195,25 @@ async fn a_page_shows_current_stock_while_the_catalog_is_unavailable() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_failed_sign_in_keeps_the_form() {
     let shop = Shop::start(NOBODY, &[]).await;
-    let request = shop
-        .http
-        .post(format!("{}/sign-in", shop.base))
-        .header("origin", &shop.base);
-    let request = request.header("content-type", "application/x-www-form-urlencoded");
-    let answer = request
-        .body("contact=ann%40example.org")
-        .send()
-        .await
-        .unwrap();
-    assert!(answer.status() == 503 && answer.headers().contains_key("retry-after"));
-    let page = answer.text().await.unwrap();
-    assert!(
-        page.contains("cannot sign you in right now") && page.contains("value=\"ann@example.org\""),
-        "{page}"
-    );
+    let answer = shop
+        .encoded_form("/sign-in", "contact=ann%40example.org")
+        .await;
+    assert!(answer.status == 503 && answer.headers.contains_key("retry-after"));
+    answer.has("cannot sign you in right now");
+    answer.has("value=\"ann@example.org\"");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_guest_who_signs_in_returns_to_the_page() {
     let accounts = Scripted::start(|_| async { plain(200, "{}") }).await;
     let shop = Shop::start(NOBODY, &["--accounts", &accounts.address]).await;
-    let http = Client::builder().redirect(Policy::none()).build().unwrap();
-    let target = |answer: &Response| {
-        answer.headers()[header::LOCATION]
-            .to_str()
-            .unwrap()
-            .to_owned()
-    };
     let sign_in = async |cookie: &str| {
-        let request = http
-            .post(format!("{}/sign-in/code", shop.base))
-            .header("origin", &shop.base)
-            .header("cookie", cookie);
-        let request = request.header("content-type", "application/x-www-form-urlencoded");
-        target(
-            &request
-                .body("contact=ann%40example.org&code=123456")
-                .send()
-                .await
-                .unwrap(),
-        )
+        let form = shop.encoded_form("/sign-in/code", "contact=ann%40example.org&code=123456");
+        form.header("cookie", cookie).await.location().to_owned()
     };
-    let refused = http
-        .get(format!("{}/products/lamp/review", shop.base))
-        .send()
-        .await
-        .unwrap();
-    let form = http
-        .get(format!("{}{}", shop.base, target(&refused)))
-        .send()
-        .await
-        .unwrap();
-    let cookie = form.headers()[header::SET_COOKIE]
-        .to_str()
-        .unwrap()
-        .split(';')
-        .next()
-        .unwrap();
+    let refused = shop.get("/products/lamp/review").await;
+    let form = shop.get(refused.location()).await;
+    let cookie = form.header("set-cookie").split(';').next().unwrap();
     assert_eq!(sign_in(cookie).await, "/products/lamp/review");
     for other in [
         "//evil.example",

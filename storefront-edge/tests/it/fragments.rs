@@ -9,7 +9,7 @@ use axum::{Json, response::IntoResponse, response::Response};
 use serde_json::json;
 use tokio::sync::Semaphore;
 
-use crate::scripted::{Asked, Edge, Scripted, catalog, eventually, plain};
+use crate::scripted::{Asked, Edge, Scripted, catalog, plain, soon};
 
 /// A page that waits for its fragments needs 2 s, the time limit of the catalog. The machine of the test
 /// may be busy.
@@ -66,9 +66,8 @@ async fn a_page_does_not_wait_for_late_reviews_and_shows_them_later() {
     let mut times = Vec::new();
     for nth in 0..60 {
         let began = Instant::now();
-        let (status, _, page) = edge.get(&format!("/products/lamp-{nth}")).await;
-        assert_eq!(status, 200);
-        assert!(!page.contains(REVIEW));
+        let page = edge.get(&format!("/products/lamp-{nth}")).await.expect(200);
+        assert!(!page.text.contains(REVIEW));
         times.push(began.elapsed());
     }
     times.sort_unstable();
@@ -79,13 +78,16 @@ async fn a_page_does_not_wait_for_late_reviews_and_shows_them_later() {
         "late reviews count against the catalog"
     );
     held.add_permits(1_000);
-    eventually(async || edge.get("/products/lamp-59").await.2.contains(REVIEW)).await;
+    soon("the late review", async || {
+        edge.get("/products/lamp-59").await.text.contains(REVIEW)
+    })
+    .await;
     // The first visitor of the next page sees the reviews at once, as soon as they are quick again.
     let mut nth = 100;
-    eventually(async || {
+    soon("a review at once", async || {
         nth += 1;
-        let (_, _, page) = edge.get(&format!("/products/lamp-{nth}")).await;
-        page.contains(REVIEW)
+        let page = edge.get(&format!("/products/lamp-{nth}")).await;
+        page.text.contains(REVIEW)
     })
     .await;
 }
@@ -109,7 +111,10 @@ async fn a_page_asks_again_for_fragments_that_failed() {
             }
         }
     });
-    assert!(!edge.get("/products/lamp").await.2.contains(REVIEW));
+    assert!(!edge.get("/products/lamp").await.text.contains(REVIEW));
     *is_broken.lock().unwrap() = false;
-    eventually(async || edge.get("/products/lamp").await.2.contains(REVIEW)).await;
+    soon("the review", async || {
+        edge.get("/products/lamp").await.text.contains(REVIEW)
+    })
+    .await;
 }

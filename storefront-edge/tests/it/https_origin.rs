@@ -13,7 +13,7 @@ use storefront_edge::{Config, run};
 use storefront_service::Listeners;
 use tokio_rustls::TlsAcceptor;
 
-use crate::scripted::Edge;
+use crate::scripted::{Edge, is_hit};
 
 /// An origin for the name `localhost` at a free port. A file has its certificate.
 struct Origin {
@@ -82,15 +82,9 @@ impl Origin {
 async fn the_edge_caches_responses_of_an_https_origin_far_away() {
     let origin = Origin::start(Duration::from_millis(1_200)).await;
     let edge = origin.edge("localhost", Some(&origin.ca())).await;
-    let (status, _, body) = edge.get("/a").await;
-    assert_eq!(status, 200);
-    assert_eq!(body.as_str(), "behind TLS");
-    assert!(
-        edge.get("/a").await.1["cache-status"]
-            .to_str()
-            .unwrap()
-            .contains("hit")
-    );
+    let reply = edge.get("/a").await.expect(200);
+    assert_eq!(reply.text, "behind TLS");
+    assert!(is_hit(&edge.get("/a").await));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -111,7 +105,7 @@ async fn an_origin_with_an_invalid_certificate_gets_no_request() {
             origin.edge("localhost", None).await,
         ),
     ] {
-        assert_eq!(edge.get("/a").await.0, 502, "{what}");
+        assert_eq!(edge.get("/a").await.status, 502, "{what}");
     }
 }
 

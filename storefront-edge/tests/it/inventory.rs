@@ -1,6 +1,6 @@
-//! A real inventory with one node, and a connection to it that a test can interrupt.
+//! A real inventory with one node.
 
-use std::{net::SocketAddr, sync::Arc, time::Duration};
+use std::{net::SocketAddr, time::Duration};
 
 use clap::Parser;
 use inventory_api::{
@@ -11,15 +11,10 @@ use inventory_raft::{Config, RaftListener};
 use storefront_service::{Listeners, background_context};
 use storefront_types::{CommandId, Quantity, ReservationId, Sku};
 use tempfile::TempDir;
-use test_support::{free_address, single_node};
-use tokio::{
-    net::{TcpListener, TcpStream},
-    task::JoinHandle,
-};
+use test_support::{eventually, free_address, single_node};
+use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
-
-use super::eventually;
 
 pub(crate) struct Inventory {
     client_port: SocketAddr,
@@ -127,49 +122,5 @@ impl Inventory {
             .purchase(&background_context(), &request)
             .await
             .unwrap();
-    }
-}
-
-/// Forwards bytes until the test interrupts it. Then it closes all connections, and new ones get no
-/// data.
-pub(crate) struct Wire {
-    pub(crate) address: String,
-    cut: tokio::sync::watch::Sender<bool>,
-}
-
-impl Wire {
-    pub(crate) async fn to(address: &str) -> Self {
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let near = listener.local_addr().unwrap().to_string();
-        let far = Arc::new(address.to_owned());
-        let cut = tokio::sync::watch::Sender::new(false);
-        let state = cut.subscribe();
-        tokio::spawn(async move {
-            while let Ok((mut from, _)) = listener.accept().await {
-                let mut state = state.clone();
-                let far = far.clone();
-                if *state.borrow() {
-                    continue;
-                }
-                tokio::spawn(async move {
-                    let Ok(mut to) = TcpStream::connect(far.as_str()).await else {
-                        return;
-                    };
-                    tokio::select! {
-                        _ = tokio::io::copy_bidirectional(&mut from, &mut to) => {}
-                        _ = state.wait_for(|cut| *cut) => {}
-                    }
-                });
-            }
-        });
-        Self { address: near, cut }
-    }
-
-    pub(crate) fn cut(&self) {
-        self.cut.send_replace(true);
-    }
-
-    pub(crate) fn mend(&self) {
-        self.cut.send_replace(false);
     }
 }

@@ -3,17 +3,16 @@
 use std::{convert::Infallible, time::Duration};
 
 use axum::{Router, extract::Request, response::Response};
-use clap::Parser;
 use futures_util::{future::join_all, stream};
 use http::{HeaderMap, Method};
 use proptest::prelude::*;
-use storefront_edge::Config;
 use storefront_service::client_address::{self, Network};
 use storefront_types::{Problem, ProblemType};
+use test_support::until;
 
 use crate::{
     checkouts,
-    scripted::{Asked, Edge, Scripted, catalog, eventually, plain},
+    scripted::{Asked, Edge, Scripted, catalog, is_stale_after_error, plain, serve, soon},
     sessions,
 };
 
@@ -24,14 +23,8 @@ async fn nothing(_: Asked) -> Response {
 }
 
 async fn cart_of(edge: &Edge, forwarded: &str) -> u16 {
-    let asked = edge
-        .http
-        .get(format!("{}{CART}", edge.base))
-        .header("x-forwarded-for", forwarded.as_bytes())
-        .send()
-        .await
-        .unwrap();
-    asked.status().as_u16()
+    let request = edge.get(CART).header("x-forwarded-for", forwarded);
+    request.await.status
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -45,32 +38,29 @@ async fn a_client_with_too_many_requests_gets_429_and_can_return() {
     )
     .await;
     for _ in 0..3 {
-        assert_eq!(edge.get(CART).await.0, 200);
+        assert_eq!(edge.get(CART).await.status, 200);
     }
-    let (mut status, mut headers, mut body) = edge.get(CART).await;
-    while status == 200 {
+    let mut reply = edge.get(CART).await;
+    while reply.status == 200 {
         // More than a second has passed, so there was another token.
-        (status, headers, body) = edge.get(CART).await;
+        reply = edge.get(CART).await;
     }
-    assert_eq!(status, 429);
+    assert_eq!(reply.status, 429);
+    assert_eq!(reply.header("content-type"), "application/problem+json");
     assert_eq!(
-        headers["content-type"].to_str().unwrap(),
-        "application/problem+json"
-    );
-    assert_eq!(
-        serde_json::from_str::<Problem>(&body).unwrap().kind(),
+        reply.parse::<Problem>().kind(),
         Some(ProblemType::TooManyRequests)
     );
-    assert_eq!(headers["retry-after"], "1");
-    assert_eq!(headers["ratelimit-policy"], "\"personal\";q=3;w=3");
-    assert_eq!(headers["ratelimit"], "\"personal\";r=0;t=1");
+    assert_eq!(reply.headers["retry-after"], "1");
+    assert_eq!(reply.headers["ratelimit-policy"], "\"personal\";q=3;w=3");
+    assert_eq!(reply.headers["ratelimit"], "\"personal\";r=0;t=1");
     let asked = orders.times(CART);
     assert_eq!(
-        edge.get("/v1/products/lamp").await.0,
+        edge.get("/v1/products/lamp").await.status,
         404,
         "classes share a limit"
     );
-    eventually(async || edge.get(CART).await.0 == 200).await;
+    soon("a new token", async || edge.get(CART).await.status == 200).await;
     assert_eq!(
         orders.times(CART),
         asked + 1,
@@ -111,18 +101,27 @@ async fn an_overloaded_edge_refuses_pages_and_still_serves_carts_and_checkouts()
     let browsing: Vec<_> = (0..40)
         .map(|nth| edge.asking(&format!("/v1/products/{nth}")))
         .collect();
-    eventually(async || edge.metric("edge_shed_total", "browse").await == 26.0).await;
+    until("26 refusals", async || {
+        edge.metric("edge_shed_total", "browse").await == 26.0
+    })
+    .await;
     // Pages can use 70 % of the limit.
-    eventually(async || catalog.times("/v1/products") == 14).await;
+    until("14 requests", async || catalog.times("/v1/products") == 14).await;
     // The server threads publish this metric. Without it, they would not measure their lag either.
-    eventually(async || edge.metric("edge_requests_under_way", "browse").await == 14.0).await;
+    until("the metric", async || {
+        edge.metric("edge_requests_under_way", "browse").await == 14.0
+    })
+    .await;
     for nth in 0..5 {
-        assert_eq!(edge.check_out(&format!("key-{nth}")).await.unwrap().0, 201);
-        assert_eq!(edge.get(CART).await.0, 201);
+        assert_eq!(
+            edge.check_out(&format!("key-{nth}")).await.unwrap().status,
+            201
+        );
+        assert_eq!(edge.get(CART).await.status, 201);
     }
-    let (status, headers, body) = edge.get("/v1/products/one-more").await;
-    assert_eq!(status, 503, "{body}");
-    assert_eq!(headers["retry-after"].to_str().unwrap(), "1", "{body}");
+    let reply = edge.get("/v1/products/one-more").await;
+    assert_eq!(reply.status, 503, "{reply}");
+    assert_eq!(reply.header("retry-after"), "1", "{reply}");
     assert!(
         browsing.iter().filter(|asked| !asked.is_finished()).count() >= 14,
         "the edge gave up an admitted request"
@@ -147,25 +146,20 @@ async fn without_a_catalog_shoppers_get_stale_pages_and_can_buy() {
     })
     .await;
     let edge = Edge::start(&catalog, &[&orders], &[], &[]).await;
-    eventually(async || edge.get("/v1/products/lamp").await.0 == 200).await;
+    until("the lamp", async || {
+        edge.get("/v1/products/lamp").await.status == 200
+    })
+    .await;
     catalog.say(500, "");
-    let stale = async || {
-        edge.get("/v1/products/lamp").await.1["cache-status"]
-            .to_str()
-            .unwrap()
-            .contains("stale-if-error")
-    };
-    eventually(stale).await;
+    let stale = async || is_stale_after_error(&edge.get("/v1/products/lamp").await);
+    until("a stale response", stale).await;
     // This also works after the circuit breaker has opened.
     for nth in 0..12 {
-        let (status, headers, body) = edge.get("/v1/products/lamp").await;
-        assert_eq!(status, 200, "{nth}");
-        assert_eq!(body.as_str(), "lamp", "{nth}");
+        let reply = edge.get("/v1/products/lamp").await;
+        assert_eq!(reply.status, 200, "{nth}");
+        assert_eq!(reply.text, "lamp", "{nth}");
         assert!(
-            headers["cache-status"]
-                .to_str()
-                .unwrap()
-                .contains("stale-if-error"),
+            is_stale_after_error(&reply),
             "the response is not marked as stale"
         );
     }
@@ -175,38 +169,40 @@ async fn without_a_catalog_shoppers_get_stale_pages_and_can_buy() {
     );
     // The edge revalidates a cached response only once a second, so requests for other products
     // open the breaker.
-    eventually(async || {
-        assert!(edge.get("/v1/products/other").await.0 >= 500);
+    until("an open circuit breaker", async || {
+        assert!(edge.get("/v1/products/other").await.status >= 500);
         edge.metric("edge_upstream_state", &catalog.address).await == 2.0
     })
     .await;
-    assert_eq!(edge.check_out("key").await.unwrap().0, 201);
+    assert_eq!(edge.check_out("key").await.unwrap().status, 201);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_edge_limits_the_requests_to_any_origin() {
     let origin = Scripted::start(|_| std::future::pending()).await;
     let url = format!("http://{}", origin.address);
-    let edge = Edge::running(Config::parse_from([
-        "edge",
-        "--origin",
+    let edge = Edge::for_origin(
         &url,
-        "--profile",
-        "storefront",
-        // A busy machine must not lower the limit of the edge itself.
-        "--max-lag-ms",
-        "10000",
-    ]))
+        &[
+            "--profile",
+            "storefront",
+            // A busy machine must not lower the limit of the edge itself.
+            "--max-lag-ms",
+            "10000",
+        ],
+    )
     .await;
     let asking: Vec<_> = (0..120)
         .map(|nth| edge.asking(&format!("/some/{nth}")))
         .collect();
     // 70 % of the first limit of 128.
-    eventually(async || edge.metric("edge_upstream_shed_total", "browse").await == 31.0).await;
-    eventually(async || origin.times("/some/") == 89).await;
-    let (status, headers, _) = edge.get("/one-more").await;
-    assert_eq!(status, 503);
-    assert_eq!(headers["retry-after"].to_str().unwrap(), "1");
+    until("31 refusals", async || {
+        edge.metric("edge_upstream_shed_total", "browse").await == 31.0
+    })
+    .await;
+    until("89 requests", async || origin.times("/some/") == 89).await;
+    let reply = edge.get("/one-more").await.expect(503);
+    assert_eq!(reply.header("retry-after"), "1");
     assert!(asking.iter().filter(|asked| !asked.is_finished()).count() >= 89);
 }
 
@@ -219,15 +215,10 @@ async fn broken_and_slow_pages_of_an_origin_do_not_block_the_others() {
         plain(if asked.path == "/broken" { 500 } else { 200 }, "")
     })
     .await;
-    let edge = Edge::running(Config::parse_from([
-        "edge",
-        "--origin",
-        &format!("http://{}", origin.address),
-    ]))
-    .await;
+    let edge = Edge::for_origin(&format!("http://{}", origin.address), &[]).await;
     for _ in 0..20 {
         assert_eq!(
-            edge.get("/broken").await.0,
+            edge.get("/broken").await.status,
             500,
             "the circuit breaker is open"
         );
@@ -238,7 +229,7 @@ async fn broken_and_slow_pages_of_an_origin_do_not_block_the_others() {
             .collect();
         for asked in slow {
             assert_eq!(
-                asked.await.unwrap().0,
+                asked.await.unwrap().status,
                 200,
                 "the edge takes slow pages for an overload"
             );
@@ -251,9 +242,6 @@ async fn an_edge_in_front_of_any_origin_limits_its_clients() {
     let origin = Scripted::start(|_| async { plain(200, "") }).await;
     let url = format!("http://{}", origin.address);
     let flags = [
-        "edge",
-        "--origin",
-        &url,
         "--limit-browse",
         "1:3",
         "--max-requests",
@@ -261,8 +249,8 @@ async fn an_edge_in_front_of_any_origin_limits_its_clients() {
         "--trusted-proxies",
         "127.0.0.1",
     ];
-    let edge = Edge::running(Config::parse_from(flags)).await;
-    eventually(async || edge.get("/some").await.0 == 429).await;
+    let edge = Edge::for_origin(&url, &flags).await;
+    until("a refusal", async || edge.get("/some").await.status == 429).await;
     assert!(
         origin.times("/some") >= 3,
         "the edge refused the first requests"
@@ -272,57 +260,35 @@ async fn an_edge_in_front_of_any_origin_limits_its_clients() {
     origin.answer(|_| std::future::pending());
     for nth in 0..40 {
         let request = edge
-            .http
-            .get(format!("{}/slow/{nth}", edge.base))
+            .get(&format!("/slow/{nth}"))
             .header("x-forwarded-for", format!("203.0.113.{nth}"));
-        tokio::spawn(request.send());
+        tokio::spawn(request.try_send());
     }
-    eventually(async || edge.metric("edge_shed_total", "browse").await == 26.0).await;
-    eventually(async || origin.times("/slow") == 14).await;
+    until("26 refusals", async || {
+        edge.metric("edge_shed_total", "browse").await == 26.0
+    })
+    .await;
+    until("14 requests", async || origin.times("/slow") == 14).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn browsers_get_pages_with_the_errors_of_an_edge_in_front_of_any_origin() {
     let origin = Scripted::start(|_| async { plain(503, "of the origin") }).await;
     let url = format!("http://{}", origin.address);
-    let limited = Edge::running(Config::parse_from([
-        "edge",
-        "--origin",
-        &url,
-        "--limit-browse",
-        "1:2",
-    ]))
-    .await;
-    let without = Edge::running(Config::parse_from([
-        "edge",
-        "--origin",
-        "http://127.0.0.1:9",
-    ]))
-    .await;
-    let ask = async |edge: &Edge, accept: &str| {
-        let answer = edge
-            .http
-            .get(&edge.base)
-            .header("accept", accept)
-            .send()
-            .await
-            .unwrap();
-        (answer.status().as_u16(), answer.text().await.unwrap())
-    };
-    let (status, page) = ask(&without, "text/html,*/*;q=0.8").await;
-    assert!(
-        status == 502 && page.contains("<h1>Bad Gateway</h1>"),
-        "{status}: {page}"
-    );
-    assert_eq!(ask(&without, "*/*").await, (502, String::new()));
+    let limited = Edge::for_origin(&url, &["--limit-browse", "1:2"]).await;
+    let without = Edge::for_origin("http://127.0.0.1:9", &[]).await;
+    let ask = |edge: &Edge, accept: &str| edge.get("/").header("accept", accept);
+    let page = ask(&without, "text/html,*/*;q=0.8").await;
+    page.expect(502).has("<h1>Bad Gateway</h1>");
+    assert_eq!(ask(&without, "*/*").await.expect(502).text, "");
     assert_eq!(
-        ask(&limited, "text/html").await,
-        (503, "of the origin".to_owned())
+        ask(&limited, "text/html").await.expect(503).text,
+        "of the origin"
     );
-    eventually(async || {
+    until("a refusal", async || {
         ask(&limited, "text/html")
             .await
-            .1
+            .text
             .contains("<h1>Too Many Requests</h1>")
     })
     .await;
@@ -336,37 +302,34 @@ async fn one_client_cannot_fill_an_origin_with_uploads() {
         // This response begins before the origin has the whole body.
         _ => Response::new(request.into_body()),
     };
-    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let url = format!("http://{}", listener.local_addr().unwrap());
-    tokio::spawn(async move { axum::serve(listener, Router::new().fallback(respond)).await });
+    let url = format!("http://{}", serve(Router::new().fallback(respond)).await);
     let flags = [
-        "edge",
-        "--origin",
-        &url,
         "--max-uploads-per-client",
         "2",
         "--trusted-proxies",
         "127.0.0.1",
     ];
-    let edge = Edge::running(Config::parse_from(flags)).await;
+    let edge = Edge::for_origin(&url, &flags).await;
     let client = "203.0.113.1";
     let post = |path: &str, client: &str| {
-        edge.http
-            .post(format!("{}{path}", edge.base))
+        edge.request(Method::POST, path)
             .header("x-forwarded-for", client)
     };
     let upload = async |path: &str, client: &str| {
         let unfinished = reqwest::Body::wrap_stream(stream::pending::<Result<&str, Infallible>>());
-        post(path, client).body(unfinished).send().await.unwrap()
+        post(path, client).body(unfinished).stream().await.unwrap()
     };
-    let waiting = tokio::spawn(post("/slow", client).body("x").send());
-    eventually(async || edge.metric("edge_requests_under_way", "personal").await == 1.0).await;
+    let waiting = tokio::spawn(post("/slow", client).body("x").try_send());
+    until("the first upload", async || {
+        edge.metric("edge_requests_under_way", "personal").await == 1.0
+    })
+    .await;
     let answered = upload("/", client).await;
     let refused = upload("/", client).await;
     let headers =
         ["retry-after", "connection"].map(|name| refused.headers()[name].to_str().unwrap());
-    assert_eq!(answered.status().as_u16(), 200);
-    assert_eq!(refused.status().as_u16(), 429);
+    assert_eq!(answered.status(), 200);
+    assert_eq!(refused.status(), 429);
     assert_eq!(headers, ["1", "close"]);
     assert_eq!(edge.metric("edge_rate_limited_total", "upload").await, 1.0);
     assert_eq!(
@@ -375,16 +338,19 @@ async fn one_client_cannot_fill_an_origin_with_uploads() {
         "clients share a limit"
     );
     assert_eq!(
-        post("/", client).send().await.unwrap().status(),
+        post("/", client).await.status,
         200,
         "a request without a body is no upload"
     );
     waiting.abort();
     drop(answered);
     for _ in 0..3 {
-        eventually(async || upload("/broken", client).await.status() == 500).await;
+        soon("a free permit", async || {
+            upload("/broken", client).await.status() == 500
+        })
+        .await;
     }
-    eventually(async || {
+    soon("two free permits", async || {
         [upload("/", client).await, upload("/", client).await]
             .iter()
             .all(|answer| answer.status() == 200)
@@ -411,11 +377,10 @@ async fn services_learn_a_pseudonym_of_the_client_that_only_the_edge_sets() {
     ] {
         for client in ["203.0.113.1", "203.0.113.2"] {
             let request = edge
-                .http
-                .get(format!("{}{path}", edge.base))
+                .get(path)
                 .header("client", "forged")
                 .header("x-forwarded-for", client);
-            request.send().await.unwrap();
+            request.await;
             let asked = service.asked("/v1");
             names.push(asked.last().unwrap().header("client").to_owned());
         }
@@ -432,10 +397,10 @@ async fn services_learn_a_pseudonym_of_the_client_that_only_the_edge_sets() {
 
 /// A new shopper buys with six requests, as the API needs them. Returns their statuses.
 async fn buy(edge: &Edge) -> Vec<u16> {
-    let added = edge.http.post(format!("{}/v1/cart/add", edge.base));
-    let added = added.body("{}").send().await.unwrap();
-    let mut statuses = vec![added.status().as_u16()];
-    let Some(session) = added.headers().get("session-token") else {
+    let added = edge.request(Method::POST, "/v1/cart/add");
+    let added = added.body("{}").await;
+    let mut statuses = vec![added.status];
+    let Some(session) = added.headers.get("session-token") else {
         return statuses;
     };
     let session = session.to_str().unwrap();
@@ -446,9 +411,8 @@ async fn buy(edge: &Edge) -> Vec<u16> {
         (Method::POST, "/v1/orders/checkout"),
         (Method::GET, "/v1/orders"),
     ] {
-        let request = edge.http.request(method, format!("{}{path}", edge.base));
-        let response = request.bearer_auth(session).body("{}").send().await;
-        statuses.push(response.unwrap().status().as_u16());
+        let request = edge.request(method, path).token(session);
+        statuses.push(request.body("{}").await.status);
     }
     statuses
 }
@@ -461,10 +425,7 @@ async fn a_school_class_can_buy_beside_a_busy_client_of_the_same_address() {
     let busy_session = sessions::token("eu");
     let busy = async {
         for _ in 0..10 {
-            let ask = |_| {
-                let request = edge.http.get(format!("{}{CART}", edge.base));
-                request.bearer_auth(&busy_session).send()
-            };
+            let ask = |_| edge.get(CART).token(&busy_session).try_send();
             join_all((0..100).map(ask)).await;
         }
     };

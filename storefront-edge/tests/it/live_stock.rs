@@ -2,13 +2,11 @@
 
 use std::time::Duration;
 
+use http::Method;
+use test_support::{Proxy, until};
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 
-use super::{
-    eventually,
-    inventory::{Inventory, Wire},
-    shop::Shop,
-};
+use super::{inventory::Inventory, shop::Shop};
 
 fn time_of(stock: &serde_json::Value) -> OffsetDateTime {
     OffsetDateTime::parse(stock["as_of"].as_str().unwrap(), &Rfc3339).unwrap()
@@ -20,14 +18,8 @@ async fn a_stock_change_reaches_pages_without_a_request_to_the_catalog() {
     inventory.receive("LAMP-S", 7).await;
     let shop = Shop::start(&format!("eu={}", inventory.address()), &[]).await;
     shop.until_available(7).await;
-    eventually("the page", async || {
-        shop.text("/products/lamp")
-            .await
-            .contains("7 left<")
-            .then_some(())
-    })
-    .await;
-    let page = shop.text("/products/lamp").await;
+    shop.until_shown("/products/lamp", "7 left<").await;
+    let page = shop.page("/products/lamp").await.text;
     assert!(
         page.contains("Stock is unknown right now</b>"),
         "the large lamp was never received: {page}"
@@ -37,30 +29,23 @@ async fn a_stock_change_reaches_pages_without_a_request_to_the_catalog() {
     inventory.buy("LAMP-S", 2).await;
     inventory.receive("LAMP-L", 3).await;
     shop.until_available(5).await;
-    eventually("the page", async || {
-        let page = shop.text("/products/lamp").await;
-        (page.contains("5 left<") && page.contains("3 left<") && !page.contains("<span>, as of"))
-            .then_some(())
+    until("the page", async || {
+        let page = shop.page("/products/lamp").await.text;
+        page.contains("5 left<") && page.contains("3 left<") && !page.contains("<span>, as of")
     })
     .await;
     inventory.buy("LAMP-S", 5).await;
-    eventually("the page", async || {
-        shop.text("/products/lamp")
-            .await
-            .contains("Sold out</b>")
-            .then_some(())
-    })
-    .await;
+    shop.until_shown("/products/lamp", "Sold out</b>").await;
     assert_eq!(
         shop.catalog.asked.load(std::sync::atomic::Ordering::SeqCst),
         asked
     );
     // The edge forwards fields that this version does not know.
-    assert!(shop.text("/v1/products/lamp").await.contains("\"novel\":1"));
+    shop.page("/v1/products/lamp").await.has("\"novel\":1");
     // The time of the stock advances without any change.
     let before = time_of(&shop.stock(0).await);
-    eventually("the time to go on", async || {
-        (time_of(&shop.stock(0).await) > before).then_some(())
+    until("the time to go on", async || {
+        time_of(&shop.stock(0).await) > before
     })
     .await;
 }
@@ -72,35 +57,26 @@ async fn goods_that_are_made_after_the_sale_are_ordinary_while_some_are_in_stock
     let shop = Shop::start(&format!("eu={}", inventory.address()), &[]).await;
     *shop.catalog.supply.lock().unwrap() = "on_order";
     shop.until_available(100).await;
-    let page = shop.text("/products/lamp").await;
-    assert!(page.contains("Made to order"), "{page}");
-    assert!(!page.contains("In stock</b>"), "{page}");
+    let page = shop.page("/products/lamp").await;
+    page.has("Made to order");
+    assert!(!page.text.contains("In stock</b>"), "{page}");
     inventory.receive("LAMP-S", 2).await;
     shop.until_available(102).await;
-    eventually("the page", async || {
-        let page = shop.text("/products/lamp").await;
-        page.contains("In stock</b>").then_some(())
-    })
-    .await;
+    shop.until_shown("/products/lamp", "In stock</b>").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn without_the_feed_a_page_shows_the_time_of_its_stock() {
     let mut inventory = Inventory::start().await;
     inventory.receive("LAMP-S", 7).await;
-    let wire = Wire::to(&inventory.address()).await;
+    let wire = Proxy::to(inventory.address()).await;
     let shop = Shop::start(&format!("eu={}", wire.address), &[]).await;
     shop.until_available(7).await;
     wire.cut();
     inventory.buy("LAMP-S", 4).await;
     let cut = OffsetDateTime::now_utc();
-    eventually("the page to say how old it is", async || {
-        shop.text("/products/lamp")
-            .await
-            .contains("7 left</b><span>, as of")
-            .then_some(())
-    })
-    .await;
+    shop.until_shown("/products/lamp", "7 left</b><span>, as of")
+        .await;
     let stock = shop.stock(0).await;
     assert!(
         stock["available"] == 7 && time_of(&stock) <= cut,
@@ -110,16 +86,16 @@ async fn without_the_feed_a_page_shows_the_time_of_its_stock() {
     inventory.stop().await;
     inventory.run().await;
     inventory.receive("LAMP-L", 1).await;
-    wire.mend();
+    wire.heal();
     shop.until_available(3).await;
-    eventually("both in words", async || {
-        let page = shop.text("/products/lamp").await;
-        (page.contains("3 left<") && page.contains("1 left<")).then_some(())
+    until("both in words", async || {
+        let page = shop.page("/products/lamp").await.text;
+        page.contains("3 left<") && page.contains("1 left<")
     })
     .await;
     // The feed sends the time half a second after the stock.
-    eventually("the time to go on", async || {
-        (time_of(&shop.stock(0).await) > cut).then_some(())
+    until("the time to go on", async || {
+        time_of(&shop.stock(0).await) > cut
     })
     .await;
 }
@@ -138,8 +114,8 @@ async fn an_edge_follows_a_restored_inventory() {
     inventory.replace().await;
     inventory.receive("LAMP-S", 3).await;
     shop.until_available(3).await;
-    eventually("what the copy does not have", async || {
-        shop.stock(1).await.is_null().then_some(())
+    until("what the copy does not have", async || {
+        shop.stock(1).await.is_null()
     })
     .await;
     inventory.buy("LAMP-S", 1).await;
@@ -150,14 +126,14 @@ async fn an_edge_follows_a_restored_inventory() {
 async fn an_edge_follows_another_regions_node_while_its_own_is_unavailable() {
     let inventory = Inventory::start().await;
     inventory.receive("LAMP-S", 7).await;
-    let near = Wire::to(&inventory.address()).await;
-    let far = Wire::to(&inventory.address()).await;
+    let near = Proxy::to(inventory.address()).await;
+    let far = Proxy::to(inventory.address()).await;
     let shop = Shop::start(&format!("us={},eu={}", far.address, near.address), &[]).await;
     shop.until_available(7).await;
     near.cut();
     inventory.buy("LAMP-S", 1).await;
     shop.until_available(6).await;
-    near.mend();
+    near.heal();
     far.cut();
     inventory.buy("LAMP-S", 1).await;
     shop.until_available(5).await;
@@ -169,62 +145,35 @@ async fn a_cached_page_is_the_same_for_all_shoppers_and_has_a_validator() {
     inventory.receive("LAMP-S", 7).await;
     let shop = Shop::start(&format!("eu={}", inventory.address()), &[]).await;
     shop.until_available(7).await;
-    eventually("the page", async || {
-        shop.text("/products/lamp")
-            .await
-            .contains("7 left<")
-            .then_some(())
-    })
-    .await;
-    let url = format!("{}/products/lamp?utm_source=letter", shop.base);
-    let ask = async |cookie: &str| {
-        shop.http
-            .get(&url)
-            .header("cookie", cookie)
-            .send()
-            .await
-            .unwrap()
-    };
+    shop.until_shown("/products/lamp", "7 left<").await;
+    let url = "/products/lamp?utm_source=letter";
+    let ask = |cookie: &str| shop.get(url).header("cookie", cookie);
     let ann = ask("session=eu_ann").await;
     let bob = ask("session=eu_bob").await;
     for answer in [&ann, &bob] {
-        assert_eq!(answer.headers()["cache-status"], "storefront; hit");
-        assert!(answer.headers().get("set-cookie").is_none());
+        assert_eq!(answer.headers["cache-status"], "storefront; hit");
+        assert!(answer.headers.get("set-cookie").is_none());
     }
-    let etag = ann.headers()["etag"].clone();
-    assert!(etag.to_str().unwrap().starts_with('"') && bob.headers()["etag"] == etag);
-    let length = ann.headers()["content-length"].clone();
-    let body = ann.text().await.unwrap();
-    assert_eq!(body, bob.text().await.unwrap());
+    let etag = ann.headers["etag"].clone();
+    assert!(etag.to_str().unwrap().starts_with('"') && bob.headers["etag"] == etag);
+    let length = ann.headers["content-length"].clone();
+    assert_eq!(ann.text, bob.text);
     for path in ["/products/lamp", "/v1/products/lamp"] {
-        let url = format!("{}{path}", shop.base);
-        let etag = shop.get(path).await.headers()["etag"].clone();
-        let unchanged = shop
-            .http
-            .get(&url)
-            .header("if-none-match", &etag)
-            .send()
-            .await
-            .unwrap();
-        assert_eq!(unchanged.status().as_u16(), 304, "{path}");
-        assert_eq!(unchanged.headers().get("content-length"), None, "{path}");
-        assert_eq!(unchanged.headers()["etag"], etag);
+        let etag = shop.get(path).await.header("etag").to_owned();
+        let unchanged = shop.get(path).header("if-none-match", &etag).await;
+        assert_eq!(unchanged.status, 304, "{path}");
+        assert_eq!(unchanged.headers.get("content-length"), None, "{path}");
+        assert_eq!(unchanged.headers["etag"], etag);
     }
-    let head = shop.http.head(&url).send().await.unwrap();
-    assert_eq!(head.status().as_u16(), 200);
-    assert_eq!(head.headers()["content-length"], length);
-    assert_eq!(head.headers()["etag"], etag);
+    let head = shop.request(Method::HEAD, url).await.expect(200);
+    assert_eq!(head.headers["content-length"], length);
+    assert_eq!(head.headers["etag"], etag);
     // The catalog changes the title. After its purge, no shopper sees the old one.
     *shop.catalog.title.lock().unwrap() = "Brighter Lamp".to_owned();
     shop.catalog
         .purge(1, &format!("product:{}", super::shop::PRODUCT_ID));
-    eventually("the new title", async || {
-        shop.text("/products/lamp")
-            .await
-            .contains(">Brighter Lamp</h1>")
-            .then_some(())
-    })
-    .await;
+    shop.until_shown("/products/lamp", ">Brighter Lamp</h1>")
+        .await;
     tokio::time::timeout(Duration::from_secs(5), shop.stop())
         .await
         .unwrap();

@@ -48,5 +48,3 @@ mod unsaved;
 mod upstreams;
 mod visitors;
 mod whole_server;
-
-use storefront_service::testing::eventually;

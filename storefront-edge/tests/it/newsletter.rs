@@ -3,7 +3,6 @@
 use serde_json::json;
 
 use super::{
-    eventually,
     scripted::{Edge, Scripted, catalog, plain},
     shop::Shop,
 };
@@ -13,7 +12,7 @@ const FORM: &str = "action=\"/newsletter\"";
 #[tokio::test(flavor = "multi_thread")]
 async fn the_home_page_has_the_merchants_blocks() {
     let shop = Shop::start("eu=127.0.0.1:9", &[]).await;
-    let before = shop.text("/").await;
+    let before = shop.page("/").await.text;
     assert!(!before.contains(FORM), "{before}");
     let oak = json!({"title": {"en": "Our <oak>"}, "text": {"en": "It grows here."}, "image": "/images/oak-1600.jpg",
         "link": "/products?category=home"});
@@ -31,11 +30,7 @@ async fn the_home_page_has_the_merchants_blocks() {
     *shop.catalog.profile.lock().unwrap() =
         json!({"name": "The Shed", "blocks": blocks, "newsletter_in_footer": true});
     shop.catalog.purge(1, "shop");
-    let page = eventually("the blocks", async || {
-        let page = shop.text("/").await;
-        page.contains("Made by hand").then_some(page)
-    })
-    .await;
+    let page = shop.until_shown("/", "Made by hand").await;
     for part in [
         "Our &lt;oak&gt;",
         "It grows here.",
@@ -45,21 +40,21 @@ async fn the_home_page_has_the_merchants_blocks() {
         "preload=\"none\" src=\"/films/plane.mp4\"",
         "Twice a year.",
     ] {
-        assert!(page.contains(part), "no {part}: {page}");
+        page.has(part);
     }
     assert!(
-        !page.contains("src=\"https://"),
+        !page.text.contains("src=\"https://"),
         "the page loads something from another website: {page}"
     );
-    assert_eq!(page.matches(FORM).count(), 2, "{page}");
-    assert!(shop.text("/products/lamp").await.contains(FORM));
-    let german = shop.text("/de").await;
+    assert_eq!(page.text.matches(FORM).count(), 2, "{page}");
+    shop.page("/products/lamp").await.has(FORM);
+    let german = shop.page("/de").await;
     for part in [
         "Von Hand gemacht",
         "href=\"/de/products?category=home\"",
         "action=\"/de/newsletter\"",
     ] {
-        assert!(german.contains(part), "no {part}: {german}");
+        german.has(part);
     }
 }
 
@@ -69,23 +64,14 @@ async fn the_form_for_the_newsletter_says_what_to_do() {
     let notifications = Scripted::start(|_| async { plain(202, "") }).await;
     let flags = ["--notifications", notifications.address.as_str()];
     let edge = Edge::start(&catalog, &[], &[], &flags).await;
-    let (status, _, page) = edge.get("/newsletter").await;
-    assert_eq!(status, 200);
-    assert!(page.contains(FORM), "{page}");
+    let page = edge.get("/newsletter").await.expect(200);
+    page.has(FORM);
     let enter = async |site: &str| {
-        let form = edge.http.post(format!("{}/newsletter", edge.base));
-        let form = form
-            .header("sec-fetch-site", site)
-            .header("content-type", "application/x-www-form-urlencoded");
-        let answer = form.body("email=ada%40example.org").send().await.unwrap();
-        (answer.status().as_u16(), answer.text().await.unwrap())
+        let form = edge.encoded_form("/newsletter", "email=ada%40example.org");
+        edge.follow(form.header("sec-fetch-site", site)).await
     };
-    let (status, page) = enter("same-origin").await;
-    assert_eq!(status, 200);
-    assert!(
-        page.contains("we have sent an email to ada@example.org"),
-        "{page}"
-    );
+    let page = enter("same-origin").await.expect(200);
+    page.has("we have sent an email to ada@example.org");
     let asked = notifications.asked("/v1/newsletter");
     assert_eq!(asked.len(), 1);
     assert_ne!(asked[0].header("client"), "", "nothing limits this client");
@@ -94,16 +80,15 @@ async fn the_form_for_the_newsletter_says_what_to_do() {
         400,
         r#"{"type": "about:blank", "title": "", "status": 400}"#,
     );
-    let (status, page) = enter("same-origin").await;
-    assert_eq!(status, 400);
-    assert!(page.contains("value=\"ada@example.org\""), "{page}");
-    assert!(page.contains("Please enter an email address"), "{page}");
+    let page = enter("same-origin").await.expect(400);
+    page.has("value=\"ada@example.org\"");
+    page.has("Please enter an email address");
     notifications.say(
         429,
         r#"{"type": "about:blank", "title": "", "status": 429}"#,
     );
-    assert_eq!(enter("same-origin").await.0, 429);
+    assert_eq!(enter("same-origin").await.status, 429);
     let before = notifications.times("/v1/newsletter");
-    assert_eq!(enter("cross-site").await.0, 403);
+    assert_eq!(enter("cross-site").await.status, 403);
     assert_eq!(notifications.times("/v1/newsletter"), before);
 }

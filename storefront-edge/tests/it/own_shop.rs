@@ -1,9 +1,10 @@
 //! A merchant's own shop: name, color, pages, languages, and what search engines read.
 
+use http::Method;
 use serde_json::json;
+use test_support::eventually;
 
 use super::{
-    eventually,
     scripted::{Asked, Edge, catalog, plain},
     shop::Shop,
 };
@@ -13,10 +14,8 @@ const NOBODY: &str = "eu=127.0.0.1:9";
 #[tokio::test(flavor = "multi_thread")]
 async fn the_merchants_choices_are_on_every_page_at_once() {
     let shop = Shop::start(NOBODY, &[]).await;
-    assert!(
-        shop.text("/").await.contains("Common Goods")
-            && shop.text("/products/lamp").await.contains("Common Goods")
-    );
+    shop.page("/").await.has("Common Goods");
+    shop.page("/products/lamp").await.has("Common Goods");
     let terms = json!({"title": {"en": "Terms", "de": "AGB"}, "text": {"en": "<p>Be fair.</p>", "de": "<p>Seien Sie fair.</p>"}});
     *shop.catalog.profile.lock().unwrap() = json!({
         "name": "The Shed", "color": "#a03020", "headline": {"en": "Tools for life", "de": "Werkzeug fürs Leben"},
@@ -24,28 +23,23 @@ async fn the_merchants_choices_are_on_every_page_at_once() {
         "categories": {"home": {"de": "Wohnen"}},
     });
     shop.catalog.purge(1, "shop");
-    let page = eventually("the new name", async || {
-        Some(shop.text("/").await).filter(|page| page.contains("The Shed"))
-    })
-    .await;
+    let page = shop.until_shown("/", "The Shed").await.text;
     assert!(
         page.contains("Tools for life")
             && page.contains(">Gifts</a>")
             && page.contains("/pages/terms"),
         "{page}"
     );
-    assert!(
-        shop.text("/products/lamp").await.contains("The Shed")
-            && shop.text("/cart").await.contains("The Shed")
-    );
+    shop.page("/products/lamp").await.has("The Shed");
+    shop.page("/cart").await.has("The Shed");
     let style = page
         .split('"')
         .find(|part| part.starts_with("/assets/shop-") && part.ends_with(".css"))
         .unwrap();
-    assert!(shop.text(style).await.contains("--act:#a03020"));
-    assert!(shop.text("/pages/terms").await.contains("<p>Be fair.</p>"));
-    assert_eq!(shop.get("/pages/imprint").await.status(), 404);
-    let german = shop.text("/de").await;
+    shop.page(style).await.has("--act:#a03020");
+    shop.page("/pages/terms").await.has("<p>Be fair.</p>");
+    assert_eq!(shop.page("/pages/imprint").await.status, 404);
+    let german = shop.page("/de").await.text;
     for part in [
         "<html lang=\"de\"",
         "Werkzeug fürs Leben",
@@ -55,17 +49,13 @@ async fn the_merchants_choices_are_on_every_page_at_once() {
         "In den Warenkorb",
     ] {
         let page = if part == "In den Warenkorb" {
-            shop.text("/de/products/lamp").await
+            shop.page("/de/products/lamp").await.text
         } else {
             german.clone()
         };
         assert!(page.contains(part), "no {part:?}: {page}");
     }
-    assert!(
-        shop.text("/de/pages/terms")
-            .await
-            .contains("Seien Sie fair.")
-    );
+    shop.page("/de/pages/terms").await.has("Seien Sie fair.");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -74,18 +64,15 @@ async fn a_new_shop_shows_its_own_brand_and_nothing_of_the_demo() {
     let home_with = async |sequence: u64, images, part: &str| {
         *shop.catalog.brand_images.lock().unwrap() = images;
         shop.catalog.purge(sequence, "shop");
-        eventually(part, async || {
-            Some(shop.text("/").await).filter(|page| page.contains(part))
-        })
-        .await
+        shop.until_shown("/", part).await.text
     };
     *shop.catalog.profile.lock().unwrap() = json!({});
     let mut all = home_with(1, json!({}), "Welcome · Bean There").await;
     let page = all.clone();
     for asset in page.split('"').filter(|part| part.starts_with("/assets/")) {
-        all += &shop.text(asset).await;
+        all += &shop.page(asset).await.text;
     }
-    all += &shop.text("/manifest.webmanifest").await;
+    all += &shop.page("/manifest.webmanifest").await.text;
     for part in [
         "Common Goods",
         "#17523f",
@@ -103,8 +90,8 @@ async fn a_new_shop_shows_its_own_brand_and_nothing_of_the_demo() {
         page.contains("rel=\"icon\" href=\"/images/bean.png\""),
         "{page}"
     );
-    let manifest = shop.text("/manifest.webmanifest").await;
-    assert!(manifest.contains("/images/bean.png"), "{manifest}");
+    let manifest = shop.page("/manifest.webmanifest").await;
+    manifest.has("/images/bean.png");
 
     let demo = include_str!("../../../deploy/local/assets/demo-shop.json");
     let page = home_with(3, serde_json::from_str(demo).unwrap(), "armchair").await;
@@ -114,7 +101,7 @@ async fn a_new_shop_shows_its_own_brand_and_nothing_of_the_demo() {
 #[tokio::test(flavor = "multi_thread")]
 async fn every_page_has_its_address_in_each_language() {
     let shop = Shop::start(NOBODY, &["--shop-url", "https://shop.example"]).await;
-    let page = shop.text("/de/products/lamp?utm_source=x").await;
+    let page = shop.page("/de/products/lamp?utm_source=x").await.text;
     for part in [
         "<link rel=\"canonical\" href=\"https://shop.example/de/products/lamp\">",
         "hreflang=\"en\" href=\"https://shop.example/products/lamp\"",
@@ -129,60 +116,35 @@ async fn every_page_has_its_address_in_each_language() {
     }
     // A form leads to a page in the same language, and a browser that comes from a mail gets its
     // own.
-    let http = reqwest::Client::builder()
-        .redirect(reqwest::redirect::Policy::none())
-        .build()
-        .unwrap();
-    let sent = http
-        .get(format!("{}/de/orders/x/track", shop.base))
-        .send()
-        .await
-        .unwrap();
-    assert!(sent.text().await.unwrap().contains("Hier ist nichts"));
-    let signed_out = http
-        .post(format!("{}/de/sign-out", shop.base))
+    let sent = shop.get("/de/orders/x/track").await;
+    sent.has("Hier ist nichts");
+    let signed_out = shop
+        .request(Method::POST, "/de/sign-out")
         .header("sec-fetch-site", "same-origin")
-        .send()
-        .await
-        .unwrap();
-    assert_eq!(signed_out.headers()["location"], "/de/");
+        .await;
+    assert_eq!(signed_out.location(), "/de/");
     let from = async |site: &str| {
-        let request = http
-            .get(format!("{}/cart/x", shop.base))
-            .header("accept", "text/html");
+        let request = shop.get("/cart/x").header("accept", "text/html");
         request
             .header("accept-language", "de-AT,en;q=0.5")
             .header("sec-fetch-site", site)
-            .send()
             .await
-            .unwrap()
-            .text()
-            .await
-            .unwrap()
+            .text
     };
     assert!(
         from("none").await.contains("Hier ist nichts")
             && from("same-origin").await.contains("Page not found")
     );
-    assert!(
-        shop.text("/robots.txt")
-            .await
-            .contains("Disallow: /de/cart\n")
-    );
-    let pages = shop.text("/sitemaps/pages.xml").await;
-    assert!(
-        pages.contains("<loc>https://shop.example/products?category=home%2Flamps</loc>"),
-        "{pages}"
-    );
+    shop.page("/robots.txt").await.has("Disallow: /de/cart\n");
+    let pages = shop.page("/sitemaps/pages.xml").await;
+    pages.has("<loc>https://shop.example/products?category=home%2Flamps</loc>");
     let german = "hreflang=\"de\" href=\"https://shop.example/de/products?category=home%2Flamps\"";
-    assert!(pages.contains(german), "{pages}");
-    assert!(
-        shop.text("/sitemap.xml")
-            .await
-            .contains("/sitemaps/products-0.xml")
-    );
+    pages.has(german);
+    shop.page("/sitemap.xml")
+        .await
+        .has("/sitemaps/products-0.xml");
     assert_eq!(
-        shop.get("/internal/v1/sitemaps/0").await.status(),
+        shop.page("/internal/v1/sitemaps/0").await.status,
         404,
         "a client reads an internal response from the cache"
     );
@@ -199,18 +161,10 @@ async fn arabic_pages_run_from_right_to_left() {
     *shop.catalog.profile.lock().unwrap() =
         json!({"name": "متجر", "languages": ["en", "ar"], "headline": {"ar": "أشياء تدوم"}});
     shop.catalog.purge(1, "shop");
-    let page = eventually("the Arabic page", async || {
-        let page = shop.text("/ar").await;
-        page.contains("أشياء تدوم").then_some(page)
-    })
-    .await;
-    assert!(page.contains("<html lang=\"ar\" dir=\"rtl\""), "{page}");
-    assert!(page.contains("<span>السلة</span>"), "{page}");
-    assert!(
-        shop.text("/")
-            .await
-            .contains("<html lang=\"en\" dir=\"ltr\"")
-    );
+    let page = shop.until_shown("/ar", "أشياء تدوم").await;
+    page.has("<html lang=\"ar\" dir=\"rtl\"");
+    page.has("<span>السلة</span>");
+    shop.page("/").await.has("<html lang=\"en\" dir=\"ltr\"");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -231,10 +185,7 @@ async fn a_theme_replaces_templates_texts_and_colors() {
     let shop = Shop::start(NOBODY, &["--theme", &folder]).await;
     *shop.catalog.profile.lock().unwrap() = json!({"languages": ["en", "fr"], "pages": {"x": {"title": {"en": "X"}, "text": {"en": "x"}}}});
     shop.catalog.purge(1, "shop");
-    let page = eventually("the page", async || {
-        Some(shop.text("/fr/pages/x").await).filter(|page| page.contains("<b>mine</b>"))
-    })
-    .await;
+    let page = shop.until_shown("/fr/pages/x", "<b>mine</b>").await.text;
     assert!(
         page.contains("Panier") && page.contains("All products"),
         "other texts stay in English: {page}"
@@ -243,7 +194,7 @@ async fn a_theme_replaces_templates_texts_and_colors() {
         .split('"')
         .find(|part| part.starts_with("/assets/shop-") && part.ends_with(".css"))
         .unwrap();
-    assert_eq!(shop.text(style).await, "body{color:red}");
+    assert_eq!(shop.page(style).await.text, "body{color:red}");
 }
 
 /// A theme of an older version lacks the macros that the built-in pages have got since.
@@ -254,9 +205,9 @@ async fn built_in_pages_find_the_macros_that_a_theme_lacks() {
     std::fs::write(theme.path().join("macros.html"), macros).unwrap();
     let folder = theme.path().to_string_lossy().into_owned();
     let shop = Shop::start(NOBODY, &["--theme", &folder]).await;
-    let page = shop.text("/products/lamp").await;
-    assert!(page.contains("<i>my heart</i>"), "{page}");
-    assert!(page.contains("/delivery?currency="), "{page}");
+    let page = shop.page("/products/lamp").await;
+    page.has("<i>my heart</i>");
+    page.has("/delivery?currency=");
 }
 
 /// Bytes of the first view without pictures. Phones on slow networks load it in a second or two.
@@ -264,13 +215,13 @@ async fn built_in_pages_find_the_macros_that_a_theme_lacks() {
 async fn the_first_view_is_light() {
     let shop = Shop::start(NOBODY, &[]).await;
     for path in ["/", "/products", "/products/lamp", "/cart"] {
-        let page = shop.text(path).await;
+        let page = shop.page(path).await.text;
         let mut bytes = page.len();
         for asset in page
             .split('"')
             .filter(|part| part.starts_with("/assets/") && !part.ends_with(".svg"))
         {
-            bytes += shop.text(asset).await.len();
+            bytes += shop.page(asset).await.text.len();
         }
         assert!(bytes < 60 * 1024, "{path} has {bytes} bytes");
     }
@@ -295,14 +246,9 @@ async fn former_addresses_lead_to_the_current_ones() {
     })
     .await;
     let edge = Edge::in_front_of(&catalog.address, &[]).await;
-    let http = reqwest::Client::builder()
-        .redirect(reqwest::redirect::Policy::none())
-        .build()
-        .unwrap();
     let location = async |path: &str| {
-        let response = http.get(format!("{}{path}", edge.base)).send().await.ok()?;
-        let location = response.headers().get("location")?.to_str().ok()?;
-        (response.status() == 301).then(|| location.to_owned())
+        let reply = edge.get(path).try_send().await.ok()?;
+        (reply.status == 301).then(|| reply.location().to_owned())
     };
     for (path, expected) in [
         ("/products/lamp", "/products/desk-lamp"),
@@ -325,8 +271,8 @@ async fn former_addresses_lead_to_the_current_ones() {
 async fn sitemaps_escape_their_urls() {
     let shop = Shop::start(NOBODY, &["--shop-url", "https://shop.example/b&b\u{fffe}"]).await;
     for path in ["/sitemap.xml", "/sitemaps/pages.xml"] {
-        let xml = shop.text(path).await;
-        assert!(xml.contains("<loc>https://shop.example/b&amp;b/"), "{xml}");
-        assert!(!xml.contains("b&b"), "{xml}");
+        let xml = shop.page(path).await;
+        xml.has("<loc>https://shop.example/b&amp;b/");
+        assert!(!xml.text.contains("b&b"), "{xml}");
     }
 }

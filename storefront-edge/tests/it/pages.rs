@@ -8,8 +8,9 @@ use axum::{
     routing::{get, post},
 };
 use serde_json::json;
+use test_support::{eventually, until};
 
-use super::{eventually, shop::Shop};
+use super::{scripted::serve, shop::Shop};
 
 const NOBODY: &str = "eu=127.0.0.1:9";
 
@@ -31,7 +32,7 @@ fn links(page: &str) -> Vec<String> {
 async fn no_link_is_dead(shop: &Shop, page: &str) {
     for link in links(page).into_iter().filter(|link| link.starts_with('/')) {
         // Some of these tests run without `orders`, and its pages then answer 503.
-        let status = shop.get(&link).await.status().as_u16();
+        let status = shop.page(&link).await.status;
         assert!(status < 400 || status == 503, "{link} leads to {status}");
     }
 }
@@ -39,7 +40,7 @@ async fn no_link_is_dead(shop: &Shop, page: &str) {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_home_page_leads_to_categories_and_goods() {
     let shop = Shop::start(NOBODY, &[]).await;
-    let page = shop.text("/").await;
+    let page = shop.page("/").await.text;
     let links = links(&page);
     for link in [
         "/products?category=home",
@@ -55,15 +56,14 @@ async fn the_home_page_leads_to_categories_and_goods() {
     }
     assert!(page.contains("$42.00") && page.len() < 40 * 1024);
     no_link_is_dead(&shop, &page).await;
-    no_link_is_dead(&shop, &shop.text("/products/nothing").await).await;
+    no_link_is_dead(&shop, &shop.page("/products/nothing").await.text).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn opened_products_are_counted() {
     let shop = Shop::start(NOBODY, &[]).await;
     let count = async || {
-        let metrics = shop.http.get(format!("{}/metrics", shop.admin));
-        let metrics = metrics.send().await.unwrap().text().await.unwrap();
+        let metrics = shop.admin.get("/metrics").await.text;
         let series = "edge_page_views_total{page=\"product\"} ";
         let counts = metrics.lines().filter_map(|line| line.strip_prefix(series));
         counts
@@ -73,19 +73,19 @@ async fn opened_products_are_counted() {
     let before = count().await;
     // The first page is rendered, and the others come from the cache.
     for _ in 0..5 {
-        shop.text("/products/lamp").await;
+        shop.page("/products/lamp").await;
     }
     // Other tests of this process open products, too.
-    let is_counted = async || (count().await >= before + 5).then_some(());
-    eventually("five more views", is_counted).await;
+    until("five more views", async || count().await >= before + 5).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn links_of_a_list_keep_the_words_and_the_order_and_begin_at_the_first_page() {
     let shop = Shop::start(NOBODY, &[]).await;
     let page = shop
-        .text("/products?q=salt+%26+C%2B%2B&sort=title&cursor=x")
-        .await;
+        .page("/products?q=salt+%26+C%2B%2B&sort=title&cursor=x")
+        .await
+        .text;
     let found = links(&page);
     let kept = "/products?q=salt%20%26%20C%2B%2B&category=home&sort=title";
     assert!(
@@ -103,7 +103,7 @@ async fn links_of_a_list_keep_the_words_and_the_order_and_begin_at_the_first_pag
             && page.contains("Sort: Name")
             && page.contains("Relevance")
     );
-    let all = shop.text("/products").await;
+    let all = shop.page("/products").await.text;
     assert!(
         !all.contains("Relevance"),
         "without words nothing matches better"
@@ -115,12 +115,10 @@ async fn links_of_a_list_keep_the_words_and_the_order_and_begin_at_the_first_pag
 #[tokio::test(flavor = "multi_thread")]
 async fn a_price_that_cannot_be_read_stays_in_its_field_with_a_hint() {
     let shop = Shop::start(NOBODY, &[]).await;
-    let page = shop.text("/products?max_price=cheap").await;
-    assert!(
-        page.contains("value=\"cheap\"") && page.contains("enter prices such as 25"),
-        "{page}"
-    );
-    let page = shop.text("/products?max_price=50").await;
+    let page = shop.page("/products?max_price=cheap").await;
+    page.has("value=\"cheap\"");
+    page.has("enter prices such as 25");
+    let page = shop.page("/products?max_price=50").await.text;
     assert!(
         page.contains("Up to $50") && !page.contains("enter prices such as 25"),
         "{page}"
@@ -131,7 +129,7 @@ async fn a_price_that_cannot_be_read_stays_in_its_field_with_a_hint() {
 async fn a_link_to_a_variant_chooses_it_and_one_that_is_gone_leads_to_the_product() {
     let shop = Shop::start(NOBODY, &[]).await;
     let chosen = async |path: &str| {
-        let page = shop.text(path).await;
+        let page = shop.page(path).await.text;
         let mut inputs = page.split("<input").skip(1);
         let checked = inputs.find(|input| input.split('>').next().unwrap().contains(" checked"))?;
         let value = checked.split("value=\"").nth(1).unwrap();
@@ -148,54 +146,30 @@ async fn a_link_to_a_variant_chooses_it_and_one_that_is_gone_leads_to_the_produc
         None,
         "one shopper's choice became everybody's"
     );
-    let gone = shop.get("/products/lamp?variant=LAMP-XL").await;
-    assert_eq!(gone.status().as_u16(), 200);
-    assert_eq!(gone.url().path(), "/products/lamp");
-    assert_eq!(gone.url().query(), None);
-    no_link_is_dead(&shop, &gone.text().await.unwrap()).await;
+    let gone = shop.page("/products/lamp?variant=LAMP-XL").await;
+    assert_eq!(gone.status, 200);
+    assert_eq!(gone.url.path(), "/products/lamp");
+    assert_eq!(gone.url.query(), None);
+    no_link_is_dead(&shop, &gone.text).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn browsers_get_a_page_about_an_error_and_programs_a_problem_document() {
     let shop = Shop::start(NOBODY, &["--limit-personal", "1:1"]).await;
-    let ask = async |path: &str, accept: &str| {
-        let answer = shop
-            .http
-            .get(format!("{}{path}", shop.base))
-            .header("accept", accept)
-            .send()
-            .await
-            .unwrap();
-        let kind = answer.headers()["content-type"]
-            .to_str()
-            .unwrap()
-            .to_owned();
-        (
-            answer.status().as_u16(),
-            kind,
-            answer.headers().contains_key("retry-after"),
-            answer.text().await.unwrap(),
-        )
-    };
-    let (status, kind, _, page) = ask("/nothing/here", BROWSER).await;
-    assert!(
-        status == 404 && kind.starts_with("text/html") && page.contains("Page not found"),
-        "{status} {kind}: {page}"
-    );
+    let ask = |path: &str, accept: &str| shop.get(path).header("accept", accept);
+    let page = ask("/nothing/here", BROWSER).await.expect(404);
+    assert!(page.header("content-type").starts_with("text/html"));
+    page.has("Page not found");
     for (path, accept) in [("/nothing/here", "*/*"), ("/v1/nothing", BROWSER)] {
-        let (status, kind, ..) = ask(path, accept).await;
-        assert_eq!(status, 404, "{path} {accept}");
-        assert_eq!(kind.as_str(), "application/problem+json", "{path} {accept}");
+        let problem = ask(path, accept).await.expect(404);
+        let kind = problem.header("content-type");
+        assert_eq!(kind, "application/problem+json", "{path} {accept}");
     }
-    let refused = super::eventually("a refusal", async || {
-        let answer = ask("/cart", BROWSER).await;
-        (answer.0 == 429).then_some(answer)
-    });
-    let (_, kind, has_retry, page) = refused.await;
-    assert!(
-        kind.starts_with("text/html") && has_retry && page.contains("wait a few seconds"),
-        "{kind}: {page}"
-    );
+    let refused = async || Some(ask("/cart", BROWSER).await).filter(|page| page.status == 429);
+    let page = eventually("a refusal", refused).await;
+    assert!(page.header("content-type").starts_with("text/html"));
+    assert!(page.headers.contains_key("retry-after"));
+    page.has("wait a few seconds");
 }
 
 /// An `orders` that has one order in each status, named by the last digits of its id, and cancels
@@ -239,25 +213,19 @@ async fn orders() -> String {
             orders_api::paths::CART,
             get(|| async { Json(json!({"lines": [], "discounts": [], "total": null})) }),
         );
-    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = listener.local_addr().unwrap().to_string();
-    tokio::spawn(async move { axum::serve(listener, routes).await });
-    format!("eu={address}")
+    format!("eu={}", serve(routes).await)
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_order_says_where_it_stands_and_can_be_canceled_while_that_is_possible() {
     const ID: &str = "/orders/8a0c6a39-0d5e-8c5e-9d5e-3f9a5b1c2d3";
     let shop = Shop::start(NOBODY, &["--orders", &orders().await]).await;
-    let placed = shop.text(&format!("{ID}0")).await;
+    let placed = shop.page(&format!("{ID}0")).await;
+    placed.has("Thank you, Ann");
+    placed.has("Cancel order");
+    placed.has("Norway");
     assert!(
-        placed.contains("Thank you, Ann")
-            && placed.contains("Cancel order")
-            && placed.contains("Norway"),
-        "{placed}"
-    );
-    assert!(
-        placed.contains(">Lamp</a>"),
+        placed.text.contains(">Lamp</a>"),
         "the line shows its SKU in place of the title: {placed}"
     );
     for part in [
@@ -271,43 +239,27 @@ async fn an_order_says_where_it_stands_and_can_be_canceled_while_that_is_possibl
         "−$10.00",
         "$33.60",
     ] {
-        assert!(placed.contains(part), "no {part}: {placed}");
+        placed.has(part);
     }
-    let canceled = shop.text(&format!("{ID}1")).await;
+    let canceled = shop.page(&format!("{ID}1")).await;
+    canceled.has("This order was canceled");
+    canceled.has("Refunded");
     assert!(
-        canceled.contains("This order was canceled") && canceled.contains("Refunded"),
+        !canceled.text.contains("Thank you") && !canceled.text.contains("Cancel order"),
         "{canceled}"
     );
-    assert!(
-        !canceled.contains("Thank you") && !canceled.contains("Cancel order"),
-        "{canceled}"
-    );
-    let shipped = shop.text(&format!("{ID}2")).await;
+    let shipped = shop.page(&format!("{ID}2")).await.text;
     assert!(
         shipped.contains("is on its way")
             && shipped.contains("T-77")
             && !shipped.contains("Cancel order"),
         "{shipped}"
     );
-    let cancel = async |nth: u8| {
-        let request = shop
-            .http
-            .post(format!("{}{ID}{nth}/cancel", shop.base))
-            .header("origin", &shop.base);
-        let answer = request
-            .header("content-type", "application/x-www-form-urlencoded")
-            .send()
-            .await
-            .unwrap();
-        (answer.status().as_u16(), answer.text().await.unwrap())
-    };
-    assert_eq!(cancel(0).await.0, 200);
-    let (status, page) = cancel(2).await;
-    assert!(
-        status == 409 && page.contains("can no longer be canceled"),
-        "{status}: {page}"
-    );
-    let all = shop.text("/orders").await;
+    let cancel = |nth: u8| shop.follow(shop.encoded_form(&format!("{ID}{nth}/cancel"), ""));
+    assert_eq!(cancel(0).await.status, 200);
+    let page = cancel(2).await;
+    page.expect(409).has("can no longer be canceled");
+    let all = shop.page("/orders").await.text;
     assert!(
         all.contains("Canceled")
             && all.contains("Order 7K2M9-4XQ0D")
@@ -324,7 +276,7 @@ async fn chosen_options_keep_their_colons() {
     let shop = Shop::start(NOBODY, &[]).await;
     for (option, label) in [("Size:S", "Size: S"), ("Ratio:16:9", "Ratio: 16:9")] {
         let query = option.replace(':', "%3A");
-        let page = shop.text(&format!("/products?option={query}")).await;
-        assert!(page.contains(&format!("</span>{label}</a>")), "{page}");
+        let page = shop.page(&format!("/products?option={query}")).await;
+        page.has(&format!("</span>{label}</a>"));
     }
 }

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::buying::{Browser, CART, NEXT_CART, quote};
+use super::buying::{CART, Guest, NEXT_CART, quote};
 
 const TYPED: &str = "contact=a%40b.example&name=Ann&line1=Street+1&city=Oslo&postal_code=0150";
 
@@ -15,22 +15,21 @@ fn has(page: &str, parts: &[&str]) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_total_follows_the_address_and_the_shopper_buys_at_that_price() {
-    let browser = Browser::start(&[]).await;
+    let guest = Guest::start(&[]).await;
     // The edge cannot know the price before the shopper chooses a country.
-    let page = browser.get("/checkout", "").await.text().await.unwrap();
+    let page = guest.get("/checkout").await.text;
     has(&page, &["Calculate total", "Subtotal", "$40.00"]);
     assert!(!page.contains("Buy now"), "{page}");
 
-    let updated = browser
-        .post("/checkout/update", &format!("{TYPED}&country=NO"))
+    let updated = guest
+        .encoded_form("/checkout/update", &format!("{TYPED}&country=NO"))
         .await;
     assert!(
-        updated.headers()["content-security-policy"]
-            .to_str()
-            .unwrap()
+        updated
+            .header("content-security-policy")
             .contains("script-src 'self'")
     );
-    let page = updated.text().await.unwrap();
+    let page = updated.text;
     has(
         &page,
         &[
@@ -54,29 +53,29 @@ async fn the_total_follows_the_address_and_the_shopper_buys_at_that_price() {
             "Buy now for $43.00",
         ],
     );
-    assert_eq!(browser.asked(), 0, "an update bought something");
+    assert_eq!(guest.asked(), 0, "an update bought something");
 
-    browser.will_say(409, "already-ordered", &json!({}));
+    guest.will_say(409, "already-ordered", &json!({}));
     let form = format!(
         "cart_id={NEXT_CART}&{TYPED}&country=NO&quote_id=NO-standard&shipping_method=standard&quoted_method=standard"
     );
-    browser.post("/checkout", &form).await;
-    assert_eq!(browser.last()["quote_id"], "NO-standard");
+    guest.encoded_form("/checkout", &form).await;
+    assert_eq!(guest.last()["quote_id"], "NO-standard");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn nobody_buys_at_a_price_that_the_page_did_not_show() {
-    let browser = Browser::start(&[]).await;
+    let guest = Guest::start(&[]).await;
     let form = format!(
         "cart_id={CART}&{TYPED}&country=NO&quote_id=NO-standard&quoted_method=standard&seen=USD.4200.200.500.800.1000.4300"
     );
     // The shopper chose another method and did not update the total.
-    let page = browser
-        .post("/checkout", &format!("{form}&shipping_method=express"))
+    let page = guest
+        .encoded_form("/checkout", &format!("{form}&shipping_method=express"))
         .await;
-    assert_eq!(page.status().as_u16(), 409);
-    assert_eq!(browser.asked(), 0);
-    let page = page.text().await.unwrap();
+    assert_eq!(page.status, 409);
+    assert_eq!(guest.asked(), 0);
+    let page = page.text;
     has(
         &page,
         &[
@@ -87,17 +86,15 @@ async fn nobody_buys_at_a_price_that_the_page_did_not_show() {
         ],
     );
 
-    browser.will_say(
+    guest.will_say(
         409,
         "price-changed",
         &json!({"quote": quote(CART, "SE", "standard")}),
     );
-    let page = browser
-        .post("/checkout", &format!("{form}&shipping_method=standard"))
+    let page = guest
+        .encoded_form("/checkout", &format!("{form}&shipping_method=standard"))
         .await
-        .text()
-        .await
-        .unwrap();
+        .text;
     has(
         &page,
         &[
@@ -112,14 +109,14 @@ async fn nobody_buys_at_a_price_that_the_page_did_not_show() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_address_without_delivery_keeps_the_form() {
-    let browser = Browser::start(&[]).await;
-    let page = browser
-        .post(
+    let guest = Guest::start(&[]).await;
+    let page = guest
+        .encoded_form(
             "/checkout/update",
             &format!("{TYPED}&country=AQ&shipping_method=express"),
         )
         .await;
-    let page = page.text().await.unwrap();
+    let page = page.text;
     has(
         &page,
         &[
@@ -133,7 +130,7 @@ async fn an_address_without_delivery_keeps_the_form() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_refused_code_stays_in_its_field_with_the_reason() {
-    let browser = Browser::start(&[]).await;
+    let guest = Guest::start(&[]).await;
     for (reason, words) in [
         (
             json!({"kind": "subtotal_too_low", "missing": 1200}),
@@ -160,12 +157,12 @@ async fn a_refused_code_stays_in_its_field_with_the_reason() {
             "does not lower the price",
         ),
     ] {
-        browser.will_say(409, "coupon-refused", &json!({"reason": reason}));
-        let refused = browser.post("/cart/codes", "code=+Summer+").await;
-        assert_eq!(refused.status().as_u16(), 409);
-        assert_eq!(browser.last(), json!({"code": "Summer"}));
+        guest.will_say(409, "coupon-refused", &json!({"reason": reason}));
+        let refused = guest.encoded_form("/cart/codes", "code=+Summer+").await;
+        assert_eq!(refused.status, 409);
+        assert_eq!(guest.last(), json!({"code": "Summer"}));
         has(
-            &refused.text().await.unwrap(),
+            &refused.text,
             &[
                 words,
                 "value=\"Summer\"",
@@ -175,22 +172,17 @@ async fn a_refused_code_stays_in_its_field_with_the_reason() {
             ],
         );
     }
-    browser.will_say(503, "unavailable", &json!({}));
+    guest.will_say(503, "unavailable", &json!({}));
     has(
-        &browser
-            .post("/cart/codes", "code=SUMMER")
-            .await
-            .text()
-            .await
-            .unwrap(),
+        &guest.encoded_form("/cart/codes", "code=SUMMER").await.text,
         &["could not check this code", "value=\"SUMMER\""],
     );
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_cart_shows_its_discounts_and_removes_a_code() {
-    let browser = Browser::start(&[]).await;
-    let page = browser.get("/cart", "").await.text().await.unwrap();
+    let guest = Guest::start(&[]).await;
+    let page = guest.get("/cart").await.text;
     has(
         &page,
         &[
@@ -201,19 +193,19 @@ async fn the_cart_shows_its_discounts_and_removes_a_code() {
             "name=\"remove\" value=\"winter-code\"",
         ],
     );
-    browser.will_answer(json!({"lines": [], "discounts": [], "total": null}));
-    let accepted = browser.post("/cart/codes", "code=SUMMER").await;
-    assert_eq!(accepted.status().as_u16(), 303);
-    assert_eq!(accepted.headers()["location"].to_str().unwrap(), "/cart");
-    let removed = browser.post("/cart/codes", "remove=a%2Fb+c").await;
-    assert_eq!(removed.status().as_u16(), 303);
-    assert_eq!(browser.last(), json!({"removed": "a/b c"}));
-    let page = browser
-        .post(
+    guest.will_answer(json!({"lines": [], "discounts": [], "total": null}));
+    let accepted = guest.encoded_form("/cart/codes", "code=SUMMER").await;
+    assert_eq!(accepted.status, 303);
+    assert_eq!(accepted.location(), "/cart");
+    let removed = guest.encoded_form("/cart/codes", "remove=a%2Fb+c").await;
+    assert_eq!(removed.status, 303);
+    assert_eq!(guest.last(), json!({"removed": "a/b c"}));
+    let page = guest
+        .encoded_form(
             "/checkout/update",
             &format!("{TYPED}&country=NO&remove=0191"),
         )
         .await;
-    assert_eq!(page.status().as_u16(), 200);
-    assert_eq!(browser.last(), json!({"removed": "0191"}));
+    assert_eq!(page.status, 200);
+    assert_eq!(guest.last(), json!({"removed": "0191"}));
 }

@@ -3,10 +3,13 @@
 
 pub(crate) mod region;
 
-use region::{Cache, RegionRedis, bearer, eventually_in, origin};
+use region::{Cache, RegionRedis, bearer, origin};
 use serde_json::json;
 use storefront_token::Permission;
 use tempfile::tempdir;
+use test_support::until;
+
+use crate::scripted::{is_hit, is_stale_after_error};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_purge_reaches_every_edge_and_affects_nothing_else() {
@@ -34,7 +37,7 @@ async fn a_purge_reaches_every_edge_and_affects_nothing_else() {
             for path in ["/a", "/b"] {
                 edge.warm(path).await;
             }
-            old.push(edge.get(purged).await.body);
+            old.push(edge.get(purged).await.text);
         }
         assert_eq!(
             edges[0].purge(&purge).await,
@@ -42,13 +45,11 @@ async fn a_purge_reaches_every_edge_and_affects_nothing_else() {
             "{purge}"
         );
         for (nth, edge) in edges.iter().enumerate() {
-            eventually_in(&format!("{purge} at edge {nth}"), 5, async || {
-                !old.contains(&edge.get(purged).await.body)
-            })
-            .await;
+            edge.until_purged(purged, |reply| !old.contains(&reply.text))
+                .await;
             if !other.is_empty() {
                 assert!(
-                    edge.get(other).await.is_hit(),
+                    is_hit(&edge.get(other).await),
                     "{purge} removed {other} at edge {nth}"
                 );
             }
@@ -72,15 +73,9 @@ async fn only_a_soft_purge_keeps_the_response_for_errors_of_the_origin() {
         200
     );
     assert_eq!(one.purge(&json!({"tags": ["tag-b"]})).await.0, 200);
-    eventually_in("the soft purge", 5, async || {
-        other.get("/a").await.status.contains("stale-if-error")
-    })
-    .await;
-    eventually_in("the hard purge", 5, async || {
-        other.get("/b").await.code == 500
-    })
-    .await;
-    assert_eq!(other.get("/a").await.code, 200);
+    other.until_purged("/a", is_stale_after_error).await;
+    other.until_purged("/b", |reply| reply.status == 500).await;
+    assert_eq!(other.get("/a").await.status, 200);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -95,12 +90,12 @@ async fn an_operator_repeats_a_purge_that_a_region_did_not_get() {
         other.warm(path).await;
     }
     eu.kill();
-    eventually_in("the edges lose Redis", 5, async || {
+    until("the edges lose Redis", async || {
         edge.metric("edge_purges_followed").await == 0.0
     })
     .await;
     assert!(
-        edge.get("/a").await.is_hit(),
+        is_hit(&edge.get("/a").await),
         "the edge lost its cache together with Redis"
     );
     let purge = json!({"tags": ["tag-a"]});
@@ -112,18 +107,18 @@ async fn an_operator_repeats_a_purge_that_a_region_did_not_get() {
             && detail.contains("Repeat"),
         "{problem}"
     );
-    assert!(!edge.get("/a").await.is_hit() && other.get("/a").await.is_hit());
+    assert!(!is_hit(&edge.get("/a").await) && is_hit(&other.get("/a").await));
     eu.restart();
-    eventually_in("Redis accepts the purge", 10, async || {
+    until("Redis accepts the purge", async || {
         edge.purge(&purge).await.0 == 200
     })
     .await;
-    eventually_in("the other edge gets it", 10, async || {
-        !other.get("/a").await.is_hit()
+    until("the other edge gets it", async || {
+        !is_hit(&other.get("/a").await)
     })
     .await;
     assert!(
-        other.get("/b").await.is_hit(),
+        is_hit(&other.get("/b").await),
         "the purge affected another response"
     );
 }
@@ -177,12 +172,12 @@ async fn a_purge_needs_a_permission_and_a_valid_body() {
         413
     );
     assert!(
-        edge.get("/a").await.is_hit(),
+        is_hit(&edge.get("/a").await),
         "the edge executed an invalid request"
     );
     // Without Redis, the purge affects only this edge.
     assert_eq!(edge.purge(&everything).await, (200, json!({"regions": []})));
-    assert!(!edge.get("/a").await.is_hit());
+    assert!(!is_hit(&edge.get("/a").await));
     let closed = Cache::start_with(&origin, &[]).await;
     let (status, problem) = closed.purge_as(&bearer, everything.to_string()).await;
     assert_eq!(status, 403);

@@ -2,11 +2,10 @@
 
 use std::time::Duration;
 
-use serde_json::Value;
 use storefront_tls::failover::{DatabaseReport, Report};
 
 use crate::{
-    scripted::{Edge, Scripted, catalog, eventually, plain},
+    scripted::{Edge, Scripted, catalog, plain, soon},
     sessions,
 };
 
@@ -38,9 +37,8 @@ async fn start(more: &[&str]) -> (Edge, [Scripted; 2]) {
 }
 
 async fn health_becomes(edge: &Edge, expected: (u16, &str)) {
-    eventually(async || {
-        let (code, _, body) = edge.get("/health/region").await;
-        let body: Value = serde_json::from_str(&body).unwrap();
+    soon(expected.1, async || {
+        let (code, body) = edge.get("/health/region").await.parts();
         (code, body["status"].as_str().unwrap()) == expected
     })
     .await;
@@ -52,10 +50,9 @@ async fn requests_about_placed_orders_follow_the_primary_there_and_back() {
     for (primary, [from_eu, from_us]) in [("us", [80, 1]), ("eu", [1, 80])] {
         eu.report(report("eu", from_eu));
         us.report(report("us", from_us));
-        eventually(async || {
-            let request = edge.http.get(format!("{}/v1/orders", edge.base));
-            let response = request.bearer_auth(sessions::token("eu")).send().await;
-            response.unwrap().text().await.unwrap() == primary
+        soon("the new primary", async || {
+            let request = edge.get("/v1/orders");
+            request.token(sessions::token("eu")).await.text == primary
         })
         .await;
     }
@@ -78,8 +75,8 @@ async fn a_checkout_that_waited_in_vain_for_the_leader_goes_to_another_region() 
         }
     });
     for key in ["first", "second"] {
-        let (status, _, region) = edge.check_out(key).await.unwrap();
-        assert_eq!((status, region.as_str()), (201, "us"));
+        let reply = edge.check_out(key).await.unwrap();
+        assert_eq!((reply.status, reply.text.as_str()), (201, "us"));
     }
     assert_eq!(eu.times("/v1/orders/checkout"), 1);
 }
@@ -93,7 +90,10 @@ async fn without_redis_checkouts_run_beside_the_primary_until_it_is_back() {
             has_slow_carts,
             ..report("eu", 80)
         });
-        eventually(async || edge.check_out("key").await.unwrap().2 == region).await;
+        soon("the other region", async || {
+            edge.check_out("key").await.unwrap().text == region
+        })
+        .await;
     }
 }
 
@@ -108,7 +108,10 @@ async fn checkouts_avoid_an_instance_that_is_still_connecting() {
     };
     for (report, region) in [(cold, "us"), (report("eu", 80), "eu")] {
         eu.report(report);
-        eventually(async || edge.check_out("key").await.unwrap().2 == region).await;
+        soon("the other region", async || {
+            edge.check_out("key").await.unwrap().text == region
+        })
+        .await;
     }
 }
 
@@ -120,13 +123,16 @@ async fn an_isolated_edge_does_not_trust_a_report_from_before_the_partition() {
         is_steady: true,
         ..report("us", 1)
     });
-    eventually(async || edge.check_out("before").await.unwrap().2 == "us").await;
+    soon("a checkout in us", async || {
+        edge.check_out("before").await.unwrap().text == "us"
+    })
+    .await;
     let _partition = us.probes.lock().await;
     // The circuit breaker opens only after two probes of 2 s.
     tokio::time::sleep(Duration::from_secs(3)).await;
     let sent = || eu.times("/v1/orders/checkout") + us.times("/v1/orders/checkout");
     let before = sent();
-    assert_eq!(edge.check_out("after").await.unwrap().0, 503);
+    assert_eq!(edge.check_out("after").await.unwrap().status, 503);
     assert_eq!(sent(), before, "the edge refuses by itself");
 }
 
@@ -138,9 +144,8 @@ async fn a_region_is_healthy_while_it_reaches_an_instance_that_sells_and_is_not_
     eu.report(without_leader("eu"));
     us.report(without_leader("us"));
     health_becomes(&edge, (503, "cannot_sell")).await;
-    eventually(async || {
-        let ready = edge.http.get(format!("{}/readyz", edge.admin)).send().await;
-        ready.unwrap().text().await.unwrap().contains("no leader")
+    soon("the reason", async || {
+        edge.admin.get("/readyz").await.text.contains("no leader")
     })
     .await;
 
@@ -152,9 +157,9 @@ async fn a_region_is_healthy_while_it_reaches_an_instance_that_sells_and_is_not_
 
     us.report(report("us", 1));
     health_becomes(&edge, (200, "sells")).await;
-    let (_, _, region) = edge.check_out("key").await.unwrap();
+    let reply = edge.check_out("key").await.unwrap();
     assert_eq!(
-        region, "eu",
+        reply.text, "eu",
         "a cart moves only to an instance that is steady"
     );
 }

@@ -2,9 +2,10 @@
 
 use std::{
     future::Future,
+    ops::Deref,
     pin::Pin,
     sync::{Arc, Mutex},
-    time::{Duration, Instant},
+    time::Duration,
 };
 
 use axum::{
@@ -15,10 +16,11 @@ use axum::{
     routing::get,
 };
 use clap::Parser;
-use http::{HeaderMap, StatusCode};
+use http::{HeaderMap, Method, StatusCode};
 use storefront_edge::{Config, run};
 use storefront_service::Listeners;
 use storefront_tls::failover::{REPORT_PATH, Report};
+use test_support::{Client, Reply, eventually_within, until};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
@@ -157,13 +159,28 @@ where
     .await
 }
 
-/// A running edge of region `eu`.
+/// Serves a mock until the test ends, and returns its `HOST:PORT`.
+pub(crate) async fn serve(routes: Router) -> String {
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    tokio::spawn(async move { axum::serve(listener, routes).await });
+    address
+}
+
+/// A running edge of region `eu`, and a client of it that keeps no cookies.
 pub(crate) struct Edge {
-    pub(crate) base: String,
-    pub(crate) admin: String,
-    pub(crate) http: reqwest::Client,
+    client: Client,
+    pub(crate) admin: Client,
     pub(crate) stop: CancellationToken,
     pub(crate) ended: JoinHandle<anyhow::Result<()>>,
+}
+
+impl Deref for Edge {
+    type Target = Client;
+
+    fn deref(&self) -> &Client {
+        &self.client
+    }
 }
 
 impl Drop for Edge {
@@ -239,64 +256,41 @@ impl Edge {
         .await
     }
 
+    /// Starts a plain cache, without the shop.
+    pub(crate) async fn for_origin(url: &str, more: &[&str]) -> Self {
+        let flags = [&["edge", "--origin", url], more].concat();
+        Self::running(Config::parse_from(flags)).await
+    }
+
     pub(crate) async fn running(config: Config) -> Self {
         let listeners = Listeners::loopback().await.unwrap();
         let stop = CancellationToken::new();
-        let base = format!("http://{}", listeners.http_addr().unwrap());
-        let admin = format!("http://{}", listeners.admin_addr().unwrap());
-        let ended = tokio::spawn(run(config, listeners, stop.clone()));
         let edge = Self {
-            base,
-            admin,
-            http: reqwest::Client::new(),
+            client: Client::new(listeners.http_addr().unwrap()),
+            admin: Client::new(listeners.admin_addr().unwrap()),
+            ended: tokio::spawn(run(config, listeners, stop.clone())),
             stop,
-            ended,
         };
-        let ready = format!("{}/readyz", edge.admin);
-        eventually(async || {
-            edge.http
-                .get(&ready)
-                .send()
-                .await
-                .is_ok_and(|answer| answer.status() == 200)
-        })
-        .await;
+        until_ready(&edge.admin).await;
         edge
     }
 
-    pub(crate) async fn get(&self, path: &str) -> (u16, HeaderMap, String) {
-        let answer = self
-            .http
-            .get(format!("{}{path}", self.base))
-            .send()
-            .await
-            .unwrap();
-        (
-            answer.status().as_u16(),
-            answer.headers().clone(),
-            answer.text().await.unwrap(),
-        )
+    /// The page after all redirects.
+    pub(crate) async fn page(&self, path: &str) -> Reply {
+        self.follow(self.get(path)).await
     }
 
     /// Sends a request in the background.
-    pub(crate) fn asking(&self, path: &str) -> JoinHandle<(u16, String)> {
-        let request = self.http.get(format!("{}{path}", self.base));
-        tokio::spawn(async move {
-            let answer = request.send().await.unwrap();
-            (answer.status().as_u16(), answer.text().await.unwrap())
-        })
+    pub(crate) fn asking(&self, path: &str) -> JoinHandle<Reply> {
+        tokio::spawn(self.get(path).into_future())
     }
 
     /// Sends a checkout of a new guest.
-    pub(crate) fn check_out(&self, key: &str) -> JoinHandle<(u16, HeaderMap, String)> {
+    pub(crate) fn check_out(&self, key: &str) -> JoinHandle<Reply> {
         self.check_out_as(&sessions::token("eu"), key)
     }
 
-    pub(crate) fn check_out_as(
-        &self,
-        session: &str,
-        key: &str,
-    ) -> JoinHandle<(u16, HeaderMap, String)> {
+    pub(crate) fn check_out_as(&self, session: &str, key: &str) -> JoinHandle<Reply> {
         self.check_out_with(session, key, "")
     }
 
@@ -306,36 +300,15 @@ impl Edge {
         session: &str,
         key: &str,
         ticket: &str,
-    ) -> JoinHandle<(u16, HeaderMap, String)> {
-        let request = self
-            .http
-            .post(format!("{}/v1/orders/checkout", self.base))
-            .bearer_auth(session)
-            .body("{}");
-        let request = request
-            .header("idempotency-key", key)
-            .header("waiting-ticket", ticket);
-        tokio::spawn(async move {
-            let answer = request.send().await.unwrap();
-            (
-                answer.status().as_u16(),
-                answer.headers().clone(),
-                answer.text().await.unwrap(),
-            )
-        })
+    ) -> JoinHandle<Reply> {
+        let request = self.request(Method::POST, "/v1/orders/checkout").body("{}");
+        let request = request.token(session).key(key);
+        tokio::spawn(request.header("waiting-ticket", ticket).into_future())
     }
 
     /// Returns the sum of all lines of a metric that contain the label.
     pub(crate) async fn metric(&self, name: &str, label: &str) -> f64 {
-        let text = self
-            .http
-            .get(format!("{}/metrics", self.admin))
-            .send()
-            .await
-            .unwrap()
-            .text()
-            .await
-            .unwrap();
+        let text = self.admin.get("/metrics").await.text;
         let lines = text
             .lines()
             .filter(|line| line.starts_with(name) && line.contains(label));
@@ -345,10 +318,24 @@ impl Edge {
     }
 }
 
-pub(crate) async fn eventually(mut ask: impl AsyncFnMut() -> bool) {
-    let began = Instant::now();
-    while !ask().await {
-        assert!(began.elapsed() < Duration::from_secs(20), "not in time");
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
+pub(crate) async fn until_ready(admin: &Client) {
+    until("the edge is ready", async || {
+        let ready = admin.get("/readyz").try_send().await;
+        ready.is_ok_and(|ready| ready.status == 200)
+    })
+    .await;
+}
+
+/// Waits for an event that has to come before a TTL or a timeout of the edge would cause it anyway.
+pub(crate) async fn soon(what: &str, mut holds: impl AsyncFnMut() -> bool) {
+    const DEADLINE: Duration = Duration::from_secs(20);
+    eventually_within(DEADLINE, what, async || holds().await.then_some(())).await;
+}
+
+pub(crate) fn is_hit(reply: &Reply) -> bool {
+    reply.header("cache-status").contains("hit")
+}
+
+pub(crate) fn is_stale_after_error(reply: &Reply) -> bool {
+    reply.header("cache-status").contains("stale-if-error")
 }

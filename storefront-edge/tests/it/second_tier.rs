@@ -1,22 +1,22 @@
 //! The edges of a region share responses through Redis. They work without it, and a purged response
 //! never returns from there.
 
-use std::{
-    sync::{
-        Arc,
-        atomic::{AtomicU64, Ordering},
-    },
-    time::{Duration, Instant},
+use std::sync::{
+    Arc,
+    atomic::{AtomicU64, Ordering},
 };
 
 use axum::{body::Body, response::IntoResponse};
+use http::Method;
 use serde_json::json;
 use tempfile::tempdir;
+use test_support::until;
+use tokio::time::timeout;
 use tokio_stream::StreamExt;
 
 use crate::{
-    purging::region::{Cache, RegionRedis, eventually_in, origin},
-    scripted::{Asked, Edge, Scripted},
+    purging::region::{Cache, RegionRedis, WRITE_TIMEOUT, is_from_redis, origin},
+    scripted::{Asked, Edge, Scripted, is_hit},
 };
 
 /// Returns a path that one edge has stored, and that the other one got from Redis. Redis is
@@ -25,7 +25,7 @@ async fn shared(one: &Cache, other: &Cache, eu: &RegionRedis, kind: &str) -> Str
     for nth in 0..20 {
         let path = format!("/{kind}-{nth}");
         eu.store(one, &path).await;
-        if other.get(&path).await.is_from_redis() {
+        if is_from_redis(&other.get(&path).await) {
             return path;
         }
     }
@@ -42,9 +42,9 @@ async fn an_edge_gets_the_responses_of_another_one_with_their_tags() {
     let path = shared(&one, &other, &eu, "shared").await;
     let again = other.get(&path).await;
     assert!(
-        again.is_hit() && !again.is_from_redis(),
+        is_hit(&again) && !is_from_redis(&again),
         "the edge did not store the response: {}",
-        again.status
+        again.header("cache-status")
     );
     assert_eq!(
         other
@@ -54,7 +54,7 @@ async fn an_edge_gets_the_responses_of_another_one_with_their_tags() {
         200
     );
     assert!(
-        !other.get(&path).await.is_hit(),
+        !is_hit(&other.get(&path).await),
         "the response has lost its tags"
     );
 }
@@ -70,19 +70,16 @@ async fn two_sites_with_one_redis_do_not_share_responses() {
     let other = Cache::start(&elsewhere, "eu", &[&eu]).await;
     // Clients choose the `Host`, so it is the same for both sites.
     let path = shared(&one, &same, &eu, "poisoned").await;
-    assert!(!other.get(&path).await.is_hit());
+    assert!(!is_hit(&other.get(&path).await));
     assert_eq!(
         elsewhere.times(&path),
         1,
         "the response came from the other site"
     );
     assert_eq!(one.purge(&json!({"everything": true})).await.0, 200);
-    eventually_in("the purge reaches the site's other edge", 5, async || {
-        !same.get(&path).await.is_hit()
-    })
-    .await;
+    same.until_purged(&path, |reply| !is_hit(reply)).await;
     assert!(
-        other.get(&path).await.is_hit(),
+        is_hit(&other.get(&path).await),
         "a purge of one site affected the other"
     );
 }
@@ -93,7 +90,13 @@ async fn redis_never_gets_the_page_of_one_visitor() {
     let origin = origin().await;
     let eu = RegionRedis::start(&folder, "eu");
     let one = Cache::start(&origin, "eu", &[&eu]).await;
-    assert_eq!(one.get_as("session=alice", "/account").await.code, 200);
+    assert_eq!(
+        one.get("/account")
+            .header("cookie", "session=alice")
+            .await
+            .status,
+        200
+    );
     eu.store(&one, "/later").await;
     assert_eq!(eu.keys_of("/account"), 0);
 }
@@ -118,13 +121,13 @@ async fn purged_and_damaged_responses_do_not_return_from_redis() {
             .0,
         200
     );
-    assert_eq!(one.post("/changed").await, 200);
+    assert_eq!(one.request(Method::POST, "/changed").await.status, 200);
     let damaged = eu.cli(&["KEYS", "edge:v3:*:response:*/damaged"]);
     assert_eq!(eu.cli(&["HDEL", damaged.trim(), "tags"]).trim(), "1");
     let later = Cache::start(&origin, "eu", &[&eu]).await;
     for path in ["/tagged", "/named", "/changed", "/damaged"] {
         assert_eq!(eu.keys_of(path), 1);
-        assert!(!later.get(path).await.is_hit(), "{path} returned");
+        assert!(!is_hit(&later.get(path).await), "{path} returned");
     }
     let purged = eu.cli(&["KEYS", "edge:v3:*:purged:*"]);
     assert!(purged.split_whitespace().count() >= 3);
@@ -141,7 +144,7 @@ async fn purged_and_damaged_responses_do_not_return_from_redis() {
     }
     let mut from_redis = 0;
     for path in &others[..5] {
-        from_redis += usize::from(later.get(path).await.is_from_redis());
+        from_redis += usize::from(is_from_redis(&later.get(path).await));
     }
     assert!(
         from_redis > 0,
@@ -150,7 +153,7 @@ async fn purged_and_damaged_responses_do_not_return_from_redis() {
     assert_eq!(one.purge(&json!({"everything": true})).await.0, 200);
     let last = Cache::start(&origin, "eu", &[&eu]).await;
     for path in &others[5..] {
-        assert!(!last.get(path).await.is_hit(), "{path} returned");
+        assert!(!is_hit(&last.get(path).await), "{path} returned");
     }
     shared(&one, &last, &eu, "afterwards").await;
 }
@@ -165,18 +168,18 @@ async fn edges_work_without_redis_and_use_it_when_it_returns() {
     eu.store(&one, "/purged").await;
     eu.kill();
     for nth in 0..20 {
-        assert_eq!(other.get(&format!("/without-{nth}")).await.code, 200);
+        assert_eq!(other.get(&format!("/without-{nth}")).await.status, 200);
     }
     // Redis gets this purge when it is available again.
     assert_eq!(one.purge(&json!({"tags": ["tag-purged"]})).await.0, 503);
     eu.restart();
-    eventually_in("Redis has responses again", 20, async || {
+    until("Redis has responses again", async || {
         let path = format!("/after-{}", uuid::Uuid::new_v4());
         one.warm(&path).await;
-        other.get(&path).await.is_from_redis()
+        is_from_redis(&other.get(&path).await)
     })
     .await;
-    assert!(!other.get("/purged").await.is_hit(), "a purge was lost");
+    assert!(!is_hit(&other.get("/purged").await), "a purge was lost");
 }
 
 /// A catalog whose products have one tag each, and that sends purges.
@@ -219,16 +222,12 @@ async fn a_new_edge_starts_with_the_regions_responses_but_not_with_changed_produ
         for nth in 0..20 {
             let path = format!("/v1/products/lamp-{nth}{suffix}");
             one.get(&path).await;
-            let began = Instant::now();
-            while began.elapsed() < Duration::from_secs(1) {
-                if eu
-                    .cli(&["EXISTS", &format!("edge:v3:shop:response:|{path}")])
-                    .trim()
-                    == "1"
-                {
-                    return path;
-                }
-                tokio::time::sleep(Duration::from_millis(10)).await;
+            let key = format!("edge:v3:shop:response:|{path}");
+            let written = until("the write", async || {
+                eu.cli(&["EXISTS", &key]).trim() == "1"
+            });
+            if timeout(WRITE_TIMEOUT, written).await.is_ok() {
+                return path;
             }
         }
         panic!("the edge writes nothing to Redis");
@@ -239,23 +238,28 @@ async fn a_new_edge_starts_with_the_regions_responses_but_not_with_changed_produ
         written("/related?b").await,
         written("/related?c").await,
     ];
-    let old = one.get(changed).await.2;
+    let old = one.get(changed).await.text;
     let tag = format!("product:{}", changed.rsplit('/').next().unwrap());
     let purge = json!({"type": "purge", "epoch": "e", "sequence": 1, "tags": [tag]});
     changes.send(format!("{purge}\n")).unwrap();
-    eventually_in("the edge follows the purge", 10, async || {
-        one.get(changed).await.2 != old
+    until("the edge follows the purge", async || {
+        one.get(changed).await.text != old
     })
     .await;
     drop(one);
     let later = Edge::start(&catalog, &[], &[], &redis).await;
-    assert_ne!(later.get(changed).await.2, old, "the old product returned");
+    assert_ne!(
+        later.get(changed).await.text,
+        old,
+        "the old product returned"
+    );
     let mut from_redis = 0;
     for path in &others {
         from_redis += usize::from(
-            later.get(path).await.1["cache-status"]
-                .to_str()
-                .unwrap()
+            later
+                .get(path)
+                .await
+                .header("cache-status")
                 .contains("detail=l2"),
         );
     }

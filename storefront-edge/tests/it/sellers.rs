@@ -85,15 +85,15 @@ async fn pages_name_the_seller_in_each_language() {
             ["So sortieren wir", "90 Tagen", "Unternehmer in der EU"],
         ),
     ] {
-        let (status, _, page) = edge.get(path).await;
-        assert_eq!(status, 200, "{path}: {page}");
+        let page = edge.page(path).await;
+        assert_eq!(page.status, 200, "{path}: {page}");
         for part in parts {
-            assert!(page.contains(part), "{path} lacks {part}: {page}");
+            assert!(page.text.contains(part), "{path} lacks {part}: {page}");
         }
     }
     assert!(catalog.times("/v1/products?seller=oilmill") > 0);
     for path in ["/sellers/nobody", "/sellers/oil:mill"] {
-        assert_eq!(edge.get(path).await.0, 404, "{path}");
+        assert_eq!(edge.page(path).await.status, 404, "{path}");
     }
 }
 
@@ -101,11 +101,11 @@ async fn pages_name_the_seller_in_each_language() {
 async fn a_shop_without_sellers_has_no_filter_and_no_page_about_the_order() {
     let catalog = catalog(script(false)).await;
     let edge = Edge::in_front_of(&catalog.address, &[]).await;
-    let (_, _, list) = edge.get("/products").await;
-    assert!(list.contains("Olive Oil"), "{list}");
+    let page = edge.page("/products").await;
+    page.has("Olive Oil");
     assert!(
-        !list.contains("seller") && !list.contains("ranking"),
-        "{list}"
+        !page.text.contains("seller") && !page.text.contains("ranking"),
+        "{page}"
     );
-    assert_eq!(edge.get("/ranking").await.0, 404);
+    assert_eq!(edge.page("/ranking").await.status, 404);
 }

@@ -14,7 +14,7 @@ use std::{
         Arc,
         atomic::{AtomicU64, Ordering},
     },
-    time::{Duration, Instant},
+    time::Duration,
 };
 
 use axum::{
@@ -28,6 +28,7 @@ use axum::{
 use clap::Parser;
 use storefront_edge::{Config, run};
 use storefront_service::{ListenArgs, TraceArgs};
+use test_support::Client;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::TcpStream,
@@ -36,7 +37,9 @@ use tokio::{
 };
 use tokio_util::sync::CancellationToken;
 
-/// Time limit for everything that a test waits for.
+use crate::scripted::until_ready;
+
+/// Time limit for a read from a socket.
 const WAIT_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A catalog and `orders` behind the edge. Requests for one order wait for the semaphore.
@@ -96,7 +99,7 @@ impl Origin {
 /// A running edge.
 pub(crate) struct Edge {
     pub(crate) address: SocketAddr,
-    pub(crate) admin: SocketAddr,
+    pub(crate) admin: Client,
     pub(crate) stop: CancellationToken,
     pub(crate) ended: JoinHandle<anyhow::Result<()>>,
 }
@@ -140,7 +143,7 @@ impl Edge {
         };
         let listeners = addresses.bind_shared().await.unwrap();
         let address = listeners.http_addr().unwrap();
-        let admin = listeners.admin_addr().unwrap();
+        let admin = Client::new(listeners.admin_addr().unwrap());
         let stop = CancellationToken::new();
         let ended = tokio::spawn(run(config, listeners, stop.clone()));
         let edge = Self {
@@ -149,7 +152,7 @@ impl Edge {
             stop,
             ended,
         };
-        eventually(async || edge.admin("/readyz").await.starts_with("HTTP/1.1 200")).await;
+        until_ready(&edge.admin).await;
         edge
     }
 
@@ -157,19 +160,9 @@ impl Edge {
         TcpStream::connect(self.address).await.unwrap()
     }
 
-    /// Returns a response of the admin port, including its head.
-    pub(crate) async fn admin(&self, path: &str) -> String {
-        let Ok(mut stream) = TcpStream::connect(self.admin).await else {
-            return String::new();
-        };
-        let asked = format!("GET {path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
-        stream.write_all(asked.as_bytes()).await.unwrap();
-        until_closed(&mut stream).await
-    }
-
     /// Returns the sum of a metric over all threads.
     pub(crate) async fn metric(&self, name: &str) -> f64 {
-        let text = self.admin("/metrics").await;
+        let text = self.admin.get("/metrics").await.text;
         let lines = text
             .lines()
             .filter(|line| line.starts_with(&format!("{name}{{")));
@@ -222,12 +215,4 @@ pub(crate) async fn answer(stream: &mut TcpStream) -> Option<(String, String)> {
 pub(crate) async fn ask(stream: &mut TcpStream, path: &str) -> Option<(String, String)> {
     stream.write_all(get_request(path).as_bytes()).await.ok()?;
     answer(stream).await
-}
-
-pub(crate) async fn eventually(mut is_so: impl AsyncFnMut() -> bool) {
-    let began = Instant::now();
-    while !is_so().await {
-        assert!(began.elapsed() < WAIT_TIMEOUT, "too late");
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
 }

@@ -3,9 +3,10 @@
 use std::sync::LazyLock;
 
 use axum::response::{IntoResponse, Response};
-use http::{HeaderMap, StatusCode};
+use http::Method;
 use orders_api::{NEW_SESSION_HEADER, SESSION_TOKEN_HEADER, paths};
 use storefront_token::{Claims, Permission, Verifier, bearer, testing::TestKeys};
+use test_support::Request;
 use time::{Duration, OffsetDateTime};
 
 use crate::scripted::{Asked, Edge, Scripted, catalog, plain};
@@ -87,35 +88,21 @@ async fn shop() -> (Scripted, Edge) {
     (orders, edge)
 }
 
-async fn post(edge: &Edge, path: &str, headers: &[(&str, &str)]) -> (StatusCode, HeaderMap) {
-    let mut request = edge.http.post(format!("{}{path}", edge.base)).body("{}");
-    for (name, value) in headers {
-        request = request.header(*name, *value);
-    }
-    let answer = request.send().await.unwrap();
-    (answer.status(), answer.headers().clone())
-}
-
-fn text<'a>(headers: &'a HeaderMap, name: &str) -> &'a str {
-    headers
-        .get(name)
-        .map_or("", |value| value.to_str().unwrap())
+fn add_line(edge: &Edge) -> Request {
+    edge.request(Method::POST, paths::CART_ADD).body("{}")
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_first_line_starts_a_session_that_browsers_and_programs_can_keep() {
     let (orders, edge) = shop().await;
-    let (_, headers) = post(
-        &edge,
-        paths::CART_ADD,
-        &[("cookie", "theme=dark; session=eu_old")],
-    )
-    .await;
-    let token = text(&headers, SESSION_TOKEN_HEADER);
+    let reply = add_line(&edge)
+        .header("cookie", "theme=dark; session=eu_old")
+        .await;
+    let token = reply.header(SESSION_TOKEN_HEADER);
     assert_eq!(claims(token).home.as_str(), "eu");
     let cookie = format!("session={token}; HttpOnly; SameSite=Lax; Path=/; Max-Age=2592000");
-    assert_eq!(text(&headers, "set-cookie"), &*cookie);
-    assert_eq!(text(&headers, "cache-control"), "private, no-store");
+    assert_eq!(reply.header("set-cookie"), &*cookie);
+    assert_eq!(reply.header("cache-control"), "private, no-store");
     let asked = orders.asked(paths::CART_ADD).remove(0);
     assert_eq!(bearer(&asked.headers), Some(token));
     assert_eq!(asked.header("cookie"), "");
@@ -124,10 +111,12 @@ async fn a_first_line_starts_a_session_that_browsers_and_programs_can_keep() {
         ("cookie", format!("session={token}")),
         ("authorization", format!("Bearer {token}")),
     ] {
-        let (_, headers) = post(&edge, paths::CART_ADD, &[(session.0, &session.1)]).await;
+        let reply = add_line(&edge).header(session.0, &session.1).await;
         assert!(
-            !headers.contains_key("set-cookie") && !headers.contains_key(SESSION_TOKEN_HEADER),
-            "{headers:?}"
+            !reply.headers.contains_key("set-cookie")
+                && !reply.headers.contains_key(SESSION_TOKEN_HEADER),
+            "{:?}",
+            reply.headers
         );
         assert_eq!(
             bearer(&orders.asked(paths::CART_ADD).pop().unwrap().headers),
@@ -140,40 +129,37 @@ async fn a_first_line_starts_a_session_that_browsers_and_programs_can_keep() {
 async fn a_region_that_cannot_serve_starts_no_session() {
     let (orders, edge) = shop().await;
     orders.say(503, "{}");
-    let (status, headers) = post(&edge, paths::CART_ADD, &[]).await;
-    assert_eq!(status, 503);
+    let reply = add_line(&edge).await.expect(503);
     assert!(
-        !headers.contains_key("set-cookie") && !headers.contains_key(SESSION_TOKEN_HEADER),
-        "{headers:?}"
+        !reply.headers.contains_key("set-cookie")
+            && !reply.headers.contains_key(SESSION_TOKEN_HEADER),
+        "{:?}",
+        reply.headers
     );
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_old_token_is_renewed_and_an_expired_one_is_not_forwarded() {
     let (orders, edge) = shop().await;
-    let get = async |path: &str, token: &str| {
-        edge.http
-            .get(format!("{}{path}", edge.base))
-            .bearer_auth(token)
-            .send()
-            .await
-            .unwrap()
-            .headers()
-            .clone()
-    };
     let old = token_of_age("eu", Duration::days(2));
-    let headers = get(paths::CART, &old).await;
-    let renewed = claims(text(&headers, SESSION_TOKEN_HEADER));
+    let reply = edge.get(paths::CART).token(&old).await;
+    let renewed = claims(reply.header(SESSION_TOKEN_HEADER));
     assert_eq!(renewed.sub, claims(&old).sub);
     assert_eq!(renewed.sid, claims(&old).sid);
     assert!(
-        !get("/v1/products/lamp", &old)
+        !edge
+            .get("/v1/products/lamp")
+            .token(&old)
             .await
+            .headers
             .contains_key(SESSION_TOKEN_HEADER),
         "a cacheable response has a token"
     );
-    let headers = get(paths::CART, &token_of_age("eu", Duration::days(31))).await;
-    assert!(!headers.contains_key(SESSION_TOKEN_HEADER));
+    let reply = edge
+        .get(paths::CART)
+        .token(token_of_age("eu", Duration::days(31)))
+        .await;
+    assert!(!reply.headers.contains_key(SESSION_TOKEN_HEADER));
     assert_eq!(
         orders
             .asked(paths::CART)
@@ -193,21 +179,24 @@ async fn a_registration_continues_with_the_token_that_orders_chooses() {
         Response::into_response(([(SESSION_TOKEN_HEADER, new)], "{}").into_response())
     });
     let current = token("eu");
-    let session = format!("Bearer {current}");
-    let (_, headers) = post(
-        &edge,
-        paths::REGISTER,
-        &[("authorization", &session), (NEW_SESSION_HEADER, "forged")],
-    )
-    .await;
-    let new = text(&headers, SESSION_TOKEN_HEADER);
+    let reply = edge
+        .request(Method::POST, paths::REGISTER)
+        .body("{}")
+        .token(&current)
+        .header(NEW_SESSION_HEADER, "forged")
+        .await;
+    let new = reply.header(SESSION_TOKEN_HEADER);
     assert_ne!(claims(new).sub, claims(&current).sub);
-    assert!(text(&headers, "set-cookie").starts_with(&format!("session={new}; ")));
+    assert!(
+        reply
+            .header("set-cookie")
+            .starts_with(&format!("session={new}; "))
+    );
     assert_eq!(
         bearer(&orders.asked(paths::REGISTER)[0].headers),
         Some(&*current)
     );
-    post(&edge, paths::CART_ADD, &[(NEW_SESSION_HEADER, "forged")]).await;
+    add_line(&edge).header(NEW_SESSION_HEADER, "forged").await;
     assert_eq!(
         orders.asked(paths::CART_ADD)[0].header(NEW_SESSION_HEADER),
         ""

@@ -1,8 +1,11 @@
 //! An edge with a scripted catalog of one product.
 
-use std::sync::{
-    Arc, Mutex,
-    atomic::{AtomicBool, AtomicU64, Ordering},
+use std::{
+    ops::Deref,
+    sync::{
+        Arc, Mutex,
+        atomic::{AtomicBool, AtomicU64, Ordering},
+    },
 };
 
 use axum::{
@@ -15,13 +18,14 @@ use axum::{
 };
 use clap::Parser;
 use serde_json::{Value, json};
-use storefront_edge::{Config, run};
-use storefront_service::Listeners;
-use tokio::task::JoinHandle;
+use storefront_edge::Config;
+use test_support::{Reply, eventually, until};
 use tokio_stream::StreamExt;
-use tokio_util::sync::CancellationToken;
 
-use super::{eventually, sessions};
+use super::{
+    scripted::{Edge, serve},
+    sessions,
+};
 
 pub(crate) const PRODUCT_ID: &str = "01910000-0000-7000-8000-000000000001";
 
@@ -137,18 +141,15 @@ async fn changes(State(catalog): State<Catalog>) -> Body {
 
 /// An edge that runs until it is dropped.
 pub(crate) struct Shop {
-    pub(crate) base: String,
-    /// The address of its admin port.
-    pub(crate) admin: String,
+    edge: Edge,
     pub(crate) catalog: Catalog,
-    pub(crate) http: reqwest::Client,
-    stop: CancellationToken,
-    running: Option<JoinHandle<()>>,
 }
 
-impl Drop for Shop {
-    fn drop(&mut self) {
-        self.stop.cancel();
+impl Deref for Shop {
+    type Target = Edge;
+
+    fn deref(&self) -> &Edge {
+        &self.edge
     }
 }
 
@@ -164,8 +165,6 @@ impl Shop {
             supply: Arc::new(Mutex::new("counted")),
             changes: tokio::sync::broadcast::Sender::new(16),
         };
-        let origin = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let address = origin.local_addr().unwrap().to_string();
         let routes = Router::new()
             .route("/v1/products", get(products))
             .route("/v1/products/{name}", get(product))
@@ -177,7 +176,7 @@ impl Shop {
             .route("/internal/v1/sitemaps/{number}", get(sitemap))
             .route("/v1/prices", post(prices))
             .with_state(catalog.clone());
-        tokio::spawn(async move { axum::serve(origin, routes).await });
+        let address = serve(routes).await;
         let mut line = vec!["edge", "--region", "eu", "--catalog", &address];
         if !more.contains(&"--orders") {
             line.extend(["--orders", "eu=127.0.0.1:9"]);
@@ -185,54 +184,29 @@ impl Shop {
         line.extend(["--inventory", inventory, "--inventory-plaintext"]);
         line.extend(sessions::flags());
         line.extend(more);
-        let config = Config::parse_from(line);
-        let listeners = Listeners::loopback().await.unwrap();
-        let stop = CancellationToken::new();
-        let base = format!("http://{}", listeners.http_addr().unwrap());
-        let admin = format!("http://{}", listeners.admin_addr().unwrap());
-        let ready = format!("{admin}/readyz");
-        let running = tokio::spawn({
-            let stop = stop.clone();
-            async move { run(config, listeners, stop).await.unwrap() }
-        });
-        let shop = Self {
-            base,
-            admin,
-            catalog,
-            http: reqwest::Client::new(),
-            stop,
-            running: Some(running),
-        };
-        eventually("the edge to be ready", async || {
-            let answer = shop.http.get(&ready).send().await.ok()?;
-            (answer.status() == 200 && shop.catalog.changes.receiver_count() > 0).then_some(())
+        let edge = Edge::running(Config::parse_from(line)).await;
+        until("the feed", async || catalog.changes.receiver_count() > 0).await;
+        Self { edge, catalog }
+    }
+
+    /// Waits until a page has this text.
+    pub(crate) async fn until_shown(&self, path: &str, text: &str) -> Reply {
+        eventually(text, async || {
+            Some(self.page(path).await).filter(|page| page.text.contains(text))
         })
-        .await;
-        shop
-    }
-
-    pub(crate) async fn get(&self, path: &str) -> reqwest::Response {
-        self.http
-            .get(format!("{}{path}", self.base))
-            .send()
-            .await
-            .unwrap()
-    }
-
-    pub(crate) async fn text(&self, path: &str) -> String {
-        self.get(path).await.text().await.unwrap()
+        .await
     }
 
     /// Stock of the variant at a place of the product.
     pub(crate) async fn stock(&self, variant: usize) -> Value {
-        let product: Value = self.get("/v1/products/lamp").await.json().await.unwrap();
+        let product = self.get("/v1/products/lamp").await.json();
         product["variants"][variant]["stock"].clone()
     }
 
     /// Waits until the small lamp has this stock.
     pub(crate) async fn until_available(&self, units: u64) {
-        eventually(&format!("{units} in stock"), async || {
-            (self.stock(0).await["available"] == units).then_some(())
+        until(&format!("{units} in stock"), async || {
+            self.stock(0).await["available"] == units
         })
         .await;
     }
@@ -240,6 +214,6 @@ impl Shop {
     /// Asks the edge to stop, and waits until it has.
     pub(crate) async fn stop(mut self) {
         self.stop.cancel();
-        self.running.take().unwrap().await.unwrap();
+        (&mut self.edge.ended).await.unwrap().unwrap();
     }
 }

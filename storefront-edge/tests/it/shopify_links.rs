@@ -1,21 +1,18 @@
 //! The links of a Shopify store keep working.
 
-use reqwest::{Client, redirect::Policy};
 use serde_json::json;
 
-use super::{eventually, shop::Shop};
+use super::shop::Shop;
 
 /// Where a chain of permanent redirects ends.
 async fn follow(shop: &Shop, link: &str) -> (u16, String) {
-    let http = Client::builder().redirect(Policy::none()).build().unwrap();
     let mut path = link.to_owned();
     for _ in 0..3 {
-        let request = http.get(format!("{}{path}", shop.base));
-        let response = request.send().await.unwrap();
-        if response.status() != 301 {
-            return (response.status().as_u16(), path);
+        let response = shop.get(&path).await;
+        if response.status != 301 {
+            return (response.status, path);
         }
-        path = response.headers()["location"].to_str().unwrap().to_owned();
+        path = response.location().to_owned();
         let is_local = path.starts_with('/') && !path[1..].starts_with(['/', '\\']);
         assert!(is_local, "{link} leads to {path}");
     }
@@ -28,10 +25,7 @@ async fn old_links_lead_to_their_pages() {
     let page = json!({"title": {"en": "Policy"}, "text": {"en": "<p>Be fair.</p>"}});
     *shop.catalog.profile.lock().unwrap() = json!({"name": "The Shed", "pages": {"returns": page, "privacy-policy": page, "about-us": page}});
     shop.catalog.purge(1, "shop");
-    eventually("the pages", async || {
-        shop.text("/").await.contains("The Shed").then_some(())
-    })
-    .await;
+    shop.until_shown("/", "The Shed").await;
     for (link, expected) in [
         ("/collections", "/products"),
         ("/collections/all?page=2", "/products"),

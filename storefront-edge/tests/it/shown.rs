@@ -11,11 +11,11 @@ use axum::{
 };
 use orders_api::paths;
 use serde_json::{Value, json};
-use test_support::Page;
+use test_support::{Client, Page, Reply, field};
 
 use crate::{
     buying::{CART, quote},
-    scripted::{Asked, Edge, catalog, plain},
+    scripted::{Asked, Edge, catalog, plain, serve},
     sessions::token,
 };
 
@@ -68,9 +68,7 @@ impl Shop {
             .route(paths::QUOTE, post(price))
             .route(paths::CHECKOUT, post(StatusCode::INTERNAL_SERVER_ERROR))
             .with_state(sku.clone());
-        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let orders = format!("eu={}", listener.local_addr().unwrap());
-        tokio::spawn(async move { axum::serve(listener, routes).await });
+        let orders = format!("eu={}", serve(routes).await);
         let catalog = catalog(|_: Asked| async { plain(404, "") }).await;
         let flags = [&["--orders", &orders], more].concat();
         let edge = Edge::start(&catalog, &[], &[], &flags).await;
@@ -81,22 +79,20 @@ impl Shop {
         *self.sku.lock().unwrap() = sku;
     }
 
-    /// `dest` is `empty` for a script. Returns the path after redirects, and the page.
-    async fn post(&self, path: &str, form: &str, dest: &str) -> (String, String) {
-        let request = reqwest::Client::new()
-            .post(format!("{}{path}", self.edge.base))
-            .header("origin", &self.edge.base)
-            .header("sec-fetch-dest", dest)
-            .header("content-type", "application/x-www-form-urlencoded")
-            .header("cookie", format!("session={}", token("eu")));
-        let response = request.body(form.to_owned()).send().await.unwrap();
-        let path = response.url().as_str().replace(&self.edge.base, "");
-        (path, response.text().await.unwrap())
+    /// `dest` is `empty` for a script. Returns the page after redirects.
+    async fn submit(&self, path: &str, form: &str, dest: &str) -> Reply {
+        let guest = Client::new(&self.edge.base)
+            .with_header("sec-fetch-dest", dest)
+            .with_header("cookie", format!("session={}", token("eu")));
+        guest.follow(guest.encoded_form(path, form)).await
     }
 
     /// The form of a page with a price.
     async fn form(&self) -> String {
-        let (_, page) = self.post("/checkout/update", TYPED, "document").await;
+        let page = self
+            .submit("/checkout/update", TYPED, "document")
+            .await
+            .text;
         let fields = ["cart_id", "quote_id", "quoted_method", "seen"];
         let fields = fields.map(|name| format!("{name}={}", field(&page, name)));
         format!("{TYPED}&shipping_method=standard&{}", fields.join("&"))
@@ -121,13 +117,6 @@ impl Shop {
     }
 }
 
-fn field<'p>(page: &'p str, name: &str) -> &'p str {
-    let (_, rest) = page
-        .split_once(&format!("name=\"{name}\" value=\""))
-        .unwrap();
-    rest.split('"').next().unwrap()
-}
-
 fn wait_for_quote(page: &mut Page, id: &str) {
     let has_quote = format!(
         "document.readyState == 'complete' && document.querySelector('[name=quote_id]')?.value == '{id}'"
@@ -146,7 +135,7 @@ async fn a_page_that_keeps_its_quote_keeps_its_lines() {
     let form = shop.form().await;
     for sku in [Some("RED"), Some("BLUE"), None] {
         shop.cart_has(sku);
-        let (_, page) = shop.post("/checkout", &form, "document").await;
+        let page = shop.submit("/checkout", &form, "document").await.text;
         assert_eq!(field(&page, "quote_id"), "RED-standard");
         assert!(page.contains("<p>RED</p>"), "{sku:?}: {page}");
         assert!(!page.contains("BLUE"), "{page}");
@@ -155,16 +144,16 @@ async fn a_page_that_keeps_its_quote_keeps_its_lines() {
     // The form of a released edge does not say what its lines were.
     shop.cart_has(Some("BLUE"));
     let released = form.split('~').next().unwrap();
-    let (_, page) = shop.post("/checkout", released, "document").await;
-    assert!(!page.contains("BLUE"), "{page}");
-    assert!(page.contains("Buy now for $43.00"), "{page}");
+    let page = shop.submit("/checkout", released, "document").await;
+    assert!(!page.text.contains("BLUE"), "{page}");
+    page.has("Buy now for $43.00");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_page_without_a_price_buys_nothing() {
     let shop = Shop::start(&[]).await;
     let form = format!("{TYPED}&cart_id={CART}&quote_id=&seen=");
-    let (_, page) = shop.post("/checkout", &form, "document").await;
+    let page = shop.submit("/checkout", &form, "document").await.text;
     assert!(!page.contains("We do not know yet"), "{page}");
     assert_eq!(field(&page, "quote_id"), "RED-standard");
 }
@@ -173,7 +162,10 @@ async fn a_page_without_a_price_buys_nothing() {
 async fn the_script_of_a_release_gets_no_quote_for_other_lines() {
     let shop = Shop::start(&[]).await;
     let form = shop.form().await;
-    let leads_to = async |form| shop.post("/checkout/update", form, "empty").await.0;
+    let leads_to = async |form| {
+        let page = shop.submit("/checkout/update", form, "empty").await;
+        page.url.as_str().replace(&shop.edge.base, "")
+    };
     assert_eq!(leads_to(&form).await, "/checkout/update");
     shop.cart_has(Some("BLUE"));
     assert_eq!(leads_to(&form).await, "/checkout?changed");

@@ -5,12 +5,14 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt};
 use serde_json::Value;
+use test_support::{Proxy, until};
 
 use super::{
-    eventually,
-    inventory::{Inventory, Wire},
+    inventory::Inventory,
     shop::{PRODUCT_ID, Shop},
 };
+
+const STREAM: &str = "/v1/products/lamp/stock";
 
 /// An open page.
 struct Page {
@@ -20,14 +22,12 @@ struct Page {
 
 impl Page {
     async fn open(shop: &Shop, last: Option<&str>) -> Self {
-        let mut request = shop
-            .http
-            .get(format!("{}/v1/products/lamp/stock", shop.base));
+        let mut request = shop.get(STREAM);
         if let Some(id) = last {
             request = request.header("last-event-id", id);
         }
-        let answer = request.send().await.unwrap();
-        assert_eq!(answer.status().as_u16(), 200);
+        let answer = request.stream().await.unwrap();
+        assert_eq!(answer.status(), 200);
         assert_eq!(answer.headers()["content-type"], "text/event-stream");
         Self {
             bytes: Box::pin(answer.bytes_stream()),
@@ -95,7 +95,7 @@ impl Page {
 async fn an_open_page_gets_each_change_and_can_reconnect() {
     let inventory = Inventory::start().await;
     inventory.receive("LAMP-S", 9).await;
-    let wire = Wire::to(&inventory.address()).await;
+    let wire = Proxy::to(inventory.address()).await;
     let shop = Shop::start(&format!("eu={}", wire.address), &[]).await;
     shop.until_available(9).await;
     let mut page = Page::open(&shop, None).await;
@@ -118,7 +118,7 @@ async fn an_open_page_gets_each_change_and_can_reconnect() {
         "/v1/products/nothing/stock",
         &format!("/v1/products/{PRODUCT_ID}/stocks"),
     ] {
-        assert_eq!(shop.get(path).await.status(), 404);
+        assert_eq!(shop.page(path).await.status, 404);
     }
 }
 
@@ -134,16 +134,16 @@ async fn the_number_of_open_streams_is_limited() {
     let first = Page::open(&shop, None).await;
     let mut second = Page::open(&shop, None).await;
     second.until_current().await;
-    let refused = shop.get("/v1/products/lamp/stock").await;
-    assert_eq!(refused.status().as_u16(), 503);
+    let refused = shop.get(STREAM).stream().await.unwrap();
+    assert_eq!(refused.status(), 503);
     assert_eq!(refused.headers()["retry-after"], "10");
     assert!(
-        shop.text("/products/lamp").await.contains("9 left<"),
+        shop.page("/products/lamp").await.text.contains("9 left<"),
         "the page itself needs no room"
     );
     drop(first);
-    eventually("room", async || {
-        (shop.get("/v1/products/lamp/stock").await.status() == 200).then_some(())
+    until("room", async || {
+        shop.get(STREAM).stream().await.unwrap().status() == 200
     })
     .await;
     second.block().await;
@@ -161,16 +161,13 @@ async fn one_client_cannot_use_all_streams() {
     ];
     let shop = Shop::start("eu=127.0.0.1:9", &proxied).await;
     let open = async |client: &str| {
-        let request = shop
-            .http
-            .get(format!("{}/v1/products/lamp/stock", shop.base))
-            .header("x-forwarded-for", client);
-        request.send().await.unwrap()
+        let request = shop.get(STREAM).header("x-forwarded-for", client);
+        request.stream().await.unwrap()
     };
     let held = [open("203.0.113.1").await, open("203.0.113.1").await];
     assert!(held.iter().all(|answer| answer.status() == 200));
     let refused = open("203.0.113.1").await;
-    assert_eq!(refused.status().as_u16(), 429);
+    assert_eq!(refused.status(), 429);
     assert_eq!(refused.headers()["retry-after"], "10");
     let data: Value = refused.json().await.unwrap();
     assert!(
@@ -183,10 +180,7 @@ async fn one_client_cannot_use_all_streams() {
         "one client's pages were another's"
     );
     drop(held);
-    eventually("room", async || {
-        (open("203.0.113.1").await.status() == 200).then_some(())
-    })
-    .await;
+    until("room", async || open("203.0.113.1").await.status() == 200).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -6,10 +6,10 @@ use axum::{
     routing::{get, post},
 };
 use orders_api::paths;
-use reqwest::redirect::Policy;
 use serde_json::{Value, json};
+use test_support::{Client, Reply, Request};
 
-use super::{buying::CART, sessions::token, shop::Shop};
+use super::{buying::CART, scripted::serve, sessions::token, shop::Shop};
 
 const OIL: &str = "seller:oilmill:OIL";
 const FORM: &str = "contact=ann@example.org&name=Ann&line1=Street+1&city=Oslo&postal_code=1&shipping_method=standard";
@@ -71,33 +71,21 @@ async fn start() -> Shop {
         .route(paths::ORDER, get(usual))
         .route(paths::CHECKOUT, post(usual))
         .route(paths::QUOTE, post(quote));
-    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = format!("eu={}", listener.local_addr().unwrap());
-    tokio::spawn(async move { axum::serve(listener, routes).await });
+    let address = format!("eu={}", serve(routes).await);
     Shop::start("eu=127.0.0.1:9", &["--orders", &address]).await
 }
 
-/// Opens a page, or sends a form to it.
-async fn page(shop: &Shop, path: &str, fields: Option<&str>) -> (u16, String) {
-    let http = reqwest::Client::builder().redirect(Policy::none());
-    let http = http.build().unwrap();
-    let url = format!("{}{path}", shop.base);
-    let request = match fields {
-        None => http.get(url),
-        Some(fields) => http
-            .post(url)
-            .header("origin", &shop.base)
-            .header("content-type", "application/x-www-form-urlencoded")
-            .body(format!("{FORM}&{fields}")),
-    };
-    let request = request.header("cookie", format!("session={}", token("eu")));
-    let answer = request.send().await.unwrap();
-    (answer.status().as_u16(), answer.text().await.unwrap())
+fn guest(shop: &Shop) -> Client {
+    Client::new(&shop.base).with_cookie("session", token("eu"))
 }
 
-fn has(html: &str, parts: &[&str]) {
+fn submit(shop: &Shop, path: &str, fields: &str) -> Request {
+    guest(shop).encoded_form(path, &format!("{FORM}&{fields}"))
+}
+
+fn has(page: &Reply, parts: &[&str]) {
     // Fluent puts marks of direction around values.
-    let html = html.replace(['\u{2068}', '\u{2069}'], "");
+    let html = page.text.replace(['\u{2068}', '\u{2069}'], "");
     for part in parts {
         assert!(html.contains(part), "{part}: {html}");
     }
@@ -108,10 +96,10 @@ async fn the_cart_and_the_order_say_who_sells_and_where_goods_go_back() {
     let shop = start().await;
     let contract = "Your contract is with Oil &lt;Mill&gt;.";
     has(
-        &page(&shop, "/cart", None).await.1,
+        &guest(&shop).get("/cart").await,
         &[contract, "href=\"/sellers/oilmill\"", "Olive oil"],
     );
-    let (_, order) = page(&shop, &format!("/orders/{CART}"), None).await;
+    let order = guest(&shop).get(&format!("/orders/{CART}")).await;
     has(
         &order,
         &[
@@ -126,10 +114,10 @@ async fn the_cart_and_the_order_say_who_sells_and_where_goods_go_back() {
 #[tokio::test]
 async fn the_shopper_chooses_the_delivery_of_each_seller() {
     let shop = start().await;
-    let (_, html) = page(&shop, "/checkout/update", Some("country=NO")).await;
+    let page = submit(&shop, "/checkout/update", "country=NO").await;
     let quoted = "name=\"quoted_method\" value=\"standard oilmill:oilmill_post\"";
     has(
-        &html,
+        &page,
         &[
             "name=\"method.oilmill\" value=\"oilmill_post\" checked",
             "<b>Express</b>",
@@ -142,23 +130,22 @@ async fn the_shopper_chooses_the_delivery_of_each_seller() {
         "country=NO&cart_id={CART}&quote_id=oilmill_post&quoted_method=standard+oilmill:oilmill_post"
     );
     let other = format!("{seen}&method.oilmill=oilmill_express");
-    let (status, html) = page(&shop, "/checkout", Some(&other)).await;
-    assert_eq!(status, 409);
-    has(&html, &["value=\"oilmill_express\" checked", "$29.00"]);
+    let page = submit(&shop, "/checkout", &other).await.expect(409);
+    has(&page, &["value=\"oilmill_express\" checked", "$29.00"]);
     // A merchant's own page may have no fields for sellers.
     for fields in [format!("{seen}&method.oilmill=oilmill_post"), seen] {
         assert_eq!(
-            page(&shop, "/checkout", Some(&fields)).await.0,
+            submit(&shop, "/checkout", &fields).await.status,
             303,
             "{fields}"
         );
     }
 
-    let (_, html) = page(
+    let page = submit(
         &shop,
         "/checkout/update",
-        Some("country=AQ&method.oilmill=oilmill_post"),
+        "country=AQ&method.oilmill=oilmill_post",
     )
     .await;
-    has(&html, &["Oil &lt;Mill&gt; does not ship to this address."]);
+    has(&page, &["Oil &lt;Mill&gt; does not ship to this address."]);
 }

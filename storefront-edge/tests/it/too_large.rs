@@ -6,11 +6,9 @@ use axum::{
     body::{Body, Bytes},
     response::{IntoResponse, Response},
 };
-use clap::Parser;
-use storefront_edge::Config;
 use tokio::sync::Barrier;
 
-use crate::scripted::{Edge, Scripted};
+use crate::scripted::{Edge, Scripted, is_hit};
 
 /// Number of concurrent requests.
 const MANY: usize = 8;
@@ -31,27 +29,17 @@ fn large() -> Response {
 }
 
 /// Starts an edge that stores at most 64 KiB of one response.
-async fn edge(origin: &Scripted) -> Arc<Edge> {
+async fn edge(origin: &Scripted) -> Edge {
     let url = format!("http://{}", origin.address);
-    Arc::new(
-        Edge::running(Config::parse_from([
-            "edge",
-            "--origin",
-            &url,
-            "--cache-bytes",
-            "1048576",
-        ]))
-        .await,
-    )
+    Edge::for_origin(&url, &["--cache-bytes", "1048576"]).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn requests_for_a_large_response_do_not_wait_for_each_other() {
     let origin = Scripted::start(|_| async { large() }).await;
     let edge = edge(&origin).await;
-    let (status, _, body) = edge.get("/big").await;
-    assert_eq!(status, 200);
-    assert_eq!(body.len(), PIECE * PIECES);
+    let reply = edge.get("/big").await.expect(200);
+    assert_eq!(reply.text.len(), PIECE * PIECES);
     // The origin waits for all requests before it sends the first response. So the test hangs if
     // one request waits for another.
     let all = Arc::new(Barrier::new(MANY));
@@ -69,11 +57,9 @@ async fn requests_for_a_large_response_do_not_wait_for_each_other() {
     )
     .await;
     let answered = answered.expect("requests were sent to the origin one after another");
-    assert!(
-        answered
-            .into_iter()
-            .all(|asked| asked.unwrap() == (200, "x".repeat(PIECE * PIECES)))
-    );
+    for asked in answered {
+        assert!(asked.unwrap().expect(200).text == "x".repeat(PIECE * PIECES));
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -82,7 +68,7 @@ async fn a_response_that_has_become_small_is_stored_again() {
     let edge = edge(&origin).await;
     edge.get("/big").await;
     origin.answer(|_| async { ([("cache-control", "max-age=600")], "small").into_response() });
-    assert_eq!(edge.get("/big").await.2, "small");
-    let (_, headers, body) = edge.get("/big").await;
-    assert!(headers["cache-status"].to_str().unwrap().contains("hit") && body == "small");
+    assert_eq!(edge.get("/big").await.text, "small");
+    let reply = edge.get("/big").await;
+    assert!(is_hit(&reply) && reply.text == "small");
 }

@@ -9,11 +9,11 @@ use axum::{
     routing::{get, post},
 };
 use orders_api::paths;
-use reqwest::redirect::Policy;
 use serde_json::{Value, json};
 use storefront_types::{Problem, ProblemType};
+use test_support::{Client, Reply, Request};
 
-use super::shop::Shop;
+use super::{scripted::serve, shop::Shop};
 
 const ORDER: &str = "8a0c6a39-0d5e-8c5e-9d5e-3f9a5b1c2d3e";
 
@@ -95,8 +95,6 @@ async fn cancel(Query(query): Query<HashMap<String, String>>) -> (StatusCode, Js
 }
 
 async fn start() -> Shop {
-    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = format!("eu={}", listener.local_addr().unwrap());
     let routes = Router::new()
         .route(paths::TRACK, get(tracked))
         .route(paths::CART, get(cart));
@@ -105,75 +103,39 @@ async fn start() -> Shop {
         .route(paths::CANCEL, post(cancel))
         .route(paths::RETURNS, post(async || StatusCode::BAD_REQUEST))
         .route(paths::CART_ADD, post(add));
-    tokio::spawn(async move { axum::serve(listener, routes).await });
+    let address = format!("eu={}", serve(routes).await);
     Shop::start("eu=127.0.0.1:9", &["--orders", &address]).await
 }
 
 /// A browser without the shopper's session.
-struct Browser {
-    http: reqwest::Client,
-    base: String,
-    /// The proof, as the cookie of the last response.
-    proof: Mutex<String>,
+fn stranger(shop: &Shop) -> Client {
+    Client::browser(&shop.base)
+        .with_header("sec-fetch-site", "same-origin")
+        .with_header("accept", "text/html")
 }
 
-struct Page {
-    status: u16,
-    /// Where the browser is after all redirects.
-    address: String,
-    text: String,
+/// Follows redirects, and checks each cookie with a proof on the way.
+async fn visit(browser: &Client, mut request: Request) -> Reply {
+    loop {
+        let reply = request.await;
+        let set = reply.headers.get_all("set-cookie");
+        let set = set.iter().map(|cookie| cookie.to_str().unwrap());
+        for cookie in set.filter(|cookie| cookie.starts_with("order-")) {
+            assert!(cookie.contains("; HttpOnly; SameSite=Lax"), "{cookie}");
+        }
+        if reply.location().is_empty() {
+            return reply;
+        }
+        request = browser.get(reply.location());
+    }
 }
 
-impl Browser {
-    fn new(shop: &Shop) -> Self {
-        let http = reqwest::Client::builder().redirect(Policy::none());
-        Self {
-            http: http.build().unwrap(),
-            base: shop.base.clone(),
-            proof: Mutex::default(),
-        }
-    }
+async fn open(browser: &Client, path: &str) -> Reply {
+    visit(browser, browser.get(path)).await
+}
 
-    async fn send(&self, request: reqwest::RequestBuilder) -> Page {
-        let mut request = request;
-        loop {
-            let proof = self.proof.lock().unwrap().clone();
-            let response = request
-                .header("cookie", &proof)
-                .header("sec-fetch-site", "same-origin")
-                .header("accept", "text/html")
-                .send()
-                .await
-                .unwrap();
-            let set = response.headers().get_all("set-cookie");
-            let set = set.iter().map(|cookie| cookie.to_str().unwrap());
-            for cookie in set.filter(|cookie| cookie.starts_with("order-")) {
-                assert!(cookie.contains("; HttpOnly; SameSite=Lax"), "{cookie}");
-                let pair = cookie.split(';').next().unwrap();
-                pair.clone_into(&mut self.proof.lock().unwrap());
-            }
-            if let Some(target) = response.headers().get("location") {
-                let target = format!("{}{}", self.base, target.to_str().unwrap());
-                request = self.http.get(target);
-                continue;
-            }
-            return Page {
-                status: response.status().as_u16(),
-                address: response.url().to_string(),
-                text: response.text().await.unwrap(),
-            };
-        }
-    }
-
-    async fn open(&self, path: &str) -> Page {
-        self.send(self.http.get(format!("{}{path}", self.base)))
-            .await
-    }
-
-    async fn submit(&self, path: &str, fields: &[(&str, &str)]) -> Page {
-        let request = self.http.post(format!("{}{path}", self.base));
-        self.send(request.form(fields)).await
-    }
+async fn submit(browser: &Client, path: &str, fields: &[(&str, &str)]) -> Reply {
+    visit(browser, browser.form(path, fields)).await
 }
 
 fn track() -> String {
@@ -183,112 +145,110 @@ fn track() -> String {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_guest_enters_the_postcode_and_the_address_of_the_page_reveals_nothing() {
     let shop = start().await;
-    let browser = Browser::new(&shop);
-    let clean = format!("{}{}", shop.base, track());
+    let browser = stranger(&shop);
+    let clean = shop.url(&track());
 
-    let page = browser.open(&format!("{}?token=right", track())).await;
+    let page = open(&browser, &format!("{}?token=right", track())).await;
     assert_eq!(page.status, 200);
-    assert_eq!(page.address, clean);
-    assert!(page.text.contains("JD01"), "{}", page.text);
-    assert!(page.text.contains("name=\"postal_code\""));
+    assert_eq!(page.url.as_str(), clean);
+    page.has("JD01");
+    page.has("name=\"postal_code\"");
     assert!(!page.text.contains("Ada"));
 
-    let page = browser.submit(&track(), &[("postal_code", "1")]).await;
+    let page = submit(&browser, &track(), &[("postal_code", "1")]).await;
     assert_eq!(page.status, 403);
-    assert!(page.text.contains("JD01"));
-    assert!(page.text.contains("aria-invalid"));
+    page.has("JD01");
+    page.has("aria-invalid");
 
-    let page = browser.submit(&track(), &[("postal_code", "10 115")]).await;
+    let page = submit(&browser, &track(), &[("postal_code", "10 115")]).await;
     assert_eq!(page.status, 200);
-    assert_eq!(page.address, clean);
-    assert!(page.text.contains("Ada"), "{}", page.text);
-    assert!(page.text.contains("1 Shop Road"), "{}", page.text);
+    assert_eq!(page.url.as_str(), clean);
+    page.has("Ada");
+    page.has("1 Shop Road");
     for proof in ["right", "10 115", "10+115", "10%20115"] {
         assert!(!page.text.contains(proof), "the page contains {proof}");
     }
 
     let invoice = format!("{}/invoice", track());
-    assert!(page.text.contains(&format!("href=\"{invoice}\"")));
-    assert_eq!(browser.open(&invoice).await.text, "invoice for Ada");
+    page.has(&format!("href=\"{invoice}\""));
+    assert_eq!(open(&browser, &invoice).await.text, "invoice for Ada");
     let canceled = format!("/orders/{ORDER}/cancel");
-    let page = browser.submit(&canceled, &[("link", "1")]).await;
+    let page = submit(&browser, &canceled, &[("link", "1")]).await;
     assert_eq!(page.status, 200);
-    assert_eq!(page.address, clean);
+    assert_eq!(page.url.as_str(), clean);
 
     // The mail again, and another browser that gets the address of the page.
-    let page = browser.open(&format!("{}?token=right", track())).await;
-    assert!(page.text.contains("Ada"));
-    let other = Browser::new(&shop);
-    let page = other.open(&track()).await;
-    assert_eq!(page.status, 404);
-    assert!(page.text.contains("open the link in our email again"));
-    assert_eq!(other.open(&invoice).await.status, 404);
+    let page = open(&browser, &format!("{}?token=right", track())).await;
+    page.has("Ada");
+    let other = stranger(&shop);
+    let page = open(&other, &track()).await.expect(404);
+    page.has("open the link in our email again");
+    assert_eq!(open(&other, &invoice).await.status, 404);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_refused_return_keeps_its_reason() {
     let shop = start().await;
-    let browser = Browser::new(&shop);
+    let browser = stranger(&shop);
     let link = format!("{}?token=right&postal_code=10+115", track());
-    browser.open(&link).await;
+    open(&browser, &link).await;
     let fields = [("link", "1"), ("units.CUP", "0"), ("reason", "It leaks")];
     let path = format!("/orders/{ORDER}/returns");
-    let page = browser.submit(&path, &fields).await.text;
-    assert!(page.contains("choose at least one product"), "{page}");
-    assert!(page.contains("id=\"return\" open"), "{page}");
-    assert!(page.contains("value=\"It leaks\""), "{page}");
+    let page = submit(&browser, &path, &fields).await;
+    page.has("choose at least one product");
+    page.has("id=\"return\" open");
+    page.has("value=\"It leaks\"");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn addresses_of_the_first_release_lead_to_clean_ones() {
     let shop = start().await;
-    let clean = format!("{}{}", shop.base, track());
-    let browser = Browser::new(&shop);
+    let clean = shop.url(&track());
+    let browser = stranger(&shop);
     let old = format!("{}?token=right&postal_code=10+115", track());
-    let page = browser.open(&old).await;
-    assert_eq!(page.address, clean);
-    assert!(page.text.contains("Ada"), "{}", page.text);
+    let page = open(&browser, &old).await;
+    assert_eq!(page.url.as_str(), clean);
+    page.has("Ada");
 
-    let browser = Browser::new(&shop);
+    let browser = stranger(&shop);
     let old = format!("{}?token=right&postal_code=1", track());
-    let page = browser.open(&old).await;
-    assert_eq!(page.status, 403);
-    assert_eq!(page.address, clean);
-    let page = browser.open(&track()).await;
+    let page = open(&browser, &old).await.expect(403);
+    assert_eq!(page.url.as_str(), clean);
+    let page = open(&browser, &track()).await;
     assert_eq!(page.status, 200, "each view repeats the wrong guess");
 
-    let page = Browser::new(&shop)
-        .open(&format!("{}?token=wrong", track()))
-        .await;
+    let page = open(&stranger(&shop), &format!("{}?token=wrong", track())).await;
     assert_eq!(page.status, 404);
 
     let fields = [("token", "right"), ("postal_code", "10 115")];
-    let page = Browser::new(&shop)
-        .submit(&format!("/orders/{ORDER}/cancel"), &fields)
-        .await;
-    assert_eq!(page.address, clean);
-    assert!(page.text.contains("Ada"), "{}", page.text);
+    let page = submit(
+        &stranger(&shop),
+        &format!("/orders/{ORDER}/cancel"),
+        &fields,
+    )
+    .await;
+    assert_eq!(page.url.as_str(), clean);
+    page.has("Ada");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_guest_puts_the_goods_of_an_order_into_the_cart_again() {
     let shop = start().await;
-    let browser = Browser::new(&shop);
+    let browser = stranger(&shop);
     let proof = "token=right&postal_code=10+115";
-    let page = browser.open(&format!("{}?{proof}", track())).await.text;
+    let page = open(&browser, &format!("{}?{proof}", track())).await.text;
     assert!(page.contains("action=\"/cart/again\""), "{page}");
     assert!(page.contains(&format!("name=\"order\" value=\"{ORDER}\"")));
     // The second time, the cart has everything.
     for _ in 0..2 {
         let fields = [("link", "1"), ("order", ORDER)];
-        let page = browser.submit("/cart/again", &fields).await;
-        assert_eq!(page.status, 200);
+        let page = submit(&browser, "/cart/again", &fields).await.expect(200);
         for words in [
             "no longer sell The CUP",
             "could not add The HAT",
             "The LAMP now costs $25.00 instead of $20.00",
         ] {
-            assert!(page.text.contains(words), "{words}: {}", page.text);
+            page.has(words);
         }
         assert_eq!(*LAMPS.lock().unwrap(), 3);
     }

@@ -2,9 +2,9 @@
 
 use axum::{Json, response::IntoResponse};
 use http::StatusCode;
-use reqwest::{Response, redirect::Policy};
 use serde_json::{Value, json};
 use storefront_types::{Problem, ProblemType};
+use test_support::Client;
 
 use super::scripted::{Edge, Scripted, catalog};
 
@@ -31,15 +31,6 @@ async fn refusing_with(status: u16, problem: Value) -> Edge {
     Edge::start(&catalog, &[], &[], &flags).await
 }
 
-async fn post(edge: &Edge, path: &str, form: &'static str) -> Response {
-    let http = reqwest::Client::builder().redirect(Policy::none());
-    let request = http.build().unwrap().post(format!("{}{path}", edge.base));
-    let request = request
-        .header("sec-fetch-site", "same-origin")
-        .header("content-type", "application/x-www-form-urlencoded");
-    request.body(form).send().await.unwrap()
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn a_form_keeps_its_text_after_a_sign_out_a_limit_and_an_outage() {
     let forms = [
@@ -58,12 +49,17 @@ async fn a_form_keeps_its_text_after_a_sign_out_a_limit_and_an_outage() {
     ] {
         let edge = refusing(status).await;
         for (path, form) in forms {
-            let answer = post(&edge, path, form).await;
-            assert_eq!(answer.status(), status, "{path}");
-            let page = answer.text().await.unwrap();
-            assert!(page.contains(reason), "{path}, {status}: {page}");
-            assert!(page.contains("precious"), "{path}, {status}: {page}");
-            assert!(!page.contains("aria-invalid"), "{path}, {status}: {page}");
+            let answer = edge.encoded_form(path, form).await;
+            assert_eq!(answer.status, status, "{path}");
+            assert!(answer.text.contains(reason), "{path}, {status}: {answer}");
+            assert!(
+                answer.text.contains("precious"),
+                "{path}, {status}: {answer}"
+            );
+            assert!(
+                !answer.text.contains("aria-invalid"),
+                "{path}, {status}: {answer}"
+            );
         }
     }
 }
@@ -72,11 +68,8 @@ async fn a_form_keeps_its_text_after_a_sign_out_a_limit_and_an_outage() {
 async fn a_vote_for_the_own_review_leads_back_to_the_reviews() {
     let edge = refusing(404).await;
     let path = "/reviews/01910000-0000-7000-8000-000000000001/helpful";
-    let answer = post(&edge, path, "handle=lamp").await;
-    assert_eq!(
-        answer.headers()["location"],
-        "/products/lamp/reviews#not-counted"
-    );
+    let answer = edge.encoded_form(path, "handle=lamp").await;
+    assert_eq!(answer.location(), "/products/lamp/reviews#not-counted");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -84,29 +77,22 @@ async fn a_full_list_says_so_instead_of_thanking() {
     let problem = Problem::new(ProblemType::Forbidden);
     let edge = refusing_with(403, json!(problem)).await;
     let form = "sku=LAMP&handle=lamp&email=ann%40example.org";
-    let page = post(&edge, "/stock-alerts", form).await;
-    let page = page.text().await.unwrap();
-    assert!(
-        page.contains("already has alerts for 100 products"),
-        "{page}"
-    );
-    assert!(!page.contains("We will notify"), "{page}");
+    let page = edge.encoded_form("/stock-alerts", form).await;
+    page.has("already has alerts for 100 products");
+    assert!(!page.text.contains("We will notify"), "{page}");
 
     let wishes: Vec<String> = (1..=50).map(|nth| format!("{nth:032}")).collect();
-    let wish = edge.http.post(format!("{}/wish-list", edge.base));
-    let wish = wish
-        .header("sec-fetch-site", "same-origin")
-        .header("cookie", format!("wishes={}", wishes.join(".")))
-        .form(&[("product", "01910000-0000-7000-8000-000000000051")]);
-    let answer = wish.send().await.unwrap();
-    assert_eq!(answer.url().query(), Some("full=1"));
+    let cookie = format!("wishes={}", wishes.join("."));
+    let browser = Client::new(&edge.base).with_header("cookie", cookie);
+    let wish = [("product", "01910000-0000-7000-8000-000000000051")];
+    let answer = browser.follow(browser.form("/wish-list", wish)).await;
+    assert_eq!(answer.url.query(), Some("full=1"));
 }
 
 /// The service takes five seconds.
 mod nightly {
     use std::time::Duration;
 
-    use super::post;
     use crate::scripted::{Edge, Scripted, catalog, plain};
 
     #[tokio::test(flavor = "multi_thread")]
@@ -119,7 +105,7 @@ mod nightly {
         .await;
         let edge = Edge::start(&catalog, &[], &[], &["--accounts", &accounts.address]).await;
         let form = "contact=ann%40example.org&code=123456";
-        let answer = post(&edge, "/sign-in/code", form).await;
-        assert_eq!(answer.status(), 303);
+        let answer = edge.encoded_form("/sign-in/code", form).await;
+        assert_eq!(answer.status, 303);
     }
 }

@@ -3,9 +3,11 @@
 use std::{sync::Arc, time::Duration};
 
 use axum::response::Response;
+use http::Method;
+use test_support::until;
 use tokio::sync::Semaphore;
 
-use crate::scripted::{Asked, Edge, Scripted, catalog, eventually, plain};
+use crate::scripted::{Asked, Edge, Scripted, catalog, plain, soon};
 
 const CART: &str = "/v1/cart";
 
@@ -22,13 +24,16 @@ async fn an_instance_that_fails_gets_no_requests_until_a_probe_succeeds() {
     let us = Scripted::start(|_| async { plain(200, "us") }).await;
     let edge = Edge::start(&catalog(nothing).await, &[&eu, &us], &[], &[]).await;
     for _ in 0..5 {
-        assert_eq!(edge.get(CART).await.2, "us");
+        assert_eq!(edge.get(CART).await.text, "us");
     }
     assert_eq!(eu.times(CART), 5);
-    assert_eq!(edge.get(CART).await.2, "us");
+    assert_eq!(edge.get(CART).await.text, "us");
     assert_eq!(eu.times(CART), 5, "the circuit breaker is not open");
     eu.say(200, "well again");
-    eventually(async || edge.get(CART).await.2 == "well again").await;
+    soon("a probe", async || {
+        edge.get(CART).await.text == "well again"
+    })
+    .await;
     assert_eq!(edge.metric("edge_upstream_state", &eu.address).await, 0.0);
 }
 
@@ -37,7 +42,7 @@ async fn if_all_instances_look_bad_some_requests_try_them_and_the_others_fail_at
     let orders = Scripted::start(|_| async { plain(500, "broken") }).await;
     let edge = Edge::start(&catalog(nothing).await, &[&orders], &[], &BUSY).await;
     for _ in 0..5 {
-        assert_eq!(edge.get(CART).await.0, 500);
+        assert_eq!(edge.get(CART).await.status, 500);
     }
     let held = Arc::new(Semaphore::new(0));
     let answer = held.clone();
@@ -50,24 +55,32 @@ async fn if_all_instances_look_bad_some_requests_try_them_and_the_others_fail_at
     });
     let asking: Vec<_> = (0..60).map(|_| edge.asking(CART)).collect();
     let refused = || asking.iter().filter(|asked| asked.is_finished()).count();
-    eventually(async || refused() + orders.times(CART) - 5 == asking.len()).await;
+    soon("each request is tried or refused", async || {
+        refused() + orders.times(CART) - 5 == asking.len()
+    })
+    .await;
     // Sixteen tries, and perhaps a probe.
     let tries = orders.times(CART) - 5;
     assert!((16..=17).contains(&tries), "{tries} tries");
     held.add_permits(1_000);
     let mut well = 0;
     for asked in asking {
-        well += usize::from(asked.await.unwrap() == (200, "well again".to_owned()));
+        let reply = asked.await.unwrap();
+        well += usize::from(reply.status == 200 && reply.text == "well again");
     }
     assert_eq!(well, tries);
-    assert_eq!(edge.get(CART).await.0, 200, "a success closes the breaker");
+    assert_eq!(
+        edge.get(CART).await.status,
+        200,
+        "a success closes the breaker"
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn pictures_wait_for_their_turn_if_all_catalogs_look_bad() {
     let catalog = catalog(|_| async { plain(500, "broken") }).await;
     let edge = Edge::start(&catalog, &[], &[], &BUSY).await;
-    eventually(async || {
+    until("an open circuit breaker", async || {
         edge.get("/images/broken.svg").await;
         edge.metric("edge_upstream_state", &catalog.address).await > 0.0
     })
@@ -80,7 +93,7 @@ async fn pictures_wait_for_their_turn_if_all_catalogs_look_bad() {
         .map(|nth| edge.asking(&format!("/images/{nth}.svg")))
         .collect();
     for asked in asking {
-        assert_eq!(asked.await.unwrap(), (200, "picture".to_owned()));
+        assert_eq!(asked.await.unwrap().expect(200).text, "picture");
     }
 }
 
@@ -92,7 +105,7 @@ async fn the_budget_limits_retries_if_all_regions_fail() {
     let ap = away().await;
     let edge = Edge::start(&catalog(nothing).await, &[&eu, &us, &ap], &[], &[]).await;
     for _ in 0..200 {
-        assert_eq!(edge.get(CART).await.0, 503);
+        assert_eq!(edge.get(CART).await.status, 503);
     }
     let sent = eu.times(CART) + us.times(CART) + ap.times(CART);
     // The budget: a fifth of 200, 20 at first, and 20 for every further ten seconds. Without it,
@@ -106,15 +119,9 @@ async fn a_change_without_a_response_is_not_repeated() {
     let eu = Scripted::start(|_| std::future::pending()).await;
     let us = Scripted::start(|_| async { plain(200, "us") }).await;
     let edge = Edge::start(&catalog(nothing).await, &[&eu, &us], &[], &[]).await;
-    let change = edge
-        .http
-        .post(format!("{}/v1/cart/add", edge.base))
-        .body("{}")
-        .send()
-        .await
-        .unwrap();
+    let change = edge.request(Method::POST, "/v1/cart/add").body("{}").await;
     let sent = eu.times("/v1/cart/add") + us.times("/v1/cart/add");
-    assert_eq!(change.status().as_u16(), 504);
+    assert_eq!(change.status, 504);
     assert_eq!(sent, 1);
 }
 
@@ -140,8 +147,7 @@ async fn requests_for_carts_wait_in_a_rush() {
     .await;
     let asking: Vec<_> = (0..CROWD).map(|_| edge.asking(CART)).collect();
     for asked in asking {
-        let (status, body) = asked.await.unwrap();
-        assert_eq!(status, 200, "{body}");
+        asked.await.unwrap().expect(200);
     }
 }
 
@@ -157,13 +163,11 @@ async fn another_region_answers_if_one_is_unreachable_and_gets_the_deadline() {
     let edge = Edge::start(&catalog, &[], &[], &["--orders", &orders]).await;
     // The edge ignores the deadline of a client.
     let added = edge
-        .http
-        .post(format!("{}/v1/cart/add", edge.base))
+        .request(Method::POST, "/v1/cart/add")
         .header("x-deadline-ms", "0")
         .body("{}")
-        .send()
         .await;
-    assert_eq!(added.unwrap().text().await.unwrap(), "us");
+    assert_eq!(added.text, "us");
     let left: u64 = us.asked("/v1/cart/add")[0]
         .header("x-deadline-ms")
         .parse()
@@ -172,7 +176,7 @@ async fn another_region_answers_if_one_is_unreachable_and_gets_the_deadline() {
         (1_000..=4_000).contains(&left),
         "a client set the deadline: {left}"
     );
-    assert_eq!(edge.get(CART).await.2, "us");
+    assert_eq!(edge.get(CART).await.text, "us");
     let left: u64 = us
         .asked(CART)
         .last()

@@ -14,10 +14,9 @@ use axum::{
     extract::Request,
     response::{IntoResponse, Response},
 };
-use clap::Parser;
 use futures_util::future::join_all;
 use http::{StatusCode, header};
-use storefront_edge::Config;
+use test_support::{Client, until};
 use tokio::runtime::Runtime;
 
 use crate::{
@@ -27,7 +26,7 @@ use crate::{
         play::{Stage, exchange},
         step::{Seen, Step, get, head},
     },
-    scripted::{Edge, eventually},
+    scripted::Edge,
 };
 
 const ALICE: [(&str, &str); 2] = [
@@ -197,33 +196,20 @@ fn start_application(port: u16) -> (u16, Runtime) {
 #[tokio::test(flavor = "multi_thread")]
 async fn ten_visitors_get_only_their_own_pages_although_the_application_restarts() {
     let (port, mut application) = start_application(0);
-    let edge = Edge::running(Config::parse_from([
-        "edge",
-        "--origin",
-        &format!("http://127.0.0.1:{port}"),
-    ]))
-    .await;
+    let edge = Edge::for_origin(&format!("http://127.0.0.1:{port}"), &[]).await;
     let pages = Arc::new(AtomicUsize::new(0));
     let errors = Arc::new(AtomicUsize::new(0));
     let mut visitors = tokio::task::JoinSet::new();
     for nth in 0..10 {
-        let http = edge.http.clone();
-        let url = format!("{}/account", edge.base);
+        let visitor = Client::clone(&edge).with_header("cookie", format!("session={nth}"));
         let pages = pages.clone();
         let errors = errors.clone();
         visitors.spawn(async move {
             for (name, value) in WAYS.iter().filter(|(name, _)| *name != "Cookie").cycle() {
-                let request = http
-                    .get(&url)
-                    .header("cookie", format!("session={nth}"))
-                    .header(*name, *value);
-                let response = request.send().await.unwrap();
-                match response.status().as_u16() {
+                let response = visitor.get("/account").header(name, value).await;
+                match response.status {
                     200 => {
-                        assert_eq!(
-                            response.text().await.unwrap(),
-                            format!("the account of session={nth}")
-                        );
+                        assert_eq!(response.text, format!("the account of session={nth}"));
                         pages.fetch_add(1, Ordering::Relaxed);
                     }
                     status => {
@@ -236,7 +222,10 @@ async fn ten_visitors_get_only_their_own_pages_although_the_application_restarts
     }
     let more = async |counter: &AtomicUsize| {
         let before = counter.load(Ordering::Relaxed);
-        eventually(async || counter.load(Ordering::Relaxed) > before + 100).await;
+        until("100 responses", async || {
+            counter.load(Ordering::Relaxed) > before + 100
+        })
+        .await;
     };
     for _ in 0..3 {
         more(&pages).await;

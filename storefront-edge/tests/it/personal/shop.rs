@@ -13,11 +13,10 @@ use axum::{
 };
 use clap::Parser;
 use storefront_edge::Config;
-use tokio::net::TcpListener;
 
 use crate::{
     conformance::{play::exchange, step::Seen},
-    scripted::Edge,
+    scripted::{Edge, serve},
     sessions,
 };
 
@@ -95,13 +94,6 @@ async fn changes() -> Body {
     ))
 }
 
-async fn listen(routes: Router) -> SocketAddr {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = listener.local_addr().unwrap();
-    tokio::spawn(async move { axum::serve(listener, routes).await });
-    address
-}
-
 /// The edge in front of both services.
 pub(crate) struct Shop {
     pub(crate) address: SocketAddr,
@@ -110,15 +102,14 @@ pub(crate) struct Shop {
 
 impl Shop {
     pub(crate) async fn open() -> Self {
-        let orders = listen(Router::new().fallback(orders)).await;
-        let catalog = listen(
+        let orders = serve(Router::new().fallback(orders)).await;
+        let catalog = serve(
             Router::new()
                 .route("/v1/changes", get(changes))
                 .fallback(catalog),
         )
         .await;
         let orders = format!("eu={orders}");
-        let catalog = catalog.to_string();
         let much = "1000000:1000000";
         let flags = [
             "edge",

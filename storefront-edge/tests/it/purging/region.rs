@@ -1,20 +1,22 @@
 //! A region for tests: a Redis that can fail, and edges in front of a scripted origin.
 
 use std::{
+    ops::Deref,
     path::{Path, PathBuf},
     process::Command,
     sync::atomic::{AtomicU64, AtomicUsize, Ordering},
-    time::{Duration, Instant},
+    time::Duration,
 };
 
 use axum::response::IntoResponse;
-use clap::Parser;
+use http::Method;
 use serde_json::{Value, json};
-use storefront_edge::Config;
 use storefront_token::Permission;
+use test_support::{Client, Reply, eventually_within, until};
+use tokio::time::timeout;
 
 use crate::{
-    scripted::{Asked, Edge, Scripted},
+    scripted::{Asked, Edge, Scripted, is_hit},
     sessions,
 };
 
@@ -22,6 +24,12 @@ use crate::{
 const HOST: &str = "shop.example";
 
 const KEYS_FLAG: &str = "--token-keys-file";
+
+/// The time that a purge may take to reach another edge.
+const PURGE_DEADLINE: Duration = Duration::from_secs(5);
+
+/// After this time, a test assumes that the edge has skipped its write to Redis.
+pub(crate) const WRITE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The `Authorization` of a staff member with these permissions.
 pub(crate) fn bearer(permissions: &[Permission]) -> String {
@@ -75,7 +83,7 @@ impl RegionRedis {
     async fn joined(&self) {
         let edges = 1 + self.edges.fetch_add(1, Ordering::SeqCst);
         let following = || self.cli(&["CLIENT", "LIST"]).matches("cmd=xread").count();
-        eventually_in("the edge follows purges", 20, async || {
+        until("the edge follows purges", async || {
             !self.is_up() || following() == edges
         })
         .await;
@@ -84,14 +92,11 @@ impl RegionRedis {
     /// Makes an edge write its response to Redis. It writes none if Redis was slow before the
     /// request to the origin, so this repeats the request.
     pub(crate) async fn store(&self, edge: &Cache, path: &str) {
-        eventually_in(&format!("{path} is in Redis"), 30, async || {
+        until(&format!("{path} is in Redis"), async || {
             edge.warm(path).await;
-            let began = Instant::now();
-            while began.elapsed() < Duration::from_secs(1) {
-                if self.keys_of(path) > 0 {
-                    return true;
-                }
-                tokio::time::sleep(Duration::from_millis(10)).await;
+            let written = until("the write", async || self.keys_of(path) > 0);
+            if timeout(WRITE_TIMEOUT, written).await.is_ok() {
+                return true;
             }
             edge.purge(&json!({"urls": [format!("http://{HOST}{path}")]}))
                 .await;
@@ -143,26 +148,22 @@ fn run_redis(folder: &Path, port: u16) -> local_servers::Redis {
     local_servers::Redis::start(folder, port, &folder.with_extension("log")).unwrap()
 }
 
-pub(crate) struct Got {
-    pub(crate) code: u16,
-    /// `Cache-Status`
-    pub(crate) status: String,
-    pub(crate) body: String,
-}
-
-impl Got {
-    pub(crate) fn is_from_redis(&self) -> bool {
-        self.status.contains("; hit") && self.status.contains("; detail=l2")
-    }
-
-    pub(crate) fn is_hit(&self) -> bool {
-        self.status.contains("; hit")
-    }
+pub(crate) fn is_from_redis(reply: &Reply) -> bool {
+    is_hit(reply) && reply.header("cache-status").contains("; detail=l2")
 }
 
 /// An edge with `--origin`.
 pub(crate) struct Cache {
     edge: Edge,
+    client: Client,
+}
+
+impl Deref for Cache {
+    type Target = Client;
+
+    fn deref(&self) -> &Client {
+        &self.client
+    }
 }
 
 impl Cache {
@@ -202,62 +203,21 @@ impl Cache {
     }
 
     pub(crate) async fn start_with(origin: &Scripted, more: &[&str]) -> Self {
-        let origin = format!("http://{}", origin.address);
-        Self {
-            edge: Edge::running(Config::parse_from(
-                ["edge", "--origin", &origin].iter().chain(more),
-            ))
-            .await,
-        }
+        let edge = Edge::for_origin(&format!("http://{}", origin.address), more).await;
+        let client = Client::new(&edge.base).with_header("host", HOST);
+        Self { edge, client }
     }
 
-    pub(crate) async fn get(&self, path: &str) -> Got {
-        self.sent(self.edge.http.get(format!("{}{path}", self.edge.base)))
-            .await
-    }
-
-    /// Sends a GET with a cookie.
-    pub(crate) async fn get_as(&self, cookie: &str, path: &str) -> Got {
-        self.sent(
-            self.edge
-                .http
-                .get(format!("{}{path}", self.edge.base))
-                .header("cookie", cookie),
-        )
-        .await
-    }
-
-    async fn sent(&self, request: reqwest::RequestBuilder) -> Got {
-        let answer = request.header("host", HOST).send().await.unwrap();
-        let status = answer
-            .headers()
-            .get("cache-status")
-            .map(|value| value.to_str().unwrap().to_owned())
-            .unwrap_or_default();
-        // The edge stores only complete responses.
-        Got {
-            code: answer.status().as_u16(),
-            status,
-            body: answer.text().await.unwrap(),
-        }
-    }
-
-    pub(crate) async fn post(&self, path: &str) -> u16 {
-        let answer = self
-            .edge
-            .http
-            .post(format!("{}{path}", self.edge.base))
-            .header("host", HOST)
-            .send()
-            .await
-            .unwrap();
-        answer.status().as_u16()
+    /// Waits until the response for a path shows the effect of a purge.
+    pub(crate) async fn until_purged(&self, path: &str, is_purged: impl Fn(&Reply) -> bool) {
+        let purged = async || Some(self.get(path).await).filter(&is_purged);
+        eventually_within(PURGE_DEADLINE, "the purge", purged).await;
     }
 
     /// Waits until the edge has a fresh response.
     pub(crate) async fn warm(&self, path: &str) {
-        eventually_in(&format!("{path} is cached"), 10, async || {
-            self.get(path).await.is_hit()
+        until(&format!("{path} is cached"), async || {
+            is_hit(&self.get(path).await)
         })
         .await;
     }
@@ -268,36 +228,15 @@ impl Cache {
     }
 
     pub(crate) async fn purge_as(&self, authorization: &str, body: String) -> (u16, Value) {
-        let request = self
-            .edge
-            .http
-            .post(format!("{}/admin/v1/purge", self.edge.admin))
-            .header("content-type", "application/json");
-        let answer = request
-            .header("authorization", authorization)
-            .body(body)
-            .send()
-            .await
-            .unwrap();
-        (
-            answer.status().as_u16(),
-            serde_json::from_str(&answer.text().await.unwrap()).unwrap(),
-        )
+        let request = self.edge.admin.request(Method::POST, "/admin/v1/purge");
+        let request = request
+            .header("content-type", "application/json")
+            .header("authorization", authorization);
+        request.body(body).await.parts()
     }
 
     /// The sum over all edges of this process.
     pub(crate) async fn metric(&self, name: &str) -> f64 {
         self.edge.metric(name, "").await
-    }
-}
-
-pub(crate) async fn eventually_in(what: &str, seconds: u64, mut ask: impl AsyncFnMut() -> bool) {
-    let began = Instant::now();
-    while !ask().await {
-        assert!(
-            began.elapsed() < Duration::from_secs(seconds),
-            "timeout: {what}"
-        );
-        tokio::time::sleep(Duration::from_millis(10)).await;
     }
 }

@@ -4,9 +4,9 @@ use std::path::Path;
 
 use local_servers::free_listener;
 use rustls::pki_types::{CertificateDer, pem::PemObject};
-use test_support::Pebble;
+use test_support::{Pebble, until};
 
-use super::{Edge, Origin, eventually, get_request, tls, until_closed};
+use super::{Edge, Origin, get_request, tls, until_closed};
 
 /// The edge renews the certificate after two thirds of this time.
 const VALIDITY_S: u64 = 12;
@@ -42,13 +42,21 @@ async fn an_edge_gets_a_certificate_and_renews_it() {
         &http.to_string(),
     ];
     let edge = Edge::start(&Origin::start().await, &[&flags[..], &more].concat()).await;
-    eventually(async || certificate(folder.path()).is_some()).await;
+    until("a certificate", async || {
+        certificate(folder.path()).is_some()
+    })
+    .await;
     let [first, issuer] = certificate(folder.path()).unwrap();
     // The client trusts only the issuer.
-    eventually(async || tls::connect(&edge, &issuer, b"h2").await.is_some()).await;
-    eventually(async || certificate(folder.path()).is_some_and(|[current, _]| current != first))
-        .await;
-    eventually(async || {
+    until("a handshake", async || {
+        tls::connect(&edge, &issuer, b"h2").await.is_some()
+    })
+    .await;
+    until("the renewal", async || {
+        certificate(folder.path()).is_some_and(|[current, _]| current != first)
+    })
+    .await;
+    until("a handshake with the new certificate", async || {
         let stream = tls::connect(&edge, &issuer, b"h2").await;
         stream.is_some_and(|stream| stream.get_ref().1.peer_certificates().unwrap()[0] != first)
     })

@@ -8,9 +8,10 @@ use std::{
     },
 };
 
+use test_support::until;
 use tokio::{net::TcpStream, task::JoinSet};
 
-use super::{Edge, Origin, ask, eventually, until_closed};
+use super::{Edge, Origin, ask, until_closed};
 
 /// The results of all clients.
 #[derive(Default)]
@@ -59,7 +60,10 @@ fn callers(count: usize, addresses: &[SocketAddr]) -> (Arc<Seen>, JoinSet<()>) {
 
 async fn goes_on(seen: &Seen) {
     let before = seen.answered.load(Ordering::Relaxed);
-    eventually(async || seen.answered.load(Ordering::Relaxed) > before + 500).await;
+    until("500 responses", async || {
+        seen.answered.load(Ordering::Relaxed) > before + 500
+    })
+    .await;
 }
 
 async fn stop(mut edge: Edge) {
@@ -118,11 +122,14 @@ async fn a_stopping_edge_answers_running_requests_and_closes_their_connections()
     )
     .await
     .unwrap();
-    eventually(async || origin.waiting.load(Ordering::SeqCst) == 1).await;
+    until("the held request", async || {
+        origin.waiting.load(Ordering::SeqCst) == 1
+    })
+    .await;
     edge.stop.cancel();
     // The edge still answers a request on an idle connection, and announces that it closes the
     // connection.
-    eventually(async || {
+    until("the announcement", async || {
         ask(&mut idle, "/v1/products/a")
             .await
             .unwrap()
@@ -155,10 +162,16 @@ async fn a_stopping_edge_answers_requests_that_use_connections_of_another_thread
     )
     .await
     .unwrap();
-    eventually(async || origin.waiting.load(Ordering::SeqCst) == 1).await;
+    until("the held request", async || {
+        origin.waiting.load(Ordering::SeqCst) == 1
+    })
+    .await;
     edge.stop.cancel();
     drop(first);
-    eventually(async || TcpStream::connect(edge.address).await.is_err()).await;
+    until("a closed port", async || {
+        TcpStream::connect(edge.address).await.is_err()
+    })
+    .await;
     origin.held.add_permits(1);
     assert!(until_closed(&mut second).await.starts_with("HTTP/1.1 200 "));
 }

@@ -11,10 +11,13 @@ use tokio::{
 use tokio_rustls::client::TlsStream;
 
 use super::{
-    Origin, WAIT_TIMEOUT, eventually,
+    Origin, WAIT_TIMEOUT,
     tls::{Files, NAME, config, connect_with},
 };
-use crate::conformance::{answer::plain, play::Stage};
+use crate::{
+    conformance::{answer::plain, play::Stage},
+    scripted::soon,
+};
 
 const DATA: u8 = 0;
 const HEADERS: u8 = 1;
@@ -154,7 +157,7 @@ async fn a_client_that_reads_single_bytes_loses_the_response() {
     assert_eq!(next(&mut read).await.0, HEADERS);
     let end = tokio::spawn(async move { next(&mut read).await.0 });
     let one_byte = frame(WINDOW_UPDATE, 0, 1, &[0, 0, 0, 1]);
-    eventually(async || {
+    soon("the reset", async || {
         write.write_all(&one_byte).await.unwrap();
         end.is_finished()
     })

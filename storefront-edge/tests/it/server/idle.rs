@@ -1,8 +1,10 @@
 //! Idle connections hold no buffers, and can still be used.
 
+use test_support::until;
 use tokio::{io::AsyncWriteExt, net::TcpStream};
 
-use super::{Edge, Origin, answer, ask, eventually, get_request};
+use super::{Edge, Origin, answer, ask, get_request};
+use crate::scripted::soon;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_idle_connection_can_be_used_again() {
@@ -20,7 +22,10 @@ async fn an_idle_connection_can_be_used_again() {
                 "round {round}: {head}"
             );
         }
-        eventually(async || edge.metric("edge_connections_parked").await >= 50.0).await;
+        soon("50 parked connections", async || {
+            edge.metric("edge_connections_parked").await >= 50.0
+        })
+        .await;
     }
     // The first half of a request wakes the connection. The second half completes it.
     let request = get_request("/v1/products/b");
@@ -28,7 +33,10 @@ async fn an_idle_connection_can_be_used_again() {
     for stream in &mut streams {
         stream.write_all(first.as_bytes()).await.unwrap();
     }
-    eventually(async || edge.metric("edge_connections_parked").await < 1.0).await;
+    soon("no parked connection", async || {
+        edge.metric("edge_connections_parked").await < 1.0
+    })
+    .await;
     for stream in &mut streams {
         stream.write_all(second.as_bytes()).await.unwrap();
         assert_eq!(answer(stream).await.unwrap().1, "product b");
@@ -48,7 +56,10 @@ async fn an_idle_connection_keeps_half_of_a_request() {
     assert_eq!(answer(&mut stream).await.unwrap().1, "product a");
     // By now, the first connection has also released its buffers.
     assert!(ask(&mut other, "/v1/products/a").await.is_some());
-    eventually(async || edge.metric("edge_connections_parked").await >= 1.0).await;
+    soon("a parked connection", async || {
+        edge.metric("edge_connections_parked").await >= 1.0
+    })
+    .await;
     stream.write_all(second.as_bytes()).await.unwrap();
     assert_eq!(answer(&mut stream).await.unwrap().1, "product b");
 }
@@ -63,8 +74,11 @@ async fn connections_are_spread_over_the_threads() {
         assert!(ask(&mut stream, "/v1/products/a").await.is_some());
         streams.push(stream);
     }
-    eventually(async || edge.metric("edge_connections").await == 40.0).await;
-    let text = edge.admin("/metrics").await;
+    until("40 connections", async || {
+        edge.metric("edge_connections").await == 40.0
+    })
+    .await;
+    let text = edge.admin.get("/metrics").await.text;
     let counts: Vec<&str> = text
         .lines()
         .filter(|line| line.starts_with("edge_connections{"))

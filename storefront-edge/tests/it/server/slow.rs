@@ -6,16 +6,15 @@ use std::sync::{
 };
 
 use axum::response::IntoResponse;
-use clap::Parser;
-use storefront_edge::Config;
+use test_support::until;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::TcpStream,
     task::JoinSet,
 };
 
-use super::{Edge, Origin, ask, eventually, get_request, until_closed};
-use crate::scripted::{self, Asked, Scripted};
+use super::{Edge, Origin, ask, get_request, until_closed};
+use crate::scripted::{self, Asked, Scripted, is_hit, soon};
 
 const DRIBBLERS: usize = 2_000;
 
@@ -116,7 +115,7 @@ async fn only_trusted_proxies_may_open_more_connections_than_one_client() {
     }
     assert_eq!(until_closed(&mut edge.connect().await).await, "");
     open.clear();
-    eventually(async || {
+    soon("a free connection", async || {
         ask(&mut edge.connect().await, "/v1/products/a")
             .await
             .is_some()
@@ -149,23 +148,9 @@ async fn slow_readers_share_the_bytes_of_a_cached_response() {
     })
     .await;
     let url = format!("http://{}", origin.address);
-    let flags = [
-        "edge",
-        "--origin",
-        &url,
-        "--workers",
-        "1",
-        "--cache-bytes",
-        "268435456",
-    ];
-    let edge = scripted::Edge::running(Config::parse_from(flags)).await;
-    eventually(async || {
-        edge.get("/large").await.1["cache-status"]
-            .to_str()
-            .unwrap()
-            .contains("hit")
-    })
-    .await;
+    let flags = ["--workers", "1", "--cache-bytes", "268435456"];
+    let edge = scripted::Edge::for_origin(&url, &flags).await;
+    until("a hit", async || is_hit(&edge.get("/large").await)).await;
     let before = memory_mib();
     let mut readers = Vec::new();
     let host = edge.base.trim_start_matches("http://");
@@ -178,7 +163,7 @@ async fn slow_readers_share_the_bytes_of_a_cached_response() {
     }
     // There is one worker thread. When it answers this request, it has filled the sockets of all
     // readers.
-    assert_eq!(edge.get("/small").await.0, 200);
+    assert_eq!(edge.get("/small").await.status, 200);
     // The sockets take at most 4 MiB of each response, so copies of the rest would be 160 MiB.
     let more = memory_mib().saturating_sub(before);
     assert!(more < 80, "{READERS} slow readers take {more} MiB");

@@ -10,13 +10,14 @@ use rustls::{
     pki_types::CertificateDer,
     version::{TLS12, TLS13},
 };
+use test_support::until;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::TcpStream,
 };
 use tokio_rustls::{TlsConnector, client::TlsStream};
 
-use super::{Edge, Origin, eventually, get_request};
+use super::{Edge, Origin, get_request};
 
 pub(super) const NAME: &str = "shop.example";
 
@@ -320,10 +321,16 @@ async fn an_edge_loads_new_certificates_and_ignores_invalid_ones() {
     let edge = files.edge(&origin).await;
     let mut kept = connect(&edge, &old, b"http/1.1").await.unwrap();
     std::fs::write(files.key(), "no key").unwrap();
-    eventually(async || edge.metric("tls_reloads_total").await >= 1.0).await;
+    until("a reload", async || {
+        edge.metric("tls_reloads_total").await >= 1.0
+    })
+    .await;
     assert!(connect(&edge, &old, b"http/1.1").await.is_some());
     let new = files.renew();
-    eventually(async || connect(&edge, &new, b"http/1.1").await.is_some()).await;
+    until("the new certificate", async || {
+        connect(&edge, &new, b"http/1.1").await.is_some()
+    })
+    .await;
     assert!(connect(&edge, &old, b"http/1.1").await.is_none());
     assert!(
         ask_last(&mut kept, "/v1/products/a")
@@ -413,9 +420,15 @@ async fn a_stopping_edge_finishes_http2_requests() {
         "product a"
     );
     let held = sender.send_request(request("/v1/orders/held", &[]));
-    eventually(async || origin.waiting.load(std::sync::atomic::Ordering::SeqCst) == 1).await;
+    until("the held request", async || {
+        origin.waiting.load(std::sync::atomic::Ordering::SeqCst) == 1
+    })
+    .await;
     edge.stop.cancel();
-    eventually(async || TcpStream::connect(edge.address).await.is_err()).await;
+    until("a closed port", async || {
+        TcpStream::connect(edge.address).await.is_err()
+    })
+    .await;
     origin.held.add_permits(1);
     let body = held
         .await
@@ -437,7 +450,10 @@ async fn an_http2_client_loses_the_responses_that_it_does_not_read() {
     // The client lets the edge send only heads.
     let mut sender = connect_h2_with(&edge, &certificate, 0).await;
     let held = sender.clone().send_request(request("/v1/orders/held", &[]));
-    eventually(async || origin.waiting.load(std::sync::atomic::Ordering::SeqCst) == 1).await;
+    until("the held request", async || {
+        origin.waiting.load(std::sync::atomic::Ordering::SeqCst) == 1
+    })
+    .await;
     let unread = sender
         .send_request(request("/v1/products/a", &[]))
         .await

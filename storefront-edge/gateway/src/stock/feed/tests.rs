@@ -11,6 +11,7 @@ use axum::{
 use http::StatusCode;
 use serde_json::json;
 use storefront_service::{Readiness, jobs::Jobs};
+use test_support::until;
 use tokio_util::sync::CancellationToken;
 
 use super::*;
@@ -68,14 +69,6 @@ async fn start(is_unavailable: bool) -> (Arc<Scripted>, String) {
     (node, address)
 }
 
-async fn eventually(mut is_so: impl FnMut() -> bool) {
-    let began = Instant::now();
-    while !is_so() {
-        assert!(began.elapsed() < Duration::from_secs(30), "timeout");
-        tokio::time::sleep(Duration::from_millis(5)).await;
-    }
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn the_edge_returns_to_a_near_node_only_when_it_works() {
     let (near, near_at) = start(true).await;
@@ -95,9 +88,15 @@ async fn the_edge_returns_to_a_near_node_only_when_it_works() {
         Duration::from_millis(20),
         Jobs::new(&Readiness::new(&[])).register("stock", "old stock"),
     ));
-    eventually(|| far.followed.load(Ordering::SeqCst) == 1).await;
+    until("the far node is followed", async || {
+        far.followed.load(Ordering::SeqCst) == 1
+    })
+    .await;
     let refused = near.refused.load(Ordering::SeqCst);
-    eventually(|| near.refused.load(Ordering::SeqCst) >= refused + 5).await;
+    until("five probes of the near node", async || {
+        near.refused.load(Ordering::SeqCst) >= refused + 5
+    })
+    .await;
     assert_eq!(
         far.followed.load(Ordering::SeqCst),
         1,
@@ -106,14 +105,20 @@ async fn the_edge_returns_to_a_near_node_only_when_it_works() {
     assert!(stock.is_current(Instant::now()));
     near.is_behind.store(true, Ordering::SeqCst);
     near.is_unavailable.store(false, Ordering::SeqCst);
-    eventually(|| near.heartbeats.load(Ordering::SeqCst) >= 10).await;
+    until("ten old heartbeats", async || {
+        near.heartbeats.load(Ordering::SeqCst) >= 10
+    })
+    .await;
     assert_eq!(
         near.followed.load(Ordering::SeqCst),
         0,
         "the edge left a current node for one that still catches up"
     );
     near.is_behind.store(false, Ordering::SeqCst);
-    eventually(|| near.followed.load(Ordering::SeqCst) == 1).await;
+    until("the near node is followed", async || {
+        near.followed.load(Ordering::SeqCst) == 1
+    })
+    .await;
     assert_eq!(far.followed.load(Ordering::SeqCst), 1);
     following.abort();
 }
