@@ -18,13 +18,13 @@ fn settings() -> Value {
 async fn staff_switch_assistants_on_and_see_the_address_of_the_feed() {
     let shop = Shop::start(&[("GET assistants", 200, settings())]).await;
     let page = shop.open(PAGE).await;
-    assert!(page.html.contains("google.xml"), "{}", page.html);
+    page.has("google.xml");
     let typed = [
         ("is_on:flag", "on"),
         ("hidden_tags:lines", "adults\nknives"),
     ];
     let saved = shop.submit_on(&page, "/do/assistants", &typed).await;
-    assert_eq!(saved.status, 303, "{}", saved.html);
+    assert_eq!(saved.status, 303, "{saved}");
     let sent = shop.got("PATCH assistants").unwrap();
     assert_eq!(sent["is_on"], true);
     assert_eq!(sent["checkouts_without_proof"], false);
@@ -42,6 +42,6 @@ async fn staff_see_a_new_key_of_a_platform() {
     let shop = Shop::start(&answers).await;
     let form = "/do/assistants/platforms/google/key";
     let shown = shop.submit(PAGE, form, &[]).await;
-    assert!(shown.html.contains("ucp_123"), "{}", shown.html);
-    assert!(shown.html.contains(PAGE), "{}", shown.html);
+    shown.has("ucp_123");
+    shown.has(PAGE);
 }

@@ -32,7 +32,7 @@ async fn each_form_that_moves_money_or_stock_names_its_version() {
         "&lt;disputed&gt;",
         "/do/orders/7/retry-refund",
     ] {
-        assert!(page.html.contains(text), "{text}: {}", page.html);
+        page.has(text);
     }
     for command in [
         "ship",
@@ -43,7 +43,7 @@ async fn each_form_that_moves_money_or_stock_names_its_version() {
         "payments/2/reverse",
     ] {
         let action = format!("action=\"/do/orders/7/{command}\"");
-        let forms: Vec<&str> = page.html.split(&action).skip(1).collect();
+        let forms: Vec<&str> = page.text.split(&action).skip(1).collect();
         assert!(!forms.is_empty(), "{command}");
         for form in forms {
             let form = form.split("</form>").next().unwrap();
@@ -72,14 +72,8 @@ async fn a_refused_form_leads_to_the_order_and_keeps_its_old_version() {
     let shop = Shop::start(&answers).await;
     let refused = shop.submit("/orders/7", "/do/orders/7/pay-back", &[]).await;
     assert_eq!(refused.status, 412);
-    assert!(
-        refused
-            .html
-            .contains(r#"href="/orders/7">Reload the order"#),
-        "{}",
-        refused.html
-    );
-    assert!(refused.html.contains(r#"name="_version" value="3""#));
+    refused.has(r#"href="/orders/7">Reload the order"#);
+    refused.has(r#"name="_version" value="3""#);
 }
 
 #[tokio::test]
@@ -88,7 +82,7 @@ async fn the_list_shows_unpaid_orders_and_ships_the_versions_that_it_showed() {
     let shop = Shop::start(&[("GET orders", 200, list)]).await;
     let page = shop.open("/orders?select=all").await;
     for text in ["Partially paid", r#"<tr class="unpaid">"#] {
-        assert!(page.html.contains(text), "{text}: {}", page.html);
+        page.has(text);
     }
     shop.submit_on(&page, "/do/order-batches", &[("_for", "ship")])
         .await;

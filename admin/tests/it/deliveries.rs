@@ -34,15 +34,15 @@ async fn a_delivery_is_expected_and_received_with_one_click() {
     ];
     let list = shop.open("/deliveries").await;
     for part in ["Jan 15, 2027", "Late", "&lt;b&gt;PO-7", "Receive 40"] {
-        assert!(list.html.contains(part), "{part}: {}", list.html);
+        list.has(part);
     }
     let added = shop.submit_on(&list, "/do/deliveries", &typed).await;
-    assert_eq!(added.next, "/deliveries?done=expected", "{}", added.html);
+    assert_eq!(added.location(), "/deliveries?done=expected", "{added}");
     let expected = json!({"sku": "LAMP", "location": "eu-1", "quantity": 40, "expected_on": "2027-01-15", "is_new": false});
     assert_eq!(shop.got("POST deliveries").unwrap(), expected);
 
     let received = shop.submit_on(&list, "/do/deliveries/7/receive", &[]).await;
-    assert_eq!(received.status, 303, "{}", received.html);
+    assert_eq!(received.status, 303, "{received}");
     assert_eq!(shop.got("POST deliveries/7/receive").unwrap(), json!({}));
 }
 
@@ -53,7 +53,7 @@ async fn a_delivery_keeps_a_location_without_stock_when_it_changes() {
     let saved = shop
         .submit("/deliveries/7", "/do/deliveries/7", &typed)
         .await;
-    assert_eq!(saved.status, 303, "{}", saved.html);
+    assert_eq!(saved.status, 303, "{saved}");
     let expected = json!({"location": "annex", "quantity": 40, "expected_on": "2027-02-01", "note": null, "is_new": false});
     assert_eq!(shop.got("PATCH deliveries/7").unwrap(), expected);
 }

@@ -41,7 +41,7 @@ async fn shop() -> Shop {
 async fn the_list_says_what_each_discount_does() {
     let page = shop().await.open("/discounts").await;
     for part in ["Weekend sale", "20% off Kitchen, products tagged old"] {
-        assert!(page.html.contains(part), "{part}: {}", page.html);
+        page.has(part);
     }
 }
 
@@ -50,12 +50,12 @@ async fn a_rule_chooses_products_from_lists() {
     let shop = shop().await;
     let page = shop.open("/discounts/weekend-sale").await;
     for part in ["matches nothing", "Desk lamp", "Home &gt; Lamps"] {
-        assert!(page.html.contains(part), "{part}: {}", page.html);
+        page.has(part);
     }
     let form = "/do/discounts/weekend-sale";
     let typed = [("effect/items/tags:lines@percent", "old\nbrass")];
     let saved = shop.submit_on(&page, form, &typed).await;
-    assert_eq!(saved.status, 303, "{}", saved.html);
+    assert_eq!(saved.status, 303, "{saved}");
     let got = shop.got("PATCH discounts/weekend-sale").unwrap();
     let items =
         json!({"collections": ["kitchen"], "tags": ["old", "brass"], "skus": ["LAMP-S", "LAMP-L"]});
@@ -72,7 +72,7 @@ async fn a_new_discount_needs_a_name_and_no_id() {
         ("effect/items/tags:many@percent", "oak"),
     ];
     let saved = shop.submit("/discounts/new", "/do/discounts", &typed).await;
-    assert_eq!(saved.status, 303, "{}", saved.html);
+    assert_eq!(saved.status, 303, "{saved}");
     let got = shop.got("POST discounts").unwrap();
     assert_eq!(got["name"], "Winter 2026");
     assert_eq!(got.get("id"), None);
@@ -103,8 +103,8 @@ async fn a_refused_discount_is_explained_to_people() {
         let typed = [("name", "Winter 2026")];
         let page = shop.submit("/discounts/new", "/do/discounts", &typed).await;
         assert_eq!(page.status, 400);
-        assert!(page.html.contains(told), "{told}: {}", page.html);
-        assert!(page.html.contains("Winter 2026"), "{}", page.html);
+        page.has(told);
+        page.has("Winter 2026");
     }
 }
 

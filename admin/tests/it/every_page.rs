@@ -87,7 +87,7 @@ async fn commands_show_their_results() {
         ("orders", "only_price:flag", "The customer pays"),
     ] {
         let fields = vec![(field.to_owned(), "true".to_owned())];
-        let html = shop.post(&format!("/do/{path}"), fields).await.html;
+        let html = shop.post(&format!("/do/{path}"), fields).await.text;
         assert!(html.contains(expected), "{path}: {html}");
     }
 }

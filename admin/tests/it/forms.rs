@@ -20,7 +20,7 @@ async fn a_product_keeps_values_with_commas() {
     let saved = shop
         .submit("/products/7", form, &[("title", "Cable")])
         .await;
-    assert_eq!(saved.next, "/products/7?done=saved", "{}", saved.html);
+    assert_eq!(saved.location(), "/products/7?done=saved", "{saved}");
     let got = shop.got("PATCH products/7").unwrap();
     assert_eq!(got["title"], "Cable");
     assert_eq!(got["tags"], json!(["oak, oiled", "new"]));
@@ -100,9 +100,9 @@ async fn staff_hear_that_a_customer_can_withdraw_before_they_decline_a_return() 
     let right = json!({"lines": [{"sku": "LAMP", "quantity": 1}]});
     for (withdrawal, is_asked) in [(right, true), (Value::Null, false)] {
         let shop = Shop::start(&[("GET orders/5", 200, order(withdrawal))]).await;
-        let page = shop.open("/orders/5").await.html;
-        assert!(page.contains("Decline return 1"), "{page}");
-        let question = page.contains("The customer can still withdraw");
+        let page = shop.open("/orders/5").await;
+        page.has("Decline return 1");
+        let question = page.text.contains("The customer can still withdraw");
         assert_eq!(question, is_asked, "{page}");
     }
 }
@@ -128,10 +128,10 @@ async fn an_unclear_amount_is_asked_for_and_nothing_is_lost() {
         "value=\"1.250\"",
         "It was late",
     ] {
-        assert!(asked.html.contains(part), "{part}: {}", asked.html);
+        asked.has(part);
     }
     let done = shop.submit_on(&asked, form, &[(amount, "1,000")]).await;
-    assert_eq!(done.next, "/orders/5", "{}", done.html);
+    assert_eq!(done.location(), "/orders/5", "{done}");
     let got = shop.got("POST orders/5/refund").unwrap();
     assert_eq!(
         got,
@@ -161,7 +161,7 @@ async fn amounts_of_all_forms_have_their_thousands() {
     let saved = shop
         .submit("/settings/shipping/new", "/do/shipping", &method)
         .await;
-    assert_eq!(saved.status, 303, "{}", saved.html);
+    assert_eq!(saved.status, 303, "{saved}");
     let got = shop.got("POST shipping").unwrap();
     assert_eq!(got["name"], "DHL parcel");
     assert_eq!(got["currency"], "EUR");
@@ -202,7 +202,7 @@ async fn a_discount_finds_the_category_that_was_meant() {
     let saved = shop
         .submit("/discounts/new", "/do/discounts", &rule("Kitchen"))
         .await;
-    assert_eq!(saved.status, 303, "{}", saved.html);
+    assert_eq!(saved.status, 303, "{saved}");
     let got = shop.got("POST discounts").unwrap();
     assert_eq!(got["id"], "weekend-sale");
     assert_eq!(got["effect"]["items"]["collections"], json!(["kitchen"]));
@@ -211,11 +211,7 @@ async fn a_discount_finds_the_category_that_was_meant() {
         .submit("/discounts/new", "/do/discounts", &rule("Kichen"))
         .await;
     assert_eq!(asked.status, 400);
-    assert!(
-        asked.html.contains("Did you mean Kitchen?"),
-        "{}",
-        asked.html
-    );
+    asked.has("Did you mean Kitchen?");
     let sure = [("_sure", "true")];
     shop.submit_on(&asked, "/do/discounts", &sure).await;
     let got = shop.got("POST discounts").unwrap();
@@ -247,7 +243,7 @@ async fn a_new_location_needs_a_yes() {
     assert_eq!(got["location"], "eu1");
     assert_eq!(got["is_new"], false);
     for part in ["Use eu-1", "Yes, it is new"] {
-        assert!(asked.html.contains(part), "{part}: {}", asked.html);
+        asked.has(part);
     }
     shop.submit_on(&asked, form, &[("is_new:flag", "true")])
         .await;
@@ -273,9 +269,9 @@ async fn nobody_reads_messages_for_programs() {
     let got = shop.got("POST markets").unwrap();
     assert_eq!(got["default_country"], "DE");
     assert_eq!(got["language"], "de");
-    assert!(page.html.contains("Default country: this"), "{}", page.html);
+    page.has("Default country: this");
     for word in ["struct", "expected", "column", "invalid type"] {
-        assert!(!page.html.contains(word), "{word}: {}", page.html);
+        assert!(!page.text.contains(word), "{word}: {page}");
     }
 }
 
@@ -289,7 +285,7 @@ async fn a_merchant_confirms_the_model_for_withdrawal() {
         "Sie haben das Recht, binnen vierzehn Tagen",
         "[NAME, ADDRESS AND E-MAIL ADDRESS OF THE SHOP]",
     ] {
-        assert!(page.html.contains(part), "{part}: {}", page.html);
+        page.has(part);
     }
     let typed = [
         ("pages/withdrawal/title/en", "Withdrawal"),
@@ -304,8 +300,8 @@ async fn a_merchant_confirms_the_model_for_withdrawal() {
         json!({"title": {"en": "Withdrawal"}, "text": {"en": "<p>14 days</p>"}});
     let shop = Shop::start(&[("GET shop", 200, published)]).await;
     let page = shop.open("/settings").await;
-    assert!(!page.html.contains("OF THE SHOP]"), "{}", page.html);
-    assert!(page.html.contains("14 days"), "{}", page.html);
+    assert!(!page.text.contains("OF THE SHOP]"), "{page}");
+    page.has("14 days");
 }
 
 #[tokio::test]
@@ -317,25 +313,28 @@ async fn a_wrong_product_file_is_no_dead_end() {
         "report": {"dry_run": true, "failed": "the file is a picture", "refused": refused, "refused_total": 1},
     });
     let shop = Shop::start(&[("GET products/import", 200, failed)]).await;
-    let page = shop.open("/products/import").await.html;
-    assert!(page.contains("The shop cannot read this file"), "{page}");
-    assert!(page.contains("The file is a picture."), "{page}");
-    assert!(!page.contains("The import"), "nothing was imported: {page}");
-    assert!(!page.contains("Import complete"), "{page}");
+    let page = shop.open("/products/import").await;
+    page.has("The shop cannot read this file");
+    page.has("The file is a picture.");
+    assert!(
+        !page.text.contains("The import"),
+        "nothing was imported: {page}"
+    );
+    assert!(!page.text.contains("Import complete"), "{page}");
 
     let target = "/do/products/import";
     let empty = shop.upload(target, "shop.csv", "").await;
-    assert_eq!(empty.status, 400, "{}", empty.html);
-    assert!(empty.html.contains("The file is empty"), "{}", empty.html);
+    assert_eq!(empty.status, 400, "{empty}");
+    empty.has("The file is empty");
     let back = "href=\"/products/import\"";
-    assert!(empty.html.contains(back), "{}", empty.html);
+    empty.has(back);
     assert!(shop.got("POST products/import").is_none());
     let large = "a".repeat(16 * 1024 * 1024);
     let large = shop.upload(target, "shop.csv", &large).await;
-    assert_eq!(large.status, 413, "{}", large.html);
-    assert!(large.html.contains("divide it into several"));
+    assert_eq!(large.status, 413, "{large}");
+    large.has("divide it into several");
     let sent = shop.upload(target, "shop.csv", "Title\nLamp\n").await;
-    assert_eq!(sent.next, "/products/import", "{}", sent.html);
+    assert_eq!(sent.location(), "/products/import", "{sent}");
 }
 
 #[tokio::test]
@@ -344,7 +343,7 @@ async fn an_import_is_only_done_when_it_is() {
     let import = |state: &str, report: &Value| json!({"state": state, "version": 3, "currency": "EUR", "report": report, "of_colleague": false});
     let page = async |import: Value| {
         let shop = Shop::start(&[("GET products/import", 200, import)]).await;
-        shop.open("/products/import").await.html
+        shop.open("/products/import").await.text
     };
     let running = page(import("applying", &report)).await;
     assert!(running.contains("Importing products."));

@@ -30,7 +30,7 @@ fn tasks() -> Value {
 async fn all_orders_of_a_filter_can_be_selected() {
     let page = json!({"items": [row("1"), row("2")], "next_cursor": null});
     let shop = Shop::start(&[("GET orders", 200, page), ("GET tasks", 200, tasks())]).await;
-    let list = shop.open("/orders?status=paid").await.html;
+    let list = shop.open("/orders?status=paid").await.text;
     assert!(list.contains("select=all"), "{list}");
     let selected = |list: &str| {
         ["1", "2"]
@@ -42,7 +42,7 @@ async fn all_orders_of_a_filter_can_be_selected() {
     let list = shop
         .open("/orders?status=paid&select=all&cursor=1.2")
         .await
-        .html;
+        .text;
     assert!(list.contains("2 orders are selected."), "{list}");
     assert_eq!(selected(&list), 2, "{list}");
 }
@@ -59,18 +59,17 @@ async fn the_goods_of_all_orders_are_fetched_once_and_then_packed() {
     let shop = Shop::start(&answers).await;
     let print = shop
         .open("/orders/packing-slips?items/%230/id=1&items/%231/id=2")
-        .await
-        .html;
+        .await;
     for part in [
         "Pick list for 2 orders",
         "eu-1",
         "<b>4</b>",
         "N-1 (2), N-2 (2)",
     ] {
-        assert!(print.contains(part), "{part}: {print}");
+        print.has(part);
     }
-    assert_eq!(print.matches("class=\"slip\"").count(), 2, "{print}");
-    let one = shop.open("/orders/packing-slips?items=1").await.html;
+    assert_eq!(print.text.matches("class=\"slip\"").count(), 2, "{print}");
+    let one = shop.open("/orders/packing-slips?items=1").await.text;
     assert!(!one.contains("Pick list for"), "{one}");
 }
 
@@ -91,7 +90,7 @@ async fn a_packer_goes_from_order_to_order() {
         ),
     ];
     let shop = Shop::start(&answers).await;
-    let page = shop.open("/orders/1?done=shipping").await.html;
+    let page = shop.open("/orders/1?done=shipping").await.text;
     assert!(page.contains("href=\"/orders/2\">Next order"), "{page}");
     let goods = page.find("id=\"ship-title\"").unwrap();
     let address = page.find("class=\"beside\"").unwrap();
@@ -117,7 +116,7 @@ async fn many_parcels_get_their_numbers_in_one_table() {
         ("items/#1/tracking:text!", "JD02"),
     ];
     let saved = shop.submit_on(&page, "/do/order-batches", &typed).await;
-    assert_eq!(saved.next, "/orders/batches/b", "{}", saved.html);
+    assert_eq!(saved.location(), "/orders/batches/b", "{saved}");
     let items = json!([{"id": "1", "tracking": "JD01", "version": 3}, {"id": "2", "tracking": "JD02", "parcel": 1, "carrier": "DPD"}]);
     assert_eq!(
         shop.got("POST order-batches").unwrap(),
@@ -140,21 +139,21 @@ async fn work_on_many_orders_shows_its_progress() {
         ("GET tasks", 200, tasks()),
     ];
     let shop = Shop::start(&answers).await;
-    let page = shop.open("/orders/batches/b").await.html;
+    let page = shop.open("/orders/batches/b").await;
     for part in [
         "1 of 3 orders",
         "http-equiv=\"refresh\"",
         "the order is cancelled",
     ] {
-        assert!(page.contains(part), "{part}: {page}");
+        page.has(part);
     }
-    let list = shop.open("/orders").await.html;
-    assert!(list.contains("href=\"/orders/batches/b\""), "{list}");
+    let list = shop.open("/orders").await;
+    list.has("href=\"/orders/batches/b\"");
 
     let shop = Shop::start(&[("GET order-batches/b", 200, batch(3))]).await;
-    let page = shop.open("/orders/batches/b").await.html;
-    assert!(page.contains("2 of 3 orders are done"), "{page}");
-    assert!(!page.contains("http-equiv=\"refresh\""), "{page}");
+    let page = shop.open("/orders/batches/b").await;
+    page.has("2 of 3 orders are done");
+    assert!(!page.text.contains("http-equiv=\"refresh\""), "{page}");
 }
 
 /// Work on the order `1` whose delay has just begun.
@@ -177,7 +176,7 @@ async fn what_sends_messages_or_money_asks_for_a_delay() {
         ("/orders", "order-batches"),
         ("/orders/tracking?items=1", "order-batches"),
     ] {
-        let page = shop.open(path).await.html;
+        let page = shop.open(path).await.text;
         let (_, form) = page.split_once(&format!("/do/{target}\"")).unwrap();
         let (form, _) = form.split_once("</form>").unwrap();
         assert!(form.contains("value=\"delay_s=30\""), "{target}: {form}");
@@ -195,17 +194,17 @@ async fn a_bar_on_every_page_stops_a_refund() {
     let shop = Shop::start(&answers).await;
     let elsewhere = shop.open("/discounts").await;
     for part in ["Refund for <a href=\"/orders/1\">N-1</a>", "€1,000.00"] {
-        assert!(elsewhere.html.contains(part), "{part}: {}", elsewhere.html);
+        elsewhere.has(part);
     }
     let stop = "/do/order-batches/b/stop";
     let stopped = shop.submit_on(&elsewhere, stop, &[]).await;
-    assert_eq!(stopped.next, "/orders/1?done=stopped");
+    assert_eq!(stopped.location(), "/orders/1?done=stopped");
     assert!(shop.got("POST order-batches/b/stop").is_some());
 
-    let page = shop.open("/orders/1").await.html;
-    assert_eq!(page.matches(stop).count(), 1, "{page}");
-    assert!(page.contains("/do/order-batches/b/start"), "{page}");
-    assert!(!page.contains("/do/orders/1/ship"), "{page}");
+    let page = shop.open("/orders/1").await;
+    assert_eq!(page.text.matches(stop).count(), 1, "{page}");
+    page.has("/do/order-batches/b/start");
+    assert!(!page.text.contains("/do/orders/1/ship"), "{page}");
 }
 
 #[tokio::test]
@@ -215,14 +214,10 @@ async fn a_shipment_that_was_refused_later_is_shown_on_every_page() {
     refused["refused"] = json!(1);
     let shop = Shop::start(&[("GET order-batches", 200, json!({"items": [refused]}))]).await;
     let page = shop.open("/discounts").await;
-    assert!(
-        page.html.contains("1 order did not change."),
-        "{}",
-        page.html
-    );
+    page.has("1 order did not change.");
     let seen = "/do/order-batches/b/seen";
     let shown = shop.submit_on(&page, seen, &[]).await;
-    assert_eq!(shown.next, "/orders/batches/b");
+    assert_eq!(shown.location(), "/orders/batches/b");
 }
 
 #[tokio::test]
@@ -238,7 +233,7 @@ async fn slips_warn_of_orders_that_must_not_leave() {
     ];
     let shop = Shop::start(&answers).await;
     let print = shop.open("/orders/packing-slips?items=1&items=2&items=3");
-    let print = print.await.html;
+    let print = print.await.text;
     assert_eq!(print.matches("Do not pack").count(), 2, "{print}");
 }
 
@@ -260,8 +255,8 @@ async fn an_order_names_its_digital_goods_and_its_discounts() {
     let off = json!({"amount": 100, "currency": "EUR"});
     sent["order"]["discounts"] = json!([{"id": "ended-sale", "amount": off}]);
     let shop = Shop::start(&[("GET orders/1", 200, sent)]).await;
-    let page = shop.open("/orders/1").await.html;
+    let page = shop.open("/orders/1").await;
     for part in ["sent the digital items.", "<b>ended-sale</b>"] {
-        assert!(page.contains(part), "{part}: {page}");
+        page.has(part);
     }
 }

@@ -1,14 +1,14 @@
 //! A merchant who reads and types German.
 
 use serde_json::{Value, json};
+use test_support::Client;
 
 use super::shop::Shop;
 
 async fn shop(answers: &[(&str, u16, Value)]) -> Shop {
     let mut shop = Shop::start(answers).await;
-    let wishes = "de-DE,de;q=0.9,en;q=0.8".to_owned();
-    shop.headers.push(("accept-language", wishes));
-    shop.headers.push(("sec-fetch-dest", "document".to_owned()));
+    shop.set_header("accept-language", "de-DE,de;q=0.9,en;q=0.8");
+    shop.set_header("sec-fetch-dest", "document");
     shop
 }
 
@@ -50,13 +50,13 @@ async fn pages_follow_the_browser() {
         ("/settings/staff", "Kundendienst"),
         ("/sign-in", "Mit Passkey anmelden"),
     ] {
-        let html = shop.open(path).await.html;
+        let html = shop.open(path).await.text;
         assert!(html.contains("<html lang=\"de\">"), "{path}");
         assert!(html.contains(expected), "{path}: {html}");
         assert!(!html.contains("{$"), "{path}: {html}");
     }
-    let script = shop.open("/assets/texts.js").await.html;
-    assert!(script.contains("\"script-bold\":\"Fett\""), "{script}");
+    let script = shop.open("/assets/texts.js").await;
+    script.has("\"script-bold\":\"Fett\"");
 }
 
 #[tokio::test]
@@ -64,17 +64,17 @@ async fn the_switch_overrides_the_browser_and_stays_on_the_page() {
     let mut shop = shop(&[]).await;
     let english = [("language", "en")];
     let switched = shop.submit("/products?q=oak", "/language", &english).await;
-    assert_eq!(switched.next, "/products?q=oak");
-    let (cookie, rest) = switched.cookie.split_once(';').unwrap();
+    assert_eq!(switched.location(), "/products?q=oak");
+    let (cookie, rest) = switched.header("set-cookie").split_once(';').unwrap();
     assert!(rest.contains("Max-Age=34560000"), "{rest}");
-    shop.headers.push(("cookie", cookie.to_owned()));
-    let html = shop.open("/products").await.html;
-    assert!(html.contains("<html lang=\"en\">"), "{html}");
-    assert!(html.contains("Add product"), "{html}");
+    shop.set_header("cookie", &format!("{cookie}; staff=s"));
+    let html = shop.open("/products").await;
+    html.has("<html lang=\"en\">");
+    html.has("Add product");
 
     let elsewhere = [("language", "de"), ("next", "//shop.example")];
     let switched = shop.submit("/products", "/language", &elsewhere).await;
-    assert_eq!(switched.next, "/");
+    assert_eq!(switched.location(), "/");
 }
 
 #[tokio::test]
@@ -84,7 +84,7 @@ async fn amounts_are_read_as_germans_write_them() {
     let price =
         || shop.got("PATCH products/7").unwrap()["variants"]["L"]["price"]["amount"].clone();
     let page = shop.open("/products/7").await;
-    assert!(page.html.contains("value=\"1204,95\""), "{}", page.html);
+    page.has("value=\"1204,95\"");
     shop.submit_on(&page, form, &[]).await;
     assert_eq!(price(), 120_495);
     shop.submit_on(&page, form, &[(PRICE, "1.000")]).await;
@@ -93,7 +93,7 @@ async fn amounts_are_read_as_germans_write_them() {
     let asked = shop.submit_on(&page, form, &[(PRICE, "1,250")]).await;
     assert_eq!(asked.status, 400);
     let question = "Preis von L: „1,250“ kann 1250 oder 1,25 bedeuten";
-    assert!(asked.html.contains(question), "{}", asked.html);
+    asked.has(question);
     shop.submit_on(&asked, form, &[(PRICE, "1,25")]).await;
     assert_eq!(price(), 125);
 }
@@ -118,7 +118,7 @@ async fn refusals_of_services_are_german_if_their_kind_is_known() {
         "Tags: füllen Sie dieses Feld aus.",
         "Hersteller: a newer catalog has another rule.",
     ] {
-        assert!(refused.html.contains(expected), "{}", refused.html);
+        refused.has(expected);
     }
 }
 
@@ -139,10 +139,10 @@ async fn a_browser_gets_a_page_where_a_program_gets_json() {
     ] {
         let page = shop.see(path).await;
         assert_eq!(page.status, status);
-        assert!(page.html.contains(expected), "{}", page.html);
+        page.has(expected);
     }
-    shop.headers.clear();
-    let problem: Value = serde_json::from_str(&shop.see(invoice).await.html).unwrap();
+    shop.browser = Client::new(&shop.browser.base).with_header("cookie", "staff=s");
+    let problem = shop.see(invoice).await.json();
     assert_eq!(problem["title"], "A permission is missing");
 }
 
@@ -155,8 +155,8 @@ async fn the_problems_of_a_batch_are_german_if_they_have_a_code() {
         "refused": 2, "stopped": 0, "stoppable": 0, "starts_in_s": 0,
         "items": [item(&message.text), item("an older refusal")], "messages": [message]});
     let shop = shop(&[("GET order-batches/b", 200, batch)]).await;
-    let page = shop.open("/orders/batches/b").await.html;
+    let page = shop.open("/orders/batches/b").await;
     for expected in ["dieser Shop verkauft LAMP nicht", "an older refusal"] {
-        assert!(page.contains(expected), "{page}");
+        page.has(expected);
     }
 }

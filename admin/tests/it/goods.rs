@@ -27,19 +27,23 @@ async fn stock_is_found_by_words_changed_in_the_list_and_undone() {
     .await;
     let form = "/do/stock/counts";
     let page = shop.open("/stock?q=desk").await;
-    assert!(page.html.contains("Desk lamp"), "{}", page.html);
-    assert!(!page.html.contains("_units/MUG"), "{}", page.html);
+    page.has("Desk lamp");
+    assert!(!page.text.contains("_units/MUG"), "{page}");
     let typed = [("_units/LAMP/eu-1/5", "7")];
     let counted = shop.submit_on(&page, form, &typed).await;
-    assert_eq!(counted.status, 303, "{}", counted.html);
+    assert_eq!(counted.status, 303, "{counted}");
     let got = shop.got("POST stock/counts").unwrap();
     assert_eq!(got["location"], "eu-1");
     assert_eq!(got["shelf"], json!({"LAMP": 7}));
     assert_eq!(got["expected"], json!({"LAMP": 5}));
 
-    let page = shop.open(&counted.next).await;
+    let page = shop.open(counted.location()).await;
     let undone = shop.submit_on(&page, form, &[]).await;
-    assert!(!undone.next.contains("undo="), "{}", undone.next);
+    assert!(
+        !undone.location().contains("undo="),
+        "{}",
+        undone.location()
+    );
     let got = shop.got("POST stock/counts").unwrap();
     assert_eq!(got["shelf"], json!({"LAMP": 5}));
     assert_eq!(got["expected"], json!({"LAMP": 7}));
@@ -47,13 +51,13 @@ async fn stock_is_found_by_words_changed_in_the_list_and_undone() {
 
     let page = shop.open("/stock").await;
     for part in ["Desk lamp", "_units/MUG/eu-1/2"] {
-        assert!(page.html.contains(part), "{part}: {}", page.html);
+        page.has(part);
     }
     let wrong = shop
         .submit_on(&page, form, &[("_units/MUG/eu-1/2", "many")])
         .await;
     assert_eq!(wrong.status, 400);
-    assert!(wrong.html.contains("Quantity of MUG"), "{}", wrong.html);
+    wrong.has("Quantity of MUG");
 }
 
 #[tokio::test]
@@ -76,8 +80,8 @@ async fn low_stock_is_highlighted_unless_backorders_are_allowed() {
         ("/stock", "<b>1</b>"),
         ("/stock?q=without", "<b class=\"warn\">0</b>"),
     ] {
-        let html = shop.open(path).await.html;
-        assert!(html.contains(part), "{part}: {html}");
+        let html = shop.open(path).await;
+        html.has(part);
     }
 }
 
@@ -87,10 +91,10 @@ async fn only_a_backorder_limit_of_the_merchant_is_shown_as_a_number() {
         let mut lamp = stock("LAMP", 4);
         lamp["in_advance"] = json!({"units": units, "available": units});
         let shop = Shop::start(&[("GET stock/LAMP", 200, lamp)]).await;
-        let html = shop.open("/stock/LAMP").await.html;
-        assert!(html.contains("<b class=\"warn\">4</b>"), "{html}");
+        let html = shop.open("/stock/LAMP").await;
+        html.has("<b class=\"warn\">4</b>");
         assert_eq!(
-            !html.contains("Backorders are unlimited"),
+            !html.text.contains("Backorders are unlimited"),
             is_shown,
             "{html}"
         );
@@ -118,14 +122,14 @@ async fn each_variant_has_its_number_and_a_refused_one_is_not_lost() {
     let page = shop.open("/products/7").await;
     for sku in &skus {
         let name = format!("_units/{sku}/eu-1/5");
-        assert!(page.html.contains(&name), "{name}");
+        page.has(&name);
     }
     let typed = [("_units/SHIRT-249/eu-1/5", "4")];
     let answer = shop.submit_on(&page, "/do/products/7", &typed).await;
     assert_eq!(answer.status, 422);
     assert!(shop.got("PATCH products/7").is_some());
     for part in ["Quantity of SHIRT-249", "units were sold", "value=\"4\""] {
-        assert!(answer.html.contains(part), "{part}: {}", answer.html);
+        answer.has(part);
     }
 }
 
@@ -141,7 +145,7 @@ async fn a_dress_gets_all_variants_with_their_stock_at_once() {
         ("_units/$sku/$place/", "3"),
     ];
     let saved = shop.submit("/products/new", "/do/products", &typed).await;
-    assert_eq!(saved.next, "/products/7?done=created", "{}", saved.html);
+    assert_eq!(saved.location(), "/products/7?done=created", "{saved}");
     let got = shop.got("POST products").unwrap();
     assert_eq!(got["options"], json!(["Size", "Colour"]));
     let variants = got["variants"].as_object().unwrap();
@@ -167,7 +171,7 @@ async fn a_product_gets_more_variants_and_keeps_those_it_has() {
     let saved = shop
         .submit("/products/7", "/do/products/7?variants", &typed)
         .await;
-    assert_eq!(saved.next, "/products/7?done=saved", "{}", saved.html);
+    assert_eq!(saved.location(), "/products/7?done=saved", "{saved}");
     let got = shop.got("PATCH products/7").unwrap();
     assert_eq!(
         got["variants"]["OLD"],
@@ -192,7 +196,7 @@ async fn a_table_changes_prices_stock_and_states() {
     let form = "/do/products/table";
     let page = shop.open("/products/table").await;
     let unchanged = shop.submit_on(&page, form, &[]).await;
-    assert_eq!(unchanged.status, 303, "{}", unchanged.html);
+    assert_eq!(unchanged.status, 303, "{unchanged}");
     assert_eq!(shop.got("PATCH products/7"), None);
     let typed = [
         ("_price/7/LAMP/EUR/1990", "21,50"),
@@ -200,8 +204,12 @@ async fn a_table_changes_prices_stock_and_states() {
         ("_units/LAMP/eu-1/5", "6"),
     ];
     let saved = shop.submit_on(&page, form, &typed).await;
-    assert_eq!(saved.status, 303, "{}", saved.html);
-    assert!(saved.next.contains("&undo=LAMP"), "{}", saved.next);
+    assert_eq!(saved.status, 303, "{saved}");
+    assert!(
+        saved.location().contains("&undo=LAMP"),
+        "{}",
+        saved.location()
+    );
     assert_eq!(
         shop.got("PATCH products/7").unwrap(),
         json!({"state": "published", "variants": {"LAMP": price(2_150)}})
@@ -229,7 +237,7 @@ async fn a_variant_gets_an_image_a_barcode_and_contents_or_is_deleted() {
     let page = shop.open("/products/7").await;
     let choice = "/images/red.jpg\tRed oil";
     for part in ["href=\"https://shop.example/products/oil\"", choice] {
-        assert!(page.html.contains(part), "{part}: {}", page.html);
+        page.has(part);
     }
     let form = "/do/products/7";
     let typed = [
@@ -239,7 +247,7 @@ async fn a_variant_gets_an_image_a_barcode_and_contents_or_is_deleted() {
         ("variants/OIL-B:delete", "on"),
     ];
     let saved = shop.submit_on(&page, form, &typed).await;
-    assert_eq!(saved.status, 303, "{}", saved.html);
+    assert_eq!(saved.status, 303, "{saved}");
     let got = &shop.got("PATCH products/7").unwrap()["variants"];
     assert_eq!(got.get("OIL-B"), Some(&Value::Null));
     for (sku, field, expected) in [
@@ -257,6 +265,6 @@ async fn a_variant_gets_an_image_a_barcode_and_contents_or_is_deleted() {
         let refused = shop.submit_on(&page, form, &typed).await;
         assert_eq!(refused.status, 400, "{wrong}");
         let reason = "Net contents of OIL-G";
-        assert!(refused.html.contains(reason), "{}", refused.html);
+        refused.has(reason);
     }
 }

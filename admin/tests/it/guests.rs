@@ -21,7 +21,7 @@ async fn guests_are_beside_the_customers_with_an_account() {
     for path in ["/customers", "/customers/guests", "/customers/guests?q=bo"] {
         let page = shop.open(path).await;
         let (_, guests) = page
-            .html
+            .text
             .split_once("<th scope=\"col\">Guest</th>")
             .unwrap();
         assert!(guests.contains("/orders?q=bo%40example.org"), "{guests}");

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::shop::{Page, Shop};
+use crate::shop::Shop;
 
 #[tokio::test]
 async fn staff_move_add_and_remove_blocks() {
@@ -10,13 +10,10 @@ async fn staff_move_add_and_remove_blocks() {
     let profile =
         json!({"name": "Lamps", "languages": ["en"], "blocks": [care, {"kind": "newsletter"}]});
     let shop = Shop::start(&[("GET shop", 200, profile)]).await;
-    let page = shop.open("/settings").await;
-    let (_, blocks) = page.html.split_once("id=\"blocks\"").unwrap();
-    let page = Page {
-        html: blocks.to_owned(),
-        ..page
-    };
-    assert!(page.html.contains("value=\"#1\""), "{}", page.html);
+    let mut page = shop.open("/settings").await;
+    let (_, blocks) = page.text.split_once("id=\"blocks\"").unwrap();
+    page.text = blocks.to_owned();
+    page.has("value=\"#1\"");
     let typed = [
         // The second block moves to the first place.
         ("_place1", "#1"),
@@ -27,7 +24,7 @@ async fn staff_move_add_and_remove_blocks() {
         ("newsletter_in_footer:flag", "true"),
     ];
     let saved = shop.submit_on(&page, "/do/shop", &typed).await;
-    assert_eq!(saved.next, "/settings?done=saved", "{}", saved.html);
+    assert_eq!(saved.location(), "/settings?done=saved", "{saved}");
     let got = shop.got("PATCH shop").unwrap();
     let video = json!({"title": {"en": "Our workshop"}, "link": "https://vimeo.com/1"});
     let expected = json!([
@@ -52,7 +49,7 @@ async fn the_merchant_gets_the_addresses_for_the_newsletter() {
         "unsubscribe": "https://shop.example/notifications/stop?token=1"});
     let list = json!({"items": [subscriber], "next_cursor": null});
     let shop = Shop::start(&[("GET newsletter", 200, list)]).await;
-    let file = shop.open("/newsletter.csv").await.html;
+    let file = shop.open("/newsletter.csv").await.text;
     let mut lines = file.trim_start_matches('\u{feff}').lines();
     assert_eq!(
         lines.next(),

@@ -9,10 +9,10 @@ use super::shop::Shop;
 fn open(shop: &Shop, path: &str) -> Page {
     let mut page = Page::open();
     for cookie in [["staff", "s"], ["staff_language", "de"]] {
-        let cookie = json!({"name": cookie[0], "value": cookie[1], "url": shop.address});
+        let cookie = json!({"name": cookie[0], "value": cookie[1], "url": shop.browser.base});
         page.send("Network.setCookie", cookie);
     }
-    page.visit(&format!("{}{path}", shop.address));
+    page.visit(&shop.browser.url(path));
     let is_loaded = "!!document.querySelector('main') && document.readyState == 'complete'";
     page.wait("the page", is_loaded);
     page

@@ -33,7 +33,7 @@ async fn a_failing_job_stands_above_the_healthy_ones_with_its_error() {
         ("GET /jobs", 404, json!({})),
     ])
     .await;
-    let page = shop.open("/operations").await.html;
+    let page = shop.open("/operations").await.text;
     let (open, folded) = page.split_once("Jobs without a recent failure").unwrap();
     for text in [
         "orders: captures",

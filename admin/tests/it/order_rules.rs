@@ -36,9 +36,9 @@ async fn an_order_shows_what_is_left_to_do() {
     let shop = Shop::start(&[("GET orders/7", 200, partly_returned())]).await;
     let page = shop.open("/orders/7").await;
     for text in ["max=\"3\"", "credit-note-2.pdf", "Jan 5, 2027"] {
-        assert!(page.html.contains(text), "{text}: {}", page.html);
+        page.has(text);
     }
-    assert!(!page.html.contains("credit-note-3.pdf"));
+    assert!(!page.text.contains("credit-note-3.pdf"));
     for (command, units) in [("ship", 4), ("refund", 1)] {
         shop.submit_on(&page, &format!("/do/orders/7/{command}"), &[])
             .await;
@@ -70,7 +70,7 @@ async fn staff_without_the_sales_permission_read_orders_without_amounts() {
     for path in ["/", "/orders", "/orders.csv", "/orders/7"] {
         shop.open(path).await;
     }
-    assert!(shop.open(SLIP).await.html.contains(">4</td>"));
+    shop.open(SLIP).await.has(">4</td>");
 }
 
 #[tokio::test]
@@ -93,8 +93,8 @@ async fn addresses_follow_the_conventions_of_their_country() {
         let shop = Shop::start(&[("GET orders/7", 200, order)]).await;
         let expected = format!("&lt;Ada&gt;<br>1 Main St<br>{expected}");
         for path in ["/orders/7", SLIP] {
-            let html = shop.open(path).await.html;
-            assert!(html.contains(&expected), "{expected}: {html}");
+            let html = shop.open(path).await;
+            html.has(&expected);
         }
     }
 }

@@ -25,7 +25,7 @@ async fn a_market_has_terms_for_each_way_to_pay() {
     let saved = shop
         .submit("/settings/markets/new", "/do/markets", &typed)
         .await;
-    assert_eq!(saved.status, 303, "{}", saved.html);
+    assert_eq!(saved.status, 303, "{saved}");
     let got = shop.got("POST markets").unwrap();
     assert_eq!(got["consumer_rules"], "eu");
     let ways = &got["ways_to_pay"];
@@ -41,7 +41,7 @@ async fn a_market_has_terms_for_each_way_to_pay() {
     let form = "/do/markets/portugal";
     let days = [("ways_to_pay/bank_transfer/days:number", "")];
     let saved = shop.submit("/settings/markets/portugal", form, &days).await;
-    assert_eq!(saved.status, 303, "{}", saved.html);
+    assert_eq!(saved.status, 303, "{saved}");
     let got = shop.got("PATCH markets/portugal").unwrap();
     let transfer = &got["ways_to_pay"]["bank_transfer"];
     assert_eq!(transfer["text"], "IBAN PT50 0002\nBanco & Filhos");
@@ -62,7 +62,7 @@ async fn a_place_for_pick_up_has_an_address_and_hours() {
     ];
     let form = "/settings/shipping/new?pick_up=yes";
     let saved = shop.submit(form, "/do/shipping", &typed).await;
-    assert_eq!(saved.status, 303, "{}", saved.html);
+    assert_eq!(saved.status, 303, "{saved}");
     let got = shop.got("POST shipping").unwrap();
     assert_eq!(got["name"], "Old Town");
     assert_eq!(got["rates"], json!([{"price": 0}]));
@@ -81,6 +81,6 @@ async fn staff_read_why_the_provider_refuses_payments() {
         json!({"last_refusal": refusal}),
     )])
     .await;
-    let html = shop.open("/payments").await.html;
-    assert!(html.contains("Activate your &lt;account&gt;."), "{html}");
+    let html = shop.open("/payments").await;
+    html.has("Activate your &lt;account&gt;.");
 }

@@ -25,7 +25,7 @@ async fn shop_with_a_debtor() -> Shop {
 #[tokio::test]
 async fn the_page_of_a_balance_shows_the_debt_and_the_iban_in_groups() {
     let shop = shop_with_a_debtor().await;
-    let html = shop.open("/balances/oilmill").await.html;
+    let html = shop.open("/balances/oilmill").await;
     for text in [
         "Oil &lt;Mill&gt;",
         "12.34",
@@ -33,7 +33,7 @@ async fn the_page_of_a_balance_shows_the_debt_and_the_iban_in_groups() {
         "Debt",
         "DE02 1203 0000",
     ] {
-        assert!(html.contains(text), "{text}: {html}");
+        html.has(text);
     }
 }
 
@@ -46,7 +46,7 @@ async fn terms_of_a_seller_are_typed_as_people_write_them() {
     ];
     let form = "/do/seller-terms/oilmill";
     let saved = shop.submit("/balances/oilmill", form, &typed).await;
-    assert_eq!(saved.status, 303, "{}", saved.html);
+    assert_eq!(saved.status, 303, "{saved}");
     let got = shop.got("PATCH seller-terms/oilmill").unwrap();
     assert_eq!(got["commission_ppm"], 125_000);
     assert_eq!(got["fee"], euros(35));
@@ -66,7 +66,7 @@ async fn the_owner_charges_a_chargeback_to_a_seller() {
     ];
     let form = "/do/balances/oilmill/bookings";
     let saved = shop.submit("/balances/oilmill", form, &typed).await;
-    assert_eq!(saved.status, 303, "{}", saved.html);
+    assert_eq!(saved.status, 303, "{saved}");
     let expected = json!({"kind": "charge", "amount": euros(101_550), "reason": "Chargeback"});
     assert_eq!(shop.got("POST balances/oilmill/bookings"), Some(expected));
 }
@@ -84,16 +84,16 @@ async fn the_owner_sees_why_a_payout_waits_and_releases_it() {
         ("GET balances/oilmill", 200, money),
     ])
     .await;
-    let html = shop.open("/payouts").await.html;
+    let html = shop.open("/payouts").await.text;
     for text in ["Seller blocked", "Open return", "44.05 on hold"] {
         assert_eq!(html.matches(text).count(), 1, "{text}: {html}");
     }
-    let html = shop.open("/balances/oilmill").await.html;
-    assert!(html.contains("7KQ2M-4XD9R"), "{html}");
+    let html = shop.open("/balances/oilmill").await;
+    html.has("7KQ2M-4XD9R");
     let release = "balances/oilmill/holds/blocked-1/release";
     let released = shop
         .submit("/balances/oilmill", &format!("/do/{release}"), &[])
         .await;
-    assert_eq!(released.status, 303, "{}", released.html);
+    assert_eq!(released.status, 303, "{released}");
     assert!(shop.got(&format!("POST {release}")).is_some());
 }

@@ -1,28 +1,17 @@
 //! A click in a far dashboard crosses the distance once.
 
-use std::{
-    sync::{
-        Arc,
-        atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst},
-    },
-    time::{Duration, Instant},
+use std::sync::{
+    Arc,
+    atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst},
 };
 
 use axum::{Json, Router};
 use serde_json::json;
 use storefront_tls::failover::REPORT_PATH;
-use tokio::{
-    io::{AsyncReadExt, AsyncWriteExt},
-    net::{TcpListener, TcpStream},
-};
+use test_support::{Proxy, until};
+use tokio::net::TcpListener;
 
 use crate::shop::Shop;
-
-async fn listener() -> (TcpListener, String) {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = listener.local_addr().unwrap().to_string();
-    (listener, address)
-}
 
 fn report(region: &str, round_trip_us: u64) -> serde_json::Value {
     json!({"region": region, "database": {"round_trip_us": round_trip_us}})
@@ -36,42 +25,23 @@ struct Link {
     drops: AtomicBool,
 }
 
-async fn carry(mut from: TcpStream, to: String, link: Arc<Link>) -> std::io::Result<()> {
-    let mut to = TcpStream::connect(to).await?;
-    let (mut requests, mut back) = from.split();
-    let (mut responses, mut forth) = to.split();
-    let sending = async {
-        let mut buffer = vec![0; 65_536];
-        while let bytes @ 1.. = requests.read(&mut buffer).await? {
-            if String::from_utf8_lossy(&buffer[..bytes]).contains("cookie: staff=") {
-                link.crossings.fetch_add(1, SeqCst);
-                if link.drops.swap(false, SeqCst) {
-                    break;
-                }
-            }
-            forth.write_all(&buffer[..bytes]).await?;
-        }
-        Ok(())
-    };
-    tokio::select! {
-        sent = sending => sent,
-        copied = tokio::io::copy(&mut responses, &mut back) => copied.map(drop),
-    }
-}
-
 /// The dashboards of `eu`, beside the primary, and of `ap`.
 async fn dashboards() -> (Shop, Shop, Arc<Link>) {
     let peer = format!("127.0.0.1:{}", local_servers::free_port().unwrap());
     let near = Shop::start_with(&[], &["--region", "eu", "--peer-listen", &peer]).await;
     let link = Arc::new(Link::default());
-    let (entrance, linked) = listener().await;
+    let proxy = Proxy::to(peer).await;
+    let linked = proxy.address.to_string();
     let counted = link.clone();
-    tokio::spawn(async move {
-        while let Ok((stream, _)) = entrance.accept().await {
-            tokio::spawn(carry(stream, peer.clone(), counted.clone()));
+    proxy.filter(move |chunk| {
+        if !String::from_utf8_lossy(chunk).contains("cookie: staff=") {
+            return true;
         }
+        counted.crossings.fetch_add(1, SeqCst);
+        !counted.drops.swap(false, SeqCst)
     });
-    let (port, orders) = listener().await;
+    let port = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let orders = port.local_addr().unwrap().to_string();
     let of_ap = Router::new().fallback(|| async { Json(report("ap", 220_000)) });
     tokio::spawn(async move { axum::serve(port, of_ap).await });
     let probe = format!("GET {REPORT_PATH}");
@@ -89,13 +59,12 @@ async fn dashboards() -> (Shop, Shop, Arc<Link>) {
 }
 
 async fn until_relayed(far: &Shop, link: &Link) {
-    let began = Instant::now();
     link.crossings.store(0, SeqCst);
-    while link.crossings.swap(0, SeqCst) == 0 {
-        assert!(began.elapsed() < Duration::from_secs(30), "no relay");
-        tokio::time::sleep(Duration::from_millis(50)).await;
+    until("the relay", async || {
         far.see("/orders").await;
-    }
+        link.crossings.swap(0, SeqCst) > 0
+    })
+    .await;
     far.services().got.clear();
 }
 
@@ -112,18 +81,19 @@ async fn a_page_crosses_once_and_so_does_a_form_with_its_next_page() {
         assert_eq!(link.crossings.swap(0, SeqCst), 1, "{path}");
     }
     let sent = far.post("/do/orders/7/notes", note()).await;
-    assert_eq!(sent.status, 303, "{}", sent.html);
-    assert!(far.open(&sent.next).await.html.contains("<h1"));
+    assert_eq!(sent.status, 303, "{sent}");
+    far.open(sent.location()).await.has("<h1");
     assert_eq!(link.crossings.swap(0, SeqCst), 1);
     assert_eq!(near.got("POST orders/7/notes").unwrap()["text"], "Fragile");
-    far.open(&sent.next).await;
+    far.open(sent.location()).await;
     assert_eq!(link.crossings.swap(0, SeqCst), 1, "a reload is fresh");
 
-    far.headers.push(("accept", "application/json".into()));
+    far.set_header("accept", "application/json");
     let by_script = far.post("/do/orders/7/notes", note()).await;
-    assert_eq!(by_script.html, json!({"next": sent.next}).to_string());
-    far.headers = vec![("cookie", "staff=colleague".into())];
-    far.open(&sent.next).await;
+    assert_eq!(by_script.text, json!({"next": sent.location()}).to_string());
+    far.set_header("accept", "*/*");
+    far.set_header("cookie", "staff=colleague");
+    far.open(sent.location()).await;
     assert_eq!(link.crossings.swap(0, SeqCst), 2, "not another's page");
     let own_calls = far.services().got.clone();
     assert!(
@@ -144,9 +114,9 @@ async fn after_a_lost_response_a_page_runs_locally_and_a_form_does_not_run_twice
     link.drops.store(true, SeqCst);
     let refused = far.post("/do/orders/7/notes", note()).await;
     assert_eq!(refused.status, 504);
-    assert!(refused.html.contains("Send again"), "{}", refused.html);
+    refused.has("Send again");
     for (_, typed) in note().iter().filter(|(name, _)| name != "_next") {
-        assert!(refused.html.contains(typed), "{typed} is lost");
+        assert!(refused.text.contains(typed), "{typed} is lost");
     }
     assert_eq!(far.got("POST orders/7/notes"), None);
 }
@@ -156,6 +126,9 @@ async fn a_sign_out_ends_the_session_at_the_peer_at_once() {
     let (near, far, _) = dashboards().await;
     far.open("/orders").await;
     near.services().set("POST token", 401, json!({}));
-    assert_eq!(far.post("/sign-out", Vec::new()).await.next, "/sign-in");
-    assert_eq!(far.see("/orders").await.next, "/sign-in");
+    assert_eq!(
+        far.post("/sign-out", Vec::new()).await.location(),
+        "/sign-in"
+    );
+    assert_eq!(far.see("/orders").await.location(), "/sign-in");
 }

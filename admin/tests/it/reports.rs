@@ -20,16 +20,8 @@ async fn a_discount_ends_by_the_clocks_of_the_shop() {
     ];
     let shop = Shop::start(&answers).await;
     let page = shop.open("/discounts/sale").await;
-    assert!(
-        page.html.contains("End date (Europe/Berlin)"),
-        "{}",
-        page.html
-    );
-    assert!(
-        page.html.contains("value=\"2026-12-27T23:59:00\""),
-        "{}",
-        page.html
-    );
+    page.has("End date (Europe/Berlin)");
+    page.has("value=\"2026-12-27T23:59:00\"");
     let until = "conditions/until:time.Europe/Berlin";
     let form = "/do/discounts/sale";
     for (typed, moment) in [
@@ -37,7 +29,7 @@ async fn a_discount_ends_by_the_clocks_of_the_shop() {
         ("2026-07-05T23:59:30", "2026-07-05T21:59:30Z"),
     ] {
         let saved = shop.submit_on(&page, form, &[(until, typed)]).await;
-        assert_eq!(saved.status, 303, "{}", saved.html);
+        assert_eq!(saved.status, 303, "{saved}");
         let got = shop.got("PATCH discounts/sale").unwrap();
         assert_eq!(got["conditions"]["until"], moment);
     }
@@ -59,11 +51,7 @@ async fn staff_describe_the_business() {
     let saved = shop
         .submit("/settings/business", "/do/business", &typed)
         .await;
-    assert_eq!(
-        saved.next, "/settings/business?done=saved",
-        "{}",
-        saved.html
-    );
+    assert_eq!(saved.location(), "/settings/business?done=saved", "{saved}");
     let got = shop.got("PATCH business").unwrap();
     assert_eq!(got["name"], "Lamps Ltd");
     assert_eq!(got["address"], "1 Shop Road\nBerlin");
@@ -92,19 +80,15 @@ async fn the_tax_adviser_gets_a_month() {
         "/accounting.csv?month=2026-11",
         "/accounting.pdf?month=2026-11",
     ] {
-        assert!(page.html.contains(part), "{part}: {}", page.html);
+        page.has(part);
     }
     assert_eq!(
-        shop.open("/accounting.csv?month=2026-11").await.html,
+        shop.open("/accounting.csv?month=2026-11").await.text,
         "\"table\""
     );
     let refused = shop.see("/accounting.pdf?month=2026-11").await;
     assert_eq!(refused.status, 400);
-    assert!(
-        refused.html.contains("Print one day at a time"),
-        "{}",
-        refused.html
-    );
+    refused.has("Print one day at a time");
 }
 
 #[tokio::test]
@@ -124,12 +108,12 @@ async fn sales_have_a_period_of_any_length() {
         .open("/sales?from=2020-01-01&to=2026-12-31&by=week")
         .await;
     for part in ["Dec 21, 2026", "€700.00", "€5.00", "LAMP", "€60.00"] {
-        assert!(page.html.contains(part), "{part}: {}", page.html);
+        page.has(part);
     }
     for part in ["<svg viewBox", "Austria", "€30.00"] {
-        assert!(page.html.contains(part), "{part}: {}", page.html);
+        page.has(part);
     }
-    assert!(shop.open("/sales").await.html.contains("Week from"));
+    shop.open("/sales").await.has("Week from");
     let file = shop
         .open("/sales.csv?from=2026-12-01&to=2026-12-31&by=week")
         .await;
@@ -139,7 +123,7 @@ async fn sales_have_a_period_of_any_length() {
         "product,Lamp,LAMP,,3,,60.00,,EUR",
         "country,Austria,AT,2,,0.00,40.00,30.00,EUR",
     ] {
-        assert!(file.html.contains(row), "{row}: {}", file.html);
+        file.has(row);
     }
 }
 
@@ -169,7 +153,7 @@ async fn orders_are_compared_with_the_visits_of_their_period() {
         "4,321",
         "an estimate",
     ] {
-        assert!(page.html.contains(part), "{part}: {}", page.html);
+        page.has(part);
     }
 }
 
@@ -189,7 +173,7 @@ async fn the_sales_end_with_the_day_of_the_shop() {
         answers.push(("GET business", 200, json!({"zone": name})));
         let shop = Shop::start(&answers).await;
         let before = today();
-        let html = shop.open("/sales").await.html;
+        let html = shop.open("/sales").await.text;
         assert!(html.contains(&before) || html.contains(&today()), "{html}");
     }
 }
@@ -201,7 +185,7 @@ async fn a_large_month_is_printed_day_by_day() {
         let sum = json!({"total": money, "refunds": money, "tax": money, "invoices": 5_000, "credit_notes": credit_notes});
         let month = json!({"month": "2026-11", "time_zone": "UTC", "sums": [sum]});
         let shop = Shop::start(&[("GET accounting", 200, month)]).await;
-        let html = shop.open("/accounting").await.html;
+        let html = shop.open("/accounting").await.text;
         assert_eq!(html.contains("type=\"date\" name=\"month\""), is_large);
         assert_eq!(html.contains("/accounting.pdf?month="), !is_large);
     }

@@ -26,14 +26,11 @@ async fn a_seller_has_its_own_menu_and_types_skus_without_their_beginning() {
         ("GET products/7", 200, oil),
     ])
     .await;
-    let home = shop.open("/").await.html;
-    assert!(
-        home.contains("the shop has: the address; the owner"),
-        "{home}"
-    );
-    assert!(home.contains("href=\"/balances/oilmill\""), "{home}");
+    let home = shop.open("/").await;
+    home.has("the shop has: the address; the owner");
+    home.has("href=\"/balances/oilmill\"");
     for path in ["/operations", "/customers", "/accounting", "/settings"] {
-        assert!(!home.contains(&format!("href=\"{path}\"")), "{path}");
+        assert!(!home.text.contains(&format!("href=\"{path}\"")), "{path}");
     }
     let typed = [
         ("title", "Oil"),
@@ -44,10 +41,10 @@ async fn a_seller_has_its_own_menu_and_types_skus_without_their_beginning() {
     shop.submit("/products/new", "/do/products", &typed).await;
     let counted = shop.got("POST stock/counts").unwrap();
     assert_eq!(counted["shelf"], json!({"seller:oilmill:OIL": 5}));
-    assert!(shop.open("/products/7").await.html.contains(">OIL</a>"));
+    shop.open("/products/7").await.has(">OIL</a>");
     let file = "/sellers/oilmill/products.csv";
-    assert!(shop.open("/products").await.html.contains(file));
-    assert_eq!(shop.open(file).await.html, "\"Handle\"");
+    shop.open("/products").await.has(file);
+    assert_eq!(shop.open(file).await.text, "\"Handle\"");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -62,9 +59,9 @@ async fn the_owner_blocks_a_seller_and_acts_for_it() {
         .submit("/sellers/oilmill", "/as", &[("seller", "oilmill")])
         .await;
     assert!(
-        acting.cookie.starts_with("staff=s~@oilmill;"),
+        acting.header("set-cookie").starts_with("staff=s~@oilmill;"),
         "{}",
-        acting.cookie
+        acting.header("set-cookie")
     );
 }
 
@@ -78,7 +75,7 @@ async fn a_shop_without_sellers_has_no_field_for_them() {
         "/products/7",
         "/settings/staff",
     ] {
-        let page = shop.open(path).await.html;
+        let page = shop.open(path).await.text;
         for field in [
             "name=\"seller\"",
             "name=\"owner\"",

@@ -6,7 +6,7 @@ use crate::shop::Shop;
 
 /// The steps of the checklist that are open.
 async fn open_steps(shop: &Shop) -> Vec<String> {
-    let html = shop.open("/").await.html;
+    let html = shop.open("/").await.text;
     let steps = html.split("<li id=\"setup-").skip(1);
     let steps = steps.filter_map(|step| step.split_once("\" class=\""));
     let open = steps.filter(|(_, rest)| rest.starts_with("warn"));
@@ -37,22 +37,17 @@ async fn the_checklist_follows_the_state_of_the_shop() {
         ("GET mail-server", 200, json!({"is_connected": false})),
     ])
     .await;
-    let html = shop.open("/").await.html;
+    let html = shop.open("/").await;
     for part in [
         "0 of 8 done",
         "without paying: default, us",
         "no tax rate: United States.",
         "href=\"/settings/markets/default\"",
     ] {
-        assert!(html.contains(part), "{part}: {html}");
+        html.has(part);
     }
-    assert!(!html.contains("Nothing needs"));
-    assert!(
-        shop.open("/settings/messages")
-            .await
-            .html
-            .contains("SMTP_URL")
-    );
+    assert!(!html.text.contains("Nothing needs"));
+    shop.open("/settings/messages").await.has("SMTP_URL");
 
     let page = json!({"title": {"en": "Title"}, "text": {"en": "Text"}});
     let pages = json!({"terms": page, "privacy": page, "returns": page});
@@ -93,14 +88,14 @@ async fn the_checklist_follows_the_state_of_the_shop() {
         shop.services().set(request, 200, answer);
         open.remove(0);
     }
-    let html = shop.open("/").await.html;
+    let html = shop.open("/").await;
     assert!(
-        !html.contains("#setup") && !html.contains("id=\"setup\""),
+        !html.text.contains("#setup") && !html.text.contains("id=\"setup\""),
         "{html}"
     );
-    assert!(html.contains("/assets/color-a03020.css"), "{html}");
-    let style = shop.open("/assets/color-a03020.css").await.html;
-    assert!(style.contains("--act:#a03020"), "{style}");
+    html.has("/assets/color-a03020.css");
+    let style = shop.open("/assets/color-a03020.css").await;
+    style.has("--act:#a03020");
     assert_eq!(shop.see("/assets/color-red.css").await.status, 404);
 }
 
@@ -110,7 +105,7 @@ async fn the_merchant_sets_images_currencies_and_names_of_options() {
         "currencies": {"de": "EUR"}, "options": {"S/M": {"de": "Klein"}}});
     let shop = Shop::start(&[("GET shop", 200, profile)]).await;
     let uploaded = shop.upload("/do/shop/images/icon", "a.png", "png").await;
-    assert_eq!(uploaded.next, "/settings?done=saved", "{}", uploaded.html);
+    assert_eq!(uploaded.location(), "/settings?done=saved", "{uploaded}");
     assert!(shop.got("POST shop/images/icon").is_some());
 
     let mut page = shop.open("/settings").await;
@@ -121,11 +116,11 @@ async fn the_merchant_sets_images_currencies_and_names_of_options() {
     assert_eq!(got["color"], "#a03020");
 
     let from = |html: &str, mark: &str| html[html.find(mark).unwrap()..].to_owned();
-    page.html = from(&page.html, "<form id=\"remove-logo\"");
+    page.text = from(&page.text, "<form id=\"remove-logo\"");
     shop.submit_on(&page, "/do/shop/images/logo", &[]).await;
     assert!(shop.got("DELETE shop/images/logo").is_some());
 
-    page.html = from(&page.html, "id=\"options\"");
+    page.text = from(&page.text, "id=\"options\"");
     let typed = [("_option", "Moss"), ("options/$option/de", "Moos")];
     shop.submit_on(&page, "/do/shop", &typed).await;
     assert_eq!(
@@ -139,17 +134,17 @@ async fn one_save_adds_the_whole_eu_to_a_shipping_method() {
     let zones = json!([{"country": "DE"}, {"country": "US", "region": "CA"}]);
     let method = json!({"id": "dhl", "currency": "EUR", "zones": zones, "rates": [{"price": 0}]});
     let mut shop = Shop::start(&[("GET shipping/dhl", 200, method)]).await;
-    shop.headers.push(("accept-language", "de".to_owned()));
+    shop.set_header("accept-language", "de");
     let mut page = shop.open("/settings/shipping/dhl").await;
     for name in ["> Österreich<", "CHF · Schweizer Franken"] {
-        assert!(page.html.contains(name), "{name}: {}", page.html);
+        page.has(name);
     }
     // Belgium is the first member state in German.
     for start in ["value=\"BE,", "value=\"CH\""] {
-        page.html = page.html.replace(start, &format!("checked {start}"));
+        page.text = page.text.replace(start, &format!("checked {start}"));
     }
     let saved = shop.submit_on(&page, "/do/shipping/dhl", &[]).await;
-    assert_eq!(saved.status, 303, "{}", saved.html);
+    assert_eq!(saved.status, 303, "{saved}");
     let got = shop.got("PATCH shipping/dhl").unwrap();
     assert_eq!(got["currency"], "EUR");
     let sent = got["zones"].as_array().unwrap();

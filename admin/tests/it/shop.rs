@@ -5,9 +5,11 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use admin::{Config, run};
 use axum::Router;
 use clap::Parser;
+use http::Method;
 use serde_json::{Value, json};
 use storefront_service::Listeners;
 use storefront_token::Permission;
+use test_support::{Client, Reply};
 use tokio::net::TcpListener;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
@@ -18,21 +20,9 @@ use crate::{
 
 pub(crate) struct Shop {
     services: Shared,
-    pub(crate) address: String,
-    http: reqwest::Client,
-    /// What the browser adds to each request.
-    pub(crate) headers: Vec<(&'static str, String)>,
+    /// It sends a fixed session, and keeps no cookies.
+    pub(crate) browser: Client,
     _stop: DropGuard,
-}
-
-/// A response of the dashboard.
-pub(crate) struct Page {
-    pub(crate) status: u16,
-    /// The page that follows.
-    pub(crate) next: String,
-    /// The cookie that it sets.
-    pub(crate) cookie: String,
-    pub(crate) html: String,
 }
 
 impl Shop {
@@ -62,18 +52,12 @@ impl Shop {
             .chain(flags.iter().map(|flag| (*flag).to_owned()));
         let config = Config::parse_from(["admin".to_owned()].into_iter().chain(arguments));
         let listeners = Listeners::loopback().await.unwrap();
-        let address = format!("http://{}", listeners.http_addr().unwrap());
+        let browser = Client::new(listeners.http_addr().unwrap()).with_header("cookie", "staff=s");
         let stop = CancellationToken::new();
         tokio::spawn(run(config, listeners, stop.clone()));
-        let http = reqwest::Client::builder()
-            .redirect(reqwest::redirect::Policy::none())
-            .build()
-            .unwrap();
         Self {
             services,
-            address,
-            http,
-            headers: Vec::new(),
+            browser,
             _stop: stop.drop_guard(),
         }
     }
@@ -82,44 +66,22 @@ impl Shop {
         self.services.lock().unwrap()
     }
 
-    async fn send(&self, mut request: reqwest::RequestBuilder) -> Page {
-        for (name, value) in &self.headers {
-            request = request.header(*name, value);
-        }
-        let answer = request.header("cookie", "staff=s").send().await.unwrap();
-        let next = answer.headers().get("location");
-        let cookie = answer.headers().get("set-cookie");
-        Page {
-            cookie: cookie
-                .map_or("", |cookie| cookie.to_str().unwrap())
-                .to_owned(),
-            status: answer.status().as_u16(),
-            next: next
-                .map_or("", |next| next.to_str().unwrap())
-                .replace(UUID_PREFIX, ""),
-            html: answer
-                .text()
-                .await
-                .unwrap()
-                .replace("&#x2f;", "/")
-                .replace(UUID_PREFIX, ""),
-        }
+    /// The browser sends this header from now on.
+    pub(crate) fn set_header(&mut self, name: &'static str, value: &str) {
+        self.browser = self.browser.clone().with_header(name, value);
     }
 
     /// Returns a page with any status.
-    pub(crate) async fn see(&self, path: &str) -> Page {
-        self.send(self.http.get(format!("{}{path}", self.address)))
-            .await
+    pub(crate) async fn see(&self, path: &str) -> Reply {
+        readable(self.browser.get(path).await)
     }
 
-    pub(crate) async fn open(&self, path: &str) -> Page {
-        let page = self.see(path).await;
-        assert_eq!(page.status, 200, "{path}: {}", page.html);
-        page
+    pub(crate) async fn open(&self, path: &str) -> Reply {
+        self.see(path).await.expect(200)
     }
 
     /// Opens a page, types into fields of the form with this target, and submits it.
-    pub(crate) async fn submit(&self, path: &str, target: &str, typed: &[(&str, &str)]) -> Page {
+    pub(crate) async fn submit(&self, path: &str, target: &str, typed: &[(&str, &str)]) -> Reply {
         let page = self.open(path).await;
         self.submit_on(&page, target, typed).await
     }
@@ -127,11 +89,11 @@ impl Shop {
     /// Types into fields of a form, and submits it. An unknown name adds a field, as a button does.
     pub(crate) async fn submit_on(
         &self,
-        page: &Page,
+        page: &Reply,
         target: &str,
         typed: &[(&str, &str)],
-    ) -> Page {
-        let mut fields = fields(&page.html, target);
+    ) -> Reply {
+        let mut fields = fields(&page.text, target);
         for (name, text) in typed {
             let mut known = fields.iter_mut().filter(|(field, _)| field == name);
             match known.next() {
@@ -142,26 +104,19 @@ impl Shop {
         self.post(target, fields).await
     }
 
-    pub(crate) async fn post(&self, target: &str, fields: Vec<(String, String)>) -> Page {
-        let body = form_urlencoded::Serializer::new(String::new())
-            .extend_pairs(fields)
-            .finish();
-        let request = self.http.post(format!("{}{target}", self.address));
-        let kind = "application/x-www-form-urlencoded";
-        self.send(request.header("content-type", kind).body(body))
-            .await
+    pub(crate) async fn post(&self, target: &str, fields: Vec<(String, String)>) -> Reply {
+        readable(self.browser.form(target, fields).await)
     }
 
     /// Uploads a file, as the form of a browser does.
-    pub(crate) async fn upload(&self, target: &str, name: &str, file: &str) -> Page {
+    pub(crate) async fn upload(&self, target: &str, name: &str, file: &str) -> Reply {
         let head = format!(
             "Content-Disposition: form-data; name=\"file\"; filename=\"{name}\"\r\nContent-Type: text/csv"
         );
         let body = format!("--end\r\n{head}\r\n\r\n{file}\r\n--end--\r\n");
-        let request = self.http.post(format!("{}{target}", self.address));
+        let request = self.browser.request(Method::POST, target);
         let kind = "multipart/form-data; boundary=end";
-        self.send(request.header("content-type", kind).body(body))
-            .await
+        readable(request.header("content-type", kind).body(body).await)
     }
 
     /// The last body that the services got for a request.
@@ -171,6 +126,16 @@ impl Shop {
         got.find(|(known, _)| known == request)
             .map(|(_, body)| body.clone())
     }
+}
+
+/// Unescapes slashes, and shortens the ids of the mock.
+fn readable(mut page: Reply) -> Reply {
+    page.text = page.html().replace(UUID_PREFIX, "");
+    if let Some(next) = page.headers.get_mut("location") {
+        let short = next.to_str().unwrap().replace(UUID_PREFIX, "");
+        *next = short.parse().unwrap();
+    }
+    page
 }
 
 fn unescaped(text: &str) -> String {

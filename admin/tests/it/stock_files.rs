@@ -1,8 +1,9 @@
 //! A refused stock file changes nothing, and the dashboard says what a file has not set.
 
 use serde_json::{Value, json};
+use test_support::Reply;
 
-use super::shop::{Page, Shop};
+use super::shop::Shop;
 
 const SET: &str = "POST stock-imports";
 
@@ -21,7 +22,7 @@ async fn shop_with_file(locations: Value, outcome: &str) -> Shop {
     .await
 }
 
-async fn apply(shop: &Shop, more: (&str, &str)) -> Page {
+async fn apply(shop: &Shop, more: (&str, &str)) -> Reply {
     let fields = [("_import", "3"), ("location", "eu-1"), more];
     let fields = fields.map(|(name, value)| (name.to_owned(), value.to_owned()));
     shop.post("/do/products/import/stock", fields.into()).await
@@ -31,8 +32,8 @@ async fn apply(shop: &Shop, more: (&str, &str)) -> Page {
 async fn a_sum_is_refused_while_another_location_has_units() {
     for name in ["", "Shop location"] {
         let shop = shop_with_file(json!({name: 5}), "elsewhere").await;
-        let page = apply(&shop, ("is_new:flag", "false")).await.html;
-        assert!(page.contains("one number for LAMP"), "{page}");
+        let page = apply(&shop, ("is_new:flag", "false")).await;
+        page.has("one number for LAMP");
         let last = shop.got(SET).unwrap();
         assert_eq!(last["is_total"], true);
         assert_eq!(last["dry_run"], true);
@@ -42,8 +43,8 @@ async fn a_sum_is_refused_while_another_location_has_units() {
 #[tokio::test]
 async fn all_locations_are_checked_before_the_first_count() {
     let shop = shop_with_file(json!({"eu-1": 1, "hamburk": 2}), "counted").await;
-    let page = apply(&shop, ("is_new:flag", "false")).await.html;
-    assert!(page.contains("new locations: hamburk"), "{page}");
+    let page = apply(&shop, ("is_new:flag", "false")).await;
+    page.has("new locations: hamburk");
     assert_eq!(shop.got(SET), None);
     assert_eq!(apply(&shop, ("is_new:flag", "true")).await.status, 303);
     assert_eq!(shop.got(SET).unwrap()["location"], "hamburk");
@@ -62,12 +63,8 @@ async fn only_a_shipped_sku_can_be_overwritten() {
         let shop = shop_with_file(json!({"eu-1": 5}), outcome).await;
         let page = apply(&shop, ("is_new:flag", "false")).await;
         assert_eq!(page.status, 409);
-        let html = page.html;
-        assert!(
-            html.contains("LAMP at eu-1: 2 now, 5 in the file"),
-            "{html}"
-        );
-        assert_eq!(html.contains("overwrite_shipped"), is_asked, "{html}");
+        page.has("LAMP at eu-1: 2 now, 5 in the file");
+        assert_eq!(page.text.contains("overwrite_shipped"), is_asked, "{page}");
         assert_eq!(shop.got(SET).unwrap()["overwrite_shipped"], false);
     }
 }

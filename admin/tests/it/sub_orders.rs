@@ -20,7 +20,7 @@ async fn the_first_page_cancels_a_late_part() {
     .await;
     shop.services().has_sellers = true;
     let home = shop.open("/").await;
-    assert!(home.html.contains("Oil Mill is late."), "{}", home.html);
+    home.has("Oil Mill is late.");
     shop.submit_on(&home, "/do/orders/1/cancel", &[]).await;
     assert_eq!(
         shop.got("POST orders/1/cancel").unwrap()["seller"],
