@@ -5,6 +5,7 @@ use std::{slice, time::Duration};
 use futures_util::future::join_all;
 use orders_payments::{References, ShopProvider};
 use redis::{AsyncCommands, aio::ConnectionManager};
+use storefront_service::jobs::skip_failed;
 use storefront_service::{
     background_context,
     jobs::{JobStatus, SERVICE_PATH},
@@ -52,9 +53,8 @@ impl Signs {
             ShopProvider::None => record::NONE,
             _ => return,
         };
-        if let Err(error) = self.redis.clone().set::<_, _, ()>(COPY, name).await {
-            tracing::debug!(%error, "Redis lacks the shop's payment provider");
-        }
+        let kept = self.redis.clone().set::<_, _, ()>(COPY, name).await;
+        skip_failed("the copy in Redis", kept);
     }
 
     /// `None` only if all of them answer.
