@@ -7,11 +7,13 @@ ARG RUST_IMAGE=rust:1.95-slim-bookworm
 ARG BASE_IMAGE=debian:12-slim
 
 FROM ${RUST_IMAGE} AS build
-RUN apt-get update && apt-get install -y --no-install-recommends g++ make && rm -rf /var/lib/apt/lists/*
+RUN apt-get update && apt-get install -y --no-install-recommends g++ make perl && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
 COPY . .
+# The chart can send events to Kafka.
+ARG FEATURES=orders/kafka-tls
 RUN CARGO_PROFILE_RELEASE_DEBUG=line-tables-only CARGO_PROFILE_RELEASE_LTO=thin CARGO_PROFILE_RELEASE_OPT_LEVEL=3 \
-    cargo build --locked --release -p storefront
+    cargo build --locked --release -p storefront --features "$FEATURES"
 # Each program is a link to `storefront`, which contains them all.
 RUN target/release/storefront package-files /package && mv /package/programs /programs && mkdir /symbols && \
     strip -o /programs/storefront target/release/storefront && objcopy --only-keep-debug target/release/storefront /symbols/storefront.debug

@@ -138,7 +138,7 @@ redis:
   storage: {size: 2Gi, storageClassName: null}
   resources: {requests: {cpu: 100m, memory: 384Mi}, limits: {memory: 768Mi}}
 
-# The events of orders for other programs. The image needs a build with `--features kafka`
+# The events of orders for other programs
 kafka:
   # Creates one broker
   create: false

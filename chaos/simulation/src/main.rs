@@ -65,9 +65,13 @@ fn main() -> ExitCode {
 mod tests {
     use super::run::run;
 
-    fn holds(seeds: std::ops::Range<u64>) {
+    /// Each `TEST_SEED` stands for this many seeds of the simulation.
+    const SEEDS: u64 = 300;
+
+    fn holds(offsets: std::ops::Range<u64>) {
+        let first = test_support::seed().wrapping_sub(1).wrapping_mul(SEEDS);
         let mut trace = String::new();
-        for seed in seeds {
+        for seed in offsets.map(|offset| first.wrapping_add(offset)) {
             let report = run(seed);
             let violations = report.violations;
             assert!(violations.is_empty(), "seed {seed}: {violations:#?}");
@@ -91,12 +95,12 @@ mod tests {
 
     #[test]
     fn every_guarantee_holds_under_the_first_seeds() {
-        holds(0..150);
+        holds(0..SEEDS / 2);
     }
 
     #[test]
     fn every_guarantee_holds_under_further_seeds() {
-        holds(150..300);
+        holds(SEEDS / 2..SEEDS);
     }
 
     #[test]

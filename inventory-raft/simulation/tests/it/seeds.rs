@@ -84,7 +84,9 @@ mod nightly {
 
     #[test]
     fn a_minute_of_seeds_finds_nothing() {
-        let ran = run(&["--seeds=1000000", "--seconds=60"]);
+        // A minute is too short for a thousand seeds, so two nights share none.
+        let first = format!("--first={}", test_support::seed() % 1_000_000_000 * 1_000);
+        let ran = run(&[&first, "--seeds=1000000", "--seconds=60"]);
         assert!(ran.succeeded, "{}{}", ran.out, ran.errors);
         assert!(ran.out.contains("no seed failed"), "{}", ran.out);
         let seeds: u64 = ran.out.split_whitespace().next().unwrap().parse().unwrap();
