@@ -24,6 +24,7 @@ use crate::check::{
     Difference, OrderRecord, ReservationSummary, SkuTotals, StoreTotals, compare, merge,
 };
 
+pub(crate) use sale::check_payers;
 pub use sale::{DEFAULT_WINDOW, Guarantee, Provider, SaleReport};
 pub(crate) use verdicts::audited;
 
@@ -75,14 +76,16 @@ pub async fn read_sale(topology: &Topology, grace: Duration) -> anyhow::Result<S
     let provider = sandbox(topology, DEFAULT_WINDOW)?;
     let url = orders_database(topology)?;
     let progress = ProgressBar::hidden();
-    read_sale_of(
+    let mut report = read_sale_of(
         inventory(topology)?,
         url,
         provider.as_ref(),
         grace,
         &progress,
     )
-    .await
+    .await?;
+    check_payers(topology, grace, &mut report).await?;
+    Ok(report)
 }
 
 /// Like [`read_sale`], but for any deployment.

@@ -10,6 +10,7 @@ mod documents;
 mod history;
 mod ids;
 mod keys;
+mod payers;
 mod payment;
 mod price;
 mod provider;
@@ -35,6 +36,7 @@ use self::{
 use super::Inventory;
 use crate::check::SkuTotals;
 
+pub(crate) use payers::check_payers;
 pub use provider::{DEFAULT_WINDOW, Provider};
 pub use report::{Guarantee, SaleReport};
 

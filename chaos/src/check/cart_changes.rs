@@ -254,6 +254,13 @@ mod tests {
     }
 
     #[test]
+    fn a_unit_that_nobody_added_is_a_violation() {
+        let history = [request(0, Some(Edit::Add(1)), 1), request(9_000, None, 2)];
+        let found = cart_changes(&history, &[]).violations;
+        assert!(found[0].what.starts_with("cart_differs"), "{found:?}");
+    }
+
+    #[test]
     fn a_removal_during_an_outage_of_the_home_region_stays() {
         let outage = [("process.kill", "orders-us, orders-us-2", 29_000)];
         assert_eq!(outcome(40_000, &outage), Outcome::Fail);

@@ -246,12 +246,36 @@ mod tests {
     }
 
     #[test]
-    fn a_second_order_of_one_form_is_found() {
-        let verdict = one_order(&[
-            attempt("form-1", "1 Old Street", Heard::Order, Some(7)),
-            stored(7, None, "1 Old Street"),
-            stored(8, None, "1 Old Street"),
-        ]);
-        assert!(verdict.violations[0].what.starts_with("key_bought_twice"));
+    fn each_planted_fault_has_its_violation() {
+        const STREET: &str = "1 Old Street";
+        let bought = |key, order| {
+            let mut line = attempt(key, STREET, Heard::Order, Some(order));
+            if let ShopLine::Checkout(checkout) = &mut line {
+                checkout.confirmed.as_mut().unwrap().cart_id = Some("cart".to_owned());
+            }
+            line
+        };
+        for (kind, fault) in [
+            ("key_bought_twice", vec![stored(8, None, STREET)]),
+            (
+                "order_not_confirmed",
+                vec![stored(8, Some("unsent"), STREET)],
+            ),
+            ("answered_order_missing", vec![bought("b", 8)]),
+            (
+                "cart_bought_twice",
+                vec![bought("b", 8), stored(8, Some("b"), STREET)],
+            ),
+            (
+                "order_differs",
+                vec![bought("b", 8), stored(8, Some("b"), "9 New Road")],
+            ),
+        ] {
+            let mut history = vec![bought("form-1", 7), stored(7, None, STREET)];
+            history.extend(fault);
+            let mut found = as_confirmed(&history).violations;
+            found.extend(one_order(&history).violations);
+            assert!(found[0].what.starts_with(kind), "{kind}: {found:?}");
+        }
     }
 }

@@ -30,3 +30,30 @@ pub fn shelf(shop: &[ShopLine]) -> Verdict {
         format!("the shop offered the free units of the shelf after {right} of {counts} counts");
     Verdict::new(SHELF, Outcome::Pass, summary, violations)
 }
+
+#[cfg(test)]
+mod tests {
+    use guarantees::shelf::Shelf;
+
+    use super::*;
+    use crate::history::Request;
+
+    #[test]
+    fn each_planted_fault_has_its_violation() {
+        for (kind, offered) in [("offered_beyond_shelf", 4), ("units_lost", 2)] {
+            let shelves = vec![Shelf {
+                sku: "VASE".to_owned(),
+                location: "eu-1".to_owned(),
+                physical: 5,
+                committed: 1,
+                reserved: 1,
+                offered,
+            }];
+            let count = ShopLine::Request(Request {
+                shelves,
+                ..Request::default()
+            });
+            assert!(shelf(&[count]).violations[0].what.starts_with(kind));
+        }
+    }
+}

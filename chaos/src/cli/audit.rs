@@ -162,7 +162,10 @@ pub(crate) async fn run(args: AuditArgs) -> anyhow::Result<ExitCode> {
     let began = Instant::now();
     let grace = args.grace.unwrap_or(audit::DEFAULT_GRACE);
     let mut totals = audit::read_stores(client.clone(), &url, grace, &progress).await?;
-    let sale = audit::read_sale_of(client, &url, provider.as_ref(), grace, &progress).await?;
+    let mut sale = audit::read_sale_of(client, &url, provider.as_ref(), grace, &progress).await?;
+    if let Some(topology) = &topology {
+        audit::check_payers(topology, grace, &mut sale).await?;
+    }
     progress.finish_and_clear();
     totals.more += sale.more;
     let differences = findings(&totals, &sale);

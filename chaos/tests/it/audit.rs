@@ -14,8 +14,8 @@ use inventory_api::{
 };
 use inventory_raft::RaftListener;
 use sqlx::{Connection, PgConnection};
-use storefront_service::testing::eventually;
 use storefront_types::{CallContext, CommandId, Quantity, ReservationId, Sku};
+use test_support::eventually;
 use test_support::{database, free_address, single_node};
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;

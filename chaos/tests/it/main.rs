@@ -5,3 +5,4 @@
 mod audit;
 mod money;
 mod old_shops;
+mod planted;

@@ -2,6 +2,7 @@
 
 use std::process::Command;
 
+use guarantees::{Violation, limits::check_key_holders};
 use inventory_api::ReservationState;
 use serde_json::{Value, json};
 use sqlx::{AssertSqlSafe, Connection, Executor, PgConnection};
@@ -141,4 +142,44 @@ async fn a_database_that_moved_without_a_loss_needs_no_operator() {
     buy_key(&running, &orders).await;
     invoices_become(&running, &[1, 2]).await;
     assert_eq!(resume(&running, &[]), (Some(0), String::new()));
+}
+
+/// Sells a key, lets PostgreSQL lose that sale, and sells another key. The table has one holder for
+/// each key, so only what the shoppers saw can show a second sale.
+async fn keys_across_a_rewind(planted_fault: Option<&'static str>) -> Option<Violation> {
+    let mut running = Running::start().await;
+    let orders = running.orders(None, &[]).await;
+    sell_keys_and_cards(&running, &orders).await;
+    orders.run_job("rewind").await;
+    drop(orders);
+    let old_state = copy(&running).await;
+    let orders = running.orders(None, &[]).await;
+    let (first, lost) = buy_key(&running, &orders).await;
+    let key = key_of(&first, &lost).await;
+    drop(orders);
+
+    running.database_url = old_state;
+    if let Some(fault) = planted_fault {
+        let mut sql = running.sql().await;
+        let fault = sqlx::AssertSqlSafe(fault.replace("LOST", &lost));
+        sqlx::raw_sql(fault).execute(&mut sql).await.unwrap();
+    }
+    let orders = running.orders(None, &[]).await;
+    orders.run_job("rewind").await;
+    let (second, later) = buy_key(&running, &orders).await;
+    let mut holders = vec![lost.as_str()];
+    holders.extend((key_of(&second, &later).await == key).then_some(later.as_str()));
+    check_key_holders(key.as_str().unwrap(), &holders)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_key_has_one_buyer_unless_the_recovery_forgets_it() {
+    let forget = "create function forget() returns trigger language plpgsql as 'begin return null; end';
+        create trigger forget before update on licence_key for each row when (new.order_id = 'LOST') execute function forget()";
+    let (sound, faulty) = tokio::join!(
+        keys_across_a_rewind(None),
+        keys_across_a_rewind(Some(forget))
+    );
+    assert_eq!(sound, None);
+    assert_eq!(faulty.unwrap().kind, "licence_key_sold_twice");
 }

@@ -69,6 +69,7 @@ pub(super) struct Schema {
     pub(super) has_documents: bool,
     pub(super) has_test_orders: bool,
     pub(super) has_shop_provider: bool,
+    pub(super) has_hold_contacts: bool,
 }
 
 impl Schema {
@@ -76,7 +77,8 @@ impl Schema {
         let tables = sqlx::query_as(
             "select to_regclass('awaited_payment') is not null as has_bills, to_regclass('licence_key') is not null as has_keys,
                  to_regclass('seller_document') is not null as has_documents, to_regclass('balance_due') is not null as has_balances,
-                 to_regclass('test_booking') is not null as has_test_orders, to_regclass('shop_provider') is not null as has_shop_provider",
+                 to_regclass('test_booking') is not null as has_test_orders, to_regclass('shop_provider') is not null as has_shop_provider,
+                 to_regclass('hold_contact') is not null as has_hold_contacts",
         );
         tables.fetch_one(sql).await
     }

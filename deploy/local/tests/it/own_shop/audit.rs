@@ -75,6 +75,14 @@ async fn settled(running: &Running) {
     .await;
 }
 
+/// Writes what `orders` notes for such a payment, and returns its id.
+fn void_a_late_payment(running: &Running) -> String {
+    let void = r#"insert into hold_contact (order_id, shopper_id, contact, language, created_at, voided)
+        values (gen_random_uuid(), gen_random_uuid(), '{"email": "late@example.org"}', 'en', now(), '{"amount": 500, "currency": "EUR"}')
+        returning order_id"#;
+    sql(running, "orders", void)
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_audit_passes_a_sound_shop_and_names_each_planted_error() {
     let spec = Spec::one_region().unwrap().with_payments(Payments::Sandbox);
@@ -84,6 +92,7 @@ async fn the_audit_passes_a_sound_shop_and_names_each_planted_error() {
         sold = async { tokio::join!(sell(&shop), errors::sell(&shop)) } => sold,
         never = keeps_passing(&running) => match never {},
     };
+    void_a_late_payment(&running);
     settled(&running).await;
     let (code, sound) = audit(&mut running.chaos(&["audit", "--grace", "0s"]));
     assert_eq!(code, 0, "{sound}");
@@ -107,7 +116,16 @@ async fn the_audit_passes_a_sound_shop_and_names_each_planted_error() {
     });
     assert_eq!(expected, [], "not in {report:#}");
 
-    let (code, report) = audit(&mut running.chaos(&["audit", "--payments", "none"]));
+    // Without `orders`, `notifications` does not hear of this one.
+    let forgotten = void_a_late_payment(&running);
+    let (code, report) =
+        audit(&mut running.chaos(&["audit", "--payments", "none", "--grace", "0s"]));
+    let found = report["differences"].as_array().unwrap().iter();
+    let payers = found.filter(|one| one["kind"] == "payer_forgotten");
+    assert_eq!(
+        Vec::from_iter(payers.map(|one| one["order"].clone())),
+        [forgotten]
+    );
     assert_eq!(code, 4, "{report}");
     assert_eq!(report["payments"], Value::Null);
 }

@@ -50,6 +50,9 @@ pub(super) const IN_ORDERS: &[(Sale, &str, &str)] = &[
     (Cancelled, "restock_forgotten", "update order_effect set id = gen_random_uuid() where order_id = $1 and kind = 'restock'"),
     (PartlyByGiftCard, "wrong_refund", "delete from order_effect where order_id = $1 and kind = 'restock'"),
     (Paid, "invoice_missing", "delete from document where order_id = $1"),
+    (Paid, "document_pending", "insert into document_due (order_id, kind, version, taxed_at, try_after)
+        values ($1, 'credit_note', 9, now(), now() + interval '1 hour')"),
+    (Cancelled, "effect_without_order", "update order_effect set order_id = gen_random_uuid() where order_id = $1 and kind = 'refund' returning order_id"),
     (Paid, "document_gap", "update document set number = number + 1000 where order_id = $1 returning kind"),
     (Paid, "wrong_invoice", "update document set content = jsonb_set(content, '{total}', '1'), total = 1 where order_id = $1"),
     (Paid, "wrong_invoice", "update document set total = 1 where order_id = $1"),
