@@ -26,18 +26,10 @@ const PASSWORD: &str = "test";
 /// A test of a service waits for a third of its time, so two processors have room for four of them.
 const MIN_PARALLEL_TESTS: usize = 4;
 
-/// These tests start shops of their own, so they wait until the shared one has stopped. It would take
-/// their CPU time, and may have the port that the inventory of a released shop needs.
-const OWN_SHOP: [&str; 8] = [
-    "topologies::audit::",
-    "topologies::encrypted::",
-    "topologies::harmless::",
-    "topologies::installed::",
-    "topologies::launcher::",
-    "topologies::real_shop::",
-    "topologies::region_outage::",
-    "topologies::released_shop::",
-];
+/// The modules of the tests that need a whole shop. `.config/nextest.toml` limits how many run at once.
+const SHARED: &str = "shared::";
+const EXCLUSIVE: &str = "exclusive::";
+const OWN_SHOP: &str = "own_shop::";
 
 fn installed(tool: &str) -> bool {
     let mut command = cargo();
@@ -106,10 +98,19 @@ impl Check {
     }
 
     /// Runs the tests. Tests of a running shop come first and share one topology. The topology
-    /// stops before the other tests start, because it uses half a processor.
-    fn tests(&mut self, nightly: bool) -> anyhow::Result<()> {
+    /// stops before the other tests start, because it uses half a processor, and may have the port that
+    /// the inventory of a released shop needs.
+    fn tests(&mut self, nightly: bool, partition: Option<&str>) -> anyhow::Result<()> {
+        let partition = format!("--partition=hash:{}", partition.unwrap_or("1/1"));
         let runner: &[&str] = if installed("nextest") {
-            &["nextest", "run", "--no-fail-fast", "--"]
+            &[
+                "nextest",
+                "run",
+                "--no-fail-fast",
+                "--no-tests=warn",
+                &partition,
+                "--",
+            ]
         } else {
             &["test", "--lib", "--bins", "--tests", "--no-fail-fast", "--"]
         };
@@ -135,26 +136,27 @@ impl Check {
             "STOREFRONT_TEST_TOPOLOGY",
             dir.topology_file().display().to_string(),
         ));
-        let later = OWN_SHOP.map(|module| ["--skip", module]).concat();
-        let done = self.step(
-            "tests of a running shop",
-            &[runner, &["topologies::"], &later, set].concat(),
+        let shared = self.step(
+            "tests that share a shop",
+            &[runner, &[SHARED], set].concat(),
+        );
+        let exclusive = self.step(
+            "tests that need it alone",
+            &[runner, &[EXCLUSIVE], set].concat(),
         );
         supervisor.stop();
         self.environment.pop();
         let file = dir.topology_file();
-        match done? {
+        match shared? & exclusive? {
             true => remove(file.parent()),
             false => eprintln!("the logs of the shop are beside {}", file.display()),
         }
         self.step(
             "tests with their own shop",
-            &[runner, &OWN_SHOP, set].concat(),
+            &[runner, &[OWN_SHOP], set].concat(),
         )?;
-        self.step(
-            "tests",
-            &[runner, &["--skip", "topologies::"], set].concat(),
-        )?;
+        let others = [SHARED, EXCLUSIVE, OWN_SHOP].map(|module| ["--skip", module]);
+        self.step("tests", &[runner, &others.concat(), set].concat())?;
         if nightly {
             if rustix::process::geteuid().is_root() {
                 self.step(
@@ -174,7 +176,11 @@ fn remove(folder: Option<&Path>) {
     let _ = folder.map(fs::remove_dir_all);
 }
 
-pub(crate) fn run(nightly: bool) -> anyhow::Result<u8> {
+pub(crate) fn run(nightly: bool, partition: Option<&str>) -> anyhow::Result<u8> {
+    anyhow::ensure!(
+        partition.is_none() || installed("nextest"),
+        "--partition needs cargo-nextest; run `cargo install cargo-nextest --locked`"
+    );
     ensure_installed(|text| eprintln!("{text}"))?;
     let folder = env::temp_dir().join(format!("storefront-check-{}", std::process::id()));
     let mut postgres = Postgres::start_disposable(
@@ -205,13 +211,13 @@ pub(crate) fn run(nightly: bool) -> anyhow::Result<u8> {
     check.step("formatting", &["fmt", "--all", "--check"])?;
     // Clippy and the tests need code that compiles. The tests come first, because most programs
     // compile with them, and the processors have more to do at the same time.
-    if check.step("build of the tests", &["test", "--no-run", "--quiet"])?
+    if check.step("build of the tests", &["test", "--no-run"])?
         && check.step("build", &["build", "--bins"])?
     {
         if builds_run_clippy() {
             eprintln!("── clippy has checked the code during the build");
         } else {
-            let arguments = ["clippy", "--all-targets", "--quiet", "--", "-D", "warnings"];
+            let arguments = ["clippy", "--all-targets", "--", "-D", "warnings"];
             check.step("clippy", &arguments)?;
         }
         match installed("deny") {
@@ -223,8 +229,9 @@ pub(crate) fn run(nightly: bool) -> anyhow::Result<u8> {
                 .skipped
                 .push("licences and sources, because cargo-deny is not installed"),
         }
+        check.step("doctests", &["test", "--doc", "--no-fail-fast"])?;
         // Last, so that their summary is at the end of the output.
-        check.tests(nightly)?;
+        check.tests(nightly, partition)?;
     }
     for server in [&mut postgres.child, &mut redis.child] {
         server.kill()?;

@@ -113,6 +113,9 @@ enum Command {
         /// Also run the slow tests, which are in modules named `nightly`
         #[arg(long)]
         nightly: bool,
+        /// Run only this share of the tests, such as 2/4. Needs cargo-nextest
+        #[arg(long, value_name = "N/TOTAL")]
+        partition: Option<String>,
     },
     /// Update .sqlx/, which the build uses to check the queries of `orders`. Run this after you
     /// change a query or the schema
@@ -340,7 +343,7 @@ fn execute(command: Command) -> anyhow::Result<u8> {
             replace::run(&TopologyDir::of(&at.name)?.control()?, &process)
         }
         Command::Region(args) => region::run(args),
-        Command::Test { nightly } => check::run(nightly),
+        Command::Test { nightly, partition } => check::run(nightly, partition.as_deref()),
         Command::SqlxPrepare => sqlx_prepare::run(),
         Command::Bench { arguments } => bench(&arguments),
         Command::Package(package) => package.run(),
