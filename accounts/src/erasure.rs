@@ -11,7 +11,7 @@ use sqlx::PgConnection;
 use storefront_service::database::Pool;
 use storefront_service::{
     background_context,
-    jobs::{Job, Progress, skip_failed},
+    jobs::{Job, Progress, finish_item},
 };
 use storefront_tls::Peers;
 use storefront_types::ShopperId;
@@ -85,7 +85,7 @@ impl Erasures {
         let Some(task) = self.next().await? else {
             return Ok(Progress::Done);
         };
-        skip_failed(&task.service, self.finish(&task).await);
+        finish_item(&task.service, self.finish(&task).await);
         Ok(Progress::More)
     }
 

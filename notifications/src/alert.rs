@@ -5,7 +5,7 @@ use std::time::Duration;
 use orders_api::{MAX_STOCK_SKUS, SkuOnSale};
 use serde::{Deserialize, Serialize};
 use sqlx::types::Json;
-use storefront_service::jobs::{Job, skip_failed};
+use storefront_service::jobs::{Job, finish_item};
 use storefront_types::Sku;
 
 use crate::{kind::BACK_IN_STOCK, orders::Orders, queue::Queue, recipient::Target};
@@ -108,7 +108,7 @@ async fn look(queue: &Queue, orders: &Orders) -> Result<(), String> {
         .into_iter()
         .filter(|product| product.available > 0)
     {
-        skip_failed(product.sku.clone(), queue.product_is_back(product).await);
+        finish_item(product.sku.clone(), queue.product_is_back(product).await);
     }
     Ok(())
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use notifications_api::Recipient;
 use serde_json::json;
-use storefront_service::jobs::{Job, skip_failed};
+use storefront_service::jobs::{Job, finish_item, skip_failed};
 
 use crate::{
     orders::Orders,
@@ -40,7 +40,7 @@ async fn add_new(queue: &Queue, orders: &Orders) -> Result<(), String> {
             data: json!(notice),
             valid: MESSAGE_TTL,
         };
-        if skip_failed(notice.id, queue.add_once(notice.id, request).await).is_some() {
+        if finish_item(notice.id, queue.add_once(notice.id, request).await).is_some() {
             skip_failed(notice.id, orders.bank_account_told(notice.id).await);
         }
     }

@@ -13,7 +13,7 @@ use http::Request;
 use notifications_api::messages;
 use ring::hmac;
 use storefront_service::database::Pool;
-use storefront_service::jobs::{Job, skip_failed};
+use storefront_service::jobs::{Job, note_work, skip_failed};
 use storefront_tls::{PublicClient, TlsError};
 use storefront_types::Message;
 use time::OffsetDateTime;
@@ -62,12 +62,20 @@ impl Webhooks {
         loop {
             tasks.retain(|_, task: &mut AbortOnDropHandle<()>| !task.is_finished());
             let overdue = distance.head_start().unwrap_or_default();
+            let busy = job.busy();
             let due = job.note(store::due(&self.sql, overdue).await);
             for id in due.unwrap_or_default() {
                 tasks.entry(id).or_insert_with(|| {
-                    AbortOnDropHandle::new(tokio::spawn(self.clone().deliver_due(id)))
+                    note_work();
+                    let busy = job.busy();
+                    let delivering = self.clone().deliver_due(id);
+                    AbortOnDropHandle::new(tokio::spawn(async move {
+                        delivering.await;
+                        drop(busy);
+                    }))
                 });
             }
+            drop(busy);
             job.pause(POLL_INTERVAL).await;
         }
     }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use futures_util::{StreamExt, future::join_all, stream::FuturesUnordered};
-use storefront_service::jobs::Job;
+use storefront_service::jobs::{Job, note_work};
 use tokio::{
     sync::mpsc,
     time::{Instant, timeout_at},
@@ -73,13 +73,21 @@ async fn work(delivery: &Delivery, distance: &Distance, lane: Lane, batch: u32, 
             Some(head_start) => (FAR_BATCH, head_start),
             None => (batch, Duration::ZERO),
         };
+        let busy = job.busy();
         let claim = delivery.queue.claim(lane, batch, overdue, delivery.lease);
         match job.note(claim.await) {
             Some(messages) if messages.is_empty() => {
+                drop(busy);
                 job.pause_until(POLL_INTERVAL, woken).await;
             }
-            Some(messages) => deliver_all(delivery, messages).await,
-            None => job.pause(DATABASE_PAUSE).await,
+            Some(messages) => {
+                note_work();
+                deliver_all(delivery, messages).await;
+            }
+            None => {
+                drop(busy);
+                job.pause(DATABASE_PAUSE).await;
+            }
         }
     }
 }

@@ -14,7 +14,7 @@ use sqlx::PgConnection;
 use storefront_service::database::Pool;
 use storefront_service::{
     background_context,
-    jobs::{Job, skip_failed},
+    jobs::{Job, finish_item},
 };
 use storefront_types::{CommandId, Sku};
 use uuid::Uuid;
@@ -110,7 +110,7 @@ async fn pass(pool: &Pool, inventory: &InventoryClient) -> anyhow::Result<()> {
         }
         let commands = due
             .iter()
-            .filter_map(|due| skip_failed(&due.0, command(due)));
+            .filter_map(|due| finish_item(&due.0, command(due)));
         let batch = BatchRequest {
             commands: commands.collect(),
         };

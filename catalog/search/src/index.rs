@@ -24,7 +24,10 @@ pub use lease::Candidate;
 use lease::Lease;
 use sqlx::postgres::PgListener;
 use storefront_service::database::Pool;
-use storefront_service::{Readiness, jobs::Job};
+use storefront_service::{
+    Readiness,
+    jobs::{Job, note_work},
+};
 use time::OffsetDateTime;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::{sync::CancellationToken, task::AbortOnDropHandle};
@@ -327,6 +330,9 @@ impl Indexer {
             let has_repriced = self.reprice(&writer, &settings).await?;
             let changes = load::changes(&self.pool, &settings, sequence, CHANGES).await?;
             let is_current = changes.ids.is_empty();
+            if !is_current {
+                note_work();
+            }
             let next = changes.sequence;
             let written = self.with(&writer, move |writer| {
                 let new_settings = writer.set(

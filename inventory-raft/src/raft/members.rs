@@ -263,7 +263,7 @@ impl RaftNode {
 
 #[cfg(test)]
 mod tests {
-    use storefront_service::testing::eventually;
+    use test_support::eventually;
 
     use super::*;
 

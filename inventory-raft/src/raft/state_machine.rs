@@ -320,7 +320,7 @@ impl RaftSnapshotBuilder<TypeConfig> for StateMachine {
 mod tests {
     use std::panic::{AssertUnwindSafe, catch_unwind};
 
-    use storefront_service::testing::eventually;
+    use test_support::eventually;
 
     use super::*;
     use crate::{raft::RaftNode, storage::DataDir};

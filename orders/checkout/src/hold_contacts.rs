@@ -13,7 +13,7 @@ use orders_api::{Contact, VoidedPayment};
 use orders_db::{Connections, DatabaseError, bisecting, within};
 use orders_records::AcceptedOrder;
 use sqlx::types::Json;
-use storefront_service::jobs::{Job, Progress, skip_failed};
+use storefront_service::jobs::{Job, Progress, finish_item};
 use storefront_types::{Money, OrderId, ShopperId};
 use time::OffsetDateTime;
 use uuid::Uuid;
@@ -102,7 +102,7 @@ impl HoldContacts {
         for (contact, result) in batch.iter().zip(results) {
             match result {
                 Err(error) if error.is_temporary() => return Err(error),
-                result => drop(skip_failed(contact.order, result)),
+                result => drop(finish_item(contact.order, result)),
             }
             self.unsaved.remove(contact.order);
         }

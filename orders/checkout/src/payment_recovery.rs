@@ -10,7 +10,7 @@ use orders_payments::{PaymentState, Subject};
 use orders_records::{Due, Recorded, Settlement, Taken, look_again};
 use storefront_service::{
     background_context,
-    jobs::{Job, Progress, skip_failed},
+    jobs::{Job, Progress, finish_item, skip_failed},
 };
 use storefront_types::OrderId;
 
@@ -102,7 +102,7 @@ impl PaymentRecovery {
             .store
             .put_off(due, &error.to_string())
             .await;
-        if skip_failed(due.order, is_due_again) == Some(false) {
+        if finish_item(due.order, is_due_again) == Some(false) {
             tracing::error!(order = %due.order, "a capture failed too often; see GET /admin/v1/payments");
             metrics::counter!("orders_payments_failed_total", "reason" => "given_up").increment(1);
         }

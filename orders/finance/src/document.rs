@@ -28,7 +28,7 @@ use orders_settings::{BusinessStore, CurrentSettings};
 use paper::{Paper, PaperError};
 use storefront_service::{
     background_context,
-    jobs::{Job, Progress, skip_failed},
+    jobs::{Job, Progress, finish_item, skip_failed},
 };
 use storefront_types::SellerId;
 use time::OffsetDateTime;
@@ -294,7 +294,7 @@ impl Documents {
             Err(error) if !error.is_temporary() => {
                 tracing::error!(%error, order = %due.order, "an order has no invoice yet");
                 numbers::postpone(&self.sql, due).await?;
-                Ok(skip_failed(due.order, result))
+                Ok(finish_item(due.order, result))
             }
             _ => result.map(Some),
         }

@@ -16,7 +16,7 @@ use serde_json::json;
 use sha2::{Digest, Sha256};
 use storefront_service::{
     ProblemResponse, background_context, invalid, invalid_field,
-    jobs::{Job, Progress, skip_failed},
+    jobs::{Job, Progress, finish_item, skip_failed},
 };
 use storefront_token::Permission;
 use storefront_types::{LocationId, Message, OrderId, Problem, ProblemType};
@@ -364,7 +364,7 @@ impl App {
             })),
         };
         let noted = self.states.finish_item(claimed, problem.as_ref()).await;
-        skip_failed(&claimed.key, noted);
+        finish_item(&claimed.key, noted);
     }
 
     /// Works on some orders.

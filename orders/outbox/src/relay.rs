@@ -11,7 +11,10 @@ use std::{collections::HashSet, time::Duration};
 
 use orders_db::lasting_session;
 use sqlx::{Connection, PgConnection, postgres::PgConnectOptions};
-use storefront_service::{events::Place, jobs::Job};
+use storefront_service::{
+    events::Place,
+    jobs::{Job, note_work},
+};
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::{
@@ -148,6 +151,9 @@ impl Relay {
             let replayed = self.replay(&mut sql).await?;
             let waiting = bounded(rows::waiting(&mut sql, cursor, BATCH_SIZE)).await?;
             self.send(&mut sql, &waiting, &mut cursor).await?;
+            if replayed || !waiting.is_empty() {
+                note_work();
+            }
             job.succeeded();
             let is_full = i64::try_from(waiting.len()) == Ok(BATCH_SIZE);
             if !is_full && !replayed {

@@ -4,9 +4,10 @@ use std::{fs::OpenOptions, io::Write, sync::Arc};
 
 use clap::Parser;
 use reqwest::{Client, Response, redirect};
-use storefront_service::{Listeners, testing::eventually};
+use storefront_service::Listeners;
 use storefront_types::{Currency, Money, OrderId};
 use tempfile::TempDir;
+use test_support::eventually;
 use time::OffsetDateTime;
 use tokio::{sync::mpsc, task::JoinHandle};
 use tokio_util::sync::CancellationToken;

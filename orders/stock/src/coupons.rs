@@ -20,7 +20,7 @@ use serde_json::Value;
 use sqlx::types::Json;
 use storefront_service::{
     background_context,
-    jobs::{Job, skip_failed},
+    jobs::{Job, finish_item},
 };
 use storefront_types::{CommandId, Quantity, Sku};
 use time::OffsetDateTime;
@@ -75,7 +75,7 @@ async fn stock_coupons(sql: &Connections, inventory: &InventoryClient) -> anyhow
          order by setting_version is not distinct from version, due_at limit $1",
     );
     for coupon in within(due.bind(BATCH_SIZE).fetch_all(sql)).await? {
-        skip_failed(&coupon.id, stock_coupon(sql, inventory, &coupon).await);
+        finish_item(&coupon.id, stock_coupon(sql, inventory, &coupon).await);
     }
     Ok(())
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use inventory_api::InventoryClient;
 use orders_db::{Connections, DatabaseError, within};
 use orders_records::gift_cards::Balances;
-use storefront_service::jobs::{Job, skip_failed};
+use storefront_service::jobs::{Job, finish_item};
 
 /// A new gift card works after this time.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -27,13 +27,13 @@ async fn pass(balances: Balances<'_>) -> Result<(), DatabaseError> {
         "select id from gift_card where not is_active order by created_at limit $1",
     );
     for card in within(issued.bind(BATCH_SIZE).fetch_all(balances.sql)).await? {
-        skip_failed(&card, balances.activate(&card).await);
+        finish_item(&card, balances.activate(&card).await);
     }
     let due = sqlx::query_scalar::<_, String>(
         "select id from gift_card where due_at <= now() order by due_at limit $1",
     );
     for card in within(due.bind(BATCH_SIZE).fetch_all(balances.sql)).await? {
-        skip_failed(&card, balances.reconcile(&card).await);
+        finish_item(&card, balances.reconcile(&card).await);
     }
     Ok(())
 }

@@ -383,7 +383,7 @@ mod tests {
     fn a_new_connection_hashes_the_password_once() {
         let sql = "select rolpassword from pg_authid where rolname = 'postgres'";
         let output = Command::new(postgres_client("psql"))
-            .arg(crate::postgres_url())
+            .arg(test_support::postgres_url())
             .args(["-Atc", sql])
             .output()
             .unwrap();
@@ -394,7 +394,7 @@ mod tests {
     #[test]
     fn only_a_disposable_server_skips_fsync() {
         ensure_installed(|text| eprintln!("{text}")).unwrap();
-        let folder = crate::tools::open_folder();
+        let folder = test_support::tools::open_folder();
         let directory = folder.path().join("postgres");
         let log = directory.with_extension("log");
         let port = free_port().unwrap();

@@ -19,7 +19,7 @@ use time::OffsetDateTime;
 
 pub use missed::{MISSED_EVENTS, MissedEvents, MissedRequest, Place};
 
-use crate::{background_context, connect_redis};
+use crate::{background_context, connect_redis, jobs::note_work};
 
 pub const STREAM: &str = "events:orders";
 
@@ -123,6 +123,7 @@ impl EventStream {
         if entries.is_empty() {
             return Ok(self.lost(position).await);
         }
+        note_work();
         let mut events = Vec::new();
         let mut last = position;
         for entry in entries {

@@ -15,7 +15,7 @@ use futures_util::{
 use tokio::{sync::watch, time::Instant};
 use tokio_util::task::AbortOnDropHandle;
 
-pub use job::{Job, JobState, JobStatus, Progress, skip_failed};
+pub use job::{Job, JobState, JobStatus, Progress, finish_item, note_work, skip_failed};
 pub use routes::{ADMIN_PATH, SERVICE_PATH};
 
 use crate::{Readiness, context::panic_text};

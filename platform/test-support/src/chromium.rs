@@ -1,7 +1,5 @@
 //! A page in Chromium, controlled by its DevTools protocol.
 
-#![allow(clippy::unwrap_used, reason = "a failed expectation ends the test")]
-
 use std::{
     io::{BufRead, BufReader, Write},
     process::{Child, ChildStdin, ChildStdout, Command, Stdio},

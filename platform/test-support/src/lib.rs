@@ -1,16 +1,30 @@
 //! The test kit. Use it only as a dev-dependency.
 
+#![allow(clippy::unwrap_used, reason = "a failed expectation ends the test")]
+
 mod chromium;
 mod databases;
+mod http;
 mod inventory;
+mod jobs;
 mod pebble;
+mod proxy;
+mod seed;
 mod service;
 mod shared_servers;
 pub mod tools;
+mod users;
+mod wait;
 
 pub use chromium::Page;
 pub use databases::{database, database_from_template, new_database};
+pub use http::{Client, Reply, Request, field, send};
 pub use inventory::single_node;
+pub use jobs::settle;
 pub use pebble::Pebble;
+pub use proxy::Proxy;
+pub use seed::seed;
 pub use service::{ServiceProcess, TestRedis, TestServer, free_address};
 pub use shared_servers::{postgres_url, redis_url};
+pub use users::{Shopper, Staff, address};
+pub use wait::{eventually, eventually_blocking, eventually_within, saw, until};

@@ -173,8 +173,8 @@ pub(super) fn found<T: serde::Serialize>(body: T, view: &View) -> Response {
 
 #[cfg(test)]
 mod tests {
-    use storefront_service::testing::eventually;
     use storefront_types::{CommandId, Sku};
+    use test_support::eventually;
     use uuid::Uuid;
 
     use super::*;

@@ -6,7 +6,7 @@ use orders_db::{DatabaseError, give_way};
 use orders_records::OrderAggregate;
 use storefront_service::{
     background_context,
-    jobs::{Job, skip_failed},
+    jobs::{Job, finish_item, skip_failed},
 };
 use storefront_types::{Currency, SellerId};
 use time::{Date, OffsetDateTime};
@@ -147,7 +147,7 @@ impl Documents {
                 continue;
             }
             let invoiced = self.invoice_commission(&month).await;
-            let pause = match skip_failed(&month.seller, invoiced) {
+            let pause = match finish_item(&month.seller, invoiced) {
                 Some(true) => continue,
                 Some(false) => commission::RETRY,
                 None => time::Duration::MINUTE,

@@ -1,7 +1,7 @@
 //! Pauses sellers who owe the shop more than their terms allow.
 
 use sqlx::Row;
-use storefront_service::{background_context, jobs::skip_failed};
+use storefront_service::{background_context, jobs::finish_item};
 use storefront_types::{Money, SellerId};
 
 use super::state::{Ledger, Outcome, in_time, seller_of};
@@ -17,7 +17,7 @@ impl Ledger {
         );
         for row in in_time(async { Ok(next.bind(BATCH_SIZE).fetch_all(&self.sql).await?) }).await? {
             let seller = seller_of(&row)?;
-            if skip_failed(&seller, self.check_debt(&seller).await).is_none() {
+            if finish_item(&seller, self.check_debt(&seller).await).is_none() {
                 continue;
             }
             let bookings: Vec<i64> = row.try_get("bookings")?;

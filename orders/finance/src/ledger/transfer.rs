@@ -7,7 +7,7 @@ use orders_api::messages;
 use orders_payments::{Connect, NewAccount, NewTransfer, Transfer, Transferred};
 use serde::Serialize;
 use sqlx::{Connection, Row, postgres::PgRow};
-use storefront_service::jobs::skip_failed;
+use storefront_service::jobs::{finish_item, skip_failed};
 use storefront_types::SellerId;
 use utoipa::ToSchema;
 use uuid::Uuid;
@@ -183,7 +183,7 @@ impl Ledger {
                 break;
             };
             let payout = Payout::read(&row)?;
-            skip_failed(payout.id, self.send(connect, &payout).await);
+            finish_item(payout.id, self.send(connect, &payout).await);
         }
         Ok(())
     }

@@ -13,7 +13,7 @@ use orders_payments::Refund;
 use sqlx::types::Json;
 use storefront_service::{
     background_context,
-    jobs::{Job, skip_failed},
+    jobs::{Job, finish_item, skip_failed},
 };
 use storefront_types::{CallContext, LocationId, OrderId, Quantity, Sku};
 use time::OffsetDateTime;
@@ -451,7 +451,7 @@ async fn claim(sql: &Connections) -> Result<Vec<Claimed>, DatabaseError> {
                     id: row.id,
                     order: OrderId::new(row.order_id),
                     version: row.version,
-                    body: skip_failed(row.order_id, serde_json::from_value(row.body))?,
+                    body: finish_item(row.order_id, serde_json::from_value(row.body))?,
                     attempts: row.attempts,
                 })
             })

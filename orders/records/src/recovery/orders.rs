@@ -7,7 +7,7 @@ use orders_db::DatabaseError;
 use serde::Serialize;
 use storefront_service::{
     background_context,
-    jobs::{Job, skip_failed},
+    jobs::{Job, note_work, skip_failed},
 };
 use storefront_types::{CallContext, OrderId, ReservationId};
 
@@ -48,6 +48,7 @@ impl OrderRecovery {
             if let Some(pass) = job.note(self.pass(older_than_ms).await)
                 && pass.recorded > 0
             {
+                note_work();
                 tracing::info!(orders = pass.recorded, "recorded accepted orders");
             }
         }

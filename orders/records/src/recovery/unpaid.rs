@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use orders_api::TIME_LIMIT;
 use orders_db::DatabaseError;
-use storefront_service::jobs::{Job, Progress, skip_failed};
+use storefront_service::jobs::{Job, Progress, finish_item};
 use storefront_types::OrderId;
 
 use crate::{OrderCommand, StateStore, TransitionError, TransitionRequest, unpaid};
@@ -25,11 +25,11 @@ pub(crate) async fn run(states: StateStore, job: Job) {
 
 async fn pass(states: &StateStore) -> Result<Progress, DatabaseError> {
     for order in states.unpaid(PAGE).await? {
-        skip_failed(order, expire(states, order).await);
+        finish_item(order, expire(states, order).await);
     }
     let mut refreshed = 0;
     for order in unpaid::outdated(&states.sql, PAGE).await? {
-        let done = skip_failed(order, unpaid::refresh(&states.sql, order).await);
+        let done = finish_item(order, unpaid::refresh(&states.sql, order).await);
         refreshed += i64::from(done.is_some());
     }
     Ok(Progress::more_if(refreshed == PAGE))

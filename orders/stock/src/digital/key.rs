@@ -5,7 +5,7 @@ use orders_db::{Connections, DatabaseError, within};
 use orders_pricing::virtual_location;
 use serde::Serialize;
 use sqlx::Connection;
-use storefront_service::{background_context, jobs::skip_failed};
+use storefront_service::{background_context, jobs::finish_item};
 use storefront_types::{CommandId, OrderId, Quantity, Sku};
 use utoipa::ToSchema;
 use uuid::Uuid;
@@ -150,7 +150,7 @@ pub(super) async fn receive(sql: &Connections, inventory: &InventoryClient) -> a
             let forget = sqlx::query("delete from licence_key_receipt where command = $1");
             Ok(within(forget.bind(command).execute(sql)).await?)
         };
-        skip_failed(&sku, received.await);
+        finish_item(&sku, received.await);
     }
     Ok(())
 }

@@ -10,7 +10,7 @@ use orders_records::{
     OrderAggregate, OrderCommand, Refused, StateStore, TransitionError, TransitionRequest,
     gift_cards, provision,
 };
-use storefront_service::jobs::{Job, skip_failed};
+use storefront_service::jobs::{Job, finish_item, skip_failed};
 use storefront_types::{Money, OrderId, Sku};
 
 use super::{Digital, file, key, take_back};
@@ -56,7 +56,7 @@ impl Provider {
     async fn pass(&self) -> Result<(), DatabaseError> {
         let sql = &self.digital.sql;
         for order in provision::claim(sql).await? {
-            let noted = match skip_failed(order, self.provide(order).await) {
+            let noted = match finish_item(order, self.provide(order).await) {
                 Some(()) => provision::done(sql, order).await,
                 None => provision::put_off(sql, order).await,
             };

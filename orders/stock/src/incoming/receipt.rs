@@ -10,7 +10,7 @@ use orders_db::{Connections, DatabaseError, within};
 use sqlx::{PgConnection, Row, postgres::PgRow};
 use storefront_service::{
     background_context,
-    jobs::{Job, skip_failed},
+    jobs::{Job, finish_item, skip_failed},
 };
 use storefront_types::{CommandId, Quantity, Sku};
 use time::OffsetDateTime;
@@ -157,7 +157,7 @@ impl Receipts {
         let waiting = sqlx::query(WAITING).bind(BATCH_SIZE);
         for row in within(waiting.fetch_all(&self.sql)).await? {
             if let Some(request) = skip_failed("a receipt", command(&row)) {
-                skip_failed(&request.sku, self.attempt(&request).await);
+                finish_item(&request.sku, self.attempt(&request).await);
             }
         }
         Ok(())

@@ -80,6 +80,8 @@ struct State {
     deadline: Option<OffsetDateTime>,
     /// The error of the first item that the current pass has skipped.
     skipped: Option<String>,
+    /// See [`note_work`].
+    work_done: u64,
     /// Callers of [`Job::run_now`] who wait for the next pass, and for the current one.
     next_pass: Vec<oneshot::Sender<()>>,
     this_pass: Vec<oneshot::Sender<()>>,
@@ -91,6 +93,8 @@ pub struct Job {
     name: &'static str,
     state: Arc<Mutex<State>>,
     wake: Arc<Notify>,
+    /// Each receiver is a guard of [`Job::busy`].
+    busy: watch::Sender<()>,
     /// While this is true, each pause takes [`LONGEST_YIELD`] longer.
     is_paused: Option<watch::Receiver<bool>>,
 }
@@ -101,6 +105,18 @@ pub fn skip_failed<T>(item: impl Display, result: Result<T, impl Display>) -> Op
     result
         .map_err(|error| note_skipped(format!("{item}: {error:#}")))
         .ok()
+}
+
+/// Like [`skip_failed`], for an item that the job has taken off its queue. It counts as work.
+pub fn finish_item<T>(item: impl Display, result: Result<T, impl Display>) -> Option<T> {
+    note_work();
+    skip_failed(item, result)
+}
+
+/// Notes that the current job has found work, which can make more work due for any job. A shop has
+/// settled when all jobs have run a pass without any.
+pub fn note_work() {
+    let _ = CURRENT.try_with(|job| job.state().work_done += 1);
 }
 
 fn note_skipped(error: String) {
@@ -125,6 +141,7 @@ impl Job {
             outage: Outage::of(name, consequence),
             deadline: None,
             skipped: None,
+            work_done: 0,
             next_pass: Vec::new(),
             this_pass: Vec::new(),
         };
@@ -132,6 +149,7 @@ impl Job {
             name,
             state: Arc::new(Mutex::new(state)),
             wake: Arc::default(),
+            busy: watch::Sender::default(),
             is_paused: None,
         }
     }
@@ -163,7 +181,11 @@ impl Job {
     {
         self.expect_pass_in(Duration::ZERO);
         loop {
-            match self.note(pass().await).map(Into::into) {
+            let progress = pass().await.map(Into::into);
+            if matches!(progress, Ok(Progress::More)) {
+                note_work();
+            }
+            match self.note(progress) {
                 Some(Progress::More) if self.is_paused.as_ref().is_some_and(|is| *is.borrow()) => {
                     self.pause(pause).await
                 }
@@ -222,6 +244,21 @@ impl Job {
         self.wake.notify_waiters();
         // The end of the pass drops the sender.
         let _ = ended.await;
+    }
+
+    /// Hold the result during work that outlasts a pass, such as that of a worker.
+    pub fn busy(&self) -> impl Send + Sync + use<> {
+        self.busy.subscribe()
+    }
+
+    /// Runs a pass if the job has passes, and waits for its workers. Returns its count of
+    /// [`note_work`].
+    pub(super) async fn run_to_end(&self) -> u64 {
+        if self.state().deadline.is_some() {
+            self.run_now().await;
+            self.busy.closed().await;
+        }
+        self.state().work_done
     }
 
     pub(super) fn name(&self) -> &'static str {

@@ -1,4 +1,4 @@
-//! Lists the jobs of a process, and runs one on request.
+//! Lists the jobs of a process, and runs them on request.
 
 use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
@@ -10,6 +10,8 @@ use axum::{
     extract::{Path, State},
     routing::{get, post},
 };
+use futures_util::future::try_join_all;
+use serde::Serialize;
 use storefront_types::{Problem, ProblemType};
 use time::OffsetDateTime;
 
@@ -36,6 +38,7 @@ impl Registry {
     pub(crate) fn admin_routes(&self) -> Router {
         Router::new()
             .route(ADMIN_PATH, get(list))
+            .route("/jobs/run", post(run_all))
             .route("/jobs/{name}/run", post(run_now))
             .with_state(self.clone())
     }
@@ -71,10 +74,36 @@ async fn run_now(
     let job = job.ok_or_else(|| {
         Problem::new(ProblemType::NotFound).detail("this process has no such job; see GET /jobs")
     })?;
-    let ended = tokio::time::timeout(RUN_TIMEOUT, job.run_now()).await;
-    ended.map_err(|_| {
-        Problem::new(ProblemType::UnknownOutcome)
-            .detail("the job has not finished a pass yet; watch GET /jobs")
-    })?;
+    in_time(&job, job.run_now()).await?;
     Ok(Json(job.status(OffsetDateTime::now_utc())))
+}
+
+#[derive(Serialize)]
+struct Run {
+    #[serde(flatten)]
+    status: JobStatus,
+    /// Grows whenever the job finds work.
+    work_done: u64,
+}
+
+async fn run_all(State(registry): State<Registry>) -> Result<Json<Vec<Run>>, ProblemResponse> {
+    let jobs = registry.jobs().clone();
+    let runs = jobs.into_iter().map(|job| async move {
+        let work_done = in_time(&job, job.run_to_end()).await?;
+        let status = job.status(OffsetDateTime::now_utc());
+        Ok(Run { status, work_done })
+    });
+    try_join_all(runs).await.map(Json)
+}
+
+async fn in_time<T>(job: &Job, run: impl Future<Output = T>) -> Result<T, ProblemResponse> {
+    tokio::time::timeout(RUN_TIMEOUT, run).await.map_err(|_| {
+        let detail = format!(
+            "the job {} has not finished a pass yet; watch GET /jobs",
+            job.name()
+        );
+        Problem::new(ProblemType::UnknownOutcome)
+            .detail(detail)
+            .into()
+    })
 }
