@@ -1,7 +1,6 @@
 //! Browsers show the shop's name beside a passkey.
 
 use axum::{Json, Router, routing::get};
-use reqwest::Method;
 use serde_json::{Value, json};
 
 use super::running::Running;
@@ -16,9 +15,9 @@ async fn name_of_a_new_passkey(name: &'static str) -> Value {
     let running = Running::start_with(&["--catalog", &address, "--shop-name", "First"]).await;
     let (link, _) = running.tool(&["create-owner"]);
     let (_, secret) = link.trim().split_once("secret=").unwrap();
-    let start = running.request(Method::POST, "/admin/v1/sign-in/invitation/start", "");
-    let started = start.json(&json!({"invitation": secret})).send().await;
-    let started: Value = started.unwrap().json().await.unwrap();
+    let path = "/admin/v1/sign-in/invitation/start";
+    let invitation = json!({"invitation": secret});
+    let started = running.eu.post(path, invitation).await.json();
     started["options"]["publicKey"]["rp"]["name"].clone()
 }
 

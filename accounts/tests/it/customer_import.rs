@@ -9,22 +9,16 @@ use super::{running::Running, sign_in::orders};
 const EXPORT: &str = include_str!("../../../shopify/fixtures/customers.csv");
 
 async fn import(running: &Running, role: &[Permission], file: &str) -> (u16, Value) {
-    let token = running.staff_token(7, role);
-    let request = running.request(Method::POST, "/admin/v1/customers/import", &token);
-    let response = request.body(file.to_owned()).send().await.unwrap();
-    (response.status().as_u16(), response.json().await.unwrap())
-}
-
-async fn export(running: &Running, token: &str) -> Value {
-    let request = running.request(Method::GET, "/v1/me/export", token);
-    request.send().await.unwrap().json().await.unwrap()
+    let staff = running.staff(&running.staff_token(7, role));
+    let request = staff.request(Method::POST, "customers/import");
+    request.body(file.to_owned()).await.parts()
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_import_opens_new_accounts_and_changes_no_other() {
     let running = Running::start().await;
     let (_, ben) = running.sign_in("ben@example.org", 1).await;
-    let before = export(&running, &ben).await;
+    let before = ben.read("/v1/me/export").await;
     for role in [Import, Customers] {
         assert_eq!(import(&running, &[role], EXPORT).await.0, 403);
     }
@@ -40,14 +34,14 @@ async fn an_import_opens_new_accounts_and_changes_no_other() {
     );
     let same_phone = EXPORT.replace("Zoe@", "sister@");
     assert_eq!(counts(&same_phone).await, json!([1, 2, 5]));
-    assert_eq!(export(&running, &ben).await, before);
+    assert_eq!(ben.read("/v1/me/export").await, before);
     assert!(running.messages("zoe@example.org").await.is_empty());
 
-    let (zoe, token) = running.sign_in("zoe@example.org", 1).await;
+    let (zoe, session) = running.sign_in("zoe@example.org", 1).await;
     assert_eq!(zoe["name"], "Zoë Adler");
     assert_eq!(zoe["phone_number"], "+16175550123");
     assert_eq!(zoe["wants_news"], true);
-    let addresses = &export(&running, &token).await["addresses"];
+    let addresses = &session.read("/v1/me/export").await["addresses"];
     assert_eq!(addresses[0]["postal_code"], "02134");
 }
 
@@ -60,25 +54,24 @@ async fn an_imported_phone_number_alone_opens_no_account() {
     assert_eq!(import(&running, &[Import, Customers], file).await.0, 200);
     let proof = async |number: &str, count: usize| {
         let start = json!({"phone_number": number});
-        assert_eq!(running.post("/v1/sign-in/start", "1", &start).await.0, 202);
+        assert_eq!(running.request_code("1", &start).await.0, 202);
         json!({"phone_number": number, "code": running.code(number, count).await})
     };
-    let verify = async |proof: &Value| running.post("/v1/sign-in/verify", "1", proof).await.1;
+    let verify = async |proof: &Value| running.verify("1", proof).await.1;
 
     let mut bo = proof("+4915112345672", 1).await;
     assert_eq!(verify(&bo).await["needs"], "postal_code");
     bo["postal_code"] = json!("10115");
-    let request = running.request(Method::POST, "/v1/sign-in/verify", &running.guest_token());
-    let request = request.header("accept-language", "de").json(&bo);
-    let signed_in: Value = request.send().await.unwrap().json().await.unwrap();
+    let guest = running.eu.with_token(running.guest_token());
+    let request = guest.post("/v1/sign-in/verify", &bo);
+    let signed_in = request.header("accept-language", "de").await.json();
     assert_eq!(signed_in["user"]["name"], "Bo Phone");
     assert_eq!(signed_in["user"]["language"], "de");
 
     let ada = proof("+4915112345671", 1).await;
     assert_eq!(verify(&ada).await["needs"], "email");
-    let (_, token) = running.sign_in("ada@example.org", 1).await;
-    let add = running.request(Method::POST, "/v1/me/sign-in-ways", &token);
-    assert_eq!(add.json(&ada).send().await.unwrap().status(), 201);
+    let (_, session) = running.sign_in("ada@example.org", 1).await;
+    session.post("/v1/me/sign-in-ways", &ada).await.expect(201);
     let ada = proof("+4915112345671", 2).await;
     assert_eq!(verify(&ada).await["user"]["name"], "Ada Both");
 }

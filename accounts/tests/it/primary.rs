@@ -11,9 +11,10 @@ use std::{
 use axum::{Json, Router, routing::get};
 use serde_json::json;
 use storefront_tls::failover::REPORT_PATH;
+use test_support::until;
 use tokio::net::TcpListener;
 
-use super::running::{Running, eventually};
+use super::running::Running;
 
 /// An `orders` that only reports its round trip to the primary.
 struct Reporter {
@@ -45,10 +46,7 @@ impl Reporter {
     /// Each instance probes once a second.
     async fn is_probed(&self, times: u64) {
         let wanted = self.probes.load(Relaxed) + times;
-        eventually("the probes", async || {
-            (self.probes.load(Relaxed) >= wanted).then_some(())
-        })
-        .await;
+        until("the probes", async || self.probes.load(Relaxed) >= wanted).await;
     }
 }
 
@@ -72,5 +70,5 @@ async fn erasures_run_beside_the_primary() {
 
     ap.round_trip_ms.store(300, Relaxed);
     us.round_trip_ms.store(1, Relaxed);
-    eventually("the erasure", async || (tasks().await == 0).then_some(())).await;
+    until("the erasure", async || tasks().await == 0).await;
 }

@@ -1,6 +1,5 @@
 //! A bug in a query is a `500`, and an outage of PostgreSQL a `503`.
 
-use reqwest::Method;
 use sqlx::Executor;
 use storefront_token::Permission;
 
@@ -10,17 +9,13 @@ use super::running::Running;
 async fn a_wrong_column_is_not_reported_as_an_outage() {
     let running = Running::start().await;
     let mut sql = running.sql().await;
-    let token = running.keys.staff_token(&[Permission::Audit]);
-    let status = async || {
-        let request = running.request(Method::GET, "/admin/v1/audit", &token);
-        request.send().await.unwrap().status()
-    };
-    assert_eq!(status().await, 200);
+    let staff = running.staff(&running.keys.staff_token(&[Permission::Audit]));
+    staff.get("audit").await.expect(200);
 
     sql.execute("alter table audit_entry rename column entry to renamed")
         .await
         .unwrap();
-    assert_eq!(status().await, 500);
+    staff.get("audit").await.expect(500);
     let log = running.log();
     let line = log.lines().find(|line| line.contains("a query failed"));
     assert!(line.is_some_and(|line| line.contains("ERROR")), "{log}");
@@ -30,5 +25,5 @@ async fn a_wrong_column_is_not_reported_as_an_outage() {
             as 'begin raise admin_shutdown; end';
         create view audit_entry as select * from fail()";
     sql.execute(shutting_down).await.unwrap();
-    assert_eq!(status().await, 503);
+    staff.get("audit").await.expect(503);
 }

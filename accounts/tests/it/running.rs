@@ -4,24 +4,23 @@ use std::{path::Path, process::Command};
 
 use clap::Parser;
 use mailbox::Message;
-use reqwest::{Client, Method, RequestBuilder};
 use serde_json::{Value, json};
 use sqlx::{Connection, PgConnection, migrate::Migrator};
 use storefront_service::Listeners;
-pub(crate) use storefront_service::testing::eventually;
 use storefront_token::{Claims, Kind, Permission, testing::TestKeys};
-use test_support::{ServiceProcess, TestRedis, database_from_template};
+use test_support::{
+    Client, ServiceProcess, Staff, TestRedis, database_from_template, eventually, until,
+};
 use time::OffsetDateTime;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
 pub(crate) struct Running {
-    pub(crate) http: Client,
-    /// Instances in two regions.
-    pub(crate) bases: [String; 2],
+    pub(crate) eu: Client,
+    pub(crate) us: Client,
     database_url: String,
-    mailbox: String,
+    mailbox: Client,
     pub(crate) keys: TestKeys,
     _redis: TestRedis,
     /// The instances.
@@ -43,25 +42,6 @@ fn code_in(message: &Message) -> Option<String> {
     };
     let words = message.text.split(|c: char| !c.is_ascii_alphanumeric());
     words.into_iter().find(is_code).map(str::to_owned)
-}
-
-pub(crate) struct Browser<'a> {
-    running: &'a Running,
-    client: &'static str,
-    token: String,
-}
-
-impl Browser<'_> {
-    pub(crate) async fn post(&self, path: &str, body: &Value) -> (u16, Value) {
-        let request = self
-            .running
-            .request(Method::POST, path, &self.token)
-            .header("client", self.client)
-            .json(body);
-        let answer = request.send().await.unwrap();
-        let status = answer.status().as_u16();
-        (status, answer.json().await.unwrap_or_default())
-    }
 }
 
 /// Starts an instance of `accounts`. Its files are in `folder`.
@@ -139,32 +119,26 @@ impl Running {
 
         let database_url = migrated("accounts", sqlx::migrate!()).await;
         let more = [&["--notifications", &notifications], flags].concat();
-        let eu = start(folder.path(), "eu", &database_url, &more).await;
-        let us = start(folder.path(), "us", &database_url, &more).await;
+        let (eu, us) = tokio::join!(
+            start(folder.path(), "eu", &database_url, &more),
+            start(folder.path(), "us", &database_url, &more)
+        );
         let running = Self {
-            http: Client::new(),
-            bases: [eu.url(), us.url()],
+            eu: Client::new(eu.http),
+            us: Client::new(us.http),
             database_url,
-            mailbox,
+            mailbox: Client::new(mailbox),
             keys,
             _redis: redis,
             _accounts: [eu, us],
             stop,
             folder,
         };
-        let url = format!("http://{notifications}/v1/codes");
+        let notifications = Client::new(notifications);
         let probe = json!({"to": {"email": "probe@example.org"}, "code": "0000", "language": "en", "minutes": 1});
-        eventually("notifications", async || {
-            running
-                .http
-                .post(&url)
-                .json(&probe)
-                .send()
-                .await
-                .ok()?
-                .status()
-                .is_success()
-                .then_some(())
+        until("notifications", async || {
+            let sent = notifications.post("/v1/codes", &probe).try_send().await;
+            sent.is_ok_and(|sent| sent.is_success())
         })
         .await;
         running
@@ -212,40 +186,34 @@ impl Running {
         ))
     }
 
-    pub(crate) fn request(&self, method: Method, path: &str, token: &str) -> RequestBuilder {
-        self.http
-            .request(method, format!("{}{path}", self.bases[0]))
-            .bearer_auth(token)
+    pub(crate) fn staff(&self, token: &str) -> Staff {
+        Staff::new(&self.eu.base, token)
     }
 
-    /// Returns status and body. An empty body is `null`.
-    pub(crate) async fn post(&self, path: &str, client: &str, body: &Value) -> (u16, Value) {
-        let request = self
-            .request(Method::POST, path, &self.guest_token())
-            .header("client", client)
-            .json(body);
-        let answer = request.send().await.unwrap();
-        (
-            answer.status().as_u16(),
-            answer.json().await.unwrap_or_default(),
-        )
+    /// A browser with a session of its own, in the network `client`.
+    pub(crate) fn guest(&self, client: &str) -> Client {
+        self.eu
+            .with_token(self.guest_token())
+            .with_header("client", client)
     }
 
-    /// A browser with a session of its own.
-    pub(crate) fn browser(&self, client: &'static str) -> Browser<'_> {
-        Browser {
-            running: self,
-            client,
-            token: self.guest_token(),
-        }
+    /// Asks for a code as a new guest.
+    pub(crate) async fn request_code(&self, client: &str, contact: &Value) -> (u16, Value) {
+        let guest = self.guest(client);
+        guest.post("/v1/sign-in/start", contact).await.parts()
+    }
+
+    /// Enters a code as a new guest.
+    pub(crate) async fn verify(&self, client: &str, proof: &Value) -> (u16, Value) {
+        let guest = self.guest(client);
+        guest.post("/v1/sign-in/verify", proof).await.parts()
     }
 
     /// The messages to an address, the newest first.
     pub(crate) async fn messages(&self, to: &str) -> Vec<Message> {
-        let url = format!("{}/v1/messages", self.mailbox);
+        let url = self.mailbox.url("/v1/messages");
         let url = reqwest::Url::parse_with_params(&url, [("to", to)]).unwrap();
-        let list = self.http.get(url).send().await.unwrap();
-        let list: Value = list.json().await.unwrap();
+        let list = self.mailbox.read(url.as_str()).await;
         serde_json::from_value(list["items"].clone()).unwrap()
     }
 
@@ -263,26 +231,14 @@ impl Running {
     }
 
     /// Signs in with a new code. `count` codes were sent before and with this one.
-    pub(crate) async fn sign_in(&self, email: &str, count: usize) -> (Value, String) {
-        assert_eq!(
-            self.post("/v1/sign-in/start", "1", &json!({"email": email}))
-                .await
-                .0,
-            202
-        );
-        let code = self.code(email, count).await;
-        let (status, answer) = self
-            .post(
-                "/v1/sign-in/verify",
-                "1",
-                &json!({"email": email, "code": code}),
-            )
-            .await;
+    pub(crate) async fn sign_in(&self, email: &str, count: usize) -> (Value, Client) {
+        let mut proof = json!({"email": email});
+        assert_eq!(self.request_code("1", &proof).await.0, 202);
+        proof["code"] = self.code(email, count).await.into();
+        let (status, answer) = self.verify("1", &proof).await;
         assert_eq!(status, 200, "{answer}");
-        (
-            answer["user"].clone(),
-            answer["session_token"].as_str().unwrap().to_owned(),
-        )
+        let token = answer["session_token"].as_str().unwrap();
+        (answer["user"].clone(), self.eu.with_token(token))
     }
 }
 

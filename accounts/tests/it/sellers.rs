@@ -3,14 +3,13 @@
 use std::collections::HashMap;
 
 use axum::{Json, Router, extract::Query, routing::get};
-use reqwest::Method;
 use serde_json::{Value, json};
-use storefront_token::Permission;
+use test_support::Staff;
 use uuid::Uuid;
 
 use super::{
     running::Running,
-    staff::{hire, send},
+    staff::{exchange, hire, holder},
 };
 
 /// Signs a colleague in without a passkey. The secret of the session is their id.
@@ -42,20 +41,15 @@ async fn start() -> Running {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_blocked_seller_gives_nobody_access() {
     let running = start().await;
-    hire(&running).await;
-    let post =
-        async |token: &str, path: &str, body| send(&running, token, Method::POST, path, body).await;
+    let owner = hire(&running).await;
     let person = |name: &str| json!({"name": name, "email": format!("{name}@example.org"), "role": "seller", "seller": "fraud"});
-    let owner = running.keys.staff_token(Permission::ALL);
-    let (status, invited) = post(&owner, "staff", person("eve")).await;
-    assert_eq!(status, 201, "{invited}");
+    let invited = owner.post("staff", person("eve")).await.expect(201).json();
     let eve = text(&invited["colleague"]["id"]);
     sign_in(&running, eve).await;
-    let (_, token) = post(eve, "token", json!({})).await;
+    let eve = holder(&running, &exchange(&running, eve, "").await.json());
     let key = json!({"name": "Till", "permissions": ["stock"], "days": 1});
     for (path, body) in [("staff", person("bob")), ("api-keys", key)] {
-        let (status, problem) = post(text(&token["token"]), path, body).await;
-        assert_eq!(status, 403, "{problem}");
+        let problem = eve.post(path, body).await.expect(403).json();
         assert!(text(&problem["detail"]).contains("blocked"), "{problem}");
     }
 }
@@ -63,53 +57,44 @@ async fn a_blocked_seller_gives_nobody_access() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_seller_invites_and_removes_only_its_own_colleagues() {
     let running = start().await;
-    hire(&running).await;
-    let post =
-        async |token: &str, path: &str, body| send(&running, token, Method::POST, path, body).await;
-    let owner = running.keys.staff_token(Permission::ALL);
+    let owner = hire(&running).await;
     let ada =
         json!({"name": "Ada", "email": "ada@example.org", "role": "seller", "seller": "oilmill"});
-    let (_, first) = post(&owner, "staff", ada.clone()).await;
-    let (_, again) = post(&owner, "staff", ada).await;
+    let first = owner.post("staff", &ada).await.json();
+    let again = owner.post("staff", &ada).await.json();
     assert_eq!(again["colleague"], first["colleague"]);
     assert_ne!(again["invitation"], first["invitation"]);
 
     let ada = text(&first["colleague"]["id"]);
     sign_in(&running, ada).await;
-    let (_, token) = post(ada, "token?as_role=owner", json!({})).await;
+    let token = exchange(&running, ada, "?as_role=owner").await.json();
     assert_eq!(token["seller"], "oilmill");
-    assert_eq!(post(ada, "token?as_seller=pottery", json!({})).await.0, 403);
-    let token = text(&token["token"]);
+    exchange(&running, ada, "?as_seller=pottery")
+        .await
+        .expect(403);
+    let seller = holder(&running, &token);
     let bob = |role: &str| json!({"name": "Bob", "email": "bob@example.org", "role": role});
-    assert_eq!(post(token, "staff", bob("packer")).await.0, 400);
-    let (_, bob) = post(token, "staff", bob("seller")).await;
+    seller.post("staff", bob("packer")).await.expect(400);
+    let bob = seller.post("staff", bob("seller")).await.json();
     assert_eq!(bob["colleague"]["seller"], "oilmill");
-    let (_, colleagues) = send(&running, token, Method::GET, "staff", json!({})).await;
+    let colleagues = seller.read("staff").await;
     assert_eq!(colleagues["items"].as_array().unwrap().len(), 2);
 
     let key = |permission: &str| json!({"name": "Till", "permissions": [permission], "days": 1});
-    assert_eq!(post(token, "api-keys", key("customers")).await.0, 403);
-    let (_, key) = post(token, "api-keys", key("stock")).await;
-    let (_, of_key) = post(text(&key["secret"]), "token", json!({})).await;
+    seller.post("api-keys", key("customers")).await.expect(403);
+    let key = seller.post("api-keys", key("stock")).await.json();
+    let of_key = exchange(&running, text(&key["secret"]), "").await.json();
     assert_eq!(of_key["seller"], "oilmill");
 
     let boss = Uuid::from_u128(7).to_string();
-    let remove = async |token: &str, id: &str| {
-        send(
-            &running,
-            token,
-            Method::DELETE,
-            &format!("staff/{id}"),
-            json!({}),
-        )
-        .await
-        .0
-    };
-    assert_eq!(remove(token, &boss).await, 404);
+    let remove = |staff: &Staff, id: &str| staff.delete(&format!("staff/{id}"));
+    remove(&seller, &boss).await.expect(404);
     sign_in(&running, &boss).await;
-    let (_, acting) = post(&boss, "token?as_seller=oilmill", json!({})).await;
+    let acting = exchange(&running, &boss, "?as_seller=oilmill").await.json();
     assert_eq!(acting["own_role"], "owner");
-    assert_eq!(remove(text(&acting["token"]), ada).await, 204);
-    assert_eq!(post(ada, "token", json!({})).await.0, 401);
-    assert_eq!(remove(token, text(&bob["colleague"]["id"])).await, 401);
+    remove(&holder(&running, &acting), ada).await.expect(204);
+    exchange(&running, ada, "").await.expect(401);
+    remove(&seller, text(&bob["colleague"]["id"]))
+        .await
+        .expect(401);
 }

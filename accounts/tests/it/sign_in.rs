@@ -8,20 +8,14 @@ use axum::{
 };
 use reqwest::Method;
 use serde_json::{Value, json};
+use test_support::{Client, address, until};
 use tokio::net::TcpListener;
 
-use super::running::{Browser, Running, eventually};
+use super::running::Running;
 
 fn kind(answer: &(u16, Value)) -> (u16, &str) {
-    (
-        answer.0,
-        answer.1["type"]
-            .as_str()
-            .unwrap_or_default()
-            .rsplit('/')
-            .next()
-            .unwrap(),
-    )
+    let uri = answer.1["type"].as_str().unwrap_or_default();
+    (answer.0, uri.rsplit('/').next().unwrap())
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -32,11 +26,7 @@ async fn a_code_works_once_and_opens_the_same_account_again() {
     assert_eq!(user["phone_number"].as_str(), None);
     let used = running.code("ada@example.org", 1).await;
     let replayed = running
-        .post(
-            "/v1/sign-in/verify",
-            "1",
-            &json!({"email": "ada@example.org", "code": used}),
-        )
+        .verify("1", &json!({"email": "ada@example.org", "code": used}))
         .await;
     assert_eq!(kind(&replayed), (403, "wrong-code"));
     let (again, _) = running.sign_in("ada@example.org", 2).await;
@@ -50,24 +40,11 @@ async fn five_wrong_guesses_end_a_code() {
     let running = Running::start().await;
     let verify = async |email: &str, client: &str, code: &str| {
         running
-            .post(
-                "/v1/sign-in/verify",
-                client,
-                &json!({"email": email, "code": code}),
-            )
+            .verify(client, &json!({"email": email, "code": code}))
             .await
     };
-    assert_eq!(
-        running
-            .post(
-                "/v1/sign-in/start",
-                "1",
-                &json!({"email": "ada@example.org"})
-            )
-            .await
-            .0,
-        202
-    );
+    let ada = json!({"email": "ada@example.org"});
+    assert_eq!(running.request_code("1", &ada).await.0, 202);
     let code = running.code("ada@example.org", 1).await;
     let wrong = if code == "000000" { "000001" } else { "000000" };
     // Parallel guesses get no more attempts.
@@ -91,15 +68,9 @@ async fn known_and_unknown_addresses_get_the_same_responses() {
     running.sign_in("ada@example.org", 1).await;
     let mut seen = Vec::new();
     for email in ["ada@example.org", "nobody@example.org"] {
-        let start = running
-            .post("/v1/sign-in/start", "1", &json!({"email": email}))
-            .await;
+        let start = running.request_code("1", &json!({"email": email})).await;
         let verify = running
-            .post(
-                "/v1/sign-in/verify",
-                "1",
-                &json!({"email": email, "code": "1"}),
-            )
+            .verify("1", &json!({"email": email, "code": "1"}))
             .await;
         seen.push((start, verify));
     }
@@ -111,12 +82,12 @@ async fn known_and_unknown_addresses_get_the_same_responses() {
 async fn strangers_cannot_lock_an_owner_out() {
     let running = Running::start().await;
     let ada = json!({"email": "ada@example.org"});
-    let start = async |browser: &Browser<'_>| browser.post("/v1/sign-in/start", &ada).await;
-    let verify = async |browser: &Browser<'_>, code: &str| {
+    let start = async |browser: &Client| browser.post("/v1/sign-in/start", &ada).await.parts();
+    let verify = async |browser: &Client, code: &str| {
         let proof = json!({"email": "ada@example.org", "code": code});
-        browser.post("/v1/sign-in/verify", &proof).await
+        browser.post("/v1/sign-in/verify", &proof).await.parts()
     };
-    let [owner, stranger, other] = ["1", "2", "3"].map(|client| running.browser(client));
+    let [owner, stranger, other] = ["1", "2", "3"].map(|client| running.guest(client));
 
     // The owner has a code, and the stranger cannot use up its attempts.
     assert_eq!(start(&owner).await, (202, json!({"digits": 6})));
@@ -159,20 +130,18 @@ async fn nobody_can_flood_a_phone_with_codes() {
     let running = Running::start().await;
     let number = json!({"phone_number": "+49 30 123456"});
     for nth in 1..=3 {
-        let started = running
-            .post("/v1/sign-in/start", &nth.to_string(), &number)
-            .await;
+        let started = running.request_code(&nth.to_string(), &number).await;
         assert_eq!(started.0, 202);
         running.code("+4930123456", nth).await;
     }
     // The last code is still valid, so the shop sends none.
     for client in ["4", "5"] {
-        let started = running.post("/v1/sign-in/start", client, &number).await;
+        let started = running.request_code(client, &number).await;
         assert_eq!(started, (202, json!({"digits": 12})));
     }
     let code = running.code("+4930123456", 3).await;
     let proof = json!({"phone_number": "+4930123456", "code": code});
-    let signed_in = running.post("/v1/sign-in/verify", "6", &proof).await;
+    let signed_in = running.verify("6", &proof).await;
     assert_eq!(signed_in.0, 200);
     assert_eq!(
         signed_in.1["user"]["phone_number"].as_str(),
@@ -202,10 +171,10 @@ async fn a_copied_contact_opens_its_account() {
     ] {
         for (nth, typed) in spellings.into_iter().enumerate() {
             let mut contact = json!({field: typed});
-            let started = running.post("/v1/sign-in/start", "1", &contact).await;
+            let started = running.request_code("1", &contact).await;
             assert_eq!(started.0, 202, "{typed:?}");
             contact["code"] = json!(running.code(sent_to, nth + 1).await);
-            let (status, signed_in) = running.post("/v1/sign-in/verify", "1", &contact).await;
+            let (status, signed_in) = running.verify("1", &contact).await;
             assert_eq!(status, 200, "{typed:?}");
             assert_eq!(signed_in["user"][field], sent_to, "{typed:?}");
             accounts.push(signed_in["user"]["id"].clone());
@@ -221,7 +190,7 @@ async fn sms_go_to_chosen_countries_and_have_limits() {
     let running = Running::start_with(&[&flags[..], &["--sms-per-hour", "3"]].concat()).await;
     let start = async |client: &str, number: &str| {
         let body = json!({"phone_number": number});
-        running.post("/v1/sign-in/start", client, &body).await
+        running.request_code(client, &body).await
     };
     let (status, problem) = start("1", "+18765550134").await;
     assert_eq!(status, 400);
@@ -242,13 +211,10 @@ async fn customers_of_one_school_sign_in() {
     let running = Running::start_with(&["--codes-per-client", "130"]).await;
     for nth in 0..130 {
         let body = json!({"email": format!("{nth}@example.org")});
-        assert_eq!(
-            running.post("/v1/sign-in/start", "school", &body).await.0,
-            202
-        );
+        assert_eq!(running.request_code("school", &body).await.0, 202);
     }
     let body = json!({"email": "131@example.org"});
-    let refused = running.post("/v1/sign-in/start", "school", &body).await;
+    let refused = running.request_code("school", &body).await;
     assert_eq!(kind(&refused), (429, "too-many-requests"));
     assert!(refused.1["retry_after_s"].as_u64().is_some(), "{refused:?}");
 }
@@ -258,11 +224,11 @@ async fn the_new_owner_of_an_old_number_does_not_get_the_account() {
     let running = Running::start().await;
     let sign_in = async |count: usize, more: &Value| {
         let number = json!({"phone_number": "+4930123456"});
-        assert_eq!(running.post("/v1/sign-in/start", "1", &number).await.0, 202);
+        assert_eq!(running.request_code("1", &number).await.0, 202);
         let mut proof = json!({"phone_number": "+4930123456", "code": running.code("+4930123456", count).await});
         let fields = more.as_object().unwrap().clone();
         proof.as_object_mut().unwrap().extend(fields);
-        running.post("/v1/sign-in/verify", "1", &proof).await
+        running.verify("1", &proof).await
     };
     let unused = async |days: i32| {
         let change = "update contact set last_used_at = now() - make_interval(days => $1) where address like '+%'";
@@ -306,8 +272,7 @@ async fn the_new_owner_of_an_old_number_does_not_get_the_account() {
 /// order.
 pub(crate) async fn orders() -> String {
     let delivers = async |Path(country): Path<String>| Json(json!({"delivers": country == "DE"}));
-    let address = json!({"name": "Ada", "line1": "1 Main St", "city": "Berlin", "postal_code": "10115", "country": "DE"});
-    let data = json!({"orders": [{"delivery_address": address}]});
+    let data = json!({"orders": [{"delivery_address": address("Berlin")}]});
     let app = Router::new()
         .route("/internal/v1/delivery/{country}", get(delivers))
         .route(
@@ -325,7 +290,7 @@ async fn an_unused_number_needs_the_postcode_of_an_order() {
     let running = Running::start_with(&["--orders", &orders().await]).await;
     let start = async |number: &str| {
         let body = json!({"phone_number": number});
-        running.post("/v1/sign-in/start", "1", &body).await.0
+        running.request_code("1", &body).await.0
     };
     assert_eq!(
         start("+43 1 123456").await,
@@ -338,7 +303,7 @@ async fn an_unused_number_needs_the_postcode_of_an_order() {
         if let Some(postcode) = postcode {
             proof["postal_code"] = postcode.into();
         }
-        running.post("/v1/sign-in/verify", "1", &proof).await
+        running.verify("1", &proof).await
     };
     let (_, first) = verify(&running.code("+4930123456", 1).await, None).await;
     let unused = "update contact set last_used_at = now() - interval '46 days'";
@@ -372,7 +337,7 @@ async fn bad_input_names_the_field() {
         (json!({"phone_number": "030"}), "phone_number"),
         (json!({"mail": "ada@example.org"}), "mail"),
     ] {
-        let (status, problem) = running.post("/v1/sign-in/start", "1", &body).await;
+        let (status, problem) = running.request_code("1", &body).await;
         assert_eq!(status, 400, "{body}");
         assert_eq!(
             problem["invalid_params"][0]["name"].as_str(),
@@ -385,17 +350,10 @@ async fn bad_input_names_the_field() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_shopper_replaces_a_lost_mailbox() {
     let running = Running::start().await;
-    let (user, token) = running.sign_in("old@example.org", 1).await;
+    let (user, owner) = running.sign_in("old@example.org", 1).await;
     let (_, elsewhere) = running.sign_in("old@example.org", 2).await;
     let (_, stranger) = running.sign_in("stranger@example.org", 1).await;
-    let send = async |method: Method, path: &str, token: &str, body: &Value| {
-        let request = running.request(method, path, token).json(body);
-        let answer = request.send().await.unwrap();
-        let status = answer.status().as_u16();
-        (status, answer.json::<Value>().await.unwrap_or_default())
-    };
     const WAYS: &str = "/v1/me/sign-in-ways";
-    let none = json!({});
     let names = |ways: &Value| {
         let items = ways["items"].as_array().unwrap().iter();
         let names: Vec<_> = items
@@ -403,36 +361,28 @@ async fn a_shopper_replaces_a_lost_mailbox() {
             .collect();
         names
     };
-    let (_, ways) = send(Method::GET, WAYS, &token, &none).await;
+    let ways = owner.read(WAYS).await;
     assert_eq!(names(&ways), ["old@example.org"]);
     let old = format!("{WAYS}/{}", ways["items"][0]["id"].as_str().unwrap());
-    assert_eq!(
-        send(Method::DELETE, &old, &token, &none).await.0,
-        403,
-        "an account without an address"
-    );
+    let last = owner.delete(&old).await;
+    assert_eq!(last.status, 403, "an account without an address");
 
     let new = json!({"email": "new@example.org"});
-    let started = send(Method::POST, "/v1/sign-in/start", &token, &new).await;
-    assert_eq!(started.0, 202);
+    owner.post("/v1/sign-in/start", new).await.expect(202);
     let code = running.code("new@example.org", 1).await;
     let proof = json!({"email": "new@example.org", "code": code});
-    let (status, ways) = send(Method::POST, WAYS, &token, &proof).await;
-    assert_eq!(status, 201, "{ways}");
+    let ways = owner.post(WAYS, &proof).await.expect(201).json();
     assert_eq!(names(&ways), ["old@example.org", "new@example.org"]);
-    assert_eq!(
-        send(Method::POST, WAYS, &token, &proof).await.0,
-        403,
-        "a code works once"
-    );
-    assert_eq!(send(Method::DELETE, &old, &stranger, &none).await.0, 404);
-    assert_eq!(send(Method::DELETE, &old, &token, &none).await.0, 204);
+    let replayed = owner.post(WAYS, &proof).await;
+    assert_eq!(replayed.status, 403, "a code works once");
+    stranger.delete(&old).await.expect(404);
+    owner.delete(&old).await.expect(204);
 
-    eventually("the notice to the old address", async || {
+    until("the notice to the old address", async || {
         let messages = running.messages("old@example.org").await;
         let texts = messages.iter().map(|message| &message.text);
         let told = texts.filter(|text| text.contains("can no longer")).count();
-        (told == 1).then_some(())
+        told == 1
     })
     .await;
 
@@ -441,16 +391,9 @@ async fn a_shopper_replaces_a_lost_mailbox() {
     assert_ne!(other["id"], user["id"]);
     let (same, _) = running.sign_in("new@example.org", 2).await;
     assert_eq!(same["id"], user["id"]);
-    let ended = send(
-        Method::POST,
-        "/internal/v1/sessions/renew",
-        &elsewhere,
-        &none,
-    )
-    .await;
-    assert_eq!(ended.0, 401);
-    let kept = send(Method::POST, "/internal/v1/sessions/renew", &token, &none).await;
-    assert_eq!(kept.0, 200);
+    let renew = "/internal/v1/sessions/renew";
+    elsewhere.post(renew, json!({})).await.expect(401);
+    owner.post(renew, json!({})).await.expect(200);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -477,14 +420,14 @@ async fn facebook_gets_the_secret_of_the_shop_in_the_body() {
     let running = Running::start_with(&["--providers-file", file.to_str().unwrap()]).await;
 
     // The edge of another region names the port to which the shopper returns.
-    let begin = running.request(reqwest::Method::POST, "/v1/sign-in/oidc/facebook", "");
-    let begun = begin.header("shop-port", "8443").send().await.unwrap();
-    let begun: Value = begun.error_for_status().unwrap().json().await.unwrap();
+    let path = "/v1/sign-in/oidc/facebook";
+    let begin = running.eu.request(Method::POST, path);
+    let begun = begin.header("shop-port", 8443).await.expect(200).json();
     let way_back = "%3A8443%2Fsign-in%2Fwith%2Ffacebook%2Freturn";
     assert!(begun["url"].as_str().unwrap().contains(way_back), "{begun}");
     let back = json!({"state": begun["state"], "code": "c"});
-    let finished = running.post("/v1/sign-in/oidc/facebook/finish", "1", &back);
-    assert_eq!(finished.await.0, 503);
+    let finish = format!("{path}/finish");
+    running.guest("1").post(&finish, back).await.expect(503);
     let (has_header, body) = asked.recv().await.unwrap();
     assert!(!has_header);
     for part in ["client_id=shop", "client_secret=secret", way_back] {

@@ -1,92 +1,60 @@
 //! Colleagues, roles and API keys. The sign-in with a passkey has a test in Chromium.
 
-use reqwest::Method;
 use serde_json::{Value, json};
 use storefront_token::Permission;
+use test_support::{Request, Staff};
 use uuid::Uuid;
 
 use super::running::Running;
 
-pub(crate) async fn send(
-    running: &Running,
-    token: &str,
-    method: Method,
-    path: &str,
-    body: Value,
-) -> (u16, Value) {
-    let answer = running
-        .request(method, &format!("/admin/v1/{path}"), token)
-        .json(&body)
-        .send()
-        .await
-        .unwrap();
-    (
-        answer.status().as_u16(),
-        answer.json().await.unwrap_or_default(),
-    )
+/// Exchanges the secret of an API key or of a session for a token.
+pub(crate) fn exchange(running: &Running, secret: &str, query: &str) -> Request {
+    let path = format!("/admin/v1/token{query}");
+    running.eu.post(&path, json!({})).token(secret)
+}
+
+/// The caller with the token of an [`exchange`].
+pub(crate) fn holder(running: &Running, exchanged: &Value) -> Staff {
+    running.staff(exchanged["token"].as_str().unwrap())
 }
 
 /// Makes the colleague of the test tokens an owner.
-pub(crate) async fn hire(running: &Running) {
+pub(crate) async fn hire(running: &Running) -> Staff {
     let hire = "insert into staff (id, name, email, role) values ($1, 'Boss', 'boss@example.org', 'owner')";
     sqlx::query(hire)
         .bind(Uuid::from_u128(7))
         .execute(&mut running.sql().await)
         .await
         .unwrap();
+    running.staff(&running.keys.staff_token(Permission::ALL))
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_key_cannot_create_an_owner_and_a_removed_owner_cannot_come_back() {
     let running = Running::start().await;
-    hire(&running).await;
-    let owner = running.keys.staff_token(Permission::ALL);
+    let owner = hire(&running).await;
     let key = json!({"name": "Onboarding", "permissions": ["staff"], "days": 1});
-    let created = send(&running, &owner, Method::POST, "api-keys", key.clone())
-        .await
-        .1;
+    let created = owner.post("api-keys", &key).await.json();
     let secret = created["secret"].as_str().unwrap();
-    let key_token = send(&running, secret, Method::POST, "token", json!({}))
-        .await
-        .1["token"]
-        .as_str()
-        .unwrap()
-        .to_owned();
+    let of_key = holder(&running, &exchange(&running, secret, "").await.json());
     let eve = json!({"name": "Eve", "email": "eve@example.org", "role": "owner"});
-    assert_eq!(
-        send(&running, &key_token, Method::POST, "staff", eve.clone())
-            .await
-            .0,
-        403
-    );
+    of_key.post("staff", &eve).await.expect(403);
 
     sqlx::query("update staff set role = 'packer'")
         .execute(&mut running.sql().await)
         .await
         .unwrap();
     let own = format!("staff/{}", Uuid::from_u128(7));
-    assert_eq!(
-        send(
-            &running,
-            &owner,
-            Method::PATCH,
-            &own,
-            json!({"role": "owner"})
-        )
+    owner
+        .patch(&own, json!({"role": "owner"}))
         .await
-        .0,
-        403
-    );
+        .expect(403);
     sqlx::query("delete from staff")
         .execute(&mut running.sql().await)
         .await
         .unwrap();
     for (path, body) in [("staff", eve), ("api-keys", key)] {
-        assert_eq!(
-            send(&running, &owner, Method::POST, path, body).await.0,
-            401,
-            "{path}"
-        );
+        owner.post(path, body).await.expect(401);
     }
 }
 
@@ -94,78 +62,48 @@ async fn a_key_cannot_create_an_owner_and_a_removed_owner_cannot_come_back() {
 async fn a_key_has_only_permissions_of_its_creator() {
     let running = Running::start().await;
     hire(&running).await;
-    let creator = running
-        .keys
-        .staff_token(&[Permission::ApiKeys, Permission::Ship]);
+    let permissions = [Permission::ApiKeys, Permission::Ship];
+    let creator = running.staff(&running.keys.staff_token(&permissions));
     let key =
         |permission: &str| json!({"name": "Warehouse", "permissions": [permission], "days": 30});
-    let (status, problem) =
-        send(&running, &creator, Method::POST, "api-keys", key("refunds")).await;
-    assert_eq!(status, 403);
+    let problem = creator
+        .post("api-keys", key("refunds"))
+        .await
+        .expect(403)
+        .json();
     assert_eq!(problem["permission"].as_str(), Some("refunds"));
-    let (status, created) = send(&running, &creator, Method::POST, "api-keys", key("ship")).await;
-    assert_eq!(status, 201, "{created}");
+    let created = creator
+        .post("api-keys", key("ship"))
+        .await
+        .expect(201)
+        .json();
     let secret = created["secret"].as_str().unwrap();
-    let (status, exchanged) = send(&running, secret, Method::POST, "token", json!({})).await;
-    assert_eq!(status, 200);
+    let exchanged = exchange(&running, secret, "").await.expect(200).json();
     assert_eq!(exchanged["permissions"], json!(["ship"]));
     assert_eq!(exchanged["name"].as_str(), Some("Warehouse"));
     // The key's token works, and the key itself does not.
-    let key_token = exchanged["token"].as_str().unwrap();
-    assert_eq!(
-        send(&running, key_token, Method::GET, "staff", json!({}))
-            .await
-            .0,
-        200
-    );
-    assert_eq!(
-        send(&running, key_token, Method::GET, "api-keys", json!({}))
-            .await
-            .0,
-        403
-    );
-    assert_eq!(
-        send(&running, secret, Method::GET, "staff", json!({}))
-            .await
-            .0,
-        401
-    );
+    let of_key = holder(&running, &exchanged);
+    of_key.get("staff").await.expect(200);
+    of_key.get("api-keys").await.expect(403);
+    running.staff(secret).get("staff").await.expect(401);
     let path = format!("api-keys/{}", created["key"]["id"].as_str().unwrap());
-    assert_eq!(
-        send(&running, &creator, Method::DELETE, &path, json!({}))
-            .await
-            .0,
-        204
-    );
-    let (_, log) = send(
-        &running,
-        &running.keys.staff_token(&[Permission::Audit]),
-        Method::GET,
-        "audit?limit=1",
-        json!({}),
-    )
-    .await;
+    creator.delete(&path).await.expect(204);
+    let auditor = running.staff(&running.keys.staff_token(&[Permission::Audit]));
+    let log = auditor.read("audit?limit=1").await;
     assert_eq!(log["items"][0]["action"], json!("delete"), "{log}");
     assert_eq!(log["items"][0]["object"]["kind"], json!("key"), "{log}");
-    assert_eq!(
-        send(&running, secret, Method::POST, "token", json!({}))
-            .await
-            .0,
-        401
-    );
+    exchange(&running, secret, "").await.expect(401);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn one_owner_always_remains() {
     let running = Running::start().await;
-    hire(&running).await;
-    let owner = running.keys.staff_token(Permission::ALL);
+    let owner = hire(&running).await;
     let mut ids = Vec::new();
     for name in ["Ada", "Bob"] {
         let colleague =
             json!({"name": name, "email": format!("{name}@example.org"), "role": "owner"});
-        let (status, invited) = send(&running, &owner, Method::POST, "staff", colleague).await;
-        assert_eq!(status, 201, "{invited}");
+        let invited = owner.post("staff", colleague).await.expect(201).json();
         ids.push(invited["colleague"]["id"].as_str().unwrap().to_owned());
     }
     // Only Ada has added a passkey.
@@ -176,74 +114,23 @@ async fn one_owner_always_remains() {
         .await
         .unwrap();
     let path = |id: &str| format!("staff/{id}");
-    assert_eq!(
-        send(&running, &owner, Method::DELETE, &path(&ids[0]), json!({}))
-            .await
-            .0,
-        403
-    );
-    assert_eq!(
-        send(
-            &running,
-            &owner,
-            Method::PATCH,
-            &path(&ids[0]),
-            json!({"role": "packer"})
-        )
-        .await
-        .0,
-        403
-    );
-    assert_eq!(
-        send(
-            &running,
-            &owner,
-            Method::PATCH,
-            &path(&ids[1]),
-            json!({"role": "packer"})
-        )
-        .await
-        .0,
-        204
-    );
-    assert_eq!(
-        send(&running, &owner, Method::DELETE, &path(&ids[1]), json!({}))
-            .await
-            .0,
-        204
-    );
-    let manager = running.keys.staff_token(&[Permission::Orders]);
-    assert_eq!(
-        send(
-            &running,
-            &manager,
-            Method::DELETE,
-            &path(&ids[0]),
-            json!({})
-        )
-        .await
-        .1["permission"],
-        "staff"
-    );
-    assert_eq!(
-        send(
-            &running,
-            &running.guest_token(),
-            Method::GET,
-            "staff",
-            json!({})
-        )
-        .await
-        .0,
-        401
-    );
+    owner.delete(&path(&ids[0])).await.expect(403);
+    let packer = json!({"role": "packer"});
+    owner.patch(&path(&ids[0]), &packer).await.expect(403);
+    owner.patch(&path(&ids[1]), &packer).await.expect(204);
+    owner.delete(&path(&ids[1])).await.expect(204);
+    let manager = running.staff(&running.keys.staff_token(&[Permission::Orders]));
+    let problem = manager.delete(&path(&ids[0])).await.json();
+    assert_eq!(problem["permission"], "staff");
+    let guest = running.staff(&running.guest_token());
+    guest.get("staff").await.expect(401);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_view_is_private_until_its_owner_shares_it() {
     let running = Running::start().await;
     hire(&running).await;
-    let ada = running.keys.staff_token(&[]);
+    let ada = running.staff(&running.keys.staff_token(&[]));
     let bob =
         "insert into staff (id, name, email, role) values ($1, 'Bob', 'bob@example.org', 'packer')";
     sqlx::query(bob)
@@ -251,12 +138,9 @@ async fn a_view_is_private_until_its_owner_shares_it() {
         .execute(&mut running.sql().await)
         .await
         .unwrap();
-    let bob = running.staff_token(8, &[]);
-    let seen = async |token: &str| {
-        let list = send(&running, token, Method::GET, "views?page=orders", json!({}))
-            .await
-            .1;
-        list["items"]
+    let bob = running.staff(&running.staff_token(8, &[]));
+    let seen = async |staff: &Staff| {
+        staff.read("views?page=orders").await["items"]
             .as_array()
             .unwrap()
             .iter()
@@ -264,59 +148,26 @@ async fn a_view_is_private_until_its_owner_shares_it() {
             .collect::<Vec<_>>()
     };
     let view = |query: &str, is_shared| json!({"page": "orders", "name": "Gifts", "query": query, "is_shared": is_shared});
-    assert_eq!(
-        send(&running, &ada, Method::POST, "views", view("q=gift", false))
-            .await
-            .0,
-        201
-    );
+    ada.post("views", view("q=gift", false)).await.expect(201);
     assert_eq!(seen(&ada).await, vec!["q=gift".to_owned()]);
     assert!(seen(&bob).await.is_empty());
     // The same name replaces the view.
-    let (_, shared) = send(
-        &running,
-        &ada,
-        Method::POST,
-        "views",
-        view("q=gift&days=7", true),
-    )
-    .await;
+    let shared = ada.post("views", view("q=gift&days=7", true)).await.json();
     assert_eq!(seen(&ada).await, vec!["q=gift&days=7".to_owned()]);
     assert_eq!(seen(&bob).await, vec!["q=gift&days=7".to_owned()]);
     let path = format!("views/{}", shared["id"].as_str().unwrap());
-    assert_eq!(
-        send(&running, &bob, Method::DELETE, &path, json!({}))
-            .await
-            .0,
-        404
-    );
-    assert_eq!(
-        send(&running, &ada, Method::DELETE, &path, json!({}))
-            .await
-            .0,
-        204
-    );
+    bob.delete(&path).await.expect(404);
+    ada.delete(&path).await.expect(204);
     assert_eq!(seen(&bob).await, Vec::<String>::new());
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_role_never_has_more_permissions_than_its_creator() {
     let running = Running::start().await;
-    hire(&running).await;
-    let owner = running.keys.staff_token(Permission::ALL);
+    let owner = hire(&running).await;
     let lead = json!({"name": "lead", "permissions": ["staff", "orders"]});
-    assert_eq!(
-        send(&running, &owner, Method::POST, "roles", lead.clone())
-            .await
-            .0,
-        200
-    );
-    assert_eq!(
-        send(&running, &owner, Method::POST, "roles", lead.clone())
-            .await
-            .0,
-        409
-    );
+    owner.post("roles", &lead).await.expect(200);
+    owner.post("roles", &lead).await.expect(409);
     let hire =
         "insert into staff (id, name, email, role) values ($1, 'Lea', 'lea@example.org', 'lead')";
     sqlx::query(hire)
@@ -330,68 +181,34 @@ async fn a_role_never_has_more_permissions_than_its_creator() {
         .execute(&mut running.sql().await)
         .await
         .unwrap();
-    let (status, lea) = send(&running, "lea", Method::POST, "token", json!({})).await;
-    assert_eq!(status, 200);
+    let lea = exchange(&running, "lea", "").await.expect(200).json();
     assert_eq!(lea["permissions"], json!(["orders", "staff"]));
 
     // Lea cannot give herself more, neither by another role nor by changing hers.
-    let token = lea["token"].as_str().unwrap();
+    let lea = holder(&running, &lea);
     let more = json!({"permissions": ["staff", "orders", "refunds"]});
-    let change = async |token: &str, version: &str, method, body: &Value| {
-        let request = running
-            .request(method, "/admin/v1/roles/lead", token)
-            .header("if-match", version);
-        let answer = request.json(body).send().await.unwrap();
-        (
-            answer.status().as_u16(),
-            answer.json::<Value>().await.unwrap_or_default(),
-        )
-    };
-    assert_eq!(
-        change(token, "\"1\"", Method::PATCH, &more).await.1["permission"],
-        "refunds"
-    );
+    let change = |staff: &Staff| staff.patch("roles/lead", &more).if_match(1);
+    assert_eq!(change(&lea).await.json()["permission"], "refunds");
     let other = json!({"name": "more", "permissions": ["refunds"]});
-    assert_eq!(
-        send(&running, token, Method::POST, "roles", other).await.1["permission"],
-        "refunds"
-    );
-    assert_eq!(change(&owner, "\"1\"", Method::PATCH, &more).await.0, 200);
-    assert_eq!(
-        change(&owner, "\"1\"", Method::DELETE, &json!({})).await.0,
-        412
-    );
-    assert_eq!(
-        change(&owner, "\"2\"", Method::DELETE, &json!({})).await.0,
-        409,
-        "Lea has the role"
-    );
+    let problem = lea.post("roles", other).await.json();
+    assert_eq!(problem["permission"], "refunds");
+    change(&owner).await.expect(200);
+    owner.delete("roles/lead").if_match(1).await.expect(412);
+    let in_use = owner.delete("roles/lead").if_match(2).await;
+    assert_eq!(in_use.status, 409, "Lea has the role");
 
     // A packer may ship, and Lea may not.
-    let (_, packer) = send(
-        &running,
-        "lea",
-        Method::POST,
-        "token?as_role=packer",
-        json!({}),
-    )
-    .await;
+    let packer = exchange(&running, "lea", "?as_role=packer").await.json();
     assert_eq!(packer["permissions"], json!(["orders"]));
     assert_eq!(packer["own_role"], json!("lead"));
-    let narrowed = packer["token"].as_str().unwrap();
-    assert_eq!(
-        send(&running, narrowed, Method::POST, "roles", lead)
-            .await
-            .1["permission"],
-        "staff"
-    );
+    let problem = holder(&running, &packer).post("roles", lead).await.json();
+    assert_eq!(problem["permission"], "staff");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn whoever_removes_a_colleague_decides_about_the_keys() {
     let running = Running::start().await;
-    hire(&running).await;
-    let boss = running.keys.staff_token(Permission::ALL);
+    let boss = hire(&running).await;
     let hire =
         "insert into staff (id, name, email, role) values ($1, 'Bob', 'bob@example.org', 'owner')";
     let mut sql = running.sql().await;
@@ -404,28 +221,20 @@ async fn whoever_removes_a_colleague_decides_about_the_keys() {
     let passkey = "insert into staff_passkey (credential_id, staff_id, key) values ('x', $1, '{}')";
     let add = sqlx::query(passkey).bind(Uuid::from_u128(7));
     add.execute(&mut sql).await.unwrap();
-    let bob = running.staff_token(8, Permission::ALL);
+    let bob = running.staff(&running.staff_token(8, Permission::ALL));
     let mut secrets = Vec::new();
     for (name, owner) in [("Till", &bob), ("Books", &boss)] {
         let key = json!({"name": name, "permissions": ["orders", "api-keys"], "days": 700});
-        let created = send(&running, owner, Method::POST, "api-keys", key).await.1;
+        let created = owner.post("api-keys", key).await.json();
         secrets.push(created["secret"].as_str().unwrap().to_owned());
     }
-    let exchange =
-        async |secret: &str| send(&running, secret, Method::POST, "token", json!({})).await;
-    let (_, till) = exchange(&secrets[0]).await;
+    let till = holder(&running, &exchange(&running, &secrets[0], "").await.json());
     // A key that another key made belongs to the same colleague.
     let key = json!({"name": "Spare", "permissions": ["orders"], "days": 1});
-    let till = till["token"].as_str().unwrap();
-    let spare = send(&running, till, Method::POST, "api-keys", key).await.1;
+    let spare = till.post("api-keys", key).await.json();
     assert_eq!(spare["key"]["creator"], "Bob");
 
-    let keys = async || {
-        send(&running, &boss, Method::GET, "api-keys", json!({}))
-            .await
-            .1
-    };
-    let list = keys().await;
+    let list = boss.read("api-keys").await;
     assert_eq!(list["items"][0]["name"], "Books");
     assert_eq!(list["items"][0]["creator"], "Boss");
     assert_eq!(list["items"][0]["last_used_at"], Value::Null);
@@ -434,89 +243,61 @@ async fn whoever_removes_a_colleague_decides_about_the_keys() {
     assert!(list["items"][2]["last_used_at"].is_string(), "{list}");
 
     let path = format!("staff/{bob_id}?keys=remove");
-    let removed = send(&running, &boss, Method::DELETE, &path, json!({})).await;
-    assert_eq!(removed.0, 204, "{}", removed.1);
-    assert_eq!(keys().await["items"].as_array().unwrap().len(), 1);
-    assert_eq!(exchange(&secrets[0]).await.0, 401);
-    assert_eq!(exchange(&secrets[1]).await.0, 200);
+    boss.delete(&path).await.expect(204);
+    let list = boss.read("api-keys").await;
+    assert_eq!(list["items"].as_array().unwrap().len(), 1);
+    exchange(&running, &secrets[0], "").await.expect(401);
+    exchange(&running, &secrets[1], "").await.expect(200);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_owner_ends_the_session_of_a_lost_laptop() {
     let running = Running::start().await;
-    hire(&running).await;
-    let boss = running.keys.staff_token(Permission::ALL);
+    let boss = hire(&running).await;
     let begin = "insert into staff_session (hash, staff_id, device, address)
          values (sha256('lost'), $1, 'Firefox on Linux', '203.0.113.9'), (sha256('phone'), $1, 'Chrome on Android', '203.0.113.9')";
     let begin = sqlx::query(begin).bind(Uuid::from_u128(7));
     begin.execute(&mut running.sql().await).await.unwrap();
     let path = format!("staff/{}/sessions", Uuid::from_u128(7));
-    let list = async || {
-        let list = send(&running, &boss, Method::GET, &path, json!({})).await.1;
-        list["items"].as_array().unwrap().clone()
-    };
+    let list = async || boss.read(&path).await["items"].as_array().unwrap().clone();
     let lost = list().await;
     let lost = lost
         .iter()
         .find(|session| session["device"] == "Firefox on Linux");
     let lost = format!("{path}/{}", lost.unwrap()["id"].as_str().unwrap());
-    let exchange = async |secret: &str| {
-        send(&running, secret, Method::POST, "token", json!({}))
-            .await
-            .0
-    };
-    assert_eq!(exchange("lost").await, 200);
-    assert_eq!(
-        send(&running, &boss, Method::DELETE, &lost, json!({}))
-            .await
-            .0,
-        204
-    );
-    assert_eq!(exchange("lost").await, 401);
-    assert_eq!(exchange("phone").await, 200);
-    assert_eq!(
-        send(&running, &boss, Method::DELETE, &lost, json!({}))
-            .await
-            .0,
-        404
-    );
-    assert_eq!(
-        send(&running, &boss, Method::DELETE, &path, json!({}))
-            .await
-            .0,
-        204
-    );
+    exchange(&running, "lost", "").await.expect(200);
+    boss.delete(&lost).await.expect(204);
+    exchange(&running, "lost", "").await.expect(401);
+    exchange(&running, "phone", "").await.expect(200);
+    boss.delete(&lost).await.expect(404);
+    boss.delete(&path).await.expect(204);
     assert!(list().await.is_empty());
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_owner_sees_refused_keys_and_invitations() {
     let running = Running::start().await;
-    hire(&running).await;
-    let boss = running.keys.staff_token(Permission::ALL);
-    let from = async |path: &str, secret: &str, body: Value| {
-        let request = running
-            .request(Method::POST, &format!("/admin/v1/{path}"), secret)
-            .header("client-address", "203.0.113.9")
-            .header("user-agent", "curl/8.5.0")
-            .json(&body);
-        request.send().await.unwrap().status().as_u16()
-    };
+    let boss = hire(&running).await;
+    let curl = running
+        .eu
+        .clone()
+        .with_header("client-address", "203.0.113.9")
+        .with_header("user-agent", "curl/8.5.0");
     let key = json!({"name": "Till", "permissions": [], "days": 1});
-    let created = send(&running, &boss, Method::POST, "api-keys", key).await.1;
+    let created = boss.post("api-keys", key).await.json();
     let expire = sqlx::query("update api_key set expires_at = now()");
     expire.execute(&mut running.sql().await).await.unwrap();
     for _ in 0..3 {
         let secret = created["secret"].as_str().unwrap();
-        assert_eq!(from("token", secret, json!({})).await, 401);
+        let request = curl.post("/admin/v1/token", json!({}));
+        request.token(secret).await.expect(401);
     }
     let guessed = json!({"invitation": "guessed", "id": Uuid::nil(), "credential": {
         "id": "eA", "rawId": "eA", "type": "public-key", "response": {"attestationObject": "eA", "clientDataJSON": "eA"}}});
-    assert_eq!(from("sign-in/invitation/finish", "", guessed).await, 403);
+    let finish = "/admin/v1/sign-in/invitation/finish";
+    curl.post(finish, guessed).await.expect(403);
 
-    let log = send(&running, &boss, Method::GET, "sign-ins", json!({}))
-        .await
-        .1;
+    let log = boss.read("sign-ins").await;
     let items = log["items"].as_array().unwrap();
     assert_eq!(items.len(), 2, "{log}");
     assert_eq!(items[0]["outcome"], "refused");
@@ -525,13 +306,8 @@ async fn the_owner_sees_refused_keys_and_invitations() {
     assert_eq!(items[1]["name"], "Till");
     assert_eq!(items[1]["count"], 3);
     assert_eq!(items[1]["device"], "curl");
-    let packer = running.keys.staff_token(&[Permission::Orders]);
-    assert_eq!(
-        send(&running, &packer, Method::GET, "sign-ins", json!({}))
-            .await
-            .0,
-        403
-    );
+    let packer = running.staff(&running.keys.staff_token(&[Permission::Orders]));
+    packer.get("sign-ins").await.expect(403);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -552,16 +328,9 @@ async fn an_owner_who_cannot_sign_in_any_more_is_invited_again() {
         .trim()
         .strip_prefix("https://new.example/invitation?secret=")
         .unwrap();
-    let path = "sign-in/invitation/start";
-    let invited = send(
-        &running,
-        "",
-        Method::POST,
-        path,
-        json!({"invitation": secret}),
-    )
-    .await;
-    assert_eq!(invited.0, 200, "{}", invited.1);
+    let path = "/admin/v1/sign-in/invitation/start";
+    let invitation = json!({"invitation": secret});
+    running.eu.post(path, invitation).await.expect(200);
     let passkeys = sqlx::query_scalar::<_, i64>("select count(*) from staff_passkey")
         .fetch_one(&mut running.sql().await)
         .await;

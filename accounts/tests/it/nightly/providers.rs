@@ -8,11 +8,10 @@ use std::{
 };
 
 use local_servers::free_port;
-use reqwest::{Client, Method, Response, Url, header, redirect::Policy};
 use serde_json::{Value, json};
-use test_support::tools::from_npm;
+use test_support::{Client, eventually, field, tools::from_npm};
 
-use crate::running::{Running, eventually};
+use crate::running::Running;
 
 const REDIRECT: &str = "http://localhost/sign-in/with/local/return";
 
@@ -43,83 +42,28 @@ fn start_provider(folder: &Path, port: u16) -> Node {
     Node(node.spawn().unwrap())
 }
 
-/// A browser that signs in at the provider.
-struct Browser {
-    http: Client,
-    cookies: BTreeMap<String, String>,
-}
-
-impl Browser {
-    async fn send(&mut self, method: Method, url: &str, form: &[(&str, &str)]) -> Response {
-        let cookies = self
-            .cookies
-            .iter()
-            .map(|(name, value)| format!("{name}={value}"))
-            .collect::<Vec<_>>()
-            .join("; ");
-        let answer = self
-            .http
-            .request(method, url)
-            .header(header::COOKIE, cookies)
-            .form(form)
-            .send()
-            .await
-            .unwrap();
-        for cookie in answer.headers().get_all(header::SET_COOKIE) {
-            let (name, value) = cookie
-                .to_str()
-                .unwrap()
-                .split(';')
-                .next()
-                .unwrap()
-                .split_once('=')
-                .unwrap();
-            self.cookies.insert(name.to_owned(), value.to_owned());
+/// Follows redirects and fills forms in a new browser, until the provider sends it back to the shop.
+/// Returns `state` and `code`.
+async fn sign_in(url: &str, login: &str) -> Value {
+    let browser = Client::browser(url);
+    let mut page = browser.get(url).await;
+    for _ in 0..10 {
+        if page.location().is_empty() {
+            let (_, action) = page.text.split_once("action=\"").unwrap();
+            let (action, _) = action.split_once('"').unwrap();
+            let prompt = field(&page.text, "prompt");
+            let fields = [("prompt", prompt), ("login", login), ("password", "any")];
+            page = browser.form(action, fields).await;
+            continue;
         }
-        answer
-    }
-
-    /// Follows redirects and fills forms until the provider sends the browser back to the shop.
-    /// Returns `state` and `code`.
-    async fn sign_in(&mut self, url: &str, login: &str) -> Value {
-        let mut answer = self.send(Method::GET, url, &[]).await;
-        for _ in 0..10 {
-            if let Some(next) = answer
-                .headers()
-                .get(header::LOCATION)
-                .map(|next| next.to_str().unwrap().to_owned())
-            {
-                if next.starts_with(REDIRECT) {
-                    let pairs = Url::parse(&next).unwrap();
-                    let found: BTreeMap<_, _> = pairs.query_pairs().into_owned().collect();
-                    return json!({"state": found["state"], "code": found["code"]});
-                }
-                let next = answer.url().join(&next).unwrap();
-                answer = self.send(Method::GET, next.as_str(), &[]).await;
-                continue;
-            }
-            let page = answer.text().await.unwrap();
-            let value = |before: &str| {
-                page.split_once(before)
-                    .unwrap()
-                    .1
-                    .split('"')
-                    .next()
-                    .unwrap()
-                    .to_owned()
-            };
-            let action = value("action=\"");
-            let prompt = value("name=\"prompt\" value=\"");
-            answer = self
-                .send(
-                    Method::POST,
-                    &action,
-                    &[("prompt", &prompt), ("login", login), ("password", "any")],
-                )
-                .await;
+        let next = page.url.join(page.location()).unwrap();
+        if next.as_str().starts_with(REDIRECT) {
+            let found: BTreeMap<_, _> = next.query_pairs().into_owned().collect();
+            return json!({"state": found["state"], "code": found["code"]});
         }
-        panic!("the provider did not send the browser back")
+        page = browser.get(next.as_str()).await;
     }
+    panic!("the provider did not send the browser back")
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -133,52 +77,47 @@ async fn a_code_links_an_identity_unless_the_provider_runs_the_domain() {
     let file = folder.path().join("providers.json");
     fs::write(&file, settings.to_string()).unwrap();
     let running = Running::start_with(&["--providers-file", file.to_str().unwrap()]).await;
-    let http = Client::builder().redirect(Policy::none()).build().unwrap();
-    eventually("the provider", async || http.get(&issuer).send().await.ok()).await;
-    let send = async |path: &str, body: &Value| {
-        let answer = running
-            .request(Method::POST, path, "")
-            .json(body)
-            .send()
-            .await
-            .unwrap();
-        (
-            answer.status().as_u16(),
-            answer.json::<Value>().await.unwrap(),
-        )
-    };
+    let provider = Client::new(issuer);
+    eventually("the provider", async || {
+        provider.get("/").try_send().await.ok()
+    })
+    .await;
+    let shop = &running.eu;
     let returned = async |login: &str| {
-        let (status, begun) = send("/v1/sign-in/oidc/local", &json!({})).await;
-        assert_eq!(status, 200, "{begun}");
-        let mut browser = Browser {
-            http: http.clone(),
-            cookies: BTreeMap::new(),
-        };
-        browser.sign_in(begun["url"].as_str().unwrap(), login).await
+        let begun = shop.post("/v1/sign-in/oidc/local", json!({})).await;
+        sign_in(begun.expect(200).json()["url"].as_str().unwrap(), login).await
     };
     const FINISH: &str = "/v1/sign-in/oidc/local/finish";
 
     let back = returned("ada@example.org").await;
-    let (status, unproved) = send(FINISH, &back).await;
-    assert_eq!(status, 202, "{unproved}");
+    let unproved = shop.post(FINISH, &back).await.expect(202).json();
     assert_eq!(unproved["email"], json!("ada@example.org"), "{unproved}");
     assert_eq!(
-        send(FINISH, &back).await.0,
+        shop.post(FINISH, &back).await.status,
         403,
         "the same return signed in twice"
     );
     let code = running.code("ada@example.org", 1).await;
     let proof = json!({"email": "ada@example.org", "code": code, "identity": unproved["identity"]});
-    let (status, first) = send("/v1/sign-in/verify", &proof).await;
-    assert_eq!(status, 200, "{first}");
-    let (status, second) = send(FINISH, &returned("ada@example.org").await).await;
+    let first = shop
+        .post("/v1/sign-in/verify", &proof)
+        .await
+        .expect(200)
+        .json();
+    let (status, second) = shop
+        .post(FINISH, &returned("ada@example.org").await)
+        .await
+        .parts();
     assert_eq!(status, 200, "the identity is linked now");
     assert_eq!(
         second["user"]["id"], first["user"]["id"],
         "the identity is linked now"
     );
 
-    let (status, trusted) = send(FINISH, &returned("bob@mail.example").await).await;
-    assert_eq!(status, 200);
+    let trusted = shop
+        .post(FINISH, &returned("bob@mail.example").await)
+        .await
+        .expect(200)
+        .json();
     assert_eq!(trusted["user"]["email"], json!("bob@mail.example"));
 }
