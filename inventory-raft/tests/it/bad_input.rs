@@ -7,21 +7,10 @@ use uuid::Uuid;
 use super::cluster::{Cluster, context, is_ok, purchase, receive};
 
 async fn refused(cluster: &Cluster, path: &str, body: Value) -> (ProblemType, Problem) {
-    let leader = &cluster.nodes[cluster.leader().await].client;
-    let answer = cluster
-        .http
-        .post(format!("http://{leader}{path}"))
-        .json(&body)
-        .send()
-        .await
-        .unwrap();
-    assert!(
-        answer.status().is_client_error(),
-        "{path} {body}: {}",
-        answer.status()
-    );
-    assert_eq!(answer.headers()["content-type"], "application/problem+json");
-    let problem: Problem = answer.json().await.unwrap();
+    let answer = cluster.at_leader().await.post(path, &body).await;
+    assert!((400..500).contains(&answer.status), "{body}: {answer}");
+    assert_eq!(answer.header("content-type"), "application/problem+json");
+    let problem: Problem = answer.parse();
     (problem.kind().unwrap(), problem)
 }
 
@@ -82,48 +71,20 @@ async fn invalid_commands_name_the_field() {
         ProblemType::CommandRefused
     );
     let held = json!({"id": Uuid::now_v7(), "lines": [{"sku": "cup", "quantity": 1}], "ttl_ms": 5});
-    assert_eq!(
-        refused(&cluster, "/v1/reservations", held)
-            .await
-            .1
-            .invalid_params[0]
-            .name,
-        "ttl_ms"
-    );
+    let (_, problem) = refused(&cluster, "/v1/reservations", held).await;
+    assert_eq!(problem.invalid_params[0].name, "ttl_ms");
     let path = format!("/v1/reservations/{}/confirm", Uuid::now_v7());
     assert_eq!(
         refused(&cluster, &path, json!({})).await.0,
         ProblemType::NotFound
     );
     let nothing = json!({"id": Uuid::now_v7(), "sku": "cup", "location": "eu-1", "quantity": 0});
-    assert_eq!(
-        refused(&cluster, "/v1/stock/adjust", nothing)
-            .await
-            .1
-            .invalid_params[0]
-            .name,
-        "quantity"
-    );
-    assert_eq!(
-        refused(&cluster, "/v1/batch", json!({"commands": []}))
-            .await
-            .1
-            .invalid_params[0]
-            .name,
-        "commands"
-    );
-    let stock: Value = cluster
-        .http
-        .get(format!(
-            "http://{}/v1/stock/cup?consistency=local",
-            cluster.nodes[cluster.leader().await].client
-        ))
-        .send()
-        .await
-        .unwrap()
-        .json()
-        .await
-        .unwrap();
+    let (_, problem) = refused(&cluster, "/v1/stock/adjust", nothing).await;
+    assert_eq!(problem.invalid_params[0].name, "quantity");
+    let (_, problem) = refused(&cluster, "/v1/batch", json!({"commands": []})).await;
+    assert_eq!(problem.invalid_params[0].name, "commands");
+    let leader = cluster.at_leader().await;
+    let stock = leader.read("/v1/stock/cup?consistency=local").await;
     assert_eq!(stock["locations"][0]["on_hand"], 3);
 }
 
@@ -133,17 +94,8 @@ async fn a_batch_answers_each_command_in_order() {
     receive(&cluster.client(), "cup", 1).await;
     let buy = |units: u32| json!({"command": "purchase", "id": Uuid::now_v7(), "lines": [{"sku": "cup", "quantity": units}]});
     let body = json!({"commands": [buy(2), buy(1), buy(1)]});
-    let leader = &cluster.nodes[cluster.leader().await].client;
-    let answer: Value = cluster
-        .http
-        .post(format!("http://{leader}/v1/batch"))
-        .json(&body)
-        .send()
-        .await
-        .unwrap()
-        .json()
-        .await
-        .unwrap();
+    let leader = cluster.at_leader().await;
+    let answer = leader.post("/v1/batch", body).await.json();
     let outcomes: Vec<_> = answer["outcomes"]
         .as_array()
         .unwrap()

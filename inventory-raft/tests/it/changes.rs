@@ -10,6 +10,7 @@ use std::{
 };
 
 use inventory_api::StockChange;
+use test_support::{Client, until};
 use tokio::task::JoinSet;
 use tokio_stream::StreamExt;
 use tokio_util::{
@@ -42,14 +43,14 @@ async fn read(
     mut token: String,
     reading: Arc<AtomicUsize>,
 ) {
-    let http = reqwest::Client::new();
+    let http = Client::new(&nodes[0]);
     let mut seen = BTreeMap::<String, u64>::new();
     let last = PURCHASES as u64 / SKUS as u64 + 1;
     let mut is_counted = false;
     while seen.len() < SKUS || seen.values().any(|version| *version < last) {
         at = (at + 1) % nodes.len();
         let url = format!("http://{}/v1/changes?after={token}", nodes[at]);
-        let Ok(answer) = http.get(url).send().await else {
+        let Ok(answer) = http.get(&url).stream().await else {
             tokio::time::sleep(Duration::from_millis(50)).await;
             continue;
         };
@@ -136,8 +137,8 @@ mod nightly {
                 reading.clone(),
             ));
         }
-        crate::cluster::eventually("all to read", async || {
-            (reading.load(Ordering::Relaxed) == READERS).then_some(())
+        until("all to read", async || {
+            reading.load(Ordering::Relaxed) == READERS
         })
         .await;
         for n in 0..PURCHASES {

@@ -16,10 +16,10 @@ use inventory_api::{
 };
 use local_servers::free_listener;
 use serde::de::DeserializeOwned;
-pub(crate) use storefront_service::testing::eventually;
 use storefront_tls::{Connector, ExpectedPeer, HttpClient, Tls};
 use storefront_types::{CallContext, CommandId, Quantity, ReservationId, Sku};
 use tempfile::TempDir;
+use test_support::{Client, eventually, until};
 use uuid::Uuid;
 
 use super::identities::{Identities, security};
@@ -27,6 +27,8 @@ use super::identities::{Identities, security};
 pub(crate) struct Node {
     pub(crate) id: u64,
     pub(crate) client: String,
+    /// Reaches the client port in plaintext.
+    pub(crate) http: Client,
     pub(crate) raft: String,
     pub(crate) admin: String,
     data: PathBuf,
@@ -38,7 +40,6 @@ pub(crate) struct Node {
 /// Three nodes. Dropping it kills them.
 pub(crate) struct Cluster {
     pub(crate) nodes: Vec<Node>,
-    pub(crate) http: reqwest::Client,
     /// More arguments for every node that starts.
     pub(crate) arguments: Vec<String>,
     /// Without certificates, the cluster uses plaintext.
@@ -94,9 +95,11 @@ impl Cluster {
             } else {
                 data
             };
+            let client = next();
             Node {
                 id,
-                client: next(),
+                http: Client::new(&client),
+                client,
                 raft: next(),
                 admin: next(),
                 data,
@@ -111,7 +114,6 @@ impl Cluster {
             .collect();
         let mut cluster = Self {
             nodes,
-            http: reqwest::Client::new(),
             arguments,
             identities,
             folder,
@@ -191,8 +193,8 @@ impl Cluster {
     pub(crate) async fn set_clock(&self, at: usize, ahead_ms: i64) {
         std::fs::write(clock_file(&self.nodes[at].data), ahead_ms.to_string()).unwrap();
         let series = "inventory_clock_ahead_ms ";
-        eventually("the clock to be set", async || {
-            (self.counted(at, series).await == (ahead_ms != 0)).then_some(())
+        until("the clock to be set", async || {
+            self.counted(at, series).await == (ahead_ms != 0)
         })
         .await;
     }
@@ -317,15 +319,8 @@ impl Cluster {
     }
 
     pub(crate) async fn metrics(&self, at: usize) -> String {
-        let url = format!("http://{}/metrics", self.nodes[at].admin);
-        self.http
-            .get(url)
-            .send()
-            .await
-            .unwrap()
-            .text()
-            .await
-            .unwrap()
+        let admin = self.nodes[at].http.at(&self.nodes[at].admin);
+        admin.get("/metrics").await.text
     }
 
     /// Waits until the leader knows that all other clocks are correct. It asks the other nodes
@@ -360,6 +355,10 @@ impl Cluster {
             None
         })
         .await
+    }
+
+    pub(crate) async fn at_leader(&self) -> &Client {
+        &self.nodes[self.leader().await].http
     }
 
     /// Waits until all running nodes have the same state, and returns its hash.

@@ -13,10 +13,11 @@ use std::{
 
 use inventory_api::Consistency;
 use storefront_types::ReservationId;
+use test_support::{eventually, until};
 use tokio::task::JoinHandle;
 use uuid::Uuid;
 
-use super::cluster::{Cluster, context, eventually, is_ok, purchase, receive, sku};
+use super::cluster::{Cluster, context, is_ok, purchase, receive, sku};
 
 /// Units of each SKU. No run sells all of them.
 const UNITS: u32 = 1_000_000;
@@ -72,10 +73,7 @@ impl Buyers {
     pub(crate) async fn buy(&self, more: usize) {
         let count = || self.bought.lock().unwrap().len();
         let before = count();
-        eventually("purchases", async || {
-            (count() >= before + more).then_some(())
-        })
-        .await;
+        until("purchases", async || count() >= before + more).await;
     }
 
     /// Stops the buyers. Checks that every successful purchase exists, and that the inventory sold

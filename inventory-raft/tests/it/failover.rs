@@ -9,10 +9,11 @@ use inventory_api::{
     ReplaceRequest, ReservationState, ReserveRequest, Stock, StockChange, paths,
 };
 use storefront_types::{Problem, ProblemType, ReservationId};
+use test_support::{eventually, until};
 use tokio_stream::StreamExt;
 use uuid::Uuid;
 
-use super::cluster::{Cluster, context, eventually, is_ok, line, purchase, receive, sku};
+use super::cluster::{Cluster, context, is_ok, line, purchase, receive, sku};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_replacement_is_refused_until_every_member_knows_it() {
@@ -196,13 +197,13 @@ async fn a_reservation_expires() {
         )
         .await
         .unwrap();
-    eventually("the hold to end", async || {
+    until("the hold to end", async || {
         let stock = client
             .stock(&context, &sku("lamp"), Consistency::Linearizable)
             .await
             .unwrap()
             .unwrap();
-        (stock.available() == 1).then_some(())
+        stock.available() == 1
     })
     .await;
     assert_eq!(
@@ -215,47 +216,22 @@ async fn a_reservation_expires() {
 async fn a_follower_names_the_leader_and_executes_nothing() {
     let cluster = Cluster::start().await;
     let leader = cluster.leader().await;
-    let follower = (leader + 1) % 3;
+    let follower = &cluster.nodes[(leader + 1) % 3].http;
     receive(&cluster.client(), "cup", 1).await;
-    let url = format!("http://{}/v1/purchases", cluster.nodes[follower].client);
-    let answer = cluster
-        .http
-        .post(url)
-        .json(&purchase(Uuid::now_v7(), "cup", 1))
-        .send()
-        .await
-        .unwrap();
-    assert_eq!(answer.status(), 421);
+    let cup = purchase(Uuid::now_v7(), "cup", 1);
+    let answer = follower.post("/v1/purchases", cup).await.expect(421);
     assert_eq!(
-        answer.headers()["inventory-leader"],
-        cluster.nodes[leader].client.as_str()
+        answer.header("inventory-leader"),
+        cluster.nodes[leader].client
     );
-    assert!(
-        answer.headers()["inventory-term"]
-            .to_str()
-            .unwrap()
-            .parse::<u64>()
-            .unwrap()
-            > 0
-    );
+    assert!(answer.header("inventory-term").parse::<u64>().unwrap() > 0);
     assert_eq!(
-        answer.json::<Problem>().await.unwrap().kind(),
+        answer.parse::<Problem>().kind(),
         Some(ProblemType::NotLeader)
     );
     cluster.level().await;
-    let local = format!(
-        "http://{}/v1/stock/cup?consistency=local&max_staleness_ms=5000",
-        cluster.nodes[follower].client
-    );
-    let stock: inventory_api::Stock = cluster
-        .http
-        .get(local)
-        .send()
-        .await
-        .unwrap()
-        .json()
-        .await
-        .unwrap();
+    let local = "/v1/stock/cup?consistency=local&max_staleness_ms=5000";
+    let stock: inventory_api::Stock = follower.get(local).await.parse();
     assert_eq!(stock.on_hand(), 1);
     assert!(stock.log_index > 0);
 }
@@ -396,8 +372,8 @@ async fn a_read_through_the_log_changes_no_state() {
 async fn the_leader_goes_to_its_region_and_comes_back_there_after_a_loss() {
     let mut cluster = Cluster::with(&["--leader-region", "r3"], false).await;
     let in_its_region = async |cluster: &Cluster| {
-        eventually("a leader in its region", async || {
-            (cluster.leader().await == 2).then_some(())
+        until("a leader in its region", async || {
+            cluster.leader().await == 2
         })
         .await;
     };
@@ -426,12 +402,8 @@ async fn a_killed_node_serves_its_state_before_there_is_a_leader() {
     cluster.kill(2);
     // A node writes the committed index at most 100 ms after the last entry.
     let recent = "/v1/stock/book?consistency=local&max_staleness_ms=500";
-    eventually("the state to be older", async || {
-        cluster
-            .ask::<Stock>(0, recent)
-            .await
-            .is_none()
-            .then_some(())
+    until("the state to be older", async || {
+        cluster.ask::<Stock>(0, recent).await.is_none()
     })
     .await;
     cluster.kill(0);
@@ -559,10 +531,7 @@ async fn a_new_leader_finds_the_end_of_a_long_log_without_a_search() {
         .transfer_leader(&cluster.addresses()[next])
         .await
         .unwrap();
-    eventually("the new leader", async || {
-        (cluster.leader().await == next).then_some(())
-    })
-    .await;
+    until("the new leader", async || cluster.leader().await == next).await;
     receive(&client, "cup", 1).await;
     cluster.level().await;
     let opened = streams().await - before;

@@ -6,9 +6,10 @@ use inventory_api::{
 };
 use serde_json::Value;
 use storefront_types::{CommandId, LocationId, Quantity};
+use test_support::eventually;
 use uuid::Uuid;
 
-use super::cluster::{Cluster, context, eventually, is_ok, line, purchase, sku};
+use super::cluster::{Cluster, context, is_ok, line, purchase, sku};
 
 /// Each purchase has a memo and the names of 256 locations. A batch has about 1 MiB, and is one log
 /// entry.

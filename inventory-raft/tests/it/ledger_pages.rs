@@ -145,19 +145,8 @@ fn after(opening: &Balance, movements: &[Movement]) -> Balance {
 
 /// All movements in the state of this node.
 async fn local(cluster: &Cluster, at: usize, name: &str) -> LedgerPage {
-    let url = format!(
-        "http://{}/v1/ledger/{name}?limit=200&consistency=local",
-        cluster.nodes[at].client
-    );
-    cluster
-        .http
-        .get(url)
-        .send()
-        .await
-        .unwrap()
-        .json()
-        .await
-        .unwrap()
+    let path = format!("/v1/ledger/{name}?limit=200&consistency=local");
+    cluster.nodes[at].http.get(&path).await.parse()
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -294,16 +283,8 @@ async fn invalid_ledger_queries_name_the_parameter() {
     filled(&cluster).await;
     let leader = cluster.leader().await;
     let refused = async |at: usize, path: &str| {
-        let answer = cluster
-            .http
-            .get(format!(
-                "http://{}/v1/ledger/{path}",
-                cluster.nodes[at].client
-            ))
-            .send()
-            .await
-            .unwrap();
-        let problem: Problem = answer.json().await.unwrap();
+        let path = format!("/v1/ledger/{path}");
+        let problem: Problem = cluster.nodes[at].http.get(&path).await.parse();
         (
             problem.kind().unwrap(),
             problem

@@ -3,27 +3,15 @@
 use inventory_api::{MAX_TTL_MS, Memo, OutcomeCode, PurchaseRequest, ReserveRequest, Stock};
 use serde_json::{Value, json};
 use storefront_types::{Problem, ProblemType, ReservationId};
+use test_support::{eventually, until};
 use uuid::{NoContext, Timestamp, Uuid};
 
-use super::cluster::{Cluster, context, eventually, is_ok, line, purchase, receive};
+use super::cluster::{Cluster, context, is_ok, line, purchase, receive};
 
 /// Sends a request that the leader refuses. Returns the status, the problem and the whole body.
 async fn refusal(cluster: &Cluster, path: &str, body: &Value) -> (u16, Problem, Value) {
-    let leader = &cluster.nodes[cluster.leader().await].client;
-    let answer = cluster
-        .http
-        .post(format!("http://{leader}{path}"))
-        .json(body)
-        .send()
-        .await
-        .unwrap();
-    let status = answer.status().as_u16();
-    let bytes = answer.bytes().await.unwrap();
-    (
-        status,
-        serde_json::from_slice(&bytes).unwrap(),
-        serde_json::from_slice(&bytes).unwrap(),
-    )
+    let answer = cluster.at_leader().await.post(path, body).await;
+    (answer.status, answer.parse(), answer.json())
 }
 
 fn of_cups(count: usize) -> Vec<Value> {
@@ -94,16 +82,9 @@ async fn a_batch_that_is_too_large_for_the_log_is_refused() {
     assert_eq!(problem.kind().unwrap(), ProblemType::BodyTooLarge);
     assert!(problem.detail.unwrap().contains("Send smaller batches"));
     // Another node may become the leader between the two requests.
-    eventually("a smaller batch to be accepted", async || {
-        let leader = &cluster.nodes[cluster.leader().await].client;
-        let response = cluster
-            .http
-            .post(format!("http://{leader}/v1/batch"))
-            .json(&batch(60))
-            .send()
-            .await
-            .ok()?;
-        response.status().is_success().then_some(())
+    until("a smaller batch to be accepted", async || {
+        let request = cluster.at_leader().await.post("/v1/batch", batch(60));
+        request.try_send().await.is_ok_and(|sent| sent.is_success())
     })
     .await;
 }
@@ -135,8 +116,8 @@ async fn a_leader_whose_clock_is_days_ahead_does_not_move_the_logs_clock() {
         cluster.clocks_agree().await;
         cluster.set_clock(at, hours * 3_600_000).await;
         let alarm = "inventory_alarm{alarm=\"clock_skew\"}";
-        eventually("the alarm", async || {
-            cluster.counted((at + 1) % 3, alarm).await.then_some(())
+        until("the alarm", async || {
+            cluster.counted((at + 1) % 3, alarm).await
         })
         .await;
         eventually("the right time of its stock", async || {
@@ -186,11 +167,8 @@ async fn a_node_without_memory_and_disk_space_skips_snapshots_and_continues() {
     }
     for alarm in ["no_space", "no_memory", "snapshot_failed"] {
         let series = format!("inventory_alarm{{alarm=\"{alarm}\"}}");
-        eventually(alarm, async || {
-            cluster
-                .counted(cluster.leader().await, &series)
-                .await
-                .then_some(())
+        until(alarm, async || {
+            cluster.counted(cluster.leader().await, &series).await
         })
         .await;
     }
@@ -215,25 +193,12 @@ async fn a_leader_with_space_refuses_purchases_while_both_followers_have_none() 
         cluster.kill(at);
         cluster.start_node(at);
     }
-    let url = format!("http://{}/v1/purchases", cluster.nodes[0].client);
-    eventually(
-        "the first node to lead and to refuse a purchase",
-        async || {
-            let answer = cluster
-                .http
-                .post(&url)
-                .json(&json!({"id": Uuid::now_v7(), "lines": of_cups(1)}))
-                .send()
-                .await
-                .ok()?;
-            answer
-                .text()
-                .await
-                .ok()?
-                .contains("not-executed/no-space")
-                .then_some(())
-        },
-    )
+    let first = &cluster.nodes[0].http;
+    until("the first node to lead and to refuse", async || {
+        let cup = json!({"id": Uuid::now_v7(), "lines": of_cups(1)});
+        let answer = first.post("/v1/purchases", cup).try_send().await;
+        answer.is_ok_and(|answer| answer.text.contains("not-executed/no-space"))
+    })
     .await;
 }
 
@@ -262,9 +227,9 @@ async fn addresses_of_acknowledged_orders_leave_the_log() {
         })
     };
     assert!(is_in_a_log());
-    eventually("the logs to lose the address", async || {
+    until("the logs to lose the address", async || {
         receive(&client, "cup", 1).await;
-        (!is_in_a_log()).then_some(())
+        !is_in_a_log()
     })
     .await;
     // The Raft log now has a second file. From then on, its library reports each sync.
@@ -279,16 +244,9 @@ async fn a_purchase_merges_its_lines_and_ids_and_counts_have_limits() {
     let cluster = Cluster::start().await;
     let client = cluster.client();
     receive(&client, "cup", 10).await;
-    let leader = &cluster.nodes[cluster.leader().await].client;
+    let leader = cluster.at_leader().await;
     let twice = json!({"id": Uuid::now_v7(), "lines": [{"sku": "cup", "quantity": 2}, {"sku": "cup", "quantity": 3}]});
-    let bought = cluster
-        .http
-        .post(format!("http://{leader}/v1/purchases"))
-        .json(&twice)
-        .send()
-        .await
-        .unwrap();
-    let bought: inventory_api::Outcome = bought.json().await.unwrap();
+    let bought: inventory_api::Outcome = leader.post("/v1/purchases", twice).await.parse();
     assert!(is_ok(&bought) && bought.lines.len() == 1, "{bought:?}");
     assert_eq!(bought.lines[0].allocations[0].quantity, 5);
     // One id is from the future, and one is older than the stored outcomes.
@@ -330,17 +288,14 @@ async fn a_node_without_a_leader_refuses_reads_with_a_maximum_age() {
     for at in (0..3).filter(|at| *at != alone) {
         cluster.kill(at);
     }
-    let url = format!(
-        "http://{}/v1/stock/cup?consistency=local&max_staleness_ms=50",
-        cluster.nodes[alone].client
-    );
+    let path = "/v1/stock/cup?consistency=local&max_staleness_ms=50";
     let refused = eventually("the answer to be too old", async || {
-        let answer = cluster.http.get(&url).send().await.unwrap();
-        (answer.status().as_u16() == 503).then_some(answer)
+        let answer = cluster.nodes[alone].http.get(path).await;
+        (answer.status == 503).then_some(answer)
     })
     .await;
-    assert!(refused.headers().contains_key("retry-after"));
-    let problem: Problem = refused.json().await.unwrap();
+    assert!(refused.headers.contains_key("retry-after"));
+    let problem: Problem = refused.parse();
     assert_eq!(problem.kind().unwrap(), ProblemType::TooStale);
     assert!(problem.detail.unwrap().contains("ms old"));
     // Without a limit, the node returns its old state.

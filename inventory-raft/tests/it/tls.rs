@@ -10,11 +10,12 @@ use std::{
 use dev_ca::DevCa;
 use inventory_api::{ClientError, Consistency, InventoryClient};
 use storefront_tls::{Tls, TlsPaths};
+use test_support::{Client, eventually, until};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
 use super::{
-    cluster::{Cluster, context, eventually, is_ok, purchase, receive, sku},
+    cluster::{Cluster, context, is_ok, purchase, receive, sku},
     identities::{Identities, issue, knock, security},
 };
 
@@ -62,30 +63,21 @@ async fn a_cluster_over_mutual_tls_sells_and_outlives_its_leader() {
     cluster.start_node(leader);
     assert_eq!(sold(&client, "cup").await, 10);
     cluster.level().await;
-    eventually("the end of the certificate in the metrics", async || {
+    until("the end of the certificate in the metrics", async || {
         cluster
             .counted(leader, "tls_certificate_not_after_seconds")
             .await
-            .then_some(())
     })
     .await;
     // Both ports refuse plaintext.
     let at = cluster.leader().await;
-    let http = &cluster.http;
     for address in [&cluster.nodes[at].client, &cluster.nodes[at].raft] {
-        assert!(
-            http.get(format!("http://{address}/v1/cluster"))
-                .send()
-                .await
-                .is_err()
-        );
+        let request = Client::new(address).get("/v1/cluster");
+        assert!(request.stream().await.is_err());
     }
     for port in ["client", "raft"] {
         let series = format!("tls_refused_total{{port=\"{port}\",reason=\"not_tls\"}}");
-        eventually(&series, async || {
-            cluster.counted(at, &series).await.then_some(())
-        })
-        .await;
+        until(&series, async || cluster.counted(at, &series).await).await;
     }
 }
 
@@ -197,10 +189,7 @@ async fn a_node_refuses_wrong_certificates_and_counts_the_reasons() {
         );
         let series = format!("tls_refused_total{{port=\"{port}\",reason=\"{reason}\"}}");
         // The metric changes after the connection ends.
-        eventually(&series, async || {
-            cluster.counted(at, &series).await.then_some(())
-        })
-        .await;
+        until(&series, async || cluster.counted(at, &series).await).await;
     }
     assert!(cluster.log_of(at).contains(
         "storefront://elsewhere/node/3 belongs to another cluster than storefront://test/node/"
@@ -456,8 +445,8 @@ async fn the_leader_refuses_a_node_at_the_address_of_another() {
         .stdout(Stdio::null());
     let mut impostor = impostor.spawn().unwrap();
     let refused = "tls_refused_total{port=\"outgoing\",reason=\"other_node\"}";
-    eventually("the leader to see whom it has reached", async || {
-        (cluster.counted(0, refused).await || cluster.counted(1, refused).await).then_some(())
+    until("the leader to see whom it has reached", async || {
+        cluster.counted(0, refused).await || cluster.counted(1, refused).await
     })
     .await;
     let said = [0, 1].map(|at| cluster.log_of(at)).concat();

@@ -5,9 +5,10 @@ use std::{fs, path::Path, time::Duration};
 use dev_ca::DevCa;
 use inventory_api::InventoryClient;
 use storefront_tls::{Tls, TlsPaths};
+use test_support::until;
 
 use super::{
-    cluster::{Cluster, context, eventually},
+    cluster::{Cluster, context},
     durability::Buyers,
     identities::{issue, knock},
 };
@@ -29,8 +30,8 @@ fn replace_pair(files: &TlsPaths, with: &TlsPaths) {
 
 async fn on_every_node(what: &str, holds: impl AsyncFn(usize) -> bool) {
     for at in 0..3 {
-        eventually(&format!("{what} at node {}", at + 1), async || {
-            holds(at).await.then_some(())
+        until(&format!("{what} at node {}", at + 1), async || {
+            holds(at).await
         })
         .await;
     }
@@ -61,11 +62,10 @@ mod nightly {
         // The node logs an unusable file and keeps the previous certificate.
         let certificate = fs::read(&nodes[0].cert).unwrap();
         replace(&nodes[0].cert, b"no certificate");
-        eventually("the damaged file to be refused", async || {
+        until("the damaged file to be refused", async || {
             cluster
                 .counted(0, "tls_reloads_total{result=\"failed\"}")
                 .await
-                .then_some(())
         })
         .await;
         assert!(
