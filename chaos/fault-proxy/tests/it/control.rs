@@ -1,42 +1,16 @@
 //! The control API rejects wrong tokens and invalid faults.
 
-use reqwest::{Client, Method};
-use serde_json::{Value, json};
+use serde_json::json;
+use test_support::Client;
 
 use super::proxy::{Proxy, TOKEN};
-
-async fn ask(
-    proxy: &Proxy,
-    method: Method,
-    path: &str,
-    token: &str,
-    body: Option<Value>,
-) -> (u16, Value) {
-    let request = Client::new()
-        .request(method, format!("http://{}{path}", proxy.control))
-        .bearer_auth(token);
-    let request = match body {
-        Some(body) => request.json(&body),
-        None => request,
-    };
-    let answer = request.send().await.unwrap();
-    (
-        answer.status().as_u16(),
-        answer.json().await.unwrap_or_default(),
-    )
-}
 
 #[tokio::test]
 async fn wrong_tokens_and_invalid_faults_are_rejected() {
     let proxy = Proxy::start().await;
-    assert_eq!(
-        ask(&proxy, Method::GET, "/v1/links", "guess", None).await.0,
-        403
-    );
-    assert_eq!(
-        ask(&proxy, Method::GET, "/readyz", "guess", None).await.0,
-        200
-    );
+    let control = Client::new(&proxy.control).with_token(TOKEN);
+    control.get("/v1/links").token("guess").await.expect(403);
+    control.get("/readyz").token("guess").await.expect(200);
     let good =
         json!({"links": ["a>b"], "condition": {"forward": {"latency_us": 5}}, "lease_ms": 5000});
     for (field, bad, names) in [
@@ -63,7 +37,7 @@ async fn wrong_tokens_and_invalid_faults_are_rejected() {
     ] {
         let mut fault = good.clone();
         fault[field] = bad.clone();
-        let (status, said) = ask(&proxy, Method::PUT, "/v1/faults/x", TOKEN, Some(fault)).await;
+        let (status, said) = control.put("/v1/faults/x", fault).await.parts();
         assert_eq!(status, 400, "{bad}: {said}");
         assert_eq!(
             said["invalid_params"][0]["name"].as_str(),
@@ -72,35 +46,10 @@ async fn wrong_tokens_and_invalid_faults_are_rejected() {
         );
     }
     assert!(proxy.view().await.faults.is_empty());
-    assert_eq!(
-        ask(&proxy, Method::PUT, "/v1/faults/x", TOKEN, Some(good))
-            .await
-            .0,
-        204
-    );
+    control.put("/v1/faults/x", good).await.expect(204);
     assert_eq!(proxy.view().await.now.forward.latency_us, 5);
-    assert_eq!(
-        ask(&proxy, Method::DELETE, "/v1/faults/x", TOKEN, None)
-            .await
-            .0,
-        204
-    );
-    assert_eq!(
-        ask(&proxy, Method::DELETE, "/v1/faults/x", TOKEN, None)
-            .await
-            .0,
-        404
-    );
-    assert_eq!(
-        ask(
-            &proxy,
-            Method::POST,
-            "/v1/faults/x/renew",
-            TOKEN,
-            Some(json!({"lease_ms": 5}))
-        )
-        .await
-        .0,
-        404
-    );
+    control.delete("/v1/faults/x").await.expect(204);
+    control.delete("/v1/faults/x").await.expect(404);
+    let lease = json!({"lease_ms": 5});
+    control.post("/v1/faults/x/renew", lease).await.expect(404);
 }

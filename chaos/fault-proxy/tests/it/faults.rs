@@ -7,7 +7,7 @@ use std::{
 };
 
 use fault_proxy::{Condition, Fault, Impairment};
-use storefront_service::testing::eventually;
+use test_support::{eventually, until};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::TcpStream,
@@ -53,8 +53,8 @@ async fn without_faults_data_and_shutdowns_pass_in_both_directions() {
     assert_eq!(view.forward_bytes, 3_000_001);
     assert_eq!(view.backward_bytes, 3_000_001);
     assert_eq!(view.accepted_connections, 2);
-    eventually("all connections to close", async || {
-        (proxy.view().await.open_connections == 0).then_some(())
+    until("all connections to close", async || {
+        proxy.view().await.open_connections == 0
     })
     .await;
 }
@@ -138,7 +138,7 @@ async fn a_black_hole_applies_backpressure() {
     let (mut caller, _called) = proxy.connect().await;
     proxy.set(Condition::cut()).await;
     // This is more than all kernel buffers can hold, so the writer must block.
-    let bytes = pattern(64 * 1024 * 1024);
+    let bytes = vec![0; 64 * 1024 * 1024];
     let written = tokio::time::timeout(Duration::from_secs(2), caller.write_all(&bytes)).await;
     assert!(written.is_err(), "the black hole accepted 64 MiB");
     assert_eq!(proxy.view().await.forward_bytes, 0);
@@ -235,8 +235,8 @@ async fn a_fault_heals_when_its_lease_expires() {
         .await
         .unwrap();
     assert_eq!(proxy.view().await.faults, ["kept", "left behind"]);
-    eventually("one to heal", async || {
-        (proxy.view().await.faults == ["kept"]).then_some(())
+    until("one to heal", async || {
+        proxy.view().await.faults == ["kept"]
     })
     .await;
     assert!(

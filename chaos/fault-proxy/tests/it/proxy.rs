@@ -7,7 +7,7 @@ use std::{
 };
 
 use fault_proxy::{Condition, Fault, LinkSpec, LinkView, ProxyClient};
-use storefront_service::testing::eventually;
+use test_support::{eventually, free_address};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::{TcpListener, TcpStream},
@@ -32,13 +32,6 @@ impl Drop for Proxy {
     }
 }
 
-fn free_port() -> SocketAddr {
-    std::net::TcpListener::bind("127.0.0.1:0")
-        .unwrap()
-        .local_addr()
-        .unwrap()
-}
-
 impl Proxy {
     pub(crate) async fn start() -> Self {
         Self::with(Condition::default()).await
@@ -47,8 +40,8 @@ impl Proxy {
     /// `base` is the condition of the link without faults.
     pub(crate) async fn with(base: Condition) -> Self {
         let server = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let link = free_port();
-        let control = free_port().to_string();
+        let link = free_address();
+        let control = free_address().to_string();
         let target = server.local_addr().unwrap();
         let spec = LinkSpec {
             name: "a>b".to_owned(),
