@@ -16,9 +16,10 @@ use inventory_api::{
 };
 use serde_json::{Value, json};
 use storefront_types::{CallContext, CommandId, Quantity, ReservationId, Sku};
+use test_support::eventually_blocking;
 use uuid::Uuid;
 
-use super::process::{Cluster, eventually, refused, text};
+use super::process::{Cluster, refused, text};
 
 fn context() -> CallContext {
     CallContext::background(Uuid::new_v4())
@@ -198,7 +199,7 @@ fn a_repeated_transfer_of_the_leadership_starts_no_election() {
     let cluster = started("lead", 3, 3, &[]);
     let transfer = ["transfer-leader", "--to", "2"];
     // On a busy machine, the nodes may elect another leader in between.
-    let again = eventually("two transfers in one term", || {
+    let again = eventually_blocking("two transfers in one term", || {
         cluster.insist(&transfer);
         let before = term(&cluster);
         let again = cluster.ctl(&transfer);
@@ -221,7 +222,7 @@ async fn operators_demote_and_promote_voters_and_the_leader() {
         assert_eq!(role(&cluster, id), "learner");
         cluster.insist(&demote);
         assert!(buy(&client).await);
-        eventually("a leader that votes", || {
+        eventually_blocking("a leader that votes", || {
             leader(&cluster).filter(|leader| *leader != id)
         });
         cluster.kill(id);
@@ -232,7 +233,7 @@ async fn operators_demote_and_promote_voters_and_the_leader() {
     assert!(buy(&client).await);
     cluster.insist(&["hash"]);
     // Two of three voters run, and both are necessary.
-    let leads = eventually("a leader", || leader(&cluster));
+    let leads = eventually_blocking("a leader", || leader(&cluster));
     let [away, other] = [1, 2, 3]
         .into_iter()
         .filter(|id| *id != leads)
@@ -241,7 +242,7 @@ async fn operators_demote_and_promote_voters_and_the_leader() {
         panic!("three nodes")
     };
     cluster.kill(away);
-    eventually("it to be refused", || {
+    eventually_blocking("it to be refused", || {
         let said = cluster.ctl(&["members", "demote", "--id", &other.to_string()]);
         String::from_utf8_lossy(&said.stderr)
             .contains("no quorum")
@@ -257,13 +258,13 @@ async fn the_cluster_refuses_to_lose_its_quorum_and_status_shows_problems() {
     cluster.refused(1, "is not a voter", &["transfer-leader", "--to", "9"]);
     cluster.ask(&["transfer-leader", "--to", "2"]);
     cluster.kill(3);
-    eventually("node 3 to be missed", || {
+    eventually_blocking("node 3 to be missed", || {
         let seen = cluster.ctl(&["status"]);
         (seen.status.code() == Some(4)
             && String::from_utf8_lossy(&seen.stdout).contains("\"status\": null"))
         .then_some(())
     });
-    eventually("the removal to be refused", || {
+    eventually_blocking("the removal to be refused", || {
         let said = cluster.ctl(&["members", "remove", "--id", "1"]);
         String::from_utf8_lossy(&said.stderr)
             .contains("no quorum")
@@ -414,7 +415,7 @@ async fn the_last_node_becomes_a_new_cluster_that_sells_only_after_it_is_reconci
     let kept = restored.reservation(&context(), order.id).await.unwrap();
     assert_eq!(kept.unwrap().memo, order.memo);
     assert!(!buy(&restored.clone().with_deadline(Duration::from_secs(1))).await);
-    eventually("the alarm", || {
+    eventually_blocking("the alarm", || {
         let alarms = new.ctl(&["alarms"]).stdout;
         String::from_utf8_lossy(&alarms)
             .contains("restored")
@@ -479,7 +480,7 @@ async fn a_full_disk_stops_new_reservations_but_not_confirmations() {
     let ballast = cluster.data(1).join("ballast");
     fs::write(&ballast, vec![1; 21_000_000]).unwrap();
     let alarm_is = |code| (cluster.ctl(&["alarms"]).status.code() == Some(code)).then_some(());
-    eventually("the alarm", || alarm_is(4));
+    eventually_blocking("the alarm", || alarm_is(4));
     assert!(!buys().await);
     let alarms: Value = serde_json::from_slice(&cluster.ctl(&["alarms"]).stdout).unwrap();
     assert_eq!(alarms[0]["alarm"], "no_space");
@@ -494,7 +495,7 @@ async fn a_full_disk_stops_new_reservations_but_not_confirmations() {
         OutcomeCode::Ok
     );
     fs::remove_file(&ballast).unwrap();
-    eventually("the end of the alarm", || alarm_is(0));
+    eventually_blocking("the end of the alarm", || alarm_is(0));
     assert!(buys().await);
 }
 
@@ -764,7 +765,7 @@ fn a_dead_leader_is_not_named() {
     cluster.kill(1);
     cluster.kill(2);
     let list = ["members", "list"];
-    let listed = eventually("the members without a leader", || {
+    let listed = eventually_blocking("the members without a leader", || {
         let listed = cluster.ctl(&list);
         (listed.status.code() == Some(4)).then_some(listed)
     });

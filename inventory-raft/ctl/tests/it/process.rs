@@ -4,27 +4,13 @@ use std::{
     fs::File,
     path::{Path, PathBuf},
     process::{Child, Command, Output},
-    time::{Duration, Instant},
 };
 
 use dev_ca::DevCa;
 use local_servers::free_listener;
 use serde_json::Value;
 use tempfile::TempDir;
-
-const DEADLINE: Duration = Duration::from_secs(30);
-
-/// Repeats `ask` until there is a result.
-pub(crate) fn eventually<T>(what: &str, mut ask: impl FnMut() -> Option<T>) -> T {
-    let began = Instant::now();
-    loop {
-        if let Some(answer) = ask() {
-            return answer;
-        }
-        assert!(began.elapsed() < DEADLINE, "not in time: {what}");
-        std::thread::sleep(Duration::from_millis(50));
-    }
-}
+use test_support::{eventually_blocking, saw};
 
 pub(crate) struct Node {
     pub(crate) id: u64,
@@ -215,19 +201,9 @@ impl Cluster {
 
     /// Repeats a command until it succeeds.
     pub(crate) fn insist(&self, arguments: &[&str]) {
-        let began = Instant::now();
-        loop {
-            let output = self.ctl(arguments);
-            if output.status.success() {
-                return;
-            }
-            let said = String::from_utf8_lossy(&output.stderr).into_owned();
-            assert!(
-                began.elapsed() < DEADLINE,
-                "{arguments:?} does not go well: {said}"
-            );
-            std::thread::sleep(Duration::from_millis(50));
-        }
+        eventually_blocking(&format!("{arguments:?} to succeed"), || {
+            saw(self.ctl(arguments)).status.success().then_some(())
+        });
     }
 
     /// Runs a command that must fail with this exit code and this text.
