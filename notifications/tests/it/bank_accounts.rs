@@ -1,7 +1,7 @@
 //! A seller hears of each new IBAN.
 
 use serde_json::json;
-use storefront_service::testing::eventually;
+use test_support::until;
 use uuid::Uuid;
 
 use super::running::Running;
@@ -16,8 +16,8 @@ async fn a_seller_hears_of_a_new_iban_and_orders_learns_that() {
     for part in ["Ölmühle", "Endung 3000", "3 Tagen"] {
         assert!(mail.text.contains(part), "{part}: {}", mail.text);
     }
-    eventually("the answer to `orders`", async || {
-        running.new_ibans.lock().unwrap().is_empty().then_some(())
+    until("the answer to `orders`", async || {
+        running.new_ibans.lock().unwrap().is_empty()
     })
     .await;
 }

@@ -3,14 +3,13 @@
 use axum::{Json, Router, routing::get};
 use mailbox::Message;
 use notifications_api::{CodeRequest, NotificationsClient, Recipient};
-use reqwest::Method;
-use serde_json::{Value, json};
+use serde_json::json;
 use storefront_service::background_context;
 use storefront_token::Permission;
-use test_support::ServiceProcess;
+use test_support::{ServiceProcess, eventually};
 use tokio::net::TcpListener;
 
-use super::running::{Running, eventually};
+use super::running::Running;
 
 /// It is also the name of the sender.
 const NAME: &str = "B\u{eb}an & \"Co\\\", <There> \u{2615}";
@@ -48,9 +47,8 @@ async fn an_email_has_the_brand_from_the_dashboard() {
         assert!(html.contains(part), "{part}: {html}");
     }
     let path = "templates/order-shipped/en/preview";
-    let preview = running.staff(&service, Permission::Content, Method::POST, path, json!({}));
-    let preview = preview.await.to_string();
-    assert!(preview.contains("background: #a03020"), "{preview}");
+    let staff = running.staff(&service, Permission::Content);
+    staff.post(path, json!({})).await.has("background: #a03020");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -68,10 +66,9 @@ async fn staff_see_whether_the_mail_server_answers() {
     let running = Running::start().await;
     let is_connected = async || {
         let service = running.notifications("eu").await;
+        let staff = running.staff(&service, Permission::Settings);
         eventually("the check", async || {
-            let may = Permission::Settings;
-            let status = running.staff(&service, may, Method::GET, "mail-server", Value::Null);
-            status.await["is_connected"].as_bool()
+            staff.get("mail-server").await.json()["is_connected"].as_bool()
         })
         .await
     };

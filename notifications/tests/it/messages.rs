@@ -6,8 +6,9 @@ use notifications_api::paths;
 use reqwest::Method;
 use serde_json::{Value, json};
 use storefront_token::Permission;
+use test_support::{Client, eventually, until};
 
-use super::running::{Running, email, eventually};
+use super::running::{Running, email};
 
 const ADA: &str = "ada@example.org";
 
@@ -71,10 +72,10 @@ async fn a_message_survives_an_outage_and_a_crash() {
     let order = running.order(email(ADA));
     running.publish("order-placed", &order, 1).await;
     let mut sql = running.sql().await;
-    eventually("the start of a delivery", async || {
+    until("the start of a delivery", async || {
         let query = sqlx::query_scalar("select count(*) from message where attempts > 0");
         let count: i64 = query.fetch_one(&mut sql).await.unwrap();
-        (count > 0).then_some(())
+        count > 0
     })
     .await;
     drop(first);
@@ -132,22 +133,18 @@ async fn an_address_that_bounced_gets_only_what_a_person_requests() {
     let order = running.order(email(address));
     running.publish("order-placed", &order, 1).await;
     assert_eq!(running.outcomes(1).await, ["bounced"]);
-    let staff = async |method, path: &str| {
-        running
-            .staff(&service, Permission::Messages, method, path, Value::Null)
-            .await
-    };
-    let list = staff(Method::GET, "messages?undelivered=true").await;
+    let staff = running.staff(&service, Permission::Messages);
+    let list = staff.read("messages?undelivered=true").await;
     let missed = &list["items"][0];
     assert_eq!(missed["order_id"], json!(order), "{list}");
     assert_eq!(missed["recipient"], json!(address), "{list}");
     running.publish("order-shipped", &order, 2).await;
     assert_eq!(running.outcomes(2).await, ["bounced", "blocked"]);
-    let later = staff(Method::GET, "messages?undelivered=true").await;
+    let later = staff.read("messages?undelivered=true").await;
     assert_eq!(later["items"][0]["outcome"], "blocked", "{later}");
 
     let id = missed["id"].as_str().unwrap();
-    staff(Method::POST, &format!("messages/{id}/resend")).await;
+    staff.post(&format!("messages/{id}/resend"), ()).await;
     assert_eq!(running.outcomes(3).await, ["bounced", "blocked", "sent"]);
     running.publish("order-delivered", &order, 3).await;
     let outcomes = running.outcomes(4).await;
@@ -174,18 +171,8 @@ async fn staff_see_messages_that_had_no_recipient_or_were_too_many() {
     let order = running.order(None);
     running.publish("order-placed", &order, 1).await;
     assert_eq!(running.outcomes(1).await, ["no-contact"]);
-    let list = async || {
-        let path = "messages?undelivered=true";
-        running
-            .staff(
-                &service,
-                Permission::Messages,
-                Method::GET,
-                path,
-                Value::Null,
-            )
-            .await
-    };
+    let staff = running.staff(&service, Permission::Messages);
+    let list = || staff.read("messages?undelivered=true");
     assert_eq!(list().await["items"][0]["order_id"], json!(order));
     let limited = "update message set outcome = 'limited'";
     sqlx::query(limited)
@@ -220,9 +207,8 @@ async fn a_code_reaches_an_address_that_bounced_before() {
     running.publish("order-placed", &order, 1).await;
     assert_eq!(running.outcomes(1).await, ["bounced"]);
     let code = json!({"to": {"email": address}, "code": "123456", "minutes": 10, "language": "en"});
-    let url = format!("{}{}", service.url(), paths::CODES);
-    let response = running.http.post(url).json(&code).send().await.unwrap();
-    assert_eq!(response.status(), 202);
+    let client = Client::new(service.http);
+    client.post(paths::CODES, code).await.expect(202);
     assert!(running.first(address).await.text.contains("123456"));
 }
 
@@ -257,7 +243,7 @@ async fn an_upgrade_releases_addresses_that_the_first_version_blocked() {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_address_gets_ten_messages_a_day_until_its_owner_stops_them() {
     let running = Running::start().await;
-    let _service = running.notifications("eu").await;
+    let service = running.notifications("eu").await;
     for sequence in 1..=12 {
         running
             .publish("order-placed", &running.order(email(ADA)), sequence)
@@ -280,34 +266,16 @@ async fn an_address_gets_ten_messages_a_day_until_its_owner_stops_them() {
         .split_whitespace()
         .find(|word| word.contains("/notifications/stop?"))
         .unwrap();
-    let page = running
-        .http
-        .get(link)
-        .send()
-        .await
-        .unwrap()
-        .text()
-        .await
-        .unwrap();
-    assert!(
-        page.contains("eve@example.org") && page.contains("<button>"),
-        "{page}"
-    );
+    let browser = Client::new(service.http);
+    let page = browser.get(link).await;
+    page.has("eve@example.org");
+    page.has("<button>");
     let forged = link.replace("eve%40", "ada%40");
     for (link, answer) in [
         (forged.as_str(), "incomplete"),
         (link, "We will no longer send order notifications"),
     ] {
-        let page = running
-            .http
-            .post(link)
-            .send()
-            .await
-            .unwrap()
-            .text()
-            .await
-            .unwrap();
-        assert!(page.contains(answer), "{page}");
+        browser.request(Method::POST, link).await.has(answer);
     }
     running.publish("order-shipped", &eve, 2).await;
     assert_eq!(
@@ -327,17 +295,9 @@ async fn a_colleague_writes_about_an_order_without_its_address() {
     let running = Running::start().await;
     let service = running.notifications("eu").await;
     let order = running.order(email(ADA));
-    let staff = async |method, path: &str, body| {
-        running
-            .staff(&service, Permission::Messages, method, path, body)
-            .await
-    };
-    staff(
-        Method::POST,
-        "messages",
-        json!({"order_id": order, "text": "Hello,\n<b>it is late</b>", "language": "de"}),
-    )
-    .await;
+    let staff = running.staff(&service, Permission::Messages);
+    let note = json!({"order_id": order, "text": "Hello,\n<b>it is late</b>", "language": "de"});
+    staff.post("messages", note).await;
     let message = running.first(ADA).await;
     assert_eq!(message.subject, "Eine Nachricht von Common Goods");
     assert!(
@@ -347,18 +307,18 @@ async fn a_colleague_writes_about_an_order_without_its_address() {
     );
     for about in [format!("order_id={order}"), format!("to={ADA}")] {
         let list = eventually("the outcome", async || {
-            let list = staff(Method::GET, &format!("messages?{about}"), Value::Null).await;
+            let list = staff.read(&format!("messages?{about}")).await;
             (list["items"][0]["outcome"] == "sent").then_some(list)
         });
         let id = list.await["items"][0]["id"].as_str().unwrap().to_owned();
         assert_eq!(
-            staff(Method::GET, &format!("messages/{id}"), Value::Null).await["text"],
+            staff.read(&format!("messages/{id}")).await["text"],
             "Hello,\n<b>it is late</b>"
         );
-        staff(Method::POST, &format!("messages/{id}/resend"), Value::Null).await;
+        staff.post(&format!("messages/{id}/resend"), ()).await;
     }
-    eventually("both copies", async || {
-        (running.received(ADA).await.len() == 3).then_some(())
+    until("both copies", async || {
+        running.received(ADA).await.len() == 3
     })
     .await;
 }
@@ -368,12 +328,9 @@ async fn the_merchant_changes_a_text_and_a_mistake_never_stops_a_message() {
     let running = Running::start().await;
     let service = running.notifications("eu").await;
     let path = "templates/order-placed/en";
-    let staff = async |method, path: &str, body| {
-        running
-            .staff(&service, Permission::Content, method, path, body)
-            .await
-    };
-    let refused = staff(Method::PUT, path, json!({"lead": "Hello\n{ $nummer }"})).await;
+    let staff = running.staff(&service, Permission::Content);
+    let save = async |texts: Value| staff.put(path, texts).if_match(1).await.json();
+    let refused = save(json!({"lead": "Hello\n{ $nummer }"})).await;
     assert_eq!(
         refused["invalid_params"][0],
         json!({
@@ -383,12 +340,9 @@ async fn the_merchant_changes_a_text_and_a_mistake_never_stops_a_message() {
             "params": {"line": 2, "error": "Unknown variable: $nummer"},
         })
     );
-    let german = staff(
-        Method::POST,
-        "templates/order-shipped/de/preview",
-        json!({"lead": "Bis bald <3"}),
-    )
-    .await;
+    let preview = "templates/order-shipped/de/preview";
+    let texts = json!({"lead": "Bis bald <3"});
+    let german = staff.post(preview, texts).await.json();
     let html = german["html"].as_str().unwrap();
     assert!(
         html.contains("ist unterwegs")
@@ -397,16 +351,11 @@ async fn the_merchant_changes_a_text_and_a_mistake_never_stops_a_message() {
         "{html}"
     );
 
-    let saved = staff(
-        Method::PUT,
-        path,
-        json!({"subject": "Thanks for { $number }", "lead": ""}),
-    )
-    .await;
+    let saved = save(json!({"subject": "Thanks for { $number }", "lead": ""})).await;
     assert_eq!(saved["version"], json!(2));
     assert_eq!(saved["is_changed"], json!(true));
     assert_eq!(
-        staff(Method::PUT, path, json!({})).await["changes"][0]["field"],
+        save(json!({})).await["changes"][0]["field"],
         "subject",
         "someone else changed it"
     );

@@ -2,29 +2,23 @@
 
 use notifications_api::{NewsletterRequest, Recipient, paths};
 use orders_api::CLIENT_HEADER;
-use reqwest::{Method, StatusCode};
-use serde_json::{Value, json};
+use reqwest::Method;
+use serde_json::Value;
 use storefront_token::Permission;
-use test_support::ServiceProcess;
+use test_support::{Client, Request, ServiceProcess};
 
 use super::running::Running;
 
 const ADA: &str = "ada@example.org";
 
 /// Enters an address as the edge does for a client.
-async fn enter(
-    running: &Running,
-    service: &ServiceProcess,
-    client: &str,
-    to: Recipient,
-) -> StatusCode {
+fn enter(shop: &Client, client: &str, to: Recipient) -> Request {
     let request = NewsletterRequest {
         to,
         language: "en".to_owned(),
     };
-    let url = format!("{}{}", service.url(), paths::NEWSLETTER);
-    let sent = running.http.post(url).header(CLIENT_HEADER, client);
-    sent.json(&request).send().await.unwrap().status()
+    shop.post(paths::NEWSLETTER, request)
+        .header(CLIENT_HEADER, client)
 }
 
 fn email(address: &str) -> Recipient {
@@ -40,22 +34,19 @@ fn link<'a>(text: &'a str, path: &str) -> &'a str {
 }
 
 async fn subscribers(running: &Running, service: &ServiceProcess) -> Vec<Value> {
-    let list = running.staff(
-        service,
-        Permission::Export,
-        Method::GET,
-        "newsletter",
-        json!({}),
-    );
-    list.await["items"].as_array().unwrap().clone()
+    let staff = running.staff(service, Permission::Export);
+    let list = staff.read("newsletter").await;
+    list["items"].as_array().unwrap().clone()
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn only_the_owner_of_an_address_gets_the_newsletter_and_ends_it_with_one_click() {
     let running = Running::start().await;
     let service = running.notifications("eu").await;
-    let entered = enter(&running, &service, "1", email(" Ada@Example.org ")).await;
-    assert_eq!(entered, StatusCode::ACCEPTED);
+    let shop = Client::new(service.http);
+    enter(&shop, "1", email(" Ada@Example.org "))
+        .await
+        .expect(202);
     let message = running.first(ADA).await;
     assert_eq!(
         message.subject,
@@ -65,13 +56,10 @@ async fn only_the_owner_of_an_address_gets_the_newsletter_and_ends_it_with_one_c
 
     // Mail programs open links to check them, so only the button confirms.
     let confirm = link(&message.text, paths::CONFIRM_NEWSLETTER);
-    let question = running.http.get(confirm).send().await.unwrap();
-    let question = question.text().await.unwrap();
-    assert!(question.contains("<form method=\"post\">"), "{question}");
+    shop.get(confirm).await.has("<form method=\"post\">");
     assert_eq!(subscribers(&running, &service).await, Vec::<Value>::new());
-    let done = running.http.post(confirm).send().await.unwrap();
-    let done = done.text().await.unwrap();
-    assert!(done.contains("is confirmed"), "{done}");
+    let done = shop.request(Method::POST, confirm).await;
+    done.has("is confirmed");
     let known = subscribers(&running, &service).await;
     assert_eq!(known.len(), 1);
     assert_eq!(known[0]["address"], ADA);
@@ -81,8 +69,8 @@ async fn only_the_owner_of_an_address_gets_the_newsletter_and_ends_it_with_one_c
     let unsubscribe = known[0]["unsubscribe"].as_str().unwrap();
     assert_eq!(unsubscribe, link(&message.text, paths::STOP));
     let click = [("List-Unsubscribe", "One-Click")];
-    let stopped = running.http.post(unsubscribe).form(&click).send().await;
-    assert_eq!(stopped.unwrap().status(), StatusCode::OK);
+    let stop = shop.request(Method::POST, unsubscribe);
+    stop.with(|stop| stop.form(&click)).await.expect(200);
     assert_eq!(subscribers(&running, &service).await, Vec::<Value>::new());
 }
 
@@ -90,8 +78,9 @@ async fn only_the_owner_of_an_address_gets_the_newsletter_and_ends_it_with_one_c
 async fn nobody_confirms_or_floods_the_address_of_a_stranger() {
     let running = Running::start().await;
     let service = running.notifications("eu").await;
-    enter(&running, &service, "1", email(ADA)).await;
-    enter(&running, &service, "2", email(ADA)).await;
+    let shop = Client::new(service.http);
+    enter(&shop, "1", email(ADA)).await;
+    enter(&shop, "2", email(ADA)).await;
     let message = running.first(ADA).await;
     let mut sql = running.sql().await;
     let letters = "select count(*) from message where kind = 'newsletter'";
@@ -105,27 +94,26 @@ async fn nobody_confirms_or_floods_the_address_of_a_stranger() {
     let stop = link(&message.text, paths::STOP);
     let wrong = stop.replace(paths::STOP, paths::CONFIRM_NEWSLETTER);
     let wrong = wrong.replace("&about=newsletter", "");
-    let page = running.http.post(wrong).send().await.unwrap();
-    let page = page.text().await.unwrap();
-    assert!(page.contains("This link is incomplete"), "{page}");
+    let page = shop.request(Method::POST, &wrong).await;
+    page.has("This link is incomplete");
     assert_eq!(subscribers(&running, &service).await, Vec::<Value>::new());
 
     // Each network can enter 20 addresses in an hour.
     for nth in 0..20 {
         let to = email(&format!("guest-{nth}@example.org"));
-        let entered = enter(&running, &service, "3", to).await;
-        assert_eq!(entered, StatusCode::ACCEPTED, "{nth}");
+        assert_eq!(enter(&shop, "3", to).await.status, 202, "{nth}");
     }
-    let refused = enter(&running, &service, "3", email("bob@example.org")).await;
-    assert_eq!(refused, StatusCode::TOO_MANY_REQUESTS);
-    let other = enter(&running, &service, "4", email("bob@example.org")).await;
-    assert_eq!(other, StatusCode::ACCEPTED);
+    enter(&shop, "3", email("bob@example.org"))
+        .await
+        .expect(429);
+    enter(&shop, "4", email("bob@example.org"))
+        .await
+        .expect(202);
     for wrong in [
         email("ada"),
         Recipient::PhoneNumber("+4930123456".to_owned()),
     ] {
-        let refused = enter(&running, &service, "5", wrong).await;
-        assert_eq!(refused, StatusCode::BAD_REQUEST);
+        enter(&shop, "5", wrong).await.expect(400);
     }
 }
 
@@ -133,10 +121,11 @@ async fn nobody_confirms_or_floods_the_address_of_a_stranger() {
 async fn an_owner_who_says_no_is_not_asked_again() {
     let running = Running::start().await;
     let service = running.notifications("eu").await;
-    enter(&running, &service, "1", email(ADA)).await;
+    let shop = Client::new(service.http);
+    enter(&shop, "1", email(ADA)).await;
     let message = running.first(ADA).await;
     let stop = link(&message.text, paths::STOP);
-    running.http.post(stop).send().await.unwrap();
+    shop.request(Method::POST, stop).await;
     let mut sql = running.sql().await;
     let mut letters = async |days: i32| {
         sqlx::query("update newsletter set asked_at = now() - make_interval(days => $1)")
@@ -144,7 +133,7 @@ async fn an_owner_who_says_no_is_not_asked_again() {
             .execute(&mut sql)
             .await
             .unwrap();
-        enter(&running, &service, "1", email(ADA)).await;
+        enter(&shop, "1", email(ADA)).await;
         let count = "select count(*) from message where kind = 'newsletter'";
         let count = sqlx::query_scalar::<_, i64>(count);
         count.fetch_one(&mut sql).await.unwrap()

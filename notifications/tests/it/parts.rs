@@ -1,10 +1,10 @@
 //! Messages about an order with goods of the shop and of a seller.
 
-use reqwest::Method;
 use serde_json::{Value, json};
 use storefront_token::Permission;
+use test_support::eventually;
 
-use super::running::{Running, email, eventually};
+use super::running::{Running, email};
 
 const OIL: &str = "seller:oilmill:OIL";
 
@@ -74,16 +74,8 @@ async fn a_seller_hears_of_its_own_goods_and_the_shopper_where_they_go_back() {
     let placed = json!({"order_id": own, "lines": [{"sku": "seller:old:1", "quantity": 1}]});
     running.publish_data("order-placed", &own, 1, placed).await;
     running.outcomes(7).await;
-    let path = format!("messages?order_id={own}");
-    let listed = running
-        .staff(
-            &service,
-            Permission::Messages,
-            Method::GET,
-            &path,
-            Value::Null,
-        )
-        .await;
+    let staff = running.staff(&service, Permission::Messages);
+    let listed = staff.read(&format!("messages?order_id={own}")).await;
     assert_eq!(listed["items"].as_array().unwrap().len(), 1, "{listed}");
 }
 

@@ -11,9 +11,10 @@ use std::{
 use axum::{Json, Router, routing::get};
 use serde_json::json;
 use storefront_tls::failover::REPORT_PATH;
+use test_support::{Client, until};
 use tokio::net::TcpListener;
 
-use super::running::{Running, email, eventually};
+use super::running::{Running, email};
 
 /// An `orders` that only reports its round trip to the primary.
 struct Reporter {
@@ -45,10 +46,7 @@ impl Reporter {
     /// Each instance probes once a second.
     async fn is_probed(&self, times: u64) {
         let wanted = self.probes.load(Relaxed) + times;
-        eventually("the probes", async || {
-            (self.probes.load(Relaxed) >= wanted).then_some(())
-        })
-        .await;
+        until("the probes", async || self.probes.load(Relaxed) >= wanted).await;
     }
 }
 
@@ -70,8 +68,7 @@ async fn a_far_instance_sends_codes_and_overdue_messages_and_resumes_beside_the_
     let order = running.order(email("ada@example.org"));
     running.publish("order-placed", &order, 1).await;
     let code = json!({"to": {"email": "bob@example.org"}, "code": "493817", "language": "en", "minutes": 1});
-    let request = running.http.post(format!("{}/v1/codes", far.url()));
-    request.json(&code).send().await.unwrap();
+    Client::new(far.http).post("/v1/codes", code).await;
     running.first("bob@example.org").await;
     assert!(running.received("ada@example.org").await.is_empty());
 

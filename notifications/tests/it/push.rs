@@ -7,13 +7,14 @@ use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD as BASE64};
 use http::{HeaderMap, StatusCode, header};
 use ring::signature::{ECDSA_P256_SHA256_FIXED, UnparsedPublicKey};
 use serde_json::{Value, json};
+use test_support::{eventually, until};
 use tokio::net::TcpListener;
 use web_push_native::{
     Auth, decrypt,
     p256::{SecretKey, elliptic_curve::sec1::ToEncodedPoint},
 };
 
-use super::running::{Running, eventually};
+use super::running::Running;
 
 type Received = Arc<Mutex<Vec<(String, Vec<u8>)>>>;
 
@@ -78,12 +79,12 @@ async fn a_browser_gets_an_encrypted_and_signed_message_once() {
     assert_eq!(claims["aud"], origin.as_str());
 
     let mut sql = running.sql().await;
-    eventually("all deliveries to end", async || {
+    until("all deliveries to end", async || {
         let waiting: i64 = sqlx::query_scalar("select count(*) from message where done_at is null")
             .fetch_one(&mut sql)
             .await
             .unwrap();
-        (waiting == 0).then_some(())
+        waiting == 0
     })
     .await;
     assert_eq!(received.lock().unwrap().len(), 1);

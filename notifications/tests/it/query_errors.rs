@@ -10,24 +10,18 @@ async fn a_wrong_column_is_not_reported_as_an_outage() {
     let running = Running::start().await;
     let service = running.notifications("eu").await;
     let mut sql = running.sql().await;
-    let token = running.keys.staff_token(&[Permission::Audit]);
-    let status = async || {
-        let request = running
-            .http
-            .get(format!("{}/admin/v1/audit", service.url()));
-        request.bearer_auth(&token).send().await.unwrap().status()
-    };
-    assert_eq!(status().await, 200);
+    let staff = running.staff(&service, Permission::Audit);
+    staff.get("audit").await.expect(200);
 
     sql.execute("alter table audit_entry rename column entry to renamed")
         .await
         .unwrap();
-    assert_eq!(status().await, 500);
+    staff.get("audit").await.expect(500);
 
     let shutting_down = "drop table audit_entry;
         create function fail() returns table (id uuid, object text, entry jsonb) language plpgsql
             as 'begin raise admin_shutdown; end';
         create view audit_entry as select * from fail()";
     sql.execute(shutting_down).await.unwrap();
-    assert_eq!(status().await, 503);
+    staff.get("audit").await.expect(503);
 }

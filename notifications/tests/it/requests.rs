@@ -4,10 +4,12 @@ use notifications_api::{
     AlertRequest, ClientError, CodeRequest, NoticeDetails, NoticeKind, NoticeRequest,
     NotificationsClient, Recipient,
 };
+use reqwest::Method;
 use storefront_service::background_context;
+use test_support::{Client, saw, until};
 use time::OffsetDateTime;
 
-use super::running::{Running, eventually};
+use super::running::Running;
 
 fn code(to: Recipient, language: &str) -> CodeRequest {
     CodeRequest {
@@ -48,12 +50,12 @@ async fn a_code_is_delivered_and_deleted() {
         "493817 is your code for Common Goods. It is valid for 10 minutes."
     );
     let mut sql = running.sql().await;
-    eventually("the codes to be deleted", async || {
+    until("the codes to be deleted", async || {
         let count: i64 = sqlx::query_scalar("select count(*) from message")
             .fetch_one(&mut sql)
             .await
             .unwrap();
-        (count == 0).then_some(())
+        count == 0
     })
     .await;
 }
@@ -157,6 +159,7 @@ async fn an_address_hears_once_that_a_product_is_back() {
     };
     let added = client.add_alert(&background_context(), &german).await;
     added.unwrap();
+    service.run_job("stock_alerts").await;
     let subject = running.first("eva@example.org").await.subject;
     assert!(subject.contains("Tischlampe"), "{subject}");
 
@@ -166,14 +169,9 @@ async fn an_address_hears_once_that_a_product_is_back() {
         .split_whitespace()
         .find(|word| word.contains("/notifications/stop?"))
         .unwrap();
-    let stop = running
-        .http
-        .post(link)
-        .form(&[("List-Unsubscribe", "One-Click")])
-        .send()
-        .await
-        .unwrap();
-    assert_eq!(stop.status(), 200);
+    let stop = Client::new(service.http).request(Method::POST, link);
+    let click = [("List-Unsubscribe", "One-Click")];
+    stop.with(|stop| stop.form(&click)).await.expect(200);
     client
         .add_alert(&background_context(), &alert("bob@example.org"))
         .await
@@ -182,8 +180,9 @@ async fn an_address_hears_once_that_a_product_is_back() {
         .add_alert(&background_context(), &alert("ada@example.org"))
         .await
         .unwrap();
-    eventually("the second message", async || {
-        (running.received("ada@example.org").await.len() == 2).then_some(())
+    service.run_job("stock_alerts").await;
+    until("the second message", async || {
+        running.received("ada@example.org").await.len() == 2
     })
     .await;
     client
@@ -207,20 +206,20 @@ async fn an_address_hears_once_that_a_product_is_back() {
             .await
             .unwrap();
     }
+    service.run_job("stock_alerts").await;
     let mut sql = running.sql().await;
-    eventually("the limit", async || {
+    until("the limit", async || {
         let limited =
             "select count(*) from message where recipient is not null and outcome = 'limited'";
-        (sqlx::query_scalar::<_, i64>(limited)
+        let limited: i64 = sqlx::query_scalar(limited)
             .fetch_one(&mut sql)
             .await
-            .unwrap()
-            == 2)
-            .then_some(())
+            .unwrap();
+        saw(limited) == 2
     })
     .await;
-    eventually("the code", async || {
-        (running.received("bob@example.org").await.len() == 2).then_some(())
+    until("the code", async || {
+        running.received("bob@example.org").await.len() == 2
     })
     .await;
 }

@@ -18,17 +18,18 @@ use axum::{
 use mailbox::Message;
 use orders_api::{OrdersToTellRequest, StockRequest, paths};
 use redis::aio::MultiplexedConnection;
-use reqwest::{Client, Method, StatusCode};
+use reqwest::StatusCode;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use sqlx::{Connection, PgConnection};
-pub(crate) use storefront_service::testing::eventually;
 use storefront_service::{
     Listeners,
     events::{MISSED_EVENTS, MissedEvents, MissedRequest, Place},
 };
 use storefront_token::{Permission, testing::TestKeys};
-use test_support::{ServiceProcess, TestRedis, database_from_template, free_address};
+use test_support::{
+    Client, ServiceProcess, Staff, TestRedis, database_from_template, eventually, free_address, saw,
+};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
@@ -42,7 +43,6 @@ type Outbox = Arc<Mutex<Vec<String>>>;
 pub(crate) struct Running {
     pub(crate) new_ibans: Notices,
     pub(crate) voided_payments: Notices,
-    pub(crate) http: Client,
     database_url: String,
     redis: TestRedis,
     orders: Orders,
@@ -50,6 +50,7 @@ pub(crate) struct Running {
     outbox: Outbox,
     requests_for_orders: Arc<AtomicUsize>,
     mailbox_http: SocketAddr,
+    mailbox: Client,
     pub(crate) smtp: SocketAddr,
     stop_mailbox: Mutex<CancellationToken>,
     pub(crate) keys: TestKeys,
@@ -234,8 +235,8 @@ impl Running {
             .route("/internal/v1/contract-texts/{language}", get(texts))
             .with_state(orders.clone());
         tokio::spawn(async move { axum::serve(listener, app).await });
+        let mailbox_http = free_address();
         let running = Self {
-            http: Client::new(),
             database_url,
             redis,
             orders,
@@ -244,7 +245,8 @@ impl Running {
             new_ibans,
             voided_payments,
             requests_for_orders,
-            mailbox_http: free_address(),
+            mailbox_http,
+            mailbox: Client::new(mailbox_http),
             smtp: free_address(),
             stop_mailbox: Mutex::default(),
             keys: TestKeys::new(),
@@ -302,29 +304,8 @@ impl Running {
         ServiceProcess::start_at(http, command, &log).await
     }
 
-    /// Sends a request of a colleague.
-    pub(crate) async fn staff(
-        &self,
-        to: &ServiceProcess,
-        may: Permission,
-        method: Method,
-        path: &str,
-        body: Value,
-    ) -> Value {
-        let request = self
-            .http
-            .request(method, format!("{}/admin/v1/{path}", to.url()))
-            .header("if-match", "\"1\"");
-        let request = request
-            .bearer_auth(self.keys.staff_token(&[may]))
-            .json(&body);
-        request
-            .send()
-            .await
-            .unwrap()
-            .json()
-            .await
-            .unwrap_or_default()
+    pub(crate) fn staff(&self, at: &ServiceProcess, may: Permission) -> Staff {
+        Staff::new(at.http, self.keys.staff_token(&[may]))
     }
 
     pub(crate) async fn sql(&self) -> PgConnection {
@@ -399,17 +380,9 @@ impl Running {
     }
 
     pub(crate) async fn received(&self, to: &str) -> Vec<Message> {
-        let url = format!("http://{}/v1/messages", self.mailbox_http);
+        let url = self.mailbox.url("/v1/messages");
         let url = reqwest::Url::parse_with_params(&url, [("to", to)]).unwrap();
-        self.http
-            .get(url)
-            .send()
-            .await
-            .unwrap()
-            .json::<List>()
-            .await
-            .unwrap()
-            .items
+        self.mailbox.get(url.as_str()).await.parse::<List>().items
     }
 
     /// Waits for the first message to an address.
@@ -432,6 +405,7 @@ impl Running {
             let done =
                 "select outcome from message where done_at is not null and channel <> 'push' order by created_at, event_id";
             let outcomes: Vec<String> = sqlx::query_scalar(done).fetch_all(&mut sql).await.unwrap();
+saw((waiting, &outcomes));
             (waiting == 0 && outcomes.len() == count).then_some(outcomes)
         })
         .await

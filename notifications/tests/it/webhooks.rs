@@ -6,16 +6,15 @@ use std::time::{Duration, Instant};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::{Router, body::Bytes, extract::State};
 use base64::{Engine, engine::general_purpose::STANDARD};
-use http::{HeaderMap, Method, StatusCode, Uri};
+use http::{HeaderMap, StatusCode, Uri};
 use ring::hmac;
 use serde_json::{Value, json};
 use storefront_token::Permission;
-use test_support::ServiceProcess;
+use test_support::{Staff, eventually, until};
 use tokio::net::TcpListener;
 
-use super::running::{Running, eventually};
+use super::running::Running;
 
-type Shop = (Running, ServiceProcess);
 type Requests = Arc<Mutex<Vec<(String, HeaderMap, Bytes)>>>;
 
 /// The path says how the receiver behaves.
@@ -51,31 +50,28 @@ fn sent_to(requests: &Requests, path: &str) -> Vec<(HeaderMap, Bytes)> {
         .collect()
 }
 
-async fn send(shop: &Shop, method: Method, path: &str, body: Value) -> Value {
-    shop.0
-        .staff(
-            &shop.1,
-            Permission::Webhooks,
-            method,
-            &format!("webhooks{path}"),
-            body,
-        )
-        .await
+/// Returns the receiver's origin, and the requests that it gets.
+async fn start_receiver() -> (String, Requests) {
+    let requests = Requests::default();
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let origin = format!("http://{}", listener.local_addr().unwrap());
+    let app = Router::new().fallback(receive).with_state(requests.clone());
+    tokio::spawn(async move { axum::serve(listener, app).await });
+    (origin, requests)
+}
+
+fn path_of(webhook: &Value) -> String {
+    format!("webhooks/{}", webhook["id"].as_str().unwrap())
 }
 
 /// Returns the latest request in the log of a webhook, when it has this many.
-async fn logged(shop: &Shop, webhook: &Value, count: usize) -> Value {
-    let path = format!("/{}/deliveries", webhook["id"].as_str().unwrap());
-    let read = async || {
-        send(shop, Method::GET, &path, Value::Null).await["items"]
-            .as_array()
-            .cloned()
-    };
+async fn logged(staff: &Staff, webhook: &Value, count: usize) -> Value {
+    let path = format!("{}/deliveries", path_of(webhook));
     eventually("the log", async || {
-        read().await.filter(|items| items.len() == count)
+        let items = &staff.get(&path).await.json()["items"];
+        (items.as_array()?.len() == count).then(|| items[0].clone())
     })
     .await
-    .remove(0)
 }
 
 fn has_signature(webhook: &Value, (headers, body): &(HeaderMap, Bytes)) -> bool {
@@ -108,16 +104,12 @@ async fn receivers_get_signed_events_and_do_not_delay_each_other() {
     let running = Running::start().await;
     let service = running.notifications("eu").await;
     let _us = running.notifications("us").await;
-    let shop = (running, service);
-    let requests = Requests::default();
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let origin = format!("http://{}", listener.local_addr().unwrap());
-    let app = Router::new().fallback(receive).with_state(requests.clone());
-    tokio::spawn(async move { axum::serve(listener, app).await });
+    let staff = running.staff(&service, Permission::Webhooks);
+    let (origin, requests) = start_receiver().await;
     let create = async |path: &str| {
         let fields =
             json!({"url": format!("{origin}{path}"), "events": ["orders.order-placed.v1"]});
-        send(&shop, Method::POST, "", fields).await
+        staff.post("webhooks", fields).await.json()
     };
     let [silent, flaky] = [create("/silent").await, create("/fails-once").await];
     let [moved, gone] = [create("/moved").await, create("/gone").await];
@@ -125,14 +117,14 @@ async fn receivers_get_signed_events_and_do_not_delay_each_other() {
                    select $1::uuid, n::text, 'old', '{}' from generate_series(1, 10000) n";
     sqlx::query(backlog)
         .bind(silent["id"].as_str())
-        .execute(&mut shop.0.sql().await)
+        .execute(&mut running.sql().await)
         .await
         .unwrap();
 
     let began = Instant::now();
-    let order = shop.0.order(None);
-    shop.0.publish("order-allocated", &order, 1).await;
-    let event = shop.0.publish("order-placed", &order, 2).await;
+    let order = running.order(None);
+    running.publish("order-allocated", &order, 1).await;
+    let event = running.publish("order-placed", &order, 2).await;
     let received = async |count| {
         eventually("requests", async || {
             Some(sent_to(&requests, "/fails-once")).filter(|sent| sent.len() == count)
@@ -153,35 +145,24 @@ async fn receivers_get_signed_events_and_do_not_delay_each_other() {
         "{:?}",
         began.elapsed()
     );
-    assert_eq!(logged(&shop, &flaky, 2).await["status"], 200);
-    assert_eq!(logged(&shop, &moved, 2).await["status"], 307);
+    assert_eq!(logged(&staff, &flaky, 2).await["status"], 200);
+    assert_eq!(logged(&staff, &moved, 2).await["status"], 307);
     assert!(
         sent_to(&requests, "/target").is_empty(),
         "the service followed a redirect"
     );
-    logged(&shop, &gone, 1).await;
-    let gone = send(
-        &shop,
-        Method::GET,
-        &format!("/{}", gone["id"].as_str().unwrap()),
-        Value::Null,
-    )
-    .await;
+    logged(&staff, &gone, 1).await;
+    let gone = staff.read(&path_of(&gone)).await;
     assert!(
         gone["is_paused"] == true && gone["pause_reason"].as_str().unwrap().contains("410"),
         "{gone}"
     );
 
     // After a change of the secret, both signatures are valid.
-    let path = |command: &str| format!("/{}/{command}", flaky["id"].as_str().unwrap());
-    let changed = send(&shop, Method::POST, &path("secret"), Value::Null).await;
-    send(
-        &shop,
-        Method::POST,
-        &path("replay"),
-        json!({"event_id": format!("{order}:2")}),
-    )
-    .await;
+    let path = |command: &str| format!("{}/{command}", path_of(&flaky));
+    let changed = staff.post(&path("secret"), ()).await.json();
+    let replay = json!({"event_id": format!("{order}:2")});
+    staff.post(&path("replay"), replay).await;
     let again = &received(3).await[2];
     assert!(
         has_signature(&flaky, again) && has_signature(&changed, again),
@@ -193,15 +174,11 @@ async fn receivers_get_signed_events_and_do_not_delay_each_other() {
 async fn one_refused_event_does_not_stop_the_others() {
     let running = Running::start().await;
     let service = running.notifications("eu").await;
-    let shop = (running, service);
-    let requests = Requests::default();
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let origin = format!("http://{}", listener.local_addr().unwrap());
-    let app = Router::new().fallback(receive).with_state(requests.clone());
-    tokio::spawn(async move { axum::serve(listener, app).await });
+    let staff = running.staff(&service, Permission::Webhooks);
+    let (origin, requests) = start_receiver().await;
     let create = async |path: &str| {
         let fields = json!({"url": format!("{origin}{path}")});
-        send(&shop, Method::POST, "", fields).await["id"]
+        staff.post("webhooks", fields).await.json()["id"]
             .as_str()
             .unwrap()
             .to_owned()
@@ -209,7 +186,7 @@ async fn one_refused_event_does_not_stop_the_others() {
     let refuses = create("/refuses").await;
     let refuses_all = create("/refuses-all").await;
     let busy = create("/busy").await;
-    let mut sql = shop.0.sql().await;
+    let mut sql = running.sql().await;
     // One receiver has accepted another event after the first attempt of the one that it refuses.
     let accepted =
         "insert into webhook_attempt (webhook_id, event_id, kind, status, duration_ms, response)
@@ -234,9 +211,9 @@ async fn one_refused_event_does_not_stop_the_others() {
         .await
         .unwrap();
 
-    let shown = async |id: &str| send(&shop, Method::GET, &format!("/{id}"), Value::Null).await;
-    eventually("the pause", async || {
-        (shown(&refuses_all).await["is_paused"] == true).then_some(())
+    let shown = async |id: &str| staff.read(&format!("webhooks/{id}")).await;
+    until("the pause", async || {
+        shown(&refuses_all).await["is_paused"] == true
     })
     .await;
     let refuses = eventually("the end of the refused event", async || {
@@ -244,8 +221,8 @@ async fn one_refused_event_does_not_stop_the_others() {
     })
     .await;
     assert_eq!(refuses["is_paused"], false);
-    eventually("the busy receiver", async || {
-        (!sent_to(&requests, "/busy").is_empty()).then_some(())
+    until("the busy receiver", async || {
+        !sent_to(&requests, "/busy").is_empty()
     })
     .await;
     tokio::time::sleep(Duration::from_secs(2)).await;
@@ -257,40 +234,22 @@ async fn one_refused_event_does_not_stop_the_others() {
 async fn a_webhook_cannot_reach_the_private_network() {
     let running = Running::start().await;
     let service = running.notifications_with("eu", &[]).await;
-    let packer = running
-        .staff(
-            &service,
-            Permission::Orders,
-            Method::GET,
-            "webhooks",
-            Value::Null,
-        )
-        .await;
-    assert_eq!(packer["permission"], "webhooks");
-    let shop = (running, service);
-    let refused = send(
-        &shop,
-        Method::POST,
-        "",
-        json!({"url": "http://shop.example"}),
-    )
-    .await;
+    let packer = running.staff(&service, Permission::Orders);
+    let refused = packer.get("webhooks").await.json();
+    assert_eq!(refused["permission"], "webhooks");
+    let staff = running.staff(&service, Permission::Webhooks);
+    let create = async |fields: Value| staff.post("webhooks", fields).await.json();
+    let refused = create(json!({"url": "http://shop.example"})).await;
     assert_eq!(refused["invalid_params"][0]["name"], "url");
     let fields = json!({"url": "https://localhost:1", "events": ["order.payed"]});
-    let refused = send(&shop, Method::POST, "", fields).await;
+    let refused = create(fields).await;
     assert_eq!(refused["invalid_params"][0]["name"], "events[0]");
     let reason = refused["invalid_params"][0]["reason"].as_str().unwrap();
     assert!(reason.contains("orders.order-paid.v1"), "{reason}");
-    let webhook = send(
-        &shop,
-        Method::POST,
-        "",
-        json!({"url": "https://localhost:1"}),
-    )
-    .await;
-    let path = format!("/{}", webhook["id"].as_str().unwrap());
-    send(&shop, Method::POST, &format!("{path}/test"), Value::Null).await;
-    let attempt = logged(&shop, &webhook, 1).await;
+    let webhook = create(json!({"url": "https://localhost:1"})).await;
+    let path = path_of(&webhook);
+    staff.post(&format!("{path}/test"), ()).await;
+    let attempt = logged(&staff, &webhook, 1).await;
     assert!(
         attempt["response"]
             .as_str()
@@ -300,14 +259,12 @@ async fn a_webhook_cannot_reach_the_private_network() {
     );
     // Earlier versions accepted every name.
     sqlx::query("update webhook set events = '{order.payed}'")
-        .execute(&mut shop.0.sql().await)
+        .execute(&mut running.sql().await)
         .await
         .unwrap();
-    let paused = send(&shop, Method::PATCH, &path, json!({"is_paused": true})).await;
+    let pause = json!({"is_paused": true});
+    let paused = staff.patch(&path, pause).if_match(1).await.json();
     assert_eq!(paused["version"], 2);
     assert_eq!(paused["events"], json!(["order.payed"]));
-    assert_eq!(
-        send(&shop, Method::DELETE, &path, Value::Null).await["status"],
-        412
-    );
+    assert_eq!(staff.delete(&path).if_match(1).await.json()["status"], 412);
 }

@@ -10,11 +10,11 @@ use std::{
 
 use local_servers::guarded;
 use test_support::{
-    TestServer, free_address,
+    TestServer, eventually, free_address,
     tools::{from_debian, open_folder, succeed},
 };
 
-use crate::running::{Running, email, eventually};
+use crate::running::{Running, email};
 
 const SETTINGS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/postfix");
 
