@@ -4,7 +4,7 @@
 
 use axum::{Router, routing};
 use bytes::Bytes;
-use http::{Request, StatusCode};
+use http::{Method, Request, StatusCode};
 use http_body_util::Empty;
 use hyper::client::conn::http2;
 use hyper_util::rt::{TokioExecutor, TokioIo};
@@ -13,6 +13,7 @@ use storefront_service::{
     Context, Listeners, PortAccess, Readiness, StrictJson, StrictQuery, serve,
 };
 use storefront_types::{Problem, ProblemType};
+use test_support::{Client, Reply};
 use tokio_util::sync::CancellationToken;
 
 mod jobs;
@@ -34,8 +35,8 @@ struct Query {
 }
 
 struct Running {
-    http: String,
-    admin: String,
+    http: Client,
+    admin: Client,
     readiness: Readiness,
     shutdown: CancellationToken,
     done: tokio::task::JoinHandle<anyhow::Result<()>>,
@@ -43,8 +44,8 @@ struct Running {
 
 async fn start() -> Running {
     let listeners = Listeners::loopback().await.unwrap();
-    let http = format!("http://{}", listeners.http_addr().unwrap());
-    let admin = format!("http://{}", listeners.admin_addr().unwrap());
+    let http = Client::new(listeners.http_addr().unwrap());
+    let admin = Client::new(listeners.admin_addr().unwrap());
     let app = Router::new()
         .route(
             "/body",
@@ -88,66 +89,36 @@ async fn start() -> Running {
     }
 }
 
-async fn problem(answer: reqwest::Response) -> (ProblemType, Problem) {
-    assert_eq!(answer.headers()["content-type"], "application/problem+json");
-    let problem: Problem = answer.json().await.unwrap();
+fn problem(answer: Reply) -> (ProblemType, Problem) {
+    assert_eq!(answer.header("content-type"), "application/problem+json");
+    let problem: Problem = answer.parse();
     (problem.kind().unwrap(), problem)
 }
 
 #[tokio::test]
 async fn bad_input_gets_a_problem_that_names_the_field() {
     let running = start().await;
-    let client = reqwest::Client::new();
-    let post = |body: String| {
-        client
-            .post(format!("{}/body", running.http))
-            .header("content-type", "application/json")
-            .body(body)
+    let untyped = |body: &str| {
+        running
+            .http
+            .request(Method::POST, "/body")
+            .body(body.to_owned())
     };
-    assert_eq!(
-        post(r#"{"quantity": 3}"#.into())
-            .send()
-            .await
-            .unwrap()
-            .text()
-            .await
-            .unwrap(),
-        "3"
-    );
-    let (kind, body) = problem(
-        post(r#"{"quantity": 3, "price": 1}"#.into())
-            .send()
-            .await
-            .unwrap(),
-    )
-    .await;
+    let post = |body: &str| untyped(body).header("content-type", "application/json");
+    assert_eq!(post(r#"{"quantity": 3}"#).await.text, "3");
+    let (kind, body) = problem(post(r#"{"quantity": 3, "price": 1}"#).await);
     assert_eq!(kind, ProblemType::InvalidRequest);
     assert_eq!(body.invalid_params[0].name.as_str(), "price");
-    let (kind, _) = problem(post(" ".repeat(70_000)).send().await.unwrap()).await;
+    let (kind, _) = problem(post(&" ".repeat(70_000)).await);
     assert_eq!(kind, ProblemType::BodyTooLarge);
-    let (kind, _) = problem(
-        client
-            .post(format!("{}/body", running.http))
-            .body("x")
-            .send()
-            .await
-            .unwrap(),
-    )
-    .await;
+    let (kind, _) = problem(untyped("x").await);
     assert_eq!(kind, ProblemType::UnsupportedMediaType);
     for (path, name) in [
         ("/query?limit=x", "limit"),
         ("/query", "limit"),
         ("/query?limit=1&page=2", "page"),
     ] {
-        let (kind, body) = problem(
-            client
-                .get(format!("{}{path}", running.http))
-                .send()
-                .await
-                .unwrap(),
-        )
-        .await;
+        let (kind, body) = problem(running.http.get(path).await);
         assert_eq!(kind, ProblemType::InvalidRequest, "{path}");
         assert_eq!(body.invalid_params[0].name.as_str(), name, "{path}");
     }
@@ -156,18 +127,7 @@ async fn bad_input_gets_a_problem_that_names_the_field() {
 #[tokio::test]
 async fn unknown_paths_wrong_methods_and_panics_get_problem_documents() {
     let running = start().await;
-    let client = reqwest::Client::new();
-    let get = async |path: &str| {
-        problem(
-            client
-                .get(format!("{}{path}", running.http))
-                .send()
-                .await
-                .unwrap(),
-        )
-        .await
-        .0
-    };
+    let get = async |path: &str| problem(running.http.get(path).await).0;
     assert_eq!(get("/nowhere").await, ProblemType::NotFound);
     assert_eq!(get("/body").await, ProblemType::MethodNotAllowed);
     assert_eq!(get("/panic").await, ProblemType::Internal);
@@ -177,15 +137,10 @@ async fn unknown_paths_wrong_methods_and_panics_get_problem_documents() {
 async fn a_request_keeps_its_id_and_trace() {
     let running = start().await;
     let trace = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
-    let request = reqwest::Client::new().get(format!("{}/context", running.http));
-    let answer = request
-        .header("x-request-id", "abc-1")
-        .header("traceparent", trace)
-        .send()
-        .await
-        .unwrap();
-    assert_eq!(answer.headers()["x-request-id"], "abc-1");
-    let passed_on = answer.text().await.unwrap();
+    let request = running.http.get("/context").header("x-request-id", "abc-1");
+    let answer = request.header("traceparent", trace).await;
+    assert_eq!(answer.header("x-request-id"), "abc-1");
+    let passed_on = answer.text;
     assert!(
         passed_on.starts_with("00-0af7651916cd43dd8448eb211c80319c-"),
         "{passed_on}"
@@ -195,7 +150,7 @@ async fn a_request_keeps_its_id_and_trace() {
 #[tokio::test]
 async fn simultaneous_requests_can_share_an_http_2_connection() {
     let running = start().await;
-    let stream = tokio::net::TcpStream::connect(running.http.trim_start_matches("http://"))
+    let stream = tokio::net::TcpStream::connect(running.http.base.trim_start_matches("http://"))
         .await
         .unwrap();
     let (mut client, connection) = http2::handshake(TokioExecutor::new(), TokioIo::new(stream))
@@ -203,7 +158,7 @@ async fn simultaneous_requests_can_share_an_http_2_connection() {
         .unwrap();
     tokio::spawn(connection);
     let get = |path: &str| {
-        Request::get(format!("{}{path}", running.http))
+        Request::get(running.http.url(path))
             .body(Empty::<Bytes>::new())
             .unwrap()
     };
@@ -216,39 +171,19 @@ async fn simultaneous_requests_can_share_an_http_2_connection() {
 #[tokio::test]
 async fn the_admin_port_serves_health_and_metrics_until_the_drain_ends() {
     let running = start().await;
-    let client = reqwest::Client::new();
-    let get = async |path: &str| {
-        client
-            .get(format!("{}{path}", running.admin))
-            .send()
-            .await
-            .unwrap()
-    };
-    assert_eq!(get("/livez").await.status(), StatusCode::OK);
-    let unready = get("/readyz").await;
-    assert_eq!(unready.status(), StatusCode::SERVICE_UNAVAILABLE);
-    assert_eq!(unready.text().await.unwrap(), "ready: starting\n");
+    running.admin.get("/livez").await.expect(200);
+    let unready = running.admin.get("/readyz").await.expect(503);
+    assert_eq!(unready.text, "ready: starting\n");
     running.readiness.set("ready", Ok(()));
     running
         .readiness
         .report_problem("reconcile", Some("it panicked".to_owned()));
-    let ready = get("/readyz").await;
-    assert_eq!(ready.status().as_u16(), 200);
-    assert_eq!(
-        ready.text().await.unwrap().as_str(),
-        "ok\ndegraded: reconcile: it panicked\n"
-    );
-    client
-        .get(format!("{}/context", running.http))
-        .send()
-        .await
-        .unwrap();
-    let metrics = get("/metrics").await.text().await.unwrap();
-    assert!(
-        metrics.contains("http_request_duration_seconds_bucket{")
-            && metrics.contains("route=\"/context\""),
-        "{metrics}"
-    );
+    let ready = running.admin.get("/readyz").await.expect(200);
+    assert_eq!(ready.text, "ok\ndegraded: reconcile: it panicked\n");
+    running.http.get("/context").await;
+    let metrics = running.admin.get("/metrics").await;
+    metrics.has("http_request_duration_seconds_bucket{");
+    metrics.has("route=\"/context\"");
     running.shutdown.cancel();
     running.done.await.unwrap().unwrap();
 }

@@ -12,8 +12,9 @@ use std::{
 use axum::Router;
 use bytes::Bytes;
 use http::{Method, Request, StatusCode};
-use storefront_service::{background_context, testing::eventually};
+use storefront_service::background_context;
 use storefront_tls::{PeerError, Peers, failover::REPORT_PATH};
+use test_support::until;
 use tokio::net::TcpListener;
 
 const LIMIT: Duration = Duration::from_millis(200);
@@ -83,9 +84,9 @@ async fn a_silent_instance_delays_one_request_and_returns_when_it_works() {
     assert_eq!(far.requests(), 6);
 
     near.status.store(200, SeqCst);
-    eventually("the near instance to answer again", async || {
+    until("the near instance to answer again", async || {
         ask().await;
-        (near.requests() > 2).then_some(())
+        near.requests() > 2
     })
     .await;
     let of_far = far.requests();

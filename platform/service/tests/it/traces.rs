@@ -31,13 +31,10 @@ async fn spans_of_sampled_requests_name_their_caller() {
     init_logging(instance, &traces);
 
     let running = start().await;
-    let client = reqwest::Client::new();
     // Returns the header that the request would send to another service.
     let call = async |caller: &str| {
-        let request = client
-            .get(format!("{}/context", running.http))
-            .header("traceparent", caller);
-        request.send().await.unwrap().text().await.unwrap()
+        let request = running.http.get("/context");
+        request.header("traceparent", caller).await.text
     };
     let first = call("").await;
     let second = call(&first).await;
