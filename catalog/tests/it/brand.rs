@@ -3,19 +3,13 @@
 use std::{io::Cursor, sync::Arc};
 
 use image::{DynamicImage, ImageFormat, Rgba, RgbaImage};
-use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
 use storefront_token::Permission;
+use test_support::{eventually, until};
 
-use super::setup::{Database, KEYS, Server, eventually};
+use super::setup::{Database, Server, upload};
 
 const BRAND: &str = "/internal/v1/brand";
-
-fn staff(server: &Server, method: Method, path: &str) -> RequestBuilder {
-    let url = format!("{}/admin/v1/{path}", server.base);
-    let request = server.http.request(method, url);
-    request.bearer_auth(KEYS.staff_token(Permission::ALL))
-}
 
 /// Red on the left, and transparent on the right.
 fn half_transparent() -> Vec<u8> {
@@ -32,16 +26,15 @@ async fn the_first_name_counts_until_staff_choose_one() {
     let data = Arc::new(tempfile::tempdir().unwrap());
     let server = Server::start_with(data, &database.url, &["--shop-name", "Bean There"]).await;
     server.ready().await;
-    assert_eq!(server.json("/v1/shop").await["name"], "Bean There");
-    assert_eq!(server.json(BRAND).await["name"], "Bean There");
-    let shown = staff(&server, Method::GET, "shop").send().await.unwrap();
-    assert_eq!(shown.json::<Value>().await.unwrap()["name"], "Bean There");
+    assert_eq!(server.read("/v1/shop").await["name"], "Bean There");
+    assert_eq!(server.read(BRAND).await["name"], "Bean There");
+    let staff = server.staff(Permission::ALL);
+    assert_eq!(staff.read("shop").await["name"], "Bean There");
 
-    let change = staff(&server, Method::PATCH, "shop").header("if-match", "\"0\"");
-    let changed = change.json(&json!({"name": "Roast"})).send().await.unwrap();
-    assert_eq!(changed.status().as_u16(), 200);
-    eventually("the new name", async || {
-        (server.json(BRAND).await["name"] == "Roast").then_some(())
+    let change = staff.patch("shop", json!({"name": "Roast"}));
+    change.if_match(0).await.expect(200);
+    until("the new name", async || {
+        server.read(BRAND).await["name"] == "Roast"
     })
     .await;
 }
@@ -50,23 +43,21 @@ async fn the_first_name_counts_until_staff_choose_one() {
 async fn uploaded_images_become_the_brand_and_a_logo_stays_transparent() {
     let database = Database::create().await;
     let server = Server::start(&database).await;
-    let upload = async |kind: &str, file: Vec<u8>| {
-        let request = staff(&server, Method::POST, &format!("shop/images/{kind}"));
-        request.body(file).send().await.unwrap().status().as_u16()
-    };
-    assert_eq!(upload("logo", b"<svg/>".to_vec()).await, 400);
-    assert_eq!(upload("mascot", half_transparent()).await, 404);
+    let staff = server.staff(Permission::ALL);
+    let set = |kind: &str, file: &[u8]| upload(&staff, &format!("shop/images/{kind}"), file);
+    set("logo", b"<svg/>").await.expect(400);
+    set("mascot", &half_transparent()).await.expect(404);
     for kind in ["logo", "icon", "banner"] {
-        assert_eq!(upload(kind, half_transparent()).await, 201, "{kind}");
+        set(kind, &half_transparent()).await.expect(201);
     }
     let brand = eventually("the banner", async || {
-        Some(server.json(BRAND).await).filter(|brand| brand["images"]["banner"].is_string())
+        Some(server.read(BRAND).await).filter(|brand| brand["images"]["banner"].is_string())
     })
     .await;
     let load = async |src: &Value| {
         let file = server.get(src.as_str().unwrap()).await;
-        assert_eq!(file.headers()["content-type"], "image/png");
-        let image = image::load_from_memory(&file.bytes().await.unwrap());
+        assert_eq!(file.header("content-type"), "image/png");
+        let image = image::load_from_memory(&file.bytes);
         image.unwrap().into_rgba8()
     };
     let logo = load(&brand["logo"]).await;
@@ -79,15 +70,13 @@ async fn uploaded_images_become_the_brand_and_a_logo_stays_transparent() {
     assert_eq!(icon[(0, 0)][3], 0);
 
     // Released versions refuse a profile with unknown fields.
-    let profile = server.json("/v1/shop").await;
+    let profile = server.read("/v1/shop").await;
     assert_eq!(profile["logo"], brand["logo"]);
     assert!(profile.get("icon").is_none() && profile.get("banner").is_none());
 
-    let removed = staff(&server, Method::DELETE, "shop/images/banner").send();
-    assert_eq!(removed.await.unwrap().status().as_u16(), 204);
-    let left = staff(&server, Method::GET, "shop/images").send().await;
+    staff.delete("shop/images/banner").await.expect(204);
     assert_eq!(
-        left.unwrap().json::<Value>().await.unwrap(),
+        staff.read("shop/images").await,
         json!({"icon": brand["images"]["icon"], "banner": null})
     );
 }

@@ -47,7 +47,7 @@ async fn each_product_has_a_maker_a_category_and_pictures_that_exist() {
     assert_eq!(count(&database), "300\n");
     assert_eq!(taken["refused_total"], 0, "{taken}");
     let server = Server::start(&database).await;
-    let categories = server.json("/v1/categories").await;
+    let categories = server.read("/v1/categories").await;
     let top = categories
         .as_array()
         .unwrap()
@@ -58,11 +58,11 @@ async fn each_product_has_a_maker_a_category_and_pictures_that_exist() {
         .collect();
     assert_eq!(names, ["Clothing", "Garden", "Home", "Kitchen", "Travel"]);
 
-    let page = server.json("/v1/products?sort=newest&limit=100").await;
+    let page = server.read("/v1/products?sort=newest&limit=100").await;
     let mut pictures = HashSet::new();
     for item in page["items"].as_array().unwrap() {
         let product = server
-            .json(&format!(
+            .read(&format!(
                 "/v1/products/{}",
                 item["handle"].as_str().unwrap()
             ))
@@ -77,14 +77,9 @@ async fn each_product_has_a_maker_a_category_and_pictures_that_exist() {
     }
     assert!(pictures.len() > 50);
     for path in &pictures {
-        let picture = server.get(path).await;
-        assert_eq!(picture.status().as_u16(), 200, "{path}");
-        assert_eq!(
-            picture.headers()["content-type"].to_str().unwrap(),
-            "image/svg+xml",
-            "{path}"
-        );
-        let svg = picture.text().await.unwrap();
+        let picture = server.get(path).await.expect(200);
+        assert_eq!(picture.header("content-type"), "image/svg+xml", "{path}");
+        let svg = picture.text;
         assert!(
             svg.len() < 3_000
                 && svg.contains("prefers-color-scheme:dark")
@@ -98,7 +93,7 @@ async fn each_product_has_a_maker_a_category_and_pictures_that_exist() {
         "/images/jacket.svg",
         "/images/jacket-moss.png",
     ] {
-        assert_eq!(server.get(unknown).await.status(), 404, "{unknown}");
+        assert_eq!(server.get(unknown).await.status, 404, "{unknown}");
     }
 }
 

@@ -2,11 +2,11 @@
 
 use std::{path::Path, process::Command};
 
-use reqwest::Method;
-use serde_json::json;
+use serde_json::{Value, json};
 use storefront_token::Permission;
+use test_support::until;
 
-use super::setup::{Database, KEYS, Server, eventually, fixture, report};
+use super::setup::{Database, Server, fixture, report};
 
 pub(super) fn export(database: &Database, out: &Path, format: &str) {
     export_with(database, out, format, &[]);
@@ -25,6 +25,14 @@ fn export_with(database: &Database, out: &Path, format: &str, more: &[&str]) {
         "--out",
     ]);
     assert!(command.arg(out).args(more).status().unwrap().success());
+}
+
+async fn only_product(database: &Database) -> Value {
+    let server = Server::start(database).await;
+    let staff = server.staff(Permission::ALL);
+    let list = staff.read("products").await;
+    let id = list["items"][0]["id"].as_str().unwrap();
+    staff.read(&format!("products/{id}")).await
 }
 
 #[tokio::test]
@@ -76,7 +84,6 @@ async fn an_exported_catalog_is_imported_again_without_a_change() {
 
 #[tokio::test]
 async fn an_export_gives_an_empty_shop_the_same_product() {
-    let token = KEYS.staff_token(Permission::ALL);
     let database = Database::create().await;
     let server = Server::start(&database).await;
     let price = json!({"amount": 1_000, "currency": "USD"});
@@ -90,24 +97,14 @@ async fn an_export_gives_an_empty_shop_the_same_product() {
             "LESSON": {"options": ["Lesson"], "price": price, "no_shipping": true},
         },
     });
-    let (status, saved) = server
-        .send(&token, Method::POST, "/admin/v1/products", Some(product))
-        .await;
-    assert_eq!(status, 201, "{saved}");
+    let staff = server.staff(Permission::ALL);
+    let saved = staff.post("products", product).await.expect(201).json();
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("export.csv");
     export(&database, &file, "shopify");
     let empty = Database::create().await;
     assert_eq!(report(&empty.import(&file, &[]))["new"], 1);
-    let server = Server::start(&empty).await;
-    let (_, list) = server
-        .send(&token, Method::GET, "/admin/v1/products", None)
-        .await;
-    let path = format!(
-        "/admin/v1/products/{}",
-        list["items"][0]["id"].as_str().unwrap()
-    );
-    let (_, mut copy) = server.send(&token, Method::GET, &path, None).await;
+    let mut copy = only_product(&empty).await;
     for own in ["id", "version", "created_at", "updated_at"] {
         if let Some(value) = saved.get(own) {
             copy[own] = value.clone();
@@ -150,18 +147,15 @@ async fn an_export_keeps_currencies_and_texts_and_has_no_formula() {
 async fn a_reduction_counts_from_the_lowest_price_of_the_last_30_days() {
     let database = Database::create().await;
     let server = Server::start(&database).await;
-    let token = KEYS.staff_token(Permission::ALL);
+    let staff = server.staff(Permission::ALL);
     let usd = |amount: u32| json!({"amount": amount, "currency": "EUR"});
     let product = json!({
         "state": "published", "title": "Olive Oil", "seller": "Oil Mill",
         "translations": {"de": {"title": "Olivenöl", "handle": "olivenoel"}},
         "variants": {"OIL": {"price": usd(1_000), "contents": {"amount": 750, "unit": "ml"}}},
     });
-    let (status, mut saved) = server
-        .send(&token, Method::POST, "/admin/v1/products", Some(product))
-        .await;
-    assert_eq!(status, 201, "{saved}");
-    let path = format!("/admin/v1/products/{}", saved["id"].as_str().unwrap());
+    let mut saved = staff.post("products", product).await.expect(201).json();
+    let path = format!("products/{}", saved["id"].as_str().unwrap());
     let folder = tempfile::tempdir().unwrap();
     let feed = folder.path().join("google.xml");
     // The price did not change, or was lower before, so nothing is reduced until the last step.
@@ -174,32 +168,22 @@ async fn a_reduction_counts_from_the_lowest_price_of_the_last_30_days() {
         (600, Some(700), Some(700)),
     ] {
         let patch = json!({"variants": {"OIL": {"price": usd(price), "compare_at_price": before.map(usd)}}});
-        let request = server
-            .http
-            .patch(format!("{}{path}", server.base))
-            .bearer_auth(&token)
-            .json(&patch);
-        let response = request
-            .header("if-match", format!("\"{}\"", saved["version"]))
-            .send()
-            .await
-            .unwrap();
-        assert_eq!(response.status(), 200);
-        saved = response.json().await.unwrap();
+        let change = staff.patch(&path, patch).if_match(&saved["version"]);
+        saved = change.await.expect(200).json();
         export(&database, &feed, "google");
         let has_sale = std::fs::read_to_string(&feed)
             .unwrap()
             .contains("<g:sale_price>");
         assert_eq!(has_sale, shown.is_some(), "{price} instead of {before:?}");
         let expected = json!({"price": usd(price), "from": shown.map(usd)});
-        eventually(&format!("{expected}"), async || {
-            let product = server.json("/v1/products/olive-oil").await;
+        until(&format!("{expected}"), async || {
+            let product = server.get("/v1/products/olive-oil").await.json();
             let variant = &product["variants"][0];
             let found = json!({"price": variant["price"], "from": variant["compare_at_price"]});
-            (found == expected).then_some(())
+            found == expected
         })
         .await;
-        let list = server.json("/v1/products").await;
+        let list = server.read("/v1/products").await;
         assert_eq!(list["items"][0]["compare_at_price"], expected["from"]);
         let per_litre = json!({"price": usd((price * 4 + 1) / 3), "per": "l"});
         assert_eq!(list["items"][0]["unit_price"], per_litre);
@@ -210,7 +194,7 @@ async fn a_reduction_counts_from_the_lowest_price_of_the_last_30_days() {
         feed.contains("<g:sale_price>6.00 EUR</g:sale_price>"),
         "{feed}"
     );
-    let shown = server.json("/v1/products/olivenoel?language=de").await;
+    let shown = server.read("/v1/products/olivenoel?language=de").await;
     let variant = &shown["variants"][0];
     assert_eq!(variant["lowest_price"]["amount"], json!(800));
     assert_eq!(
@@ -225,47 +209,30 @@ async fn a_reduction_counts_from_the_lowest_price_of_the_last_30_days() {
     );
     // The German word finds it, and other languages see the product's own texts.
     let found = server
-        .json("/v1/products?q=oliven%C3%B6le&language=de")
+        .read("/v1/products?q=oliven%C3%B6le&language=de")
         .await;
     assert_eq!(found["items"][0]["title"], "Olivenöl", "{found}");
     assert_eq!(
-        server.json("/v1/products/olivenoel?language=fr").await["title"],
+        server.read("/v1/products/olivenoel?language=fr").await["title"],
         "Olive Oil"
     );
     let taken = json!({"title": "Other", "handle": "other", "translations": {"de": {"handle": "olive-oil"}}});
-    assert_eq!(
-        server
-            .send(&token, Method::POST, "/admin/v1/products", Some(taken))
-            .await
-            .0,
-        409
-    );
+    staff.post("products", taken).await.expect(409);
 }
 
 #[tokio::test]
 async fn a_tag_keeps_its_comma_on_every_way() {
     let database = Database::create().await;
     let server = Server::start(&database).await;
-    let token = KEYS.staff_token(Permission::ALL);
+    let staff = server.staff(Permission::ALL);
     let product = json!({"title": "Board", "tags": ["oak, oiled", "new"]});
-    let (status, saved) = server
-        .send(&token, Method::POST, "/admin/v1/products", Some(product))
-        .await;
-    assert_eq!(status, 201, "{saved}");
+    staff.post("products", product).await.expect(201);
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("export.csv");
     export(&database, &file, "shopify");
     let other = Database::create().await;
     assert_eq!(report(&other.import(&file, &[]))["new"], 1);
-    let server = Server::start(&other).await;
-    let (_, list) = server
-        .send(&token, Method::GET, "/admin/v1/products", None)
-        .await;
-    let path = format!(
-        "/admin/v1/products/{}",
-        list["items"][0]["id"].as_str().unwrap()
-    );
-    let (_, board) = server.send(&token, Method::GET, &path, None).await;
+    let board = only_product(&other).await;
     assert_eq!(board["tags"], json!(["new", "oak, oiled"]));
 }
 

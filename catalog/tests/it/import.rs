@@ -8,47 +8,33 @@ use std::{
     },
 };
 
+use reqwest::Method;
 use serde_json::{Value, json};
 use storefront_token::Permission;
+use test_support::{Request, Staff, eventually, until};
 
-use super::setup::{Database, KEYS, Server, colleague_token, eventually, fixture, report};
+use super::setup::{Database, Server, colleague_token, fixture, report, upload};
+
+const IMPORT: &str = "products/import";
+
+fn apply(staff: &Staff, preview: &Value, choices: &Value) -> Request {
+    let request = staff.post("products/import/apply", choices);
+    request.if_match(&preview["version"])
+}
 
 #[tokio::test]
 async fn staff_see_what_a_file_changes_before_they_apply_it() {
     let database = Database::create().await;
     database.import(fixture(), &[]);
     let server = Server::start(&database).await;
-    let post = async |permissions: &[Permission], path: &str, version: &Value, body: String| {
-        let request = server
-            .http
-            .post(format!("{}/admin/v1/products/import{path}", server.base))
-            .body(body);
-        let request = request
-            .header("content-type", "application/json")
-            .header("if-match", format!("\"{version}\""));
-        let response = request
-            .bearer_auth(KEYS.staff_token(permissions))
-            .send()
-            .await
-            .unwrap();
-        (
-            response.status().as_u16(),
-            response.json::<Value>().await.unwrap(),
-        )
-    };
-    assert_eq!(
-        post(Permission::ALL, "", &json!(0), "a,b\n1,2\n".to_owned())
-            .await
-            .0,
-        400
-    );
+    let staff = server.staff(Permission::ALL);
+    upload(&staff, IMPORT, "a,b\n1,2\n").await.expect(400);
     let file = std::fs::read_to_string(fixture())
         .unwrap()
         .replace("59.99", "61")
         + "mug,Mug,,,,,true,Title,Default Title,MUG,1,9,,,\n";
-    let (status, preview) = post(Permission::ALL, "", &json!(0), file).await;
+    let preview = upload(&staff, IMPORT, file).await.expect(202).json();
     let report = &preview["report"];
-    assert_eq!(status, 202);
     assert_eq!(preview["state"], json!("preview"));
     assert_eq!(preview["currency"], json!("USD"));
     assert_eq!(
@@ -69,58 +55,26 @@ async fn staff_see_what_a_file_changes_before_they_apply_it() {
     assert_eq!(change["code"], "price_changed");
     assert_eq!(change["params"]["now"]["amount"], 6_100);
     assert_eq!(
-        server.json("/v1/products/lamp").await["variants"][0]["price"]["amount"],
+        server.read("/v1/products/lamp").await["variants"][0]["price"]["amount"],
         5999
     );
 
-    let euros = json!({"currency": "EUR"}).to_string();
-    let without_prices = [Permission::Import, Permission::Products];
-    assert_eq!(
-        post(
-            &without_prices,
-            "/apply",
-            &preview["version"],
-            euros.clone()
-        )
-        .await
-        .1["permission"],
-        "prices"
-    );
-    assert_eq!(
-        post(Permission::ALL, "/apply", &json!(0), euros.clone())
-            .await
-            .0,
-        412
-    );
-    let (_, done) = post(Permission::ALL, "/apply", &preview["version"], euros).await;
+    let euros = json!({"currency": "EUR"});
+    let without_prices = server.staff(&[Permission::Import, Permission::Products]);
+    let problem = apply(&without_prices, &preview, &euros).await.json();
+    assert_eq!(problem["permission"], "prices");
+    let outdated = json!({"version": 0});
+    apply(&staff, &outdated, &euros).await.expect(412);
+    let done = apply(&staff, &preview, &euros).await.json();
     assert_eq!(done["state"], json!("done"), "{done}");
     assert_eq!(done["report"]["new"], json!(1), "{done}");
-    let stock = server
-        .http
-        .get(format!("{}/admin/v1/products/import/stock", server.base));
-    let stock: Value = stock
-        .bearer_auth(KEYS.staff_token(&[Permission::Import]))
-        .send()
-        .await
-        .unwrap()
-        .json()
-        .await
-        .unwrap();
+    let importer = server.staff(&[Permission::Import]);
+    let stock = importer.read("products/import/stock").await;
     let expected = json!({"ocean-shirt": 4, "varsity-top:small": 2, "varsity-top:medium": 0, "LAMP-1": 3, "MUG": 1});
     assert_eq!(stock, expected);
     assert_eq!(done["report"]["stock_counts"], json!(5));
-    let log = server.http.get(format!(
-        "{}/admin/v1/audit?object=import:products",
-        server.base
-    ));
-    let log: Value = log
-        .bearer_auth(KEYS.staff_token(&[Permission::Audit]))
-        .send()
-        .await
-        .unwrap()
-        .json()
-        .await
-        .unwrap();
+    let auditor = server.staff(&[Permission::Audit]);
+    let log = auditor.read("audit?object=import:products").await;
     let entry = |nth: usize| {
         (
             &log["items"][nth]["actor"]["kind"],
@@ -130,19 +84,17 @@ async fn staff_see_what_a_file_changes_before_they_apply_it() {
     assert_eq!(entry(0), (&json!("staff"), 2), "{log}");
     assert_eq!(entry(1), (&json!("system"), 3), "{log}");
     let price = json!({"amount": 6100, "currency": "EUR"});
-    let changed = async || {
-        (server.json("/v1/products/lamp").await["variants"][0]["price"] == price).then_some(())
-    };
-    eventually("the new price", changed).await;
+    until("the new price", async || {
+        server.read("/v1/products/lamp").await["variants"][0]["price"] == price
+    })
+    .await;
 }
 
 /// Waits until the shop has a result for its import.
 async fn finished(server: &Server) -> Value {
-    let import = format!("{}/admin/v1/products/import", server.base);
+    let staff = server.staff(&[Permission::Import]);
     eventually("the result of the import", async || {
-        let request = server.http.get(&import);
-        let request = request.bearer_auth(KEYS.staff_token(&[Permission::Import]));
-        let import: Value = request.send().await.ok()?.json().await.ok()?;
+        let import = staff.get(IMPORT).await.json();
         (import["state"] == "done").then_some(import)
     })
     .await
@@ -208,12 +160,9 @@ async fn no_file_blocks_the_next_import() {
     assert!(failed.starts_with("the import ended early"), "{done}");
     assert_eq!(done["report"]["refused_total"], json!(1), "{done}");
 
-    let next = server
-        .http
-        .post(format!("{}/admin/v1/products/import", server.base))
-        .bearer_auth(KEYS.staff_token(&[Permission::Import]))
-        .body("Handle,Title,Variant Price\ncup,Cup,9\n");
-    let next: Value = next.send().await.unwrap().json().await.unwrap();
+    let staff = server.staff(&[Permission::Import]);
+    let file = "Handle,Title,Variant Price\ncup,Cup,9\n";
+    let next = upload(&staff, IMPORT, file).await.json();
     assert_eq!(next["state"], "preview", "{next}");
 }
 
@@ -240,28 +189,20 @@ async fn a_stored_product_beyond_the_limits_neither_closes_lists_nor_resists_cha
          insert into product_change select last, id from counter, changed";
     sqlx::query(swallow).execute(&mut sql).await.unwrap();
     let page = eventually("the long title", async || {
-        let page = server.json("/v1/products").await;
+        let page = server.read("/v1/products").await;
         let title = page["items"][0]["title"].as_str()?;
         title.starts_with("lamp,Lamp").then_some(page)
     });
     assert!(page.await.to_string().len() < 10_000);
-    let product = server.json("/v1/products/rack").await;
+    let product = server.read("/v1/products/rack").await;
     assert!(product.to_string().len() < 200_000);
 
-    let token = KEYS.staff_token(Permission::ALL);
-    let path = format!("/admin/v1/products/{}", product["id"].as_str().unwrap());
-    let (_, seen) = server.send(&token, reqwest::Method::GET, &path, None).await;
-    let request = server
-        .http
-        .patch(format!("{}{path}", server.base))
-        .bearer_auth(&token)
-        .header("if-match", format!("\"{}\"", seen["version"]))
-        .json(&json!({"title": "Rack"}));
-    let response = request.send().await.unwrap();
-    assert_eq!(response.status(), 200);
-    let (_, list) = server
-        .send(&token, reqwest::Method::GET, "/admin/v1/products", None)
-        .await;
+    let staff = server.staff(Permission::ALL);
+    let path = format!("products/{}", product["id"].as_str().unwrap());
+    let seen = staff.read(&path).await;
+    let change = staff.patch(&path, json!({"title": "Rack"}));
+    change.if_match(&seen["version"]).await.expect(200);
+    let list = staff.read("products").await;
     assert_eq!(list["items"][0]["title"], "Rack");
 }
 
@@ -363,7 +304,7 @@ async fn a_price_list_changes_prices_only() {
     assert_eq!(report["changed"], json!(2), "{report}");
     assert_eq!(report["refused"][0]["line"], json!(4), "{report}");
     let server = Server::start(&database).await;
-    let top = server.json("/v1/products/varsity-top").await;
+    let top = server.read("/v1/products/varsity-top").await;
     assert_eq!(top["variants"][0]["price"]["amount"], json!(6_000), "{top}");
     assert_eq!(top["variants"][1]["price"]["amount"], json!(6_500), "{top}");
     assert_eq!(top["images"].as_array().unwrap().len(), 2, "{top}");
@@ -385,18 +326,11 @@ async fn counted_variants_stay_counted_until_the_merchant_agrees() {
 
     // In the dashboard, staff agree after they have seen the preview.
     let server = Server::start(&database).await;
-    let token = KEYS.staff_token(Permission::ALL);
-    let path = format!("{}/admin/v1/products/import", server.base);
-    let upload = server.http.post(&path).bearer_auth(&token).body(file(""));
-    let preview: Value = upload.send().await.unwrap().json().await.unwrap();
+    let staff = server.staff(Permission::ALL);
+    let preview = upload(&staff, IMPORT, file("")).await.json();
     assert_eq!(preview["report"]["kept_counted"], json!(1), "{preview}");
     let agreed = json!({"currency": "USD", "uncount": true});
-    let apply = server.http.post(format!("{path}/apply"));
-    let apply = apply
-        .bearer_auth(&token)
-        .header("if-match", format!("\"{}\"", preview["version"]));
-    let done = apply.json(&agreed).send().await.unwrap();
-    let done: Value = done.json().await.unwrap();
+    let done = apply(&staff, &preview, &agreed).await.json();
     assert_eq!(done["report"]["kept_counted"], json!(0), "{done}");
     assert_eq!(done["report"]["uncounted"], json!(1), "{done}");
 }
@@ -405,68 +339,48 @@ async fn counted_variants_stay_counted_until_the_merchant_agrees() {
 async fn colleagues_never_apply_the_files_of_others() {
     let database = Database::create().await;
     let server = Server::start(&database).await;
-    let import = format!("{}/admin/v1/products/import", server.base);
-    let send = async |token: &str, path: &str, version: &Value, body: String| {
-        let request = server.http.post(format!("{import}{path}")).body(body);
-        let request = request
-            .header("content-type", "application/json")
-            .header("if-match", format!("\"{version}\""));
-        let response = request.bearer_auth(token).send().await.unwrap();
-        let status = response.status().as_u16();
-        (status, response.json::<Value>().await.unwrap())
+    let ada = server.staff(Permission::ALL);
+    let ben = Staff::new(&server.base, colleague_token(8));
+    let offer = |query: &str, file: &str| upload(&ada, &format!("{IMPORT}{query}"), file);
+    let assign = async |preview: &Value, columns: Value| {
+        let request = ada.post("products/import/columns", json!({"columns": columns}));
+        let assigned = request.if_match(&preview["version"]).await;
+        assigned.expect(202).json()
     };
-    let ada = KEYS.staff_token(Permission::ALL);
-    let ben = colleague_token(8);
-    let file = "Handle,Title,Price\ncup,Cup,9\n".to_owned();
-    let (status, preview) = send(&ada, "?file_name=cups.csv", &json!(0), file).await;
-    assert_eq!(status, 202, "{preview}");
+    let file = "Handle,Title,Price\ncup,Cup,9\n";
+    let preview = offer("?file_name=cups.csv", file).await.expect(202).json();
     assert_eq!(preview["file_name"], "cups.csv");
     assert_eq!(preview["of_colleague"], json!(false));
-    let (_, seen) = server
-        .send(
-            &ben,
-            reqwest::Method::GET,
-            "/admin/v1/products/import",
-            None,
-        )
-        .await;
-    assert_eq!(seen["of_colleague"], json!(true));
-    let version = &preview["version"];
-    let plain = json!({"currency": "USD"}).to_string();
-    assert_eq!(send(&ben, "/apply", version, plain.clone()).await.0, 409);
-    let confirmed = json!({"currency": "USD", "of_colleague": true}).to_string();
-    let (status, done) = send(&ben, "/apply", version, confirmed).await;
-    assert_eq!(status, 202, "{done}");
+    assert_eq!(ben.read(IMPORT).await["of_colleague"], json!(true));
+    let plain = json!({"currency": "USD"});
+    apply(&ben, &preview, &plain).await.expect(409);
+    let confirmed = json!({"currency": "USD", "of_colleague": true});
+    let done = apply(&ben, &preview, &confirmed).await.expect(202).json();
     assert_eq!(done["report"]["new"], json!(1), "{done}");
 
     // Staff can say what the columns of an unknown file mean.
-    let unknown = "Ware,Betrag\nMug,7\n".to_owned();
-    assert_eq!(send(&ada, "", &json!(0), unknown.clone()).await.0, 400);
-    let (status, asked) = send(&ada, "?assign=true", &json!(0), unknown).await;
-    assert_eq!(status, 202, "{asked}");
+    let unknown = "Ware,Betrag\nMug,7\n";
+    offer("", unknown).await.expect(400);
+    let asked = offer("?assign=true", unknown).await.expect(202).json();
     assert_eq!(asked["report"]["columns"][1]["name"], "Betrag", "{asked}");
     assert_eq!(
         asked["report"]["columns"][1]["examples"],
         json!(["7"]),
         "{asked}"
     );
-    assert_eq!(send(&ada, "/apply", &asked["version"], plain).await.0, 400);
-    let columns = json!({"columns": {"Ware": "title", "Betrag": "price"}}).to_string();
-    let (status, preview) = send(&ada, "/columns", &asked["version"], columns).await;
-    assert_eq!(status, 202, "{preview}");
+    apply(&ada, &asked, &plain).await.expect(400);
+    let preview = assign(&asked, json!({"Ware": "title", "Betrag": "price"})).await;
     assert_eq!(preview["report"]["new"], json!(1), "{preview}");
     // After a look at the changes, they can correct it.
     let price = &preview["report"]["assigned"][1];
     assert_eq!(price["meaning"], "price", "{preview}");
     assert_eq!(price["examples"], json!(["7"]), "{preview}");
-    let columns = json!({"columns": {"Ware": "title"}}).to_string();
-    let (status, corrected) = send(&ada, "/columns", &preview["version"], columns).await;
-    assert_eq!(status, 202, "{corrected}");
+    let corrected = assign(&preview, json!({"Ware": "title"})).await;
     let price = &corrected["report"]["assigned"][1];
     assert_eq!(price["meaning"], Value::Null, "{corrected}");
 
-    let orders = "Name,Financial Status,Lineitem name\n#1,paid,Mug\n".to_owned();
-    let (_, refused) = send(&ada, "?assign=true", &json!(0), orders).await;
+    let orders = "Name,Financial Status,Lineitem name\n#1,paid,Mug\n";
+    let refused = offer("?assign=true", orders).await.json();
     let report = &refused["report"];
     assert!(report["failed"].as_str().unwrap().contains("orders"));
     assert_eq!(report["dry_run"], json!(true), "{refused}");
@@ -478,18 +392,14 @@ async fn former_addresses_lead_to_the_product() {
     let database = Database::create().await;
     database.import(fixture(), &[]);
     let server = Server::start(&database).await;
-    let lamp = server.json("/v1/products/lamp").await;
-    let token = KEYS.staff_token(Permission::ALL);
-    let path = format!("/admin/v1/products/{}", lamp["id"].as_str().unwrap());
-    let (_, seen) = server.send(&token, reqwest::Method::GET, &path, None).await;
-    let request = server.http.patch(format!("{}{path}", server.base));
-    let request = request
-        .bearer_auth(&token)
-        .header("if-match", format!("\"{}\"", seen["version"]));
-    let changed = request.json(&json!({"handle": "desk-lamp"})).send().await;
-    assert_eq!(changed.unwrap().status(), 200);
+    let lamp = server.read("/v1/products/lamp").await;
+    let staff = server.staff(Permission::ALL);
+    let path = format!("products/{}", lamp["id"].as_str().unwrap());
+    let seen = staff.read(&path).await;
+    let change = staff.patch(&path, json!({"handle": "desk-lamp"}));
+    change.if_match(&seen["version"]).await.expect(200);
     let moved = async || {
-        let problem = server.json("/v1/products/lamp").await;
+        let problem = server.get("/v1/products/lamp").await.json();
         (problem["moved_to"] == "desk-lamp").then_some(problem)
     };
     let problem = eventually("the new address", moved).await;
@@ -538,20 +448,17 @@ async fn pictures_move_into_the_shop() {
     let file = format!(
         "Handle,Title,Price,Image Src,Image Alt Text\nlamp,Lamp,9,{old}/lamp.png,Red\nlamp,,,{old}/old.png,\nmug,Mug,5,{old}/page.png,\n"
     );
-    let start = "/admin/v1/products/import/pictures";
-    let token = KEYS.staff_token(&[Permission::Import]);
+    let start = "products/import/pictures";
     for (more, failed) in [(&[][..], 3), (&["--allow-private-pictures"], 1)] {
         let database = Database::create().await;
         import(&database, &file, &[]);
         let folder = Arc::new(tempfile::tempdir().unwrap());
         let server = Server::start_with(folder, &database.url, more).await;
         server.ready().await;
-        let (status, _) = server
-            .send(&token, reqwest::Method::POST, start, None)
-            .await;
-        assert_eq!(status, 202);
+        let staff = server.staff(&[Permission::Import]);
+        staff.request(Method::POST, start).await.expect(202);
         let tried = async || {
-            let (_, progress) = server.send(&token, reqwest::Method::GET, start, None).await;
+            let progress = staff.read(start).await;
             let failures = progress["failures"].as_array()?.len();
             (progress["copied"] == 3 - failed && failures == failed).then_some(progress)
         };
@@ -565,12 +472,12 @@ async fn pictures_move_into_the_shop() {
             continue;
         }
         let copied = async || {
-            let lamp = server.json("/v1/products/lamp").await;
+            let lamp = server.read("/v1/products/lamp").await;
             let src = lamp["images"][0]["src"].as_str()?.to_owned();
             (src.starts_with("/images/") && lamp["images"][0]["alt"] == "Red").then_some(src)
         };
         let src = eventually("the copy", copied).await;
-        assert_eq!(server.get(&src).await.status(), 200);
+        server.get(&src).await.expect(200);
         // The same file keeps the copies.
         let again = import(&database, &file, &[]);
         assert_eq!(again["changed"], json!(0), "{again}");

@@ -7,8 +7,9 @@ use std::{
 };
 
 use sqlx::{Connection, Executor, PgConnection};
+use test_support::{eventually, until};
 
-use super::setup::{Database, Server, eventually, report};
+use super::setup::{Database, Server, report};
 
 const HEADER: &str = "Handle,Title,Variant SKU,Variant Price\n";
 
@@ -56,8 +57,8 @@ async fn shoppers_find_the_last_products_of_an_import() {
     let folder = tempfile::tempdir().unwrap();
     let file = save(folder.path(), "mugs.csv", &mugs(3_000));
     assert_eq!(report(&database.import(&file, &[]))["new"], 3_000);
-    eventually("all products in the index", async || {
-        (server.json("/v1/products").await["facets"]["total"] == 3_000).then_some(())
+    until("all products in the index", async || {
+        server.read("/v1/products").await["facets"]["total"] == 3_000
     })
     .await;
 }

@@ -4,11 +4,12 @@
 use std::sync::Arc;
 
 use sqlx::{Connection, PgConnection};
+use test_support::{eventually, until};
 
-use super::setup::{Database, Server, eventually, fixture};
+use super::setup::{Database, Server, fixture};
 
 async fn total(server: &Server) -> u64 {
-    server.json("/v1/products").await["facets"]["total"]
+    server.get("/v1/products").await.json()["facets"]["total"]
         .as_u64()
         .unwrap_or_default()
 }
@@ -43,16 +44,16 @@ async fn another_catalog_takes_over_when_the_writer_stops() {
     assert_eq!(total(&second).await, 3, "the second one copied the index");
     import(&database, "d,D,D,10");
     for server in [&first, &second] {
-        eventually("a product in every region", async || {
-            (total(server).await == 4).then_some(())
+        until("a product in every region", async || {
+            total(server).await == 4
         })
         .await;
     }
 
     first.stop().await;
     import(&database, "e,E,E,10");
-    eventually("the new writer's product", async || {
-        (total(&second).await == 5).then_some(())
+    until("the new writer's product", async || {
+        total(&second).await == 5
     })
     .await;
     assert_eq!(writer(&database).await, second.base.replace("http://", ""));
@@ -61,8 +62,8 @@ async fn another_catalog_takes_over_when_the_writer_stops() {
     let third = Server::start(&database).await;
     assert_eq!(total(&third).await, 5);
     import(&database, "f,F,F,10");
-    eventually("a product from the new writer", async || {
-        (total(&third).await == 6).then_some(())
+    until("a product from the new writer", async || {
+        total(&third).await == 6
     })
     .await;
 }
@@ -75,16 +76,16 @@ async fn a_catalog_starts_without_postgresql_and_serves_its_last_index() {
     let server = Server::start_in(Arc::clone(&data), "postgres://none@127.0.0.1:9/none").await;
     server.ready().await;
     assert_eq!(
-        server.json("/v1/products?q=lamp").await["items"][0]["handle"],
+        server.read("/v1/products?q=lamp").await["items"][0]["handle"],
         "lamp"
     );
     assert_eq!(
-        server.json("/v1/products/ocean-shirt").await["variants"][0]["price"]["amount"],
+        server.read("/v1/products/ocean-shirt").await["variants"][0]["price"]["amount"],
         5000
     );
     assert_eq!(
         server
-            .json("/v1/categories")
+            .read("/v1/categories")
             .await
             .as_array()
             .unwrap()
@@ -96,8 +97,8 @@ async fn a_catalog_starts_without_postgresql_and_serves_its_last_index() {
     let other = Database::create().await;
     import(&other, "x,X,X,10");
     let server = Server::start_in(data, &other.url).await;
-    eventually("the products of the other database", async || {
-        (total(&server).await == 1).then_some(())
+    until("the products of the other database", async || {
+        total(&server).await == 1
     })
     .await;
 }
@@ -133,8 +134,5 @@ async fn a_copy_that_does_not_open_is_fetched_again() {
     assert_eq!(total(&follower).await, 3);
 
     std::fs::remove_dir(&lock).unwrap();
-    eventually("the new product", async || {
-        (total(&follower).await == 4).then_some(())
-    })
-    .await;
+    until("the new product", async || total(&follower).await == 4).await;
 }

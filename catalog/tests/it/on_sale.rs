@@ -7,8 +7,9 @@ use futures_util::StreamExt;
 use serde_json::{Value, json};
 use storefront_service::background_context;
 use tempfile::TempDir;
+use test_support::until;
 
-use super::setup::{Database, Server, eventually, report};
+use super::setup::{Database, Server, report};
 
 /// A database, a server over it, and a folder for exports.
 struct Shop {
@@ -41,14 +42,9 @@ impl Shop {
 
     /// SKU and handle of everything that has a price.
     async fn priced(&self, skus: &[&str]) -> Vec<(String, String)> {
-        let request = self
-            .server
-            .http
-            .post(format!("{}/v1/prices", self.server.base))
-            .json(&json!({"skus": skus}));
-        let answer: Value = request.send().await.unwrap().json().await.unwrap();
+        let quotes = self.server.quotes(skus).await;
         let text = |value: &Value| value.as_str().unwrap().to_owned();
-        answer["quotes"]
+        quotes
             .as_array()
             .unwrap()
             .iter()
@@ -59,7 +55,7 @@ impl Shop {
     async fn listed(&self, query: &str) -> Vec<String> {
         let page = self
             .server
-            .json(&format!("/v1/products?sort=title&{query}"))
+            .read(&format!("/v1/products?sort=title&{query}"))
             .await;
         page["items"]
             .as_array()
@@ -70,8 +66,8 @@ impl Shop {
     }
 
     async fn wait_for_list(&self, handles: &[&str]) {
-        eventually("the list of products", async || {
-            (self.listed("").await == handles).then_some(())
+        until("the list of products", async || {
+            self.listed("").await == handles
         })
         .await;
     }
@@ -102,30 +98,24 @@ async fn shoppers_see_and_buy_only_what_is_published_active_and_priced() {
     shop.wait_for_list(&["a", "e", "h"]).await;
     assert!(shop.listed("q=drafts").await.is_empty());
     assert!(shop.listed("category=drafts").await.is_empty());
-    let facets = &shop.server.json("/v1/products").await["facets"];
+    let facets = &shop.server.read("/v1/products").await["facets"];
     assert_eq!(facets["total"], json!(3), "{facets}");
     assert_eq!(
         facets["categories"].as_array().unwrap().len(),
         2,
         "{facets}"
     );
-    let categories = shop.server.json("/v1/categories").await;
+    let categories = shop.server.read("/v1/categories").await;
     assert_eq!(categories.as_array().unwrap().len(), 2, "{categories}");
     for handle in ["b", "c", "d", "f", "g", "i", "copy-of-a"] {
-        assert_eq!(
-            shop.server
-                .get(&format!("/v1/products/{handle}"))
-                .await
-                .status(),
-            404,
-            "{handle}"
-        );
+        let path = format!("/v1/products/{handle}");
+        shop.server.get(&path).await.expect(404);
     }
-    let lamp = shop.server.json("/v1/products/a").await;
+    let lamp = shop.server.read("/v1/products/a").await;
     assert_eq!(lamp["variants"].as_array().unwrap().len(), 1, "{lamp}");
     assert_eq!(lamp["options"][0]["values"], json!(["S"]), "{lamp}");
     assert_eq!(
-        shop.server.json("/v1/products/e").await["variants"][0]["price"]["amount"],
+        shop.server.read("/v1/products/e").await["variants"][0]["price"]["amount"],
         0
     );
     let priced: Vec<_> = shop
@@ -159,7 +149,7 @@ async fn edges_drop_a_product_that_goes_off_sale_and_it_comes_back_as_the_same_p
     };
     shop.import(export("active"), &[]);
     shop.wait_for_list(&["a"]).await;
-    let id = shop.server.json("/v1/products/a").await["id"]
+    let id = shop.server.read("/v1/products/a").await["id"]
         .as_str()
         .unwrap()
         .to_owned();
@@ -178,13 +168,13 @@ async fn edges_drop_a_product_that_goes_off_sale_and_it_comes_back_as_the_same_p
     };
     assert_eq!(tags, ["listing".to_owned(), format!("product:{id}")]);
     for path in ["/v1/products/a".to_owned(), format!("/v1/products/{id}")] {
-        assert_eq!(shop.server.get(&path).await.status(), 404, "{path}");
+        assert_eq!(shop.server.get(&path).await.status, 404, "{path}");
     }
     assert!(shop.priced(&["A"]).await.is_empty() && shop.listed("").await.is_empty());
 
     shop.import(export("active"), &[]);
     shop.wait_for_list(&["a"]).await;
-    assert_eq!(shop.server.json("/v1/products/a").await["id"], json!(id));
+    assert_eq!(shop.server.read("/v1/products/a").await["id"], json!(id));
 }
 
 #[tokio::test]
@@ -249,14 +239,10 @@ async fn a_sku_moves_between_products_in_one_import() {
     let b = "b,B,Size,S,B,10\n";
     let moving = ",,,M,X,10\n";
     let seller = async |wanted: &str| {
-        let sold_by = async || {
-            shop.priced(&["X"])
-                .await
-                .first()
-                .is_some_and(|(_, handle)| handle == wanted)
-                .then_some(())
-        };
-        eventually("the SKU to be sold by its new product", sold_by).await;
+        until("the SKU to be sold by its new product", async || {
+            shop.server.quotes(&["X"]).await[0]["handle"] == wanted
+        })
+        .await;
     };
     shop.import(format!("{header}{a}b,B,Size,S,B,10\nb{moving}"), &[]);
     seller("b").await;

@@ -1,7 +1,7 @@
 //! A bug in a query is a `500`, and an outage of PostgreSQL a `503`. Commands also tell them apart.
 
-use reqwest::Method;
 use sqlx::{Connection, Executor, PgConnection};
+use test_support::Staff;
 
 use super::setup::{Database, Server, colleague_token, fixture};
 
@@ -10,26 +10,20 @@ async fn a_wrong_column_is_not_reported_as_an_outage() {
     let database = Database::create().await;
     let server = Server::start(&database).await;
     let mut sql = PgConnection::connect(&database.url).await.unwrap();
-    let token = colleague_token(1);
-    let status = async || {
-        server
-            .send(&token, Method::GET, "/admin/v1/audit", None)
-            .await
-            .0
-    };
-    assert_eq!(status().await, 200);
+    let staff = Staff::new(&server.base, colleague_token(1));
+    staff.get("audit").await.expect(200);
 
     sql.execute("alter table audit_entry rename column entry to renamed")
         .await
         .unwrap();
-    assert_eq!(status().await, 500);
+    staff.get("audit").await.expect(500);
 
     let shutting_down = "drop table audit_entry;
         create function fail() returns table (id uuid, object text, entry jsonb) language plpgsql
             as 'begin raise admin_shutdown; end';
         create view audit_entry as select * from fail()";
     sql.execute(shutting_down).await.unwrap();
-    assert_eq!(status().await, 503);
+    staff.get("audit").await.expect(503);
 }
 
 #[tokio::test(flavor = "multi_thread")]

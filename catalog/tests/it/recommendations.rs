@@ -1,10 +1,10 @@
 //! Recommendations from the events of `orders`.
 
-use reqwest::Method;
 use serde_json::{Value, json};
+use test_support::{eventually, until};
 use uuid::Uuid;
 
-use super::setup::{Database, Server, eventually, shopper_token};
+use super::setup::{Database, Server};
 
 /// Publishes an order as `orders` does.
 async fn order(
@@ -73,9 +73,7 @@ async fn products_of_the_same_orders_are_recommended_together() {
     }
     order(&mut redis, 300, 2, &["c", "d"]).await;
     eventually("the purchases", async || {
-        let (_, own) = server
-            .send(&shopper_token(2), Method::GET, "/v1/me/buy-again", None)
-            .await;
+        let own = server.shopper(2).get("/v1/me/buy-again").await.json();
         let handles: Vec<&str> = own["items"]
             .as_array()?
             .iter()
@@ -95,17 +93,17 @@ async fn products_of_the_same_orders_are_recommended_together() {
             .map(|item| item["handle"].clone())
             .collect::<Vec<_>>()
     };
-    eventually("the products bought together", async || {
-        let related = server.json("/v1/products/a/related").await;
+    until("the products bought together", async || {
+        let related = server.read("/v1/products/a/related").await;
         assert_eq!(handles(&related["similar"]), vec![json!("c")]);
-        (handles(&related["together"]) == ["b"]).then_some(())
+        handles(&related["together"]) == ["b"]
     })
     .await;
-    eventually("popular products first", async || {
-        (handles(&server.json("/v1/products").await["items"]) == ["d", "b", "a", "c"]).then_some(())
+    until("popular products first", async || {
+        handles(&server.read("/v1/products").await["items"]) == ["d", "b", "a", "c"]
     })
     .await;
-    assert_eq!(server.get("/v1/me/buy-again").await.status(), 401);
+    server.get("/v1/me/buy-again").await.expect(401);
 }
 
 #[test]

@@ -11,14 +11,14 @@
 
 use std::collections::BTreeMap;
 
-use reqwest::Method;
 use serde_json::{Value, json};
 use storefront_token::Permission;
+use test_support::until;
 
 use super::{
     demo::generate,
     search::found,
-    setup::{Database, KEYS, Server, eventually},
+    setup::{Database, Server},
 };
 
 /// Lowest score of each kind of search. Raise it with each improvement.
@@ -84,25 +84,20 @@ async fn searches_find_what_shoppers_mean() {
         &[],
     );
     let server = Server::start(&database).await;
-    let token = KEYS.staff_token(&[Permission::SearchSettings]);
-    let put = server
-        .http
-        .put(format!("{}/admin/v1/synonyms/en", server.base))
-        .bearer_auth(token)
-        .header("if-match", "\"0\"");
-    let response = put.json(&json!({"rules": SYNONYMS})).send().await.unwrap();
-    assert_eq!(response.status(), 200, "{}", response.text().await.unwrap());
+    let staff = server.staff(&[Permission::SearchSettings]);
+    let put = staff.put("synonyms/en", json!({"rules": SYNONYMS}));
+    put.if_match(0).await.expect(200);
     let find = async |query: &str| {
         let page = server
-            .json(&format!(
+            .read(&format!(
                 "/v1/products?limit=10&q={}",
                 query.replace(' ', "+")
             ))
             .await;
         page["items"].as_array().unwrap().to_vec()
     };
-    eventually("the synonyms", async || {
-        (!find("french oven").await.is_empty()).then_some(())
+    until("the synonyms", async || {
+        !find("french oven").await.is_empty()
     })
     .await;
 
@@ -171,7 +166,7 @@ const LOWEST_OF_LANGUAGES: [(&str, f64); 18] = [
 async fn searches_work_in_every_language() {
     let database = Database::create().await;
     let server = Server::start(&database).await;
-    let token = KEYS.staff_token(Permission::ALL);
+    let staff = server.staff(Permission::ALL);
     let products = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/languages.csv");
     let mut products = csv::Reader::from_path(products).unwrap();
     let languages = products.headers().unwrap().clone();
@@ -185,13 +180,10 @@ async fn searches_work_in_every_language() {
             "state": "published", "handle": row[0], "title": row[1], "translations": translations,
             "variants": {row[0]: {"price": {"amount": 1_000, "currency": "EUR"}}},
         });
-        let (status, answer) = server
-            .send(&token, Method::POST, "/admin/v1/products", Some(product))
-            .await;
-        assert_eq!(status, 201, "{answer}");
+        staff.post("products", product).await.expect(201);
     }
-    eventually("all products", async || {
-        (server.json("/v1/products").await["facets"]["total"] == 16).then_some(())
+    until("all products", async || {
+        server.read("/v1/products").await["facets"]["total"] == 16
     })
     .await;
 

@@ -1,11 +1,12 @@
 //! Filters, sorting and the feed have the prices of running sales.
 
 use serde_json::{Value, json};
+use test_support::eventually;
 
 use super::{
     export::export,
     import::import,
-    setup::{Database, Server, eventually},
+    setup::{Database, Server},
 };
 
 async fn kitchen() -> Database {
@@ -24,7 +25,7 @@ fn half_off(items: &Value) -> Value {
 async fn lists(server: &Server, filters: &str, handles: &[&str]) {
     let path = format!("/v1/products?sort=price_asc{filters}");
     eventually(&format!("{handles:?} at {path}"), async || {
-        let page = server.json(&path).await;
+        let page = server.get(&path).await.json();
         let items = page["items"].as_array()?.iter();
         let found: Vec<_> = items.filter_map(|item| item["handle"].as_str()).collect();
         (found == handles).then_some(())

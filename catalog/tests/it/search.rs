@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use serde_json::{Value, json};
+use test_support::{eventually, until};
 
-use super::setup::{Database, Server, eventually};
+use super::setup::{Database, Server};
 
 const HEADER: &str =
     "Handle,Title,Vendor,Type,Option1 Name,Option1 Value,Variant SKU,Variant Price\n";
@@ -31,8 +32,8 @@ async fn shop(products: usize) -> (Database, Server) {
     std::fs::write(&file, csv).unwrap();
     database.import(&file, &[]);
     let server = Server::start(&database).await;
-    eventually("all products", async || {
-        (server.json("/v1/products").await["facets"]["total"] == products).then_some(())
+    until("all products", async || {
+        server.read("/v1/products").await["facets"]["total"] == products
     })
     .await;
     (database, server)
@@ -67,7 +68,7 @@ fn expected(counts: &[(&str, u64)]) -> Vec<(String, u64)> {
 async fn a_facet_counts_its_own_values_as_if_none_was_selected() {
     let (_, server) = shop(60).await;
     let facets = server
-        .json("/v1/products?q=lamp&option=Color:Moss&option=Color:Ink")
+        .read("/v1/products?q=lamp&option=Color:Moss&option=Color:Ink")
         .await["facets"]
         .clone();
     assert_eq!(facets["total"].as_u64(), Some(20));
@@ -86,7 +87,7 @@ async fn a_facet_counts_its_own_values_as_if_none_was_selected() {
     );
 
     let facets = server
-        .json("/v1/products?category=home&brand=Askja&max_price=1200")
+        .read("/v1/products?category=home&brand=Askja&max_price=1200")
         .await["facets"]
         .clone();
     assert_eq!(counts(&facets["subcategories"]).len(), 1);
@@ -101,10 +102,10 @@ async fn a_facet_counts_its_own_values_as_if_none_was_selected() {
     );
     assert_eq!(counts(&facets["brands"]).len(), 2);
     assert_eq!(
-        server.json("/v1/products?brand=Nobody").await["facets"]["total"],
+        server.read("/v1/products?brand=Nobody").await["facets"]["total"],
         0
     );
-    assert_eq!(server.get("/v1/products?min_rating=6").await.status(), 400);
+    server.get("/v1/products?min_rating=6").await.expect(400);
 }
 
 #[tokio::test]
@@ -123,7 +124,7 @@ async fn paging_neither_skips_nor_repeats_products_while_the_catalog_changes() {
         let mut cursor = String::new();
         for nth in 0.. {
             let page = server
-                .json(&format!("/v1/products?sort={sort}&limit=7{cursor}"))
+                .read(&format!("/v1/products?sort={sort}&limit=7{cursor}"))
                 .await;
             seen.extend(
                 page["items"]
@@ -145,8 +146,8 @@ async fn paging_neither_skips_nor_repeats_products_while_the_catalog_changes() {
             std::fs::write(&file, text).unwrap();
             database.import(&file, &[]);
             let gone = last.clone();
-            eventually("the change", async || {
-                (server.get(&format!("/v1/products/{gone}")).await.status() == 404).then_some(())
+            until("the change", async || {
+                server.get(&format!("/v1/products/{gone}")).await.status == 404
             })
             .await;
             std::fs::write(
@@ -177,8 +178,8 @@ async fn paging_neither_skips_nor_repeats_products_while_the_catalog_changes() {
         let file = folder.path().join("all.csv");
         std::fs::write(&file, csv).unwrap();
         database.import(&file, &["--archive-missing"]);
-        eventually("all products", async || {
-            (server.json("/v1/products").await["facets"]["total"] == 40).then_some(())
+        until("all products", async || {
+            server.read("/v1/products").await["facets"]["total"] == 40
         })
         .await;
         assert_eq!(unique.len(), 40, "{sort} skipped a product");
@@ -188,7 +189,7 @@ async fn paging_neither_skips_nor_repeats_products_while_the_catalog_changes() {
 #[tokio::test]
 async fn a_search_without_results_offers_a_next_step() {
     let (_, server) = shop(10).await;
-    let page = server.json("/v1/products?q=lamp+zeppelin").await;
+    let page = server.read("/v1/products?q=lamp+zeppelin").await;
     assert_eq!(page["items"], json!([]), "{page}");
     assert_eq!(page["next_steps"][0]["q"], json!("lamp"), "{page}");
     assert!(
@@ -198,19 +199,19 @@ async fn a_search_without_results_offers_a_next_step() {
             .iter()
             .any(|step| step["category"]["slug"] == "home")
     );
-    let page = server.json("/v1/products?q=lamp&max_price=5").await;
+    let page = server.read("/v1/products?q=lamp&max_price=5").await;
     assert_eq!(
         page["next_steps"][0],
         json!({"q": "lamp", "category": null, "products": 5}),
         "without the filter"
     );
     assert_eq!(
-        server.json("/v1/products?q=sku-003").await["items"][0]["handle"],
+        server.read("/v1/products?q=sku-003").await["items"][0]["handle"],
         "p003"
     );
     let typing = async |text: &str| {
         server
-            .json(&format!("/v1/products?typing=true&q={text}"))
+            .read(&format!("/v1/products?typing=true&q={text}"))
             .await["facets"]["total"]
             .clone()
     };
@@ -218,11 +219,11 @@ async fn a_search_without_results_offers_a_next_step() {
     assert_eq!(typing("mu").await, json!(5));
     assert_eq!(typing("mug").await, json!(5));
     assert_eq!(
-        server.json("/v1/products?q=lamb+002").await["matched"],
+        server.read("/v1/products?q=lamb+002").await["matched"],
         "words",
         "four letters have no typo"
     );
-    let ids: Vec<Value> = server.json("/v1/products?limit=2&sort=title").await["items"]
+    let ids: Vec<Value> = server.read("/v1/products?limit=2&sort=title").await["items"]
         .as_array()
         .unwrap()
         .iter()
@@ -234,7 +235,7 @@ async fn a_search_without_results_offers_a_next_step() {
         ids[0].as_str().unwrap()
     );
     assert_eq!(
-        server.json(&path).await["items"][0]["id"],
+        server.read(&path).await["items"][0]["id"],
         ids[1],
         "in the order of the request"
     );
@@ -251,8 +252,8 @@ async fn titled(language: &str, header: &str, rows: &[&str]) -> (Database, Serve
     let data = Arc::new(tempfile::tempdir().unwrap());
     let server = Server::start_with(data, &database.url, &["--language", language]).await;
     server.ready().await;
-    eventually("the products", async || {
-        (server.json("/v1/products").await["facets"]["total"] != 0).then_some(())
+    until("the products", async || {
+        server.read("/v1/products").await["facets"]["total"] != 0
     })
     .await;
     (database, server)
@@ -262,7 +263,7 @@ async fn titled(language: &str, header: &str, rows: &[&str]) -> (Database, Serve
 pub(crate) async fn found(server: &Server, query: &[(&str, &str)]) -> Vec<String> {
     let mut text = form_urlencoded::Serializer::new(String::new());
     let path = format!("/v1/products?{}", text.extend_pairs(query).finish());
-    let page = server.json(&path).await;
+    let page = server.read(&path).await;
     let items = page["items"].as_array().unwrap().iter();
     items
         .map(|item| item["handle"].as_str().unwrap().to_owned())
@@ -333,7 +334,7 @@ async fn lists_filter_and_sort_by_the_prices_that_they_show() {
     database.set_shop(&file);
     let german = eventually("prices in euros", async || {
         let page = server
-            .json("/v1/products?language=de&sort=price_asc&limit=1")
+            .read("/v1/products?language=de&sort=price_asc&limit=1")
             .await;
         Some(page).filter(|page| page["items"][0]["price"]["currency"] == "EUR")
     });
@@ -372,7 +373,7 @@ async fn compounds_come_after_the_word_itself_on_all_pages() {
     let mut cursor = String::new();
     loop {
         let page = server
-            .json(&format!("/v1/products?q=lampen&limit=3{cursor}"))
+            .read(&format!("/v1/products?q=lampen&limit=3{cursor}"))
             .await;
         assert_eq!(page["facets"]["total"], 11);
         let items = page["items"].as_array().unwrap().iter();
@@ -405,7 +406,7 @@ async fn options_keep_their_signs_and_the_order_of_the_merchant() {
     ];
     let rows: Vec<&str> = rows.iter().map(String::as_str).collect();
     let (_, server) = titled("en", ",Option1 Name,Option1 Value", &rows).await;
-    let page = server.json("/v1/products?q=shirt").await;
+    let page = server.read("/v1/products?q=shirt").await;
     let option = &page["facets"]["options"][0];
     let sizes: Vec<&str> = option["values"]
         .as_array()

@@ -5,8 +5,9 @@ use futures_util::StreamExt;
 use serde_json::json;
 use storefront_service::background_context;
 use storefront_types::Sku;
+use test_support::{saw, until};
 
-use super::setup::{Database, Server, eventually, fixture};
+use super::setup::{Database, Server, fixture};
 
 #[tokio::test]
 async fn products_are_found_filtered_sorted_and_paged() {
@@ -14,7 +15,7 @@ async fn products_are_found_filtered_sorted_and_paged() {
     database.import(fixture(), &[]);
     let server = Server::start(&database).await;
     let titles = async |query: &str| {
-        let page = server.json(&format!("/v1/products?{query}")).await;
+        let page = server.read(&format!("/v1/products?{query}")).await;
         page["items"]
             .as_array()
             .unwrap()
@@ -32,7 +33,7 @@ async fn products_are_found_filtered_sorted_and_paged() {
     );
     assert_eq!(titles("category=clothing/tops").await, ["Varsity Top"]);
     assert_eq!(titles("min_price=5500&max_price=5999").await, ["Lamp"]);
-    let first = server.json("/v1/products?limit=2&sort=title").await;
+    let first = server.read("/v1/products?limit=2&sort=title").await;
     assert_eq!(first["facets"]["total"], 3);
     assert_eq!(
         first["facets"]["categories"][0],
@@ -46,13 +47,13 @@ async fn products_are_found_filtered_sorted_and_paged() {
         .await,
         ["Varsity Top"]
     );
-    let shirt = server.json("/v1/products/ocean-shirt").await;
+    let shirt = server.read("/v1/products/ocean-shirt").await;
     assert!(!shirt["description"].as_str().unwrap().contains("script"));
     assert_eq!(shirt["variants"][0]["sku"], json!("ocean-shirt"));
     assert_eq!(shirt["variants"][0]["price"]["amount"], json!(5000));
     assert_eq!(
         server
-            .json(&format!("/v1/products/{}", shirt["id"].as_str().unwrap()))
+            .read(&format!("/v1/products/{}", shirt["id"].as_str().unwrap()))
             .await["handle"],
         "ocean-shirt"
     );
@@ -63,11 +64,10 @@ async fn products_are_found_filtered_sorted_and_paged() {
         ("page=2", "page"),
     ] {
         let answer = server.get(&format!("/v1/products?{query}")).await;
-        assert_eq!(answer.status(), 400);
-        let problem: serde_json::Value = answer.json().await.unwrap();
+        let problem = answer.expect(400).json();
         assert_eq!(problem["invalid_params"][0]["name"], name, "{problem}");
     }
-    assert_eq!(server.get("/v1/products/nothing").await.status(), 404);
+    server.get("/v1/products/nothing").await.expect(404);
 }
 
 #[tokio::test]
@@ -76,11 +76,8 @@ async fn one_request_returns_what_a_whole_cart_shows() {
     database.import(fixture(), &[]);
     let server = Server::start(&database).await;
     let skus = ["varsity-top:medium", "nothing", "LAMP-1"];
-    let request = server
-        .http
-        .post(format!("{}/internal/v1/goods", server.base))
-        .json(&json!({"skus": skus}));
-    let answer: serde_json::Value = request.send().await.unwrap().json().await.unwrap();
+    let request = server.post("/internal/v1/goods", json!({"skus": skus}));
+    let answer = request.await.json();
     let goods = answer["goods"].as_array().unwrap();
     assert_eq!(goods.len(), 2, "{answer}");
     assert_eq!(goods[0]["title"], "Varsity Top");
@@ -96,24 +93,11 @@ async fn clients_can_revalidate_a_product() {
     database.import(fixture(), &[]);
     let server = Server::start(&database).await;
     let answer = server.get("/v1/products/lamp").await;
-    let etag = answer.headers()["etag"].to_str().unwrap().to_owned();
-    assert!(
-        answer.headers()["cache-control"]
-            .to_str()
-            .unwrap()
-            .contains("s-maxage")
-    );
-    assert!(
-        answer.headers()["surrogate-key"]
-            .to_str()
-            .unwrap()
-            .starts_with("product:")
-    );
-    let request = server
-        .http
-        .get(format!("{}/v1/products/lamp", server.base))
-        .header("if-none-match", format!("\"x\", {etag}"));
-    assert_eq!(request.send().await.unwrap().status(), 304);
+    assert!(answer.header("cache-control").contains("s-maxage"));
+    assert!(answer.header("surrogate-key").starts_with("product:"));
+    let known = format!("\"x\", {}", answer.header("etag"));
+    let request = server.get("/v1/products/lamp");
+    request.header("if-none-match", known).await.expect(304);
 }
 
 #[tokio::test]
@@ -128,17 +112,12 @@ async fn a_later_import_changes_prices_and_publishes_a_purge() {
         feed.next().await.unwrap().unwrap(),
         CatalogChange::Reset { .. }
     ));
-    let sku = Sku::parse("LAMP-1").unwrap();
-    assert_eq!(
-        client
-            .prices(&context, std::slice::from_ref(&sku))
-            .await
-            .unwrap()
-            .quotes[0]
-            .unit_price
-            .amount(),
-        5999
-    );
+    let skus = [Sku::parse("LAMP-1").unwrap()];
+    let price = async || {
+        let prices = client.prices(&context, &skus).await.unwrap();
+        prices.quotes[0].unit_price.amount()
+    };
+    assert_eq!(price().await, 5999);
     let folder = tempfile::tempdir().unwrap();
     let dearer = folder.path().join("dearer.csv");
     std::fs::write(
@@ -158,16 +137,5 @@ async fn a_later_import_changes_prices_and_publishes_a_purge() {
         tags.contains(&"listing".to_owned()) && tags.len() == 2,
         "{tags:?}"
     );
-    eventually("the new price", async || {
-        (client
-            .prices(&context, std::slice::from_ref(&sku))
-            .await
-            .unwrap()
-            .quotes[0]
-            .unit_price
-            .amount()
-            == 6100)
-            .then_some(())
-    })
-    .await;
+    until("the new price", async || saw(price().await) == 6100).await;
 }

@@ -1,6 +1,7 @@
 //! Starts a server with its own database for each test.
 
 use std::{
+    ops::Deref,
     path::Path,
     process::{Command, Output},
     sync::{Arc, LazyLock},
@@ -9,14 +10,14 @@ use std::{
 use catalog::{ServeArgs, serve};
 use catalog_products::{database, store::PRICE_RULES};
 use clap::Parser;
-use serde_json::Value;
+use reqwest::Method;
+use serde_json::{Value, json};
 use sqlx::{Connection, Executor, PgConnection};
 use storefront_service::Listeners;
-pub(crate) use storefront_service::testing::eventually;
 use storefront_token::{Claims, Kind, Permission, testing::TestKeys};
 use storefront_types::ShopperId;
 use tempfile::TempDir;
-use test_support::database_from_template;
+use test_support::{Client, Request, Staff, database_from_template, until};
 use time::OffsetDateTime;
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
@@ -84,11 +85,10 @@ pub(crate) fn report(output: &Output) -> serde_json::Value {
 
 pub(crate) static KEYS: LazyLock<TestKeys> = LazyLock::new(TestKeys::new);
 
+/// As a [`Client`], it is a visitor without a token.
 pub(crate) struct Server {
-    pub(crate) base: String,
-    /// URL of the admin port.
-    admin: String,
-    pub(crate) http: reqwest::Client,
+    visitor: Client,
+    admin_port: Client,
     stop: CancellationToken,
     running: Option<tokio::task::JoinHandle<anyhow::Result<()>>>,
     /// Folder of the search index.
@@ -128,14 +128,13 @@ impl Server {
         ];
         let args = Line::parse_from(line.iter().chain(more)).args;
         let listeners = Listeners::loopback().await.unwrap();
-        let base = format!("http://{}", listeners.http_addr().unwrap());
-        let admin = format!("http://{}", listeners.admin_addr().unwrap());
+        let visitor = Client::new(listeners.http_addr().unwrap());
+        let admin_port = visitor.at(listeners.admin_addr().unwrap());
         let stop = CancellationToken::new();
         let running = Some(tokio::spawn(serve(args, listeners, stop.clone())));
         Self {
-            base,
-            admin,
-            http: reqwest::Client::new(),
+            visitor,
+            admin_port,
             stop,
             running,
             data,
@@ -143,15 +142,9 @@ impl Server {
     }
 
     pub(crate) async fn ready(&self) {
-        let ready = format!("{}/readyz", self.admin);
-        eventually("the server to be ready", async || {
-            self.http
-                .get(&ready)
-                .send()
-                .await
-                .ok()
-                .filter(|answer| answer.status() == 200)
-                .map(|_| ())
+        until("the server to be ready", async || {
+            let answer = self.admin_port.get("/readyz").try_send().await;
+            answer.is_ok_and(|answer| answer.status == 200)
         })
         .await;
     }
@@ -163,38 +156,30 @@ impl Server {
         self.data.clone()
     }
 
-    pub(crate) async fn get(&self, path: &str) -> reqwest::Response {
-        self.http
-            .get(format!("{}{path}", self.base))
-            .send()
-            .await
-            .unwrap()
+    pub(crate) fn staff(&self, permissions: &[Permission]) -> Staff {
+        Staff::new(&self.base, KEYS.staff_token(permissions))
     }
 
-    /// Sends a request with a token. Returns the status and the JSON of the response.
-    pub(crate) async fn send(
-        &self,
-        token: &str,
-        method: reqwest::Method,
-        path: &str,
-        body: Option<Value>,
-    ) -> (u16, Value) {
-        let mut request = self
-            .http
-            .request(method, format!("{}{path}", self.base))
-            .bearer_auth(token);
-        if let Some(body) = body {
-            request = request.json(&body);
-        }
-        let response = request.send().await.unwrap();
-        (
-            response.status().as_u16(),
-            response.json().await.unwrap_or_default(),
-        )
+    /// A shopper with an account.
+    pub(crate) fn shopper(&self, id: u128) -> Client {
+        let id = Uuid::from_u128(id);
+        let region = "eu".parse().unwrap();
+        let claims = Claims::of_shopper(ShopperId::new(id), id, &region, OffsetDateTime::now_utc());
+        self.with_token(KEYS.shopper.sign(&claims))
     }
 
-    pub(crate) async fn json(&self, path: &str) -> serde_json::Value {
-        self.get(path).await.json().await.unwrap()
+    /// The quotes of those SKUs that have a price.
+    pub(crate) async fn quotes(&self, skus: &[&str]) -> Value {
+        let prices = self.post("/v1/prices", json!({"skus": skus})).await;
+        prices.expect(200).json()["quotes"].take()
+    }
+}
+
+impl Deref for Server {
+    type Target = Client;
+
+    fn deref(&self) -> &Client {
+        &self.visitor
     }
 }
 
@@ -207,16 +192,16 @@ pub(crate) fn colleague_token(id: u128) -> String {
     KEYS.staff.sign(&claims)
 }
 
-/// The token of a shopper with an account.
-pub(crate) fn shopper_token(id: u128) -> String {
-    let account = ShopperId::new(Uuid::from_u128(id));
-    let region = "eu".parse().unwrap();
-    KEYS.shopper.sign(&Claims::of_shopper(
-        account,
-        Uuid::from_u128(id),
-        &region,
-        OffsetDateTime::now_utc(),
-    ))
+pub(crate) fn upload(client: &Client, path: &str, file: impl AsRef<[u8]>) -> Request {
+    let request = client.request(Method::POST, path);
+    request.body(file.as_ref().to_vec())
+}
+
+pub(crate) fn black_png(width: u32, height: u32) -> Vec<u8> {
+    let mut png = std::io::Cursor::new(Vec::new());
+    let image = image::DynamicImage::new_rgb8(width, height);
+    image.write_to(&mut png, image::ImageFormat::Png).unwrap();
+    png.into_inner()
 }
 
 impl Drop for Server {

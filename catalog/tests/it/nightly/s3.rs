@@ -1,13 +1,13 @@
 //! Images in SeaweedFS, which checks the signatures of S3.
 
-use std::{fs, io::Cursor, path::Path, process::Command};
+use std::{fs, path::Path, process::Command};
 
 use local_servers::{free_port, guarded};
-use reqwest::Client;
-use serde_json::{Value, json};
-use test_support::{ServiceProcess, TestServer, tools::from_conda};
+use reqwest::Method;
+use serde_json::json;
+use test_support::{Client, ServiceProcess, Staff, TestServer, tools::from_conda, until};
 
-use crate::setup::{Database, KEYS, colleague_token, eventually};
+use crate::setup::{Database, KEYS, black_png, colleague_token, upload};
 
 const SECRET: &str = "the secret of the shop";
 
@@ -15,7 +15,7 @@ struct Store {
     server: TestServer,
     s3: String,
     /// The files of the bucket `shop`, without S3.
-    files: String,
+    files: Client,
 }
 
 fn seaweedfs(program: &Path, folder: &Path) -> Store {
@@ -46,7 +46,7 @@ fn seaweedfs(program: &Path, folder: &Path) -> Store {
     Store {
         server: TestServer::start(command, s3, &folder.join("seaweedfs.log")),
         s3: format!("http://127.0.0.1:{s3}"),
-        files: format!("http://127.0.0.1:{filer}/buckets/shop"),
+        files: Client::new(format!("127.0.0.1:{filer}/buckets/shop/")),
     }
 }
 
@@ -72,44 +72,37 @@ async fn pictures_are_in_the_folder_of_the_bucket_and_an_outage_is_no_missing_pi
     let programs = from_conda(&["seaweedfs"]);
     let folder = tempfile::tempdir().unwrap();
     let store = seaweedfs(&programs.path().join("env/bin/weed"), folder.path());
-    let http = Client::new();
     // The first release stored its images at the top of the bucket.
-    eventually("the bucket", async || {
-        let old = http.put(format!("{}/old-1600.jpg", store.files));
-        old.body("old").send().await.ok()?.error_for_status().ok()
-    })
-    .await;
+    let store_old_image = async || {
+        let old = store.files.request(Method::PUT, "old-1600.jpg").body("old");
+        old.try_send().await.is_ok_and(|old| old.is_success())
+    };
+    until("the bucket", store_old_image).await;
+    // A new SeaweedFS 4.18 takes one write, and then warms up. The second write waits for up to 20 s,
+    // which is longer than the catalog's timeout.
+    until("the end of the warm-up", store_old_image).await;
     let database = Database::create().await;
     let shop = catalog(&folder.path().join("a"), &database, &store.s3, SECRET).await;
-    let mut png = Cursor::new(Vec::new());
-    let picture = image::DynamicImage::new_rgb8(40, 20);
-    picture.write_to(&mut png, image::ImageFormat::Png).unwrap();
-    let upload = async |to: &ServiceProcess| {
-        let request = http.post(format!("{}/admin/v1/shop/pictures", to.url()));
-        let request = request.bearer_auth(colleague_token(1));
-        request.body(png.get_ref().clone()).send().await.unwrap()
+    let upload_to = |catalog: &ServiceProcess| {
+        let staff = Staff::new(catalog.http, colleague_token(1));
+        upload(&staff, "shop/pictures", black_png(40, 20))
     };
-    let status = async |url: String| http.get(url).send().await.unwrap().status();
 
-    let stored = upload(&shop).await;
-    assert_eq!(stored.status(), 201);
-    let stored: Value = stored.json().await.unwrap();
+    let stored = upload_to(&shop).await.expect(201).json();
     let name = stored["src"].as_str().unwrap().replace("/images/", "");
-    let shown = |name: &str| format!("{}/images/{name}", shop.url());
-    assert_eq!(status(shown(&name)).await, 200);
-    assert_eq!(
-        status(format!("{}/pictures/{name}", store.files)).await,
-        200
-    );
-    assert_eq!(status(format!("{}/{name}", store.files)).await, 404);
-    assert_eq!(status(shown("old-1600.jpg")).await, 200);
-    assert_eq!(status(shown("none-1600.jpg")).await, 404);
+    let images = Client::new(format!("{}/images/", shop.http));
+    images.get(&name).await.expect(200);
+    let in_folder = format!("pictures/{name}");
+    store.files.get(&in_folder).await.expect(200);
+    store.files.get(&name).await.expect(404);
+    images.get("old-1600.jpg").await.expect(200);
+    images.get("none-1600.jpg").await.expect(404);
 
     let stranger = catalog(&folder.path().join("b"), &database, &store.s3, "wrong").await;
-    assert_eq!(upload(&stranger).await.status(), 503);
+    upload_to(&stranger).await.expect(503);
 
     // Caches would keep a 404 in place of the image.
     drop(store.server);
-    assert_eq!(status(shown(&name)).await, 503);
-    assert_eq!(upload(&shop).await.status(), 503);
+    images.get(&name).await.expect(503);
+    upload_to(&shop).await.expect(503);
 }
