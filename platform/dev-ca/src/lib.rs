@@ -17,6 +17,10 @@ use rcgen::{
 use storefront_tls::{PeerName, Tls, TlsPaths};
 use time::{Duration, OffsetDateTime};
 
+/// With rcgen's default, P-384, a handshake takes many times as long. After an election, the new
+/// connections then delay the heartbeats, and cause the next election.
+const KEY_TYPE: &rcgen::SignatureAlgorithm = &rcgen::PKCS_ECDSA_P256_SHA256;
+
 /// Validity of the CA certificate. Remove its directory to get a new CA.
 const CA_LIFE: Duration = Duration::days(20 * 365);
 
@@ -73,7 +77,7 @@ impl DevCa {
             }
             return Err(damaged(&certificate_file, "it is missing".to_owned()));
         }
-        let key = KeyPair::generate()?;
+        let key = KeyPair::generate_for(KEY_TYPE)?;
         let now = OffsetDateTime::now_utc();
         let mut params = authority();
         (params.not_before, params.not_after) = (now - CLOCKS_DIFFER, now + CA_LIFE);
@@ -122,7 +126,7 @@ impl DevCa {
         ];
         params.use_authority_key_identifier_extension = true;
         (params.not_before, params.not_after) = (valid.start, valid.end);
-        let key = KeyPair::generate()?;
+        let key = KeyPair::generate_for(KEY_TYPE)?;
         let certificate = params.signed_by(&key, &self.issuer)?;
         let paths = self.paths(stem);
         files::write(&paths.key, key.serialize_pem().as_bytes(), true)?;
@@ -161,6 +165,17 @@ mod tests {
 
     fn name(text: &str) -> PeerName {
         text.parse().unwrap()
+    }
+
+    #[test]
+    fn all_keys_are_p256() {
+        let folder = tempfile::tempdir().unwrap();
+        let ca = DevCa::open(folder.path()).unwrap();
+        let node = ca.identity("node-1", &name("storefront://c/node/1"));
+        for file in [node.unwrap().key, folder.path().join("ca.key")] {
+            let key = KeyPair::from_pem(&fs::read_to_string(file).unwrap()).unwrap();
+            assert_eq!(key.algorithm(), &rcgen::PKCS_ECDSA_P256_SHA256);
+        }
     }
 
     #[test]

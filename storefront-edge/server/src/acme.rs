@@ -139,7 +139,8 @@ impl Acme {
         if PublicTls::open(&file, &file).is_err() {
             let mut params = rcgen::CertificateParams::new(args.acme_domains.clone())?;
             params.not_after = rcgen::date_time_ymd(2000, 1, 1);
-            let key = rcgen::KeyPair::generate()?;
+            // The default, P-384, makes each handshake many times as slow.
+            let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?;
             store(
                 &file,
                 &(key.serialize_pem() + &params.self_signed(&key)?.pem()),

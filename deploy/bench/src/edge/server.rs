@@ -30,7 +30,9 @@ pub(super) struct Certificate {
 
 impl Certificate {
     pub(super) fn new(name: &str, directory: &Path) -> anyhow::Result<Self> {
-        let made = rcgen::generate_simple_self_signed([name.to_owned()])?;
+        let signing_key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?;
+        let cert = rcgen::CertificateParams::new([name.to_owned()])?.self_signed(&signing_key)?;
+        let made = rcgen::CertifiedKey { cert, signing_key };
         let cert = directory.join("cert.pem");
         let key = directory.join("key.pem");
         fs::write(&cert, made.cert.pem())?;
