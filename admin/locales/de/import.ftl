@@ -99,7 +99,7 @@ import-stock-shown = Dies sind { $count } von { $total } Abweichungen.
 import-stock-on-hand = Im Regal
 import-stock-numbers = jetzt { $now }, in der Datei { $file }
 import-stock-counted = Erhält die Zahl der Datei
-import-stock-shipped = Wurde schon von hier versandt und braucht Ihre Bestätigung
+import-stock-shipped = Wurde schon versandt, umgelagert, abgeschrieben oder niedriger gezählt und braucht Ihre Bestätigung
 import-stock-changed = Seit dem Hochladen geändert. Zählen Sie neu, oder laden Sie eine aktuelle Datei hoch
 import-stock-elsewhere = Hat Ware an einem anderen Lagerort
 import-stock-refused = Nicht übernommen: { $reason }
@@ -110,7 +110,7 @@ import-stock-held = { $count ->
    *[other] { $count } Zahlen der Datei wurden nicht übernommen
  }
 import-stock-others-set = Alle übrigen Zahlen sind übernommen.
-import-stock-question = Eine Datei aus der Zeit vor einem Versand enthält die versandte Ware noch, und der Shop würde sie erneut verkaufen. Überschreiben Sie nur, wenn die Datei neuer ist als Ihr letzter Versand.
+import-stock-question = Eine ältere Datei enthält noch die Ware, die das Regal seitdem verlassen hat, und der Shop würde sie erneut verkaufen. Überschreiben Sie nur, wenn die Datei neuer ist als der letzte Versand, die letzte Umlagerung, Abschreibung und Zählung.
 import-stock-overwrite = { $count ->
     [one] Die Datei ist neuer: { $count } Zahl überschreiben
    *[other] Die Datei ist neuer: { $count } Zahlen überschreiben

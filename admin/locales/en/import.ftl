@@ -99,7 +99,7 @@ import-stock-shown = These are { $count } of { $total } differences.
 import-stock-on-hand = On hand
 import-stock-numbers = { $now } now, { $file } in the file
 import-stock-counted = Gets the number of the file
-import-stock-shipped = Has shipped from here, so it needs your confirmation
+import-stock-shipped = Was shipped, moved, written off or counted lower, so it needs your confirmation
 import-stock-changed = Changed since the upload. Count it again, or upload a current file
 import-stock-elsewhere = Has units at another location
 import-stock-refused = Not set: { $reason }
@@ -110,7 +110,7 @@ import-stock-held = { $count ->
    *[other] { $count } numbers of the file were not set
  }
 import-stock-others-set = Any other numbers are set.
-import-stock-question = A file from before a shipment still includes the shipped units, and the shop would sell them again. Overwrite only if the file is newer than your last shipment.
+import-stock-question = An older file still includes the units that have left the shelf since, and the shop would sell them again. Overwrite only if the file is newer than the last shipment, transfer, write-off and count.
 import-stock-overwrite = { $count ->
     [one] The file is newer: overwrite { $count } number
    *[other] The file is newer: overwrite { $count } numbers

@@ -22,7 +22,7 @@ const MAX_NAMED: usize = 10;
 /// SKUs in one response of the catalog, which can have 16 MiB.
 const PAGE_SIZE: usize = 20_000;
 
-/// The field that answers the question about SKUs that have shipped.
+/// The field that answers the question about SKUs that have lost units.
 const OVERWRITE: &str = "overwrite_shipped:flag";
 
 /// Asks about all unknown locations at once. It suggests no others, because the form cannot change
@@ -66,7 +66,7 @@ impl Held {
         }
     }
 
-    /// Names the SKUs, and asks about those that have shipped.
+    /// Names the SKUs, and asks about those that have lost units.
     fn check(mut self) -> Result<(), Refused> {
         let count: usize = self.counts.values().sum();
         if count == 0 {

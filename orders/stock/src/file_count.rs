@@ -31,7 +31,8 @@ pub(crate) struct FileCounts<'a> {
 
 /// `counted`: the shelf has the file's number. `repeated`: this file has set it before. The others
 /// leave the SKU as it is. `changed`: it was shipped, received, counted or moved since the upload.
-/// `shipped`: it needs `overwrite_shipped`. `elsewhere`: the number is a total, and other locations
+/// `shipped`: units have left one of its shelves before the upload, so it needs `overwrite_shipped`.
+/// `elsewhere`: the number is a total, and other locations
 /// have units. `refused`: see `reason`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
@@ -100,7 +101,7 @@ impl FileCounts<'_> {
             FileOutcome::Counted
         } else if history.has_changed(self.location) {
             FileOutcome::Changed
-        } else if history.has_ever_shipped && !self.overwrite_shipped {
+        } else if history.has_lost_units && !self.overwrite_shipped {
             FileOutcome::Shipped
         } else {
             FileOutcome::Counted

@@ -18,7 +18,7 @@ use crate::history::StockHistory;
 const MAX_MOVEMENTS: u16 = 50;
 
 /// Parcels and cancellations of the whole shop that are read. With more, each SKU that has ever
-/// shipped counts as changed.
+/// lost units counts as changed.
 const MAX_TRANSITIONS: i64 = 20_000;
 
 const MOVEMENTS: &str = "
@@ -29,8 +29,9 @@ const MOVEMENTS: &str = "
     ) newest
     where (movement ->> 'at')::timestamptz >= $2";
 
-/// For each SKU: whether it has ever shipped, whether it has since `$2`, and the units that
-/// cancellations have restocked since then.
+/// For each SKU: whether units have ever left one of its shelves, whether it has shipped since `$2`,
+/// and the units that cancellations have restocked since then. Movements after `$2` are judged by
+/// location, because they include the counts of the file itself.
 const ORDERS: &str = "
     with recent as (
         select order_id, version, change, change ->> 'kind' in ('shipped', 'handed_over') as is_parcel from order_transition
@@ -51,14 +52,22 @@ const ORDERS: &str = "
         select true from order_item item join order_transition using (order_id)
         where item.sku = asked.sku and change ->> 'kind' in ('shipped', 'handed_over')
             and change -> 'lines' @> jsonb_build_array(jsonb_build_object('sku', asked.sku))
+        union all
+        select true from order_item item join order_effect using (order_id)
+        where item.sku = asked.sku and body ->> 'sku' = asked.sku and body @? '$.**.written_off'
+        union all
+        select true from stock_movement
+        where sku = asked.sku and movement ->> 'kind' in ('received', 'adjusted', 'counted', 'moved')
+            and (movement ->> 'at')::timestamptz < $2 and movement @? '$ ? (@.changes[*].on_hand < 0 || @.short > 0)'
         limit 1
     ) ever on true";
 
 /// One SKU since a time.
 #[derive(Debug, Default)]
 pub(crate) struct ShelfHistory {
-    /// At any time, from any location. Archived orders count as shipped.
-    pub(crate) has_ever_shipped: bool,
+    /// Units have left one of its shelves at some time: in a parcel, a transfer, a write-off or a lower
+    /// count. A file from before that still has them. Archived orders count as shipped.
+    pub(crate) has_lost_units: bool,
     has_shipped: bool,
     /// Units of cancelled orders that are for sale again. They have never left their shelf.
     restocked: i64,
@@ -106,11 +115,11 @@ impl StockHistory {
         let skus: Vec<&str> = stocks.iter().map(|stock| stock.sku.as_str()).collect();
         let orders = sqlx::query_as::<_, (String, bool, bool, i64)>(ORDERS).persistent(false);
         let orders = orders.bind(&skus).bind(since).bind(MAX_TRANSITIONS);
-        for (sku, has_ever_shipped, has_shipped, restocked) in
+        for (sku, has_lost_units, has_shipped, restocked) in
             within(orders.fetch_all(&self.sql)).await?
         {
             let history = ShelfHistory {
-                has_ever_shipped,
+                has_lost_units,
                 has_shipped,
                 restocked,
                 movements: Vec::new(),

@@ -99,7 +99,8 @@ pub(super) struct StockImport {
     /// The file does not name this location, so its numbers may include others.
     #[serde(default)]
     is_total: bool,
-    /// Also set SKUs that shipped before the upload, because the file is newer than their parcels.
+    /// Also set SKUs that were shipped, moved, written off or counted lower before the upload, because
+    /// the file is newer than that.
     #[serde(default)]
     overwrite_shipped: bool,
     /// Only say what would happen.
