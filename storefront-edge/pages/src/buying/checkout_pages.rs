@@ -78,6 +78,8 @@ struct Feedback {
     keeps_price: bool,
     /// A script takes only the price out of this page, and leaves the lines of its own.
     is_partial: bool,
+    /// `orders` has just refused the form's cart, so that has no order.
+    is_refused: bool,
 }
 
 impl Feedback {
@@ -302,6 +304,27 @@ async fn page_of(
     mut form: CheckoutForm,
     mut feedback: Feedback,
 ) -> Response {
+    // The new page would offer another cart in the place of the form's, which may have been bought.
+    let live = cart.as_ref().ok().and_then(|cart| cart.id);
+    if let Ok(named) = form.cart_id.parse()
+        && live != Some(named)
+        && !feedback.keeps_price
+        && !feedback.is_refused
+    {
+        match status(shop, context, headers, &form).await {
+            Ok(CheckoutStatus {
+                order: Some(order), ..
+            }) => {
+                return html::see_other(&format!("/orders/{}", order.id));
+            }
+            Err(problem) if outage::in_words(&problem).is_some() => {
+                feedback.status = html::status_of(&problem);
+                feedback.note = Some(outage::PERHAPS_PLACED);
+                feedback.keeps_price = true;
+            }
+            Ok(_) | Err(_) => {}
+        }
+    }
     // The cart's page says more about a cart that cannot be bought than these notes do.
     let needs_cart = matches!(feedback.note, None | Some(OTHER_PRICE | OTHER_CART));
     let mut cart = match cart {
@@ -463,13 +486,23 @@ pub(super) async fn return_from_payment(
     };
     // An account with another address does not get the guest's order, so it would buy a second one.
     if !form.as_guest.is_empty() && !shop.sessions.is_guest(&headers) {
-        let path = paths::CHECKOUT_STATE.replace("{idempotency_key}", &view::encode(&form.cart_id));
-        let known = forms::get::<CheckoutStatus>(&shop, &context, &path, &headers).await;
+        let known = status(&shop, &context, &headers, &form).await;
         if !known.is_ok_and(|known| known.state != CheckoutState::Rejected) {
             return html::private(&shop, StatusCode::OK, "payment-of-guest.html", context! {});
         }
     }
     buy(&shop, &context, &headers, form, true).await
+}
+
+/// What became of the form's cart.
+async fn status(
+    shop: &Shop,
+    context: &CallContext,
+    headers: &HeaderMap,
+    form: &CheckoutForm,
+) -> Result<CheckoutStatus, Problem> {
+    let path = paths::CHECKOUT_STATE.replace("{idempotency_key}", &view::encode(&form.cart_id));
+    forms::get(shop, context, &path, headers).await
 }
 
 fn member<T: DeserializeOwned>(problem: &Problem, name: &str) -> Option<T> {
@@ -554,6 +587,8 @@ async fn buy(
     let feedback = Feedback {
         status: html::status_of(&problem),
         wrong: forms::wrong_fields(&problem),
+        // `orders` validates a request before it looks at the cart.
+        is_refused: problem.kind() != Some(ProblemType::InvalidRequest),
         ..Feedback::default()
     };
     let say = |text| Feedback {

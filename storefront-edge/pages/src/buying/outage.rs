@@ -13,7 +13,7 @@ const NOT_PLACED: Text = Text("checkout-not-placed");
 const NO_PAYMENTS: Text = Text("checkout-no-payments");
 
 /// The order may have been placed.
-const PERHAPS_PLACED: Text = Text("checkout-unknown");
+pub(super) const PERHAPS_PLACED: Text = Text("checkout-unknown");
 
 /// Too many shoppers buy at once.
 const BUSY: Text = Text("checkout-busy");
