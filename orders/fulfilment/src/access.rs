@@ -66,7 +66,10 @@ impl App {
 
     /// The order as the holder of this token sees it. Without a token, the caller is its shopper.
     pub(crate) async fn shown_to(&self, aggregate: &OrderAggregate, token: Option<&str>) -> Order {
-        let viewer = match token.is_none_or(|token| self.links.is_valid(aggregate.id, token)) {
+        let is_current = |token| {
+            self.links.recipient_of_link(aggregate.id, token) == Some(aggregate.contact_version)
+        };
+        let viewer = match token.is_none_or(is_current) {
             true => Viewer::Buyer,
             false => Viewer::Other,
         };
@@ -80,7 +83,9 @@ impl App {
         id: OrderId,
         token: &str,
     ) -> Result<Option<OrderAggregate>, ProblemResponse> {
-        if !self.links.is_valid(id, token) && !self.links.has_signed(&limited(id), token) {
+        if self.links.recipient_of_link(id, token).is_none()
+            && !self.links.has_signed(&limited(id), token)
+        {
             return Err(ProblemType::NotFound.into());
         }
         self.aggregate(context, id).await

@@ -145,7 +145,7 @@ impl App {
         let mut detail = aggregate.detail();
         detail.order.withdrawal = self.withdrawal_right(&aggregate, &detail.order).await;
         if !aggregate.priced.has_digital_goods() || may_see_secrets() {
-            detail.order.link = self.links.link(id);
+            detail.order.link = self.links.link_for(aggregate.contact_version, id);
         }
         detail.order.withdrawals = self.states.withdrawals(id).await.map_err(database_failed)?;
         detail.notes = self.states.notes(id).await.map_err(database_failed)?;

@@ -20,7 +20,9 @@ use crate::{
     accepted::AcceptedOrder,
     command::{Change, PROVIDER_ACTOR},
     effect::EffectBody,
-    gift_cards, provision,
+    gift_cards,
+    link::ContactVersion,
+    provision,
     state::{LineState, OrderState},
 };
 
@@ -34,6 +36,7 @@ pub struct OrderAggregate {
     pub state: OrderState,
     pub address: Address,
     pub contact: Option<Contact>,
+    pub contact_version: ContactVersion,
     /// The titles of the lines.
     pub titles: Vec<String>,
     /// In the order of the refunds.
@@ -104,7 +107,7 @@ pub async fn read(
     id: OrderId,
 ) -> Result<Option<OrderAggregate>, sqlx::Error> {
     let order = sqlx::query(
-        "select shopper_id, price, delivery_address, contact, placed_at,
+        "select shopper_id, price, delivery_address, contact, contact_version, placed_at,
              array(select title from order_item where order_id = $1 and position > 0 order by position) as titles,
              array(select to_jsonb(done) from
                  (select version, change, status, actor, reason, at from order_transition where order_id = $1) done
@@ -133,6 +136,7 @@ pub async fn read(
         placed_at: order.try_get("placed_at")?,
         address,
         contact: contact.map(|contact| contact.0),
+        contact_version: ContactVersion(order.try_get("contact_version")?),
         titles: order.try_get("titles")?,
         credits: Vec::new(),
         history: Vec::new(),
@@ -161,6 +165,7 @@ impl OrderAggregate {
             state: OrderState::placed(&order.priced),
             address: order.address.clone(),
             contact: order.contact.clone(),
+            contact_version: ContactVersion::default(),
             titles: order.titles.clone(),
             credits: Vec::new(),
             history: Vec::new(),

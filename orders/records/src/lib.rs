@@ -50,7 +50,7 @@ pub use command::{
 pub(crate) use effect::{EffectBody, Plan, SECOND_SALE, StockDetail, receipt_id, spread};
 pub use gift_cards::{Card, EnteredCard};
 pub use jobs::{start_early_jobs, start_jobs};
-pub use link::{OrderLinks, Postcode};
+pub use link::{ContactVersion, OrderLinks, Postcode};
 pub use lists::orders::OrderFilter;
 pub(crate) use lists::search::is_same_number;
 pub(crate) use lists::search_index::index_new_words;

@@ -42,6 +42,19 @@ pub enum Postcode {
     },
 }
 
+/// Tells the successive contacts of an order with digital goods apart. The default is that of the
+/// checkout, whose tokens have the released format.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct ContactVersion(pub(crate) Option<i32>);
+
+fn whole_order(order: OrderId) -> String {
+    format!("order {order}")
+}
+
+fn for_contact(version: i32, statement: &str) -> String {
+    format!("contact {version}\n{statement}")
+}
+
 fn is_tag(token: &str, mac: Option<Hmac<Sha256>>) -> bool {
     let tag = URL_SAFE_NO_PAD
         .decode(token)
@@ -101,12 +114,45 @@ impl OrderLinks {
     /// The page of an order. `None` while PostgreSQL has not answered since the start of this
     /// process.
     pub fn link(&self, order: OrderId) -> Option<String> {
-        let tag = self.mac(order)?.finalize().into_bytes();
+        self.link_for(ContactVersion::default(), order)
+    }
+
+    /// Like [`Self::link`], for this contact of the order.
+    pub fn link_for(&self, contact: ContactVersion, order: OrderId) -> Option<String> {
+        let token = match contact.0 {
+            None => URL_SAFE_NO_PAD.encode(&self.mac(order)?.finalize().into_bytes()[..TAG_BYTES]),
+            Some(_) => self.sign_for(contact, &whole_order(order))?,
+        };
         Some(format!(
-            "{}/orders/{order}/track?token={}",
-            self.shop_url,
-            URL_SAFE_NO_PAD.encode(&tag[..TAG_BYTES])
+            "{}/orders/{order}/track?token={token}",
+            self.shop_url
         ))
+    }
+
+    /// The contact that got the link with this token. `None`: the shop has not signed it.
+    pub fn recipient_of_link(&self, order: OrderId, token: &str) -> Option<ContactVersion> {
+        let first = self.is_valid(order, token).then(ContactVersion::default);
+        first.or_else(|| self.recipient(&whole_order(order), token))
+    }
+
+    /// Like [`Self::sign`]. The token also names the contact that gets it.
+    pub fn sign_for(&self, contact: ContactVersion, statement: &str) -> Option<String> {
+        let Some(version) = contact.0 else {
+            return self.sign(statement);
+        };
+        let tag = self.sign(&for_contact(version, statement))?;
+        Some(format!("{version}-{tag}"))
+    }
+
+    /// The contact in a token of [`Self::sign_for`]. `None`: the shop has not signed it.
+    pub fn recipient(&self, statement: &str, token: &str) -> Option<ContactVersion> {
+        if self.has_signed(statement, token) {
+            return Some(ContactVersion::default());
+        }
+        let (version, tag) = token.split_once('-')?;
+        let version = version.parse().ok()?;
+        self.has_signed(&for_contact(version, statement), tag)
+            .then_some(ContactVersion(Some(version)))
     }
 
     /// The secret behind all links, and behind the codes of gift cards. `None` while PostgreSQL has

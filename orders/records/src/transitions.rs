@@ -770,12 +770,15 @@ async fn record(
     if let Command::Correct { contact, address } = &request.command {
         // The order stays with its owner, whom the former contact names.
         let correct = sqlx::query(
-            "update shop_order set shopper_id = owner_of(shopper_id, contact), contact = $2, delivery_address = $3 where id = $1",
+            "update shop_order set shopper_id = owner_of(shopper_id, contact), contact = $2, delivery_address = $3,
+                 contact_version = case when $4 then version else contact_version end
+             where id = $1",
         );
         correct
             .bind(id)
             .bind(contact.as_ref().map(Json))
             .bind(Json(address))
+            .bind(*contact != aggregate.contact && aggregate.priced.has_digital_goods())
             .execute(&mut *sql)
             .await?;
     }

@@ -65,7 +65,7 @@ impl Digital {
                 balance: None,
             };
             match owned.supply {
-                Supply::Download => good.download = self.download(order.id, owned.sku).await?,
+                Supply::Download => good.download = self.download(order, owned.sku).await?,
                 Supply::LicenceKey => {
                     good.codes = key::of_order(&self.sql, order.id, owned.sku).await?;
                 }

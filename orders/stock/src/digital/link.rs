@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use orders_api::Download;
 use orders_db::DatabaseError;
+use orders_records::{ContactVersion, OrderAggregate};
 use storefront_types::{OrderId, Sku};
 use time::OffsetDateTime;
 
@@ -22,7 +23,7 @@ impl Digital {
     /// yet.
     pub(super) async fn download(
         &self,
-        order: OrderId,
+        order: &OrderAggregate,
         sku: &Sku,
     ) -> Result<Option<Download>, DatabaseError> {
         let Some(file) = file::current(&self.sql, sku).await? else {
@@ -32,7 +33,10 @@ impl Digital {
             .replace_nanosecond(0)
             .unwrap_or_else(|_| OffsetDateTime::now_utc());
         let until = valid_until.unix_timestamp();
-        let Some(token) = self.links.sign(&statement(order, sku, until)) else {
+        let Some(token) = self
+            .links
+            .sign_for(order.contact_version, &statement(order.id, sku, until))
+        else {
             return Ok(None);
         };
         let sku: String = form_urlencoded::byte_serialize(sku.as_str().as_bytes()).collect();
@@ -40,12 +44,23 @@ impl Digital {
         Ok(Some(Download {
             name: file.name,
             bytes: file.bytes,
-            url: format!("{}/orders/{order}/download?{query}", self.links.shop_url()),
+            url: format!(
+                "{}/orders/{}/download?{query}",
+                self.links.shop_url(),
+                order.id
+            ),
             valid_until,
         }))
     }
 
-    pub(crate) fn is_signed(&self, order: OrderId, sku: &Sku, until: i64, token: &str) -> bool {
-        self.links.has_signed(&statement(order, sku, until), token)
+    /// `None`: the shop has not signed this link.
+    pub(crate) fn recipient(
+        &self,
+        order: OrderId,
+        sku: &Sku,
+        until: i64,
+        token: &str,
+    ) -> Option<ContactVersion> {
+        self.links.recipient(&statement(order, sku, until), token)
     }
 }

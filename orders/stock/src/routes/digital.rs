@@ -197,9 +197,8 @@ pub(super) async fn chunk(
     StrictQuery(query): StrictQuery<ChunkQuery>,
 ) -> Answer {
     let digital = &app.digital;
-    if !digital.is_signed(order, &query.sku, query.until, &query.token) {
-        return Err(ProblemType::NotFound.into());
-    }
+    let recipient = digital.recipient(order, &query.sku, query.until, &query.token);
+    let recipient = recipient.ok_or(ProblemType::NotFound)?;
     let now = OffsetDateTime::now_utc().unix_timestamp();
     let begun_s = if query.part == 0 {
         0
@@ -211,10 +210,12 @@ pub(super) async fn chunk(
         return Err(Problem::new(ProblemType::Forbidden).detail(detail).into());
     }
     if query.part == 0 {
-        // The link in the shopper's mail outlives a withdrawal or a refund.
+        // The link in the shopper's mail outlives a withdrawal, a refund and a change of the contact.
         let found = app.states.read(order).await;
         let found = found.map_err(database_failed)?;
-        if !found.is_some_and(|found| is_owned(&found, &query.sku)) {
+        if !found
+            .is_some_and(|found| found.contact_version == recipient && is_owned(&found, &query.sku))
+        {
             return Err(ProblemType::NotFound.into());
         }
     }
