@@ -15,6 +15,7 @@ mod far_regions;
 mod faults;
 mod flash_sale;
 mod foreign_objects;
+mod jobs;
 mod links;
 mod live;
 mod month;

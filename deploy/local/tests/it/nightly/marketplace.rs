@@ -315,6 +315,7 @@ async fn two_sellers_sell_in_one_cart_ship_get_paid_and_take_back_a_return() {
         "update bank_account set counts_at = counts_at - interval '3 days'",
     );
     owner.open("/payouts");
+    crate::screenshots::take(&mut owner.page, "payouts");
     owner.press("form[action='/do/bank-files'] .primary");
 
     shopper.open(&format!("{order}/withdrawal"));

@@ -15,6 +15,7 @@ use test_support::Page;
 use crate::{
     accessibility::check,
     running::Running,
+    screenshots,
     sign_in::{owner_link, sign_in_with_chromium},
 };
 
@@ -204,6 +205,7 @@ async fn a_merchant_adds_a_product_sells_it_ships_it_and_takes_back_half() {
         "document.querySelector('.head .badge')?.innerText == 'Published' && document.readyState == 'complete'",
     );
     check(&mut page);
+    screenshots::take(&mut page, "products");
     page.visit(&format!("{dashboard}/stock"));
     page.wait(
         "the stock",
@@ -215,6 +217,7 @@ async fn a_merchant_adds_a_product_sells_it_ships_it_and_takes_back_half() {
         "main form .primary",
     );
     page.wait("the receipt", "location.search.includes('done=received')");
+    screenshots::take(&mut page, "stock");
 
     page.visit(&format!("{shop}/products?q=ladder"));
     page.wait(
@@ -265,6 +268,7 @@ async fn a_merchant_adds_a_product_sells_it_ships_it_and_takes_back_half() {
         "!!document.querySelector('#tracking') && document.readyState == 'complete'",
     );
     check(&mut page);
+    screenshots::take(&mut page, "orders");
     submit(
         &mut page,
         &[("#tracking", "JD01")],
@@ -286,6 +290,7 @@ async fn a_merchant_adds_a_product_sells_it_ships_it_and_takes_back_half() {
         "document.readyState == 'complete' && document.body.innerText.includes('received the return of 1 × Tall Ladder')",
     );
     check(&mut page);
+    screenshots::take(&mut page, "refunds");
     print_packing_slips(&mut page, &dashboard);
     import_products_with_their_stock(&mut page, &dashboard);
     see_regions_and_the_last_drill(&mut page, &dashboard);

@@ -1,0 +1,35 @@
+//! Other tests trigger the jobs of their own processes. Nobody triggers those of the shared shop.
+
+use deploy_api::ProcessKind::{Accounts, Catalog, Edge, Inventory, Notifications, Orders};
+use serde_json::Value;
+use test_support::{Client, saw, until};
+
+use crate::running::Running;
+
+/// These have no passes, or pause for minutes before their first one.
+const WITHOUT_EARLY_PASS: [&str; 4] = ["cache-metrics", "probes", "purges", "stock-streams"];
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn each_job_runs_unprompted() {
+    let running = Running::exclusive().await;
+    let mut processes = running.topology().processes;
+    let with_jobs = [Accounts, Catalog, Edge, Inventory, Notifications, Orders];
+    // Far from the primary, some jobs leave their work to this region.
+    processes.retain(|process| process.region == "eu" && with_jobs.contains(&process.kind));
+    until("a pass of each job", async || {
+        let mut waiting = Vec::new();
+        for process in &processes {
+            let admin = Client::new(process.admin.as_ref().unwrap());
+            let jobs: Vec<Value> = admin.get("/jobs").await.parse();
+            assert!(!jobs.is_empty(), "{} has no jobs", process.name);
+            for job in jobs {
+                let name = job["name"].as_str().unwrap();
+                if job["last_success"].is_null() && !WITHOUT_EARLY_PASS.contains(&name) {
+                    waiting.push(format!("{name} of {}", process.name));
+                }
+            }
+        }
+        saw(waiting).is_empty()
+    })
+    .await;
+}
