@@ -3,11 +3,10 @@
 use std::{fs::OpenOptions, io::Write, sync::Arc};
 
 use clap::Parser;
-use reqwest::{Client, Response, redirect};
 use storefront_service::Listeners;
 use storefront_types::{Currency, Money, OrderId};
 use tempfile::TempDir;
-use test_support::eventually;
+use test_support::{Client, Reply, eventually};
 use time::OffsetDateTime;
 use tokio::{sync::mpsc, task::JoinHandle};
 use tokio_util::sync::CancellationToken;
@@ -66,10 +65,7 @@ impl Provider {
         let shop = Arc::new(|| Some("shop".to_owned()));
         let stripe = Stripe::new(&url, "sk_test_1".to_owned(), webhooks, shop).unwrap();
         let payments = Payments::new(Some(Arc::new(stripe))).remembering(references().await);
-        let browser = Client::builder()
-            .redirect(redirect::Policy::none())
-            .build()
-            .unwrap();
+        let browser = Client::new(&url);
         Self {
             payments,
             url,
@@ -94,34 +90,14 @@ impl Provider {
 
     /// Chooses an answer on a page. Returns where the page sends the shopper.
     async fn choose(&self, page: &str, choice: &str) -> String {
-        assert!(
-            self.show(page)
-                .await
-                .text()
-                .await
-                .unwrap()
-                .contains(&format!("value=\"{choice}\"")),
-            "{choice} is not on {page}"
-        );
-        let request = self
-            .browser
-            .post(page)
-            .header("content-type", "application/x-www-form-urlencoded");
-        let answer = request
-            .body(format!("choice={choice}"))
-            .send()
-            .await
-            .unwrap();
-        assert_eq!(answer.status(), 303);
-        answer
-            .url()
-            .join(answer.headers()["location"].to_str().unwrap())
-            .unwrap()
-            .to_string()
+        self.show(page).await.has(&format!("value=\"{choice}\""));
+        let form = self.browser.form(page, [("choice", choice)]);
+        let answer = form.await.expect(303);
+        answer.url.join(answer.location()).unwrap().to_string()
     }
 
-    async fn show(&self, page: &str) -> Response {
-        self.browser.get(page).send().await.unwrap()
+    async fn show(&self, page: &str) -> Reply {
+        self.browser.get(page).await
     }
 
     async fn authorise(&self, charge: &Charge) -> Authorisation {
@@ -194,15 +170,7 @@ async fn a_shopper_pays_on_the_payment_page() {
     let provider = Provider::start(&[]).await;
     let bought = charge(None);
     let page = provider.page_of(&bought).await;
-    assert!(
-        provider
-            .show(&page)
-            .await
-            .text()
-            .await
-            .unwrap()
-            .contains("Pay 20.00 EUR")
-    );
+    provider.show(&page).await.has("Pay 20.00 EUR");
     assert_eq!(
         provider.page_of(&bought).await,
         page,
@@ -211,15 +179,10 @@ async fn a_shopper_pays_on_the_payment_page() {
 
     // A declined shopper can use another card on the same page.
     assert_eq!(provider.choose(&page, "pm_card_chargeDeclined").await, page);
-    assert!(
-        provider
-            .show(&page)
-            .await
-            .text()
-            .await
-            .unwrap()
-            .contains("Your bank declined the payment.")
-    );
+    provider
+        .show(&page)
+        .await
+        .has("Your bank declined the payment.");
     assert_eq!(provider.page_of(&bought).await, page);
     let found = provider
         .payments
@@ -270,7 +233,7 @@ async fn the_page_offers_the_enabled_methods_that_allow_a_later_capture() {
     let provider = Provider::start(&["--payment-methods", "card,ideal,paypal"]).await;
     let bought = charge(None);
     let page = provider.page_of(&bought).await;
-    let offered = provider.show(&page).await.text().await.unwrap();
+    let offered = provider.show(&page).await.text;
     assert!(!offered.contains("Klarna"), "{offered}");
     let paypal = provider.choose(&page, "pm_paypal").await;
     assert_eq!(provider.page_of(&bought).await, page, "not approved yet");
@@ -350,7 +313,7 @@ async fn a_void_closes_the_payment_page() {
                 Ok(Voided::Done)
             );
         }
-        assert_eq!(provider.show(&page).await.status(), 410);
+        assert_eq!(provider.show(&page).await.status, 410);
         assert_eq!(provider.authorise(&given_up).await, Authorisation::Unusable);
     }
 }
@@ -372,7 +335,7 @@ async fn another_region_continues_or_closes_an_open_payment_page() {
         Authorisation::ActionNeeded { url: page.clone() }
     );
     assert_eq!(elsewhere.void(retry.order, None).await, Ok(Voided::Done));
-    assert_eq!(provider.show(&page).await.status(), 410);
+    assert_eq!(provider.show(&page).await.status, 410);
 }
 
 #[tokio::test]

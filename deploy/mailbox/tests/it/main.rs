@@ -8,9 +8,9 @@ use std::{
 };
 
 use mailbox::Message;
-use reqwest::{Client, StatusCode};
 use serde::Deserialize;
 use storefront_service::Listeners;
+use test_support::Client;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
@@ -20,7 +20,7 @@ struct List {
 }
 
 struct Running {
-    base: String,
+    http: Client,
     smtp: SocketAddr,
     stop: CancellationToken,
 }
@@ -29,9 +29,8 @@ impl Running {
     async fn start() -> Self {
         let listeners = Listeners::loopback().await.unwrap();
         let smtp = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let base = format!("http://{}", listeners.http_addr().unwrap());
         let running = Self {
-            base,
+            http: Client::new(listeners.http_addr().unwrap()),
             smtp: smtp.local_addr().unwrap(),
             stop: CancellationToken::new(),
         };
@@ -40,13 +39,8 @@ impl Running {
     }
 
     async fn messages(&self, query: &str) -> Vec<Message> {
-        reqwest::get(format!("{}/v1/messages{query}", self.base))
-            .await
-            .unwrap()
-            .json::<List>()
-            .await
-            .unwrap()
-            .items
+        let list = self.http.get(&format!("/v1/messages{query}")).await;
+        list.parse::<List>().items
     }
 }
 
@@ -111,43 +105,24 @@ async fn an_email_arrives_once_for_each_recipient() {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_sms_arrives_and_the_page_shows_it_as_text() {
     let running = Running::start().await;
-    let send = async |to: &str, has_login: bool| {
-        let request = Client::new().post(format!(
-            "{}/2010-04-01/Accounts/AC1/Messages.json",
-            running.base
-        ));
-        let request = request.form(&[
+    let sms = |to: &str| {
+        let path = "/2010-04-01/Accounts/AC1/Messages.json";
+        let fields = [
             ("To", to),
             ("From", "+4915100"),
             ("Body", "<script>1</script>"),
-        ]);
-        let request = if has_login {
-            request.basic_auth("AC1", Some("secret"))
-        } else {
-            request
-        };
-        request.send().await.unwrap()
+        ];
+        running.http.form(path, fields)
     };
-    assert_eq!(
-        send("+4930123456", false).await.status(),
-        StatusCode::UNAUTHORIZED
-    );
-    let refusal: serde_json::Value = send("12", true).await.json().await.unwrap();
-    assert_eq!(refusal["code"], 21_211);
-    assert_eq!(
-        send("+4930123456", true).await.status(),
-        StatusCode::CREATED
-    );
+    let with_login = |to: &str| sms(to).with(|request| request.basic_auth("AC1", Some("secret")));
+    sms("+4930123456").await.expect(401);
+    assert_eq!(with_login("12").await.json()["code"], 21_211);
+    with_login("+4930123456").await.expect(201);
     assert_eq!(
         running.messages("?to=%2B4930123456").await[0].text,
         "<script>1</script>"
     );
-    let page = reqwest::get(&running.base)
-        .await
-        .unwrap()
-        .text()
-        .await
-        .unwrap();
+    let page = running.http.get("/").await.text;
     assert!(
         page.contains("&lt;script&gt;") && !page.contains("<script>"),
         "{page}"
