@@ -1,6 +1,6 @@
 // Polls the status once a second, and draws it. Cards stay in place, so that buttons keep their focus.
 
-const EVERY_MS = 1000;
+const POLL_INTERVAL_MS = 1000;
 const TIMEOUT_MS = 10000;
 // Healing waits for processes to start.
 const ACTION_TIMEOUT_MS = 120000;
@@ -225,7 +225,7 @@ async function update() {
   }
   write(byId("offline"), problem);
   document.body.classList.toggle("offline", problem !== "");
-  setTimeout(update, EVERY_MS - (performance.now() - began));
+  setTimeout(update, POLL_INTERVAL_MS - (performance.now() - began));
 }
 
 update();

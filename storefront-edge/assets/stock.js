@@ -4,7 +4,7 @@
   if (!form || !("EventSource" in window)) return;
   const words = form.dataset;
   // A short loss is not worth a message: the browser connects again by itself.
-  const PATIENCE = 5000;
+  const NOTICE_DELAY_MS = 5000;
   const note = document.createElement("p");
   note.setAttribute("role", "status");
   form.prepend(note);
@@ -35,7 +35,7 @@
     saying = saying || setTimeout(() => {
       note.className = "note";
       note.textContent = words.lost.replace("#", time(since));
-    }, PATIENCE);
+    }, NOTICE_DELAY_MS);
   };
   const found = () => {
     clearTimeout(saying);

@@ -30,7 +30,7 @@ from stripe import params
 
 SECRET = "whsec_of_the_library_test"
 THIN_SECRET = "whsec_of_the_thin_events"
-PATIENCE_S = 30
+WAIT_TIMEOUT_S = 30
 
 RECIPIENT = {
     "contact_email": "seller@example.org",
@@ -73,7 +73,7 @@ class Sandbox:
         admin = f"127.0.0.1:{free_port()}"
         command = [os.environ["ORDERS"], "payment-sandbox", "--listen", address, "--admin", admin]
         self.process = subprocess.Popen([*command, *flags])
-        deadline = time.monotonic() + PATIENCE_S
+        deadline = time.monotonic() + WAIT_TIMEOUT_S
         while time.monotonic() < deadline:
             try:
                 urllib.request.urlopen(self.url)
@@ -173,7 +173,7 @@ class LibraryTest(unittest.TestCase):
         return stripe.Webhook.construct_event(*self.signed(kind), SECRET)
 
     def signed(self, kind: str) -> tuple[bytes, str]:
-        deadline = time.monotonic() + PATIENCE_S
+        deadline = time.monotonic() + WAIT_TIMEOUT_S
         while True:
             body, signature = Shop.heard.get(timeout=deadline - time.monotonic())
             if json.loads(body)["type"] == kind:
