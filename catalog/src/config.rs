@@ -65,9 +65,9 @@ pub struct ServeArgs {
     /// the purchases of reviewers
     #[arg(long, env = "ORDERS", value_delimiter = ',')]
     pub orders: Vec<String>,
-    /// Where uploaded pictures are: a folder that all catalogs share, or an S3-compatible store
-    /// such as s3://bucket/pictures. AWS_... variables have its keys and endpoint. By default, a
-    /// folder in --data-dir
+    /// A folder that caches the images in PostgreSQL, and that catalogs may share. Or an
+    /// S3-compatible store such as s3://bucket/pictures, which has the images instead; AWS_...
+    /// variables have its keys and endpoint. By default, a folder in --data-dir
     #[arg(long, env = "PICTURES")]
     pub pictures: Option<String>,
     /// Also copy pictures of other shops from private addresses. Only for tests and local

@@ -43,7 +43,7 @@ pub async fn serve(
             .to_string_lossy()
             .into_owned()
     });
-    let images = ImageStore::open(&images)?;
+    let images = ImageStore::open_with_database(&images, pool.clone())?;
     let copier = ImageCopier::new(pool.clone(), images.clone(), args.allow_private_pictures)?;
     let orders = Peers::new(&args.orders, ORDERS_TIMEOUT);
     let address = match args.advertise {
@@ -54,7 +54,7 @@ pub async fn serve(
         catalog: catalog.clone(),
         pool: pool.clone(),
         verifier,
-        images,
+        images: images.clone(),
         orders: orders.clone(),
     });
     let is_migrated = CancellationToken::new();
@@ -99,6 +99,7 @@ pub async fn serve(
         );
     }
     jobs.wait_for(is_migrated.cancelled_owned());
+    images.start_jobs(&mut jobs);
     let leader = (pool.clone(), leadership.clone());
     jobs.start(
         "recommendations",

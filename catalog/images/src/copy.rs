@@ -19,7 +19,7 @@ use storefront_types::{Message, ProductId};
 use url::Url;
 use uuid::Uuid;
 
-use crate::store::ImageStore;
+use crate::{database::Origin, store::ImageStore};
 
 /// Pause between two looks for images to copy.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -77,7 +77,7 @@ impl ImageCopier {
         job.every(PAUSE, pass).await;
     }
 
-    /// Copies the images of one product. Returns false if nothing is due.
+    /// Copies the images of one product. Returns false if nothing is due, or a standby lags.
     async fn copy_next(&self) -> Result<bool, sqlx::Error> {
         let next =
             "select product_id from picture_copy where due_at <= now() order by due_at limit 1";
@@ -85,6 +85,9 @@ impl ImageCopier {
         let Some(product) = next else {
             return Ok(false);
         };
+        if self.images.is_standby_behind().await? {
+            return Ok(false);
+        }
         let waiting = "select source, attempts, (select max(src) from picture_copy as known where known.source = picture_copy.source) as src
              from picture_copy where product_id = $1 and due_at <= now() limit $2";
         let waiting: Vec<PendingCopy> = sqlx::query_as(waiting)
@@ -103,7 +106,12 @@ impl ImageCopier {
             stream::iter(waiting.into_iter().map(copy)).buffer_unordered(MAX_CONCURRENCY);
         while let Some((picture, copied)) = copies.next().await {
             self.note(product, &picture, copied).await?;
+            if self.images.is_standby_behind().await? {
+                break;
+            }
         }
+        // Unfinished copies stay due, and must not keep their locks.
+        drop(copies);
         if let Err(error) = self.replace(ProductId::new(product)).await {
             // Other products must not wait for this one.
             let later = "update picture_copy set due_at = now() + interval '1 minute' where product_id = $1 and src is not null";
@@ -116,7 +124,7 @@ impl ImageCopier {
     /// Stores an image, and returns its path. The error is for the merchant.
     async fn copy(&self, source: &str, product: Uuid) -> Result<String, Message> {
         let picture = self.fetch(source).await?;
-        let stored = self.images.add(picture, product).await;
+        let stored = self.images.add_from(picture, product, Origin::Import).await;
         stored.map_err(|problem| {
             problem.0.message().unwrap_or_else(|| Message {
                 code: problem.0.kind().map(|kind| kind.path().to_owned()),

@@ -1,7 +1,12 @@
 //! Uploaded, imported and demo images.
 
+mod backfill;
+mod cache;
 mod color;
 mod copy;
+mod database;
+mod fill;
+mod names;
 mod routes;
 mod staff_routes;
 mod store;

@@ -1,5 +1,5 @@
-//! Images that staff and shoppers upload: checked, scaled, and stored in a folder or an
-//! S3-compatible store.
+//! Images that staff and shoppers upload: checked, scaled, and stored in PostgreSQL and a
+//! folder, or in an S3-compatible store.
 
 pub(crate) mod emblem;
 
@@ -8,6 +8,7 @@ use std::{io::Cursor, path::Path, sync::Arc, time::Duration};
 use anyhow::Context;
 use bytes::Bytes;
 use catalog_api::messages;
+use catalog_products::response::database_error;
 use http_body_util::{BodyExt, Full};
 use image::{
     DynamicImage, ImageDecoder, ImageError, ImageReader, Limits,
@@ -26,18 +27,25 @@ use object_store::{
     path::Path as ObjectPath,
     prefix::PrefixStore,
 };
-use storefront_service::ProblemResponse;
+use storefront_service::{ProblemResponse, database::Pool, jobs::Jobs};
 use storefront_tls::PublicClient;
 use storefront_types::{Message, Problem, ProblemType};
 use tokio::sync::Semaphore;
 use uuid::Uuid;
 
-use crate::color;
+use crate::{
+    backfill,
+    cache::Cache,
+    color,
+    database::{ImageFile, Origin},
+    fill, names,
+};
 
 /// Photos of a phone have up to 12 MB.
 pub const MAX_UPLOAD_BYTES: usize = 15 * 1024 * 1024;
 
-/// Longest side of the stored sizes, in pixels: for lists, pages, and the enlarged view.
+/// Longest side of the stored sizes, in pixels: for lists, pages, and the enlarged view. The SQL
+/// function `delete_image` has them too.
 const SIZES: [u32; 3] = [320, 800, 1600];
 
 /// A small file can contain a huge image, which would need gigabytes of memory.
@@ -46,9 +54,6 @@ const MAX_DECODED_BYTES: u64 = 256 * 1024 * 1024;
 
 /// The limit of the memory for an image in colour, as people know it.
 const MAX_MEGAPIXELS: u64 = MAX_DECODED_BYTES / 3 / 1_000_000;
-
-/// An image has a name of 41 bytes. A file system fails at much longer ones.
-const MAX_NAME_BYTES: usize = 100;
 
 const QUALITY: u8 = 82;
 
@@ -91,6 +96,8 @@ pub struct ImageStore {
     /// The whole bucket, if `store` is a folder of it. The first release ignored the folder, so its
     /// images are there.
     bucket: Option<Arc<dyn ObjectStore>>,
+    /// Set if `store` is a folder that caches PostgreSQL.
+    cache: Option<Arc<Cache>>,
     /// One image at a time, because each needs a processor and up to 500 MB.
     work: Arc<Semaphore>,
 }
@@ -117,13 +124,41 @@ impl ImageStore {
                 Ok(Self::in_folder(Arc::new(bucket), folder))
             }
             _ => {
-                let folder = place.strip_prefix("file://").unwrap_or(place);
-                std::fs::create_dir_all(folder)
-                    .with_context(|| format!("cannot create {folder}"))?;
-                let files = LocalFileSystem::new_with_prefix(Path::new(folder))?;
+                let files = LocalFileSystem::new_with_prefix(create_folder(place)?)?;
                 Ok(Self::in_folder(Arc::new(files), ""))
             }
         }
+    }
+
+    /// Like [`Self::open`], but a folder is only a cache, and PostgreSQL has the images. Also call
+    /// [`Self::start_jobs`].
+    pub fn open_with_database(place: &str, pool: Pool) -> anyhow::Result<Self> {
+        if place.starts_with("s3://") {
+            return Self::open(place);
+        }
+        let cache = Cache::open(create_folder(place)?.to_owned(), pool)?;
+        let mut images = Self::in_folder(Arc::new(cache.files.clone()), "");
+        images.cache = Some(Arc::new(cache));
+        Ok(images)
+    }
+
+    /// Starts the jobs that copy between the folder and PostgreSQL. They need the migrated schema.
+    pub fn start_jobs(&self, jobs: &mut Jobs) {
+        let Some(cache) = &self.cache else {
+            return;
+        };
+        jobs.start(
+            "image-cache",
+            "this catalog's folder gets new and deleted images later",
+            cache,
+            fill::run,
+        );
+        jobs.start(
+            "image-backfill",
+            "images that only this catalog's folder has reach PostgreSQL later",
+            cache,
+            backfill::run,
+        );
     }
 
     /// An empty `folder` means the whole store.
@@ -134,12 +169,14 @@ impl ImageStore {
             return Self {
                 store: whole,
                 bucket: None,
+                cache: None,
                 work,
             };
         }
         Self {
             store: Arc::new(PrefixStore::new(whole.clone(), folder)),
             bucket: Some(whole),
+            cache: None,
             work,
         }
     }
@@ -147,16 +184,24 @@ impl ImageStore {
     /// Stores an image in all sizes, and returns the path of the largest one. Each owner has files
     /// of their own, so they can be deleted.
     pub async fn add(&self, upload: Bytes, owner: Uuid) -> Result<String, ProblemResponse> {
+        self.add_from(upload, owner, Origin::Upload).await
+    }
+
+    pub(crate) async fn add_from(
+        &self,
+        upload: Bytes,
+        owner: Uuid,
+        origin: Origin,
+    ) -> Result<String, ProblemResponse> {
         let permit = Arc::clone(&self.work)
             .acquire_owned()
             .await
             .map_err(|_| ProblemType::Unavailable)?;
-        let name = blake3::Hasher::new()
+        let hash = blake3::Hasher::new()
             .update(owner.as_bytes())
             .update(&upload)
-            .finalize()
-            .to_hex()[..32]
-            .to_owned();
+            .finalize();
+        let name = names::stem(hash);
         let scaled = tokio::task::spawn_blocking(move || {
             // The work goes on if the client hangs up, so it keeps its place.
             let _permit = permit;
@@ -165,20 +210,41 @@ impl ImageStore {
         let scaled = scaled.await.map_err(|_| ProblemType::Internal)?;
         let scaled = scaled
             .map_err(|error| Problem::new(ProblemType::InvalidRequest).detail(reason(&error)))?;
+        let mut files = Vec::new();
         for (size, bytes) in SIZES.iter().zip(scaled) {
-            let stored = self
-                .store
-                .put(
-                    &ObjectPath::from(format!("{name}-{size}.jpg")),
-                    bytes.into(),
-                )
-                .await;
-            stored.map_err(unavailable)?;
+            files.push(ImageFile {
+                name: format!("{name}-{size}.jpg"),
+                content: bytes.into(),
+            });
         }
+        self.save(files, origin).await?;
         Ok(format!("/images/{name}-{}.jpg", SIZES[SIZES.len() - 1]))
     }
 
-    /// Deletes an image that [`Self::add`] returned.
+    async fn save(&self, files: Vec<ImageFile>, origin: Origin) -> Result<(), ProblemResponse> {
+        if let Some(cache) = &self.cache {
+            let inserted = cache.database.insert(&files, origin).await;
+            inserted.map_err(database_error)?;
+        }
+        // Older catalogs that share the folder look only there.
+        for file in files {
+            let path = ObjectPath::from(file.name);
+            let stored = self.store.put(&path, file.content.into()).await;
+            stored.map_err(unavailable)?;
+        }
+        Ok(())
+    }
+
+    /// Whether bulk writes have to pause.
+    pub(crate) async fn is_standby_behind(&self) -> Result<bool, sqlx::Error> {
+        match &self.cache {
+            Some(cache) => cache.database.is_standby_behind().await,
+            None => Ok(false),
+        }
+    }
+
+    /// Deletes an image that [`Self::add`] returned. Call it outside of a transaction, because it
+    /// needs a connection of its own.
     pub async fn delete(&self, src: &str) -> object_store::Result<()> {
         let largest = SIZES[SIZES.len() - 1];
         let Some(name) = src
@@ -187,6 +253,14 @@ impl ImageStore {
         else {
             return Ok(());
         };
+        if let Some(cache) = &self.cache {
+            let deleted = cache.database.delete(src).await;
+            deleted.map_err(|error| object_store::Error::Generic {
+                store: "PostgreSQL",
+                source: Box::new(error),
+            })?;
+            cache.finish_downloads().await;
+        }
         for size in SIZES {
             let path = ObjectPath::from(format!("{name}-{size}.jpg"));
             match self.store.delete(&path).await {
@@ -211,12 +285,7 @@ impl ImageStore {
 
     /// `None` if there is no image with this name.
     pub async fn get(&self, name: &str) -> Result<Option<Bytes>, ProblemResponse> {
-        let is_name = name
-            .bytes()
-            .all(|byte| byte.is_ascii_alphanumeric() || b"-.".contains(&byte))
-            && (name.ends_with(".jpg") || name.ends_with(".png"))
-            && name.len() <= MAX_NAME_BYTES;
-        if !is_name {
+        if !names::is_valid(name) {
             return Ok(None);
         }
         let path = ObjectPath::from(name);
@@ -231,8 +300,17 @@ impl ImageStore {
                 Err(error) => return Err(unavailable(error)),
             }
         }
-        Ok(None)
+        match &self.cache {
+            Some(cache) => cache.on_miss(name).await,
+            None => Ok(None),
+        }
     }
+}
+
+fn create_folder(place: &str) -> anyhow::Result<&Path> {
+    let folder = place.strip_prefix("file://").unwrap_or(place);
+    std::fs::create_dir_all(folder).with_context(|| format!("cannot create {folder}"))?;
+    Ok(Path::new(folder))
 }
 
 fn unavailable(error: object_store::Error) -> ProblemResponse {

@@ -398,6 +398,13 @@ pub(crate) async fn erase(
     images: &ImageStore,
     shopper: ShopperId,
 ) -> anyhow::Result<()> {
+    // The rows stay until all files are gone, so that a retry finds the rest.
+    let uploaded = sqlx::query_scalar("select src from review_picture where shopper_id = $1")
+        .bind(shopper.uuid());
+    let uploaded: Vec<String> = uploaded.fetch_all(sql).await?;
+    for src in &uploaded {
+        images.delete(src).await?;
+    }
     let mut sql = sql.begin().await?;
     let products =
         sqlx::query_scalar("delete from review where shopper_id = $1 returning product_id")
@@ -412,14 +419,7 @@ pub(crate) async fn erase(
             changed.push(product);
         }
     }
-    let uploaded =
-        sqlx::query_scalar("delete from review_picture where shopper_id = $1 returning src")
-            .bind(shopper.uuid());
-    for src in uploaded.fetch_all(&mut *sql).await? {
-        let src: String = src;
-        images.delete(&src).await?;
-    }
-    for table in ["review_vote", "review_activity"] {
+    for table in ["review_vote", "review_activity", "review_picture"] {
         let delete = format!("delete from {table} where shopper_id = $1");
         sqlx::query(sqlx::AssertSqlSafe(delete))
             .bind(shopper.uuid())

@@ -6,6 +6,7 @@ mod admin;
 mod brand;
 mod demo;
 mod export;
+mod images;
 mod import;
 mod import_again;
 mod import_in_parts;

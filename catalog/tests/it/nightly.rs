@@ -1,3 +1,4 @@
 //! Slow tests, which `cargo deploy test --nightly` runs.
 
+mod images;
 mod s3;

@@ -149,6 +149,13 @@ impl Server {
         .await;
     }
 
+    /// Runs one pass of a job, and returns its status.
+    pub(crate) async fn run_job(&self, job: &str) -> Value {
+        let path = format!("/jobs/{job}/run");
+        let run = self.admin_port.request(Method::POST, &path);
+        run.await.expect(200).json()
+    }
+
     /// Stops the server and returns its folder.
     pub(crate) async fn stop(mut self) -> Arc<TempDir> {
         self.stop.cancel();

@@ -9,11 +9,14 @@ use image::{
     error::{LimitError, LimitErrorKind},
     imageops::{self, FilterType},
 };
-use object_store::{ObjectStoreExt, path::Path as ObjectPath};
 use storefront_service::ProblemResponse;
 use storefront_types::{Problem, ProblemType};
 
-use super::{ImageStore, MAX_DECODED_BYTES, MAX_SIDE, reason, unavailable};
+use super::{ImageStore, MAX_DECODED_BYTES, MAX_SIDE, reason};
+use crate::{
+    database::{ImageFile, Origin},
+    names,
+};
 
 /// Largest logo, in pixels. Pages and invoices show it at a quarter of this height.
 const LOGO_WIDTH: u32 = 800;
@@ -48,11 +51,12 @@ impl ImageStore {
         let png = png.await.map_err(|_| ProblemType::Internal)?;
         let png =
             png.map_err(|error| Problem::new(ProblemType::InvalidRequest).detail(reason(&error)))?;
-        let name = format!("{}.png", &blake3::hash(&png).to_hex()[..32]);
-        let path = ObjectPath::from(name.as_str());
-        let stored = self.store.put(&path, png.into()).await;
-        stored.map_err(unavailable)?;
-        Ok(format!("/images/{name}"))
+        let name = format!("{}.png", names::stem(blake3::hash(&png)));
+        let src = format!("/images/{name}");
+        let content = png.into();
+        let files = vec![ImageFile { name, content }];
+        self.save(files, Origin::Upload).await?;
+        Ok(src)
     }
 }
 
