@@ -7,6 +7,7 @@ mod bad_input;
 mod carts;
 mod deliveries;
 mod forms;
+mod images;
 mod late_and_unshipped;
 mod made_to_order;
 mod messages;
