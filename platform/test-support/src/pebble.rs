@@ -5,7 +5,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use crate::TestServer;
+use crate::{Client, TestServer};
 use local_servers::{Packaged, ensure_packages, free_listener, guarded};
 
 const PEBBLE: Packaged = Packaged {
@@ -22,6 +22,7 @@ pub struct Pebble {
     pub root_url: String,
     /// The certificate of both URLs.
     pub ca: PathBuf,
+    name_server: Client,
     _servers: [TestServer; 2],
 }
 
@@ -59,7 +60,16 @@ impl Pebble {
             directory_url: format!("https://{api}/dir"),
             root_url: format!("https://{management}/roots/0"),
             ca,
+            name_server: Client::new(dns_management),
             _servers: [names, pebble],
         }
+    }
+
+    /// Lets each lookup of the domain fail, or succeed again.
+    pub async fn set_resolvable(&self, domain: &str, is_resolvable: bool) {
+        let action = if is_resolvable { "clear" } else { "set" };
+        let path = format!("/{action}-servfail");
+        let host = serde_json::json!({"host": format!("{domain}.")});
+        self.name_server.post(&path, host).await.expect(200);
     }
 }

@@ -1,55 +1,55 @@
-//! Gets the certificate of the public port from an authority such as Let's Encrypt (ACME, RFC
-//! 8555), and renews it.
+//! Gets the certificates of the public port from an authority such as Let's Encrypt (ACME, RFC
+//! 8555), and renews them.
 //!
 //! To verify a domain, the authority sends a request to its port 80, and any edge may receive it.
 //! The expected response depends only on the account's key. All edges derive this key from the key
 //! for guests' tokens, so each of them can respond.
 
+mod authority;
+mod certificate;
+mod renewal;
+mod twin;
+
 use std::{
-    fs::{self, OpenOptions},
-    io::Write,
+    fs,
     net::SocketAddr,
-    os::unix::fs::OpenOptionsExt,
     path::{Path, PathBuf},
-    pin::Pin,
     sync::Arc,
-    time::{Duration, SystemTime, UNIX_EPOCH},
+    time::Duration,
 };
 
 use anyhow::Context;
 use axum::body::Body;
-use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
 use bytes::Bytes;
-use http::{HeaderMap, HeaderValue, Request, Response, StatusCode, Uri, header};
+use futures_util::future::join_all;
+use http::{Request, Response};
 use http_body_util::Full;
-use instant_acme::{
-    Account, AuthorizationStatus, BodyWrapper, BytesResponse, ChallengeType, Error, Identifier,
-    Key, NewOrder, OrderStatus, RetryPolicy,
-};
-use p256::{SecretKey, pkcs8::EncodePrivateKey};
-use sha2::{Digest, Sha256};
+use p256::SecretKey;
 use storefront_service::{jobs::Job, shared_listener};
-use storefront_tls::{Connector, HttpClient, PublicTls};
-use tokio_rustls::rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer, pem::PemObject};
+use storefront_tls::PublicTls;
+use tokio::time::Instant;
+use tokio_rustls::rustls::{
+    server::{ClientHello, ResolvesServerCert},
+    sign::CertifiedKey,
+};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use crate::{Clients, Handler, Peer, Settings, SimpleRequest, serve};
+use authority::Authority;
+use certificate::Certificate;
+use renewal::Renewal;
+use twin::Twin;
+pub use twin::TwinRedirect;
 
 const CHALLENGES: &str = "/.well-known/acme-challenge/";
 
-/// Time limits for a connection to the authority, and for a whole order.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
-const ORDER_TIMEOUT: Duration = Duration::from_secs(300);
+/// Longest pause between two passes. Meanwhile, the system clock or the files may change, or a
+/// client may ask for the twin.
+const CHECK_INTERVAL: Duration = Duration::from_secs(60);
 
-/// Let's Encrypt allows five failures of an account in an hour, and up to five edges share the
-/// account.
-const RETRY_PAUSE: Duration = Duration::from_secs(60 * 60);
-
-/// The system clock may change, so the edge checks the certificate at least this often.
-const CHECK_INTERVAL: Duration = Duration::from_secs(60 * 60);
-
-/// Connections to port 80. Browsers use it only for the first request.
+/// Limits of port 80. Browsers use it only for the first request.
 const MAX_CONNECTIONS: usize = 10_000;
+const STALL_LIMIT: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Debug, clap::Args)]
 pub struct AcmeArgs {
@@ -88,41 +88,53 @@ pub struct Acme {
     args: AcmeArgs,
     account_key: SecretKey,
     thumbprint: String,
-    /// Contains the private key and the certificates.
+    /// Contains a private key and one certificate chain for all domains.
     pub file: PathBuf,
+    /// That of the first domain comes first.
+    certificates: Arc<[Certificate]>,
+    twin: Option<Arc<Twin>>,
 }
 
-/// The thumbprint of the account's public key (RFC 7638).
-fn thumbprint(key: &SecretKey) -> String {
-    let point = key.public_key().to_sec1_bytes();
-    let coordinate =
-        |from: usize| BASE64_URL_SAFE_NO_PAD.encode(point.get(from..from + 32).unwrap_or_default());
-    let json = format!(
-        r#"{{"crv":"P-256","kty":"EC","x":"{}","y":"{}"}}"#,
-        coordinate(1),
-        coordinate(33)
-    );
-    BASE64_URL_SAFE_NO_PAD.encode(Sha256::digest(json))
-}
-
-/// Replaces the file as a whole, so that key and certificate always belong together.
-fn store(file: &Path, pem: &str) -> std::io::Result<()> {
-    let new = file.with_extension("new");
-    let mut options = OpenOptions::new();
-    options
-        .write(true)
-        .create(true)
-        .truncate(true)
-        .mode(0o600)
-        .open(&new)?
-        .write_all(pem.as_bytes())?;
-    fs::rename(new, file)
+/// Makes sure that the file has a certificate, if only an expired one.
+fn ensure_placeholder(file: &Path, domains: &[String]) -> anyhow::Result<()> {
+    if PublicTls::open(file, file).is_ok() {
+        return Ok(());
+    }
+    let mut params = rcgen::CertificateParams::new(domains.to_vec())?;
+    params.not_after = rcgen::date_time_ymd(2000, 1, 1);
+    let key = authority::new_key()?;
+    let pem = key.serialize_pem() + &params.self_signed(&key)?.pem();
+    certificate::store(file, &pem).with_context(|| file.display().to_string())
 }
 
 impl Acme {
-    /// Returns `None` if the command line has no domains. Without a certificate, the edge begins
-    /// with an expired one.
+    /// Keeps one certificate for all domains in [`Self::file`]. Returns `None` if the command line
+    /// has no domains. Without a certificate, the edge begins with an expired one.
     pub fn open(args: &AcmeArgs, guest_key: &Path) -> anyhow::Result<Option<Arc<Self>>> {
+        let groups = vec![args.acme_domains.clone()];
+        Self::open_groups(args, guest_key, groups, None)
+    }
+
+    /// Like [`Self::open`], but each domain gets a certificate of its own, so that it depends on no
+    /// other DNS record. So does the `www` twin of the shop's domain. [`Self::file`] serves until it
+    /// is due, and is not renewed, so the server needs [`Self::select_by_name`].
+    pub fn open_by_name(
+        args: &AcmeArgs,
+        guest_key: &Path,
+        shop_url: Option<&str>,
+    ) -> anyhow::Result<Option<Arc<Self>>> {
+        let groups = args.acme_domains.chunks(1).map(<[String]>::to_vec);
+        let twin = Twin::of(shop_url, &args.acme_domains);
+        Self::open_groups(args, guest_key, groups.collect(), twin)
+    }
+
+    /// Each group of domains shares a certificate.
+    fn open_groups(
+        args: &AcmeArgs,
+        guest_key: &Path,
+        groups: Vec<Vec<String>>,
+        twin: Option<Twin>,
+    ) -> anyhow::Result<Option<Arc<Self>>> {
         let Some(folder) = args
             .acme_folder
             .as_ref()
@@ -135,105 +147,63 @@ impl Acme {
         let account_key = SecretKey::from_slice(&seed)
             .context("cannot derive a key for the certificate authority")?;
         fs::create_dir_all(folder).with_context(|| folder.display().to_string())?;
-        let file = folder.join(format!("{}.pem", args.acme_domains.join("+")));
-        if PublicTls::open(&file, &file).is_err() {
-            let mut params = rcgen::CertificateParams::new(args.acme_domains.clone())?;
-            params.not_after = rcgen::date_time_ymd(2000, 1, 1);
-            // The default, P-384, makes each handshake many times as slow.
-            let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?;
-            store(
-                &file,
-                &(key.serialize_pem() + &params.self_signed(&key)?.pem()),
-            )
-            .with_context(|| file.display().to_string())?;
+        let file = certificate::file_of(folder, &args.acme_domains);
+        ensure_placeholder(&file, &args.acme_domains)?;
+        let mut certificates = Vec::new();
+        for names in groups {
+            certificates.push(Certificate::open(folder, names, Some(file.as_path())));
+        }
+        if let Some(twin) = &twin {
+            certificates.push(Certificate::open(folder, vec![twin.name.clone()], None));
         }
         Ok(Some(Arc::new(Self {
             args: args.clone(),
-            thumbprint: thumbprint(&account_key),
+            thumbprint: authority::thumbprint(&account_key),
             account_key,
             file,
+            certificates: certificates.into(),
+            twin: twin.map(Arc::new),
         })))
     }
 
-    /// Returns the time until a third of the certificate's validity is left.
-    fn time_to_renewal(&self) -> Duration {
-        let due_s = || {
-            let certificate = CertificateDer::from_pem_file(&self.file).ok()?;
-            let (_, parsed) = x509_parser::parse_x509_certificate(&certificate).ok()?;
-            let from = parsed.validity().not_before.timestamp();
-            let until = parsed.validity().not_after.timestamp();
-            u64::try_from(until - (until - from) / 3).ok()
-        };
-        let now = SystemTime::now()
-            .duration_since(UNIX_EPOCH)
-            .unwrap_or_default();
-        Duration::from_secs(due_s().unwrap_or_default()).saturating_sub(now)
+    /// Lets a port with TLS present the certificate of the name that the client asks for (SNI).
+    pub fn select_by_name(&self, settings: &mut Settings) {
+        if let Some(tls) = &mut settings.tls {
+            Arc::make_mut(tls).cert_resolver = Arc::new(ByName {
+                certificates: self.certificates.clone(),
+                twin: self.twin.clone(),
+            });
+        }
     }
 
-    /// Renews the certificate whenever it is due. Never ends. The server loads the new file by
-    /// itself.
+    /// Without `acme`, the handler gets all requests.
+    pub fn redirect_twin<H>(acme: Option<&Self>, handler: H) -> TwinRedirect<H> {
+        let twin = acme.and_then(|acme| acme.twin.clone());
+        TwinRedirect { twin, handler }
+    }
+
+    /// Renews each certificate whenever it is due. Never ends.
     pub async fn renew(self: Arc<Self>, job: Job) {
+        let mut renewals = Vec::new();
+        for certificate in self.certificates.iter() {
+            renewals.push(Renewal::new(certificate, self.twin.as_deref()));
+        }
+        let mut is_run_now = false;
         loop {
-            let pause = self.time_to_renewal();
-            if !pause.is_zero() {
-                job.succeeded();
-                job.pause(pause.min(CHECK_INTERVAL)).await;
-                continue;
+            let ca = self.args.acme_ca.as_deref();
+            let authority = Authority::new(&self.args.acme_url, ca, &self.account_key);
+            let mut runs = Vec::new();
+            for renewal in &mut renewals {
+                runs.push(renewal.run(&authority, is_run_now));
             }
-            let ordered = tokio::time::timeout(ORDER_TIMEOUT, self.order()).await;
-            match ordered
-                .unwrap_or_else(|_| Err(anyhow::anyhow!("no certificate within {ORDER_TIMEOUT:?}")))
-            {
-                Ok(()) => {
-                    tracing::info!(domains = ?self.args.acme_domains, "got a new certificate")
-                }
-                Err(error) => {
-                    job.failed(error);
-                    job.pause(RETRY_PAUSE).await;
-                }
-            }
+            join_all(runs).await;
+            drop(authority);
+            let pause = end_pass(&renewals, &job);
+            let began = Instant::now();
+            job.pause(pause).await;
+            // Nothing else ends a pause early.
+            is_run_now = began.elapsed() < pause;
         }
-    }
-
-    async fn order(&self) -> anyhow::Result<()> {
-        let connector = Connector::public(self.args.acme_ca.as_deref())?.within(CONNECT_TIMEOUT);
-        let key = PrivatePkcs8KeyDer::from(self.account_key.to_pkcs8_der()?.as_bytes().to_vec());
-        let key = (Key::from_pkcs8_der(key.clone_key())?, key.into());
-        let account = Account::builder_with_http(Box::new(Client(HttpClient::new(connector))));
-        let (account, _) = account
-            .create_from_key(key, self.args.acme_url.clone())
-            .await?;
-        let identifiers: Vec<Identifier> = self
-            .args
-            .acme_domains
-            .iter()
-            .cloned()
-            .map(Identifier::Dns)
-            .collect();
-        let mut order = account.new_order(&NewOrder::new(&identifiers)).await?;
-        let mut authorizations = order.authorizations();
-        while let Some(authorization) = authorizations.next().await {
-            let mut authorization = authorization?;
-            if authorization.status != AuthorizationStatus::Valid {
-                let challenge = authorization.challenge(ChallengeType::Http01);
-                challenge
-                    .context("the authority does not support HTTP-01")?
-                    .set_ready()
-                    .await?;
-            }
-        }
-        let status = order
-            .poll_ready(&RetryPolicy::default().timeout(ORDER_TIMEOUT))
-            .await?;
-        anyhow::ensure!(
-            status == OrderStatus::Ready,
-            "the authority could not verify the domains"
-        );
-        let key = order.finalize().await?;
-        let chain = order
-            .poll_certificate(&RetryPolicy::default().timeout(ORDER_TIMEOUT))
-            .await?;
-        Ok(store(&self.file, &(key + &chain))?)
     }
 
     /// Serves port 80 until `shutdown`.
@@ -250,7 +220,7 @@ impl Acme {
             threads: 1,
             max_connections: MAX_CONNECTIONS,
             clients,
-            stall_limit: CONNECT_TIMEOUT,
+            stall_limit: STALL_LIMIT,
             work: TaskTracker::new(),
             tls: None,
         };
@@ -263,29 +233,51 @@ impl Acme {
     }
 
     /// Proves that the edge serves the domain, or redirects to HTTPS.
-    fn respond(&self, uri: &Uri, headers: &HeaderMap) -> Response<Full<Bytes>> {
-        if let Some(token) = uri.path().strip_prefix(CHALLENGES) {
+    fn respond<B>(&self, request: &Request<B>) -> Response<Full<Bytes>> {
+        if let Some(token) = request.uri().path().strip_prefix(CHALLENGES) {
             return Response::new(Full::from(format!("{token}.{}", self.thumbprint)));
         }
-        let host = headers
-            .get(header::HOST)
-            .and_then(|host| host.to_str().ok())
-            .unwrap_or_default();
-        let host = host.split(':').next().unwrap_or_default();
+        if let Some(response) = self.twin.as_ref().and_then(|twin| twin.respond(request)) {
+            return response;
+        }
+        let requested = twin::domain_of(request);
         let domains = &self.args.acme_domains;
         let domain = domains
             .iter()
-            .find(|domain| domain.eq_ignore_ascii_case(host))
+            .find(|domain| domain.eq_ignore_ascii_case(requested))
             .or(domains.first());
-        let target = uri.path_and_query().map_or("/", |target| target.as_str());
-        let location = format!("https://{}{target}", domain.map_or("", String::as_str));
-        let mut response = Response::new(Full::default());
-        *response.status_mut() = StatusCode::PERMANENT_REDIRECT;
-        response.headers_mut().insert(
-            header::LOCATION,
-            HeaderValue::try_from(location).unwrap_or(HeaderValue::from_static("/")),
-        );
-        response
+        twin::redirect(domain.map_or("", String::as_str), request.uri())
+    }
+}
+
+/// Reports the result of a pass, and returns the pause until the next one.
+fn end_pass(renewals: &[Renewal<'_>], job: &Job) -> Duration {
+    let errors: Vec<&str> = renewals.iter().filter_map(Renewal::error).collect();
+    if errors.is_empty() {
+        job.succeeded();
+    } else {
+        job.failed(errors.join("; "));
+    }
+    let waits = renewals.iter().map(Renewal::time_to_order);
+    waits.fold(CHECK_INTERVAL, Duration::min)
+}
+
+/// A client that asks for no name, or for one without a certificate, gets that of the first domain.
+#[derive(Debug)]
+struct ByName {
+    certificates: Arc<[Certificate]>,
+    twin: Option<Arc<Twin>>,
+}
+
+impl ResolvesServerCert for ByName {
+    fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
+        let name = hello.server_name().unwrap_or_default();
+        if let Some(twin) = &self.twin {
+            twin.note_request(name);
+        }
+        let own = self.certificates.iter().find(|own| own.covers(name));
+        own.and_then(Certificate::key)
+            .or_else(|| self.certificates.first()?.key())
     }
 }
 
@@ -300,28 +292,10 @@ impl Handler for Plaintext {
     }
 
     fn cached<B>(&self, request: &Request<B>) -> Option<Response<Full<Bytes>>> {
-        Some(self.0.respond(request.uri(), request.headers()))
+        Some(self.0.respond(request))
     }
 
     async fn handle(&self, request: Request<Body>, _: Peer) -> Response<Full<Bytes>> {
-        self.0.respond(request.uri(), request.headers())
-    }
-}
-
-/// Connects to the authority.
-struct Client(HttpClient<BodyWrapper<Bytes>>);
-
-impl instant_acme::HttpClient for Client {
-    fn request(
-        &self,
-        request: Request<BodyWrapper<Bytes>>,
-    ) -> Pin<Box<dyn Future<Output = Result<BytesResponse, Error>> + Send>> {
-        let http = self.0.clone();
-        Box::pin(async move {
-            http.send(request)
-                .await
-                .map(BytesResponse::from)
-                .map_err(|error| Error::Other(error.into()))
-        })
+        self.0.respond(&request)
     }
 }
