@@ -15,6 +15,15 @@ spec:
       labels: {{- include "storefront.labels" $component | nindent 8 }}
     spec:
       {{- include "storefront.pod" (list . 999) | nindent 6 }}
+      initContainers:
+        - name: repair
+          image: {{ .Values.redis.image }}
+          {{- include "storefront.container" . | nindent 10 }}
+          {{- /* Kubernetes expands variables in a command, and turns each doubled dollar sign into one. */}}
+          command: [sh, -c, {{ .Files.Get "files/repair-redis.sh" | replace "$" "$$" | toJson }}, repair-redis, /data]
+          resources: {{- toYaml .Values.redis.resources | nindent 12 }}
+          volumeMounts:
+            - {name: data, mountPath: /data}
       containers:
         - name: redis
           image: {{ .Values.redis.image }}

@@ -25,5 +25,5 @@ pub use postgres::{
     Postgres, PostgresPrograms, move_old_data, password_hash, postgres_client, postmaster,
 };
 pub use programs::is_reachable_for_all;
-pub use redis::Redis;
+pub use redis::{REPAIR_REDIS, Redis};
 pub use spawn::{ServerError, free_listener, free_port, guarded, serve, write_private};
