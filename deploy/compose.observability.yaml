@@ -1,9 +1,14 @@
 # Adds Prometheus, Grafana, Loki and Jaeger to compose.yaml. docs/operate/observability.md explains the commands.
+x-logging: &logging
+  driver: json-file
+  options: {max-size: 10m, max-file: "5"}
+
 services:
   prometheus:
     image: docker.io/prom/prometheus:v3.16.0
     command: [--config.file=/etc/prometheus/prometheus.yml, --storage.tsdb.path=/prometheus, --storage.tsdb.retention.time=35d]
     restart: unless-stopped
+    logging: *logging
     ports: ["127.0.0.1:9090:9090"]
     networks: &networks [default, backbone]
     volumes:
@@ -16,6 +21,7 @@ services:
   grafana:
     image: docker.io/grafana/grafana:13.2.4
     restart: unless-stopped
+    logging: *logging
     environment:
       GF_AUTH_ANONYMOUS_ENABLED: "true"
       GF_AUTH_ANONYMOUS_ORG_ROLE: Editor
@@ -29,6 +35,7 @@ services:
   loki:
     image: docker.io/grafana/loki:3.7.9
     restart: unless-stopped
+    logging: *logging
     networks: *networks
     volumes: ["loki:/loki"]
 
@@ -37,6 +44,7 @@ services:
     image: docker.io/grafana/alloy:v1.21.0
     command: [run, --storage.path=/var/lib/alloy, /etc/alloy/config.alloy]
     restart: unless-stopped
+    logging: *logging
     networks: *networks
     volumes:
       - ./observability/alloy.config:/etc/alloy/config.alloy:ro
@@ -46,6 +54,7 @@ services:
   jaeger:
     image: docker.io/jaegertracing/jaeger:2.21.0
     restart: unless-stopped
+    logging: *logging
     ports: ["127.0.0.1:16686:16686"]
     networks: *networks
 

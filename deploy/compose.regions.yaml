@@ -1,6 +1,10 @@
 # Adds the regions us and ap to compose.yaml. Each region has its own network, and `backbone` connects them.
 #
 #   export COMPOSE_FILE=${COMPOSE_FILE:?}:deploy/compose.regions.yaml
+x-logging: &logging
+  driver: json-file
+  options: {max-size: 10m, max-file: "5"}
+
 x-shop: &shop
   image: ${SHOP_IMAGE:-storefront}
   # All regions read the same settings, and may have a URL of their own.
@@ -17,9 +21,18 @@ x-shop: &shop
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   restart: unless-stopped
+  logging: *logging
   stop_grace_period: 35s
   healthcheck: {test: [CMD, check-ready], interval: 5s, start_period: 60s}
   depends_on: {secrets: {condition: service_completed_successfully}}
+
+x-redis: &redis
+  image: ${REDIS_IMAGE:-docker.io/library/redis:7}
+  # The entry point of the official image switches to the user redis.
+  entrypoint: [sh, -c, 'sh /repair-redis.sh /data; exec $$(command -v docker-entrypoint.sh) "$$@"', sh]
+  command: [redis-server, --protected-mode, "no", --appendonly, "yes", --save, "", --maxmemory, 256mb, --maxmemory-policy, volatile-lru]
+  restart: unless-stopped
+  logging: *logging
 
 x-common: &common
   INVENTORY_TLS_CA: /secrets/ca.pem
@@ -167,10 +180,8 @@ services:
     networks: [us, backbone]
 
   redis-us:
-    image: ${REDIS_IMAGE:-docker.io/library/redis:7}
-    command: [redis-server, --protected-mode, "no", --appendonly, "yes", --save, "", --maxmemory, 256mb, --maxmemory-policy, volatile-lru]
-    restart: unless-stopped
-    volumes: ["redis-us:/data"]
+    <<: *redis
+    volumes: ["redis-us:/data", "./helm/files/repair-redis.sh:/repair-redis.sh:ro"]
     networks: [us, backbone]
 
   edge-ap:
@@ -229,10 +240,8 @@ services:
     networks: [ap, backbone]
 
   redis-ap:
-    image: ${REDIS_IMAGE:-docker.io/library/redis:7}
-    command: [redis-server, --protected-mode, "no", --appendonly, "yes", --save, "", --maxmemory, 256mb, --maxmemory-policy, volatile-lru]
-    restart: unless-stopped
-    volumes: ["redis-ap:/data"]
+    <<: *redis
+    volumes: ["redis-ap:/data", "./helm/files/repair-redis.sh:/repair-redis.sh:ro"]
     networks: [ap, backbone]
 
 networks:

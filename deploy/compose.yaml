@@ -1,6 +1,11 @@
 # A complete shop in one region. docs/operate/compose.md explains the commands, and compose.regions.yaml adds two regions.
 name: storefront
 
+# Docker rotates no logs by default, and they share a disk with the data.
+x-logging: &logging
+  driver: json-file
+  options: {max-size: 10m, max-file: "5"}
+
 x-shop: &shop
   image: ${SHOP_IMAGE:-storefront}
   # With compose.shop.yaml, this file has the settings of the service.
@@ -10,6 +15,7 @@ x-shop: &shop
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   restart: unless-stopped
+  logging: *logging
   # An edge finishes open requests for up to 30 s.
   stop_grace_period: 35s
   healthcheck: {test: [CMD, check-ready], interval: 5s, start_period: 60s}
@@ -133,6 +139,7 @@ services:
     # From version 18 on, the image has another default for PGDATA, and refuses this volume.
     environment: {POSTGRES_PASSWORD_FILE: /docker-entrypoint-initdb.d/password, PGDATA: /var/lib/postgresql/data}
     restart: unless-stopped
+    logging: *logging
     # PostgreSQL waits for its clients after SIGTERM, but not after SIGINT.
     stop_signal: SIGINT
     stop_grace_period: 35s
@@ -141,9 +148,12 @@ services:
 
   redis: &redis
     image: ${REDIS_IMAGE:-docker.io/library/redis:7}
+    # The entry point of the official image switches to the user redis.
+    entrypoint: [sh, -c, 'sh /repair-redis.sh /data; exec $$(command -v docker-entrypoint.sh) "$$@"', sh]
     command: [redis-server, --protected-mode, "no", --appendonly, "yes", --save, "", --maxmemory, 256mb, --maxmemory-policy, volatile-lru]
     restart: unless-stopped
-    volumes: ["redis:/data"]
+    logging: *logging
+    volumes: ["redis:/data", "./helm/files/repair-redis.sh:/repair-redis.sh:ro"]
 
   # Shows the e-mails of the shop. With your own mail server in SMTP_URL, it stays empty.
   mailbox:

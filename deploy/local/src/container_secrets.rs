@@ -10,7 +10,7 @@ use dev_ca::DevCa;
 use crate::{
     secrets::{Secrets, TokenKeys, write_private},
     settings::{
-        Settings,
+        Https, Settings,
         variables::{Host, PublicEdge},
     },
 };
@@ -96,6 +96,13 @@ pub(crate) fn write_settings(directory: &Path, settings: &Settings) -> anyhow::R
         secrets: Path::new("/secrets"),
         networks: "10.0.0.0/8,172.16.0.0/12,192.168.0.0/16",
     };
+    if let Https::Acme { listen, .. } | Https::Files { listen, .. } = &settings.https
+        && listen.is_ipv6()
+    {
+        eprintln!(
+            "warning: Docker publishes HTTPS_LISTEN={listen} only for IPv6. For both families, remove HTTPS_LISTEN and HTTP_LISTEN, and add deploy/compose.ipv6.yaml to COMPOSE_FILE"
+        );
+    }
     let any = Ipv4Addr::UNSPECIFIED;
     let public = PublicEdge {
         acme_folder: Path::new("/data"),

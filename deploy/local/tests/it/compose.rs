@@ -20,6 +20,7 @@ const WORKSPACE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 const DEMO: &str = "deploy/compose.yaml";
 const REGIONS: &str = "deploy/compose.regions.yaml";
 const HTTPS: &str = ":deploy/compose.https.yaml";
+const IPV6: &str = ":deploy/compose.ipv6.yaml";
 
 const SETTINGS: &str = "SHOP_NAME=Lamps
 SHOP_URL=https://shop.example
@@ -170,7 +171,15 @@ fn check_own_shop(render: &str) {
     for files in combinations() {
         let services = shop.services(render, &files);
         for (name, service) in services.as_object().unwrap() {
+            let log_size = &service["logging"]["options"]["max-size"];
+            assert!(log_size.is_string(), "{name} has an unbounded log");
             let kind = name.split('-').next().unwrap();
+            if kind == "redis" {
+                for key in ["entrypoint", "volumes"] {
+                    let value = service[key].to_string();
+                    assert!(value.contains("/repair-redis.sh"), "{name}: {value}");
+                }
+            }
             if !SERVICES.contains(&kind) {
                 continue;
             }
@@ -182,7 +191,13 @@ fn check_own_shop(render: &str) {
             }
             // Only an edge behind a proxy believes its clients.
             if name == "edge" && files.contains(HTTPS) {
-                wanted.insert("TLS_LISTEN".to_owned(), "0.0.0.0:8443".to_owned());
+                let any = if files.contains(IPV6) {
+                    "[::]"
+                } else {
+                    "0.0.0.0"
+                };
+                wanted.insert("TLS_LISTEN".to_owned(), format!("{any}:8443"));
+                wanted.insert("ACME_LISTEN".to_owned(), format!("{any}:8080"));
                 wanted.insert("TRUSTED_PROXIES".to_owned(), "127.0.0.1".to_owned());
             } else if kind == "edge" {
                 assert!(wanted["TRUSTED_PROXIES"].contains("172.16.0.0/12"));
