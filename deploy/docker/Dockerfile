@@ -3,8 +3,9 @@
 #   docker build -t storefront -f deploy/docker/Dockerfile .
 #
 # `--build-context programs=FOLDER` packages programs that are built already.
+# The build stays on Debian 12, because its programs must also run there, as in the image of Patroni.
 ARG RUST_IMAGE=rust:1.95-slim-bookworm
-ARG BASE_IMAGE=debian:12-slim
+ARG BASE_IMAGE=debian:13-slim
 
 FROM ${RUST_IMAGE} AS build
 RUN apt-get update && apt-get install -y --no-install-recommends g++ make perl && rm -rf /var/lib/apt/lists/*

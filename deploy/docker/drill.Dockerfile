@@ -3,7 +3,8 @@
 #   docker build -t storefront-faults --target faults -f deploy/docker/drill.Dockerfile deploy/docker     for Compose
 #   docker build -t storefront-drill:0.1.0 --build-arg SHOP_IMAGE=storefront:0.1.0 -f deploy/docker/drill.Dockerfile deploy/docker
 ARG SHOP_IMAGE=storefront
-ARG KUBECTL_IMAGE=registry.k8s.io/kubectl:v1.34.0
+# kubectl supports clusters within one minor version of its own.
+ARG KUBECTL_IMAGE=registry.k8s.io/kubectl:v1.36.5
 
 FROM ${SHOP_IMAGE} AS faults
 USER 0

@@ -78,7 +78,7 @@ def build():
         folder = "deploy/docker/test"
         run("podman", "build", "--isolation", "chroot", "--tag", f"{PROJECT}-{server}", "--file", f"{folder}/{server}.Dockerfile", folder)
     programs = ["--build-context", f"programs={os.environ['PROGRAMS']}"] if "PROGRAMS" in os.environ else []
-    run("podman", "build", "--isolation", "chroot", "--tag", PROJECT, *programs, "--file", "deploy/docker/Dockerfile", ".", timeout=None)
+    run("podman", "build", "--isolation", "chroot", "--tag", PROJECT, *programs, "--build-arg", "BASE_IMAGE=debian:12-slim", "--file", "deploy/docker/Dockerfile", ".", timeout=None)
 
 
 class Shopper:

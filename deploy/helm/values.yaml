@@ -90,7 +90,7 @@ inventory:
   # At least 1.4 and 5 times the longest round trip between regions, in milliseconds
   heartbeatMs: 100
   electionMs: 400
-  # ScheduleAnyway allows several nodes on one machine
+  # Spreads the nodes evenly over the machines, also if there is only one. With ScheduleAnyway, a drain can leave a majority on one machine
   whenUnsatisfiable: DoNotSchedule
   storage: {size: 20Gi, storageClassName: null}
   resources: {requests: {cpu: "1", memory: 512Mi}, limits: {memory: 4Gi}}
@@ -237,4 +237,4 @@ backup:
     endpoint: ""
     # A secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. It may also have other variables of rclone, such as RCLONE_S3_REGION
     secret: backup-store
-    image: rclone/rclone:1.60.1
+    image: rclone/rclone:1.75.2
