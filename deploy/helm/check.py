@@ -296,6 +296,14 @@ def store_failures() -> list[str]:
     ]
 
 
+def voter_failures(chart: helm_python.Chart) -> Iterator[str]:
+    for variant, sources in VARIANTS.items():
+        [inventory] = (resource for resource in render(chart, sources) if (resource["kind"], resource["metadata"]["name"]) == ("StatefulSet", "inventory"))
+        rules = {rule["topologyKey"]: rule["whenUnsatisfiable"] for rule in inventory["spec"]["template"]["spec"]["topologySpreadConstraints"]}
+        if rules["kubernetes.io/hostname"] != "DoNotSchedule":
+            yield f"{variant}: a drain can leave two voters on one machine"
+
+
 def main():
     findings = helm_python.lint(str(CHART))["messages"]
     # 1 is a hint, such as the missing icon.
@@ -305,6 +313,7 @@ def main():
     errors += upgrade_failures()
     errors += store_failures()
     errors += setting_failures(chart)
+    errors += voter_failures(chart)
     errors += network_failures(render(chart, [EVERYTHING]))
     errors += later_failures(yaml.safe_load_all((CHART / "restore.yaml").read_text()))
     for variant, sources in VARIANTS.items():

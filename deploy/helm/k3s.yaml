@@ -11,7 +11,6 @@ services:
   admin: *small
   mailbox: *small
 inventory:
-  whenUnsatisfiable: ScheduleAnyway
   storage: {size: 2Gi}
   resources: {requests: {cpu: 50m, memory: 128Mi}, limits: {memory: 512Mi}}
   maxMemoryBytes: "210000000"

@@ -82,6 +82,8 @@ def drain(shop: Shop) -> None:
         shell(quote("kubernetes", "kubectl drain").replace("NAME", node))
         shell(quote("kubernetes", "kubectl uncordon").replace("NAME", node))
         recovery(shop)
+    nodes = shell("kubectl get pods -l app.kubernetes.io/component=inventory -o 'jsonpath={.items[*].spec.nodeName}'").split()
+    expect(len(set(nodes)) == len(nodes), f"voters of the inventory share a node: {nodes}")
 
 
 def lost_node(shop: Shop) -> None:
