@@ -72,9 +72,12 @@ pub async fn run(
         guest_key,
     )?;
     let work = TaskTracker::new();
-    let acme = Acme::open(&config.acme, guest_key)?;
+    let acme = Acme::open_by_name(&config.acme, guest_key, config.shop_url.as_deref())?;
     let mut settings =
         config.server(work.clone(), acme.as_ref().map(|acme| acme.file.as_path()))?;
+    if let Some(acme) = &acme {
+        acme.select_by_name(&mut settings);
+    }
     let https = config
         .tls_listen
         .map(|address| own_port_for_tls(address, &mut settings));
@@ -232,8 +235,8 @@ pub async fn run(
         );
     }
     let mut background = Vec::new();
-    if let Some(acme) = acme {
-        let consequence = "cannot get a certificate; check that port 80 of the domains is public, and restart this edge, or wait an hour";
+    if let Some(acme) = acme.clone() {
+        let consequence = "cannot get a certificate; check the domain's DNS record, and that its port 80 is public. The edge retries by itself";
         jobs.start("certificate", consequence, &acme, |acme, job| {
             acme.renew(job)
         });
@@ -267,7 +270,7 @@ pub async fn run(
     let make = move || {
         tokio::spawn(gateway::measure_lag(admission.clone()));
         let dashboard = dashboard.as_ref().map(Dashboard::for_thread);
-        front.clone().with_dashboard(dashboard)
+        Acme::redirect_twin(acme.as_deref(), front.clone().with_dashboard(dashboard))
     };
     tracing::info!(http = %listeners.http_addr()?, "listening");
     let closing = shutdown.clone();
