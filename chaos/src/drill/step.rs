@@ -182,12 +182,14 @@ impl<'a> StepRunner<'a> {
             .inject(&id, action, self.experiment.abort.lease)
             .await
             .map_err(failed)?;
+        // An injection can take longer than the planned time.
+        let heal_at = Instant::now() + pick.time;
         (self.tell)(&Event::Injected { what: what.clone() });
         let index = self.note(pick.entry.name, &targets, &snapshot, &injected);
         let mut proved = self.prove(&what, index, &injected).await;
         if proved.is_ok() {
             match self.pace {
-                Pace::Schedule => sleep_until(injected.began() + pick.time).await,
+                Pace::Schedule => sleep_until(heal_at).await,
                 Pace::Interactive => proved = self.wait(&format!("heal {what}")).await,
             }
         }
