@@ -15,6 +15,7 @@ mod watch;
 use std::{path::PathBuf, process::ExitCode, sync::Arc};
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
+use deploy_api::installation::site_of_machine;
 
 use crate::{deployment::Deployment, site::Site};
 
@@ -120,8 +121,9 @@ pub(crate) struct Anywhere {
 
 impl Anywhere {
     async fn open(&self) -> anyhow::Result<Deployment> {
-        Ok(match &self.site {
-            Some(file) => Deployment::Site(Arc::new(Site::open(file).await?)),
+        let of_machine = || site_of_machine().filter(|_| !self.is_given());
+        Ok(match self.site.clone().or_else(of_machine) {
+            Some(file) => Deployment::Site(Arc::new(Site::open(&file).await?)),
             None => Deployment::Launcher(self.launcher.file()),
         })
     }

@@ -11,6 +11,7 @@ use crate::shell::Vars;
 const COMPOSE: &str = include_str!("../../drivers/compose.toml");
 const KUBERNETES: &str = include_str!("../../drivers/kubernetes.toml");
 const NFTABLES: &str = include_str!("../../drivers/nftables.toml");
+const SYSTEMD: &str = include_str!("../../drivers/systemd.toml");
 
 /// The faults that a driver can have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -88,7 +89,8 @@ impl Driver {
             None => &[],
             Some(Some("compose")) => &[NFTABLES, COMPOSE],
             Some(Some("kubernetes")) => &[NFTABLES, KUBERNETES],
-            Some(_) => bail!("builtin must be compose or kubernetes"),
+            Some(Some("systemd")) => &[SYSTEMD],
+            Some(_) => bail!("builtin must be compose, kubernetes or systemd"),
         };
         let mut all = Table::new();
         for text in builtin {

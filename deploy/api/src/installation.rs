@@ -16,6 +16,11 @@ pub struct Installed {
     pub disk_faults_library: &'static [u8],
 }
 
+/// On one of a shop's machines, the folder with its configuration and its data.
+pub const FOLDER_OF_MACHINE: &str = "/var/lib/storefront-machine";
+
+pub const SITE_OF_MACHINE: &str = "/etc/storefront/site.toml";
+
 static INSTALLED: OnceLock<Installed> = OnceLock::new();
 
 /// `storefront` calls this first.
@@ -74,6 +79,12 @@ fn home_of_user(variable: impl Fn(&str) -> Option<OsString>) -> PathBuf {
 /// The folder with the data, the logs and `topology.json` of a shop.
 pub fn folder_of_shop(name: &str) -> PathBuf {
     home().join("deploy").join(name)
+}
+
+/// The site file that `storefront apply` has written, if this is one of a shop's machines.
+pub fn site_of_machine() -> Option<PathBuf> {
+    let is_applied = Path::new(FOLDER_OF_MACHINE).join("state.json").exists();
+    (installed().is_some() && is_applied).then(|| PathBuf::from(SITE_OF_MACHINE))
 }
 
 /// The folder for the reports of drills.

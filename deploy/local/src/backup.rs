@@ -1,10 +1,12 @@
 //! Saves a running shop. A backup has the files of `deploy/backup`, so Compose and Kubernetes can
 //! restore it too.
 
+pub(crate) mod encryption;
+
 use std::{
     fs::{self, File},
     io,
-    os::unix::fs::DirBuilderExt,
+    os::unix::fs::{DirBuilderExt, PermissionsExt},
     path::{Path, PathBuf},
     process::{Command, Stdio},
     thread,
@@ -14,11 +16,12 @@ use std::{
 use anyhow::{Context, ensure};
 use deploy_api::{ProcessKind, TlsFiles, Topology};
 use local_servers::postgres_client;
+use tempfile::TempDir;
 use url::Url;
 
 use crate::{
     build::Programs,
-    secrets::{Secrets, write_private},
+    secrets::{DATABASES, Secrets, write_private},
     settings::Backups,
     stores::{self, IMAGES},
     topology_dir::{TopologyDir, without_other_shop},
@@ -32,7 +35,7 @@ pub(crate) const SNAPSHOT: &str = "inventory";
 pub(crate) const PICTURES: &str = "pictures.tar";
 
 /// Has the id of the shop. Earlier releases write none.
-const SHOP: &str = "shop";
+pub(crate) const SHOP: &str = "shop";
 
 /// In the data of a restored shop, it has the id with which the shop continues its backups.
 const RESTORED_SHOP: &str = "restored-shop";
@@ -59,15 +62,35 @@ pub(crate) fn list(folder: &Path) -> Vec<(SystemTime, PathBuf)> {
 }
 
 /// The id in the backups of a shop. `None` before its first start.
-fn id_of(dir: &TopologyDir) -> Option<String> {
+pub(crate) fn id_of(dir: &TopologyDir) -> Option<String> {
     let own = || Some(Secrets::load(&dir.data_of("")).ok()??.topology_id);
     fs::read_to_string(dir.data_of(RESTORED_SHOP))
         .ok()
         .or_else(own)
 }
 
-pub(crate) fn is_of_other_shop(backup: &Path, dir: &TopologyDir) -> bool {
-    fs::read_to_string(backup.join(SHOP)).is_ok_and(|id| Some(id) != id_of(dir))
+pub(crate) fn is_of_other_shop(backup: &Path, shop: Option<&str>) -> bool {
+    fs::read_to_string(backup.join(SHOP)).is_ok_and(|id| Some(id.as_str()) != shop)
+}
+
+fn check_complete(backup: &Path) -> anyhow::Result<()> {
+    let dumps = DATABASES.map(|name| format!("{name}.dump"));
+    let dumps = dumps.iter().map(String::as_str);
+    for name in dumps.chain([TIME, SNAPSHOT, PICTURES]) {
+        let file = backup.join(name);
+        File::open(&file)
+            .with_context(|| format!("this is no complete backup: {}", file.display()))?;
+    }
+    Ok(())
+}
+
+/// A private folder for a backup that is not encrypted.
+pub(crate) fn scratch_in(folder: &Path) -> anyhow::Result<TempDir> {
+    let mut builder = tempfile::Builder::new();
+    builder.prefix("plaintext-");
+    builder.permissions(fs::Permissions::from_mode(0o700));
+    let made = builder.tempdir_in(folder);
+    made.with_context(|| format!("cannot write to {}", folder.display()))
 }
 
 /// Makes the earlier backups of a restored shop its own.
@@ -79,15 +102,15 @@ pub(crate) fn adopt(backup: &Path, dir: &TopologyDir) -> anyhow::Result<()> {
 }
 
 /// Two shops may share a folder.
-fn list_own(dir: &TopologyDir, folder: &Path) -> Vec<(SystemTime, PathBuf)> {
+fn list_own(shop: Option<&str>, folder: &Path) -> Vec<(SystemTime, PathBuf)> {
     let mut all = list(folder);
-    all.retain(|(_, backup)| !is_of_other_shop(backup, dir));
+    all.retain(|(_, backup)| !is_of_other_shop(backup, shop));
     all
 }
 
 /// The age of the shop's newest backup. One from the future does not count: the clock was wrong.
-pub(crate) fn age(dir: &TopologyDir, folder: &Path) -> Option<Duration> {
-    let all = list_own(dir, folder).into_iter();
+pub(crate) fn age(shop: Option<&str>, folder: &Path) -> Option<Duration> {
+    let all = list_own(shop, folder).into_iter();
     all.filter_map(|(time, _)| time.elapsed().ok()).min()
 }
 
@@ -130,81 +153,102 @@ pub(crate) fn as_operator(program: &Path, topology: &Topology) -> anyhow::Result
     Ok(command)
 }
 
-/// Saves a backup, and then deletes the shop's oldest ones. Returns its folder.
-pub(crate) fn save(
-    dir: &TopologyDir,
-    topology: &Topology,
-    programs: &Programs,
-    backups: &Backups,
-) -> anyhow::Result<PathBuf> {
-    // Otherwise, backups without the data would displace those that have it.
-    let found = stores::check(dir, true).context("nothing is saved")?;
-    let data = dir.data_of("");
-    ensure!(
-        found.is_created,
-        "{} has no shop; name its data with --data",
-        data.display()
-    );
-    let folder = &backups.folder;
-    let unwritable = || format!("cannot write to {}", folder.display());
-    // The daily backup may be running.
-    let turn = File::open(folder).with_context(unwritable)?;
-    turn.lock().with_context(unwritable)?;
-    if folder.join(name_of(SystemTime::now())).exists() {
-        thread::sleep(Duration::from_secs(1));
-    }
-    let time = SystemTime::now();
-    let unfinished = folder.join("unfinished-backup");
-    // A crash can leave it.
-    let _ = fs::remove_dir_all(&unfinished);
-    let created = fs::DirBuilder::new().mode(0o700).create(&unfinished);
-    created.with_context(unwritable)?;
-    if let Err(error) = fill(&unfinished, time, dir, topology, programs) {
-        let _ = fs::remove_dir_all(&unfinished);
-        return Err(error.context("the backup failed, and nothing is saved"));
-    }
-    let saved = folder.join(name_of(time));
-    fs::rename(&unfinished, &saved).with_context(unwritable)?;
-    turn.sync_all().with_context(unwritable)?;
-    let earlier = list_own(dir, folder)
-        .into_iter()
-        .filter(|(_, at)| *at != saved);
-    for (_, old) in earlier.rev().skip(backups.keep - 1) {
-        fs::remove_dir_all(&old).with_context(|| format!("cannot delete {}", old.display()))?;
-    }
-    Ok(saved)
+/// A running shop, on one machine or on several.
+pub(crate) struct Source<'a> {
+    /// The id in its backups.
+    pub(crate) shop: String,
+    pub(crate) images: PathBuf,
+    /// A folder of the shop, in which files wait for their encryption.
+    pub(crate) scratch: PathBuf,
+    pub(crate) topology: &'a Topology,
+    pub(crate) programs: &'a Programs,
 }
 
-fn fill(
-    backup: &Path,
-    time: SystemTime,
-    dir: &TopologyDir,
-    topology: &Topology,
-    programs: &Programs,
-) -> anyhow::Result<()> {
-    let time = humantime::format_rfc3339_seconds(time);
-    fs::write(backup.join(TIME), format!("{time}\n"))?;
-    fs::write(backup.join(SHOP), id_of(dir).context("the shop has no id")?)?;
-    // The inventory first. `orders reconcile --since` then repeats what only PostgreSQL has.
-    let mut snapshot = as_operator(&programs.path(INVENTORYCTL), topology)?;
-    run(
-        snapshot
-            .args(["snapshot", "save"])
-            .arg(backup.join(SNAPSHOT)),
-        0,
-    )?;
-    for (name, url) in &topology.databases {
-        let mut dump = postgres("pg_dump", url)?;
-        dump.args(["--format=custom", "--lock-wait-timeout=60s", "--file"]);
-        run(dump.arg(backup.join(format!("{name}.dump"))), 0)?;
+impl<'a> Source<'a> {
+    /// The shop of a launcher.
+    pub(crate) fn of(
+        dir: &TopologyDir,
+        topology: &'a Topology,
+        programs: &'a Programs,
+    ) -> anyhow::Result<Self> {
+        // Otherwise, backups without the data would displace those that have it.
+        let found = stores::check(dir, true).context("nothing is saved")?;
+        ensure!(
+            found.is_created,
+            "{} has no shop; name its data with --data",
+            dir.data_of("").display()
+        );
+        Ok(Self {
+            shop: id_of(dir).context("the shop has no id")?,
+            images: dir.data_of(IMAGES),
+            scratch: dir.root().to_owned(),
+            topology,
+            programs,
+        })
     }
-    let pictures = dir.data_of(IMAGES);
-    fs::create_dir_all(&pictures)?;
-    let mut tar = Command::new("tar");
-    tar.args(["--create", "--file"]).arg(backup.join(PICTURES));
-    // tar ends with 1 if somebody uploads an image meanwhile. The archive is complete nevertheless.
-    run(tar.arg("--directory").arg(pictures).arg("."), 1)?;
-    let sync = |file: io::Result<fs::DirEntry>| File::open(file?.path())?.sync_all();
-    fs::read_dir(backup)?.try_for_each(sync)?;
-    Ok(File::open(backup)?.sync_all()?)
+
+    /// Saves a backup, and then deletes the shop's oldest ones. Returns its folder.
+    pub(crate) fn save(&self, backups: &Backups) -> anyhow::Result<PathBuf> {
+        let folder = &backups.folder;
+        let unwritable = || format!("cannot write to {}", folder.display());
+        // The daily backup may be running.
+        let turn = File::open(folder).with_context(unwritable)?;
+        turn.lock().with_context(unwritable)?;
+        if folder.join(name_of(SystemTime::now())).exists() {
+            thread::sleep(Duration::from_secs(1));
+        }
+        let time = SystemTime::now();
+        let unfinished = folder.join("unfinished-backup");
+        // A crash can leave it.
+        let _ = fs::remove_dir_all(&unfinished);
+        let created = fs::DirBuilder::new().mode(0o700).create(&unfinished);
+        created.with_context(unwritable)?;
+        if let Err(error) = self.write(&unfinished, time, &backups.recipients) {
+            let _ = fs::remove_dir_all(&unfinished);
+            return Err(error.context("the backup failed, and nothing is saved"));
+        }
+        let saved = folder.join(name_of(time));
+        fs::rename(&unfinished, &saved).with_context(unwritable)?;
+        turn.sync_all().with_context(unwritable)?;
+        let earlier = list_own(Some(&self.shop), folder).into_iter();
+        let earlier = earlier.filter(|(_, at)| *at != saved);
+        for (_, old) in earlier.rev().skip(backups.keep - 1) {
+            fs::remove_dir_all(&old).with_context(|| format!("cannot delete {}", old.display()))?;
+        }
+        Ok(saved)
+    }
+
+    fn write(&self, backup: &Path, time: SystemTime, recipients: &[String]) -> anyhow::Result<()> {
+        if recipients.is_empty() {
+            self.fill(backup, time)?;
+        } else {
+            // The folder of the backups may be on another machine.
+            let plain = scratch_in(&self.scratch)?;
+            self.fill(plain.path(), time)?;
+            encryption::encrypt(plain.path(), backup, recipients)?;
+        }
+        let sync = |file: io::Result<fs::DirEntry>| File::open(file?.path())?.sync_all();
+        fs::read_dir(backup)?.try_for_each(sync)?;
+        Ok(File::open(backup)?.sync_all()?)
+    }
+
+    fn fill(&self, backup: &Path, time: SystemTime) -> anyhow::Result<()> {
+        let time = humantime::format_rfc3339_seconds(time);
+        fs::write(backup.join(TIME), format!("{time}\n"))?;
+        fs::write(backup.join(SHOP), &self.shop)?;
+        // The inventory first. `orders reconcile --since` then repeats what only PostgreSQL has.
+        let mut snapshot = as_operator(&self.programs.path(INVENTORYCTL), self.topology)?;
+        snapshot.args(["snapshot", "save"]);
+        run(snapshot.arg(backup.join(SNAPSHOT)), 0)?;
+        for (name, url) in &self.topology.databases {
+            let mut dump = postgres("pg_dump", url)?;
+            dump.args(["--format=custom", "--lock-wait-timeout=60s", "--file"]);
+            run(dump.arg(backup.join(format!("{name}.dump"))), 0)?;
+        }
+        fs::create_dir_all(&self.images)?;
+        let mut tar = Command::new("tar");
+        tar.args(["--create", "--file"]).arg(backup.join(PICTURES));
+        // tar ends with 1 if somebody uploads an image meanwhile. The archive is complete nevertheless.
+        run(tar.arg("--directory").arg(&self.images).arg("."), 1).map(drop)
+    }
 }

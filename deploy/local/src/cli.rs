@@ -1,10 +1,18 @@
 //! The command line.
 
-use std::{collections::BTreeSet, ffi::OsString, path::PathBuf, process};
+use std::{
+    collections::BTreeSet,
+    ffi::OsString,
+    path::{Path, PathBuf},
+    process,
+};
 
 use anyhow::{Context, ensure};
 use clap::{Args, Parser, Subcommand};
-use deploy_api::{Control, ControlError, installation::launcher};
+use deploy_api::{
+    Control, ControlError,
+    installation::{installed, launcher},
+};
 use lettre::Address;
 
 use crate::{
@@ -13,8 +21,9 @@ use crate::{
     check, container_secrets, doctor,
     init::Init,
     logs,
+    machines::{self, Apply, Machine},
     package::Package,
-    payment_provider, real_shop,
+    packaged, payment_provider, real_shop,
     region::{self, RegionArgs},
     replace, restore,
     settings::{Mistakes, Platform, Settings},
@@ -44,6 +53,16 @@ enum Command {
     Init(Init),
     /// Start your own shop from its settings file. Without one, start a demo with three regions
     Up(Up),
+    /// Make this machine a part of a shop on several machines, or apply changed settings or a new package
+    ///
+    /// It checks everything before it changes anything, restarts only what has changed, and can be
+    /// interrupted and repeated. See /usr/share/doc/storefront/machines.md.
+    Apply(Apply),
+    /// Print the settings and all secrets for `apply --join` on another machine. Pipe it through ssh
+    JoinFile,
+    /// Renew this machine's certificates, and save a backup if one is due; a timer uses this
+    #[command(hide = true)]
+    Upkeep,
     /// Check the data, certificate, mail, payments, disk and backup of your own shop
     ///
     /// Exit codes: 0 all checks pass, 2 the settings are wrong, 4 a check has failed.
@@ -63,6 +82,12 @@ enum Command {
         /// Keep the inventory and the images, and restore only PostgreSQL, whose data is lost
         #[arg(long)]
         only_databases: bool,
+        /// File with the secret key for a backup that is encrypted to BACKUP_AGE_KEY
+        #[arg(long, value_name = "FILE")]
+        age_identity: Option<PathBuf>,
+        /// With MACHINES: check and print the steps, and change nothing
+        #[arg(long)]
+        dry_run: bool,
         #[command(flatten)]
         shop: RealShop,
     },
@@ -156,6 +181,30 @@ struct RealShop {
 }
 
 impl RealShop {
+    /// The shop, if this is one of its machines, and no flag names another.
+    fn machine(&self) -> anyhow::Result<Option<Machine>> {
+        match self.is_packaged() {
+            true => self.at.machine(),
+            false => Ok(None),
+        }
+    }
+
+    fn is_packaged(&self) -> bool {
+        let mut given = self.settings.iter();
+        self.at.name == "default"
+            && self.data.is_none()
+            && given.all(|file| file == Path::new(packaged::SETTINGS))
+    }
+
+    /// True if a restore is for the first of several machines.
+    fn is_for_machines(&self) -> bool {
+        let settings = Settings::read(Path::new(packaged::SETTINGS), Platform::Launcher);
+        self.is_packaged()
+            && installed().is_some()
+            && !packaged::is_home()
+            && settings.is_ok_and(|settings| !settings.machines.is_empty())
+    }
+
     fn open(&self) -> anyhow::Result<(TopologyDir, Settings)> {
         let dir = self.at.dir(self.data.as_deref())?;
         let settings = real_shop::find(&dir, self.settings.as_deref())?;
@@ -166,6 +215,25 @@ impl RealShop {
             )
         };
         Ok((dir, settings.with_context(missing)?))
+    }
+}
+
+impl Named {
+    fn machine(&self) -> anyhow::Result<Option<Machine>> {
+        // The packaged shop runs until it has moved.
+        match self.name == "default" && !packaged::is_home() {
+            true => Machine::load(),
+            false => Ok(None),
+        }
+    }
+
+    /// The folder of a launcher's shop, for a command that systemd replaces on a shop's machines.
+    fn of_launcher(&self) -> anyhow::Result<TopologyDir> {
+        ensure!(
+            self.machine()?.is_none(),
+            "systemd runs the processes of this machine. `systemctl list-dependencies storefront.target` lists the units for `systemctl` and `journalctl -u`"
+        );
+        TopologyDir::of(&self.name)
     }
 }
 
@@ -230,45 +298,68 @@ fn execute(command: Command) -> anyhow::Result<u8> {
         Command::Init(init) => init.run(),
         Command::Up(up) => up::run(&up),
         Command::Supervise(up) => up::in_background(&up),
+        Command::Apply(apply) => apply.run(),
+        Command::JoinFile => machines::print_join_file(),
+        Command::Upkeep => machines::upkeep(),
         Command::Doctor { send_to, shop } => {
+            if let Some(machine) = shop.machine()? {
+                return machines::doctor(&machine, send_to);
+            }
             let (dir, settings) = shop.open()?;
             let spec = real_shop::spec(settings.clone())?;
             Ok(doctor::run(&dir, &spec, &settings, send_to))
         }
         Command::Backup(shop) => {
-            let (dir, settings) = shop.open()?;
-            // A shop with such a fault does not start, and that is the better explanation.
-            stores::check(&dir, true)?;
-            let topology = dir.control()?.status()?;
-            let programs = Programs::build(&[backup::INVENTORYCTL], false)?;
-            let saved = backup::save(&dir, &topology, &programs, &settings.backups)?;
+            let saved = match shop.machine()? {
+                Some(machine) => machines::backup(&machine)?,
+                None => save_backup(&shop)?,
+            };
             say(format_args!("The backup is in {}", saved.display()));
             Ok(0)
         }
         Command::Restore {
             backup,
             only_databases,
+            age_identity,
+            dry_run,
             shop,
         } => {
+            let identity = age_identity.as_deref();
+            if shop.is_for_machines() {
+                ensure!(
+                    !only_databases,
+                    "with MACHINES, a restore creates the whole shop; omit --only-databases"
+                );
+                return machines::restore(&backup, identity, dry_run);
+            }
+            ensure!(
+                !dry_run,
+                "--dry-run is for a shop with MACHINES. On one machine, a restore overwrites nothing"
+            );
             let (dir, settings) = shop.open()?;
-            restore::run(&dir, &settings, &backup, only_databases)
+            restore::run(&dir, &settings, &backup, identity, only_databases)
         }
         Command::RemovePaymentProvider(shop) => {
-            let (dir, settings) = shop.open()?;
+            let (topology, settings) = match shop.machine()? {
+                Some(machine) => (Ok(machine.topology()), machine.settings()?),
+                None => {
+                    let (dir, settings) = shop.open()?;
+                    (dir.control().and_then(|control| control.status()), settings)
+                }
+            };
             let advice = "is not none. Set it to none and restart the shop first";
             anyhow::ensure!(
                 settings.stripe.is_none(),
                 settings.mistake("PAYMENTS", advice)
             );
-            let topology = dir.control()?.status()?;
-            payment_provider::remove(&topology, &Programs::build(&["orders"], false)?)?;
+            payment_provider::remove(&topology?, &Programs::build(&["orders"], false)?)?;
             say(format_args!(
                 "The shop sells without a payment provider now"
             ));
             Ok(0)
         }
         Command::Down(at) => {
-            match TopologyDir::of(&at.name)?.control() {
+            match at.of_launcher()?.control() {
                 Err(ControlError::NotRunning { name }) => {
                     say(format_args!("{name} does not run"));
                 }
@@ -280,6 +371,9 @@ fn execute(command: Command) -> anyhow::Result<u8> {
             Ok(0)
         }
         Command::Status(of) => {
+            if let Some(machine) = of.at.machine()? {
+                return machines::print_status(&machine, of.output);
+            }
             let topology = TopologyDir::of(&of.at.name)?.control()?.status()?;
             show::print_status(&topology, of.output)?;
             Ok(
@@ -300,15 +394,11 @@ fn execute(command: Command) -> anyhow::Result<u8> {
             tail,
             at,
         } => {
-            logs::print(
-                &TopologyDir::of(&at.name)?.open_log(&process)?,
-                tail,
-                follow,
-            )?;
+            logs::print(&at.of_launcher()?.open_log(&process)?, tail, follow)?;
             Ok(0)
         }
         Command::Kill(several) => {
-            let control = TopologyDir::of(&several.at.name)?.control()?;
+            let control = several.at.of_launcher()?.control()?;
             let names = several.names(&control, true)?;
             let (names, ended) = split(&control, names, true)?;
             for name in ended {
@@ -321,7 +411,7 @@ fn execute(command: Command) -> anyhow::Result<u8> {
             Ok(0)
         }
         Command::Stop(several) => {
-            let control = TopologyDir::of(&several.at.name)?.control()?;
+            let control = several.at.of_launcher()?.control()?;
             let names = several.names(&control, true)?;
             control.stop(&names)?;
             names
@@ -330,19 +420,23 @@ fn execute(command: Command) -> anyhow::Result<u8> {
             Ok(0)
         }
         Command::Restart(several) => {
-            let control = TopologyDir::of(&several.at.name)?.control()?;
+            let control = several.at.of_launcher()?.control()?;
             let names = several.names(&control, true)?;
             control.stop(&names)?;
             start(&control, names)
         }
         Command::Start(several) => {
-            let control = TopologyDir::of(&several.at.name)?.control()?;
+            let control = several.at.of_launcher()?.control()?;
             start(&control, several.names(&control, false)?)
         }
-        Command::Replace { process, at } => {
-            replace::run(&TopologyDir::of(&at.name)?.control()?, &process)
+        Command::Replace { process, at } => replace::run(&at.of_launcher()?.control()?, &process),
+        Command::Region(args) => {
+            let machine = args.is_for_default_shop().then(Machine::load);
+            match machine.transpose()?.flatten() {
+                Some(machine) => machines::region(machine, args),
+                None => region::run(args, None),
+            }
         }
-        Command::Region(args) => region::run(args),
         Command::Test { nightly, partition } => check::run(nightly, partition.as_deref()),
         Command::SqlxPrepare => sqlx_prepare::run(),
         Command::Bench { arguments } => bench(&arguments),
@@ -360,6 +454,15 @@ fn execute(command: Command) -> anyhow::Result<u8> {
             Ok(0)
         }
     }
+}
+
+fn save_backup(shop: &RealShop) -> anyhow::Result<PathBuf> {
+    let (dir, settings) = shop.open()?;
+    // A shop with such a fault does not start, and that is the better explanation.
+    stores::check(&dir, true)?;
+    let topology = dir.control()?.status()?;
+    let programs = Programs::build(&[backup::INVENTORYCTL], false)?;
+    backup::Source::of(&dir, &topology, &programs)?.save(&settings.backups)
 }
 
 /// Separates the processes that the command must change from those that are already as it wants.

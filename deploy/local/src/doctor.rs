@@ -1,12 +1,12 @@
 //! `doctor`: checks what a real shop depends on, and says what to do about each failure.
 
-mod https;
+pub(crate) mod https;
 mod mail;
 
 use std::{path::Path, process::Command, time::Duration};
 
 use anyhow::{Context, bail, ensure};
-use deploy_api::{ProcessKind, installation::launcher};
+use deploy_api::{ProcessKind, Topology, installation::launcher};
 use lettre::Address;
 
 use crate::{
@@ -30,7 +30,46 @@ const MIN_FREE_BYTES: u64 = 2_000_000_000;
 const BACKUP_SLACK: Duration = Duration::from_secs(2 * 60 * 60);
 
 /// What a check has seen, or what is wrong and what to do.
-type Finding = anyhow::Result<String>;
+pub(crate) type Finding = anyhow::Result<String>;
+
+/// Prints findings, and remembers whether one has failed.
+#[derive(Default)]
+pub(crate) struct Report {
+    has_failed: bool,
+}
+
+impl Report {
+    pub(crate) fn add(&mut self, name: &str, finding: Finding) {
+        match finding {
+            Ok(seen) => say(format_args!("ok      {name}: {seen}")),
+            Err(error) => {
+                self.has_failed = true;
+                let error = command_line::explain(&error);
+                say(format_args!("FAILED  {name}: {error}"));
+            }
+        }
+    }
+
+    /// `topology` is `None` unless the shop runs.
+    pub(crate) fn providers(
+        &mut self,
+        settings: &Settings,
+        topology: Option<Topology>,
+        send_to: Option<Address>,
+    ) {
+        self.add("mail", mail::check(settings, send_to));
+        self.add("payments", payments(topology, settings));
+    }
+
+    pub(crate) fn backups(&mut self, shop: Option<&str>, settings: &Settings) {
+        self.add("disk", disk(&settings.backups.folder, 0));
+        self.add("backup", backup_age(shop, &settings.backups.folder));
+    }
+
+    pub(crate) fn exit_code(&self) -> u8 {
+        if self.has_failed { FAILED } else { 0 }
+    }
+}
 
 pub(crate) fn run(
     dir: &TopologyDir,
@@ -38,29 +77,19 @@ pub(crate) fn run(
     settings: &Settings,
     send_to: Option<Address>,
 ) -> u8 {
-    let mut code = 0;
-    let mut report = |name: &str, finding: Finding| match finding {
-        Ok(seen) => say(format_args!("ok      {name}: {seen}")),
-        Err(error) => {
-            code = FAILED;
-            say(format_args!(
-                "FAILED  {name}: {}",
-                command_line::explain(&error)
-            ));
-        }
-    };
-    report("settings", Ok(settings.path.display().to_string()));
-    report("data", data(dir, spec, settings));
-    report("processes", processes(dir, settings));
+    let mut report = Report::default();
+    report.add("settings", Ok(settings.path.display().to_string()));
+    report.add("data", data(dir, spec, settings));
+    report.add("processes", processes(dir, settings));
+    let logs = format!("{} logs edge-{}", launcher(), spec.regions[0].name);
     for origin in [&settings.shop, &settings.admin] {
-        report("https", https::check(origin, &settings.https));
+        report.add("https", https::check(origin, &settings.https, &logs));
     }
-    report("mail", mail::check(settings, send_to));
-    report("payments", payments(dir, settings));
-    report("disk", disk(&dir.data_of("")));
-    report("disk", disk(&settings.backups.folder));
-    report("backup", backup_age(dir, &settings.backups.folder));
-    code
+    let topology = dir.control().and_then(|control| control.status());
+    report.providers(settings, topology.ok(), send_to);
+    report.add("disk", disk(&dir.data_of(""), 0));
+    report.backups(backup::id_of(dir).as_deref(), settings);
+    report.exit_code()
 }
 
 fn data(dir: &TopologyDir, spec: &Spec, settings: &Settings) -> Finding {
@@ -114,9 +143,9 @@ fn processes(dir: &TopologyDir, settings: &Settings) -> Finding {
     Ok(format!("all {} run", topology.processes.len()))
 }
 
-fn payments(dir: &TopologyDir, settings: &Settings) -> Finding {
+fn payments(topology: Option<Topology>, settings: &Settings) -> Finding {
     let Some(stripe) = &settings.stripe else {
-        if let Ok(topology) = dir.control().and_then(|control| control.status()) {
+        if let Some(topology) = topology {
             payment_provider::check(&topology, &Programs::build(&["orders"], false)?, settings)?;
         }
         let seen = "no online payments. Turn on a manual payment method in the dashboard, or set PAYMENTS=stripe";
@@ -152,22 +181,23 @@ fn payments(dir: &TopologyDir, settings: &Settings) -> Finding {
     ))
 }
 
-fn disk(folder: &Path) -> Finding {
+/// `more_bytes` are needed beside the usual reserve.
+pub(crate) fn disk(folder: &Path, more_bytes: u64) -> Finding {
     // Before the first start, the folder is missing.
     let existing = folder.ancestors().find(|at| at.exists()).unwrap_or(folder);
     let disk = rustix::fs::statvfs(existing).with_context(|| folder.display().to_string())?;
     let free = disk.f_bavail.saturating_mul(disk.f_frsize);
     let seen = format!("{} MB are free for {}", free / 1_000_000, folder.display());
     ensure!(
-        free >= MIN_FREE_BYTES,
+        free >= MIN_FREE_BYTES + more_bytes,
         "only {seen}. Enlarge the disk, or lower BACKUP_KEEP"
     );
     Ok(seen)
 }
 
-fn backup_age(dir: &TopologyDir, folder: &Path) -> Finding {
+fn backup_age(shop: Option<&str>, folder: &Path) -> Finding {
     let advice = format!("Run `{} backup`, which says what fails", launcher());
-    let Some(age) = backup::age(dir, folder) else {
+    let Some(age) = backup::age(shop, folder) else {
         bail!(
             "{} has no backup yet. The first takes a minute after the start. {advice}",
             folder.display()

@@ -12,14 +12,10 @@ use clap::Args;
 use deploy_api::installation::{home, launcher};
 
 use crate::{
+    packaged,
     settings::{TEMPLATE, origin, quote},
     show::say,
 };
-
-/// The folders of the Debian package.
-const PACKAGE_HOME: &str = "/var/lib/storefront";
-const PACKAGE_SETTINGS: &str = "/etc/storefront/shop.env";
-const PACKAGE_BACKUPS: &str = "/var/backups/storefront";
 
 #[derive(Clone, Debug, Args)]
 pub(crate) struct Init {
@@ -36,9 +32,9 @@ pub(crate) struct Init {
 
 /// The settings of the shop with the name `default`.
 pub(crate) fn default_file() -> PathBuf {
-    match home() {
-        home if home == Path::new(PACKAGE_HOME) => PACKAGE_SETTINGS.into(),
-        home => home.join("shop.env"),
+    match packaged::is_home() {
+        true => packaged::SETTINGS.into(),
+        false => home().join("shop.env"),
     }
 }
 
@@ -46,13 +42,13 @@ impl Init {
     pub(crate) fn run(&self) -> anyhow::Result<u8> {
         let file = self.settings.clone().unwrap_or_else(default_file);
         if file == Path::new("-") {
-            say(self.text(PACKAGE_BACKUPS)?.trim_end());
+            say(self.text(packaged::BACKUPS)?.trim_end());
             return Ok(0);
         }
         let file = std::path::absolute(file)?;
-        let is_packaged = file == Path::new(PACKAGE_SETTINGS);
+        let is_packaged = file == Path::new(packaged::SETTINGS);
         let text = self.text(if is_packaged {
-            PACKAGE_BACKUPS
+            packaged::BACKUPS
         } else {
             "backups"
         })?;
@@ -63,7 +59,7 @@ impl Init {
             created => created.with_context(|| format!("cannot write {}", file.display()))?,
         }
         let start = if is_packaged {
-            "systemctl enable --now storefront".to_owned()
+            packaged::START.to_owned()
         } else if file == default_file() {
             format!("{} up", launcher())
         } else {

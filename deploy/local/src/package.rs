@@ -1,5 +1,7 @@
 //! `cargo deploy package`: builds what a release publishes.
 
+mod debian;
+
 use std::{
     env::consts::ARCH,
     fs,
@@ -13,7 +15,7 @@ use deploy_api::installation;
 
 use crate::{
     build::{Programs, WHOLE_SHOP},
-    cargo::{WORKSPACE, cargo},
+    cargo::WORKSPACE,
     show::{say, step},
 };
 
@@ -49,10 +51,13 @@ pub(crate) struct Package {
     /// Pack the program of a development build, to try the packages quickly
     #[arg(long)]
     unoptimised: bool,
+    /// Pack the binary `storefront` in this folder, and build nothing
+    #[arg(long, value_name = "DIR")]
+    programs: Option<PathBuf>,
     /// What builds the image; default: the first of these that works
     #[arg(long, value_enum)]
     builder: Option<Builder>,
-    /// The Debian in the image, which must not be older than this machine; default: debian:12-slim
+    /// The Debian in the image, which must not be older than this machine; default: debian:13-slim
     #[arg(long, value_name = "IMAGE")]
     base_image: Option<String>,
 }
@@ -112,19 +117,20 @@ impl Package {
     pub(crate) fn run(&self) -> anyhow::Result<u8> {
         // A missing tool is reported before minutes of compiling.
         let kinds = self.kinds()?;
-        let programs = match self.unoptimised {
-            true => Programs::build(&[WHOLE_SHOP], false)?,
+        let program = match (&self.programs, self.unoptimised) {
+            (Some(folder), _) => folder.join(WHOLE_SHOP),
+            (None, true) => Programs::build(&[WHOLE_SHOP], false)?.path(WHOLE_SHOP),
             // A build of the workspace would add test-only features, such as `simulation`.
-            false => Programs::build_package(WHOLE_SHOP, true)?,
+            (None, false) => Programs::build_package(WHOLE_SHOP, true)?.path(WHOLE_SHOP),
         };
-        let files = collect_files(&programs)?;
+        let files = collect_files(&program)?;
         let default = || installation::home().join("packages");
         let out = std::path::absolute(self.out.clone().unwrap_or_else(default))?;
         fs::create_dir_all(&out).with_context(|| out.display().to_string())?;
         for kind in kinds {
             let file = match kind {
                 Kind::Archive => self.archive(&files, &out)?,
-                Kind::Deb => self.deb(&out)?,
+                Kind::Deb => self.deb(&files, &out)?,
                 Kind::Image => self.image(&files, &out)?,
             };
             say(file.display());
@@ -186,27 +192,11 @@ impl Package {
         Ok(archive)
     }
 
-    fn deb(&self, out: &Path) -> anyhow::Result<PathBuf> {
+    fn deb(&self, files: &Path, out: &Path) -> anyhow::Result<PathBuf> {
         let name = format!("storefront_{VERSION}-1_{}.deb", architecture());
-        let mut command = Command::new(cargo_deb()?);
         step("Packing", &name);
         let package = out.join(name);
-        command
-            .args([
-                "--package",
-                WHOLE_SHOP,
-                "--no-build",
-                "--no-strip",
-                "--quiet",
-            ])
-            .args(["--compress-type", "gz", "--output"])
-            .arg(&package)
-            .env("CARGO_TARGET_DIR", installation::home())
-            .current_dir(WORKSPACE);
-        if self.unoptimised {
-            command.arg("--fast");
-        }
-        run_to_end(command.arg("--compress-system"))?;
+        debian::build(files, &package, !self.unoptimised)?;
         Ok(package)
     }
 
@@ -246,33 +236,13 @@ fn architecture() -> &'static str {
 }
 
 /// Returns a folder with the files of all packages.
-fn collect_files(programs: &Programs) -> anyhow::Result<PathBuf> {
-    // deploy/storefront/Cargo.toml names this folder, whatever the profile of the build.
+fn collect_files(program: &Path) -> anyhow::Result<PathBuf> {
     let files = Programs::built(true).path("package");
     if files.exists() {
         fs::remove_dir_all(&files).with_context(|| files.display().to_string())?;
     }
-    let program = programs.path(WHOLE_SHOP);
-    run_to_end(Command::new(&program).arg("package-files").arg(&files))?;
+    run_to_end(Command::new(program).arg("package-files").arg(&files))?;
     let stripped = files.join("programs").join(WHOLE_SHOP);
     run_to_end(Command::new("strip").arg("-o").arg(stripped).arg(program))?;
     Ok(files)
-}
-
-/// Builds cargo-deb once, for this checkout alone.
-fn cargo_deb() -> anyhow::Result<PathBuf> {
-    let tools = installation::home().join("tools");
-    let program = tools.join("bin/cargo-deb");
-    if !program.exists() {
-        step("Building", "cargo-deb");
-        let mut install = cargo();
-        install
-            .args(["install", "cargo-deb", "--version", "^3", "--locked"])
-            .args(["--debug", "--no-default-features", "--quiet", "--root"])
-            .arg(&tools)
-            .env_remove("RUSTFLAGS")
-            .env_remove("RUSTC_WORKSPACE_WRAPPER");
-        run_to_end(&mut install)?;
-    }
-    Ok(program)
 }

@@ -19,7 +19,7 @@ pub(crate) fn roles(topology: &Topology) -> BTreeMap<&str, String> {
         .collect()
 }
 
-fn role(server: &Process) -> Option<String> {
+pub(crate) fn role(server: &Process) -> Option<String> {
     if ask(server, "/primary").is_some() {
         let lease_s = ask(server, "/config").and_then(|config| config["ttl"].as_u64());
         let lease = lease_s.map(|lease_s| format!(", lease {} s", Patroni::real_lease_s(lease_s)));

@@ -8,11 +8,12 @@ use std::{
     sync::Arc,
 };
 
-use anyhow::{bail, ensure};
+use anyhow::{Context, bail, ensure};
 use deploy_api::installation::launcher;
 
 use crate::{
-    backup, init,
+    backup::{self, encryption},
+    init, packaged,
     secrets::write_private,
     seed,
     settings::{self, Https, Mistakes, Platform, Settings},
@@ -87,17 +88,37 @@ pub(crate) fn warn_of_variables(settings: Option<&Settings>) {
     }
 }
 
+/// Gives a demo that does not run another name, so that a real shop can have its own.
+pub(crate) fn rename_demo(dir: &TopologyDir) -> anyhow::Result<()> {
+    let export = dir.data_of(seed::DEMO_EXPORT);
+    if !export.exists() || !export.starts_with(dir.root()) {
+        return Ok(());
+    }
+    let _lock = dir.lock()?;
+    let numbered = (2..).map(|number| format!("demo-{number}"));
+    let mut names = ["demo".to_owned()].into_iter().chain(numbered);
+    let free = names.find(|name| !dir.root().with_file_name(name).exists());
+    let aside = dir.root().with_file_name(free.unwrap_or_default());
+    fs::rename(dir.root(), &aside)
+        .with_context(|| format!("cannot move the demo to {}", aside.display()))?;
+    step(
+        "Keeping",
+        format_args!("the demo's data in {}. You can delete it", aside.display()),
+    );
+    Ok(())
+}
+
 /// Fails unless the shop can start on the data in `dir`.
 pub(crate) fn check_data(
     dir: &TopologyDir,
     spec: &Spec,
     settings: &Settings,
 ) -> anyhow::Result<Found> {
-    let launcher = launcher();
     let export = dir.data_of(seed::DEMO_EXPORT);
     ensure!(
         !export.exists(),
-        "the shop has the demo's data. Run `{launcher} up --fresh` once, which deletes all of it. Or, to sell with its products and orders, remove only {}",
+        "{} has the demo's data. Restart the shop, or with --data, name another folder. To sell with the demo's products and orders, remove only {}",
+        dir.data_of("").display(),
         export.display()
     );
     let found = stores::check_for(dir, spec)?;
@@ -141,6 +162,9 @@ pub(crate) fn check_machine(settings: &Settings) -> anyhow::Result<()> {
             continue;
         };
         let advice = match error.kind() {
+            io::ErrorKind::PermissionDenied if packaged::is_home() => {
+                "Start the shop with `systemctl restart storefront`"
+            }
             io::ErrorKind::PermissionDenied => {
                 "Use the systemd unit, or run `sudo sysctl net.ipv4.ip_unprivileged_port_start=80`"
             }
@@ -154,6 +178,15 @@ pub(crate) fn check_machine(settings: &Settings) -> anyhow::Result<()> {
             "{}",
             settings.mistake(name, format!("is {address}: {error}. {advice}"))
         );
+    }
+    check_backups(settings)
+}
+
+/// Creates the folder of the backups.
+pub(crate) fn check_backups(settings: &Settings) -> anyhow::Result<()> {
+    if let Err(error) = encryption::check(&settings.backups.recipients) {
+        let what = format!("does not work: {error:#}");
+        return Err(settings.mistake("BACKUP_AGE_KEY", what).into());
     }
     let folder = &settings.backups.folder;
     let mut private = fs::DirBuilder::new();

@@ -12,6 +12,7 @@ use std::{path::PathBuf, time::Duration};
 
 use anyhow::Context;
 use clap::{Args, Subcommand};
+use deploy_api::Topology;
 use storefront_tls::TlsArgs;
 use storefront_types::Region;
 
@@ -98,8 +99,26 @@ struct How {
 /// Twice a usual TTL.
 const DNS_DRAIN: Duration = Duration::from_secs(60);
 
-pub(crate) fn run(args: RegionArgs) -> anyhow::Result<u8> {
-    let (shop, control) = if args.endpoints.is_empty() {
+impl RegionArgs {
+    /// False if the flags name a shop.
+    pub(crate) fn is_for_default_shop(&self) -> bool {
+        self.name == "default" && self.endpoints.is_empty()
+    }
+
+    /// The region of `forget`, and whether it is a dry run.
+    pub(crate) fn forgotten(&self) -> Option<(String, bool)> {
+        match &self.command {
+            Command::Forget { region, dry_run } => Some((region.as_str().to_owned(), *dry_run)),
+            _ => None,
+        }
+    }
+}
+
+/// `of_machines` is the shop if this is one of its machines.
+pub(crate) fn run(args: RegionArgs, of_machines: Option<Topology>) -> anyhow::Result<u8> {
+    let (shop, control) = if let Some(topology) = of_machines {
+        (Shop::of(topology)?, None)
+    } else if args.endpoints.is_empty() {
         let control = TopologyDir::of(&args.name)?.control()?;
         (Shop::of(control.status()?)?, Some(control))
     } else {
@@ -109,7 +128,7 @@ pub(crate) fn run(args: RegionArgs) -> anyhow::Result<u8> {
     match args.command {
         Command::Status { output } => return status::print(&shop.state()?, output),
         Command::Add { region, topology } => {
-            let control = control.context("only the launcher adds regions; omit --endpoints")?;
+            let control = control.context("only the launcher adds regions; omit --endpoints. On several machines, add the region to MACHINES")?;
             add::run(&shop, &control, region.as_str(), &topology)?;
         }
         Command::Evacuate {

@@ -3,14 +3,18 @@
 use std::{fs, path::Path, process::Command};
 
 use anyhow::{Context, bail, ensure};
-use deploy_api::installation::launcher;
+use deploy_api::{
+    Topology,
+    installation::{home, launcher},
+};
 
 use crate::{
-    backup::{self, INVENTORYCTL, PICTURES, SNAPSHOT, TIME},
+    backup::{self, INVENTORYCTL, PICTURES, SNAPSHOT, TIME, encryption},
     build::Programs,
     node_ids::NodeIds,
+    packaged,
     real_shop::{self, MARK},
-    secrets::{DATABASES, write_private},
+    secrets::write_private,
     settings::Settings,
     show::{say, step},
     stores::{self, Fault, IMAGES, ONLY_DATABASES, RESTORING, UNFINISHED},
@@ -26,21 +30,15 @@ pub(crate) fn run(
     dir: &TopologyDir,
     settings: &Settings,
     backup: &Path,
+    identity: Option<&Path>,
     only_databases: bool,
 ) -> anyhow::Result<u8> {
     let spec = real_shop::spec(settings.clone())?;
-    let dumps = DATABASES.map(|name| format!("{name}.dump"));
-    for name in dumps
-        .iter()
-        .map(String::as_str)
-        .chain([TIME, SNAPSHOT, PICTURES])
-    {
-        let file = backup.join(name);
-        fs::File::open(&file)
-            .with_context(|| format!("this is no complete backup: {}", file.display()))?;
-    }
+    let opened = encryption::open(backup, identity, &home())?;
+    let backup = &opened.folder;
     let programs = Programs::build(&["inventory-raft", "orders", INVENTORYCTL], false)?;
     install_servers(&spec)?;
+    real_shop::rename_demo(dir)?;
     dir.make()?;
     let _lock = dir.lock()?;
     // Whoever moves the data away must get all of it.
@@ -76,9 +74,12 @@ pub(crate) fn run(
     // The mark must not go before the images are on disk.
     rustix::fs::syncfs(fs::File::open(dir.data_of(""))?)?;
     remove(&dir.data_of(RESTORING))?;
+    let start = match packaged::is_home() {
+        true => packaged::START.to_owned(),
+        false => format!("{} up", launcher()),
+    };
     say(format_args!(
-        "The shop is restored. Start it with `{} up`",
-        launcher()
+        "The shop is restored. Start it with `{start}`"
     ));
     Ok(0)
 }
@@ -111,7 +112,7 @@ fn check_inventory(
         None => bail!("there is no shop; restore all of it, without {ONLY_DATABASES}"),
     }
     ensure!(
-        !backup::is_of_other_shop(backup, dir),
+        !backup::is_of_other_shop(backup, backup::id_of(dir).as_deref()),
         "{} is the backup of another shop",
         backup.display()
     );
@@ -125,7 +126,7 @@ fn fill(
     only_databases: bool,
 ) -> anyhow::Result<()> {
     supervisor.start_postgres()?;
-    fill_databases(supervisor, backup)?;
+    fill_databases(&supervisor.topology(), backup)?;
     if !only_databases {
         fill_other_stores(supervisor, &spec.regions[0].name, backup)?;
         backup::adopt(backup, supervisor.dir())?;
@@ -133,8 +134,7 @@ fn fill(
     supervisor.record_data()
 }
 
-fn fill_databases(supervisor: &Supervisor, backup: &Path) -> anyhow::Result<()> {
-    let topology = supervisor.topology();
+pub(crate) fn fill_databases(topology: &Topology, backup: &Path) -> anyhow::Result<()> {
     for (name, url) in &topology.databases {
         step("Restoring", format_args!("the database {name}"));
         let mut restore = backup::postgres("pg_restore", url)?;
@@ -154,12 +154,7 @@ fn fill_other_stores(supervisor: &Supervisor, region: &str, backup: &Path) -> an
     NodeIds::change(&supervisor.dir().data_of(""), |ids| {
         *ids = NodeIds::founded_by(region)
     })?;
-    let pictures = supervisor.dir().data_of(IMAGES);
-    fs::create_dir_all(&pictures)?;
-    let mut tar = Command::new("tar");
-    tar.args(["--extract", "--no-same-owner", "--file"]);
-    tar.arg(backup.join(PICTURES));
-    backup::run(tar.arg("--directory").arg(pictures), 0)?;
+    unpack_images(backup, &supervisor.dir().data_of(IMAGES))?;
 
     let mut services = supervisor.services().into_iter();
     let found = services.find_map(|service| Some((service.name, service.node?)));
@@ -174,9 +169,25 @@ fn fill_other_stores(supervisor: &Supervisor, region: &str, backup: &Path) -> an
         .arg(supervisor.dir().data_of(&name));
     backup::run(restore.args(node.identity()?), 0)?;
     supervisor.start_process(&name)?;
+    reconcile(&topology, programs, backup)
+}
 
+pub(crate) fn unpack_images(backup: &Path, folder: &Path) -> anyhow::Result<()> {
+    fs::create_dir_all(folder)?;
+    let mut tar = Command::new("tar");
+    tar.args(["--extract", "--no-same-owner", "--file"]);
+    tar.arg(backup.join(PICTURES));
+    backup::run(tar.arg("--directory").arg(folder), 0).map(drop)
+}
+
+/// Lets the restored inventory agree with the restored databases.
+pub(crate) fn reconcile(
+    topology: &Topology,
+    programs: &Programs,
+    backup: &Path,
+) -> anyhow::Result<()> {
     let since = fs::read_to_string(backup.join(TIME))?;
-    let mut reconcile = backup::as_operator(&programs.path("orders"), &topology)?;
+    let mut reconcile = backup::as_operator(&programs.path("orders"), topology)?;
     reconcile.env("DATABASE_URL", &topology.databases["orders"]);
     reconcile.args(["reconcile", "--since", since.trim()]);
     say(backup::run(&mut reconcile, NEEDS_A_LOOK)?.trim_end());

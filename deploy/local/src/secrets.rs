@@ -109,29 +109,39 @@ pub(crate) struct TokenKeys {
 }
 
 impl TokenKeys {
-    pub(crate) fn load_or_make(data: &Path) -> anyhow::Result<Self> {
-        let names = [
-            "guest-keys.json",
-            "shopper-keys.json",
-            "staff-keys.json",
-            "token-keys.json",
-        ];
-        let [guest, shopper, staff, public] = names.map(|name| data.join(name));
-        let keys = Self {
+    /// The guests' key is the last. Without it, the next start creates all keys again.
+    pub(crate) const NAMES: [&str; 4] = [
+        "token-keys.json",
+        "staff-keys.json",
+        "shopper-keys.json",
+        "guest-keys.json",
+    ];
+
+    pub(crate) fn in_folder(folder: &Path) -> Self {
+        let [public, staff, shopper, guest] = Self::NAMES.map(|name| folder.join(name));
+        Self {
             guest,
             shopper,
             staff,
             public,
-        };
+        }
+    }
+
+    pub(crate) fn load_or_make(data: &Path) -> anyhow::Result<Self> {
+        let keys = Self::in_folder(data);
         if !keys.guest.exists() {
             let guest = add_key(Kind::Guest, None, None)?;
             let shopper = add_key(Kind::Shopper, None, Some(&guest.public))?;
-            // Write the guests' key last. Without it, the next start creates all keys again.
             let staff = add_key(Kind::Staff, None, Some(&shopper.public))?;
-            write_private(&keys.public, staff.public.as_bytes())?;
-            write_private(&keys.staff, staff.private.as_bytes())?;
-            write_private(&keys.shopper, shopper.private.as_bytes())?;
-            write_private(&keys.guest, guest.private.as_bytes())?;
+            let contents = [
+                &staff.public,
+                &staff.private,
+                &shopper.private,
+                &guest.private,
+            ];
+            for (name, content) in Self::NAMES.into_iter().zip(contents) {
+                write_private(&data.join(name), content.as_bytes())?;
+            }
         }
         Ok(keys)
     }
@@ -159,7 +169,7 @@ impl ReplicationSecrets {
     }
 }
 
-fn fresh() -> anyhow::Result<String> {
+pub(crate) fn fresh() -> anyhow::Result<String> {
     let mut secret = [0_u8; 32];
     getrandom::fill(&mut secret)
         .map_err(|error| anyhow::anyhow!("the system cannot create random numbers: {error}"))?;

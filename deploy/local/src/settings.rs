@@ -1,6 +1,7 @@
 //! The settings file of a real shop. The launcher and Compose read the same one.
 
 mod file;
+mod machines;
 mod values;
 pub(crate) mod variables;
 
@@ -17,6 +18,7 @@ use storefront_tls::PublicTls;
 
 use file::File;
 pub(crate) use file::{Mistakes, quote};
+pub(crate) use machines::PublicAddress;
 pub(crate) use values::{Origin, origin};
 
 pub(crate) const TEMPLATE: &str = include_str!("../assets/shop.env");
@@ -47,6 +49,8 @@ const BACKUP_KEEP: usize = 14;
 pub(crate) enum Platform {
     Launcher,
     Compose,
+    /// The settings come from another machine, and the files that they name are not here yet.
+    JoinFile,
 }
 
 #[derive(Clone)]
@@ -64,6 +68,8 @@ pub(crate) struct Settings {
     pub(crate) backups: Backups,
     /// The name of a built-in topology, or a file.
     pub(crate) topology: PathBuf,
+    /// Empty for a shop on one machine.
+    pub(crate) machines: Vec<PublicAddress>,
 }
 
 /// Leaves out the passwords.
@@ -110,6 +116,8 @@ impl Stripe {
 pub(crate) struct Backups {
     pub(crate) folder: PathBuf,
     pub(crate) keep: usize,
+    /// Public keys of `age`. Without any, backups are not encrypted.
+    pub(crate) recipients: Vec<String>,
 }
 
 /// The names that the template documents.
@@ -138,13 +146,16 @@ fn refuse_unknown(file: &mut File, platform: Platform) {
     }
 }
 
-fn https(file: &mut File, folder: &Path, shop: Option<&Origin>) -> Option<Https> {
+fn https(file: &mut File, folder: &Path, shop: Option<&Origin>, has_files: bool) -> Option<Https> {
     let everywhere = |port| SocketAddr::from((Ipv4Addr::UNSPECIFIED, port));
     let listen = |file: &mut File| {
         let chosen = file.optional("HTTPS_LISTEN", values::listen_address);
         chosen.unwrap_or(everywhere(shop.map_or(443, |shop| shop.port)))
     };
-    let readable = |text: &str| values::readable(values::path(folder, text)?);
+    let readable = |text: &str| match has_files {
+        true => values::readable(values::path(folder, text)?),
+        false => values::path(folder, text),
+    };
     let mode = file.required("HTTPS", values::one_of(&["acme", "files", "proxy"]))?;
     let https = match mode {
         "acme" => Some(Https::Acme {
@@ -159,7 +170,8 @@ fn https(file: &mut File, folder: &Path, shop: Option<&Origin>) -> Option<Https>
             let listen = listen(file);
             let cert = file.required("TLS_CERT", readable);
             let pair = cert.zip(file.required("TLS_KEY", readable));
-            if let Some(Err(error)) = pair.as_ref().map(|(cert, key)| PublicTls::open(cert, key)) {
+            let present = pair.as_ref().filter(|_| has_files);
+            if let Some(Err(error)) = present.map(|(cert, key)| PublicTls::open(cert, key)) {
                 file.refuse("TLS_KEY", format!("does not work with TLS_CERT: {error}"));
             }
             pair.map(|(cert, key)| Https::Files { listen, cert, key })
@@ -234,7 +246,7 @@ impl Settings {
         }
     }
 
-    fn parse(path: &Path, text: &str, platform: Platform) -> Result<Self, Mistakes> {
+    pub(crate) fn parse(path: &Path, text: &str, platform: Platform) -> Result<Self, Mistakes> {
         let mut file = File::parse(path, text);
         refuse_unknown(&mut file, platform);
         let settings = Self::take(&mut file, path, platform);
@@ -249,7 +261,7 @@ impl Settings {
         let name = file.required("SHOP_NAME", |name| Ok(name.to_owned()));
         let shop = file.required("SHOP_URL", values::origin);
         let admin = file.required("ADMIN_URL", values::origin);
-        let https = https(file, folder, shop.as_ref());
+        let https = https(file, folder, shop.as_ref(), platform != Platform::JoinFile);
         if let Some((shop, admin)) = shop.as_ref().zip(admin.as_ref()) {
             if shop.domain == admin.domain {
                 let example = format!("https://admin.{}", shop.domain);
@@ -275,6 +287,18 @@ impl Settings {
             }
             _ => Ok(PathBuf::from(text)),
         });
+        if platform == Platform::Compose {
+            file.refuse_unused(
+                &["MACHINES", "BACKUP_AGE_KEY"],
+                "has no effect with Compose",
+            );
+        }
+        let recipients = file.optional("BACKUP_AGE_KEY", values::age_recipients);
+        let machines = file.optional("MACHINES", machines::parse);
+        if machines.is_some() && matches!(https, Some(Https::Proxy { .. })) {
+            let advice = "must be acme or files with MACHINES. Name a CDN in TRUSTED_PROXIES";
+            file.refuse("HTTPS", advice);
+        }
         Some(Self {
             path: path.to_owned(),
             lines: file.lines.clone(),
@@ -289,8 +313,10 @@ impl Settings {
             backups: Backups {
                 folder: backups?,
                 keep: keep.unwrap_or(BACKUP_KEEP),
+                recipients: recipients.unwrap_or_default(),
             },
             topology: topology.unwrap_or_else(|| "one-region".into()),
+            machines: machines.unwrap_or_default(),
         })
     }
 
@@ -337,6 +363,11 @@ mod tests {
             ("TLS_KEY=k", "TLS_KEY has no effect with HTTPS=acme"),
             ("STRIPE_SECRET_KEY=sk_1", "STRIPE_SECRET_KEY has no effect"),
             ("BACKUP_KEEP=0", "BACKUP_KEEP must be a number"),
+            (
+                "BACKUP_AGE_KEY=AGE-SECRET-KEY-1",
+                "BACKUP_AGE_KEY must be a public key",
+            ),
+            ("MACHINES=eu=192.0.2.1", "MACHINES needs 3 to 5"),
             ("ACME_CA=/nowhere", "ACME_CA names /nowhere"),
             ("ACME_URL=\"https://a$b\"", "ACME_URL: put a value with $"),
             ("ACME_CA=~/ca.pem", "ACME_CA must not begin with ~"),

@@ -91,7 +91,7 @@ fn status_json(topology: &Topology) -> serde_json::Result<String> {
 }
 
 /// The address of the node that leads the inventory, if any node knows it.
-fn leader(topology: &Topology) -> Option<String> {
+pub(crate) fn leader(topology: &Topology) -> Option<String> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()

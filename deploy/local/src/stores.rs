@@ -9,6 +9,7 @@ mod var_tmp;
 use std::{
     fs,
     path::{Path, PathBuf},
+    process::{Command, Stdio},
 };
 
 use anyhow::{Context, anyhow, bail, ensure};
@@ -212,6 +213,45 @@ pub(crate) fn prepare(dir: &TopologyDir, spec: &Spec) -> anyhow::Result<Found> {
         set_aside(dir, is_of_postgres)?;
     }
     Ok(found)
+}
+
+/// The folder with the images of a catalog. The first region has the one that backups save.
+///
+/// Earlier releases share that one, and have its images nowhere else. So the folder of another
+/// region begins with hard links to them.
+pub(crate) fn images_of(
+    dir: &TopologyDir,
+    catalog: &str,
+    is_first: bool,
+) -> anyhow::Result<PathBuf> {
+    let first = dir.data_of(IMAGES);
+    if is_first {
+        return Ok(first);
+    }
+    let own = dir.data_of(catalog).join(IMAGES);
+    if !own.exists() && !names_in(&first)?.is_empty() {
+        let unfinished = own.with_extension("new");
+        fs::create_dir_all(&unfinished)?;
+        let copy = |how: &str| {
+            let mut cp = Command::new("cp");
+            cp.args(["--archive", "--remove-destination", how]);
+            let status = cp
+                .arg(first.join("."))
+                .arg(&unfinished)
+                .stderr(Stdio::null())
+                .status();
+            status.is_ok_and(|status| status.success())
+        };
+        // The images may have a disk of their own.
+        ensure!(
+            copy("--link") || copy("--reflink=auto"),
+            "cannot copy {} to {}; is the disk full?",
+            first.display(),
+            own.display()
+        );
+        fs::rename(unfinished, &own)?;
+    }
+    Ok(own)
 }
 
 /// True for the folders of PostgreSQL, and of the etcd that knows its primary.

@@ -51,6 +51,13 @@ const MAX_ROUND_TRIP_MS: u64 = 1_000;
 const HEARTBEAT_PERCENT: u64 = 140;
 const ELECTION_PERCENT: u64 = 500;
 
+/// The shortest heartbeat interval and election timeout. A heartbeat must return before the next one,
+/// and an election takes several round trips.
+pub(crate) fn raft_timing(longest_round_trip_ms: u64) -> (u64, u64) {
+    let share = |percent: u64| percent * longest_round_trip_ms / 100;
+    (share(HEARTBEAT_PERCENT), share(ELECTION_PERCENT))
+}
+
 /// Limit for the instances of `orders` in a region. All of them share one PostgreSQL's connections.
 pub(crate) const MAX_ORDERS_INSTANCES: u8 = 2;
 
@@ -224,24 +231,16 @@ impl Spec {
         self.with_time_for_round_trips()
     }
 
-    /// A heartbeat must return before the next one, and an election takes several round trips.
     fn with_time_for_round_trips(mut self) -> Self {
-        let longest = self
-            .wan
-            .values()
-            .map(|time| time.0)
-            .max()
-            .unwrap_or_default();
+        let longest = self.wan.values().map(|time| time.0).max();
+        let (heartbeat_ms, election_ms) = raft_timing(longest.unwrap_or_default());
         let Inventory {
             heartbeat,
             election,
             ..
         } = &mut self.inventory;
-        heartbeat.0 = heartbeat.0.max(HEARTBEAT_PERCENT * longest / 100);
-        election.0 = election
-            .0
-            .max(ELECTION_PERCENT * longest / 100)
-            .max(3 * heartbeat.0);
+        heartbeat.0 = heartbeat.0.max(heartbeat_ms);
+        election.0 = election.0.max(election_ms).max(3 * heartbeat.0);
         self
     }
 

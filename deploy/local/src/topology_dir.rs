@@ -16,7 +16,7 @@ use deploy_api::{
 };
 use local_servers::free_listener;
 
-use crate::secrets::write_private;
+use crate::{packaged, secrets::write_private};
 
 /// The port that the first edge prefers. The edges of the other regions prefer the next ones.
 const FIRST_EDGE_PORT: u16 = 8080;
@@ -28,6 +28,24 @@ pub(crate) fn without_other_shop(command: &mut Command) -> &mut Command {
         command.env_remove(format!("INVENTORY_{name}"));
     }
     command
+}
+
+/// A script that sets the variables with which `inventoryctl` finds the inventory.
+pub(crate) fn environment(topology: &Topology) -> String {
+    let mut lines = vec![format!(
+        "export INVENTORY_ENDPOINTS='{}'",
+        topology.http_of(ProcessKind::Inventory).join(",")
+    )];
+    match &topology.inventory_tls {
+        None => lines.push("export INVENTORY_PLAINTEXT=true".to_owned()),
+        Some(TlsFiles { ca, cert, key }) => {
+            let line = |(name, path): (&str, &PathBuf)| {
+                format!("export INVENTORY_TLS_{name}='{}'", path.display())
+            };
+            lines.extend([("CA", ca), ("CERT", cert), ("KEY", key)].map(line));
+        }
+    }
+    lines.join("\n") + "\n"
 }
 
 /// The directories of one topology.
@@ -59,6 +77,21 @@ impl TopologyDir {
             root,
             any_ports: false,
         })
+    }
+
+    /// The shop of the Debian package, for root.
+    pub(crate) fn packaged() -> Self {
+        let root = Path::new(packaged::HOME).join("deploy/default");
+        let mut dir = Self {
+            name: "default".to_owned(),
+            data: root.join("data"),
+            root,
+            any_ports: false,
+        };
+        if let Ok(data) = fs::read_to_string(dir.last_data_file()) {
+            dir.data = data.into();
+        }
+        dir
     }
 
     #[must_use]
@@ -133,27 +166,13 @@ impl TopologyDir {
         })
     }
 
-    /// A script that sets the variables with which `inventoryctl` finds this topology's inventory.
     pub(crate) fn environment_file(&self) -> PathBuf {
         self.root.join("env")
     }
 
     pub(crate) fn write_environment(&self, topology: &Topology) -> anyhow::Result<()> {
-        let mut lines = vec![format!(
-            "export INVENTORY_ENDPOINTS='{}'",
-            topology.http_of(ProcessKind::Inventory).join(",")
-        )];
-        match &topology.inventory_tls {
-            None => lines.push("export INVENTORY_PLAINTEXT=true".to_owned()),
-            Some(TlsFiles { ca, cert, key }) => {
-                let line = |(name, path): (&str, &PathBuf)| {
-                    format!("export INVENTORY_TLS_{name}='{}'", path.display())
-                };
-                lines.extend([("CA", ca), ("CERT", cert), ("KEY", key)].map(line));
-            }
-        }
         let file = self.environment_file();
-        fs::write(&file, lines.join("\n") + "\n").with_context(|| file.display().to_string())
+        fs::write(&file, environment(topology)).with_context(|| file.display().to_string())
     }
 
     pub(crate) fn ensure_stopped(&self) -> anyhow::Result<()> {

@@ -19,7 +19,7 @@ use crate::{
     build::Programs,
     control, demo_orders, detached,
     live_page::LivePage,
-    payment_provider, real_shop, seed,
+    machines, payment_provider, real_shop, seed,
     settings::Settings,
     show::{self, say},
     stores,
@@ -203,7 +203,11 @@ fn prepare(up: &Up, spec: &Spec) -> anyhow::Result<Programs> {
     }
     let mut names = spec.first_programs();
     if let Some(settings) = &spec.settings {
+        machines::check_not_moved(&dir, settings)?;
         dir.ensure_stopped()?;
+        if !up.fresh {
+            real_shop::rename_demo(&dir)?;
+        }
         match up.fresh {
             true => real_shop::check_new(&dir, settings)?,
             false => drop(real_shop::check_data(&dir, spec, settings)?),

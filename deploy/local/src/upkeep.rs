@@ -58,9 +58,11 @@ fn restart_crashed(supervisor: &Supervisor) -> anyhow::Result<()> {
 }
 
 fn save_if_due(supervisor: &Supervisor, backups: &Backups) -> anyhow::Result<()> {
-    if backup::age(supervisor.dir(), &backups.folder).is_none_or(|age| age >= backup::INTERVAL) {
+    let shop = backup::id_of(supervisor.dir());
+    if backup::age(shop.as_deref(), &backups.folder).is_none_or(|age| age >= backup::INTERVAL) {
         let topology = supervisor.topology();
-        let saved = backup::save(supervisor.dir(), &topology, supervisor.programs(), backups)?;
+        let source = backup::Source::of(supervisor.dir(), &topology, supervisor.programs())?;
+        let saved = source.save(backups)?;
         step("Saved", saved.display());
     }
     Ok(())

@@ -38,6 +38,7 @@ fn main() -> ExitCode {
 }
 
 fn run() -> anyhow::Result<u8> {
+    deploy::hand_over_to_packaged_shop()?;
     let mut arguments = env::args_os().skip(1);
     if let Some(program) = arguments.next().as_deref().and_then(programs::named) {
         // Each program reads the arguments of its process, so the process begins again.

@@ -53,16 +53,29 @@ impl Haproxy {
     /// Returns when the proxy accepts connections. `/readyz` responds with 200 when the proxy has
     /// found the primary.
     pub fn start(&self, log: &Path) -> Result<Child, ServerError> {
-        start(&self.directory, &self.configuration(), self.port, log)
+        let local = "127.0.0.1";
+        let configuration = self.configuration(local, |_| local.to_owned(), 1);
+        start(&self.directory, &configuration, self.port, log)
     }
 
+    /// The text of `haproxy.cfg`. `host_of` returns the host of an upstream.
+    ///
     /// `shutdown-sessions` closes the connections to a former primary, so that connection pools
     /// reconnect to the new one. HAProxy counts every server as up until its first check. Therefore
     /// `/readyz` requires that exactly one is up.
-    fn configuration(&self) -> String {
+    pub fn configuration(
+        &self,
+        host: &str,
+        host_of: impl Fn(&Upstream) -> String,
+        timeout_s: u64,
+    ) -> String {
         let Self { port, admin, .. } = self;
-        let server = |Upstream { name, port, rest }: &Upstream| {
-            format!("    server {name} 127.0.0.1:{port} port {rest}\n")
+        let server = |upstream: &Upstream| {
+            let Upstream { name, port, rest } = upstream;
+            format!(
+                "    server {name} {}:{port} port {rest}\n",
+                host_of(upstream)
+            )
         };
         let servers: String = self.upstreams.iter().map(server).collect();
         format!(
@@ -73,19 +86,19 @@ defaults
     mode tcp
     log global
     retries 1
-    timeout connect 1s
-    timeout check 1s
+    timeout connect {timeout_s}s
+    timeout check {timeout_s}s
     timeout client 1h
     timeout server 1h
 listen postgres
-    bind 127.0.0.1:{port}
+    bind {host}:{port}
     option httpchk
     http-check send meth GET uri /primary
     http-check expect status 200
     default-server check inter 1s fastinter 300ms downinter 500ms rise 1 fall 2 on-marked-down shutdown-sessions
 {servers}frontend admin
     mode http
-    bind 127.0.0.1:{admin}
+    bind {host}:{admin}
     timeout client 5s
     acl one_primary nbsrv(postgres) eq 1
     monitor-uri /readyz

@@ -119,6 +119,11 @@ impl Patroni {
         serve(command, "patroni", self.rest, log)
     }
 
+    /// The name of the etcd API that a new cluster should use with the installed Patroni.
+    pub fn preferred_etcd_api() -> &'static str {
+        preferred_api(&installed_version())
+    }
+
     /// After a crash, Patroni repeats the options of the last start, which have the path of the data.
     fn forget_other_path(&self, current: &Path) -> std::io::Result<()> {
         let file = self.directory.join("data/postmaster.opts");
@@ -128,8 +133,8 @@ impl Patroni {
         }
     }
 
-    /// `postgres` is the folder of PostgreSQL's programs.
-    fn configuration(&self, location: &Location, postgres: &Path, etcd_api: &str) -> Value {
+    /// The configuration for the loopback interface. `postgres` is the folder of PostgreSQL's programs.
+    pub fn configuration(&self, location: &Location, postgres: &Path, etcd_api: &str) -> Value {
         let at = |port: u16| format!("127.0.0.1:{port}");
         let role =
             |username: &str, password: &str| json!({"username": username, "password": password});
@@ -249,10 +254,14 @@ fn etcd_api(directory: &Path, version: &str) -> &'static str {
         .parent()
         .and_then(|parent| fs::read_dir(parent).ok());
     let known = members.and_then(|members| members.flatten().find_map(api_of));
-    known.unwrap_or(match numbers(version).ge(SAFE_V3_VERSION) {
+    known.unwrap_or(preferred_api(version))
+}
+
+fn preferred_api(version: &str) -> &'static str {
+    match numbers(version).ge(SAFE_V3_VERSION) {
         true => ETCD_V3,
         false => ETCD_V2,
-    })
+    }
 }
 
 fn lease_of(version: &str, wanted_s: u64) -> u64 {

@@ -9,6 +9,7 @@ use std::{
 /// Time limit for a process to become ready.
 pub const LIMIT: Duration = Duration::from_secs(60);
 
+const TIMEOUT: Duration = Duration::from_secs(2);
 const POLL_INTERVAL: Duration = Duration::from_millis(25);
 
 /// Polls `GET path` until the status is 200. `alive` returns whether the process still runs. The
@@ -33,17 +34,26 @@ pub fn ask(admin: &str, path: &str) -> Result<(), String> {
     get(admin, path).map(drop)
 }
 
-/// Returns the body of a response with status 200, and the reason otherwise.
-pub fn get(address: &str, path: &str) -> Result<String, String> {
+/// Returns the whole response, with its head.
+pub fn response(address: &str, path: &str) -> Result<String, String> {
     let text = |error: std::io::Error| error.to_string();
-    let mut stream = TcpStream::connect(address).map_err(text)?;
-    stream
-        .set_read_timeout(Some(Duration::from_secs(2)))
-        .map_err(text)?;
+    // A machine that is down refuses no connection.
+    let stream = match address.parse() {
+        Ok(address) => TcpStream::connect_timeout(&address, TIMEOUT),
+        Err(_) => TcpStream::connect(address),
+    };
+    let mut stream = stream.map_err(text)?;
+    stream.set_read_timeout(Some(TIMEOUT)).map_err(text)?;
     let request = format!("GET {path} HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n");
     stream.write_all(request.as_bytes()).map_err(text)?;
     let mut answer = String::new();
     stream.read_to_string(&mut answer).map_err(text)?;
+    Ok(answer)
+}
+
+/// Returns the body of a response with status 200, and the reason otherwise.
+pub fn get(address: &str, path: &str) -> Result<String, String> {
+    let answer = response(address, path)?;
     let (head, body) = answer
         .split_once("\r\n\r\n")
         .unwrap_or((answer.as_str(), ""));

@@ -2,7 +2,7 @@
 
 use deploy_api::ProcessKind;
 
-use super::{Nodes, Service, at};
+use super::{Nodes, Service};
 use crate::{
     settings::{
         self, Https, Settings,
@@ -42,10 +42,11 @@ impl Nodes<'_> {
             let variables = settings.variables(service.kind, &host);
             service.environment.extend(variables);
         }
-        let (_, (dashboard, _)) = self.admin[0];
+        let first = services.iter().find(|at| at.kind == ProcessKind::Admin);
+        let dashboard = first.map(|first| first.http.clone()).unwrap_or_default();
         let public = PublicEdge {
             acme_folder: &self.dir.data_of("acme"),
-            dashboard: &at(dashboard),
+            dashboard: &dashboard,
             mapped: None,
         };
         // The machine has one port 443.

@@ -112,20 +112,15 @@ pub(crate) fn missing_databases(port: u16, secrets: &Secrets) -> anyhow::Result<
     Ok(DATABASES.into_iter().filter(is_missing).collect())
 }
 
-/// Creates a role and a database for each service. `port` is that of the primary.
-pub(crate) fn create_databases(
-    port: u16,
-    members: &[Member],
-    secrets: &Secrets,
-    data: &Path,
-) -> anyhow::Result<()> {
+/// SQL for psql that gives each service its role and its database, unless it has them.
+pub(crate) fn databases_script(passwords: &[(&str, String)]) -> String {
     // The server's log shows slow and failed statements, and these have passwords.
     let mut script =
         "set log_min_duration_statement = -1; set log_min_error_statement = panic;\n".to_owned();
     // One psql does it all, because the services wait. `\gexec` runs the statement that a query
     // returns.
-    for (name, password) in secrets.databases(data)? {
-        let hash = password_hash(&password);
+    for (name, password) in passwords {
+        let hash = password_hash(password);
         script.push_str(&format!(
             "select 'create role {name} login password ''{hash}''' \
                  where not exists (select from pg_roles where rolname = '{name}') \\gexec\n\
@@ -133,8 +128,19 @@ pub(crate) fn create_databases(
                  where not exists (select from pg_database where datname = '{name}') \\gexec\n"
         ));
     }
-    // `orders` reports the lag of the standbys and the region of the primary. Patroni sets that itself.
-    script.push_str("grant pg_read_all_stats to orders;\n");
+    // `orders` reports the lag of the standbys.
+    script + "grant pg_read_all_stats to orders;\n"
+}
+
+/// Creates a role and a database for each service. `port` is that of the primary.
+pub(crate) fn create_databases(
+    port: u16,
+    members: &[Member],
+    secrets: &Secrets,
+    data: &Path,
+) -> anyhow::Result<()> {
+    let mut script = databases_script(&secrets.databases(data)?);
+    // `orders` reports the region of the primary. Patroni sets that itself.
     if let [Member { region, .. }] = members {
         script.push_str(&format!(
             "alter database orders set storefront.region = '{region}';\n"

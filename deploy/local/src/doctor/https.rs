@@ -46,9 +46,18 @@ fn trusting_the_system() -> anyhow::Result<Arc<ClientConfig>> {
     ))
 }
 
-pub(super) fn check(origin: &Origin, https: &Https) -> Finding {
+/// `logs` is the command that prints the edge's log.
+pub(crate) fn check(origin: &Origin, https: &Https, logs: &str) -> Finding {
+    check_at(origin, &resolve(origin)?, https, logs)
+}
+
+pub(crate) fn check_at(
+    origin: &Origin,
+    addresses: &[SocketAddr],
+    https: &Https,
+    logs: &str,
+) -> Finding {
     let url = &origin.url;
-    let addresses = resolve(origin)?;
     let connect = |at: &SocketAddr| TcpStream::connect_timeout(at, TIMEOUT).ok();
     let mut stream = addresses.iter().find_map(connect).with_context(|| {
         format!("nothing answers for {url} at {addresses:?}. Check that the shop runs, the DNS record, and the firewall")
@@ -57,8 +66,7 @@ pub(super) fn check(origin: &Origin, https: &Https) -> Finding {
     stream.set_write_timeout(Some(TIMEOUT))?;
     let advice = match https {
         Https::Acme { .. } => format!(
-            "A new shop gets its certificate within a minute. Otherwise, open port 80 for both domains, and restart the shop. `{} logs edge-eu` has the answer of the certificate authority",
-            launcher()
+            "A new shop gets its certificate within a minute. Otherwise, open port 80 for both domains, and restart the shop. `{logs}` has the answer of the certificate authority"
         ),
         Https::Files { .. } => {
             "Replace TLS_CERT and TLS_KEY with a valid certificate for both domains".to_owned()

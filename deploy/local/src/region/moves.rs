@@ -181,7 +181,7 @@ impl Mover<'_> {
                 .post(admin::PLACEMENT, &PlacementChange::Undrain(region.clone()))
         })?;
         self.finish(format_args!(
-            "{name} is forgotten. Remove it from DNS and from the settings of the other regions. \
+            "{name} is forgotten. Remove it from DNS and, unless you replace it, from the settings of the other regions. \
              An inventory with fewer than three voters survives no further loss"
         ));
         Ok(())
@@ -301,7 +301,8 @@ impl Mover<'_> {
             return Ok(());
         };
         chaos.arg("audit");
-        if let Some(topology) = &self.shop.topology {
+        // On a shop's machines, `chaos` finds the site file.
+        if let Some(topology) = self.shop.topology.as_ref().filter(|of| of.site.is_none()) {
             chaos.args(["--name", &topology.name]);
         }
         self.act("Auditing", "the inventory and PostgreSQL", || {

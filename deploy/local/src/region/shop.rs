@@ -18,7 +18,7 @@ const MAX_LAG: u64 = 1_000;
 pub(crate) struct Shop {
     runtime: Runtime,
     inventory: AdminClient,
-    /// `None` unless the launcher runs it.
+    /// `None` unless the launcher or `apply` runs it.
     pub(super) topology: Option<Topology>,
 }
 
@@ -91,7 +91,7 @@ impl Shop {
         }
     }
 
-    pub(super) fn post(&self, path: &str, body: &impl Serialize) -> anyhow::Result<()> {
+    pub(crate) fn post(&self, path: &str, body: &impl Serialize) -> anyhow::Result<()> {
         let _: Accepted = self
             .runtime
             .block_on(self.inventory.post_to_leader(path, body))?;

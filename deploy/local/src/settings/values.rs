@@ -112,6 +112,16 @@ pub(super) fn count(text: &str) -> Result<usize, String> {
     Ok(count.get().into())
 }
 
+pub(super) fn age_recipients(text: &str) -> Result<Vec<String>, String> {
+    let is_key =
+        |key: &String| key.starts_with("age1") && key.chars().all(|c| c.is_ascii_alphanumeric());
+    let all = Vec::from_iter(text.split(',').map(|key| key.trim().to_owned()));
+    match all.iter().all(is_key) {
+        true => Ok(all),
+        false => Err("must be a public key from `age-keygen`, which begins with age1".to_owned()),
+    }
+}
+
 pub(super) fn smtp_url(text: &str) -> Result<String, String> {
     SmtpUrl::parse(text).map_err(|error| error.to_string())?;
     Ok(text.to_owned())

@@ -33,14 +33,20 @@ fn text(path: &Path) -> String {
 }
 
 impl Settings {
-    /// Writes the secrets that `orders` reads from files.
+    /// Name and content of the files from which `orders` reads secrets.
+    pub(crate) fn secret_files(&self) -> Vec<(&'static str, &str)> {
+        let files = self.stripe.iter().flat_map(|stripe| {
+            [
+                (STRIPE_KEY, stripe.key.as_str()),
+                (STRIPE_WEBHOOK_SECRETS, stripe.webhook_secrets.as_str()),
+            ]
+        });
+        files.collect()
+    }
+
     pub(crate) fn write_secrets(&self, folder: &Path) -> anyhow::Result<()> {
-        let Some(stripe) = &self.stripe else {
-            return Ok(());
-        };
-        write_private(&folder.join(STRIPE_KEY), stripe.key.as_bytes())?;
-        let secrets = stripe.webhook_secrets.as_bytes();
-        write_private(&folder.join(STRIPE_WEBHOOK_SECRETS), secrets)
+        let mut files = self.secret_files().into_iter();
+        files.try_for_each(|(name, secret)| write_private(&folder.join(name), secret.as_bytes()))
     }
 
     pub(crate) fn variables(&self, kind: ProcessKind, host: &Host<'_>) -> Variables {

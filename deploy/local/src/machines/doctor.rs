@@ -1,0 +1,127 @@
+//! `doctor` on a shop's machines.
+
+use std::path::Path;
+
+use anyhow::{Context, bail, ensure};
+use deploy_api::installation::FOLDER_OF_MACHINE;
+use lettre::Address;
+
+use super::{
+    etcd::Etcd,
+    files::Files,
+    health,
+    layout::{self, WIREGUARD_PORT},
+    machine::Machine,
+    peers, system, tunnel,
+};
+use crate::{
+    doctor::{self, Finding, Report, https},
+    settings::Settings,
+    show::{print_rows, say},
+};
+
+const NO_QUORUM: &str = "no majority of the machines answers";
+
+pub(crate) fn run(machine: &Machine, send_to: Option<Address>) -> anyhow::Result<u8> {
+    let settings = machine.settings()?;
+    let etcd = Etcd::find(machine);
+    let etcd = || etcd.as_ref().context(NO_QUORUM);
+    let mut report = Report::default();
+    report.add(
+        "settings",
+        etcd().and_then(|etcd| same_settings(machine, etcd)),
+    );
+    report.add("network", network(machine));
+    report.add("processes", processes(machine));
+    let redundancy = etcd().and_then(|etcd| health::check_redundancy(machine, etcd));
+    let survives = |()| "the shop survives the loss of any one machine".to_owned();
+    report.add("failover", redundancy.map(survives));
+    let logs = "journalctl -u storefront@storefront-edge";
+    for origin in [&settings.shop, &settings.admin] {
+        report.add("https", https::check(origin, &settings.https, logs));
+    }
+    let regions = &machine.shared.regions;
+    let findings = system::ask_all(regions, |region| {
+        let address = [(region.address, settings.shop.port).into()];
+        https::check_at(&settings.admin, &address, &settings.https, logs)?;
+        https::check_at(&settings.shop, &address, &settings.https, logs)
+    });
+    for (region, finding) in regions.iter().zip(findings) {
+        report.add(&format!("https in {}", region.name), finding);
+    }
+    report.providers(&settings, Some(machine.topology()), send_to);
+    report.add("disk", doctor::disk(Path::new(FOLDER_OF_MACHINE), 0));
+    if machine.own.has_database() {
+        report.backups(Some(&machine.shared.shop), &settings);
+    }
+    print_dns(machine, &settings);
+    Ok(report.exit_code())
+}
+
+fn same_settings(machine: &Machine, etcd: &Etcd) -> Finding {
+    let revision = &machine.shared.revision;
+    ensure!(
+        machine.is_applied(&Files::read()?),
+        "this machine has changes that are not applied. Run `storefront apply`"
+    );
+    peers::check_revision(
+        etcd,
+        &[revision],
+        "this machine's settings are",
+        &machine.own.name,
+    )?;
+    let differences = health::differences(machine, etcd)?;
+    ensure!(differences.is_empty(), differences.join(". "));
+    Ok(format!(
+        "all machines have serial {}, and one build",
+        revision.serial
+    ))
+}
+
+fn network(machine: &Machine) -> Finding {
+    for peer in machine.others() {
+        ensure!(
+            tunnel::has_met(peer),
+            "WireGuard has had no answer from {} at {}. Check that it runs, and that UDP port {WIREGUARD_PORT} is open",
+            peer.name,
+            peer.address
+        );
+        peers::check_clock(peer)?;
+    }
+    Ok("WireGuard knows all machines, and their clocks agree".to_owned())
+}
+
+fn processes(machine: &Machine) -> Finding {
+    let all = health::processes(machine);
+    for (process, reason) in &all {
+        if let Some(reason) = reason {
+            bail!(
+                "{} is not ready: {reason}. On that machine, see `journalctl -u {}`",
+                process.name,
+                layout::unit(process.kind)
+            );
+        }
+    }
+    Ok(format!("all {} are ready", all.len()))
+}
+
+fn print_dns(machine: &Machine, settings: &Settings) {
+    say("\nDNS records, with a TTL of 30 s and routing by latency. Let them fail open:");
+    let mut rows = vec![["NAME", "TYPE", "ADDRESS", "HEALTH CHECK"].map(str::to_owned)];
+    for origin in [&settings.shop, &settings.admin] {
+        for region in &machine.shared.regions {
+            let kind = if region.address.is_ipv4() {
+                "A"
+            } else {
+                "AAAA"
+            };
+            rows.push([
+                origin.domain.clone(),
+                kind.to_owned(),
+                region.address.to_string(),
+                format!("{}/health/region at this address", settings.shop.url),
+            ]);
+        }
+    }
+    print_rows(&rows);
+}

@@ -1,0 +1,183 @@
+//! What `apply` checks with the other machines, before any change.
+
+use std::time::{Duration, SystemTime};
+
+use anyhow::{Context, bail, ensure};
+use deploy_api::ProcessKind;
+use local_servers::readiness;
+
+use super::{
+    etcd::{self, Etcd},
+    health,
+    layout::{self, INTERFACE, WIREGUARD_PORT},
+    machine::Machine,
+    shared::{Region, Revision},
+    system, tunnel,
+};
+use crate::{region::Shop, wiring::Port};
+
+/// WireGuard repeats a lost handshake after 5 s, and etcd may need an election.
+const CONNECT_LIMIT: Duration = Duration::from_secs(14);
+
+/// Tokens, holds and stock files compare the times of different machines. HTTP's dates have whole seconds.
+const MAX_CLOCK_DIFFERENCE: Duration = Duration::from_secs(3);
+
+/// Waits for a network that is new.
+pub(super) fn connect(machine: &Machine) -> anyhow::Result<Etcd> {
+    system::wait(CONNECT_LIMIT, || Etcd::find(machine).context("for etcd")).or_else(|_| {
+        let met = machine.others().filter(|peer| tunnel::has_met(peer));
+        let met = Vec::from_iter(met.map(|peer| peer.name.as_str()));
+        if met.is_empty() {
+            let peers = machine.others().map(|at| format!("{} at {}", at.name, at.address));
+            bail!(
+                "WireGuard gets no answer from {}. Open UDP port {WIREGUARD_PORT} on all machines, and check the addresses in MACHINES. If they are right, the join file is stale: pipe a new one",
+                Vec::from_iter(peers).join(" or ")
+            );
+        }
+        bail!(
+            "WireGuard reaches {}, but no etcd with a quorum answers. Let the firewalls accept all traffic on the interface {INTERFACE}, and start a majority of the machines",
+            met.join(" and ")
+        )
+    })
+}
+
+/// Fails unless the shop's settings are one of the `known` revisions.
+pub(super) fn check_revision(
+    etcd: &Etcd,
+    known: &[&Revision],
+    what: &str,
+    own: &str,
+) -> anyhow::Result<()> {
+    let Some(current) = etcd.revision()?.filter(|current| !known.contains(&current)) else {
+        return Ok(());
+    };
+    bail!(
+        "{what} stale: the shop has serial {}, from a change in {}, and not this {}. On a machine that has them, run: {}",
+        current.serial,
+        current.by,
+        known[0].serial,
+        health::join_command(own)
+    )
+}
+
+/// The regions of the other members. Fails if the settings would drop one.
+pub(super) fn other_members<'a>(
+    machine: &'a Machine,
+    etcd: &Etcd,
+) -> anyhow::Result<Vec<&'a Region>> {
+    let mut others = Vec::new();
+    for member in etcd.members()? {
+        let region = machine.shared.regions.iter().find(|at| member.is_of(at));
+        let region = region.with_context(|| {
+            format!("MACHINES lacks {0}, which is a member. Run `storefront region evacuate {0}` and `storefront region forget {0}` first", member.name)
+        })?;
+        others.extend(Some(region).filter(|region| **region != machine.own));
+    }
+    Ok(others)
+}
+
+pub(super) fn check_clock(peer: &Region) -> anyhow::Result<()> {
+    let before = SystemTime::now();
+    // A machine that is down has no clock to compare.
+    let Ok(response) = readiness::response(&peer.at(ProcessKind::Etcd, Port::Main), "/version")
+    else {
+        return Ok(());
+    };
+    let date = response
+        .lines()
+        .find_map(|line| line.strip_prefix("Date: "));
+    let there = httpdate::parse_http_date(date.context("etcd sends no date")?)?;
+    let ahead = there.duration_since(SystemTime::now());
+    let difference = ahead
+        .or_else(|_| before.duration_since(there))
+        .unwrap_or_default();
+    ensure!(
+        difference <= MAX_CLOCK_DIFFERENCE,
+        "the clocks of this machine and of {} differ by {} s. Run `timedatectl set-ntp true` on both",
+        peer.name,
+        difference.as_secs()
+    );
+    Ok(())
+}
+
+/// Fails unless a machine without data can become a member.
+pub(super) fn check_admission(machine: &Machine, etcd: &Etcd, is_new: bool) -> anyhow::Result<()> {
+    let own = &machine.own.name;
+    ensure!(
+        !is_new || etcd.member_of(&machine.own)?.is_none(),
+        "{own} is a member already, but this machine lacks its data. If the earlier machine is lost, run `storefront region forget {own}` on another one, and pipe a new join file"
+    );
+    for peer in other_members(machine, etcd)? {
+        etcd::is_healthy(peer).with_context(|| {
+            format!("{0} is down or has not finished joining, and a new voter could cost the quorum. Run `storefront apply` there, or `storefront region forget {0}`", peer.name)
+        })?;
+    }
+    Ok(())
+}
+
+/// Fails unless all other voters of this store work, so that it keeps its quorum during a restart.
+pub(super) fn check_restart(
+    machine: &Machine,
+    etcd: Option<&Etcd>,
+    store: ProcessKind,
+) -> anyhow::Result<()> {
+    let refusal = |what: &str| {
+        format!(
+            "{} must restart here, and could lose its quorum, because {what}. Repair that first",
+            layout::name(store)
+        )
+    };
+    let etcd = etcd.with_context(|| refusal("no majority of the machines answers"))?;
+    let down = |region: &str| refusal(&format!("the one in {region} is down or lags"));
+    if store == ProcessKind::Etcd {
+        let mut others = other_members(machine, etcd)?.into_iter();
+        return others
+            .try_for_each(|peer| etcd::is_healthy(peer).with_context(|| down(&peer.name)));
+    }
+    for node in Shop::of(machine.topology())?.state()?.nodes {
+        let region = &node.member.region;
+        ensure!(node.is_healthy || *region == machine.own.name, down(region));
+    }
+    Ok(())
+}
+
+/// Fails if the services would be newer than some inventory node allows.
+pub(super) fn check_inventory_first(machine: &Machine, etcd: Option<&Etcd>) -> anyhow::Result<()> {
+    let mut epochs = vec![(
+        machine.own.name.as_str(),
+        machine.state.inventory.inventory_epoch,
+    )];
+    if let Some(etcd) = etcd {
+        for peer in other_members(machine, etcd)? {
+            let report = etcd.report_of(peer)?;
+            epochs.extend(
+                report.map(|report| (peer.name.as_str(), report.inventory.inventory_epoch)),
+            );
+        }
+    }
+    inventory_first(machine.state.services.inventory_epoch, &epochs)
+}
+
+fn inventory_first(needed: u32, epochs: &[(&str, u32)]) -> anyhow::Result<()> {
+    let older = epochs.iter().filter(|(_, epoch)| *epoch < needed);
+    let older = Vec::from_iter(older.map(|(region, _)| *region));
+    ensure!(
+        older.is_empty(),
+        "this version needs the inventory to go first. Install its package in {}, and run `storefront apply --inventory` there, one machine at a time",
+        older.join(" and ")
+    );
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn services_wait_for_each_node_that_is_too_old() {
+        let epochs = [("eu", 2), ("us", 1), ("ap", 1)];
+        assert!(inventory_first(1, &epochs).is_ok());
+        let refused = inventory_first(2, &epochs).unwrap_err().to_string();
+        assert!(refused.contains("package in us and ap"), "{refused}");
+    }
+}
