@@ -18,7 +18,7 @@ jobs:
       fail-fast: false
       matrix:
         job: ["tests:1/4", "tests:2/4", "tests:3/4", "tests:4/4", kafka, alerts, bench-etcd, fuzz-targets, upgrade, speed, cluster-guide,
-              cluster-faults, coverage, advisories]
+              cluster-faults, machines, machines-bookworm, coverage, advisories]
         debian: [bookworm]
         # This one also shows that Debian 13 can build and run the shop.
         include: [{job: everything, debian: trixie}]
@@ -27,7 +27,7 @@ jobs:
       # Tests mount folders for empty installations of Debian. The cluster's nodes need control groups, a module of the kernel, and a disk that
       # is no overlay.
       options: --privileged --cgroupns=host
-      volumes: ["/lib/modules:/lib/modules:ro", /var/cache/storefront-cluster]
+      volumes: ["/lib/modules:/lib/modules:ro", /var/cache/storefront-cluster, /var/cache/storefront-lab]
     timeout-minutes: 240
     steps:
       - uses: actions/checkout@v7

@@ -20,12 +20,12 @@ from commands import Failure, eventually, expect, resources, shell
 ADDRESS = {"name": "Ada", "line1": "Main St 1", "city": "Berlin", "postal_code": "10115", "country": "DE"}
 # A shopper arrives at each edge this often.
 PACE_S = 1
-PATIENCE_S = 20
+RESPONSE_TIMEOUT_S = 20
 # An ingress tries another edge if it gets no connection in this time, as values.yaml asks of ingress-nginx. It repeats no request that it has sent.
 CONNECT_S = 2
 CONNECT_TRIES = 3
 # For three edges, whose shoppers all wait in vain for both of their requests
-MAX_SHOPPERS = 3 * 2 * (CONNECT_TRIES * CONNECT_S + PATIENCE_S) // PACE_S
+MAX_SHOPPERS = 3 * 2 * (CONNECT_TRIES * CONNECT_S + RESPONSE_TIMEOUT_S) // PACE_S
 
 
 def record(line: str) -> None:
@@ -59,7 +59,7 @@ class Browser:
             except OSError:
                 self.failed_connections += 1
             else:
-                connection.sock.settimeout(PATIENCE_S)
+                connection.sock.settimeout(RESPONSE_TIMEOUT_S)
                 return connection
         raise Failure("no edge accepts a connection")
 

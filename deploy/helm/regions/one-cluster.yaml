@@ -7,7 +7,7 @@ shop:
   url: http://localhost:8080
   adminUrl: http://localhost:8081
 postgres: {host: postgres-rw.shop-eu.svc.cluster.local}
-# Each region then has only the pictures that were uploaded to it.
+# PostgreSQL then has the pictures, and each region a cache of them.
 pictures: {url: ""}
 ingress: {enabled: false}
 serviceExports: false

@@ -1,0 +1,359 @@
+"""Follows the guides open-your-shop.md and machines.md. Their commands run as printed."""
+
+import json
+import re
+import subprocess
+import textwrap
+import time
+from collections.abc import Callable
+from pathlib import Path
+
+import world
+from lab import AP, EU, REGIONS, SHARED, US, WORLD, Failure, Machine, eventually, expect, run
+from users import Browser, Shop
+
+GUIDES = Path(__file__).parents[2] / "docs/operate"
+SETTINGS = "/etc/storefront/shop.env"
+SURVIVES = "survives the loss of any one machine"
+
+# Three machines with unoptimized binaries share a few cores.
+RATE = "--rate 1"
+
+
+def quote(page: str, words: str) -> str:
+    """The first code on a page that contains the words."""
+    for block, line in re.findall(r"```\w*\n(.*?)```|`(.*?)`", (GUIDES / f"{page}.md").read_text(), re.DOTALL):
+        if words in block + line:
+            return textwrap.dedent(block + line)
+    raise Failure(f"docs/operate/{page}.md has no command with `{words}`")
+
+
+def machines(**changes: str) -> str:
+    return ",".join(f"{machine.name}={changes.get(machine.name, machine.address)}" for machine in REGIONS)
+
+
+def edit(machine: Machine, **settings: str) -> None:
+    world.will_edit(**settings)
+    machine.run(f"sudoedit {SETTINGS}")
+
+
+def join(region: str) -> str:
+    return quote("machines", "ssh REGION").replace("REGION", region)
+
+
+def install(*empty: Machine) -> None:
+    for machine in empty:
+        machine.run(quote("machines", "apt-get install"))
+
+
+def is_healthy(*each: Machine) -> None:
+    for machine in each:
+        eventually(lambda machine=machine: machine.run("sudo storefront doctor"))  # type: ignore[misc]
+    each[-1].run("sudo storefront chaos audit")
+
+
+def primary() -> Machine:
+    _, status = US.attempt("storefront status --output json")
+    found = [process["region"] for process in json.loads(status)["processes"] if (process["note"] or "").startswith("primary")]
+    expect(len(found) == 1, status)
+    return next(machine for machine in REGIONS if machine.name == found[0])
+
+
+def copy_backup(source: Machine) -> None:
+    newest = source.run("sudo storefront backup").split()[-1]
+    run("rm", "-rf", SHARED / "backup")
+    run("cp", "--archive", source.file(newest), SHARED / "backup")
+    run("cp", source.file(SETTINGS), SHARED / "shop.env")
+
+
+def bring_backup(machine: Machine) -> None:
+    """As `scp` leaves it: only root can read it."""
+    world.add_files(machine)
+    machine.run(f"cp -r /lab/backup BACKUP; chown -R root: BACKUP; chmod -R go= BACKUP; install -m 640 -g storefront /lab/shop.env {SETTINGS}")
+
+
+def one_machine() -> None:
+    """From the demo to one's own shop."""
+    world.rent(EU)
+    world.point_dns_to(EU)
+    install(EU)
+    EU.run("systemctl start storefront")
+    eventually(lambda: EU.run("journalctl -u storefront | grep 'The shop is open'"), 400)
+    world.add_files(EU)
+    world.will_edit(**world.SETTINGS)
+    EU.run(quote("open-your-shop", "apt-get install"))
+    eventually(lambda: EU.run(quote("open-your-shop", "storefront doctor")), 400)
+    expect("Keeping the demo's data" in EU.run("journalctl -u storefront"), "the start does not say where the demo is")
+    shop = Shop()
+    databases = json.loads(EU.file("/var/lib/storefront/deploy/default/topology.json").read_text())["databases"]
+    shop.fill(EU, f"psql {databases['accounts']}")
+    shop.sells(EU)
+    shop.is_whole(EU)
+    is_healthy(EU)
+
+
+def one_machine_restore() -> None:
+    """A backup opens on an empty machine."""
+    copy_backup(EU)
+    world.rent(US)
+    world.point_dns_to(US)
+    install(US)
+    bring_backup(US)
+    US.run(quote("open-your-shop", "storefront restore"))
+    Shop.load().is_whole(US, has_sessions=False)
+    is_healthy(US)
+    US.wipe()
+    world.point_dns_to(EU)
+
+
+def grow() -> None:
+    """The shop moves onto three machines with its orders, sessions and images."""
+    world.rent(US, AP)
+    install(US, AP)
+    AP.run("systemctl start postgresql redis-server etcd haproxy")
+    edit(EU, MACHINES=machines())
+    expect("nothing was changed" in EU.run("storefront apply --region eu --first --dry-run"), "no dry run")
+    shop = Shop.load()
+    shop.buy(EU)
+    expect(SURVIVES in EU.run(quote("machines", "--first")), "the last join does not say that the shop is redundant")
+    AP.run("systemctl is-active postgresql redis-server etcd haproxy; systemctl stop postgresql redis-server etcd haproxy")
+    shop.sells(*REGIONS)
+    shop.upload(US)
+    shop.is_whole(*REGIONS)
+    EU.run("systemctl start storefront; until systemctl is-failed storefront; do sleep 1; done; journalctl -u storefront | grep 'data here is stale'")
+    is_healthy(EU, AP)
+
+
+def drills() -> None:
+    """The drills pass from any machine, also from the one that they break."""
+    EU.run(f"{quote('machines', 'chaos run region-loss')} {RATE}")
+    eventually(lambda: AP.run("storefront doctor"))
+    AP.run(quote("machines", "region return eu --with-primary"))
+    AP.run(f"storefront chaos run region-partition {RATE}")
+    is_healthy(AP)
+
+
+def replace() -> None:
+    """The primary's machine is wiped, and its replacement has another address."""
+    if primary() is not EU:
+        US.run(quote("machines", "region return eu --with-primary"))
+    eventually(lambda: expect(SURVIVES in US.run("storefront doctor"), "no standby"))
+    shop = Shop.load()
+    shop.upload(EU)
+    shop.buy(EU)
+    stale = "/root/stale"
+    US.run(f"storefront join-file >{stale}")
+    world.rent(EU, is_replacement=True)
+    world.point_dns_to(US)
+    shop.sells(US, AP)
+    install(EU)
+    EU.run(f"ssh us cat {stale} >{stale}")
+    eventually(lambda: expect(primary() is US, "no failover"))
+    US.refuses(join("eu"), "but this machine has")
+    world.will_edit(MACHINES=machines())
+    expect(SURVIVES in US.run(quote("machines", "region forget eu")), "the replacement does not say that the shop is redundant")
+    EU.refuses(f"storefront apply --join {stale}", "MACHINES gives eu")
+    AP.refuses(f"ssh us cat {stale} | storefront apply --join -", "the join file is stale")
+    shop.sells(*REGIONS)
+    shop.is_whole(*REGIONS)
+    is_healthy(AP)
+
+
+def power_cut() -> None:
+    """All machines crash and return without help, one with a damaged file of Redis."""
+    for machine in REGIONS:
+        machine.power_off()
+    for log in (AP.folder / "changes/var/lib/storefront-machine/data/redis").glob("appendonlydir/*.incr.aof"):
+        with log.open("ab") as file:
+            file.write(bytes(4096))
+    for machine in REGIONS:
+        machine.power_on()
+    shop = Shop.load()
+    shop.sells(*REGIONS)
+    shop.is_whole(AP)
+    AP.run("journalctl -u storefront-redis | grep -i repair")
+    is_healthy(AP)
+
+
+def newer_package() -> None:
+    """The same code with another fingerprint and a higher version."""
+    script = """
+        rm -rf newer unpacked; mkdir newer
+        dpkg-deb --raw-extract package/*.deb unpacked
+        echo "$(date +%s)" >>unpacked/usr/lib/storefront/storefront
+        sed -i "s/^Version: .*/&.$(date +%s)/" unpacked/DEBIAN/control
+        dpkg-deb -Znone --build unpacked newer/storefront_newer.deb
+        rm -r unpacked
+    """
+    run("sh", "-ec", f"cd {SHARED}\n{script}")
+
+
+def builds(machine: Machine) -> set[str]:
+    units = "storefront@inventory-raft storefront@orders storefront@storefront-edge"
+    return set(machine.run(f"for pid in $(systemctl show --value --property MainPID {units}); do readlink /proc/$pid/exe; done").split())
+
+
+def upgrade() -> None:
+    """A rolling upgrade fails no checkout."""
+    newer_package()
+    before = builds(EU)
+    for machine in REGIONS:
+        machine.run("rm storefront_*.deb; ln -s /lab/newer/*.deb .")
+    install(*REGIONS)
+    EU.run("systemctl restart storefront@inventory-raft")
+    expect(builds(EU) == before, "a restart has upgraded a process")
+    AP.run("systemctl stop storefront@inventory-raft")
+    eventually(lambda: EU.refuses("storefront apply --inventory --dry-run", "the one in ap is down"))
+    AP.run("systemctl start storefront@inventory-raft")
+    eventually(lambda: AP.run("storefront status"))
+    watch = f"storefront chaos watch {RATE} --checkout-success 100"
+    US.run(f"systemd-run --unit watch --property User=root --property RemainAfterExit=yes {watch}")
+    try:
+        eventually(lambda: US.run("journalctl -u watch -I -q 2>/dev/null | grep watching || journalctl -u watch -n 3 | grep watching"), 300)
+        EU.run(quote("machines", "apply --inventory"))
+        US.run("systemctl kill --kill-whom main watch; while test $(systemctl show --value --property MainPID watch) != 0; do sleep 1; done")
+        US.run("journalctl -u watch -o cat -n 60; systemctl is-active watch")
+    finally:
+        US.attempt("systemctl stop watch; systemctl reset-failed watch")
+    for machine in REGIONS:
+        after = builds(machine)
+        expect(len(after) == 1 and after != before, f"{machine.name} runs {after}")
+    is_healthy(AP)
+
+
+def interrupt(machine: Machine, command: str, *lines: str) -> None:
+    """Kills `apply` on this machine when it prints each of the lines, and repeats it."""
+    for line in lines:
+        with subprocess.Popen([*machine.ssh(), command], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as process:
+            printed = []
+            for text in process.stdout or []:
+                printed.append(text)
+                if line in text:
+                    time.sleep(1)
+                    machine.attempt("pkill --signal KILL --full '^storefront (apply|restore)'")
+                    break
+            else:
+                raise Failure(f"`{command}` did not print {line!r}:\n{''.join(printed)}")
+    machine.run(command)
+
+
+def change() -> None:
+    """A setting and a theme reach all machines. An interrupted `apply` goes on, and a further one restarts nothing."""
+    US.run("mkdir -p /etc/storefront/theme; echo '.lab{color:red}' >/etc/storefront/theme/shop.css")
+    US.run("echo THEME=/root/theme >>/etc/storefront/storefront.env")
+    US.refuses("storefront apply", "which the other machines lack")
+    US.run("sed -i s,/root/theme,/etc/storefront/theme, /etc/storefront/storefront.env")
+    edit(US, MAIL_FROM="orders@shop.example")
+    US.refuses("storefront join-file >/dev/null", "not applied")
+    US.refuses("ssh -tt us storefront join-file", "is not printed")
+    interrupt(US, "storefront apply", "storefront@orders", "second edge")
+    # A second operator, who has not heard of that change.
+    edit(AP, BACKUP_KEEP="3")
+    AP.refuses("storefront apply", "settings are stale")
+    US.refuses("storefront doctor", "ap has the settings with serial")
+    expect("own changes in" in US.run(f"{join('eu')}; {join('ap')}"), "the other operator's change is lost")
+    page = Browser(AP).send("/")[1].decode()
+    styles = re.findall(r'href="([^"]+\.css[^"]*)"', page.replace("&#x2f;", "/"))
+    expect(".lab{" in page + "".join(Browser(AP).send(style)[1].decode() for style in styles), "ap lacks the theme")
+    started = "systemctl show --value --property InvocationID 'storefront*.service' | sort"
+    before = AP.run(started)
+    expect("nothing had to restart" in AP.run("storefront apply"), "a further apply has a plan")
+    expect(AP.run(started) == before, "a further apply has restarted a unit")
+    is_healthy(AP)
+
+
+def ports() -> None:
+    """Only SSH, HTTP, HTTPS and WireGuard listen publicly, and no log has a secret."""
+    for machine in REGIONS:
+        sockets = [line.split() for line in machine.run("ss --no-header --listening --numeric --tcp --udp").splitlines()]
+        public = {(kind, address.rsplit(":", 1)[1]) for kind, _, _, _, address, *_ in sockets if not address.startswith(("10.213.", "127.", "[::1]"))}
+        expect(public == {("tcp", "22"), ("tcp", "80"), ("tcp", "443"), ("udp", "51820")}, f"{machine.name} listens on {public}")
+        shared = json.loads(machine.file("/var/lib/storefront-machine/shared.json").read_text())
+        secrets = [*shared["secrets"]["passwords"].values(), *(region["key"]["private"] for region in shared["regions"])]
+        log = run(*machine.ssh(), "journalctl --output cat; ps -ewwo args")
+        expect(not any(secret in log for secret in secrets), f"the journal or a command line of {machine.name} has a secret")
+
+
+def new_secrets() -> None:
+    """All keys and passwords change, and the former ones stop working."""
+    machine = primary()
+    stolen = machine.file("/var/lib/storefront-machine/shared.json").read_text()
+    machine.run(quote("machines", "--new-secrets"))
+    for other in REGIONS:
+        if other is not machine:
+            machine.run(join(other.name))
+    shop = Shop.load()
+    shop.sells(*REGIONS)
+    shop.is_whole(AP, has_sessions=False)
+    order, session = next(iter(shop.orders.items()))
+    expect(Browser(AP, session).send(f"/v1/orders/{order}")[0] in (401, 404), "an earlier session works")
+    before = json.loads(stolen)
+    after = AP.file("/var/lib/storefront-machine/shared.json").read_text()
+    secrets = [*before["secrets"]["passwords"].values(), *before["secrets"]["files"].values(), *(region["key"]["private"] for region in before["regions"])]
+    expect(not any(json.dumps(secret) in after for secret in secrets), "a secret has stayed")
+    is_healthy(AP)
+    AP.refuses(f"psql postgres://orders:{before['secrets']['passwords']['orders']}@10.213.0.3:5000/orders -c select", "authentication failed")
+
+
+def all_lost() -> None:
+    """An encrypted backup opens on three empty machines."""
+    WORLD.run("rm -f age.key; age-keygen -o age.key")
+    edit(US, BACKUP_AGE_KEY=WORLD.run("age-keygen -y age.key").strip())
+    US.run("storefront apply")
+    copy_backup(US)
+    expect(not list((SHARED / "backup").glob("*.dump")), "the backup is not encrypted")
+    world.rent(*REGIONS)
+    world.point_dns_to(EU)
+    install(*REGIONS)
+    bring_backup(EU)
+    edit(EU, MACHINES=machines())
+    EU.run("scp world:age.key .")
+    EU.refuses("storefront restore BACKUP", "--age-identity")
+    interrupt(EU, quote("machines", "storefront restore").splitlines()[0], "the database catalog")
+    EU.run(quote("machines", "storefront restore").split("\n", 1)[1])
+    shop = Shop.load()
+    shop.is_whole(*REGIONS, has_sessions=False)
+    shop.sells(*REGIONS)
+    is_healthy(AP)
+
+
+def create() -> None:
+    """From three empty machines to a paid order on each, with the mistakes of a new user."""
+    world.rent(*REGIONS)
+    world.point_dns_to(EU)
+    install(*REGIONS)
+    world.add_files(EU)
+    world.will_edit(**world.SETTINGS, MACHINES=machines(eu="203.0.113.11", us="198.51.100.22"))
+    EU.run(quote("machines", "storefront init"))
+    first, *_ = quote("machines", "--first").splitlines()
+    EU.refuses(first, "but this machine has 203.0.113.1.")
+    edit(EU, MACHINES=machines(us="198.51.100.22"))
+    expect("cannot survive" in EU.run(first), "one machine does not say that it is alone")
+    EU.refuses(join("us"), "but this machine has 198.51.100.2.")
+    EU.run("storefront join-file >stale")
+    edit(EU, MACHINES=machines())
+    EU.run("storefront apply")
+    EU.refuses("ssh ap storefront apply --region ap --join - <stale", "the join file is stale")
+    EU.refuses("storefront join-file | ssh ap storefront apply --region us --join -", "to ap, and not to us")
+
+    world.add_files(US)
+    US.run(f"scp eu:{SETTINGS} {SETTINGS}")
+    US.refuses("storefront apply --region us --first", "--first is only for eu")
+    edit(US, MACHINES=",".join(f"{machine.name}={machine.address}" for machine in (US, EU, AP)))
+    US.refuses("storefront apply --region us --first", "eu serves HTTPS")
+
+    US.run("nft 'add table ip wall; add chain ip wall input { type filter hook input priority 0; }; add rule ip wall input udp dport 51820 drop'")
+    EU.refuses(join("us"), "Open UDP port 51820")
+    US.run("nft delete table ip wall; test ! -e /var/lib/storefront-machine; ! ip link show storefront")
+    interrupt(US, "ssh eu storefront join-file | storefront apply --region us --join -", "Starting storefront-etcd", "Joining the inventory")
+    expect(SURVIVES in EU.run(join("ap")), "the last join does not say that the shop is redundant")
+
+    shop = Shop()
+    shop.fill(EU, "psql --host /run/storefront-postgres --username postgres accounts")
+    shop.sells(*REGIONS)
+    shop.is_whole(*REGIONS)
+    is_healthy(EU, AP)
+
+
+# Each continues the shop of the one before, except `one_machine` and `create`.
+STEPS: list[Callable[[], None]] = [one_machine, one_machine_restore, grow, drills, replace, power_cut, upgrade, change, ports, new_secrets, all_lost, create]
