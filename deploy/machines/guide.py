@@ -38,7 +38,7 @@ def edit(machine: Machine, **settings: str) -> None:
 
 
 def join(region: str) -> str:
-    return quote("machines", "ssh REGION").replace("REGION", region)
+    return quote("machines", "ssh REGION").strip().replace("REGION", region)
 
 
 def install(*empty: Machine) -> None:

@@ -11,7 +11,7 @@ import zlib
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
-from lab import STATE, Failure, Machine, eventually, expect
+from lab import STATE, WORLD, Failure, Machine, eventually, expect
 from world import BROWSER_ROOT
 
 ADDRESS = {"name": "Ada", "line1": "Main St 1", "city": "Berlin", "postal_code": "10115", "country": "DE"}
@@ -77,7 +77,7 @@ class Shop:
 
     def fill(self, machine: Machine, psql: str) -> None:
         """`psql` opens the database `accounts`. Only a person with a passkey can create an API key otherwise."""
-        row = f"gen_random_uuid(), sha256('{API_KEY}'), 'lab', '{{products,prices,stock,orders,settings}}', now() + interval '1 day'"
+        row = f"gen_random_uuid(), sha256('{API_KEY}'), 'lab', '{{products,prices,stock,orders,content}}', now() + interval '1 day'"
         machine.run(f'{psql} --command "insert into api_key (id, hash, name, permissions, expires_at) values ({row})"')
         merchant = staff(machine)
         eventually(lambda: merchant.ask("/admin/v1/products"))
@@ -110,8 +110,8 @@ class Shop:
                 for order, session in self.orders.items():
                     if has_sessions:
                         Browser(machine, session).ask(f"/v1/orders/{order}")
-                    status = staff(machine).ask(f"/admin/v1/orders/{order}")["order"]["payment"]["status"]
-                    expect(status == "captured", f"the payment of {order} is {status}")
+                    expect(staff(machine).ask(f"/admin/v1/orders/{order}")["is_paid"], f"{order} is not paid")
+                    expect(order in WORLD.file("/root/payments.jsonl").read_text(), f"the provider has no payment for {order}")
                 for image in self.images:
                     Browser(machine).ask(image)
 

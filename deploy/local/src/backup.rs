@@ -6,7 +6,7 @@ pub(crate) mod encryption;
 use std::{
     fs::{self, File},
     io,
-    os::unix::fs::{DirBuilderExt, PermissionsExt},
+    os::unix::fs::DirBuilderExt,
     path::{Path, PathBuf},
     process::{Command, Stdio},
     thread,
@@ -16,7 +16,6 @@ use std::{
 use anyhow::{Context, ensure};
 use deploy_api::{ProcessKind, TlsFiles, Topology};
 use local_servers::postgres_client;
-use tempfile::TempDir;
 use url::Url;
 
 use crate::{
@@ -82,15 +81,6 @@ fn check_complete(backup: &Path) -> anyhow::Result<()> {
             .with_context(|| format!("this is no complete backup: {}", file.display()))?;
     }
     Ok(())
-}
-
-/// A private folder for a backup that is not encrypted.
-pub(crate) fn scratch_in(folder: &Path) -> anyhow::Result<TempDir> {
-    let mut builder = tempfile::Builder::new();
-    builder.prefix("plaintext-");
-    builder.permissions(fs::Permissions::from_mode(0o700));
-    let made = builder.tempdir_in(folder);
-    made.with_context(|| format!("cannot write to {}", folder.display()))
 }
 
 /// Makes the earlier backups of a restored shop its own.
@@ -223,9 +213,9 @@ impl<'a> Source<'a> {
             self.fill(backup, time)?;
         } else {
             // The folder of the backups may be on another machine.
-            let plain = scratch_in(&self.scratch)?;
-            self.fill(plain.path(), time)?;
-            encryption::encrypt(plain.path(), backup, recipients)?;
+            let plain = encryption::Plaintext::below(&self.scratch)?;
+            self.fill(&plain.folder, time)?;
+            encryption::encrypt(&plain.folder, backup, recipients)?;
         }
         let sync = |file: io::Result<fs::DirEntry>| File::open(file?.path())?.sync_all();
         fs::read_dir(backup)?.try_for_each(sync)?;

@@ -253,8 +253,11 @@ fn supervise(
     let shop = supervisor.clone();
     let (page, pages) = mpsc::channel();
     let late = thread::spawn(move || {
-        start_late(&up, settings.as_deref(), &shop, &page, ready)
-            .inspect_err(|_| shop.ask_to_stop())
+        match start_late(&up, settings.as_deref(), &shop, &page, ready) {
+            // A stop ends the processes that still start.
+            Err(_) if shop.is_stopping() => Ok(()),
+            started => started.inspect_err(|_| shop.ask_to_stop()),
+        }
     });
     supervisor::wait_for_stop(&supervisor)?;
     // After an early Ctrl-C, the thread may still wait for the compiler.

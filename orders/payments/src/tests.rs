@@ -204,10 +204,8 @@ async fn a_shopper_pays_on_the_payment_page() {
     // follows the path.
     let provider = provider.restart(&[]).await;
     let moved = provider.page_of(&charge(None)).await;
-    let bank = reqwest::Url::parse(&moved)
-        .unwrap()
-        .join(reqwest::Url::parse(&bank).unwrap().path())
-        .unwrap();
+    let path_at = |url: &str| url.match_indices('/').nth(2).unwrap().0;
+    let bank = [&moved[..path_at(&moved)], &bank[path_at(&bank)..]].concat();
     assert_eq!(provider.choose(bank.as_str(), "confirm").await, SHOP);
 
     let reference = provider.reference_of(&bought).await;

@@ -24,7 +24,6 @@ use super::{
     shared::{self, FORMAT, Revision, Secrets, Shared, WireguardKey},
     system::{self, Reader},
     tunnel::{self, Trial},
-    upkeep,
 };
 use crate::{
     backup::{self, encryption},
@@ -194,10 +193,6 @@ impl Apply {
         converge.other_stores()?;
         converge.all_services()?;
         drop(lock);
-        if is_first {
-            step("Saving", "the first backup");
-            upkeep::backup(&machine)?;
-        }
         report(&machine, &settings, is_first, !plan.is_empty())
     }
 
@@ -251,11 +246,13 @@ impl Apply {
     fn choose_builds(&self, state: &mut State, is_new: bool) -> anyhow::Result<()> {
         let installed = Build {
             id: system::fingerprint(File::open(packaged::PROGRAM)?)?,
+            version: env!("CARGO_PKG_VERSION").to_owned(),
             inventory_epoch: INVENTORY_EPOCH,
         };
         if is_new || self.inventory {
             ensure!(
-                installed.inventory_epoch >= state.inventory.inventory_epoch,
+                installed.inventory_epoch >= state.inventory.inventory_epoch
+                    && !checks::is_older(&installed.version, &state.inventory.version),
                 "the installed package is older than the inventory, which cannot be rolled back"
             );
             state.inventory = installed.clone();

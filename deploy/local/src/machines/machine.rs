@@ -44,6 +44,8 @@ pub(super) enum Origin {
 pub(super) struct Build {
     /// The fingerprint of the binary.
     pub(super) id: String,
+    #[serde(default)]
+    pub(super) version: String,
     pub(super) inventory_epoch: u32,
 }
 

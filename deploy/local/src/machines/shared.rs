@@ -101,7 +101,7 @@ impl WireguardKey {
 
 impl Secrets {
     pub(super) fn new() -> anyhow::Result<Self> {
-        let folder = crate::backup::scratch_in(&std::env::temp_dir())?;
+        let folder = tempfile::tempdir()?;
         TokenKeys::load_or_make(folder.path())?;
         DevCa::open(folder.path())?;
         let read = |name: &str| {

@@ -25,7 +25,7 @@ const METRICS_FOLDER: &str = "/var/lib/prometheus/node-exporter";
 pub(super) fn timer() -> Unit {
     let name = "storefront-upkeep.timer".to_owned();
     let timer = format!(
-        "[Unit]\nDescription=The shop's backups and certificates\nPartOf={TARGET}\n[Timer]\nOnActiveSec=5min\nOnUnitInactiveSec=1h\n"
+        "[Unit]\nDescription=The shop's backups and certificates\nPartOf={TARGET}\n[Timer]\nOnActiveSec=10s\nOnUnitInactiveSec=1h\n"
     );
     let service = format!(
         "[Unit]\nDescription=The shop's backups and certificates\n[Service]\nType=oneshot\nUser=root\nExecStart={} upkeep\nNice=10\nTimeoutStartSec=12h\n",
