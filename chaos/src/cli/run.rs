@@ -214,9 +214,11 @@ fn experiment(
 }
 
 async fn open(args: &RunArgs, experiment: &Experiment) -> anyhow::Result<RunningTopology> {
-    if let Some(file) = &args.site {
+    let of_machine =
+        || installation::site_of_machine().filter(|_| args.topology_flags().is_empty());
+    if let Some(file) = args.site.clone().or_else(of_machine) {
         return Ok(RunningTopology {
-            deployment: Deployment::Site(Arc::new(Site::open(file).await?)),
+            deployment: Deployment::Site(Arc::new(Site::open(&file).await?)),
             started: None,
         });
     }

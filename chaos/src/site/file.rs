@@ -235,7 +235,10 @@ address = "127.0.0.1:7000"
             ("[[process]]\nkind = 'orders'\naddress = 'a'", "HOST:PORT"),
             ("[[process]]\nkind = 'admin'\nurl = 'http://a'", "accounts"),
             ("vars = { 'A;B' = '' }", "no name of a variable"),
-            ("[driver]\nbuiltin = 'nomad'", "compose, kubernetes or systemd"),
+            (
+                "[driver]\nbuiltin = 'nomad'",
+                "compose, kubernetes or systemd",
+            ),
             ("[driver.faults.'disk.full']", "`process.kill`"),
             ("[driver.faults.'process.kill']\ninject = ':'", "`verify`"),
         ] {

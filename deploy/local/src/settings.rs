@@ -110,6 +110,11 @@ impl Stripe {
     pub(crate) fn is_live(&self) -> bool {
         self.key.contains("_live_")
     }
+
+    /// The URL of the payment sandbox. No other provider speaks plaintext.
+    pub(crate) fn sandbox(&self) -> Option<&str> {
+        self.url.as_deref().filter(|url| url.starts_with("http://"))
+    }
 }
 
 #[derive(Clone)]

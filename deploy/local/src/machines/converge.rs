@@ -146,7 +146,9 @@ impl Converge<'_> {
             servers::patroni_configuration(machine, &postgres::programs(machine)?).write()?;
         }
         credentials::write(machine)?;
-        site::files(machine)?.iter().try_for_each(File::write)?;
+        site::files(machine, self.settings)?
+            .iter()
+            .try_for_each(File::write)?;
         let target = "[Unit]\nDescription=This machine's part of the shop\n[Install]\nWantedBy=multi-user.target\n";
         let target = File::of_systemd(TARGET, target.to_owned());
         if !target.is_written() {

@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 use super::{
     files::PROMETHEUS_TARGETS, layout, machine::Machine, shared::Region, system::Reader, unit::File,
 };
-use crate::{topology_dir::environment, wiring::Port};
+use crate::{settings::Settings, topology_dir::environment, wiring::Port};
 
 fn process(machine: &Machine, region: &Region, kind: ProcessKind) -> Value {
     let others = machine.shared.regions.iter().filter(|at| *at != region);
@@ -29,7 +29,7 @@ fn process(machine: &Machine, region: &Region, kind: ProcessKind) -> Value {
     process
 }
 
-pub(super) fn files(machine: &Machine) -> anyhow::Result<Vec<File>> {
+pub(super) fn files(machine: &Machine, settings: &Settings) -> anyhow::Result<Vec<File>> {
     let file = |path, reader, text| File { path, reader, text };
     let mut files = Vec::new();
     let mut databases = Map::new();
@@ -60,6 +60,9 @@ pub(super) fn files(machine: &Machine) -> anyhow::Result<Vec<File>> {
             targets.extend(admin.map(|admin| json!({"targets": [admin], "labels": labels})));
         }
     }
+    // The sandbox asks for the payments of test orders too.
+    let sandbox = settings.stripe.as_ref().and_then(|stripe| stripe.sandbox());
+    processes.extend(sandbox.map(|url| json!({"kind": ProcessKind::Payments, "url": url})));
     let tls = machine.tls_files("operator");
     let site = json!({
         "name": machine.shared.cluster, "wan": true, "process": processes, "databases": databases,
