@@ -51,7 +51,7 @@ pub(crate) fn print_join_file() -> anyhow::Result<u8> {
     let machine = Machine::required()?;
     let files = Files::read()?;
     ensure!(
-        machine.is_applied(&files) && machine.state.origin.is_none(),
+        machine.is_applied(&files),
         "this machine has changes that are not applied. Run `storefront apply` first"
     );
     JoinFile::new(machine.shared, &files).write(output.lock())?;

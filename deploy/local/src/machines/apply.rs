@@ -37,8 +37,8 @@ use crate::{
 /// Between Europe and Asia. The first machine cannot measure the distance between the other two.
 const USUAL_LONGEST_ROUND_TRIP_MS: u64 = 220;
 
-/// The backup of the packaged shop, the restored databases, and their log.
-const COPIES_OF_A_MOVE: u64 = 3;
+/// A move or a restore needs room for a backup, the restored databases, and their log.
+const COPIES_OF_THE_DATA: u64 = 3;
 
 /// For a new standby to become synchronous.
 const REDUNDANCY_LIMIT: Duration = Duration::from_secs(30);
@@ -68,29 +68,40 @@ pub(crate) struct Apply {
     dry_run: bool,
 }
 
-/// The way to make a machine empty again.
-fn reset() -> String {
-    format!("run `systemctl disable --now {TARGET}`, and move {FOLDER_OF_MACHINE} away")
-}
-
 /// Creates a shop's first machine from a backup.
 pub(crate) fn restore(backup: &Path, identity: Option<&Path>, dry_run: bool) -> anyhow::Result<u8> {
     checks::system()?;
     let settings = Settings::read(Path::new(packaged::SETTINGS), Platform::Launcher)?;
     let known = Machine::load()?;
+    if let Some(known) = known.filter(|known| known.state.origin != Some(Origin::Backup)) {
+        ensure!(
+            known.state.finished.serial > 0,
+            "this machine has its data already, but has not started all units. Run `storefront apply`"
+        );
+        bail!(
+            "this machine has a shop, and a restore overwrites nothing. To replace one machine, let it join the others. If the whole shop must go back, {} on each machine",
+            layout::reset()
+        );
+    }
     ensure!(
-        known.is_none_or(|known| known.state.origin == Some(Origin::Backup)),
-        "this machine has a shop, and a restore overwrites nothing. To replace one machine, let it join the others. If the whole shop must go back, {} on each machine",
-        reset()
+        backup.join(backup::TIME).exists(),
+        "{} is no backup",
+        backup.display()
     );
-    let opened = encryption::open(backup, identity, Path::new("/var/lib"))?;
+    let needed = COPIES_OF_THE_DATA * first_data::size(backup)?;
+    doctor::disk(Path::new(FOLDER_OF_MACHINE), needed)?;
+    // A dry run decrypts nothing.
+    let opened = (!dry_run).then(|| encryption::open(backup, identity, Path::new("/var/lib")));
+    let opened = opened.transpose()?;
     let apply = Apply {
         region: settings.machines.first().map(|first| first.region.clone()),
         first: true,
         dry_run,
         ..Apply::default()
     };
-    apply.with_backup(Some(&opened.folder))
+    apply.with_backup(Some(
+        opened.as_ref().map_or(backup, |opened| &opened.folder),
+    ))
 }
 
 impl Apply {
@@ -177,6 +188,9 @@ impl Apply {
         trial.into_iter().for_each(Trial::hand_over);
         let has_new_secrets = converge.has_new_secrets();
         if has_new_secrets {
+            // Afterwards, this machine may not reach etcd for a while.
+            etcd.iter()
+                .try_for_each(|etcd| etcd.report(converge.machine))?;
             lock = None;
         }
         converge.prepare()?;
@@ -193,7 +207,12 @@ impl Apply {
         converge.other_stores()?;
         converge.all_services()?;
         drop(lock);
-        report(&machine, &settings, is_first, !plan.is_empty())
+        report(
+            &machine,
+            &settings,
+            is_first || self.first,
+            !plan.is_empty(),
+        )
     }
 
     fn region(&self, known: Option<&Machine>, settings: &Settings) -> anyhow::Result<String> {
@@ -310,7 +329,9 @@ impl Apply {
         }
         let mut others = peers::other_members(machine, etcd)?.into_iter();
         others.try_for_each(peers::check_clock)?;
+        let is_rotation = known.is_some_and(|known| known.shared.secrets != machine.shared.secrets);
         match machine.has_joined(ProcessKind::Etcd) {
+            true if is_rotation && self.new_secrets => peers::check_all_answer(machine, etcd),
             true => Ok(()),
             false => peers::check_admission(machine, etcd, known.is_none()),
         }
@@ -336,7 +357,7 @@ fn updated(known: &Machine, file: JoinFile) -> anyhow::Result<Machine> {
     ensure!(
         file.shared.cluster == known.shared.cluster,
         "this machine belongs to another shop than the join file, or to the shop before its restore. To give up its data, {}",
-        reset()
+        layout::reset()
     );
     let given = file.shared.revision.serial;
     let present = known.state.published.serial;
@@ -348,7 +369,7 @@ fn updated(known: &Machine, file: JoinFile) -> anyhow::Result<Machine> {
     ensure!(
         machine.own.node_id == known.state.node_id,
         "the shop has forgotten this machine. To let it join as a new {own}, {}",
-        reset()
+        layout::reset()
     );
     Ok(machine)
 }
@@ -435,7 +456,7 @@ fn founding(
             first_data::take_over(&dir, &mut secrets)?;
             doctor::disk(
                 Path::new(FOLDER_OF_MACHINE),
-                COPIES_OF_A_MOVE * first_data::size(&dir)?,
+                COPIES_OF_THE_DATA * first_data::size(&dir.data_of(""))?,
             )?;
             (Origin::Packaged, backup::id_of(&dir))
         }
@@ -489,7 +510,10 @@ fn install(
     known: Option<&Machine>,
     revision: &Revision,
 ) -> anyhow::Result<()> {
-    let is_edited = known.map_or(!present.is_empty(), |known| !known.is_applied(present));
+    let is_edited = known.map_or(!present.is_empty(), |known| {
+        present.fingerprint() != known.shared.files
+            || known.state.published != known.shared.revision
+    });
     if is_edited && present != files {
         let aside = layout::own(&format!("settings-before-{}", revision.serial));
         present.write_to(&aside, Reader::Root)?;

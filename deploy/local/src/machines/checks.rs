@@ -36,7 +36,8 @@ const fn package(program: &'static str, package: &'static str) -> Packaged {
     }
 }
 
-const PACKAGES: [Packaged; 8] = [
+const PACKAGES: [Packaged; 9] = [
+    package("/usr/bin/age", "age"),
     package("/usr/bin/patroni", "patroni"),
     package("/usr/lib/python3/dist-packages/etcd", "python3-etcd"),
     package("/usr/bin/etcd", "etcd-server"),
@@ -61,7 +62,13 @@ pub(super) fn missing_packages() -> Vec<&'static str> {
         .iter()
         .filter(|one| !Path::new(one.program).exists());
     let postgres = PostgresPrograms::newest().is_none().then_some("postgresql");
-    missing.map(|one| one.package).chain(postgres).collect()
+    let servers = ["/usr/bin/redis-server", "/usr/bin/valkey-server"];
+    let redis = (!servers.iter().any(|at| Path::new(at).exists())).then_some("redis-server");
+    missing
+        .map(|one| one.package)
+        .chain(postgres)
+        .chain(redis)
+        .collect()
 }
 
 pub(super) fn install_packages() -> anyhow::Result<()> {
@@ -180,6 +187,11 @@ pub(super) fn is_free(settings: &Settings, origin: Option<Origin>) -> anyhow::Re
         names_in(&data)?.is_empty(),
         "{} has data, but the state beside it is missing. Put it back, or move that folder away",
         data.display()
+    );
+    ensure!(
+        !system::is_active(layout::TARGET),
+        "the units of an earlier shop still run here; {}",
+        layout::reset()
     );
     let units = system::run(
         "systemctl",

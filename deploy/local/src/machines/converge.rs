@@ -151,7 +151,11 @@ impl Converge<'_> {
             .try_for_each(File::write)?;
         let target = "[Unit]\nDescription=This machine's part of the shop\n[Install]\nWantedBy=multi-user.target\n";
         let target = File::of_systemd(TARGET, target.to_owned());
-        if !target.is_written() {
+        if machine.state.started.is_empty() {
+            // An earlier shop may have left units, with the addresses of another region.
+            remove(&Path::new(layout::UNITS_FOLDER).join(format!("{TARGET}.wants")))?;
+        }
+        if machine.state.started.is_empty() || !target.is_written() {
             target.write()?;
             system::systemctl(&["daemon-reload"])?;
         }
@@ -337,6 +341,7 @@ impl Converge<'_> {
         }
         self.ensure(&upkeep::timer(), READY_LIMIT, || Ok(()))?;
         self.machine.state.secrets = self.machine.shared.secrets.id.clone();
+        self.machine.state.finished = self.machine.shared.revision.clone();
         self.machine.save()?;
         self.remove_unused_builds()
     }

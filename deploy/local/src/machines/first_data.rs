@@ -60,15 +60,11 @@ pub(super) fn take_over(dir: &TopologyDir, secrets: &mut Secrets) -> anyhow::Res
     Ok(())
 }
 
-/// The bytes of the packaged shop's data.
-pub(super) fn size(dir: &TopologyDir) -> anyhow::Result<u64> {
+/// The bytes that a folder takes.
+pub(super) fn size(folder: &Path) -> anyhow::Result<u64> {
     let mut du = Command::new("du");
     // du ends with 1 if a file vanishes meanwhile.
-    let said = backup::run(
-        du.args(["--summarize", "--block-size=1"])
-            .arg(dir.data_of("")),
-        1,
-    )?;
+    let said = backup::run(du.args(["--summarize", "--block-size=1"]).arg(folder), 1)?;
     Ok(said.split_whitespace().next().unwrap_or_default().parse()?)
 }
 

@@ -8,7 +8,7 @@ use super::{
     etcd::Etcd,
     health,
     machine::{self, Machine},
-    peers,
+    peers, postgres,
     shared::WireguardKey,
     system, tunnel,
     unit::File,
@@ -20,6 +20,8 @@ use crate::{
 
 /// etcd changes its members only when the others have been connected for some seconds.
 const MEMBERSHIP_LIMIT: Duration = Duration::from_secs(60);
+
+const RUNBOOK: &str = "docs/runbooks/machines-lost.md";
 
 pub(crate) fn region(mut machine: Machine, args: RegionArgs) -> anyhow::Result<u8> {
     let Some((name, dry_run)) = args.forgotten() else {
@@ -33,10 +35,15 @@ pub(crate) fn region(mut machine: Machine, args: RegionArgs) -> anyhow::Result<u
         "this machine is {name}; run the command on another one"
     );
     let etcd = Etcd::find(&machine)
-        .context("no majority of the machines answers. See docs/runbooks/quorum-loss.md")?;
+        .with_context(|| format!("no majority of the machines answers. See {RUNBOOK}"))?;
     let _shop_lock = (!dry_run).then(|| etcd.lock()).transpose()?;
     let known = [&machine.shared.revision, &machine.state.published];
     peers::check_revision(&etcd, &known, "this machine's settings are", &own)?;
+    let mut remaining = machine.shared.regions.iter().filter(|at| at.name != name);
+    ensure!(
+        remaining.any(|at| postgres::has_role(at, "primary")),
+        "no other machine has PostgreSQL's primary, so {name} may have data that they lack. If it works, evacuate it. If it is lost, wait a minute for the failover, or see {RUNBOOK}"
+    );
     region::run(args, Some(machine.topology()))?;
     if dry_run {
         return Ok(0);
@@ -45,7 +52,11 @@ pub(crate) fn region(mut machine: Machine, args: RegionArgs) -> anyhow::Result<u
     system::wait(MEMBERSHIP_LIMIT, || etcd.remove(&lost))?;
     step("Replacing", format_args!("the WireGuard key of {name}"));
     machine.shared.fence(&name, WireguardKey::new()?);
+    let is_finished = machine.state.finished == machine.shared.revision;
     machine.shared.revise(&own)?;
+    if is_finished {
+        machine.state.finished = machine.shared.revision.clone();
+    }
     machine.save()?;
     etcd.publish(&mut machine)?;
     let network = tunnel::unit(&machine);

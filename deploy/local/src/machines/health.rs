@@ -79,6 +79,10 @@ pub(super) fn check_redundancy(machine: &Machine, etcd: &Etcd) -> anyhow::Result
     let state = Shop::of(machine.topology())?.state()?;
     for region in regions.iter().filter(|at| !absent.contains(&&*at.name)) {
         let name = &region.name;
+        ensure!(
+            !state.is_drained(name),
+            "{name} is drained. Run `storefront region return {name}`"
+        );
         let voter = state.healthy_voter_in(name);
         voter.with_context(|| {
             format!("the inventory node in {name} is down, lags or is no voter")

@@ -91,6 +91,11 @@ pub(super) fn unit(kind: ProcessKind) -> String {
     }
 }
 
+/// The way to make a machine empty again, for messages.
+pub(super) fn reset() -> String {
+    format!("run `systemctl disable --now {TARGET}`, and move {FOLDER_OF_MACHINE} away")
+}
+
 pub(super) fn own(name: &str) -> PathBuf {
     Path::new(FOLDER_OF_MACHINE).join(name)
 }

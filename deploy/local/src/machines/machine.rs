@@ -59,6 +59,9 @@ pub(crate) struct State {
     pub(super) joined: BTreeSet<String>,
     /// The last revision of the settings that this machine has seen in etcd.
     pub(super) published: Revision,
+    /// The last revision with which all units have started.
+    #[serde(default)]
+    pub(super) finished: Revision,
     /// The id of the secrets with which the units run.
     pub(super) secrets: String,
     /// Measured once, so that a further `apply` orders the regions alike.
@@ -138,9 +141,9 @@ impl Machine {
         )?)
     }
 
-    /// True if the shop's settings are these files.
+    /// True if the shop's settings are these files, and this machine runs them.
     pub(super) fn is_applied(&self, files: &Files) -> bool {
-        files.fingerprint() == self.shared.files && self.state.published == self.shared.revision
+        files.fingerprint() == self.shared.files && self.state.finished == self.shared.revision
     }
 
     pub(super) fn has_joined(&self, store: ProcessKind) -> bool {

@@ -107,9 +107,14 @@ pub(super) fn check_admission(machine: &Machine, etcd: &Etcd, is_new: bool) -> a
         !is_new || etcd.member_of(&machine.own)?.is_none(),
         "{own} is a member already, but this machine lacks its data. If the earlier machine is lost, run `storefront region forget {own}` on another one, and pipe a new join file"
     );
+    check_all_answer(machine, etcd)
+}
+
+/// A change of the voters or of their keys needs them all.
+pub(super) fn check_all_answer(machine: &Machine, etcd: &Etcd) -> anyhow::Result<()> {
     for peer in other_members(machine, etcd)? {
         etcd::is_healthy(peer).with_context(|| {
-            format!("{0} is down or has not finished joining, and a new voter could cost the quorum. Run `storefront apply` there, or `storefront region forget {0}`", peer.name)
+            format!("{0} is down or has not finished joining, so this change could cost the quorum. Run `storefront apply` there, or `storefront region forget {0}`", peer.name)
         })?;
     }
     Ok(())
@@ -123,11 +128,15 @@ pub(super) fn check_restart(
 ) -> anyhow::Result<()> {
     let refusal = |what: &str| {
         format!(
-            "{} must restart here, and could lose its quorum, because {what}. Repair that first",
+            "{} must restart here, and could lose its quorum, because {what}. Change that first",
             layout::name(store)
         )
     };
     let etcd = etcd.with_context(|| refusal("no majority of the machines answers"))?;
+    ensure!(
+        other_members(machine, etcd)?.len() != 1,
+        refusal("the shop has only two machines, and needs both until a third joins")
+    );
     let down = |region: &str| refusal(&format!("the one in {region} is down or lags"));
     if store == ProcessKind::Etcd {
         let mut others = other_members(machine, etcd)?.into_iter();

@@ -85,7 +85,8 @@ async fn open_all(running: &Running, api: &Api, region: usize, routes: &[String]
         let path = path.to_owned();
         opening.spawn(async move {
             let began = Instant::now();
-            let status = request.await.status;
+            // The stock of a product is a stream, whose body never ends.
+            let status = request.stream().await.unwrap().status().as_u16();
             (path, status, began.elapsed())
         });
     }
