@@ -8,6 +8,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 
 import wan
@@ -20,8 +21,7 @@ SHARED = STATE / "shared"
 KEY = STATE / "key"
 
 # What the package recommends and suggests, because the machines reach no mirror.
-PACKAGES = """systemd-sysv dbus openssh-server sudo ca-certificates procps openssl pebble wireguard-go age postgresql redis-server
-patroni python3-etcd etcd-server etcd-client haproxy wireguard-tools nftables iproute2""".split()
+PACKAGES = ["systemd-sysv", "dbus", "openssh-server", "sudo", "ca-certificates", "procps", "openssl", "pebble", "wireguard-go", "age", "postgresql", "redis-server", "patroni", "python3-etcd", "etcd-server", "etcd-client", "haproxy", "wireguard-tools", "nftables", "iproute2"]
 
 # A command that has not ended by then hangs.
 COMMAND_LIMIT_S = 900
@@ -141,24 +141,19 @@ class Machine:
         (ssh / "config").write_text("Include /lab/ssh_config\n")
         if self is not WORLD:
             self.plug_in()
-
-        def enter_own_group() -> None:
-            # Otherwise, each systemd would take the units of the others for its own.
-            for hierarchy in control_groups():
-                (hierarchy / self.namespace).mkdir(exist_ok=True)
-                (hierarchy / self.namespace / "cgroup.procs").write_text("0")
-
+        # Otherwise, each systemd would take the units of the others for its own.
+        groups = [hierarchy / self.namespace for hierarchy in control_groups()]
+        enter = "".join(f"mkdir -p {group}; echo 0 >{group}/cgroup.procs; " for group in groups)
         flags = f"""--boot --quiet --keep-unit --register=no --console=passive --link-journal=no --resolv-conf=off --capability=CAP_NET_ADMIN
             --machine={self.namespace} --hostname={self.name} --directory={self.root} --network-namespace-path=/run/netns/{self.namespace}
             --bind-ro={SHARED}:/lab --rlimit=NOFILE={run("sh", "-c", "ulimit -Hn").strip()}"""
         with (self.folder / "boot.log").open("a") as log:
             process = subprocess.Popen(
-                ["systemd-nspawn", *flags.split()],
+                ["sh", "-ec", f'{enter}exec systemd-nspawn "$@"', "sh", *flags.split()],
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,
                 start_new_session=True,
-                preexec_fn=enter_own_group,
                 env=os.environ | {"SYSTEMD_NSPAWN_UNIFIED_HIERARCHY": "1"},
             )
         (self.folder / "pid").write_text(str(process.pid))
@@ -179,7 +174,7 @@ class Machine:
             return
         subprocess.run(["ip", "-n", self.namespace, "link", "set", wan.DEVICE, "down"], check=False)
         for hierarchy in control_groups():
-            eventually(lambda group=hierarchy / self.namespace: remove_group(group))  # type: ignore[misc]
+            eventually(partial(remove_group, hierarchy / self.namespace))
         # The network namespace outlives the machine.
         for words in (["ip", "link", "delete", "storefront"], ["chroot", str(IMAGE), "nft", "flush", "ruleset"]):
             subprocess.run(["nsenter", f"--net=/run/netns/{self.namespace}", *words], check=False, capture_output=True)

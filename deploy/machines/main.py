@@ -7,8 +7,8 @@ import sys
 import time
 from pathlib import Path
 
-import guide
 import lab
+import steps
 import world
 from lab import SHARED, STATE, WORLD, Failure
 
@@ -28,16 +28,16 @@ def run_steps(names: list[str]) -> None:
     if not (WORLD.folder / "pid").exists():
         world.point_dns_to(lab.EU)
         world.start()
-    steps = {step.__name__: step for step in guide.STEPS}
-    for name in names or steps:
+    known = {step.__name__: step for step in steps.STEPS}
+    for name in names or known:
         began = time.monotonic()
-        print(f"── {name}: {steps[name].__doc__}")
-        steps[name]()
+        print(f"── {name}: {known[name].__doc__}")
+        known[name]()
         print(f"── {name} passed after {time.monotonic() - began:.0f} s")
 
 
 def follow_guide(names: list[str]) -> int:
-    known = [step.__name__ for step in guide.STEPS]
+    known = [step.__name__ for step in steps.STEPS]
     lab.expect(set(names) <= set(known), f"the steps are {', '.join(known)}")
     if missing := [package for tool, package in TOOLS.items() if not shutil.which(tool)]:
         lab.run("apt-get", "update")

@@ -9,6 +9,7 @@ import struct
 import uuid
 import zlib
 from dataclasses import asdict, dataclass, field
+from functools import partial
 from typing import Any
 
 from lab import STATE, WORLD, Failure, Machine, eventually, expect
@@ -100,7 +101,7 @@ class Shop:
 
     def sells(self, *machines: Machine) -> None:
         for machine in machines:
-            eventually(lambda machine=machine: self.buy(machine))  # type: ignore[misc]
+            eventually(partial(self.buy, machine))
 
     def is_whole(self, *machines: Machine, has_sessions: bool = True) -> None:
         """Each machine has every order, paid by card, and every image."""

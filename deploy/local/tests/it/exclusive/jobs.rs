@@ -1,4 +1,4 @@
-//! Other tests trigger the jobs of their own processes. Nobody triggers those of the shared shop.
+//! Other tests trigger jobs, so they do not show that these also run by themselves.
 
 use deploy_api::ProcessKind::{Accounts, Catalog, Edge, Inventory, Notifications, Orders};
 use serde_json::Value;
@@ -7,7 +7,13 @@ use test_support::{Client, saw, until};
 use crate::running::Running;
 
 /// These have no passes, or pause for minutes before their first one.
-const WITHOUT_EARLY_PASS: [&str; 4] = ["cache-metrics", "probes", "purges", "stock-streams"];
+const WITHOUT_EARLY_PASS: [&str; 5] = [
+    "cache-metrics",
+    "probes",
+    "purges",
+    "recommendations",
+    "stock-streams",
+];
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_job_runs_unprompted() {
@@ -16,6 +22,11 @@ async fn each_job_runs_unprompted() {
     let with_jobs = [Accounts, Catalog, Edge, Inventory, Notifications, Orders];
     // Far from the primary, some jobs leave their work to this region.
     processes.retain(|process| process.region == "eu" && with_jobs.contains(&process.kind));
+    // A new process has no pass that an earlier test has triggered.
+    for process in &processes {
+        running.kill(&process.name).await;
+        running.start_process(&process.name).await;
+    }
     until("a pass of each job", async || {
         let mut waiting = Vec::new();
         for process in &processes {

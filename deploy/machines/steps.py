@@ -6,10 +6,23 @@ import subprocess
 import textwrap
 import time
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 
 import world
-from lab import AP, EU, REGIONS, SHARED, US, WORLD, Failure, Machine, eventually, expect, run
+from lab import (
+    AP,
+    EU,
+    REGIONS,
+    SHARED,
+    US,
+    WORLD,
+    Failure,
+    Machine,
+    eventually,
+    expect,
+    run,
+)
 from users import Browser, Shop
 
 GUIDES = Path(__file__).parents[2] / "docs/operate"
@@ -48,7 +61,7 @@ def install(*empty: Machine) -> None:
 
 def is_healthy(*each: Machine) -> None:
     for machine in each:
-        eventually(lambda machine=machine: machine.run("sudo storefront doctor"))  # type: ignore[misc]
+        eventually(partial(machine.run, "sudo storefront doctor"))
     each[-1].run("sudo storefront chaos audit")
 
 
@@ -201,6 +214,7 @@ def upgrade() -> None:
         machine.run("rm storefront_*.deb; ln -s /lab/newer/*.deb .")
     install(*REGIONS)
     EU.run("systemctl restart storefront@inventory-raft")
+    eventually(lambda: EU.run("storefront status"))
     expect(builds(EU) == before, "a restart has upgraded a process")
     AP.run("systemctl stop storefront@inventory-raft")
     eventually(lambda: EU.refuses("storefront apply --inventory --dry-run", "the one in ap is down"))
@@ -209,7 +223,7 @@ def upgrade() -> None:
     watch = f"storefront chaos watch {RATE} --checkout-success 100"
     US.run(f"systemd-run --unit watch --property User=root --property RemainAfterExit=yes {watch}")
     try:
-        eventually(lambda: US.run("journalctl -u watch -I -q 2>/dev/null | grep watching || journalctl -u watch -n 3 | grep watching"), 300)
+        eventually(lambda: US.run("journalctl _SYSTEMD_INVOCATION_ID=$(systemctl show --value --property InvocationID watch) | grep watching"), 300)
         EU.run(quote("machines", "apply --inventory"))
         US.run("systemctl kill --kill-whom main watch; while test $(systemctl show --value --property MainPID watch) != 0; do sleep 1; done")
         US.run("journalctl -u watch -o cat -n 60; systemctl is-active watch")
