@@ -88,6 +88,7 @@ def bring_backup(machine: Machine) -> None:
 def one_machine() -> None:
     """From the demo to one's own shop."""
     world.rent(EU)
+    world.new_provider_account()
     world.point_dns_to(EU)
     install(EU)
     EU.run("systemctl start storefront")
@@ -334,6 +335,7 @@ def all_lost() -> None:
 def create() -> None:
     """From three empty machines to a paid order on each, with the mistakes of a new user."""
     world.rent(*REGIONS)
+    world.new_provider_account()
     world.point_dns_to(EU)
     install(*REGIONS)
     world.add_files(EU)

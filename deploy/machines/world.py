@@ -55,7 +55,7 @@ def start() -> None:
         dpkg --install /lab/package/*.deb
         systemd-run --setenv PEBBLE_VA_NOSLEEP=1 --setenv PEBBLE_WFE_NONCEREJECT=0 pebble -config /lab/pebble.json
         systemd-run storefront mailbox --listen {WORLD.address}:8025 --smtp-listen {WORLD.address}:2525
-        systemd-run storefront orders payment-sandbox --listen {WORLD.address}:4242 --file /root/payments.jsonl \\
+        systemd-run --unit provider storefront orders payment-sandbox --listen {WORLD.address}:4242 --file /root/payments.jsonl \\
             --webhook https://shop.example/v1/payments/webhooks --webhook-secret-file /lab/webhook-secret
     """)
 
@@ -68,6 +68,11 @@ def start() -> None:
             raise Failure(f"Pebble: {error}") from error
 
     eventually(save_root)
+
+
+def new_provider_account() -> None:
+    """The audit of a new shop would find the payments of the one before."""
+    WORLD.run("rm -f payments.jsonl; systemctl restart provider")
 
 
 def rent(*machines: Machine, is_replacement: bool = False) -> None:
