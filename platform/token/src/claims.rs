@@ -26,6 +26,9 @@ const STAFF_LIFETIME: Duration = Duration::minutes(10);
 /// Age at which the edge asks `accounts` for a new token of the same session.
 const RENEW_SHOPPER_AFTER: Duration = Duration::hours(1);
 
+/// How long a shopper's token names the guest who signed in: as long as a checkout can be retried.
+const RECENT_GUEST_LIFETIME: Duration = Duration::hours(48);
+
 /// The kind of person who owns a token. Each key signs only some kinds, so a stolen edge key opens
 /// no account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -63,6 +66,14 @@ pub enum Audience {
     Admin,
 }
 
+/// The guest who signed in. Read it with [`Claims::recent_guest`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GuestClaim {
+    sub: ShopperId,
+    /// In seconds since the Unix epoch. Renewals do not move it.
+    exp: i64,
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Claims {
     /// The shopper. A guest's id never becomes the id of an account.
@@ -83,6 +94,8 @@ pub struct Claims {
     /// Only the kinds `Seller` and `SellerKey` name one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seller: Option<SellerId>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub guest: Option<GuestClaim>,
 }
 
 /// A new session id. Fails only if the operating system has no randomness.
@@ -110,6 +123,7 @@ impl Claims {
             exp,
             permissions,
             seller: None,
+            guest: None,
         })
     }
 
@@ -128,7 +142,22 @@ impl Claims {
             exp,
             permissions,
             seller: None,
+            guest: None,
         }
+    }
+
+    /// Names the guest who signs in at `now`, so that `orders` finds the guest's idempotency keys.
+    #[must_use]
+    pub fn with_guest(mut self, guest: ShopperId, now: OffsetDateTime) -> Self {
+        let exp = (now + RECENT_GUEST_LIFETIME).unix_timestamp();
+        self.guest = Some(GuestClaim { sub: guest, exp });
+        self
+    }
+
+    /// The guest who signed in, for 48 hours after the sign-in.
+    pub fn recent_guest(&self, now: OffsetDateTime) -> Option<ShopperId> {
+        let guest = self.guest?;
+        (now.unix_timestamp() < guest.exp).then_some(guest.sub)
     }
 
     /// A token for the admin APIs. `kind` is `Staff` or `Key`, and `id` is the person or the API
@@ -152,6 +181,7 @@ impl Claims {
             exp,
             permissions,
             seller: None,
+            guest: None,
         }
     }
 
@@ -189,5 +219,33 @@ impl Claims {
             exp,
             ..self.clone()
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_guest_is_one_more_claim_and_ends_after_48_hours() {
+        let now = OffsetDateTime::UNIX_EPOCH;
+        let account = ShopperId::new(Uuid::from_u128(1));
+        let guest = ShopperId::new(Uuid::from_u128(2));
+        let claims = Claims::of_shopper(account, Uuid::nil(), &"eu".parse().unwrap(), now);
+        let mut content = json!({
+            "sub": account, "sid": Uuid::nil(), "kind": "shopper", "aud": "shop", "home": "eu",
+            "iat": 0, "exp": 86_400,
+        });
+        assert_eq!(json!(claims), content);
+        assert_eq!(claims.recent_guest(now), None);
+
+        content["guest"] = json!({"sub": guest, "exp": 172_800});
+        assert_eq!(json!(claims.with_guest(guest, now)), content);
+        let claims: Claims = serde_json::from_value(content).unwrap();
+        let end = now + Duration::hours(48);
+        assert_eq!(claims.recent_guest(end - Duration::SECOND), Some(guest));
+        assert_eq!(claims.recent_guest(end), None);
     }
 }

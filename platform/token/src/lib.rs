@@ -13,7 +13,7 @@ mod secrets;
 pub mod testing;
 mod verifier;
 
-pub use claims::{Audience, Claims, Kind, new_session_id};
+pub use claims::{Audience, Claims, GuestClaim, Kind, new_session_id};
 pub use keys::{KeyError, KeyFiles, SigningKeys, add_key};
 pub use permission::{Permission, UnknownPermission, permission_lists};
 pub use scope::Scope;
