@@ -83,12 +83,10 @@ pub(crate) async fn renew(State(accounts): State<Arc<Accounts>>, headers: Header
     let home = store::touch(&accounts.sql, claims.sub, claims.sid)
         .await
         .map_err(|error| database_error(&error))?;
-    let session_token = accounts.keys.sign(&Claims::of_shopper(
-        claims.sub,
-        claims.sid,
-        &home.ok_or_else(ended)?,
-        now,
-    ));
+    let session_token = accounts.keys.sign(&Claims {
+        guest: claims.guest.filter(|_| claims.recent_guest(now).is_some()),
+        ..Claims::of_shopper(claims.sub, claims.sid, &home.ok_or_else(ended)?, now)
+    });
     let mut response = private(
         StatusCode::OK,
         &Renewed {

@@ -43,12 +43,16 @@ pub(crate) struct Accounts {
 pub(crate) type Answer = Result<Response, ProblemResponse>;
 
 impl Accounts {
+    /// The guest or shopper who sends a request, if its token is valid.
+    pub(crate) fn claims(&self, headers: &HeaderMap) -> Option<Arc<Claims>> {
+        let now = OffsetDateTime::now_utc();
+        self.verifier.verify(bearer(headers)?, now).ok()
+    }
+
     /// The account that sends a request. Guests have none.
     pub(crate) fn shopper(&self, headers: &HeaderMap) -> Result<Arc<Claims>, ProblemResponse> {
-        let token = bearer(headers).unwrap_or_default();
-        let claims = self.verifier.verify(token, OffsetDateTime::now_utc()).ok();
         let detail = "sign in, and send the session token of the response";
-        claims
+        self.claims(headers)
             .filter(|claims| claims.kind == Kind::Shopper)
             .ok_or_else(|| {
                 Problem::new(ProblemType::Unauthenticated)

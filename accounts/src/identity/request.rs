@@ -2,9 +2,7 @@
 
 use accounts_api::{CLIENT_HEADER, REGION_HEADER};
 use http::{HeaderMap, header};
-use storefront_token::bearer;
 use storefront_types::Region;
-use time::OffsetDateTime;
 use uuid::Uuid;
 
 use crate::state::Accounts;
@@ -45,16 +43,14 @@ pub(super) fn language(headers: &HeaderMap) -> String {
 impl Accounts {
     /// A new account has its cart in the guest's region, or else in that of the edge.
     pub(super) fn home_of(&self, headers: &HeaderMap) -> Region {
-        let guest = bearer(headers)
-            .and_then(|token| self.verifier.verify(token, OffsetDateTime::now_utc()).ok());
+        let guest = self.claims(headers);
         let home = guest.map(|guest| guest.home.clone());
         home.or_else(|| text(headers, REGION_HEADER).parse().ok())
             .unwrap_or_else(|| self.region.clone())
     }
 
     pub(super) fn asker(&self, headers: &HeaderMap) -> Asker {
-        let claims = bearer(headers)
-            .and_then(|token| self.verifier.verify(token, OffsetDateTime::now_utc()).ok());
+        let claims = self.claims(headers);
         // After a registration, older edges name the client `registration NAME`.
         let client = text(headers, CLIENT_HEADER).split(' ').next_back();
         Asker {

@@ -6,7 +6,7 @@ use http::{HeaderMap, HeaderValue, StatusCode};
 use notifications_api::{NoticeDetails, NoticeKind, NoticeRequest, Recipient};
 use orders_api::{PREPARED_JOIN_HEADER, SESSION_TOKEN_HEADER};
 use storefront_service::private;
-use storefront_token::Claims;
+use storefront_token::{Claims, Kind};
 use storefront_types::CallContext;
 use time::OffsetDateTime;
 
@@ -36,12 +36,12 @@ impl Accounts {
         if session.is_new_device {
             self.warn(context, &profile, device).await;
         }
-        let claims = Claims::of_shopper(
-            profile.id,
-            session.id,
-            &session.home,
-            OffsetDateTime::now_utc(),
-        );
+        let now = OffsetDateTime::now_utc();
+        let mut claims = Claims::of_shopper(profile.id, session.id, &session.home, now);
+        let sender = self.claims(headers);
+        if let Some(guest) = sender.filter(|sender| sender.kind == Kind::Guest) {
+            claims = claims.with_guest(guest.sub, now);
+        }
         let session_token = self.keys.sign(&claims);
         let main = profile.email.as_deref().or(profile.phone_number.as_deref());
         let prepared = match proved.or(main) {

@@ -7,7 +7,7 @@ use mailbox::Message;
 use serde_json::{Value, json};
 use sqlx::{Connection, PgConnection, migrate::Migrator};
 use storefront_service::Listeners;
-use storefront_token::{Claims, Kind, Permission, testing::TestKeys};
+use storefront_token::{Claims, Kind, Permission, Verifier, testing::TestKeys};
 use test_support::{
     Client, ServiceProcess, Staff, TestRedis, database_from_template, eventually, until,
 };
@@ -164,6 +164,13 @@ impl Running {
 
     pub(crate) async fn sql(&self) -> PgConnection {
         PgConnection::connect(&self.database_url).await.unwrap()
+    }
+
+    /// What other services read in a token.
+    pub(crate) fn claims(&self, token: &str) -> Claims {
+        let verifier = Verifier::open(&self.folder.path().join("token-keys")).unwrap();
+        let claims = verifier.verify(token, OffsetDateTime::now_utc()).unwrap();
+        Claims::clone(&claims)
     }
 
     pub(crate) fn guest_token(&self) -> String {

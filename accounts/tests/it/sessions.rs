@@ -1,17 +1,64 @@
 //! Shoppers end their sessions, and no forged token opens one.
 
 use reqwest::Method;
-use storefront_token::Claims;
+use serde_json::json;
+use storefront_token::{Claims, testing::TestKeys};
+use test_support::Reply;
 use time::{Duration, OffsetDateTime};
 use uuid::Uuid;
 
 use super::running::Running;
 
 /// Asks the instance of another region.
-async fn renew(running: &Running, token: &str) -> u16 {
+async fn renewal(running: &Running, token: &str) -> Reply {
     let path = "/internal/v1/sessions/renew";
     let request = running.us.request(Method::POST, path);
-    request.token(token).await.status
+    request.token(token).await
+}
+
+async fn renew(running: &Running, token: &str) -> u16 {
+    renewal(running, token).await.status
+}
+
+fn session_token(reply: Reply) -> String {
+    let answer = reply.expect(200).json();
+    answer["session_token"].as_str().unwrap().to_owned()
+}
+
+/// Signs in from a browser that has this token. Returns the new one.
+async fn sign_in_with(running: &Running, token: &str, email: &str) -> String {
+    let browser = running.eu.with_token(token).with_header("client", "1");
+    let mut proof = json!({"email": email});
+    browser.post("/v1/sign-in/start", &proof).await.expect(202);
+    proof["code"] = running.code(email, 1).await.into();
+    session_token(browser.post("/v1/sign-in/verify", &proof).await)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_session_names_its_verified_guest_for_48_hours() {
+    let running = Running::start().await;
+    let guest_token = running.guest_token();
+    let guest = running.claims(&guest_token);
+    let token = sign_in_with(&running, &guest_token, "ada@example.org").await;
+    let ada = running.claims(&token);
+    let now = OffsetDateTime::now_utc();
+    assert_eq!(ada.recent_guest(now), Some(guest.sub));
+    let renewed = running.claims(&session_token(renewal(&running, &token).await));
+    assert_eq!(renewed.recent_guest(now), Some(guest.sub));
+
+    for (hours, is_kept) in [(47, true), (49, false)] {
+        let then = now - Duration::hours(hours);
+        let old = Claims::of_shopper(ada.sub, ada.sid, &ada.home, then).with_guest(guest.sub, then);
+        let expired = running.keys.shopper.sign(&old);
+        let renewed = running.claims(&session_token(renewal(&running, &expired).await));
+        assert_eq!(renewed.guest, old.guest.filter(|_| is_kept), "{hours}");
+    }
+
+    let forged = TestKeys::new().guest.sign(&guest);
+    for (sent, email) in [(&forged, "bob@example.org"), (&token, "eve@example.org")] {
+        let signed_in = sign_in_with(&running, sent, email).await;
+        assert_eq!(running.claims(&signed_in).guest, None, "{email}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
