@@ -178,6 +178,53 @@ async fn a_blocked_card_has_no_hold_and_no_stock_until_it_is_allowed_again() {
     assert_eq!(card.spendable(&shop).await, 2_500);
 }
 
+/// Crashes `orders` while it refunds a lamp onto the card. Returns the id of that order.
+async fn crash_in_refund(shop: &Shop, bought: &(u16, Value), point: &str) -> String {
+    let order = order_of(bought).to_owned();
+    let mut dying = shop.orders(Some(point)).await;
+    // Without a restock of the lamp, only the refund reaches the fault point.
+    let cancel = act(
+        &as_owner(&dying),
+        &order,
+        "cancel",
+        json!({"restock": false}),
+    );
+    // The crash may come before or after the response.
+    let _ = cancel.try_send().await;
+    dying.crashed().await;
+    order
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_refund_onto_a_blocked_card_is_never_spendable() {
+    let (shop, mut orders, card) = open().await;
+    let (spender, price) = card.spender(&shop, &orders, 1).await;
+    let bought = buy(&spender, &price).await;
+    assert_eq!(card.set_blocked(&orders, true).await, 500);
+    orders.kill();
+    crash_in_refund(&shop, &bought, "after-receipt").await;
+    assert_eq!(shop.running.stock(&card.sku).await.totals.received, 4_500);
+    assert_eq!(card.spendable(&shop).await, 0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_block_withholds_a_refund_that_is_on_its_way() {
+    let (shop, mut orders, card) = open().await;
+    let (spender, price) = card.spender(&shop, &orders, 1).await;
+    let bought = buy(&spender, &price).await;
+    orders.kill();
+    let order = crash_in_refund(&shop, &bought, "after-plan").await;
+
+    let orders = shop.orders(None).await;
+    assert_eq!(card.set_blocked(&orders, true).await, 2_500);
+    assert_eq!(card.spendable(&shop).await, 0);
+    assert_eq!(card.set_blocked(&orders, false).await, 2_500);
+    let end_leases = "update order_effect set next_attempt_at = now() where done_at is null";
+    shop.running.execute(end_leases).await;
+    at_rest(&as_owner(&orders), &order).await;
+    assert_eq!(card.spendable(&shop).await, 2_500);
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_crash_between_the_inventory_and_the_refund_loses_no_balance() {
     let (shop, mut orders, card) = open().await;

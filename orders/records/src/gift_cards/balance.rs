@@ -6,13 +6,17 @@
 
 use anyhow::{Context, bail, ensure};
 use inventory_api::{
-    AdjustRequest, Consistency, InventoryClient, MovementKind, OutcomeCode, ReceiveRequest, Stock,
+    AdjustRequest, BatchRequest, CommandRequest, Consistency, InventoryClient, MovementKind,
+    OutcomeCode, ReceiveRequest, Stock,
 };
-use orders_db::{Connections, within};
+use orders_db::{Connections, DatabaseError, within};
 use orders_pricing::{Id, gift_card_sku, virtual_location};
+use sqlx::types::Json;
 use storefront_service::background_context;
 use storefront_types::{CommandId, MAX_PAGE_LIMIT, Quantity, ReservationId, Sku};
 use uuid::Uuid;
+
+use crate::{EffectBody, receipt_id};
 
 /// Steps of one call. A blocked card with a hold needs seven, and each change that another instance
 /// makes at the same time costs one more.
@@ -77,6 +81,7 @@ impl Balances<'_> {
     /// Afterwards, a blocked card has no stock and no hold. Any number of instances may do this at
     /// the same time.
     pub async fn reconcile(self, card: &str) -> anyhow::Result<()> {
+        self.withhold_refunds(card).await?;
         let sku = sku_of(card)?;
         let context = background_context();
         for _ in 0..MAX_STEPS {
@@ -107,6 +112,59 @@ impl Balances<'_> {
             }
         }
         bail!("the balance keeps changing; the shop tries again")
+    }
+
+    /// Receives the planned refunds onto a blocked card, and withholds each in the same commit of the
+    /// inventory. The refund's own receipt is then a replay, and reports a refusal.
+    ///
+    /// A refund calls this after storing its plan, and a block after storing itself. So at least one
+    /// of them sees the other.
+    pub(crate) async fn withhold_refunds(self, card: &str) -> anyhow::Result<()> {
+        let sku = sku_of(card)?;
+        let pending = sqlx::query_as::<_, (Uuid, Json<EffectBody>)>(
+            "select id, body from order_effect where done_at is null and kind = 'restock' and body ->> 'sku' = $1
+                 and exists (select from setting where setting.kind = 'blocked_card' and setting.id = $2)",
+        );
+        let pending = within(pending.bind(sku.as_str()).bind(card).fetch_all(self.sql)).await?;
+        let context = background_context();
+        for (effect, Json(body)) in pending {
+            let EffectBody::Restock {
+                plan: Some(plan), ..
+            } = body
+            else {
+                continue;
+            };
+            // After a restore of the inventory, the shop finds the card by this time.
+            let note = sqlx::query("update gift_card set adjusted_at = now() where id = $1");
+            within(note.bind(card).execute(self.sql)).await?;
+            for (nth, (location, units)) in plan.parts.iter().enumerate() {
+                let commands = vec![
+                    CommandRequest::Receive(ReceiveRequest {
+                        id: receipt_id(effect, nth, &plan),
+                        sku: sku.clone(),
+                        location: location.clone(),
+                        quantity: Quantity::new(*units)?,
+                    }),
+                    CommandRequest::Adjust(AdjustRequest {
+                        id: receipt_id(effect, plan.parts.len() + nth, &plan),
+                        sku: sku.clone(),
+                        location: location.clone(),
+                        quantity: -i64::from(*units),
+                    }),
+                ];
+                let batch = BatchRequest { commands };
+                self.inventory.batch(&context, &batch).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Call this after a refund's receipts. Its card may have been unblocked while they were withheld.
+    pub(crate) async fn reconcile_soon(self, card: &str) -> Result<(), DatabaseError> {
+        let due = sqlx::query(
+            "update gift_card set due_at = now() where id = $1 and adjusted_at is not null",
+        );
+        within(due.bind(card).execute(self.sql)).await.map(drop)
     }
 
     async fn read(self, card: &str) -> anyhow::Result<Option<Row>> {

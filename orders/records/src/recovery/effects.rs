@@ -10,6 +10,7 @@ use inventory_api::{
 use orders_api::RefundState;
 use orders_db::{Connections, DatabaseError, within};
 use orders_payments::Refund;
+use orders_pricing::gift_card_of;
 use sqlx::types::Json;
 use storefront_service::{
     background_context,
@@ -24,8 +25,8 @@ use super::{
     refund::{self, RefundDue, Refunds},
 };
 use crate::{
-    Allocation, EffectBody, Plan, Relocation, SECOND_SALE, StateStore, StockDetail, origins,
-    places, receipt_id, spread, unpaid,
+    Allocation, EffectBody, Plan, Relocation, SECOND_SALE, StateStore, StockDetail,
+    gift_cards::Balances, origins, places, receipt_id, spread, unpaid,
 };
 
 /// Pause between two passes, unless a new effect wakes the task earlier.
@@ -405,6 +406,14 @@ impl Effects {
         sku: &Sku,
         plan: &Plan,
     ) -> Result<(), NotDone> {
+        let card = gift_card_of(sku);
+        let balances = Balances {
+            sql: &self.states.sql,
+            inventory: &self.inventory,
+        };
+        if let Some(card) = card {
+            balances.withhold_refunds(card).await.map_err(later)?;
+        }
         for (nth, (location, quantity)) in plan.parts.iter().enumerate() {
             let quantity = Quantity::new(*quantity).map_err(later)?;
             let id = receipt_id(effect, nth, plan);
@@ -429,6 +438,9 @@ impl Effects {
                 return Err(NotDone::Later(reason));
             }
             orders_db::fault::after("receipt");
+        }
+        if let Some(card) = card {
+            balances.reconcile_soon(card).await?;
         }
         Ok(())
     }
