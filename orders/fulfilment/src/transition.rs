@@ -2,8 +2,10 @@
 
 use orders_api::messages;
 use orders_http::{database_failed, failed, no_such_order, unavailable};
+use orders_outbox::{Units, UnitsAt};
 use orders_records::{
-    OrderAggregate, OrderCommand, Refused, TransitionError, TransitionRequest, record_now,
+    OrderAggregate, OrderCommand, Refused, TransitionError, TransitionRequest, origins, places,
+    record_now,
 };
 use serde_json::json;
 use storefront_service::{ProblemResponse, invalid, invalid_field};
@@ -25,20 +27,13 @@ pub(crate) async fn carry_out(
     request: &TransitionRequest,
 ) -> Result<OrderAggregate, ProblemResponse> {
     Box::pin(app.check_arrived(request)).await?;
-    let mut uncovered = Vec::new();
-    if let OrderCommand::CancelUnits { lines } = request.command.plain() {
-        let skus: Vec<_> = lines.iter().map(|line| line.sku.clone()).collect();
-        uncovered = app
-            .shelves()
-            .uncovered(request.order, &skus)
-            .await
-            .unwrap_or_default();
-    }
+    let uncovered = Box::pin(cancelled_first(app, request)).await?;
     let mut done = app.states.transition_uncovered(request, &uncovered).await;
     if matches!(done, Err(TransitionError::NotFound))
         && recorded(app, context, request.order).await?
     {
-        done = app.states.transition(request).await;
+        let uncovered = Box::pin(cancelled_first(app, request)).await?;
+        done = app.states.transition_uncovered(request, &uncovered).await;
     }
     let kind = request.command.name();
     count(kind, done.is_ok());
@@ -46,6 +41,57 @@ pub(crate) async fn carry_out(
         free_hold(app, order).await;
     }
     done.map_err(|error| refusal(request.order, error))
+}
+
+/// The units of these lines that the shelves lack. `None` if that is unknown now.
+pub(crate) async fn uncovered_units(
+    app: &App,
+    order: OrderId,
+    lines: &[Units],
+) -> Option<Vec<UnitsAt>> {
+    let skus: Vec<_> = lines.iter().map(|line| line.sku.clone()).collect();
+    app.shelves().uncovered(order, &skus).await
+}
+
+/// The units that a partial cancellation takes first. A restock may take any, because the inventory
+/// holds them back for the shortfall. A write-off of the wrong ones would lose units that exist.
+async fn cancelled_first(
+    app: &App,
+    request: &TransitionRequest,
+) -> Result<Vec<UnitsAt>, ProblemResponse> {
+    let OrderCommand::CancelUnits { lines } = request.command.plain() else {
+        return Ok(Vec::new());
+    };
+    if let Some(uncovered) = uncovered_units(app, request.order, lines).await {
+        return Ok(uncovered);
+    }
+    if request.command.is_without_restock()
+        && has_choice_of_location(app, request.order, lines).await?
+    {
+        return Err(unavailable(messages::inventory_unavailable()));
+    }
+    Ok(Vec::new())
+}
+
+/// Whether `cancelled` has a part of a line whose unshipped units are at several locations.
+async fn has_choice_of_location(
+    app: &App,
+    id: OrderId,
+    cancelled: &[Units],
+) -> Result<bool, ProblemResponse> {
+    let Some(order) = app.states.read(id).await.map_err(database_failed)? else {
+        return Ok(false);
+    };
+    let mut known = order.state.allocated.clone().unwrap_or_default();
+    if known.is_empty() {
+        let origin = origins::of_order(&app.sql, &app.inventory, id).await;
+        known = origin.map_err(|error| failed(&error, messages::inventory_unavailable()))?;
+    }
+    Ok(order.state.lines.iter().any(|line| {
+        let is_part = |units: &Units| units.sku == line.sku && units.quantity < line.left();
+        let waiting = places::remaining(&places::of_sku(&known, &line.sku), line.left(), None);
+        waiting.len() > 1 && cancelled.iter().any(is_part)
+    }))
 }
 
 impl App {

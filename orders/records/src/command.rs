@@ -192,7 +192,7 @@ impl Command {
         }
     }
 
-    pub(crate) fn is_without_restock(&self) -> bool {
+    pub fn is_without_restock(&self) -> bool {
         match self {
             Self::ForSeller { command, .. } => command.is_without_restock(),
             _ => matches!(self, Self::WithoutRestock { .. }),

@@ -284,10 +284,21 @@ impl StateStore {
         statement: &Statement,
         key: Option<&str>,
     ) -> Decided<OrderAggregate> {
+        self.withdraw_uncovered(order, statement, key, &[]).await
+    }
+
+    /// Like [`Self::withdraw`], but cancels the `uncovered` units first.
+    pub async fn withdraw_uncovered(
+        &self,
+        order: OrderId,
+        statement: &Statement,
+        key: Option<&str>,
+        uncovered: &[UnitsAt],
+    ) -> Decided<OrderAggregate> {
         let decided = within(async {
             let mut sql = self.sql.acquire().await?;
             let mut transaction = sql.begin().await?;
-            let decided = withdraw(&mut transaction, order, statement, key).await?;
+            let decided = withdraw(&mut transaction, order, statement, key, uncovered).await?;
             // The shop does all that the shopper says, or nothing.
             if decided.is_ok() {
                 transaction.commit().await?;
@@ -407,6 +418,26 @@ async fn rearrange(
     Ok(())
 }
 
+/// Lets a partial cancellation take the `uncovered` units.
+async fn put_uncovered_first(
+    sql: &mut PgConnection,
+    aggregate: &mut OrderAggregate,
+    change: &Change,
+    uncovered: &[UnitsAt],
+) -> Result<(), sqlx::Error> {
+    if let Change::CancelledInPart { lines, .. } = change
+        && !uncovered.is_empty()
+    {
+        let arrange = |sku: &Sku, current: &[Allocation]| {
+            let named = lines.iter().find(|units| units.sku == *sku);
+            let cancelled = named.map_or(0, |units| units.quantity);
+            places::uncovered_first(current, &places::of_sku(uncovered, sku), cancelled)
+        };
+        Box::pin(rearrange(sql, aggregate, arrange)).await?;
+    }
+    Ok(())
+}
+
 async fn decide(
     sql: &mut PgConnection,
     request: &TransitionRequest,
@@ -440,16 +471,7 @@ async fn decide(
                 Box::pin(recorded).await?;
                 aggregate.state.apply(&allocation, aggregate.placed_at);
             }
-            if let Change::CancelledInPart { lines, .. } = &change
-                && !uncovered.is_empty()
-            {
-                let arrange = |sku: &Sku, current: &[Allocation]| {
-                    let named = lines.iter().find(|units| units.sku == *sku);
-                    let cancelled = named.map_or(0, |units| units.quantity);
-                    places::uncovered_first(current, &places::of_sku(uncovered, sku), cancelled)
-                };
-                Box::pin(rearrange(sql, &mut aggregate, arrange)).await?;
-            }
+            put_uncovered_first(sql, &mut aggregate, &change, uncovered).await?;
             let after = record_steps(sql, request, aggregate, change, &fingerprint, None);
             Ok(after.await?.ok_or(TransitionError::NotFound))
         }
@@ -589,6 +611,7 @@ async fn withdraw(
     order: OrderId,
     statement: &Statement,
     key: Option<&str>,
+    uncovered: &[UnitsAt],
 ) -> Result<Decided<OrderAggregate>, sqlx::Error> {
     lock(sql, order).await?;
     let Some(mut aggregate) = aggregate::read(sql, order).await? else {
@@ -622,6 +645,7 @@ async fn withdraw(
             Ok(None) => continue,
             Err(refused) => return Ok(Err(TransitionError::Refused(refused))),
         };
+        put_uncovered_first(sql, &mut aggregate, &change, uncovered).await?;
         let is_last = nth == last;
         let request = TransitionRequest {
             order,

@@ -7,7 +7,7 @@ use test_support::{Request, ServiceProcess, Staff, eventually, until};
 
 use super::{
     outage::stop,
-    requests::{act, add_setting, ask_quote},
+    requests::{act, add_setting, ask_for, ask_quote},
     running::{Running, as_owner, new_guest},
     transitions::at_rest,
 };
@@ -346,6 +346,42 @@ async fn a_partial_cancellation_takes_the_uncovered_units_first() {
         assert_eq!(shop.lamps("shelf").await, [3, 2]);
         assert_eq!(shop.lamps("shortfall").await, [0, 0]);
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_withdrawal_takes_the_uncovered_units_first() {
+    let shop = Shop::open(None).await;
+    let shopper = new_guest(&shop.orders);
+    let order = shopper.buy(&[("LAMP", 6)]).await;
+    shop.count("us-1", 2).await.expect(200);
+    let one = json!({"lines": [{"sku": "LAMP", "quantity": 1}], "name": "Ada", "contact": {"email": "ada@example.org"}});
+    ask_for(&shopper, &order, "withdrawals", &one)
+        .await
+        .expect(200);
+    at_rest(&shop.staff, &order).await;
+    assert_eq!(shop.lamps("committed").await, [3, 2]);
+    assert_eq!(shop.lamps("shortfall").await, [0, 0]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_a_write_off_from_several_locations_needs_the_shelf() {
+    let shop = Shop::open(None).await;
+    let order = shop.buy(6).await;
+    shop.count("us-1", 2).await.expect(200);
+    let cancel = |lamps: u32, restock: bool| {
+        let body = json!({"lines": [{"sku": "LAMP", "quantity": lamps}], "restock": restock});
+        act(&shop.staff, &order, "cancel", body).new_key()
+    };
+    let break_shelf = "alter table order_origin rename known_at to renamed";
+    shop.running.execute(break_shelf).await;
+    cancel(1, false).await.expect(503).json();
+    cancel(3, true).await.expect(200);
+    cancel(1, false).await.expect(200);
+    let repair = "alter table order_origin rename renamed to known_at";
+    shop.running.execute(repair).await;
+    at_rest(&shop.staff, &order).await;
+    assert_eq!(shop.lamps("shelf").await, [3, 2]);
+    assert_eq!(shop.lamps("available").await, [3, 0]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -20,7 +20,7 @@ use crate::{
     access::LinkQuery,
     app::App,
     commands::{reason, text, units},
-    transition::{carry_out, count, free_hold, refusal},
+    transition::{carry_out, count, free_hold, refusal, uncovered_units},
 };
 
 /// Longest name in characters, like that of an address.
@@ -151,8 +151,12 @@ pub(crate) async fn withdraw(
             .into());
     }
     app.ship_what_waits(order.id).await;
-    let states = &app.states;
-    let done = states.withdraw(order.id, &statement, key.as_deref()).await;
+    let uncovered = uncovered_units(&app, order.id, &statement.lines).await;
+    let uncovered = uncovered.unwrap_or_default();
+    let done = app
+        .states
+        .withdraw_uncovered(order.id, &statement, key.as_deref(), &uncovered)
+        .await;
     count("withdraw", done.is_ok());
     let done = done.map_err(|error| refusal(order.id, error))?;
     free_hold(&app, &done).await;
