@@ -11,7 +11,9 @@ use storefront_tls::InventoryTlsArgs;
 use storefront_types::Region;
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 
-use crate::{archive::ArchiveArgs, shop_provider::PaymentProviderArgs};
+use crate::{
+    archive::ArchiveArgs, check_inventory::CheckInventoryArgs, shop_provider::PaymentProviderArgs,
+};
 
 /// The service for carts, checkouts and orders.
 #[derive(Clone, Debug, clap::Parser)]
@@ -72,6 +74,13 @@ pub enum Command {
     ///
     /// Exit codes: 0 done, 1 the command failed, 2 wrong usage.
     PaymentProvider(PaymentProviderArgs),
+    /// Check that the inventory is upgraded, before this version replaces a running `orders`
+    ///
+    /// It also passes if no leader answers, because `orders` serves carts without one.
+    ///
+    /// Exit codes: 0 this version may start, 1 the command failed, 2 wrong usage, 4 upgrade the
+    /// inventory first.
+    CheckInventory(CheckInventoryArgs),
 }
 
 #[derive(Clone, Debug, clap::Args)]

@@ -1,6 +1,7 @@
 //! The `orders` service: wires the feature crates in this folder, and has the operator commands.
 
 mod archive;
+mod check_inventory;
 mod config;
 mod features;
 pub mod program;
@@ -15,6 +16,7 @@ mod shop_provider;
 mod webhook;
 
 pub use archive::{ArchiveArgs, archive};
+pub use check_inventory::CheckInventoryArgs;
 pub use config::{Command, Config, ReconcileArgs, ResumeArgs, ServeArgs};
 pub use orders_finance::{LedgerArgs, compare_ledger};
 pub use orders_outbox::{EventArgs, KafkaSecurityArgs, OutboxArgs, event_schemas, outbox_tool};

@@ -6,8 +6,8 @@ use anyhow::anyhow;
 use storefront_service::{Instance, end_with_closed_output};
 
 use crate::{
-    Command, Config, archive, check_payments, compare_ledger, outbox_tool, resume::resume,
-    run_once, serve, serve_sandbox, shop_provider,
+    Command, Config, archive, check_inventory::check_inventory, check_payments, compare_ledger,
+    outbox_tool, resume::resume, run_once, serve, serve_sandbox, shop_provider,
 };
 
 #[tokio::main]
@@ -41,6 +41,7 @@ async fn run(config: Config) -> anyhow::Result<ExitCode> {
         }
         Command::PaymentCheck(args) => check_payments(args).await,
         Command::PaymentProvider(args) => shop_provider::run_command(args).await,
+        Command::CheckInventory(args) => check_inventory(args).await,
         Command::Reconcile(args) => run_once(args).await,
         Command::Resume(args) => resume(args).await,
         Command::Ledger(args) => compare_ledger(*args).await,

@@ -8,6 +8,7 @@ mod balances;
 mod cancelling;
 mod captures;
 mod catching_up;
+mod check_inventory;
 mod commands;
 mod coupon_limits;
 mod currencies;
