@@ -223,6 +223,24 @@ def upgrade_failures():
         yield "an upgrade that the operator wants fails while a node is down"
 
 
+def guard_failures(resources: list[dict]) -> Iterator[str]:
+    """Runs the init container of `orders`. Its check exits with `code` until the inventory is upgraded, a minute later."""
+    [orders] = (resource for resource in resources if (resource["kind"], resource["metadata"]["name"]) == ("Deployment", "orders"))
+    [guard] = orders["spec"]["template"]["spec"]["initContainers"]
+    *shell, script = guard["command"]
+    cases = [
+        ("on an upgraded inventory, or one without a leader", 0, "true", False),
+        ("on an older inventory", 4, "true", True),
+        ("on an older inventory, while no other pod sells", 4, "false", False),
+        ("with an image that lacks the check", 2, "true", False),
+    ]
+    for case, code, another_pod, waits in cases:
+        stubs = f"waited=0; sleep() {{ waited=$((waited + $1)); }}; orders() {{ test $waited -ge 60 || return {code}; }}; timeout() {{ {another_pod}; }}"
+        done = subprocess.run([*shell, f"{stubs}\n{script}\necho $? $waited"], capture_output=True, text=True, check=False)
+        if done.stdout.split() != ["0", "60" if waits else "0"]:
+            yield f"a new pod of `orders` must {'wait' if waits else 'start at once'} {case}"
+
+
 def documented_regions():
     """Yields the value files of all three regions, for each command of the guides that installs them."""
     for page in (CHART / "../../docs/operate").glob("*.md"):
@@ -311,6 +329,7 @@ def main():
     custom, checked = set(), 0
     chart = helm_python.Chart.load(str(CHART))
     errors += upgrade_failures()
+    errors += guard_failures(render(chart, []))
     errors += store_failures()
     errors += setting_failures(chart)
     errors += voter_failures(chart)

@@ -81,7 +81,7 @@ inventory:
   nodes: {eu: [1, 2, 3]}
   # Creates the cluster at the first start. Set it to false when you replace or add a node
   bootstrap: true
-  # Keeps the nodes at a version while you upgrade the services (docs/operate/upgrades.md). Default: the tag of `image`
+  # Upgrades the nodes before the services, and keeps their version during a rollback (docs/operate/upgrades.md). Default: the tag of `image`
   tag: ""
   # First guess of the region of PostgreSQL's primary, for the leader and for requests about placed orders
   leaderRegion: ""

@@ -12,6 +12,8 @@
 {{- $secrets = append $secrets $.Values.payments.secret | uniq }}
 {{- end }}
 {{- if $service.replicas }}
+{{- $defaults := include (printf "environment.%s" $name) $ | fromYaml }}
+{{- $variables := include "storefront.variables" (merge (dict) ($service.environment | default dict) $defaults | toYaml) }}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -27,13 +29,45 @@ spec:
   template:
     metadata:
       labels: {{- include "storefront.labels" $component | nindent 8 }}
-      annotations: {prometheus.io/scrape: "true", prometheus.io/port: "9000"}
+      annotations:
+        prometheus.io/scrape: "true"
+        prometheus.io/port: "9000"
+        {{- if eq $name "orders" }}
+        kubectl.kubernetes.io/default-container: orders
+        {{- end }}
     spec:
       {{- include "storefront.pod" (list $ 10001) | nindent 6 }}
       serviceAccountName: {{ $service.serviceAccount | default "default" }}
       # The edge finishes open requests for up to 30 s.
       terminationGracePeriodSeconds: 45
       {{- include "storefront.spread" $component | nindent 6 }}
+      {{- if eq $name "orders" }}
+      initContainers:
+        # While a new pod waits here for the upgrade of the inventory, the rollout stops no old one.
+        - name: check-inventory
+          {{- include "storefront.image" $ | nindent 10 }}
+          command:
+            - bash
+            - -c
+            - |
+              trap 'exit 1' TERM
+              # Some network plugins open the way for a new pod only after seconds.
+              until orders check-inventory --timeout 15s; do
+                # The image of an earlier release lacks the command, and exits with 2.
+                test $? -eq 4 || break
+                # With no other pod to sell, waiting would close the region. `orders` also sells on an older inventory.
+                timeout 5 bash -c ': </dev/tcp/orders/8000' || break
+                sleep 5
+              done
+          {{- include "storefront.container" $ | nindent 10 }}
+          env: {{- $variables | nindent 12 }}
+          resources: {{- toYaml $service.resources | nindent 12 }}
+          volumeMounts:
+            {{- include "storefront.certificate-mount" $ | nindent 12 }}
+            {{- range $secrets }}
+            - {name: {{ . }}, mountPath: /secrets/{{ . }}, readOnly: true}
+            {{- end }}
+      {{- end }}
       containers:
         - name: {{ $name }}
           {{- include "storefront.image" $ | nindent 10 }}
@@ -54,8 +88,7 @@ spec:
             - name: SMTP_URL
               valueFrom: {secretKeyRef: {name: smtp, key: url}}
             {{- end }}
-            {{- $defaults := include (printf "environment.%s" $name) $ | fromYaml }}
-            {{- include "storefront.variables" (merge (dict) ($service.environment | default dict) $defaults | toYaml) | nindent 12 }}
+            {{- $variables | nindent 12 }}
           ports:
             - {name: http, containerPort: 8000}
             - {name: admin, containerPort: 9000}
