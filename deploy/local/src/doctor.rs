@@ -8,6 +8,8 @@ use std::{path::Path, process::Command, time::Duration};
 use anyhow::{Context, bail, ensure};
 use deploy_api::{ProcessKind, Topology, installation::launcher};
 use lettre::Address;
+use storefront_types::CallContext;
+use uuid::Uuid;
 
 use crate::{
     backup,
@@ -86,6 +88,9 @@ pub(crate) fn run(
         report.add("https", https::check(origin, &settings.https, &logs));
     }
     let topology = dir.control().and_then(|control| control.status());
+    if let Ok(topology) = &topology {
+        report.add("inventory", inventory(topology));
+    }
     report.providers(settings, topology.ok(), send_to);
     report.add("disk", disk(&dir.data_of(""), 0));
     report.backups(backup::id_of(dir).as_deref(), settings);
@@ -141,6 +146,24 @@ fn processes(dir: &TopologyDir, settings: &Settings) -> Finding {
         }
     }
     Ok(format!("all {} run", topology.processes.len()))
+}
+
+/// After an upgrade without a restart, a crashed `orders` returns as the new version.
+fn inventory(topology: &Topology) -> Finding {
+    let launcher = launcher();
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()?;
+    let client = topology.inventory()?;
+    let context = CallContext::background(Uuid::new_v4());
+    let is_upgraded = runtime.block_on(client.knows_checkouts(&context));
+    let is_upgraded = is_upgraded
+        .with_context(|| format!("no leader answers. `{launcher} status` shows the nodes"))?;
+    ensure!(
+        is_upgraded,
+        "the installed `orders` is ahead of the inventory: a node runs an earlier release, or is down. Run `{launcher} down` and `{launcher} up`, or restart the shop's systemd unit"
+    );
+    Ok("it is ready for this version of `orders`".to_owned())
 }
 
 fn payments(topology: Option<Topology>, settings: &Settings) -> Finding {
