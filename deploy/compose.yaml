@@ -120,7 +120,7 @@ services:
 
   inventory:
     <<: *shop
-    # Upgrades replace the inventory last: docs/operate/upgrades.md.
+    # Upgrades replace the inventory first: docs/operate/upgrades.md.
     image: ${INVENTORY_IMAGE:-${SHOP_IMAGE:-storefront}}
     command: [inventory-raft]
     environment:

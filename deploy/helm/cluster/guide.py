@@ -70,10 +70,9 @@ def policies(_shop: Shop) -> None:
 
 def upgrade(shop: Shop) -> None:
     with shop.load(may_fail=False):
-        follow("upgrades", "image.tag=0.2.0", "helm rollback")
-        services = quote("upgrades", "image.tag=0.2.0")
-        shell(services.replace("inventory.tag=0.1.0", "inventory.tag=0.2.0"))
-        shell("kubectl rollout status statefulset/inventory")
+        # The inventory, the services, their rollback, and the services again
+        for tag in ["0.1.0", "0.2.0", "0.1.0", "0.2.0"]:
+            follow("upgrades", f"image.tag={tag}")
 
 
 def drain(shop: Shop) -> None:
