@@ -118,6 +118,9 @@
     need(true);
     for (const id of shown) {
       const part = document.getElementById(id), next = page.getElementById(id);
+      // Its nonce differs on each page, and alone is no reason to replace the part.
+      const seen = next.querySelector("[name=seen]");
+      if (seen) part.querySelector("[name=seen]")?.replaceWith(seen.cloneNode());
       // A click on "Buy now" is lost if the button changes under the pointer.
       if (!(isAfterPause && id === "sum" && part.isEqualNode(next))) part.replaceChildren(...next.childNodes);
     }

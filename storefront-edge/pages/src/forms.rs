@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use axum::extract::Request;
 use bytes::Bytes;
 use cookie::CookieBuilder;
-use http::{HeaderMap, Method, header};
+use http::{HeaderMap, HeaderName, Method, header};
 use orders_api::{
     Address, Cart, CheckoutQuote, CheckoutRequest, Contact, Destination, MAX_CART_SELLERS,
     QuoteRequest, QuoteResponse, WayToPay, has_postcodes,
@@ -16,6 +16,7 @@ use storefront_edge_traffic::upstream::Answer;
 use storefront_types::{CallContext, Country, Problem, ProblemType, SellerId};
 use texts::{is_email, region};
 use time::Duration;
+use uuid::Uuid;
 
 use crate::{
     Shop,
@@ -24,6 +25,8 @@ use crate::{
     shown::Shown,
     theme::texts::Text,
 };
+
+pub(crate) const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
 
 /// Expires after 15 minutes, like the reserved stock.
 const FORM_COOKIE: &str = "checkout";
@@ -74,7 +77,7 @@ pub(crate) struct CheckoutForm {
     pub(crate) method_name: String,
     /// The payment method of that price.
     pub(crate) quoted_way: String,
-    /// The lines, codes and amounts on the page, see [`Shown`].
+    /// The lines, codes and amounts on the page, and its nonce, see [`Shown`].
     pub(crate) seen: String,
     /// Not empty if the account should keep the address after the purchase.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -212,9 +215,9 @@ impl CheckoutForm {
     }
 
     /// Makes this the form of a new page, which shows the quote, or else the cart without a price.
-    /// Never buy with the result: nobody has confirmed it.
+    /// It has a new nonce. Never buy with the result: nobody has confirmed it.
     pub(crate) fn for_page(mut self, cart: &Cart, response: Option<&QuoteResponse>) -> Self {
-        self.seen = Shown::of(cart, response).to_string();
+        self.seen = Shown::of(cart, response, Uuid::new_v4()).to_string();
         let Some(QuoteResponse { quote, .. }) = response else {
             self.cart_id = cart.id.map(|id| id.to_string()).unwrap_or_default();
             self.quote_id = Some(String::new());

@@ -1,8 +1,8 @@
 //! What a checkout page showed, as its form sends it back in the field `seen`. Pure.
 //!
-//! The field is `PRICE~DIGEST~QUOTES~CONTENTS`. It is one field, because the themes of all releases
-//! send it and would drop a new one. A released edge writes only `PRICE`. It finds no total in the
-//! longer field, and so asks the shopper to confirm another payment method.
+//! The field is `PRICE~DIGEST~QUOTES~CONTENTS~NONCE`. It is one field, because the themes of all
+//! releases send it and would drop a new one. A released edge writes only `PRICE`. It finds no total
+//! in the longer field, and so asks the shopper to confirm another payment method.
 
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
@@ -12,6 +12,7 @@ use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use orders_api::{Cart, CartLine, QuoteResponse, WayToPay};
 use serde::{Deserialize, Serialize};
 use storefront_types::{Money, Sku};
+use uuid::Uuid;
 
 use crate::cost;
 
@@ -80,7 +81,7 @@ impl Contents {
     }
 }
 
-/// It comes from the browser, so it only decides what a page shows and which quote a form names.
+/// It comes from the browser, so it only decides what a page shows, and the quote and key of a form.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Shown {
     /// See [`cost::seen`]. Empty on a page without a price.
@@ -90,14 +91,17 @@ pub(crate) struct Shown {
     /// The quote id for each payment method at this price.
     quotes: Vec<(WayToPay, String)>,
     contents: Option<Contents>,
+    /// Tells a resent form from the same entries on a later page. `None` in a form of a released edge.
+    nonce: Option<Uuid>,
 }
 
 impl Shown {
-    pub(crate) fn of(cart: &Cart, quote: Option<&QuoteResponse>) -> Self {
+    pub(crate) fn of(cart: &Cart, quote: Option<&QuoteResponse>, nonce: Uuid) -> Self {
         let contents = Contents::of(cart, quote);
         let mut shown = Self {
             digest: Some(contents.digest()),
             contents: Some(contents),
+            nonce: Some(nonce),
             ..Self::default()
         };
         if let Some(response) = quote {
@@ -129,7 +133,17 @@ impl Shown {
             digest,
             quotes: quotes.collect(),
             contents: json.and_then(|json| serde_json::from_slice(&json).ok()),
+            nonce: parts.next().and_then(|part| part.parse().ok()),
         }
+    }
+
+    /// The `Idempotency-Key` of a checkout from this page. It covers the body, because a shopper can
+    /// go back and send the same page with another address.
+    pub(crate) fn key_for(&self, body: &[u8]) -> Option<String> {
+        let nonce = self.nonce?;
+        let mut hasher = blake3::Hasher::new();
+        let hash = hasher.update(nonce.as_bytes()).update(body).finalize();
+        Some(format!("form-{}", &hash.to_hex()[..32]))
     }
 
     pub(crate) fn quote_for(&self, way: &str) -> Option<&str> {
@@ -181,7 +195,11 @@ impl fmt::Display for Shown {
         let quotes = quotes.collect::<Vec<_>>().join(".");
         let json = self.contents.as_ref().map(Contents::json);
         let contents = URL_SAFE_NO_PAD.encode(json.unwrap_or_default());
-        write!(f, "{price}~{digest}~{quotes}~{contents}")
+        write!(f, "{price}~{digest}~{quotes}~{contents}~")?;
+        match self.nonce {
+            Some(nonce) => write!(f, "{}", nonce.simple()),
+            None => Ok(()),
+        }
     }
 }
 
@@ -190,6 +208,8 @@ mod tests {
     use storefront_types::Currency;
 
     use super::*;
+
+    const NONCE: Uuid = Uuid::from_u128(7);
 
     fn cart(skus: &[&str], code: &str) -> Cart {
         let price = Money::new(2_000, Currency::EUR);
@@ -210,17 +230,18 @@ mod tests {
                 (WayToPay::Online, "a-1".to_owned()),
                 (WayToPay::BankTransfer, "b".to_owned()),
             ],
-            ..Shown::of(&cart(&["RED"], "Grüße ~ 10%"), None)
+            ..Shown::of(&cart(&["RED"], "Grüße ~ 10%"), None, NONCE)
         };
         assert_eq!(Shown::parse(&shown.to_string()), shown);
         let released = Shown::parse("EUR.1.2");
         assert_eq!(released.digest, None);
+        assert_eq!(released.key_for(b"{}"), None);
         assert_eq!(released.to_string(), "EUR.1.2");
     }
 
     #[test]
     fn the_digest_follows_lines_and_codes_but_not_their_order() {
-        let digest = |skus: &[&str], code| Shown::of(&cart(skus, code), None).digest;
+        let digest = |skus: &[&str], code| Shown::of(&cart(skus, code), None, NONCE).digest;
         assert_eq!(digest(&["A", "B"], "X"), digest(&["B", "A"], "X"));
         assert_ne!(digest(&["A", "B"], "X"), digest(&["A", "C"], "X"));
         assert_ne!(digest(&["A", "B"], "X"), digest(&["A", "B"], "Y"));
@@ -229,8 +250,8 @@ mod tests {
     #[test]
     fn a_cookie_recognizes_its_cart_and_shows_no_other() {
         let red = cart(&["RED"], "X");
-        let cookie = Shown::of(&red, None).for_cookie().to_string();
-        assert!(cookie.len() < 32, "{cookie}");
+        let cookie = Shown::of(&red, None, NONCE).for_cookie().to_string();
+        assert!(cookie.len() < 64, "{cookie}");
         let shown = |live| Shown::parse(&cookie).into_cart(live);
         assert_eq!(shown(red.clone()), red);
         assert_eq!(shown(cart(&["BLUE"], "X")), Cart::default());

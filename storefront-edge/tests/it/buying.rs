@@ -8,11 +8,11 @@ use std::{
 use axum::{
     Json, Router,
     extract::Path,
-    http::StatusCode,
+    http::{HeaderMap, StatusCode},
     routing::{delete, get, post},
 };
 use serde_json::{Value, json};
-use test_support::{Client, Request, field, until};
+use test_support::{Client, Reply, Request, field, until};
 
 use super::{
     scripted::serve,
@@ -22,6 +22,7 @@ use super::{
 
 pub(crate) const CART: &str = "8a0c6a39-0d5e-8c5e-9d5e-3f9a5b1c2d3e";
 pub(crate) const NEXT_CART: &str = "8a0c6a39-0d5e-8c5e-9d5e-000000000002";
+const SOLD_CART: &str = "8a0c6a39-0d5e-8c5e-9d5e-000000000003";
 const ADDRESS: &str = "&name=Ann&line1=Street+1&city=Oslo&postal_code=1&country=NO";
 
 /// The status of a response that never comes.
@@ -32,6 +33,8 @@ const NEVER: u16 = 0;
 pub(crate) struct Orders {
     response: Arc<Mutex<(u16, Value)>>,
     asked: Arc<Mutex<Vec<Value>>>,
+    /// The `Idempotency-Key` of the last checkout.
+    key: Arc<Mutex<Option<String>>>,
 }
 
 /// A visitor of a shop with a scripted `orders`. It sends no other cookie than its session.
@@ -91,13 +94,15 @@ async fn ask_price(Json(request): Json<Value>) -> (StatusCode, Json<Value>) {
     )
 }
 
-/// Accounts have claimed only the checkout of [`NEXT_CART`].
+/// Accounts have not claimed the checkout of [`CART`].
 async fn checkout_state(Path(cart): Path<String>) -> (StatusCode, Json<Value>) {
     let pending = json!({"state": "pending", "order_id": cart});
     let unknown = json!({"type": "about:blank", "title": "x", "status": 404});
-    match cart == NEXT_CART {
-        true => (StatusCode::OK, Json(pending)),
-        false => (StatusCode::NOT_FOUND, Json(unknown)),
+    let placed = json!({"state": "placed", "order_id": CART, "order": order()});
+    match cart.as_str() {
+        NEXT_CART => (StatusCode::OK, Json(pending)),
+        SOLD_CART => (StatusCode::OK, Json(placed)),
+        _ => (StatusCode::NOT_FOUND, Json(unknown)),
     }
 }
 
@@ -130,6 +135,13 @@ impl Guest {
             }
         };
         let remove = answer.clone();
+        let last_key = orders.key.clone();
+        let buy = answer.clone();
+        let check_out = move |headers: HeaderMap, body: Json<Value>| {
+            let key = headers.get("idempotency-key");
+            *last_key.lock().unwrap() = key.map(|key| key.to_str().unwrap().to_owned());
+            buy(body)
+        };
         let routes = Router::new()
             .route(
                 orders_api::paths::CART,
@@ -148,14 +160,14 @@ impl Guest {
                 }),
             )
             .route(orders_api::paths::FIND_ORDER, post(answer.clone()))
-            .route(orders_api::paths::COUPONS, post(answer.clone()))
+            .route(orders_api::paths::COUPONS, post(answer))
             .route(
                 orders_api::paths::COUPON,
                 delete(move |Path(code): Path<String>| remove(Json(json!({"removed": code})))),
             )
             .route("/v1/orders/{id}", get(undelivered_download))
             .route(orders_api::paths::CHECKOUT_STATE, get(checkout_state))
-            .route(orders_api::paths::CHECKOUT, post(answer));
+            .route(orders_api::paths::CHECKOUT, post(check_out));
         let address = format!("eu={}", serve(routes).await);
         let shop = Shop::start("eu=127.0.0.1:9", &[&["--orders", &address], more].concat()).await;
         let session = format!("session={}", token("eu"));
@@ -197,6 +209,11 @@ impl Guest {
 
     fn buy(&self, form: &str) -> Request {
         self.encoded_form("/checkout", &format!("cart_id={CART}{form}"))
+    }
+
+    /// Takes the key of the last checkout.
+    fn key(&self) -> Option<String> {
+        self.orders.key.lock().unwrap().take()
     }
 
     /// Number of checkouts and codes that `orders` received.
@@ -241,7 +258,7 @@ async fn the_form_names_its_cart_and_asks_for_a_contact_but_never_for_a_card() {
 async fn a_checkout_without_an_order_keeps_the_form() {
     let guest = Guest::start(&[]).await;
     let members = json!({"quote": quote(CART, "NO", "standard")});
-    // After a final refusal, the lines have a new cart id. Otherwise, the same cart has to be
+    // After a final refusal, the page names the live cart. Otherwise, the same cart has to be
     // bought or refused first.
     for (status, kind, words, cart) in [
         (
@@ -313,13 +330,84 @@ async fn an_amount_that_no_card_can_pay_is_named() {
     }
 }
 
+/// What the form of a checkout page or of the waiting room sends.
+fn form_of(page: &Reply) -> String {
+    let priced = ["cart_id", "quote_id", "quoted_method", "seen"];
+    let priced = priced.map(|name| format!("{name}={}", field(&page.text, name)));
+    let priced = priced.join("&");
+    format!("{priced}{ADDRESS}&contact=a%40b.example&shipping_method=standard")
+}
+
 #[tokio::test(flavor = "multi_thread")]
-async fn a_cart_that_was_bought_before_leads_to_its_order() {
+async fn a_form_keeps_its_key_until_it_is_refused() {
     let guest = Guest::start(&[]).await;
-    guest.will_say(409, "already-ordered", &json!({"order": order()}));
-    let answer = guest.buy(&format!("{ADDRESS}&contact=a%40b.example")).await;
-    assert_eq!(answer.status, 303);
-    assert_eq!(answer.location(), format!("/orders/{CART}"));
+    let send = async |form: &str| guest.encoded_form("/checkout", form).await;
+    let form = form_of(&guest.encoded_form("/checkout/update", "country=NO").await);
+    guest.will_say(500, "internal", &json!({}));
+    let unknown = send(&form).await;
+    let key = guest.key();
+    assert!(key.is_some());
+
+    let action = json!({"next_action": {"type": "redirect", "url": "https://pay.example/1"}});
+    guest.will_say(402, "payment-action-required", &action);
+    let payment = send(&form_of(&unknown)).await;
+    assert_eq!(guest.key(), key);
+    send(&form.replace("Street+1", "Street+2")).await;
+    assert_ne!(guest.key(), key);
+    let cookie = payment.header("set-cookie").split(';').next().unwrap();
+    guest.get_with_cookie("/checkout/return", cookie).await;
+    assert_eq!(guest.key(), key);
+
+    for (status, kind) in [
+        (402, "payment-declined"),
+        (409, "checkout-given-up"),
+        (422, "idempotency-key-reused"),
+    ] {
+        guest.will_say(status, kind, &json!({}));
+        let refused = send(&form).await.expect(status);
+        assert_eq!(guest.key(), key, "{kind}");
+        let request = guest.last();
+        send(&form_of(&refused)).await;
+        assert_eq!(guest.last(), request, "{kind}");
+        assert_ne!(guest.key(), key, "{kind}");
+    }
+
+    // The form of a released edge has no nonce.
+    let asked = guest.asked();
+    guest.buy(&format!("{ADDRESS}&contact=a%40b.example")).await;
+    assert_eq!(guest.asked(), asked + 1);
+    assert_eq!(guest.key(), None);
+
+    guest.will_say(429, "too-many-requests", &json!({}));
+    let waiting = send(&form).await;
+    waiting.has("data-retry-after");
+    assert_eq!(form_of(&waiting), form);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_change_after_the_purchase_leads_to_the_order_and_is_too_late() {
+    let guest = Guest::start(&[]).await;
+    let named = json!({"order_id": CART});
+    for (cart, status, kind, members) in [
+        (CART, 409, "checkout-given-up", &named),
+        (CART, 422, "idempotency-key-reused", &named),
+        // The key's own payment had ended before another form bought the cart.
+        (SOLD_CART, 409, "checkout-given-up", &json!({})),
+    ] {
+        guest.will_say(status, kind, members);
+        let form = format!("cart_id={cart}{ADDRESS}&contact=a%40b.example");
+        let answer = guest.encoded_form("/checkout", &form).await.expect(303);
+        assert_eq!(answer.location(), format!("/orders/{CART}?too-late"));
+        let mut cookies = answer.headers.get_all("set-cookie").iter();
+        assert!(
+            cookies.any(|cookie| cookie.as_bytes().starts_with(b"items=1;")),
+            "the live cart has a lamp: {answer:?}"
+        );
+        let page = guest.get(answer.location()).await.expect(200);
+        page.has("any change came too late");
+    }
+    let page = guest.get(&format!("/orders/{CART}")).await.expect(200);
+    assert!(!page.text.contains("too late"), "{page}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -486,7 +486,7 @@ checkout-not-payable = Für diese Lieferung bieten wir keine Zahlungsart an. Bit
 checkout-declined = Ihre Zahlung wurde abgelehnt, deshalb haben wir nichts bestellt. Ihr Warenkorb ist gespeichert. Drücken Sie „Jetzt kaufen“, um es noch einmal zu versuchen.
 checkout-too-little = Wir haben nichts bestellt, weil dieser Betrag für eine Zahlung mit Karte zu klein ist. Ihr Warenkorb ist gespeichert. Legen Sie noch ein Produkt dazu, oder wählen Sie eine andere Zahlungsart, wenn es eine gibt.
 checkout-too-much = Wir haben nichts bestellt, weil dieser Betrag für eine einzige Zahlung mit Karte zu groß ist. Ihr Warenkorb ist gespeichert. Bestellen Sie weniger Produkte auf einmal, oder wählen Sie eine andere Zahlungsart, wenn es eine gibt.
-checkout-given-up = Wir haben nichts bestellt, weil die Zahlung zu lange gedauert hat oder Sie eine andere Bestellung begonnen haben. Ihr Warenkorb ist gespeichert. Drücken Sie „Jetzt kaufen“, um es noch einmal zu versuchen.
+checkout-given-up = Wir haben nichts bestellt, weil die Zahlung nicht abgeschlossen wurde oder Sie eine andere Bestellung begonnen haben. Ihr Warenkorb ist gespeichert. Drücken Sie „Jetzt kaufen“, um es noch einmal zu versuchen.
 checkout-signed-out = Wir haben noch nichts bestellt, weil Sie sich abgemeldet haben oder Ihr Besuch zu lange her ist. Ihre Eingaben sind noch da. Melden Sie sich an, dann ist Ihr Warenkorb wieder da. Ohne Konto füllen Sie ihn bitte noch einmal.
 checkout-wrong-fields = Wir haben noch nichts bestellt. Bitte korrigieren Sie die markierten Felder.
 
@@ -569,6 +569,7 @@ guess-wait =
     }
 invoice = Rechnung
 invoice-pdf = Rechnung als PDF
+order-too-late = Sie hatten diese Bestellung schon aufgegeben, für Änderungen war es deshalb zu spät. Sie gilt so, wie sie hier steht.
 order-not-canceled = Diese Bestellung lässt sich nicht mehr stornieren.
 return-goods = Etwas zurückschicken
 return-why = Wählen Sie, was Sie zurückschicken möchten. Wir schreiben Ihnen die Adresse für das Paket.

@@ -492,7 +492,7 @@ checkout-not-payable = No payment method is available for this shipping method. 
 checkout-declined = Your payment was declined, so we did not place your order. Your cart is saved. Press “Buy now” to try again.
 checkout-too-little = We have not placed your order, because this amount is too small for a card payment. Your cart is saved. Add another product, or choose another payment method if there is one.
 checkout-too-much = We have not placed your order, because this amount is too large for one card payment. Your cart is saved. Order fewer products at a time, or choose another payment method if there is one.
-checkout-given-up = We did not place this order, because the payment took too long or you started another checkout. Your cart is saved. Press “Buy now” to try again.
+checkout-given-up = We did not place this order, because its payment was not completed or you started another checkout. Your cart is saved. Press “Buy now” to try again.
 checkout-signed-out = We have not placed your order, because you signed out or your session expired. What you typed is still here. Sign in to get your cart back. Without an account, please fill your cart again.
 checkout-wrong-fields = We have not placed your order yet. Please correct the marked fields.
 
@@ -581,6 +581,7 @@ guess-wait =
     }
 invoice = Invoice
 invoice-pdf = Download invoice (PDF)
+order-too-late = You had already placed this order, so any change came too late. The order stands as shown here.
 order-not-canceled = This order can no longer be canceled.
 return-goods = Return items
 return-why = Select the items to return. We will send you the return address.

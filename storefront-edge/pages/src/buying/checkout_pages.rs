@@ -3,6 +3,9 @@
 //!
 //! A page has the lines, codes, total and id of one quote. A submitted form buys only a quote that it
 //! names, so a new quote always leads to a new page.
+//!
+//! Such a page also has a new nonce, which makes its form a new confirmation. While the outcome is
+//! open, the form keeps its nonce, and so repeats its `Idempotency-Key`.
 
 use std::time::Duration;
 
@@ -29,7 +32,7 @@ use storefront_edge_traffic::{
     waiting_room,
 };
 use storefront_service::Context;
-use storefront_types::{CallContext, Problem, ProblemType};
+use storefront_types::{CallContext, OrderId, Problem, ProblemType};
 use texts::region;
 
 use super::{
@@ -74,11 +77,11 @@ struct Feedback {
     /// The new price, if the last answer had one.
     quote: Option<CheckoutQuote>,
     /// The order may have been placed, and the same request finds out. So the page keeps the
-    /// lines, codes and price of the form.
+    /// lines, codes, price and nonce of the form.
     keeps_price: bool,
     /// A script takes only the price out of this page, and leaves the lines of its own.
     is_partial: bool,
-    /// `orders` has just refused the form's cart, so that has no order.
+    /// `orders` has just refused the form, so its outcome is known.
     is_refused: bool,
 }
 
@@ -309,15 +312,12 @@ async fn page_of(
     if let Ok(named) = form.cart_id.parse()
         && live != Some(named)
         && !feedback.keeps_price
-        && !feedback.is_refused
     {
         match status(shop, context, headers, &form).await {
             Ok(CheckoutStatus {
                 order: Some(order), ..
-            }) => {
-                return html::see_other(&format!("/orders/{}", order.id));
-            }
-            Err(problem) if outage::in_words(&problem).is_some() => {
+            }) => return too_late(order.id, cart.as_ref().ok()),
+            Err(problem) if !feedback.is_refused && outage::in_words(&problem).is_some() => {
                 feedback.status = html::status_of(&problem);
                 feedback.note = Some(outage::PERHAPS_PLACED);
                 feedback.keeps_price = true;
@@ -469,7 +469,7 @@ async fn buy_if_complete(
 }
 
 /// The new quote in a refusal, unless the page needs a better one: it names no quotes for other
-/// payment methods, and `orders` forgets the chosen shipping methods when the cart changes.
+/// payment methods, and a released `orders` replaces the chosen shipping methods by the cheapest.
 fn quote_of(problem: &Problem, form: &CheckoutForm) -> Option<CheckoutQuote> {
     let quote: CheckoutQuote = member(problem, "quote")?;
     (quote.ways_to_pay.len() < 2 && form.has_methods_of(&quote)).then_some(quote)
@@ -535,6 +535,15 @@ fn bought(
     autosave::forget(cart_pages::with_count(response, 0))
 }
 
+/// Leads to the order that an earlier form made of this form's cart. The `live` cart may have new lines.
+fn too_late(order: OrderId, live: Option<&Cart>) -> Response {
+    let response = html::see_other(&format!("/orders/{order}?{}", order_pages::TOO_LATE));
+    match live {
+        Some(cart) => cart_pages::with_count(response, cart_pages::units(cart)),
+        None => response,
+    }
+}
+
 async fn buy(
     shop: &Shop,
     context: &CallContext,
@@ -549,6 +558,10 @@ async fn buy(
         asked.insert(WAITING_TICKET, ticket);
     }
     let body = Bytes::from(serde_json::to_vec(&form.request()).unwrap_or_default());
+    let key = form.shown().key_for(&body);
+    if let Some(key) = key.and_then(|key| HeaderValue::try_from(key).ok()) {
+        asked.insert(forms::IDEMPOTENCY_KEY, key);
+    }
     let problem = match checkout::checkout(shop, context.clone(), asked, body).await {
         Ok(answer) => {
             if let (true, Ok(order)) = (
@@ -580,9 +593,6 @@ async fn buy(
         .to_owned();
         let form = CheckoutForm { as_guest, ..form };
         return payment(shop, &form, &url, !was_at_provider);
-    }
-    if let Some(order) = member::<Order>(&problem, "order") {
-        return bought(shop, context, headers, &order, &form);
     }
     let feedback = Feedback {
         status: html::status_of(&problem),
@@ -628,7 +638,13 @@ async fn buy(
             say(OTHER_PRICE)
         }
         (None, Some(ProblemType::PaymentDeclined)) => say(declined(&problem)),
-        (None, Some(ProblemType::CheckoutGivenUp)) => say(Text("checkout-given-up")),
+        (None, Some(ProblemType::CheckoutGivenUp | ProblemType::IdempotencyKeyReused)) => {
+            if let Some(order) = member::<OrderId>(&problem, "order_id") {
+                let live = cart_pages::read(shop, context, headers).await;
+                return too_late(order, live.as_ref().ok());
+            }
+            say(Text("checkout-given-up"))
+        }
         (None, Some(ProblemType::InvalidRequest)) => say(Text("checkout-wrong-fields")),
         _ => return html::problem(shop, &problem),
     };

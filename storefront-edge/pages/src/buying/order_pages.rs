@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use axum::{
-    extract::{Path, Query, Request, State},
+    extract::{Path, Query, RawQuery, Request, State},
     response::{IntoResponse, Response},
 };
 use bytes::Bytes;
@@ -32,6 +32,9 @@ use crate::{
 
 /// The browser forgets the proof after 30 days, like the session. The link in the mail still works.
 const PROOF_MAX_AGE: Duration = Duration::days(30);
+
+/// The query of an order's page after a checkout form that could no longer change the order.
+pub(super) const TOO_LATE: &str = "too-late";
 
 #[derive(Deserialize)]
 pub(super) struct Older {
@@ -216,6 +219,7 @@ pub(super) async fn order(
     Context(context): Context,
     headers: HeaderMap,
     Path(id): Path<String>,
+    RawQuery(query): RawQuery,
 ) -> Response {
     let Ok(id) = id.parse() else {
         return html::not_found(&shop);
@@ -224,6 +228,7 @@ pub(super) async fn order(
     let feedback = Feedback {
         sent_to: receipt::contact(&headers, id),
         is_just_bought: receipt::is_just_bought(&headers, id),
+        is_too_late: query.as_deref() == Some(TOO_LATE),
         ..Feedback::default()
     };
     order_page(&shop, &context, &headers, id, (&link, feedback)).await
@@ -289,6 +294,7 @@ struct Feedback {
     /// Where the confirmation of a new order goes.
     sent_to: Option<String>,
     is_just_bought: bool,
+    is_too_late: bool,
 }
 
 async fn show(
@@ -303,6 +309,7 @@ async fn show(
         reason,
         sent_to,
         is_just_bought,
+        is_too_late,
     } = feedback;
     let goods = goods::look_up(shop, context, order.lines.iter().map(|line| &line.sku)).await;
     let status = if note.is_some() {
@@ -310,6 +317,7 @@ async fn show(
     } else {
         StatusCode::OK
     };
+    let note = note.or(is_too_late.then_some(Text("order-too-late")));
     let content = context! {
         order => Serde(order), goods => Serde(&goods), note => Serde(note), link => Serde(link), query => link.query(),
         returnable => Serde(returnable(order)), reason, sent_to,

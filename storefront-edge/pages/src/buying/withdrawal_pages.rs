@@ -8,7 +8,7 @@ use axum::{
     response::Response,
 };
 use bytes::Bytes;
-use http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
+use http::{HeaderMap, HeaderValue, Method, StatusCode};
 use minijinja::{context, value::Serde};
 use orders_api::{Contact, FindOrderRequest, FoundOrder, Order, UnitsOf, WithdrawalRequest, paths};
 use serde::{Deserialize, Serialize};
@@ -21,8 +21,6 @@ use uuid::Uuid;
 
 use super::order_pages::{Link, Proof, UNITS, read_order};
 use crate::{Shop, catalog::goods, forms, html, theme::texts::Text};
-
-const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
 
 fn contact(typed: &str) -> Contact {
     let typed = typed.trim().to_owned();
@@ -240,7 +238,7 @@ async fn withdraw(
     headers.extend(
         HeaderValue::try_from(&typed.key)
             .ok()
-            .map(|key| (IDEMPOTENCY_KEY, key)),
+            .map(|key| (forms::IDEMPOTENCY_KEY, key)),
     );
     let body = Bytes::from(serde_json::to_vec(&typed.request()).unwrap_or_default());
     prefetch::after_next_call([Call::get(link.target(id))]);

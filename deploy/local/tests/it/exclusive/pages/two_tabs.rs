@@ -162,12 +162,14 @@ async fn a_resent_form_leads_to_its_order() {
         .map(|field| field.split("%7E").next().unwrap());
     let released = Vec::from_iter(released).join("&");
     assert_eq!(shopper.resend(&form).await, order);
-    assert_eq!(shopper.resend(&released).await, order);
+    // That form names only the quote of the page's first payment method.
+    assert!(shopper.resend(&released).await.starts_with(&order));
     shopper.change_cart("add", "Red", 1).await;
     assert_eq!(shopper.resend(&form).await, order);
-    assert_eq!(shopper.resend(&released).await, order);
-    // None of these could buy without another page.
+    assert!(shopper.resend(&released).await.starts_with(&order));
+    let too_late = format!("{order}?too-late");
     for (field, changed) in [
+        ("line1=Rua+Augusta+1", "line1=Rua+Augusta+2"),
         ("way_to_pay=invoice", "way_to_pay=cash_on_delivery"),
         ("shipping_method=standard", "shipping_method=lisbon"),
         ("contact=ada%40example.org", "contact="),
@@ -176,8 +178,12 @@ async fn a_resent_form_leads_to_its_order() {
     ] {
         assert!(form.contains(field), "{form}");
         let form = form.replace(field, changed);
-        assert_eq!(shopper.resend(&form).await, order, "{changed}");
+        assert_eq!(shopper.resend(&form).await, too_late, "{changed}");
     }
+    let page = shopper.other_tab.get(&too_late).await.expect(200);
+    page.has("any change came too late");
+    page.has("Rua Augusta 1");
+    assert_eq!(shopper.other_tab.cookies()["items"], "1");
     assert_eq!(shopper.orders(&shop.running).await, 1);
 }
 
