@@ -81,7 +81,9 @@ impl<'a> Sales<'a> {
                 && let Some(terms) = &found.terms
             {
                 let id = found.order.to_string();
+                // The edge makes the key of a form, so no shopper knows it.
                 let key = found.key.clone();
+                let key = key.filter(|key| positions.contains_key(key.as_str()));
                 let key = key.or_else(|| sales.form_of(&id, &terms.contact));
                 let terms = terms.clone();
                 sales.orders.push(Order { id, key, terms });
@@ -233,7 +235,7 @@ mod tests {
         let history = |heard| {
             [
                 attempt("form-1", "1 Old Street", heard, None),
-                stored(7, None, "1 Old Street"),
+                stored(7, Some("of-the-edge"), "1 Old Street"),
             ]
         };
         assert_eq!(one_order(&history(Heard::Unknown)).outcome, Outcome::Pass);
@@ -255,12 +257,13 @@ mod tests {
             }
             line
         };
+        let mut foreign = stored(8, Some("unsent"), STREET);
+        if let ShopLine::Found(found) = &mut foreign {
+            found.terms.as_mut().unwrap().contact.clear();
+        }
         for (kind, fault) in [
             ("key_bought_twice", vec![stored(8, None, STREET)]),
-            (
-                "order_not_confirmed",
-                vec![stored(8, Some("unsent"), STREET)],
-            ),
+            ("order_not_confirmed", vec![foreign]),
             ("answered_order_missing", vec![bought("b", 8)]),
             (
                 "cart_bought_twice",

@@ -41,7 +41,6 @@ fn answer(response: &Response) -> Option<Answer> {
         ProblemType::PaymentDeclined => Answer::Declined,
         ProblemType::PriceChanged => Answer::Changed(member(&problem, "quote")),
         ProblemType::CheckoutGivenUp | ProblemType::EmptyCart => Answer::Changed(None),
-        ProblemType::AlreadyOrdered => bought(&member(&problem, "order")?),
         ProblemType::WaitingLine => Answer::WaitingRoom(member(&problem, "ticket")?),
         ProblemType::PaymentActionRequired => {
             let NextAction::Redirect { url } = member(&problem, "next_action")?;

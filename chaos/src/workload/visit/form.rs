@@ -44,14 +44,16 @@ pub(super) fn payment_path(text: &str) -> Option<String> {
 pub(super) fn answer(response: &Response) -> Answer {
     let page = &response.body;
     let order = response.location.strip_prefix("/orders/");
-    if let Some(order) = order.and_then(|id| id.parse().ok()) {
-        return Answer::Order(order, None);
+    if let Some(order) = order {
+        // With a query, the page says that the order has other terms than this form.
+        let id = order.parse();
+        return id.map_or(Answer::Changed(None), |id| Answer::Order(id, None));
     }
     match (response.status, payment_path(page)) {
         (200, Some(path)) => Answer::PaymentPage(path),
         // The cart's page says which lines lack stock, unless it is empty.
         (200, None) if field(page, "sku").is_some() => Answer::SoldOut,
-        (200 | 400 | 409, _) => Answer::Changed(None),
+        (200 | 400 | 409 | 422, _) => Answer::Changed(None),
         (402, _) => Answer::Declined,
         (429, _) => field(page, "ticket").map_or(Answer::Unknown, |ticket| {
             Answer::WaitingRoom(ticket.to_owned())
