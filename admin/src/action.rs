@@ -100,6 +100,9 @@ fn refuse(
     headers: &HeaderMap,
 ) -> Response {
     let mut problem = refusal::explained(form, problem);
+    if path == "orders" {
+        refusal::explain_changed_order(&mut problem);
+    }
     // A command that moves money or stock must not be sent again without a look at the order.
     if status == StatusCode::PRECONDITION_FAILED
         && form.is_some_and(|form| form.get("_method").is_none())

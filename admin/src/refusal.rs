@@ -117,6 +117,24 @@ pub(crate) fn explained(form: Option<&Form>, mut problem: Value) -> Value {
     problem
 }
 
+/// Explains a phone order that staff changed and sent again after a lost response. The form's next
+/// key is a new one, so they must know of the first order.
+pub(crate) fn explain_changed_order(problem: &mut Value) {
+    let kind = problem["type"].as_str().and_then(ProblemType::from_uri);
+    if kind != Some(ProblemType::IdempotencyKeyReused) {
+        return;
+    }
+    let Some(url) = problem["order_id"]
+        .as_str()
+        .map(|id| format!("/orders/{id}"))
+    else {
+        problem["detail"] = json!(t!("refused-order-sent-before"));
+        return;
+    };
+    problem["detail"] = json!(t!("refused-order-stands"));
+    problem["reload"] = json!({"label": t!("refused-open-order"), "url": url});
+}
+
 /// Says what a colleague has changed in the meantime.
 fn news<'a>(field_of: impl Fn(&str) -> Option<&'a str>, change: &Value) -> String {
     let path = change["field"].as_str().unwrap_or_default();
@@ -192,6 +210,15 @@ mod tests {
             let expected = format!("Nicht geändert: 1 von 2 Produkten. {reason}");
             assert_eq!(told(&problem), Some(expected));
         });
+    }
+
+    #[test]
+    fn a_changed_phone_order_links_to_the_first_one() {
+        let reused = Problem::new(ProblemType::IdempotencyKeyReused);
+        let mut problem = json!(reused.member("order_id", "7"));
+        explain_changed_order(&mut problem);
+        assert_eq!(problem["reload"]["url"], "/orders/7");
+        assert_eq!(problem["detail"], t!("refused-order-stands"));
     }
 
     #[test]
