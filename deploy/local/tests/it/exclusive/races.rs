@@ -25,24 +25,34 @@ async fn orders_of(shopper: &Shopper) -> Vec<Value> {
     history["items"].as_array().unwrap().clone()
 }
 
-/// Several requests with one key in all regions create one order, and all get the same response,
-/// even if their addresses differ.
+/// Several requests with one key in all regions create one order. Those with its address get the
+/// same response, and the others a refusal that names it.
 async fn same_key(running: &Running, api: &Api) {
     for _ in 0..ROUNDS {
         let ada = api.register().await;
         let key = key();
         ada.add("SALE-race", 2).await.expect(200);
-        let cities = ["Berlin", "Paris", "Oslo"];
+        let cities = ["Berlin", "Paris"];
         let answers = join_all((0..6).map(|n| {
             ada.at(&api.edges[n % 3])
-                .checkout(json!({"delivery_address": address(cities[n % 3])}))
+                .checkout(json!({"delivery_address": address(cities[n % 2])}))
                 .key(&key)
                 .into_future()
         }))
         .await;
+        let ordered = orders_of(&ada).await;
+        assert_eq!(ordered.len(), 1);
+        let id = &ordered[0]["id"];
+        let winner = answers.iter().position(|answer| answer.status == 201);
+        let city = cities[winner.unwrap() % 2];
         let mut orders = Vec::new();
-        for answer in answers {
+        for (n, answer) in answers.into_iter().enumerate() {
+            if cities[n % 2] != city {
+                assert_eq!(answer.expect(422).json()["order_id"], *id);
+                continue;
+            }
             let order = answer.expect(201).json();
+            assert_eq!(order["delivery_address"]["city"], city);
             orders.push((
                 order["id"].clone(),
                 order["placed_at"].clone(),
@@ -53,7 +63,6 @@ async fn same_key(running: &Running, api: &Api) {
             orders.windows(2).all(|pair| pair[0] == pair[1]),
             "{orders:?}"
         );
-        assert_eq!(orders_of(&ada).await.len(), 1);
         stores_agree(running).await;
     }
 }
@@ -130,8 +139,11 @@ async fn price(running: &Running, api: &Api) {
         };
         let (answers, _) = tokio::join!(buying, running.import(&csv));
         for ((ada, key), statuses) in shoppers.iter().zip(answers) {
+            // The refusal of one request makes its twin stale, which gets 503.
             assert!(
-                statuses.iter().all(|status| [201, 409].contains(status)),
+                statuses
+                    .iter()
+                    .all(|status| [201, 409, 503].contains(status)),
                 "{statuses:?} from {was} to {now}"
             );
             let orders = orders_of(ada).await;
