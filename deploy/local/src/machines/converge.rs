@@ -3,7 +3,11 @@
 //! Each step first looks whether it is needed, and the state records only what has finished. So
 //! `apply` can be interrupted anywhere, and repeated.
 
-use std::{fs, path::Path, time::Duration};
+use std::{
+    fs,
+    path::Path,
+    time::{Duration, Instant},
+};
 
 use anyhow::{Context, bail, ensure};
 use deploy_api::ProcessKind::{self, Catalog, Edge, Haproxy, Inventory, Postgres, Redis};
@@ -42,6 +46,10 @@ const MEMBERSHIP_LIMIT: Duration = Duration::from_secs(60);
 
 /// A unit that has failed this often will not start.
 const MAX_RESTARTS: u32 = 5;
+
+/// Each look at a unit starts two processes, on a machine that is busy with its start. systemd restarts
+/// it no more often.
+const UNIT_POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Change {
@@ -405,14 +413,17 @@ fn wait_for(
         )
     };
     let earlier = restarts()?;
+    let mut looked = Instant::now();
+    let mut has_failed = || -> anyhow::Result<bool> {
+        if looked.elapsed() < UNIT_POLL_INTERVAL {
+            return Ok(false);
+        }
+        looked = Instant::now();
+        Ok(property("ActiveState")?.trim() == "failed" || restarts()? >= earlier + MAX_RESTARTS)
+    };
     let outcome = system::wait(limit, || match is_ready() {
         Ok(()) => Ok(Ok(())),
-        Err(error)
-            if property("ActiveState")?.trim() == "failed"
-                || restarts()? >= earlier + MAX_RESTARTS =>
-        {
-            Ok(Err(error))
-        }
+        Err(error) if has_failed()? => Ok(Err(error)),
         Err(error) => Err(error.context(format!("for {unit}"))),
     });
     outcome

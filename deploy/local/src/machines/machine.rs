@@ -44,7 +44,6 @@ pub(super) enum Origin {
 pub(super) struct Build {
     /// The fingerprint of the binary.
     pub(super) id: String,
-    #[serde(default)]
     pub(super) version: String,
     pub(super) inventory_epoch: u32,
 }
@@ -60,7 +59,6 @@ pub(crate) struct State {
     /// The last revision of the settings that this machine has seen in etcd.
     pub(super) published: Revision,
     /// The last revision with which all units have started.
-    #[serde(default)]
     pub(super) finished: Revision,
     /// The id of the secrets with which the units run.
     pub(super) secrets: String,
