@@ -19,7 +19,7 @@ use super::{
     files::{Files, JoinFile},
     first_data, health,
     layout::{self, TARGET},
-    machine::{self, Build, INVENTORY_EPOCH, Machine, Origin, State},
+    machine::{self, Build, COMMAND_SET, Machine, Origin, State},
     peers, postgres,
     shared::{self, FORMAT, Revision, Secrets, Shared, WireguardKey},
     system::{self, Reader},
@@ -266,11 +266,11 @@ impl Apply {
         let installed = Build {
             id: system::fingerprint(File::open(packaged::PROGRAM)?)?,
             version: env!("CARGO_PKG_VERSION").to_owned(),
-            inventory_epoch: INVENTORY_EPOCH,
+            command_set: COMMAND_SET,
         };
         if is_new || self.inventory {
             ensure!(
-                installed.inventory_epoch >= state.inventory.inventory_epoch
+                installed.command_set >= state.inventory.command_set
                     && !checks::is_older(&installed.version, &state.inventory.version),
                 "the installed package is older than the inventory, which cannot be rolled back"
             );
@@ -315,7 +315,7 @@ impl Apply {
         known: Option<&Machine>,
         etcd: Option<&Etcd>,
     ) -> anyhow::Result<()> {
-        peers::check_inventory_first(machine, etcd)?;
+        peers::check_inventory_first(machine, known, etcd)?;
         let Some(etcd) = etcd else { return Ok(()) };
         let own = &machine.own.name;
         match known.filter(|_| self.join.is_none()) {

@@ -28,9 +28,9 @@ use crate::{
 const STATE: &str = "state.json";
 const SHARED: &str = "shared.json";
 
-/// Raise it when the services need something that the inventory of an earlier build lacks. `apply`
-/// then upgrades no service before all nodes.
-pub(super) const INVENTORY_EPOCH: u32 = 1;
+/// The inventory's `COMMAND_SET`, which the services of this build use. A test compares the two, because
+/// the launcher is built before the inventory.
+pub(super) const COMMAND_SET: u32 = 5;
 
 /// Where the first machine of a shop takes its data from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -45,7 +45,7 @@ pub(super) struct Build {
     /// The fingerprint of the binary.
     pub(super) id: String,
     pub(super) version: String,
-    pub(super) inventory_epoch: u32,
+    pub(super) command_set: u32,
 }
 
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -213,5 +213,11 @@ pub(super) mod tests {
             ..State::default()
         };
         Machine::new(state, three_regions()).unwrap()
+    }
+
+    #[test]
+    fn the_command_set_is_that_of_the_inventory() {
+        let source = include_str!("../../../../inventory-raft/src/ledger/command.rs");
+        assert!(source.contains(&format!("const COMMAND_SET: u32 = {COMMAND_SET};")));
     }
 }

@@ -150,25 +150,31 @@ pub(super) fn check_restart(
     Ok(())
 }
 
-/// Fails if the services would be newer than some inventory node allows.
-pub(super) fn check_inventory_first(machine: &Machine, etcd: Option<&Etcd>) -> anyhow::Result<()> {
-    let mut epochs = vec![(
-        machine.own.name.as_str(),
-        machine.state.inventory.inventory_epoch,
-    )];
+/// Fails if the services would use commands that some inventory node lacks.
+pub(super) fn check_inventory_first(
+    machine: &Machine,
+    known: Option<&Machine>,
+    etcd: Option<&Etcd>,
+) -> anyhow::Result<()> {
+    let needed = machine.state.services.command_set;
+    let own = machine.state.inventory.command_set;
+    let mut sets = vec![(machine.own.name.as_str(), own)];
     if let Some(etcd) = etcd {
         for peer in other_members(machine, etcd)? {
             let report = etcd.report_of(peer)?;
-            epochs.extend(
-                report.map(|report| (peer.name.as_str(), report.inventory.inventory_epoch)),
-            );
+            sets.extend(report.map(|report| (peer.name.as_str(), report.inventory.command_set)));
         }
     }
-    inventory_first(machine.state.services.inventory_epoch, &epochs)
+    inventory_first(needed, &sets)?;
+    ensure!(
+        etcd.is_some() || known.is_none_or(|known| known.state.services.command_set >= needed),
+        "this version needs the inventory to go first, and no majority of the machines answers to confirm that. Start them, and try again"
+    );
+    Ok(())
 }
 
-fn inventory_first(needed: u32, epochs: &[(&str, u32)]) -> anyhow::Result<()> {
-    let older = epochs.iter().filter(|(_, epoch)| *epoch < needed);
+fn inventory_first(needed: u32, sets: &[(&str, u32)]) -> anyhow::Result<()> {
+    let older = sets.iter().filter(|(_, set)| *set < needed);
     let older = Vec::from_iter(older.map(|(region, _)| *region));
     ensure!(
         older.is_empty(),
@@ -180,13 +186,28 @@ fn inventory_first(needed: u32, epochs: &[(&str, u32)]) -> anyhow::Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use super::{super::machine::tests::machine_in, *};
 
     #[test]
     fn services_wait_for_each_node_that_is_too_old() {
-        let epochs = [("eu", 2), ("us", 1), ("ap", 1)];
-        assert!(inventory_first(1, &epochs).is_ok());
-        let refused = inventory_first(2, &epochs).unwrap_err().to_string();
+        let sets = [("eu", 5), ("us", 4), ("ap", 4)];
+        assert!(inventory_first(4, &sets).is_ok());
+        let refused = inventory_first(5, &sets).unwrap_err().to_string();
         assert!(refused.contains("package in us and ap"), "{refused}");
+    }
+
+    #[test]
+    fn without_a_quorum_services_get_no_newer_commands() {
+        let known = machine_in("eu");
+        let check = |machine: &Machine| check_inventory_first(machine, Some(&known), None);
+        let mut machine = known.clone();
+        machine.state.inventory.command_set += 1;
+        assert!(check(&machine).is_ok());
+        machine.state.services.command_set += 1;
+        let refused = check(&machine).unwrap_err().to_string();
+        assert!(refused.contains("no majority"), "{refused}");
+        machine.state.inventory = known.state.inventory.clone();
+        let refused = check(&machine).unwrap_err().to_string();
+        assert!(refused.contains("apply --inventory"), "{refused}");
     }
 }
