@@ -11,6 +11,7 @@ use super::{
     health,
     layout::{self, INTERFACE, WIREGUARD_PORT},
     machine::Machine,
+    postgres,
     shared::{Region, Revision},
     system, tunnel,
 };
@@ -107,7 +108,11 @@ pub(super) fn check_admission(machine: &Machine, etcd: &Etcd, is_new: bool) -> a
         !is_new || etcd.member_of(&machine.own)?.is_none(),
         "{own} is a member already, but this machine lacks its data. If the earlier machine is lost, run `storefront region forget {own}` on another one, and pipe a new join file"
     );
-    check_all_answer(machine, etcd)
+    check_all_answer(machine, etcd)?;
+    if machine.own.has_database() {
+        postgres::check_room_for_standby(machine)?;
+    }
+    Ok(())
 }
 
 /// A change of the voters or of their keys needs them all.

@@ -1,9 +1,13 @@
 //! This machine's PostgreSQL server.
 
-use std::{fmt::Write, path::PathBuf, process::Command};
+use std::{
+    fmt::Write,
+    path::{Path, PathBuf},
+    process::Command,
+};
 
 use anyhow::Context;
-use deploy_api::ProcessKind;
+use deploy_api::{ProcessKind, installation::FOLDER_OF_MACHINE};
 use local_servers::{PostgresPrograms, password_hash, postgres_client, readiness};
 
 use super::{
@@ -12,7 +16,10 @@ use super::{
     shared::{REPLICATOR, Region, SUPERUSER},
     system,
 };
-use crate::{database::databases_script, secrets::DATABASES, wiring::Port};
+use crate::{database::databases_script, doctor, secrets::DATABASES, wiring::Port};
+
+/// A login takes several round trips between continents.
+const CONNECT_TIMEOUT_S: &str = "10";
 
 /// The folder with the binaries of the shop's version.
 pub(super) fn programs(machine: &Machine) -> anyhow::Result<PathBuf> {
@@ -31,17 +38,47 @@ pub(super) fn has_role(region: &Region, role: &str) -> bool {
     region.has_database() && readiness::ask(&rest, &format!("/{role}")).is_ok()
 }
 
-fn run(script: &str) -> anyhow::Result<()> {
+fn psql(host: &str) -> Command {
     let mut psql = Command::new(postgres_client("psql"));
     psql.args([
         "--no-psqlrc",
+        "--no-password",
+        "--tuples-only",
+        "--no-align",
         "--set=ON_ERROR_STOP=1",
         "--dbname=postgres",
         "--port=5432",
     ]);
     psql.arg(format!("--username={SUPERUSER}"));
-    psql.arg(format!("--host=/run/{SOCKET_FOLDER}"));
-    system::run_with_input(&mut psql, script).map(drop)
+    psql.arg(format!("--host={host}"));
+    psql
+}
+
+fn run(script: &str) -> anyhow::Result<()> {
+    system::run_with_input(&mut psql(&format!("/run/{SOCKET_FOLDER}")), script).map(drop)
+}
+
+/// Fails unless this machine has room for a copy of the primary.
+pub(super) fn check_room_for_standby(machine: &Machine) -> anyhow::Result<()> {
+    let primary = machine.others().find(|peer| has_role(peer, "primary"));
+    let primary = primary.context(
+        "no other machine has PostgreSQL's primary, which this one must copy. Wait a minute for the failover, or see `storefront status` on another machine",
+    )?;
+    let mut client = psql(&primary.private().to_string());
+    client.env("PGPASSWORD", machine.shared.secrets.password(SUPERUSER));
+    client.env("PGCONNECT_TIMEOUT", CONNECT_TIMEOUT_S);
+    let query = "select sum(pg_database_size(oid)) from pg_database;";
+    let said = system::run_with_input(&mut client, query)
+        .with_context(|| format!("cannot read the size of PostgreSQL in {}", primary.name))?;
+    let bytes: u64 = said.trim().parse().context("PostgreSQL names no size")?;
+    doctor::disk(Path::new(FOLDER_OF_MACHINE), bytes)
+        .map(drop)
+        .with_context(|| {
+            format!(
+                "this machine needs {} MB for a copy of PostgreSQL, and a reserve",
+                bytes / 1_000_000
+            )
+        })
 }
 
 /// On the primary, creates the missing roles and databases, and sets all passwords.
