@@ -72,16 +72,8 @@ pub(crate) struct Apply {
 pub(crate) fn restore(backup: &Path, identity: Option<&Path>, dry_run: bool) -> anyhow::Result<u8> {
     checks::system()?;
     let settings = Settings::read(Path::new(packaged::SETTINGS), Platform::Launcher)?;
-    let known = Machine::load()?;
-    if let Some(known) = known.filter(|known| known.state.origin != Some(Origin::Backup)) {
-        ensure!(
-            known.state.finished.serial > 0,
-            "this machine has its data already, but has not started all units. Run `storefront apply`"
-        );
-        bail!(
-            "this machine has a shop, and a restore overwrites nothing. To replace one machine, let it join the others. If the whole shop must go back, {} on each machine",
-            layout::reset()
-        );
+    if let Some(known) = Machine::load()? {
+        check_restore_continues(&known.state)?;
     }
     ensure!(
         backup.join(backup::TIME).exists(),
@@ -102,6 +94,21 @@ pub(crate) fn restore(backup: &Path, identity: Option<&Path>, dry_run: bool) -> 
     apply.with_backup(Some(
         opened.as_ref().map_or(backup, |opened| &opened.folder),
     ))
+}
+
+/// On a machine that is set up, a restore may only continue an interrupted one.
+fn check_restore_continues(state: &State) -> anyhow::Result<()> {
+    if state.origin == Some(Origin::Backup) {
+        return Ok(());
+    }
+    ensure!(
+        state.finished.serial > 0,
+        "this machine has its data already, but has not started all units. Run `storefront apply`"
+    );
+    bail!(
+        "this machine has a shop, and a restore overwrites nothing. To replace one machine, let it join the others. If the whole shop must go back, {} on each machine",
+        layout::reset()
+    )
 }
 
 impl Apply {
@@ -329,12 +336,17 @@ impl Apply {
         }
         let mut others = peers::other_members(machine, etcd)?.into_iter();
         others.try_for_each(peers::check_clock)?;
-        let is_rotation = known.is_some_and(|known| known.shared.secrets != machine.shared.secrets);
         match machine.has_joined(ProcessKind::Etcd) {
-            true if is_rotation && self.new_secrets => peers::check_all_answer(machine, etcd),
+            true if self.begins_rotation(machine, known) => peers::check_all_answer(machine, etcd),
             true => Ok(()),
             false => peers::check_admission(machine, etcd, known.is_none()),
         }
+    }
+
+    /// A repeated command and the machines that follow cannot reach those with the other keys.
+    fn begins_rotation(&self, machine: &Machine, known: Option<&Machine>) -> bool {
+        self.new_secrets
+            && known.is_some_and(|known| known.shared.secrets != machine.shared.secrets)
     }
 }
 
@@ -510,10 +522,7 @@ fn install(
     known: Option<&Machine>,
     revision: &Revision,
 ) -> anyhow::Result<()> {
-    let is_edited = known.map_or(!present.is_empty(), |known| {
-        present.fingerprint() != known.shared.files
-            || known.state.published != known.shared.revision
-    });
+    let is_edited = known.map_or(!present.is_empty(), |known| known.has_own_changes(present));
     if is_edited && present != files {
         let aside = layout::own(&format!("settings-before-{}", revision.serial));
         present.write_to(&aside, Reader::Root)?;
@@ -585,4 +594,40 @@ fn report(
         say(difference);
     }
     Ok(0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{super::machine::tests::machine_in, *};
+
+    #[test]
+    fn a_restore_continues_only_an_interrupted_one() {
+        let mut state = State {
+            origin: Some(Origin::Backup),
+            ..State::default()
+        };
+        assert!(check_restore_continues(&state).is_ok());
+
+        state.origin = None;
+        let refused = check_restore_continues(&state).unwrap_err().to_string();
+        assert!(refused.contains("Run `storefront apply`"), "{refused}");
+
+        state.finished.serial = 1;
+        let refused = check_restore_continues(&state).unwrap_err().to_string();
+        assert!(refused.contains("overwrites nothing"), "{refused}");
+    }
+
+    #[test]
+    fn only_the_first_step_of_a_rotation_needs_all_machines() {
+        let known = machine_in("eu");
+        let mut rotated = known.clone();
+        rotated.shared.secrets.id = "newer".to_owned();
+        let rotate = Apply {
+            new_secrets: true,
+            ..Apply::default()
+        };
+        assert!(rotate.begins_rotation(&rotated, Some(&known)));
+        assert!(!rotate.begins_rotation(&rotated, Some(&rotated)));
+        assert!(!Apply::default().begins_rotation(&rotated, Some(&known)));
+    }
 }

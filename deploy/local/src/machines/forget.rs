@@ -9,7 +9,7 @@ use super::{
     health,
     machine::{self, Machine},
     peers, postgres,
-    shared::WireguardKey,
+    shared::{Region, Shared, WireguardKey},
     system, tunnel,
     unit::File,
 };
@@ -39,11 +39,9 @@ pub(crate) fn region(mut machine: Machine, args: RegionArgs) -> anyhow::Result<u
     let _shop_lock = (!dry_run).then(|| etcd.lock()).transpose()?;
     let known = [&machine.shared.revision, &machine.state.published];
     peers::check_revision(&etcd, &known, "this machine's settings are", &own)?;
-    let mut remaining = machine.shared.regions.iter().filter(|at| at.name != name);
-    ensure!(
-        remaining.any(|at| postgres::has_role(at, "primary")),
-        "no other machine has PostgreSQL's primary, so {name} may have data that they lack. If it works, evacuate it. If it is lost, wait a minute for the failover, or see {RUNBOOK}"
-    );
+    check_primary_stays(&machine.shared, &name, |at| {
+        postgres::has_role(at, "primary")
+    })?;
     region::run(args, Some(machine.topology()))?;
     if dry_run {
         return Ok(0);
@@ -51,12 +49,7 @@ pub(crate) fn region(mut machine: Machine, args: RegionArgs) -> anyhow::Result<u
     step("Removing", format_args!("the etcd member {name}"));
     system::wait(MEMBERSHIP_LIMIT, || etcd.remove(&lost))?;
     step("Replacing", format_args!("the WireGuard key of {name}"));
-    machine.shared.fence(&name, WireguardKey::new()?);
-    let is_finished = machine.state.finished == machine.shared.revision;
-    machine.shared.revise(&own)?;
-    if is_finished {
-        machine.state.finished = machine.shared.revision.clone();
-    }
+    machine.fence(&name, WireguardKey::new()?)?;
     machine.save()?;
     etcd.publish(&mut machine)?;
     let network = tunnel::unit(&machine);
@@ -70,4 +63,30 @@ pub(crate) fn region(mut machine: Machine, args: RegionArgs) -> anyhow::Result<u
         say(format_args!("  {}", health::join_command(&peer.name)));
     }
     Ok(0)
+}
+
+fn check_primary_stays(
+    shared: &Shared,
+    lost: &str,
+    is_primary: impl Fn(&Region) -> bool,
+) -> anyhow::Result<()> {
+    let mut remaining = shared.regions.iter().filter(|at| at.name != lost);
+    ensure!(
+        remaining.any(is_primary),
+        "no other machine has PostgreSQL's primary, so {lost} may have data that they lack. If it works, evacuate it. If it is lost, wait a minute for the failover, or see {RUNBOOK}"
+    );
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{super::shared::tests::three_regions, *};
+
+    #[test]
+    fn a_machine_is_forgotten_only_if_another_has_the_primary() {
+        let shared = three_regions();
+        assert!(check_primary_stays(&shared, "eu", |at| at.name == "us").is_ok());
+        assert!(check_primary_stays(&shared, "eu", |at| at.name == "eu").is_err());
+        assert!(check_primary_stays(&shared, "eu", |_| false).is_err());
+    }
 }

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     files::Files,
     layout,
-    shared::{FORMAT, Region, Revision, Shared},
+    shared::{FORMAT, Region, Revision, Shared, WireguardKey},
     system::{self, Reader},
 };
 use crate::{
@@ -144,6 +144,23 @@ impl Machine {
         files.fingerprint() == self.shared.files && self.state.finished == self.shared.revision
     }
 
+    /// True if somebody has changed the settings here, and the shop does not have that change.
+    pub(super) fn has_own_changes(&self, files: &Files) -> bool {
+        files.fingerprint() != self.shared.files || self.state.published != self.shared.revision
+    }
+
+    /// Makes a revision that locks out the region's machine. It restarts no unit, so it is applied if the
+    /// one before was.
+    pub(super) fn fence(&mut self, region: &str, key: WireguardKey) -> anyhow::Result<()> {
+        let is_finished = self.state.finished == self.shared.revision;
+        self.shared.fence(region, key);
+        self.shared.revise(&self.own.name)?;
+        if is_finished {
+            self.state.finished = self.shared.revision.clone();
+        }
+        Ok(())
+    }
+
     pub(super) fn has_joined(&self, store: ProcessKind) -> bool {
         self.state.joined.contains(&layout::name(store))
     }
@@ -213,6 +230,39 @@ pub(super) mod tests {
             ..State::default()
         };
         Machine::new(state, three_regions()).unwrap()
+    }
+
+    #[test]
+    fn settings_are_applied_only_when_all_units_have_started_with_them() {
+        let files = Files::default();
+        let mut machine = machine_in("us");
+        assert!(machine.has_own_changes(&files), "a file is edited");
+        assert!(!machine.is_applied(&files));
+
+        machine.shared.files = files.fingerprint();
+        machine.shared.revise("us").unwrap();
+        assert!(machine.has_own_changes(&files), "it is not published");
+
+        machine.state.published = machine.shared.revision.clone();
+        assert!(!machine.has_own_changes(&files));
+        assert!(!machine.is_applied(&files), "a unit has not started");
+
+        machine.state.finished = machine.shared.revision.clone();
+        assert!(machine.is_applied(&files));
+    }
+
+    #[test]
+    fn a_fence_neither_needs_an_apply_nor_hides_a_failed_one() {
+        let files = Files::default();
+        let mut machine = machine_in("us");
+        machine.shared.files = files.fingerprint();
+        machine.fence("eu", WireguardKey::default()).unwrap();
+        assert_eq!(machine.shared.revision.serial, 1);
+        assert!(machine.is_applied(&files));
+
+        machine.shared.revise("us").unwrap();
+        machine.fence("ap", WireguardKey::default()).unwrap();
+        assert!(!machine.is_applied(&files));
     }
 
     #[test]

@@ -4,6 +4,7 @@ use std::time::{Duration, SystemTime};
 
 use anyhow::{Context, bail, ensure};
 use deploy_api::ProcessKind;
+use inventory_api::MemberRole;
 use local_servers::readiness;
 
 use super::{
@@ -131,26 +132,37 @@ pub(super) fn check_restart(
     etcd: Option<&Etcd>,
     store: ProcessKind,
 ) -> anyhow::Result<()> {
-    let refusal = |what: &str| {
-        format!(
-            "{} must restart here, and could lose its quorum, because {what}. Change that first",
-            layout::name(store)
-        )
+    let etcd = etcd.with_context(|| refusal(store, "no majority of the machines answers"))?;
+    let others = if store == ProcessKind::Etcd {
+        let members = other_members(machine, etcd)?.into_iter();
+        Vec::from_iter(members.map(|peer| (peer.name.clone(), etcd::is_healthy(peer).is_ok())))
+    } else {
+        let mut nodes = Shop::of(machine.topology())?.state()?.nodes;
+        nodes.retain(|node| {
+            node.member.role == MemberRole::Voter && node.member.region != machine.own.name
+        });
+        let voters = nodes.into_iter();
+        Vec::from_iter(voters.map(|node| (node.member.region, node.is_healthy)))
     };
-    let etcd = etcd.with_context(|| refusal("no majority of the machines answers"))?;
-    ensure!(
-        other_members(machine, etcd)?.len() != 1,
-        refusal("the shop has only two machines, and needs both until a third joins")
-    );
-    let down = |region: &str| refusal(&format!("the one in {region} is down or lags"));
-    if store == ProcessKind::Etcd {
-        let mut others = other_members(machine, etcd)?.into_iter();
-        return others
-            .try_for_each(|peer| etcd::is_healthy(peer).with_context(|| down(&peer.name)));
-    }
-    for node in Shop::of(machine.topology())?.state()?.nodes {
-        let region = &node.member.region;
-        ensure!(node.is_healthy || *region == machine.own.name, down(region));
+    keeps_quorum(store, &others)
+}
+
+fn refusal(store: ProcessKind, reason: &str) -> String {
+    format!(
+        "{} must restart here, and could lose its quorum, because {reason}. Change that first",
+        layout::name(store)
+    )
+}
+
+/// `others` has the region of each other voter, and whether it works.
+fn keeps_quorum(store: ProcessKind, others: &[(String, bool)]) -> anyhow::Result<()> {
+    let only_two = "the shop has only two machines, and needs both until a third joins";
+    ensure!(others.len() != 1, refusal(store, only_two));
+    for (region, is_healthy) in others {
+        ensure!(
+            *is_healthy,
+            refusal(store, &format!("the one in {region} is down or lags"))
+        );
     }
     Ok(())
 }
@@ -192,6 +204,20 @@ fn inventory_first(needed: u32, sets: &[(&str, u32)]) -> anyhow::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::{super::machine::tests::machine_in, *};
+
+    #[test]
+    fn a_voter_restarts_only_alone_or_beside_a_healthy_majority() {
+        let check = |others: &[(&str, bool)]| {
+            let others = Vec::from_iter(others.iter().map(|(at, is_up)| (at.to_string(), *is_up)));
+            keeps_quorum(ProcessKind::Inventory, &others).map_err(|error| error.to_string())
+        };
+        assert_eq!(check(&[]), Ok(()));
+        assert_eq!(check(&[("us", true), ("ap", true)]), Ok(()));
+        let refused = check(&[("us", true)]).unwrap_err();
+        assert!(refused.contains("only two machines"), "{refused}");
+        let refused = check(&[("us", true), ("ap", false)]).unwrap_err();
+        assert!(refused.contains("the one in ap is down"), "{refused}");
+    }
 
     #[test]
     fn services_wait_for_each_node_that_is_too_old() {
