@@ -110,11 +110,12 @@ class Machine:
     def attempt(self, script: str) -> tuple[int, str]:
         """Runs a script in root's shell. Returns its exit code and all that it has printed."""
         whole = f"set -eo pipefail\nexport SUDO_EDITOR=/lab/edit\n{{\n{script}\n}} </dev/null\n"
+        began = time.strftime("%T")
         done = subprocess.run(
             [*self.ssh(), "bash"], input=whole, check=False, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=COMMAND_LIMIT_S
         )
         with (STATE / "commands.log").open("a") as log:
-            log.write(f"{time.strftime('%T')} {self.name}# {script}\n{done.stdout}exit {done.returncode}\n")
+            log.write(f"{began} {self.name}# {script}\n{done.stdout}exit {done.returncode} at {time.strftime('%T')}\n")
         return done.returncode, done.stdout
 
     def run(self, script: str) -> str:

@@ -7,6 +7,7 @@ import sys
 import time
 from pathlib import Path
 
+import evidence
 import lab
 import steps
 import world
@@ -32,7 +33,8 @@ def run_steps(names: list[str]) -> None:
     for name in names or known:
         began = time.monotonic()
         print(f"── {name}: {known[name].__doc__}")
-        known[name]()
+        with evidence.of_step(name):
+            known[name]()
         print(f"── {name} passed after {time.monotonic() - began:.0f} s")
 
 

@@ -1,6 +1,7 @@
 """Follows the guides open-your-shop.md and machines.md. Their commands run as printed."""
 
 import json
+import os
 import re
 import subprocess
 import textwrap
@@ -29,8 +30,10 @@ GUIDES = Path(__file__).parents[2] / "docs/operate"
 SETTINGS = "/etc/storefront/shop.env"
 SURVIVES = "survives the loss of any one machine"
 
-# Three machines with unoptimized binaries share a few cores.
-RATE = "--rate 1"
+# The drills run at their own rate, unless the machines share a few cores with debug binaries. At one shopper a second, an edge has one
+# checkout at a time, so a slow one counts as an outage.
+SHOPPERS = os.environ.get("RATE", "1" if Path(os.environ.get("PROGRAMS") or "debug").name == "debug" else "")
+RATE = SHOPPERS and f"--rate {SHOPPERS}"
 
 
 def quote(page: str, words: str) -> str:
