@@ -22,6 +22,7 @@ mod region_reports;
 mod shortcut;
 mod state_machine;
 mod view;
+mod wire;
 
 pub(crate) use compaction::Compaction;
 pub(crate) use members::{Change, MemberError};
@@ -38,4 +39,5 @@ pub(crate) use {
     peer_auth::Sender,
     peer_reports::Report,
     shortcut::Shortcut,
+    wire::Candidacy,
 };

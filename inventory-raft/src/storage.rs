@@ -9,6 +9,7 @@ mod checkpoint;
 mod data_dir;
 mod export;
 mod files;
+mod format;
 mod known_peers;
 pub(crate) mod limits;
 mod log_codec;
@@ -24,6 +25,9 @@ pub(crate) use checkpoint::CheckpointStore;
 pub(crate) use data_dir::DataDir;
 pub use export::{Exported, export};
 pub(crate) use files::{bytes_below, free_bytes};
+#[cfg(test)]
+pub(crate) use format::assert_bytes;
+pub(crate) use format::{Coded, Format};
 pub(crate) use known_peers::{KnownPeers, RegisterError, WrongDirectory};
 pub(crate) use log_store::LogStore;
 #[cfg(feature = "simulation")]

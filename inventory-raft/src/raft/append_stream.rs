@@ -28,7 +28,7 @@ use openraft::{
     raft::{AppendEntriesRequest, StreamAppendResult},
     type_config::alias::WatchReceiverOf,
 };
-use serde::{Serialize, de::DeserializeOwned};
+use serde::Serialize;
 use tokio::{
     sync::Semaphore,
     time::{Instant, timeout_at},
@@ -42,7 +42,7 @@ use super::{
     peer_auth::Sender,
     state_machine::{Raft, SharedState},
 };
-use crate::storage::{LogId, TypeConfig, limits::MAX_MESSAGE_BYTES};
+use crate::storage::{Coded, Format, LogId, TypeConfig, limits::MAX_MESSAGE_BYTES};
 
 /// Requests without a result. A follower that is up to date has about four entries and some
 /// heartbeats. The rest is for one that catches up.
@@ -91,14 +91,14 @@ where
     frames.map(move |frame| decode(&frame?).map_err(invalid))
 }
 
-fn decode<T: DeserializeOwned>(message: &[u8]) -> postcard::Result<T> {
-    postcard::from_bytes(message)
+fn decode<T: Format>(message: &[u8]) -> postcard::Result<T> {
+    postcard::from_bytes(message).map(|Coded(value)| value)
 }
 
 /// A request, and for how many milliseconds its leader has had no contact with a quorum. The
 /// previous release does not send this time, and counts as connected.
 fn decode_request(message: &[u8]) -> postcard::Result<(Request, Option<u64>)> {
-    let (request, rest) = postcard::take_from_bytes(message)?;
+    let (Coded(request), rest) = postcard::take_from_bytes(message)?;
     Ok((
         request,
         if rest.is_empty() {
@@ -281,7 +281,7 @@ pub(crate) fn request_body(
         let age_ms = latest.map(|latest| {
             u64::try_from(made.min(latest).elapsed().as_millis()).unwrap_or(u64::MAX)
         });
-        let message = message(&(request, age_ms));
+        let message = message(&(Coded(request), age_ms));
         // A large request needs time on a slow link. So the time limit of its result begins later,
         // as if the link had 1 MB/s.
         let on_the_way =
@@ -396,7 +396,7 @@ where
         if let (Some((index, confirmed)), Ok(_)) = (commit, &result) {
             shared.record_leader_commit(index, confirmed);
         }
-        message(&result)
+        message(&Coded(result))
     })
 }
 
@@ -449,7 +449,7 @@ mod tests {
         let unanswered = Unanswered::new(2, QuorumContact::default());
         let requests = begun(stream::iter([request(1), request(1)])).await;
         assert_eq!(request_body(requests, unanswered.clone()).count().await, 2);
-        let success: StreamAppendResult<TypeConfig> = Ok(None);
+        let success = Coded::<StreamAppendResult<TypeConfig>>(Ok(None));
         let arrived = stream::iter([message(&success), message(&success)]);
         let body = arrived
             .chain(stream::pending::<io::Result<Bytes>>())
@@ -517,11 +517,15 @@ mod tests {
                 leader_commit,
                 ..request(0)
             };
-            let body = stream::iter([message(&(request, Some(0_u64)))]);
+            let body = stream::iter([message(&(Coded(request), Some(0_u64)))]);
             let shared = node.shared.clone();
             let answered = serve(&node.raft, shared, Sender::PLAINTEXT, body.boxed());
             assert_eq!(answered.count().await, answers, "{leader_commit:?}");
         }
+    }
+
+    fn decode_text(message: &[u8]) -> postcard::Result<String> {
+        postcard::from_bytes(message)
     }
 
     #[tokio::test]
@@ -536,12 +540,12 @@ mod tests {
                 .chunks(size)
                 .map(|chunk| Ok(Bytes::copy_from_slice(chunk)))
                 .collect();
-            let found = pin!(messages::<String, _>(stream::iter(chunks), decode));
+            let found = pin!(messages(stream::iter(chunks), decode_text));
             let found: Vec<String> = found.map(Result::unwrap).collect().await;
             assert_eq!(found, sent);
         }
         let huge = vec![Ok::<_, io::Error>(Bytes::from_static(&[0xff; 8]))];
-        let mut refused = pin!(messages::<String, _>(stream::iter(huge), decode));
+        let mut refused = pin!(messages(stream::iter(huge), decode_text));
         assert!(refused.next().await.unwrap().is_err());
         assert!(refused.next().await.is_none());
     }

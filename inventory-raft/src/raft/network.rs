@@ -57,9 +57,11 @@ use super::{
     peer_auth::{PeerAuth, Sender, authenticate, refuse},
     shortcut::Shortcut,
     state_machine::{Raft, SharedState},
+    wire::Candidacy,
 };
 use crate::storage::{
-    Peer, SnapshotDir, SnapshotFile, SnapshotMeta, TypeConfig, Vote, limits::MAX_MESSAGE_BYTES,
+    Coded, Format, Peer, SnapshotDir, SnapshotFile, SnapshotMeta, TypeConfig, Vote,
+    limits::MAX_MESSAGE_BYTES,
 };
 
 /// Base64 of the postcard of `(vote, meta)`. The body is the snapshot file.
@@ -323,7 +325,8 @@ impl PeerLink {
         meta: &SnapshotMeta,
         file: &SnapshotFile,
     ) -> io::Result<SnapshotResponse<TypeConfig>> {
-        let header = postcard::to_stdvec(&(vote, meta)).map_err(io::Error::other)?;
+        let header =
+            postcard::to_stdvec(&(Coded(*vote), Coded(meta.clone()))).map_err(io::Error::other)?;
         let (progress, sent) = watch::channel(());
         let chunks = ReaderStream::new(tokio::fs::File::open(&file.path).await?)
             .inspect(move |_| _ = progress.send(()));
@@ -331,7 +334,9 @@ impl PeerLink {
             .request("snapshot")
             .header(SNAPSHOT_HEADER, STANDARD.encode(&header))
             .body(streamed(chunks));
-        while_progressing(SNAPSHOT_STALL_LIMIT, sent, self.ask(request)).await?
+        let asked = while_progressing(SNAPSHOT_STALL_LIMIT, sent, self.ask(request));
+        let Coded(response) = asked.await??;
+        Ok(response)
     }
 }
 
@@ -403,7 +408,8 @@ impl RaftNetworkV2<TypeConfig> for PeerLink {
         rpc: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Rpc<VoteResponse<TypeConfig>> {
-        self.call("vote", &rpc, &option).await
+        let Coded(response) = self.call("vote", &Candidacy::of(&rpc), &option).await?;
+        Ok(response)
     }
 
     async fn pre_vote(
@@ -411,7 +417,8 @@ impl RaftNetworkV2<TypeConfig> for PeerLink {
         rpc: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Rpc<VoteResponse<TypeConfig>> {
-        self.call("pre-vote", &rpc, &option).await
+        let Coded(response) = self.call("pre-vote", &Candidacy::of(&rpc), &option).await?;
+        Ok(response)
     }
 
     async fn transfer_leader(
@@ -419,7 +426,8 @@ impl RaftNetworkV2<TypeConfig> for PeerLink {
         rpc: TransferLeaderRequest<TypeConfig>,
         option: RPCOption,
     ) -> Rpc<TransferLeaderResponse<TypeConfig>> {
-        self.call("transfer-leader", &rpc, &option).await
+        let Coded(response) = self.call("transfer-leader", &Coded(rpc), &option).await?;
+        Ok(response)
     }
 
     async fn full_snapshot(
@@ -478,8 +486,8 @@ fn failed(error: impl ToString) -> Response {
     refuse(StatusCode::INTERNAL_SERVER_ERROR, error)
 }
 
-fn answer(done: Result<impl Serialize, impl ToString>) -> Result<Response, Response> {
-    Ok(postcard::to_stdvec(&done.map_err(failed)?)
+fn answer(done: Result<impl Format, impl ToString>) -> Result<Response, Response> {
+    Ok(postcard::to_stdvec(&Coded(done.map_err(failed)?))
         .map_err(failed)?
         .into_response())
 }
@@ -508,12 +516,8 @@ async fn stream_append(
 }
 
 async fn vote(State(server): State<PeerServer>, request: Request) -> Result<Response, Response> {
-    answer(
-        server
-            .raft
-            .vote(read(request, |rpc: &VoteRequest<_>| &rpc.vote).await?)
-            .await,
-    )
+    let candidacy = read(request, |rpc: &Candidacy| &rpc.vote.0).await?;
+    answer(server.raft.vote(candidacy.into_request()).await)
 }
 
 async fn pre_vote(
@@ -522,24 +526,17 @@ async fn pre_vote(
     detector: LeaderFailureDetector,
 ) -> Result<Response, Response> {
     detector.settled().await;
-    answer(
-        server
-            .raft
-            .pre_vote(read(request, |rpc: &VoteRequest<_>| &rpc.vote).await?)
-            .await,
-    )
+    let candidacy = read(request, |rpc: &Candidacy| &rpc.vote.0).await?;
+    answer(server.raft.pre_vote(candidacy.into_request()).await)
 }
 
 async fn transfer_leader(
     State(server): State<PeerServer>,
     request: Request,
 ) -> Result<Response, Response> {
-    answer(
-        server
-            .raft
-            .handle_transfer_leader(read(request, TransferLeaderRequest::from_leader).await?)
-            .await,
-    )
+    type Transfer = Coded<TransferLeaderRequest<TypeConfig>>;
+    let Coded(transfer) = read(request, |rpc: &Transfer| rpc.0.from_leader()).await?;
+    answer(server.raft.handle_transfer_leader(transfer).await)
 }
 
 async fn snapshot(
@@ -551,8 +548,9 @@ async fn snapshot(
         .headers()
         .get(SNAPSHOT_HEADER)
         .and_then(|value| STANDARD.decode(value).ok());
-    let header = header.and_then(|bytes| postcard::from_bytes::<(Vote, SnapshotMeta)>(&bytes).ok());
-    let (vote, meta) = header.ok_or_else(|| {
+    let header: Option<(Coded<Vote>, Coded<SnapshotMeta>)> =
+        header.and_then(|bytes| postcard::from_bytes(&bytes).ok());
+    let (Coded(vote), Coded(meta)) = header.ok_or_else(|| {
         refuse(
             StatusCode::BAD_REQUEST,
             "the snapshot header is missing or malformed",

@@ -32,10 +32,10 @@ use crate::{
     clock,
     ledger::{COMMAND_SET, LogTime},
     raft::{
-        Answer, Contacts, PeerServer, Report, Sender, Shortcut, TimedRequest, Unanswered, answers,
-        begun, request_body, serve, unreachable_peer,
+        Answer, Candidacy, Contacts, PeerServer, Report, Sender, Shortcut, TimedRequest,
+        Unanswered, answers, begun, request_body, serve, unreachable_peer,
     },
-    storage::{Peer, SnapshotFile, SnapshotMeta, TypeConfig, Vote},
+    storage::{Coded, Format, Peer, SnapshotFile, SnapshotMeta, TypeConfig, Vote},
 };
 
 type Answered<T> = Result<T, RPCError<TypeConfig>>;
@@ -111,7 +111,7 @@ impl Link {
     }
 
     /// Each response begins with the peer's clock.
-    async fn call<A: DeserializeOwned>(
+    async fn call<A: Format>(
         &self,
         rpc: Rpc,
         question: &impl Serialize,
@@ -124,12 +124,12 @@ impl Link {
             self.links.network.call(self.target, rpc, body.into()),
         )
         .await??;
-        let (clock, answer) = postcard::from_bytes(&answer).map_err(io::Error::other)?;
+        let (clock, Coded(answer)) = postcard::from_bytes(&answer).map_err(io::Error::other)?;
         self.record(clock, asked);
         Ok(answer)
     }
 
-    async fn rpc<A: DeserializeOwned>(
+    async fn rpc<A: Format>(
         &self,
         rpc: Rpc,
         question: &impl Serialize,
@@ -173,7 +173,7 @@ impl RaftNetworkV2<TypeConfig> for Link {
         rpc: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Answered<VoteResponse<TypeConfig>> {
-        self.rpc(Rpc::Vote, &rpc, option).await
+        self.rpc(Rpc::Vote, &Candidacy::of(&rpc), option).await
     }
 
     async fn pre_vote(
@@ -181,7 +181,7 @@ impl RaftNetworkV2<TypeConfig> for Link {
         rpc: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Answered<VoteResponse<TypeConfig>> {
-        self.rpc(Rpc::PreVote, &rpc, option).await
+        self.rpc(Rpc::PreVote, &Candidacy::of(&rpc), option).await
     }
 
     async fn transfer_leader(
@@ -189,7 +189,7 @@ impl RaftNetworkV2<TypeConfig> for Link {
         rpc: TransferLeaderRequest<TypeConfig>,
         option: RPCOption,
     ) -> Answered<TransferLeaderResponse<TypeConfig>> {
-        self.rpc(Rpc::TransferLeader, &rpc, option).await
+        self.rpc(Rpc::TransferLeader, &Coded(rpc), option).await
     }
 
     async fn full_snapshot(
@@ -206,7 +206,7 @@ impl RaftNetworkV2<TypeConfig> for Link {
             let file = fs::read(&snapshot.snapshot.path)?;
             self.call(
                 Rpc::Snapshot,
-                &(vote, &snapshot.meta, file),
+                &(Coded(vote), Coded(snapshot.meta.clone()), file),
                 option.soft_ttl() * LONG_TTLS,
             )
             .await
@@ -236,30 +236,32 @@ pub(super) async fn answer(
         Rpc::Vote => {
             let given = server
                 .raft
-                .vote(read(&body)?)
+                .vote(read::<Candidacy>(&body)?.into_request())
                 .await
                 .map_err(io::Error::other)?;
             promised(stored(&given.vote));
-            write(postcard::to_stdvec(&(clock, given)))
+            write(postcard::to_stdvec(&(clock, Coded(given))))
         }
         Rpc::PreVote => {
             let given = server
                 .raft
-                .pre_vote(read(&body)?)
+                .pre_vote(read::<Candidacy>(&body)?.into_request())
                 .await
                 .map_err(io::Error::other)?;
-            write(postcard::to_stdvec(&(clock, given)))
+            write(postcard::to_stdvec(&(clock, Coded(given))))
         }
         Rpc::TransferLeader => {
+            let Coded(transfer) = read(&body)?;
             let done = server
                 .raft
-                .handle_transfer_leader(read(&body)?)
+                .handle_transfer_leader(transfer)
                 .await
                 .map_err(io::Error::other)?;
-            write(postcard::to_stdvec(&(clock, done)))
+            write(postcard::to_stdvec(&(clock, Coded(done))))
         }
         Rpc::Snapshot => {
-            let (vote, meta, file): (Vote, SnapshotMeta, Vec<u8>) = read(&body)?;
+            let (Coded(vote), Coded(meta), file): (Coded<Vote>, Coded<SnapshotMeta>, Vec<u8>) =
+                read(&body)?;
             let path = server.snapshots.temporary();
             fs::write(&*path, file)?;
             let snapshot = server.snapshots.check(path).await?;
@@ -269,7 +271,7 @@ pub(super) async fn answer(
                 .install_full_snapshot(vote, snapshot)
                 .await
                 .map_err(io::Error::other)?;
-            write(postcard::to_stdvec(&(clock, done)))
+            write(postcard::to_stdvec(&(clock, Coded(done))))
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, io};
 
-use super::{LogId, Membership, SnapshotMeta};
+use super::{Coded, LogId, Membership, SnapshotMeta};
 use crate::ledger::Inventory;
 
 /// The ledger at one position in the log.
@@ -33,7 +33,8 @@ impl Applied {
 
     /// The position in the log, as checkpoints store it.
     pub(crate) fn encode_meta(&self) -> io::Result<Vec<u8>> {
-        postcard::to_stdvec(&(&self.last_applied, &self.membership, &self.used_node_ids))
+        let membership = Coded(self.membership.clone());
+        postcard::to_stdvec(&(Coded(self.last_applied), membership, &self.used_node_ids))
             .map_err(io::Error::other)
     }
 }

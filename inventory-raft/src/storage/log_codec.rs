@@ -4,12 +4,11 @@
 use std::io::{self, Read, Write};
 
 use raft_log::codeq::{Decode, Encode};
-use serde::{Serialize, de::DeserializeOwned};
 
-use super::limits::MAX_MESSAGE_BYTES;
-
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Coded<T>(pub(crate) T);
+use super::{
+    format::{Coded, Format},
+    limits::MAX_MESSAGE_BYTES,
+};
 
 /// Checks the length of a value. Writes and reads have the same limit, so a node can read
 /// everything that it wrote.
@@ -22,9 +21,9 @@ fn checked(length: usize) -> io::Result<u32> {
     length.ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, too_long()))
 }
 
-impl<T: Serialize> Encode for Coded<T> {
+impl<T: Format> Encode for Coded<T> {
     fn encode<W: Write>(&self, mut out: W) -> Result<usize, io::Error> {
-        let bytes = postcard::to_stdvec(&self.0).map_err(io::Error::other)?;
+        let bytes = postcard::to_stdvec(self).map_err(io::Error::other)?;
         let length = checked(bytes.len())?;
         out.write_all(&length.to_be_bytes())?;
         out.write_all(&bytes)?;
@@ -32,7 +31,7 @@ impl<T: Serialize> Encode for Coded<T> {
     }
 }
 
-impl<T: DeserializeOwned> Decode for Coded<T> {
+impl<T: Format> Decode for Coded<T> {
     fn decode<R: Read>(mut input: R) -> Result<Self, io::Error> {
         let mut length = [0; 4];
         input.read_exact(&mut length)?;
@@ -40,7 +39,6 @@ impl<T: DeserializeOwned> Decode for Coded<T> {
         let mut bytes = vec![0; length as usize];
         input.read_exact(&mut bytes)?;
         postcard::from_bytes(&bytes)
-            .map(Self)
             .map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))
     }
 }
@@ -48,6 +46,18 @@ impl<T: DeserializeOwned> Decode for Coded<T> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    impl Format for String {
+        type Fields = Self;
+
+        fn to_fields(&self) -> Self {
+            self.clone()
+        }
+
+        fn from_fields(fields: Self) -> Self {
+            fields
+        }
+    }
 
     #[test]
     fn a_value_above_the_limit_is_not_written() {

@@ -21,8 +21,8 @@ use raft_log::{Callback, Config, RaftLog, Types, api::raft_log_writer::RaftLogWr
 
 use super::{
     files,
+    format::Coded,
     limits::{LOG_CACHE_BYTES, LOG_FILE_BYTES, LOG_FILE_RECORDS, MAX_APPEND_BYTES},
-    log_codec::Coded,
     raft_types::{LogEntry, LogId, Payload, TypeConfig, Vote},
 };
 

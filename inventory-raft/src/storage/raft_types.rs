@@ -1,4 +1,4 @@
-//! openraft's types with our commands and outcomes. The log and the snapshots contain them.
+//! openraft's types with our commands and outcomes. [`super::format`] defines their bytes.
 
 use std::{collections::BTreeMap, fmt, str::FromStr};
 
@@ -74,8 +74,6 @@ pub(crate) fn members(peers: &[PeerArg]) -> BTreeMap<u64, Peer> {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
-
     use super::*;
 
     #[test]
@@ -87,43 +85,5 @@ mod tests {
         for bad in ["", "1", "x=eu@a@b", "1=eu@a", "1=eu@a@b@c"] {
             assert!(bad.parse::<PeerArg>().is_err(), "{bad:?}");
         }
-    }
-
-    /// Golden bytes. If an update of openraft changes them, nodes cannot read their logs and
-    /// snapshots any more.
-    #[test]
-    fn openrafts_types_keep_their_bytes() {
-        let vote = Vote::new(5, 2);
-        let last = LogId {
-            leader_id: vote.leader_id,
-            index: 300,
-        };
-        assert_eq!(postcard::to_stdvec(&vote).unwrap(), [5, 2, 0]);
-        assert_eq!(postcard::to_stdvec(&last).unwrap(), [5, 2, 0xac, 2]);
-        assert_eq!(postcard::to_stdvec(&Payload::Blank).unwrap(), [0]);
-        let peer = Peer {
-            client: "a".to_owned(),
-            raft: "b".to_owned(),
-            region: "eu".to_owned(),
-        };
-        let nodes = BTreeMap::from([(1, peer.clone()), (2, peer)]);
-        let membership = openraft::Membership::new(vec![BTreeSet::from([1])], nodes).unwrap();
-        // One configuration with voter 1, then both nodes with their addresses.
-        let bytes = [
-            1, 1, 1, 2, 1, 1, b'a', 1, b'b', 2, b'e', b'u', 2, 1, b'a', 1, b'b', 2, b'e', b'u',
-        ];
-        assert_eq!(
-            postcard::to_stdvec(&Payload::Membership(membership.clone())).unwrap(),
-            [&[2], &bytes[..]].concat()
-        );
-        let stored = Membership::new(Some(last), membership);
-        assert_eq!(
-            postcard::to_stdvec(&stored).unwrap(),
-            [&[1, 5, 2, 0xac, 2], &bytes[..]].concat()
-        );
-        assert_eq!(
-            postcard::from_bytes::<Membership>(&postcard::to_stdvec(&stored).unwrap()).unwrap(),
-            stored
-        );
     }
 }

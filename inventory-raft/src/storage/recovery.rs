@@ -6,7 +6,7 @@ use std::{
     path::Path,
 };
 
-use super::{Applied, CheckpointStore, SnapshotDir};
+use super::{Applied, CheckpointStore, Coded, SnapshotDir};
 use crate::ledger::Inventory;
 
 /// Loads the checkpoint after a clean stop, and otherwise the newest snapshot. Raft then replays
@@ -45,7 +45,7 @@ fn open_checkpoint(directory: &Path) -> io::Result<(CheckpointStore, Option<Appl
     let Some(stored) = stored else {
         return Ok((store, None));
     };
-    let (last_applied, membership, used_node_ids) =
+    let (Coded(last_applied), Coded(membership), used_node_ids) =
         postcard::from_bytes(&stored.meta).map_err(io::Error::other)?;
     let inventory = Inventory::from_pages(&stored.pages).map_err(io::Error::other)?;
     Ok((

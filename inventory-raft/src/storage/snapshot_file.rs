@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     applied::Applied,
     files::check_space,
+    format::Coded,
     limits::{MAX_SNAPSHOT_BLOCK_BYTES, SNAPSHOT_BLOCK_BYTES, SNAPSHOT_SYNC_BYTES},
     raft_types::{LogId, Membership, SnapshotMeta},
 };
@@ -29,8 +30,8 @@ const PREVIOUS_MAGIC: &[u8; 8] = b"SFSNAP03";
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct Header {
-    last_log_id: Option<LogId>,
-    membership: Membership,
+    last_log_id: Coded<Option<LogId>>,
+    membership: Coded<Membership>,
     used_node_ids: BTreeSet<u64>,
 }
 
@@ -76,8 +77,8 @@ pub(super) fn write(
     meta: &SnapshotMeta,
     min_free: u64,
 ) -> io::Result<()> {
-    let last_log_id = meta.last_log_id;
-    let membership = meta.last_membership.clone();
+    let last_log_id = Coded(meta.last_log_id);
+    let membership = Coded(meta.last_membership.clone());
     let header = Header {
         last_log_id,
         membership,
@@ -92,8 +93,8 @@ pub(super) fn write(
 #[cfg(test)]
 pub(super) fn write_format_3(path: &Path, frozen: &Frozen) -> io::Result<()> {
     let header = Header {
-        last_log_id: None,
-        membership: Membership::default(),
+        last_log_id: Coded(None),
+        membership: Coded(Membership::default()),
         used_node_ids: BTreeSet::new(),
     };
     let mut out = BlockWriter::new(path, 0)?;
@@ -111,8 +112,8 @@ fn write_head(out: &mut impl Write, magic: &[u8; 8], header: &Header) -> io::Res
 pub(super) fn meta(path: &Path) -> Result<SnapshotMeta, SnapshotError> {
     let (header, _) = open(path)?;
     Ok(SnapshotMeta {
-        last_log_id: header.last_log_id,
-        last_membership: header.membership,
+        last_log_id: header.last_log_id.0,
+        last_membership: header.membership.0,
     })
 }
 
@@ -127,9 +128,9 @@ pub(super) fn inspect(path: &Path) -> Result<Inspected, SnapshotError> {
     let (header, mut input) = open(path)?;
     let trailer = read_records(&mut input, path, |_, _| Ok(()))?;
     Ok(Inspected {
-        log_index: header.last_log_id.map_or(0, |last| last.index),
-        term: header.last_log_id.map_or(0, |last| last.leader_id.term),
-        members: header.membership.nodes().map(|(id, _)| *id).collect(),
+        log_index: header.last_log_id.0.map_or(0, |last| last.index),
+        term: header.last_log_id.0.map_or(0, |last| last.leader_id.term),
+        members: header.membership.0.nodes().map(|(id, _)| *id).collect(),
         records: trailer.records,
         state_hash: trailer.state_hash,
         bytes,
@@ -221,8 +222,8 @@ pub(super) fn load(path: &Path) -> Result<Applied, SnapshotError> {
     let mut loader = RecordLoader::default();
     read_records(&mut input, path, |key, value| loader.load(key, value))?;
     let Header {
-        last_log_id: last_applied,
-        membership,
+        last_log_id: Coded(last_applied),
+        membership: Coded(membership),
         used_node_ids,
     } = header;
     Ok(Applied {

@@ -1,11 +1,7 @@
-//! Slow peers, slow links, and the wire format.
+//! Slow peers and slow links.
 
 use futures_util::poll;
-use openraft::{
-    EntryPayload, RaftSnapshotBuilder,
-    raft::{StreamAppendError, StreamAppendResult},
-    storage::RaftStateMachine,
-};
+use openraft::{RaftSnapshotBuilder, storage::RaftStateMachine};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::{TcpListener, TcpStream},
@@ -16,7 +12,7 @@ use uuid::Uuid;
 use super::*;
 use crate::{
     raft::{peer_reports::PeerReports, state_machine::StateMachine},
-    storage::{Applied, KnownPeers, LogEntry, LogId},
+    storage::{Applied, KnownPeers},
 };
 
 /// Duration of the peer's handshake, and the RPC timeout.
@@ -155,52 +151,4 @@ async fn a_slow_transfer_may_take_hours_but_must_not_stall() {
         transfer(2, 130).await.unwrap_err().kind(),
         io::ErrorKind::TimedOut
     );
-}
-
-/// Golden bytes. If an update of openraft changes them, old and new nodes cannot form a cluster.
-#[test]
-fn rpcs_keep_their_bytes() {
-    fn bytes(message: &impl Serialize) -> Vec<u8> {
-        postcard::to_stdvec(message).unwrap()
-    }
-    let vote = Vote::new(5, 2);
-    let last = LogId {
-        leader_id: vote.leader_id,
-        index: 9,
-    };
-
-    let mut request = VoteRequest::<TypeConfig>::new(vote, Some(last));
-    assert_eq!(bytes(&request), [5, 2, 0, 1, 5, 2, 9, 0]);
-    request.leadership_transfer = true;
-    assert_eq!(bytes(&request), [5, 2, 0, 1, 5, 2, 9, 1]);
-    let granted = VoteResponse::<TypeConfig>::new(vote, Some(last), true);
-    assert_eq!(bytes(&granted), [5, 2, 0, 1, 1, 5, 2, 9]);
-    let transfer = TransferLeaderRequest::<TypeConfig>::new(vote, 3, Some(last));
-    assert_eq!(bytes(&transfer), [5, 2, 0, 3, 1, 5, 2, 9]);
-
-    let append = append_stream::Request {
-        vote,
-        prev_log_id: None,
-        entries: vec![LogEntry {
-            log_id: last,
-            payload: EntryPayload::Blank,
-        }],
-        leader_commit: Some(last),
-    };
-    assert_eq!(bytes(&append), [5, 2, 0, 0, 1, 5, 2, 9, 0, 1, 5, 2, 9]);
-    let results: [(StreamAppendResult<TypeConfig>, _); 3] = [
-        (Ok(Some(last)), [0, 1, 5, 2, 9]),
-        (Err(StreamAppendError::Conflict(last)), [1, 0, 5, 2, 9]),
-        (Err(StreamAppendError::HigherVote(vote)), [1, 1, 5, 2, 0]),
-    ];
-    for (result, expected) in results {
-        assert_eq!(bytes(&result), expected);
-    }
-
-    let snapshot = SnapshotMeta {
-        last_log_id: Some(last),
-        ..SnapshotMeta::default()
-    };
-    assert_eq!(bytes(&snapshot), [1, 5, 2, 9, 0, 0, 0, 0]);
-    assert_eq!(bytes(&SnapshotResponse::<TypeConfig>::new(vote)), [5, 2, 0]);
 }
