@@ -19,7 +19,7 @@ mod peer_auth;
 mod peer_reports;
 mod preferred_leader;
 mod region_reports;
-mod shortcut;
+mod snapshot_transfer;
 mod state_machine;
 mod view;
 mod wire;
@@ -38,6 +38,7 @@ pub(crate) use {
     node::Contacts,
     peer_auth::Sender,
     peer_reports::Report,
-    shortcut::Shortcut,
+    snapshot_transfer::SnapshotTransfer,
+    state_machine::SnapshotOf,
     wire::Candidacy,
 };

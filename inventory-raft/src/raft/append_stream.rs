@@ -25,7 +25,7 @@ use openraft::{
     RaftMetrics, ServerState,
     async_runtime::WatchReceiver,
     error::{RPCError, Unreachable},
-    raft::{AppendEntriesRequest, StreamAppendResult},
+    raft::{AppendEntriesRequest, AppendError, AppendResult, ConflictHint},
     type_config::alias::WatchReceiverOf,
 };
 use serde::Serialize;
@@ -42,7 +42,7 @@ use super::{
     peer_auth::Sender,
     state_machine::{Raft, SharedState},
 };
-use crate::storage::{Coded, Format, LogId, TypeConfig, limits::MAX_MESSAGE_BYTES};
+use crate::storage::{Coded, LogId, TypeConfig, limits::MAX_MESSAGE_BYTES};
 
 /// Requests without a result. A follower that is up to date has about four entries and some
 /// heartbeats. The rest is for one that catches up.
@@ -57,7 +57,7 @@ const ANSWER_TTLS: u32 = 10;
 /// nodes. Clients do not wait for followers to learn the index.
 const COMMIT_DELAY: Duration = Duration::from_millis(1);
 
-pub(crate) type Answer = Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>;
+pub(crate) type Answer = Result<AppendResult<TypeConfig>, RPCError<TypeConfig>>;
 pub(super) type Request = AppendEntriesRequest<TypeConfig>;
 /// A request, and when openraft made it.
 pub(crate) type TimedRequest = (Request, Instant);
@@ -91,8 +91,30 @@ where
     frames.map(move |frame| decode(&frame?).map_err(invalid))
 }
 
-fn decode<T: Format>(message: &[u8]) -> postcard::Result<T> {
-    postcard::from_bytes(message).map(|Coded(value)| value)
+/// A conflict is followed by some ids from the follower's log. They show the leader where the logs
+/// part, and save it a search of up to a dozen round trips. Earlier releases neither send nor read
+/// them.
+fn result_message(result: AppendResult<TypeConfig>) -> io::Result<Bytes> {
+    let log_ids = match &result {
+        Err(AppendError::Conflict { hint, .. }) => hint.clone().map(|hint| hint.log_ids),
+        _ => None,
+    };
+    match log_ids {
+        Some(log_ids) => message(&(Coded(result), Coded(log_ids))),
+        None => message(&Coded(result)),
+    }
+}
+
+fn decode_result(message: &[u8]) -> postcard::Result<AppendResult<TypeConfig>> {
+    let (Coded(mut result), rest) =
+        postcard::take_from_bytes::<Coded<AppendResult<TypeConfig>>>(message)?;
+    if let Err(AppendError::Conflict { hint, .. }) = &mut result
+        && !rest.is_empty()
+    {
+        let Coded(log_ids) = postcard::from_bytes::<Coded<Vec<LogId>>>(rest)?;
+        *hint = Some(ConflictHint::new(log_ids));
+    }
+    Ok(result)
 }
 
 /// A request, and for how many milliseconds its leader has had no contact with a quorum. The
@@ -112,35 +134,18 @@ fn decode_request(message: &[u8]) -> postcard::Result<(Request, Option<u64>)> {
 /// The last contact of this leader with a quorum. Without a quorum, other nodes may sell stock
 /// under a new leader.
 ///
-/// openraft's own `last_quorum_acked` can be too late: a late result for an entry also confirms
-/// newer requests without entries there.
+/// openraft's own `last_quorum_acked` can be too late: it takes the response to a snapshot for a
+/// contact during its last attempt, but [`super::snapshot_transfer`] may have got it before.
 #[derive(Clone, Default)]
 pub(crate) struct QuorumContact {
     metrics: Arc<OnceLock<WatchReceiverOf<TypeConfig, RaftMetrics<TypeConfig>>>>,
     /// When openraft made the newest request that each peer accepted.
     accepted: Arc<Mutex<BTreeMap<u64, Instant>>>,
-    first_of_leader: Arc<Mutex<Option<LogId>>>,
 }
 
 impl QuorumContact {
     pub(super) fn follow(&self, raft: &Raft) {
         self.metrics.get_or_init(|| raft.metrics());
-    }
-
-    /// The last entry that this node has applied.
-    pub(crate) fn last_applied(&self) -> Option<LogId> {
-        self.metrics.get()?.borrow_watched().last_applied
-    }
-
-    /// The oldest entry that a call has seen as the last applied one, among those of the same leader.
-    pub(crate) fn note_applied(&self) -> Option<LogId> {
-        let last = self.last_applied()?;
-        let mut first = self
-            .first_of_leader
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
-        first.take_if(|first| first.leader_id != last.leader_id);
-        Some(*first.get_or_insert(last))
     }
 
     /// A time at which a quorum certainly followed this node. `None` if this node does not lead, or
@@ -234,7 +239,7 @@ impl Unanswered {
     }
 }
 
-/// Waits for the first request. openraft backs off by delaying it, so the caller must not connect
+/// Waits for the first request. A leader without a quorum delays it, so the caller must not connect
 /// earlier.
 pub(crate) async fn begun<S>(requests: S) -> BoxStream<'static, TimedRequest>
 where
@@ -303,12 +308,12 @@ pub(crate) fn answers<'a, E>(
 where
     E: std::error::Error + Send + Sync + 'static,
 {
-    let results = Box::pin(messages(body, decode));
+    let results = Box::pin(messages(body, decode_result));
     stream::unfold(Some((results, unanswered)), move |state| async move {
         let (mut results, unanswered) = state?;
         match next_in_time(&mut results, &unanswered, ttl * ANSWER_TTLS).await? {
             Ok(result) => {
-                let is_accepted = StreamAppendResult::<TypeConfig>::is_ok(&result);
+                let is_accepted = result.is_ok();
                 unanswered.answered(is_accepted);
                 Some((Ok(result), is_accepted.then_some((results, unanswered))))
             }
@@ -343,9 +348,10 @@ async fn next_in_time<T>(
     }
 }
 
-/// Returns true if the request has an older vote than its committed index. openraft's leader reads
-/// its vote first, so it can send this if it loses the leadership and wins it again in between. This
-/// node would then commit an old entry that the cluster has replaced.
+/// Returns true if the request has an older vote than its committed index. The leader of a release
+/// with openraft 0.10.0-alpha.37 reads its vote first, so it can send this if it loses the leadership
+/// and wins it again in between. This node would then commit an old entry that the cluster has
+/// replaced.
 fn mixes_terms(request: &Request) -> bool {
     let is_mixed = request
         .leader_commit
@@ -396,7 +402,7 @@ where
         if let (Some((index, confirmed)), Ok(_)) = (commit, &result) {
             shared.record_leader_commit(index, confirmed);
         }
-        message(&Coded(result))
+        result_message(result)
     })
 }
 
@@ -449,7 +455,7 @@ mod tests {
         let unanswered = Unanswered::new(2, QuorumContact::default());
         let requests = begun(stream::iter([request(1), request(1)])).await;
         assert_eq!(request_body(requests, unanswered.clone()).count().await, 2);
-        let success = Coded::<StreamAppendResult<TypeConfig>>(Ok(None));
+        let success = Coded::<AppendResult<TypeConfig>>(Ok(None));
         let arrived = stream::iter([message(&success), message(&success)]);
         let body = arrived
             .chain(stream::pending::<io::Result<Bytes>>())
@@ -522,6 +528,31 @@ mod tests {
             let answered = serve(&node.raft, shared, Sender::PLAINTEXT, body.boxed());
             assert_eq!(answered.count().await, answers, "{leader_commit:?}");
         }
+    }
+
+    #[test]
+    fn the_hint_of_a_conflict_follows_the_bytes_that_earlier_releases_read() {
+        let id = |index| LogId {
+            leader_id: Vote::new(4, 1).leader_id,
+            index,
+        };
+        let released: &[u8] = &[1, 0, 4, 1, 9];
+        for (log_ids, more) in [
+            (None, vec![]),
+            (Some(vec![]), vec![0]),
+            (Some(vec![id(7)]), vec![1, 4, 1, 7]),
+        ] {
+            let conflict: AppendResult<TypeConfig> = Err(AppendError::Conflict {
+                log_id: id(9),
+                hint: log_ids.map(ConflictHint::new),
+            });
+            let golden: Vec<u8> = [released, more.as_slice()].concat();
+            let framed = result_message(conflict.clone()).unwrap();
+            assert_eq!(&framed[4..], golden.as_slice());
+            assert_eq!(decode_result(&golden).unwrap(), conflict);
+        }
+        let read = postcard::from_bytes::<(u8, u8, u64, u64, u64)>(&[1, 0, 4, 1, 9, 0]);
+        assert!(read.is_ok(), "postcard refuses bytes after a value");
     }
 
     fn decode_text(message: &[u8]) -> postcard::Result<String> {

@@ -14,7 +14,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use super::append_stream::{Answer, TimedRequest};
 use crate::storage::TypeConfig;
 
-/// openraft gives a heartbeat up after one interval. Its request stays open for this many, because a
+/// The caller gives a heartbeat up after one interval. Its request stays open for this many, because a
 /// handshake needs longer than a heartbeat: with a new one each time, a leader on a busy machine would
 /// never reach its followers again.
 const MAX_UNANSWERED: usize = 8;

@@ -11,11 +11,11 @@ use std::{io::ErrorKind, sync::Arc, time::Duration};
 use openraft::{async_runtime::WatchReceiver, raft::TransferLeaderRequest};
 use tokio::{
     net::TcpStream,
-    sync::{Mutex, Notify},
+    sync::{Mutex, Notify, watch},
     time::{Instant, sleep_until, timeout},
 };
 
-use super::state_machine::Raft;
+use super::{state_machine::Raft, view::View};
 use crate::storage::Vote;
 
 /// Followers start elections in turn, to avoid split votes. A turn lasts this share of the election
@@ -52,13 +52,18 @@ impl LeaderFailureDetector {
     }
 
     /// Runs until Raft stops.
-    pub(super) async fn run(self, raft: Raft, node_id: u64, election_timeout: Duration) {
+    pub(super) async fn run(
+        self,
+        raft: Raft,
+        mut views: watch::Receiver<Arc<View>>,
+        node_id: u64,
+        election_timeout: Duration,
+    ) {
         let turn_length = election_timeout * TURN_PERCENT / 100;
-        let mut alive = raft.server_metrics();
         loop {
             tokio::select! {
                 () = self.stream_ended.notified() => {}
-                changed = alive.changed() => match changed {
+                changed = views.changed() => match changed {
                     Ok(()) => continue,
                     Err(_) => return,
                 },

@@ -24,13 +24,13 @@ use crate::storage::{Peer, TypeConfig};
 /// commits may wait for it until then.
 const MAX_LAG: u64 = 1_000;
 
-/// Time limit of a change. It takes two rounds, and a new node may still be starting.
+/// Time limit of a change. It takes up to two rounds, and a new node may still be starting.
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Time limit for a voter to answer a heartbeat.
 const ALIVE_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Pause before the heartbeats are checked again.
+/// Pause before the heartbeats, or the first entry of a new leader, are checked again.
 const CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
 #[derive(Debug, thiserror::Error)]
@@ -254,7 +254,18 @@ impl RaftNode {
         let turn = turn.map_err(|_| MemberError::InProgress)?;
         let raft = self.raft.clone();
         Ok(tokio::spawn(async move {
-            let changed = timeout(CHANGE_TIMEOUT, raft.change_membership(change, true)).await;
+            let changed = timeout(CHANGE_TIMEOUT, async {
+                loop {
+                    match raft.change_membership(change.clone(), true).await {
+                        // A new leader must commit its first entry before.
+                        Err(RaftError::APIError(ClientWriteError::ChangeMembershipError(
+                            ChangeMembershipError::UncommittedLeaderLog(_),
+                        ))) => tokio::time::sleep(CHECK_INTERVAL).await,
+                        changed => return changed,
+                    }
+                }
+            })
+            .await;
             drop(turn);
             changed
         }))

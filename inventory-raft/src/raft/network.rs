@@ -38,8 +38,8 @@ use openraft::{
     error::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable},
     network::RPCOption,
     raft::{
-        AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse,
-        VoteRequest, VoteResponse,
+        AppendResult, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse, VoteRequest,
+        VoteResponse,
     },
 };
 use serde::{Serialize, de::DeserializeOwned};
@@ -55,8 +55,8 @@ use super::{
     heartbeat_stream::HeartbeatStream,
     leader_failure_detector::LeaderFailureDetector,
     peer_auth::{PeerAuth, Sender, authenticate, refuse},
-    shortcut::Shortcut,
-    state_machine::{Raft, SharedState},
+    snapshot_transfer::SnapshotTransfer,
+    state_machine::{Raft, SharedState, SnapshotOf},
     wire::Candidacy,
 };
 use crate::storage::{
@@ -129,10 +129,8 @@ impl NetworkFactory {
             is_failing,
             target,
             address,
-            // The regular pings make links too, so a follower has noted an early entry of its leader.
-            shortcut: Shortcut::to(self.contact.last_applied(), self.contact.note_applied()),
             heartbeats: None,
-            is_retry: false,
+            transfer: SnapshotTransfer::default(),
         }
     }
 
@@ -187,12 +185,10 @@ pub(super) struct PeerLink {
     is_failing: Arc<AtomicBool>,
     target: u64,
     address: String,
-    /// Only for entries.
-    shortcut: Shortcut,
     /// Only for heartbeats.
     heartbeats: Option<HeartbeatStream>,
-    /// Only for snapshots. True after the first attempt to send one.
-    is_retry: bool,
+    /// Only for snapshots.
+    transfer: SnapshotTransfer,
 }
 
 pub(crate) fn unreachable_peer(error: &(impl Error + 'static)) -> RPCError<TypeConfig> {
@@ -320,15 +316,14 @@ impl PeerLink {
     }
 
     async fn send_snapshot(
-        &self,
-        vote: &Vote,
-        meta: &SnapshotMeta,
-        file: &SnapshotFile,
+        self,
+        vote: Vote,
+        snapshot: SnapshotOf,
     ) -> io::Result<SnapshotResponse<TypeConfig>> {
-        let header =
-            postcard::to_stdvec(&(Coded(*vote), Coded(meta.clone()))).map_err(io::Error::other)?;
+        let header = postcard::to_stdvec(&(Coded(vote), Coded(snapshot.meta.clone())))
+            .map_err(io::Error::other)?;
         let (progress, sent) = watch::channel(());
-        let chunks = ReaderStream::new(tokio::fs::File::open(&file.path).await?)
+        let chunks = ReaderStream::new(tokio::fs::File::open(&snapshot.snapshot.path).await?)
             .inspect(move |_| _ = progress.send(()));
         let request = self
             .request("snapshot")
@@ -369,7 +364,7 @@ impl RaftNetworkV2<TypeConfig> for PeerLink {
         &mut self,
         _: append_stream::Request,
         _: RPCOption,
-    ) -> Rpc<AppendEntriesResponse<TypeConfig>> {
+    ) -> Rpc<AppendResult<TypeConfig>> {
         Err(unreachable_peer(&io::Error::from(
             io::ErrorKind::Unsupported,
         )))
@@ -389,14 +384,14 @@ impl RaftNetworkV2<TypeConfig> for PeerLink {
             let append = |requests| link.append(requests, option.soft_ttl());
             let answers: BoxStream<'s, _> = match &self.heartbeats {
                 Some(heartbeats) => {
-                    futures_util::stream::iter(heartbeats.send(input, append).await).boxed()
+                    // openraft sends no further heartbeat while it waits for a result, so a late one
+                    // would let the follower start an election.
+                    let answer = timeout(option.hard_ttl(), heartbeats.send(input, append)).await;
+                    futures_util::stream::iter(answer.ok().flatten()).boxed()
                 }
                 None => {
-                    let counted = |requests| {
-                        metrics::counter!("inventory_append_streams_total").increment(1);
-                        append(requests)
-                    };
-                    self.shortcut.append(input, counted).await?
+                    metrics::counter!("inventory_append_streams_total").increment(1);
+                    append(input).await?
                 }
             };
             Ok(answers)
@@ -433,20 +428,13 @@ impl RaftNetworkV2<TypeConfig> for PeerLink {
     async fn full_snapshot(
         &mut self,
         vote: Vote,
-        mut snapshot: openraft::alias::SnapshotOf<TypeConfig, SnapshotFile>,
+        snapshot: SnapshotOf,
         cancel: impl Future<Output = ReplicationClosed> + Send + 'static,
         _: RPCOption,
     ) -> Result<SnapshotResponse<TypeConfig>, StreamingError<TypeConfig>> {
-        // The peer may refuse this snapshot every time, so a retry does not delay the next one.
-        if std::mem::replace(&mut self.is_retry, true) {
-            snapshot.snapshot.transfer = None;
-        }
-        tokio::select! {
-            sent = self.send_snapshot(&vote, &snapshot.meta, &snapshot.snapshot) => {
-                sent.map_err(|error| StreamingError::Unreachable(Unreachable::new(&error)))
-            }
-            closed = cancel => Err(StreamingError::Closed(closed)),
-        }
+        let link = self.clone();
+        let begin = move |snapshot| link.send_snapshot(vote, snapshot);
+        self.transfer.send(snapshot, cancel, begin).await
     }
 }
 
@@ -517,7 +505,7 @@ async fn stream_append(
 
 async fn vote(State(server): State<PeerServer>, request: Request) -> Result<Response, Response> {
     let candidacy = read(request, |rpc: &Candidacy| &rpc.vote.0).await?;
-    answer(server.raft.vote(candidacy.into_request()).await)
+    answer(server.raft.vote(candidacy.into_request(&server.raft)).await)
 }
 
 async fn pre_vote(
@@ -527,7 +515,12 @@ async fn pre_vote(
 ) -> Result<Response, Response> {
     detector.settled().await;
     let candidacy = read(request, |rpc: &Candidacy| &rpc.vote.0).await?;
-    answer(server.raft.pre_vote(candidacy.into_request()).await)
+    answer(
+        server
+            .raft
+            .pre_vote(candidacy.into_request(&server.raft))
+            .await,
+    )
 }
 
 async fn transfer_leader(
@@ -565,7 +558,7 @@ async fn snapshot(
         tracing::error!(%error, "cannot use the leader's snapshot. If it is damaged, `inventoryctl snapshot save` replaces it");
         failed(error)
     })?;
-    let snapshot = openraft::alias::SnapshotOf::<TypeConfig, _> { meta, snapshot };
+    let snapshot = SnapshotOf { meta, snapshot };
     answer(server.raft.install_full_snapshot(vote, snapshot).await)
 }
 

@@ -155,7 +155,7 @@ pub(crate) struct RaftNode {
     pub(crate) region_reports: RegionReports,
     /// Held during a change of the membership.
     pub(super) changing: Arc<tokio::sync::Mutex<()>>,
-    view: watch::Receiver<Arc<View>>,
+    pub(super) view: watch::Receiver<Arc<View>>,
     started: time::Instant,
     snapshots: SnapshotDir,
     checkpointer: Mutex<Option<Checkpointer>>,
@@ -189,12 +189,13 @@ impl RaftNode {
         let mut node =
             Self::begin(config, shared, snapshots, log, network.clone(), contacts).await?;
         node.checkpointer = Mutex::new(Some(checkpointer));
-        tokio::spawn(ping_members(node.raft.clone(), network));
-        tokio::spawn(
-            detector
-                .clone()
-                .run(node.raft.clone(), node_id, election_timeout),
-        );
+        tokio::spawn(ping_members(node.raft.clone(), node.view.clone(), network));
+        tokio::spawn(detector.clone().run(
+            node.raft.clone(),
+            node.view.clone(),
+            node_id,
+            election_timeout,
+        ));
         let peers = raft_router(node.peer_server(), detector, auth);
         Ok((node, peers))
     }
@@ -334,7 +335,7 @@ impl RaftNode {
 
     /// Proves that this node leads, and has applied every command that completed before the call.
     ///
-    /// ReadIndex needs a heartbeat, which openraft gives up after one interval. On a busy machine or a
+    /// ReadIndex needs a heartbeat, which this node gives up after one interval. On a busy machine or a
     /// slow link, every read would fail, and the retries would keep the machine busy. So an empty log
     /// entry, which has more time, proves the same after [`READ_HEARTBEATS`].
     pub(crate) async fn ensure_linearizable(&self) -> Result<(), ReadError> {
@@ -367,7 +368,7 @@ impl RaftNode {
         let asked = time::Instant::now();
         loop {
             match self.raft.ensure_linearizable(ReadPolicy::ReadIndex).await {
-                // openraft also accepts late results of earlier requests.
+                // openraft also accepts the late response to a snapshot.
                 Ok(_) if self.contacts.quorum.latest() < Some(asked) => {}
                 Ok(_) => return Ok(()),
                 Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(_))) => {
@@ -444,10 +445,8 @@ impl RaftNode {
 
     /// Resolves with the reason when Raft has stopped by itself, for example after a failed sync.
     pub(crate) async fn failed(&self) -> String {
-        // This channel closes when Raft stops. So does `metrics`, but it would wake this task
-        // several times for every entry.
-        let mut metrics = self.raft.server_metrics();
-        while metrics.changed().await.is_ok() {}
+        let mut views = self.view.clone();
+        while views.changed().await.is_ok() {}
         match &self.raft.metrics().borrow_watched().running_state {
             Err(fatal) => fatal.to_string(),
             Ok(()) => "unknown reason".to_owned(),
@@ -524,8 +523,8 @@ impl RaftNode {
 }
 
 /// Runs until Raft stops.
-async fn ping_members(raft: Raft, network: NetworkFactory) {
-    let mut metrics = raft.server_metrics();
+async fn ping_members(raft: Raft, mut views: watch::Receiver<Arc<View>>, network: NetworkFactory) {
+    let metrics = raft.server_metrics();
     for round in (0..WARM_INTERVAL).cycle() {
         let members: Vec<(u64, Peer)> = {
             let seen = metrics.borrow_watched();
@@ -536,7 +535,7 @@ async fn ping_members(raft: Raft, network: NetworkFactory) {
         };
         let connections = if round == 0 { WARM_CONNECTIONS } else { 1 };
         network.ping(&members, connections).await;
-        if let Ok(Err(_)) = time::timeout(PING_INTERVAL, metrics.changed()).await {
+        if let Ok(Err(_)) = time::timeout(PING_INTERVAL, views.changed()).await {
             return;
         }
     }
@@ -550,11 +549,11 @@ fn raft_config(config: &RaftConfig) -> Result<Config, StartError> {
         heartbeat_interval: ms(config.heartbeat),
         election_timeout_min: ms(shortest),
         election_timeout_max: ms(longest),
-        snapshot_policy: SnapshotPolicy::LogsSinceLast(config.snapshot_every),
+        snapshot_policy: SnapshotPolicy::LogsSinceLast(config.snapshot_every.max(1)),
         max_in_snapshot_log_to_keep: KEEP_ENTRIES.min(config.snapshot_every),
         max_payload_entries: MAX_APPEND_ENTRIES,
         enable_pre_vote: Some(true),
-        // A leader without a quorum pauses its heartbeats. Voters that still get them can then
+        // A leader without a quorum pauses its requests. Voters that still get them can then
         // elect another leader with the rest. This is the shortest pause that openraft accepts: the
         // leader's lease and one election timeout.
         quorum_loss_probe_interval: Some(2 * ms(longest)),

@@ -136,9 +136,9 @@ impl PreferredLeader {
 impl RaftNode {
     /// Waits for `shutdown`, then transfers the leadership, so that no checkout waits for an election.
     pub(crate) async fn hand_over_after(&self, shutdown: CancellationToken, heartbeat: Duration) {
-        let mut metrics = self.raft.server_metrics();
+        let mut views = self.view.clone();
         let mut changed_at = Instant::now();
-        while let Some(Ok(())) = shutdown.run_until_cancelled(metrics.changed()).await {
+        while let Some(Ok(())) = shutdown.run_until_cancelled(views.changed()).await {
             changed_at = Instant::now();
         }
         shutdown.cancelled().await;

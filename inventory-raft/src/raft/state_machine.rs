@@ -260,7 +260,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     }
 }
 
-type SnapshotOf = openraft::alias::SnapshotOf<TypeConfig, SnapshotFile>;
+pub(crate) type SnapshotOf = openraft::alias::SnapshotOf<TypeConfig, SnapshotFile>;
 
 impl StateMachine {
     fn freeze(&self) -> io::Result<(Frozen, BTreeSet<u64>, SnapshotMeta)> {

@@ -54,14 +54,28 @@ impl View {
     }
 }
 
-/// Updates the view until Raft stops.
+/// The metrics without the time of the leader's last request, which changes with every entry.
+fn without_contact(metrics: &RaftServerMetrics<TypeConfig>) -> RaftServerMetrics<TypeConfig> {
+    RaftServerMetrics {
+        last_leader_contact: None,
+        ..metrics.clone()
+    }
+}
+
+/// Updates the view when the vote, the state or the members change. The channel closes when Raft
+/// stops. Tasks wait for this channel, because openraft's own would wake them for every entry.
 pub(super) fn follow(raft: &Raft) -> watch::Receiver<Arc<View>> {
     let mut metrics = raft.server_metrics();
-    let first = Arc::new(View::of(&metrics.borrow_watched()));
-    let (sender, views) = watch::channel(first);
+    let mut seen = without_contact(&metrics.borrow_watched());
+    let (sender, views) = watch::channel(Arc::new(View::of(&seen)));
     tokio::spawn(async move {
         while metrics.changed().await.is_ok() {
-            let view = Arc::new(View::of(&metrics.borrow_watched()));
+            let latest = without_contact(&metrics.borrow_watched());
+            if latest == seen {
+                continue;
+            }
+            seen = latest;
+            let view = Arc::new(View::of(&seen));
             let before = sender.send_replace(view.clone());
             if (before.term, &before.leader) != (view.term, &view.leader) {
                 let leader = view.leader.as_ref().map(|leader| leader.id);

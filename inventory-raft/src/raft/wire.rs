@@ -1,11 +1,15 @@
 //! The messages between nodes, each in a [`Format`] that all releases share.
 
-use openraft::raft::{
-    AppendEntriesRequest, SnapshotResponse, StreamAppendError, StreamAppendResult,
-    TransferLeaderError, TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+use openraft::{
+    async_runtime::WatchReceiver,
+    raft::{
+        AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderError,
+        TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+    },
 };
 use serde::{Deserialize, Serialize};
 
+use super::state_machine::Raft;
 use crate::storage::{Coded, Format, LogEntry, LogId, TypeConfig, Vote};
 
 /// Asks for a vote or a pre-vote.
@@ -22,15 +26,19 @@ impl Candidacy {
         Self {
             vote: Coded(request.vote),
             last_log_id: Coded(request.last_log_id),
-            is_transfer: request.leadership_transfer,
+            is_transfer: request.leadership_transfer_from.is_some(),
         }
     }
 
-    pub(crate) fn into_request(self) -> VoteRequest<TypeConfig> {
+    /// openraft wants to know which leader has asked for the election, and overrides only that one's
+    /// lease. The message names none, so it counts for the leader that `voter` follows. That is safe
+    /// because no read relies on a lease.
+    pub(crate) fn into_request(self, voter: &Raft) -> VoteRequest<TypeConfig> {
+        let followed = voter.server_metrics().borrow_watched().vote;
         VoteRequest {
             vote: self.vote.0,
             last_log_id: self.last_log_id.0,
-            leadership_transfer: self.is_transfer,
+            leadership_transfer_from: self.is_transfer.then_some(followed),
         }
     }
 }
@@ -87,26 +95,27 @@ pub(crate) enum AppendRefusal {
     HigherVote(Coded<Vote>),
 }
 
-impl Format for StreamAppendResult<TypeConfig> {
+/// Without the hint of a conflict, which [`super::append_stream`] sends after these fields.
+impl Format for AppendResult<TypeConfig> {
     type Fields = Result<Coded<Option<LogId>>, AppendRefusal>;
 
     fn to_fields(&self) -> Self::Fields {
         match self {
             Ok(matching) => Ok(Coded(*matching)),
-            Err(StreamAppendError::Conflict(log_id)) => {
+            Err(AppendError::Conflict { log_id, .. }) => {
                 Err(AppendRefusal::Conflict(Coded(*log_id)))
             }
-            Err(StreamAppendError::HigherVote(vote)) => {
-                Err(AppendRefusal::HigherVote(Coded(*vote)))
-            }
+            Err(AppendError::HigherVote(vote)) => Err(AppendRefusal::HigherVote(Coded(*vote))),
         }
     }
 
     fn from_fields(fields: Self::Fields) -> Self {
         match fields {
             Ok(Coded(matching)) => Ok(matching),
-            Err(AppendRefusal::Conflict(Coded(log_id))) => Err(StreamAppendError::Conflict(log_id)),
-            Err(AppendRefusal::HigherVote(Coded(vote))) => Err(StreamAppendError::HigherVote(vote)),
+            Err(AppendRefusal::Conflict(Coded(log_id))) => {
+                Err(AppendError::Conflict { log_id, hint: None })
+            }
+            Err(AppendRefusal::HigherVote(Coded(vote))) => Err(AppendError::HigherVote(vote)),
         }
     }
 }
@@ -192,7 +201,7 @@ mod tests {
     fn elections_keep_their_bytes() {
         let mut request = VoteRequest::<TypeConfig>::new(vote(), Some(id(9)));
         assert_bytes(Candidacy::of(&request), &[5, 2, 0, 1, 4, 1, 9, 0]);
-        request.leadership_transfer = true;
+        request.leadership_transfer_from = Some(Vote::new_committed(4, 1));
         assert_bytes(Candidacy::of(&request), &[5, 2, 0, 1, 4, 1, 9, 1]);
         let refused = VoteResponse::<TypeConfig>::new(vote(), Some(id(9)), false);
         assert_bytes(Coded(refused), &[5, 2, 0, 0, 1, 4, 1, 9]);
@@ -213,12 +222,15 @@ mod tests {
         };
         let golden = [5, 2, 0, 1, 4, 1, 8, 1, 4, 1, 9, 0, 1, 4, 1, 7];
         assert_bytes(Coded(request), &golden);
-        let result = Coded::<StreamAppendResult<TypeConfig>>;
+        let result = Coded::<AppendResult<TypeConfig>>;
         assert_bytes(result(Ok(None)), &[0, 0]);
         assert_bytes(result(Ok(Some(id(9)))), &[0, 1, 4, 1, 9]);
-        let conflict = StreamAppendError::Conflict(id(9));
+        let conflict = AppendError::Conflict {
+            log_id: id(9),
+            hint: None,
+        };
         assert_bytes(result(Err(conflict)), &[1, 0, 4, 1, 9]);
-        let higher = StreamAppendError::HigherVote(vote());
+        let higher = AppendError::HigherVote(vote());
         assert_bytes(result(Err(higher)), &[1, 1, 5, 2, 0]);
         let installed = SnapshotResponse::<TypeConfig>::new(vote());
         assert_bytes(Coded(installed), &[5, 2, 0]);

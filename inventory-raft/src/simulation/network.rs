@@ -10,10 +10,10 @@ use futures_util::{
 };
 use openraft::{
     OptionalSend, RaftNetworkFactory, RaftNetworkV2,
-    error::{RPCError, ReplicationClosed, StreamingError, Unreachable},
+    error::{RPCError, ReplicationClosed, StreamingError},
     network::RPCOption,
     raft::{
-        AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
+        AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest,
         TransferLeaderResponse, VoteRequest, VoteResponse,
     },
 };
@@ -32,8 +32,8 @@ use crate::{
     clock,
     ledger::{COMMAND_SET, LogTime},
     raft::{
-        Answer, Candidacy, Contacts, PeerServer, Report, Sender, Shortcut, TimedRequest,
-        Unanswered, answers, begun, request_body, serve, unreachable_peer,
+        Answer, Candidacy, Contacts, PeerServer, Report, Sender, SnapshotOf, SnapshotTransfer,
+        TimedRequest, Unanswered, answers, begun, request_body, serve, unreachable_peer,
     },
     storage::{Coded, Format, Peer, SnapshotFile, SnapshotMeta, TypeConfig, Vote},
 };
@@ -56,12 +56,15 @@ impl RaftNetworkFactory<TypeConfig> for Links {
         Link {
             links: self.clone(),
             target,
-            shortcut: Shortcut::to(
-                self.contacts.quorum.last_applied(),
-                self.contacts.quorum.note_applied(),
-            ),
-            is_retry: false,
+            is_for_heartbeats: false,
+            transfer: SnapshotTransfer::default(),
         }
+    }
+
+    async fn new_heartbeat_client(&mut self, target: u64, node: &Peer) -> Link {
+        let mut link = self.new_client(target, node).await;
+        link.is_for_heartbeats = true;
+        link
     }
 }
 
@@ -70,9 +73,9 @@ impl RaftNetworkFactory<TypeConfig> for Links {
 pub(super) struct Link {
     links: Links,
     target: u64,
-    shortcut: Shortcut,
-    /// As in production, only for snapshots.
-    is_retry: bool,
+    is_for_heartbeats: bool,
+    /// Only for snapshots.
+    transfer: SnapshotTransfer,
 }
 
 impl Link {
@@ -108,6 +111,26 @@ impl Link {
             .flatten();
         let body = opened.map_err(|error| unreachable_peer(&error))?;
         Ok(answers(body, unanswered, ttl).boxed())
+    }
+
+    async fn heartbeat(
+        self,
+        request: BoxStream<'static, TimedRequest>,
+        ttl: Duration,
+    ) -> Option<Answer> {
+        let mut answers = self.append(request, ttl).await.ok()?;
+        answers.next().await
+    }
+
+    async fn send_snapshot(
+        self,
+        vote: Vote,
+        snapshot: SnapshotOf,
+        ttl: Duration,
+    ) -> io::Result<SnapshotResponse<TypeConfig>> {
+        let file = fs::read(&snapshot.snapshot.path)?;
+        let question = (Coded(vote), Coded(snapshot.meta.clone()), file);
+        self.call(Rpc::Snapshot, &question, ttl * LONG_TTLS).await
     }
 
     /// Each response begins with the peer's clock.
@@ -149,7 +172,7 @@ impl RaftNetworkV2<TypeConfig> for Link {
         &mut self,
         _: AppendEntriesRequest<TypeConfig>,
         _: RPCOption,
-    ) -> Answered<AppendEntriesResponse<TypeConfig>> {
+    ) -> Answered<AppendResult<TypeConfig>> {
         Err(unreachable_peer(&io::Error::from(
             io::ErrorKind::Unsupported,
         )))
@@ -164,8 +187,18 @@ impl RaftNetworkV2<TypeConfig> for Link {
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
     {
         let link = self.clone();
-        let append = move |requests| link.append(requests, option.soft_ttl());
-        Box::pin(async move { self.shortcut.append(begun(input).await, append).await })
+        Box::pin(async move {
+            let requests = begun(input).await;
+            let answers: BoxStream<'s, _> = if link.is_for_heartbeats {
+                // As in production, a heartbeat has one interval.
+                let sent = link.heartbeat(requests, option.soft_ttl());
+                let answer = timeout(option.hard_ttl(), sent).await;
+                stream::iter(answer.ok().flatten()).boxed()
+            } else {
+                link.append(requests, option.soft_ttl()).await?
+            };
+            Ok(answers)
+        })
     }
 
     async fn vote(
@@ -195,26 +228,14 @@ impl RaftNetworkV2<TypeConfig> for Link {
     async fn full_snapshot(
         &mut self,
         vote: Vote,
-        mut snapshot: openraft::alias::SnapshotOf<TypeConfig, SnapshotFile>,
+        snapshot: SnapshotOf,
         cancel: impl Future<Output = ReplicationClosed> + Send + 'static,
         option: RPCOption,
     ) -> Result<SnapshotResponse<TypeConfig>, StreamingError<TypeConfig>> {
-        if std::mem::replace(&mut self.is_retry, true) {
-            snapshot.snapshot.transfer = None;
-        }
-        let send = async {
-            let file = fs::read(&snapshot.snapshot.path)?;
-            self.call(
-                Rpc::Snapshot,
-                &(Coded(vote), Coded(snapshot.meta.clone()), file),
-                option.soft_ttl() * LONG_TTLS,
-            )
-            .await
-        };
-        tokio::select! {
-            sent = send => sent.map_err(|error| StreamingError::Unreachable(Unreachable::new(&error))),
-            closed = cancel => Err(StreamingError::Closed(closed)),
-        }
+        let link = self.clone();
+        let ttl = option.soft_ttl();
+        let begin = move |snapshot| link.send_snapshot(vote, snapshot, ttl);
+        self.transfer.send(snapshot, cancel, begin).await
     }
 }
 
@@ -236,7 +257,7 @@ pub(super) async fn answer(
         Rpc::Vote => {
             let given = server
                 .raft
-                .vote(read::<Candidacy>(&body)?.into_request())
+                .vote(read::<Candidacy>(&body)?.into_request(&server.raft))
                 .await
                 .map_err(io::Error::other)?;
             promised(stored(&given.vote));
@@ -245,7 +266,7 @@ pub(super) async fn answer(
         Rpc::PreVote => {
             let given = server
                 .raft
-                .pre_vote(read::<Candidacy>(&body)?.into_request())
+                .pre_vote(read::<Candidacy>(&body)?.into_request(&server.raft))
                 .await
                 .map_err(io::Error::other)?;
             write(postcard::to_stdvec(&(clock, Coded(given))))
@@ -265,7 +286,7 @@ pub(super) async fn answer(
             let path = server.snapshots.temporary();
             fs::write(&*path, file)?;
             let snapshot = server.snapshots.check(path).await?;
-            let snapshot = openraft::alias::SnapshotOf::<TypeConfig, _> { meta, snapshot };
+            let snapshot = SnapshotOf { meta, snapshot };
             let done = server
                 .raft
                 .install_full_snapshot(vote, snapshot)

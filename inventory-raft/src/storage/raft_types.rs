@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, fmt, str::FromStr};
 
-use openraft::{EntryPayload, alias};
+use openraft::alias;
 use serde::{Deserialize, Serialize};
 
 use crate::ledger::{Entry, Outcome};
@@ -30,7 +30,7 @@ pub(crate) type Vote = alias::VoteOf<TypeConfig>;
 pub(crate) type LogEntry = alias::EntryOf<TypeConfig>;
 pub(crate) type Membership = alias::StoredMembershipOf<TypeConfig>;
 pub(crate) type SnapshotMeta = alias::SnapshotMetaOf<TypeConfig>;
-pub(crate) type Payload = EntryPayload<Entry, u64, Peer>;
+pub(crate) type Payload = openraft::EntryPayload<Entry, openraft::Membership<u64, Peer>>;
 
 impl fmt::Display for Entry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
