@@ -14,6 +14,7 @@ mod large_entries;
 mod ledger;
 mod ledger_pages;
 mod limits;
+mod mixed_versions;
 mod movements;
 mod openapi;
 mod tls;
