@@ -18,11 +18,16 @@ pub(crate) async fn poll<'a>(
     address: &'a str,
     deadline: Duration,
 ) -> Poll<'a> {
-    let view = timeout(deadline, client.view_of(&background_context(), address)).await;
+    let client = client.clone();
+    let node = address.to_owned();
+    // The task outlives the deadline. A new connection takes three round trips, so each poll of a distant
+    // or busy node would otherwise begin a handshake, and abandon it.
+    let asked = tokio::spawn(async move { client.view_of(&background_context(), &node).await });
+    let view = timeout(deadline, asked).await;
     Poll {
         address,
         timed_out: view.is_err(),
-        view: view.ok().flatten(),
+        view: view.ok().and_then(Result::ok).flatten(),
     }
 }
 

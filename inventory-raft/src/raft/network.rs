@@ -142,15 +142,15 @@ impl NetworkFactory {
         let others = members.iter().filter(|(id, _)| *id != ours);
         let ping = |(id, peer): (u64, Peer)| async move {
             let link = self.link(id, &peer);
-            let sent = link
-                .clone()
-                .send(link.request("meet").body(whole(Vec::new())));
-            if let Err(error) = timeout(CONNECT_LIMIT, sent)
-                .await
-                .unwrap_or_else(|late| Err(late.into()))
-            {
-                tracing::debug!(id, %error, "a member does not respond");
-            }
+            let request = link.request("meet").body(whole(Vec::new()));
+            // The task keeps a slow handshake going, so that a busy node gets a connection too.
+            let sent = tokio::spawn(async move {
+                let sent = timeout(EXCHANGE_LIMIT, link.send(request)).await;
+                if let Err(error) = sent.unwrap_or_else(|late| Err(late.into())) {
+                    tracing::debug!(id, %error, "a member does not respond");
+                }
+            });
+            let _ = timeout(CONNECT_LIMIT, sent).await;
         };
         let mut pings = Vec::new();
         for member in others {
