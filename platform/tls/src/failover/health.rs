@@ -15,6 +15,9 @@ use super::{
     breaker::{Breaker, BreakerSettings, Outcome, State, Ticket},
 };
 
+/// A clock that was set back is noticed after this time.
+const CLOCK_MAX_AGE: Duration = Duration::from_secs(3);
+
 /// The circuit breaker of one instance, for requests that run at the same time.
 #[derive(Debug)]
 pub struct Health {
@@ -24,6 +27,8 @@ pub struct Health {
     is_logged: AtomicBool,
     /// With the time of its arrival.
     report: Mutex<Option<(Arc<Report>, Instant)>>,
+    /// The instance's clock in a recent report that came soonest, with the time of its arrival.
+    clock: Mutex<Option<(i64, Instant)>>,
     /// When a request or a probe last succeeded.
     worked_at: Mutex<Option<Instant>>,
     /// A request has failed.
@@ -41,6 +46,7 @@ impl Health {
             breaker: Mutex::new(Breaker::new(settings)),
             is_logged: AtomicBool::new(false),
             report: Mutex::default(),
+            clock: Mutex::default(),
             worked_at: Mutex::default(),
             suspicion: Notify::new(),
         }
@@ -71,11 +77,19 @@ impl Health {
 
     /// What the instance's clock showed at a past moment, also if it is wrong, or the instance is paused.
     pub fn clock_ms_at(&self, moment: std::time::Instant) -> Option<i64> {
-        let (report, at) = lock(&self.report).clone()?;
+        let (now_ms, at) = (*lock(&self.clock))?;
         let ms = |age: Duration| i64::try_from(age.as_millis()).ok();
-        report
-            .now_ms?
-            .checked_add(ms(at.elapsed())? - ms(moment.elapsed())?)
+        now_ms.checked_add(ms(at.elapsed())? - ms(moment.elapsed())?)
+    }
+
+    /// A delayed report makes the clock seem behind, which would misorder a shopper's requests.
+    fn note_clock(&self, now_ms: Option<i64>) {
+        let arrival = Instant::now();
+        let known = self.clock_ms_at(arrival);
+        let mut clock = lock(&self.clock);
+        if now_ms >= known || clock.is_none_or(|(_, at)| at.elapsed() > CLOCK_MAX_AGE) {
+            *clock = now_ms.map(|now_ms| (now_ms, arrival));
+        }
     }
 
     /// The time since the last success of a request or a probe.
@@ -89,6 +103,7 @@ impl Health {
 
     pub(super) fn probe_succeeded(&self, report: Option<Report>) -> Option<State> {
         *lock(&self.worked_at) = Some(Instant::now());
+        self.note_clock(report.as_ref().and_then(|report| report.now_ms));
         *lock(&self.report) = report.map(|report| (Arc::new(report), Instant::now()));
         self.change(|breaker| breaker.probed(self.created.elapsed(), true))
     }
