@@ -7,6 +7,7 @@
 
 mod allocate;
 mod apply;
+mod checkout;
 mod codec;
 mod command;
 mod correct;
@@ -17,6 +18,7 @@ mod kept_memos;
 mod keys;
 mod levels;
 mod names;
+mod notes;
 mod outcome;
 mod packed_lines;
 mod pages;
@@ -31,8 +33,8 @@ mod stored_outcome;
 mod stored_reservation;
 mod table;
 
-pub use command::{COMMAND_SET, Command, Entry, Line, LogTime, Setting};
-pub(crate) use command::{KEEPING_SET, REPLACE_SET, SHELF_SET};
+pub(crate) use command::{CHECKOUT_SET, KEEPING_SET, REPLACE_SET, SHELF_SET};
+pub use command::{COMMAND_SET, Checkout, Command, Entry, Intent, Line, LogTime, Setting};
 pub use few::{Few, Versions};
 pub use history::{Movement, RetainedVersions};
 pub use kept_memos::MAX_KEPT_BYTES;

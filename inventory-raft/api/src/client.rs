@@ -5,6 +5,7 @@
 
 mod admin;
 mod call;
+mod checkouts;
 mod movements;
 mod open;
 mod recovery;

@@ -1,6 +1,7 @@
 //! The HTTP API of the inventory: paths, requests, responses, and a client.
 
 mod admin;
+mod checkout;
 mod client;
 mod command;
 mod command_tag;
@@ -16,6 +17,11 @@ use http::HeaderName;
 pub use admin::{
     Accepted, AddLearnerRequest, Alarm, AlarmKind, Alarms, ComputeHashesResponse, MemberRequest,
     NodeStatus, StateHash, TransferLeaderRequest,
+};
+pub use checkout::{
+    CLOSED_SKU, CartReservation, Checkout, CheckoutBatch, CheckoutDecision, CheckoutIntent,
+    CheckoutLookup, CheckoutOutcome, MAX_CART_HOLDS, MAX_CHECKOUT_NAMES, Terms, cart_ids,
+    successor,
 };
 pub use client::{AdminClient, AdminError, ClientError, DEFAULT_DEADLINE, InventoryClient};
 pub use command::*;
@@ -39,6 +45,8 @@ pub mod paths {
 
     pub const RESERVATION: &str = "/v1/reservations/{id}";
     pub const RESERVATION_LOOKUP: &str = "/v1/reservation-lookup";
+    pub const CHECKOUTS: &str = "/v1/checkouts";
+    pub const CHECKOUT_LOOKUP: &str = "/v1/checkout-lookup";
     pub const SHELVES: &str = "/v1/shelves";
     pub const EXTEND: &str = "/v1/reservations/{id}/extend";
     pub const ACKNOWLEDGE: &str = "/v1/reservations/acknowledge";

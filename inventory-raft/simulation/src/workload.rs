@@ -1,8 +1,8 @@
 //! The commands of the clients. There are few SKUs with little stock, so the clients compete for
 //! units.
 
-use inventory_api::Correction;
-use inventory_raft::ledger::{Command, Line};
+use inventory_api::{Correction, Terms};
+use inventory_raft::ledger::{Checkout, Command, Intent, Line, LogTime};
 use storefront_types::{CommandId, LocationId, Quantity, ReservationId, Sku};
 use uuid::Uuid;
 
@@ -125,6 +125,9 @@ impl Workload {
         if stock >= 40 && !self.held.is_empty() && stock < 75 {
             return self.follow_up();
         }
+        if self.rng.percent(8) {
+            return self.checkout();
+        }
         let id = CommandId::new(self.id());
         let sku = self.sku();
         let location = self.location();
@@ -230,6 +233,35 @@ impl Workload {
             locations,
             may_split: self.rng.percent(50),
         }
+    }
+
+    /// All clients share a few carts and keys.
+    fn checkout(&mut self) -> Command {
+        let mut shared = |kind: u128| Uuid::from_u128(kind << 64 | u128::from(self.rng.below(20)));
+        let cart = ReservationId::new(shared(1));
+        let names = vec![shared(2)];
+        let intent = match self.rng.below(10) {
+            0 => Intent::Close {
+                ttl_ms: LONG_TTL_MS,
+                keeps_hold: false,
+            },
+            1 => Intent::Refuse,
+            kind => Intent::Buy {
+                lines: vec![self.line(0)],
+                ttl_ms: (kind > 3).then(|| self.rng.between(100, 3_000)),
+                memo: None,
+                preferred: Vec::new(),
+            },
+        };
+        Command::Checkout(Box::new(Checkout {
+            cart,
+            names,
+            has_key: self.rng.percent(50),
+            asked_at: LogTime(u64::MAX),
+            terms: Terms::new([self.rng.percent(50).into(); 6], [0; 6]),
+            over: None,
+            intent,
+        }))
     }
 
     fn follow_up(&mut self) -> Command {

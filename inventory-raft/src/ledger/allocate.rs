@@ -10,13 +10,22 @@ use super::{
     state::Inventory, stored_outcome::StoredOutcome, table::Slot,
 };
 
+/// The units of each SKU, and the SKU's slot.
+pub(super) type Allocated = (Few<ReservedLine>, Few<Slot>);
+
 impl Inventory {
-    /// Finds units for every line. Several lines of one SKU become one. If a line fails, the
-    /// refusal names all lines that fail.
-    pub(super) fn allocate(
+    pub(super) fn allocate_preferring(
         &self,
         lines: &[Line],
-    ) -> Result<(Few<ReservedLine>, Few<Slot>), StoredOutcome> {
+        preferred: Option<&[LocationId]>,
+    ) -> Result<Allocated, StoredOutcome> {
+        let located = preferred.and_then(|preferred| self.with_locations(lines, preferred));
+        self.allocate(located.as_deref().unwrap_or(lines))
+    }
+
+    /// Finds units for every line. Several lines of one SKU become one. If a line fails, the
+    /// refusal names all lines that fail.
+    pub(super) fn allocate(&self, lines: &[Line]) -> Result<Allocated, StoredOutcome> {
         let mut taken = Few::with_capacity(lines.len());
         let mut slots = Few::with_capacity(lines.len());
         let mut refused: Vec<(OutcomeCode, OutcomeLine)> = Vec::new();

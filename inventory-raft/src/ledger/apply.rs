@@ -11,6 +11,7 @@ use storefront_types::{LocationId, MAX_QUANTITY, Quantity, ReservationId, Sku};
 use uuid::Uuid;
 
 use super::{
+    allocate::Allocated,
     command::{Command, Line, LogTime},
     few::Versions,
     levels::{Level, MAX_ON_HAND, SkuStock, share},
@@ -130,6 +131,7 @@ impl Inventory {
                 location,
                 correction,
             } => self.correct(id.uuid(), sku, location, *correction),
+            Command::Checkout(checkout) => self.checkout(checkout).into(),
             Command::Confirm { id } => self.confirm(*id),
             Command::Release { id } => self.release(*id),
             Command::Extend { id, ttl_ms } => self.extend(*id, *ttl_ms),
@@ -472,11 +474,21 @@ impl Inventory {
         if let Some(first) = self.previous_outcome(id.uuid(), print, ttl_ms) {
             return first;
         }
-        let located = preferred.and_then(|preferred| self.with_locations(lines, preferred));
-        let (taken, slots) = match self.allocate(located.as_deref().unwrap_or(lines)) {
-            Ok(taken) => taken,
-            Err(refusal) => return self.store_outcome(id.uuid(), print, refusal),
-        };
+        match self.allocate_preferring(lines, preferred) {
+            Ok(allocated) => self.take_units(id, print, allocated, ttl_ms, memo),
+            Err(refusal) => self.store_outcome(id.uuid(), print, refusal),
+        }
+    }
+
+    /// Makes a reservation under an unused id.
+    pub(super) fn take_units(
+        &mut self,
+        id: ReservationId,
+        print: [u8; 16],
+        (taken, slots): Allocated,
+        ttl_ms: Option<u64>,
+        memo: Option<&Bytes>,
+    ) -> Outcome {
         let mut versions = Versions::with_capacity(taken.len());
         for (line, slot) in taken.iter().zip(slots) {
             versions.push(self.change(slot, |stock| take(stock, line, ttl_ms.is_some())));

@@ -1,7 +1,7 @@
 //! The content of log entries.
 
 use bytes::Bytes;
-use inventory_api::Correction;
+use inventory_api::{Correction, Terms};
 use serde::{Deserialize, Serialize};
 use storefront_types::{CommandId, LocationId, Quantity, ReservationId, Sku};
 use strum::EnumCount;
@@ -10,7 +10,7 @@ use uuid::Uuid;
 use super::codec::{self, CodecError};
 
 /// Version of the command set. Raise it with each new variant of [`Command`].
-pub const COMMAND_SET: u32 = 4;
+pub const COMMAND_SET: u32 = 5;
 
 /// The first set that keeps memos and settings.
 pub(crate) const KEEPING_SET: u32 = 3;
@@ -20,6 +20,9 @@ pub(crate) const SHELF_SET: u32 = 3;
 
 /// The first set with [`Command::Replace`].
 pub(crate) const REPLACE_SET: u32 = 4;
+
+/// The first set with [`Command::Checkout`].
+pub(crate) const CHECKOUT_SET: u32 = 5;
 
 /// A time on the log's own clock, in milliseconds since the Unix epoch.
 #[derive(
@@ -144,6 +147,35 @@ pub enum Command {
         memo: Option<Bytes>,
         preferred: Vec<LocationId>,
     },
+    Checkout(Box<Checkout>),
+}
+
+/// See [`inventory_api::Checkout`]. Never change the order of fields.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Checkout {
+    pub cart: ReservationId,
+    pub names: Vec<Uuid>,
+    pub has_key: bool,
+    pub asked_at: LogTime,
+    pub terms: Terms,
+    pub over: Option<ReservationId>,
+    pub intent: Intent,
+}
+
+/// See [`inventory_api::CheckoutIntent`]. Never change the order of variants and fields.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Intent {
+    Buy {
+        lines: Vec<Line>,
+        ttl_ms: Option<u64>,
+        memo: Option<Bytes>,
+        preferred: Vec<LocationId>,
+    },
+    Refuse,
+    Close {
+        ttl_ms: u64,
+        keeps_hold: bool,
+    },
 }
 
 /// A change of the [`super::Settings`]. Add new variants at the end.
@@ -179,6 +211,7 @@ impl Command {
             | Self::AcknowledgeAndKeep { .. }
             | Self::Expire { .. }
             | Self::ComputeHash
+            | Self::Checkout(_)
             | Self::Configure(_) => None,
         }
     }
@@ -202,6 +235,7 @@ impl Command {
             Self::AcknowledgeAndKeep { .. } | Self::Configure(_) => KEEPING_SET,
             Self::Correct { .. } | Self::Sell { .. } => SHELF_SET,
             Self::Replace { .. } => REPLACE_SET,
+            Self::Checkout(_) => CHECKOUT_SET,
         }
     }
 

@@ -9,6 +9,8 @@ pub(crate) enum Kind {
     Reservation = 3,
     Outcome = 4,
     Settings = 5,
+    Note = 6,
+    Floor = 7,
 }
 
 pub(crate) fn kind(key: &[u8]) -> Option<Kind> {
@@ -18,6 +20,8 @@ pub(crate) fn kind(key: &[u8]) -> Option<Kind> {
         Kind::Reservation,
         Kind::Outcome,
         Kind::Settings,
+        Kind::Note,
+        Kind::Floor,
     ]
     .into_iter()
     .find(|kind| key.first() == Some(&(*kind as u8)))

@@ -1,6 +1,6 @@
 //! The outcome of a command.
 
-use inventory_api::{Allocation, OutcomeCode};
+use inventory_api::{Allocation, CheckoutDecision, CheckoutOutcome, OutcomeCode};
 use serde::{Deserialize, Serialize};
 use storefront_types::Sku;
 
@@ -18,6 +18,29 @@ pub struct OutcomeLine {
     pub shortage: Option<Box<(u64, u64)>>,
 }
 
+impl From<&OutcomeLine> for inventory_api::OutcomeLine {
+    fn from(line: &OutcomeLine) -> Self {
+        Self {
+            sku: line.sku.clone(),
+            version: line.version,
+            allocations: line.allocations.to_vec(),
+            requested: line.shortage.as_ref().map(|shortage| shortage.0),
+            available: line.shortage.as_ref().map(|shortage| shortage.1),
+        }
+    }
+}
+
+impl From<&inventory_api::OutcomeLine> for OutcomeLine {
+    fn from(line: &inventory_api::OutcomeLine) -> Self {
+        Self {
+            sku: line.sku.clone(),
+            version: line.version,
+            allocations: line.allocations.iter().cloned().collect(),
+            shortage: line.requested.zip(line.available).map(Box::new),
+        }
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Outcome {
     pub code: OutcomeCode,
@@ -25,6 +48,22 @@ pub struct Outcome {
     pub expires_at: Option<LogTime>,
     /// This is the stored outcome of an earlier command with the same id.
     pub replayed: bool,
+    /// The outcome of a [`super::Command::Checkout`], whose `code` only says whether units were short.
+    #[serde(skip)]
+    pub checkout: Option<Box<CheckoutOutcome>>,
+}
+
+impl From<CheckoutOutcome> for Outcome {
+    fn from(checkout: CheckoutOutcome) -> Self {
+        let code = match checkout.decision {
+            CheckoutDecision::Short(_) => OutcomeCode::InsufficientStock,
+            _ => OutcomeCode::Ok,
+        };
+        Self {
+            checkout: Some(Box::new(checkout)),
+            ..Self::of(code)
+        }
+    }
 }
 
 impl Outcome {
@@ -34,6 +73,7 @@ impl Outcome {
             lines: Few::new(),
             expires_at: None,
             replayed: false,
+            checkout: None,
         }
     }
 

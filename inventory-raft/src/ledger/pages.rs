@@ -12,6 +12,7 @@ use super::{
     command::LogTime,
     keys::{self, Kind},
     levels::SkuStock,
+    notes::{Note, Notes},
     records::{RecordError, decoded},
     settings::Settings,
     state::{IdempotencyRecord, Inventory},
@@ -31,6 +32,8 @@ pub struct ChangedPages {
     skus: Vec<(u32, Arc<Page<Sku, SkuStock>>)>,
     reservations: Vec<(u32, Arc<Page<ReservationId, StoredReservation>>)>,
     outcomes: Vec<(u32, Arc<Page<Uuid, IdempotencyRecord>>)>,
+    notes: Vec<(u32, Arc<Page<Uuid, Note>>)>,
+    floor: LogTime,
 }
 
 fn encoded<K: Serialize, V: Serialize>(
@@ -45,7 +48,10 @@ fn encoded<K: Serialize, V: Serialize>(
 impl ChangedPages {
     /// Returns true if at most the clock and the settings have changed.
     pub fn is_empty(&self) -> bool {
-        self.skus.is_empty() && self.reservations.is_empty() && self.outcomes.is_empty()
+        self.skus.is_empty()
+            && self.reservations.is_empty()
+            && self.outcomes.is_empty()
+            && self.notes.is_empty()
     }
 
     pub fn encode(&self) -> impl Iterator<Item = StoredPage> {
@@ -53,11 +59,13 @@ impl ChangedPages {
         let settings = (keys::page(Kind::Settings, 0), codec::encode(&self.settings));
         let skus = encoded(Kind::Sku, &self.skus);
         let reservations = encoded(Kind::Reservation, &self.reservations);
-        [clock, settings]
+        let floor = (keys::page(Kind::Floor, 0), codec::encode(&self.floor));
+        [clock, settings, floor]
             .into_iter()
             .chain(skus)
             .chain(reservations)
             .chain(encoded(Kind::Outcome, &self.outcomes))
+            .chain(encoded(Kind::Note, &self.notes))
     }
 }
 
@@ -91,6 +99,7 @@ impl Inventory {
         self.skus.mark_all();
         self.reservations.mark_all();
         self.outcomes.mark_all();
+        self.notes.table.mark_all();
     }
 
     /// The changes since the last call.
@@ -101,6 +110,8 @@ impl Inventory {
             skus: self.skus.take_changed(),
             reservations: self.reservations.take_changed(),
             outcomes: self.outcomes.take_changed(),
+            notes: self.notes.table.take_changed(),
+            floor: self.notes.floor,
         }
     }
 
@@ -112,6 +123,7 @@ impl Inventory {
             skus: table(pages, Kind::Sku)?,
             reservations: table(pages, Kind::Reservation)?,
             outcomes: table(pages, Kind::Outcome)?,
+            notes: Notes::new(table(pages, Kind::Note)?, single(pages, Kind::Floor)?),
             ..Self::default()
         };
         state.rebuild();

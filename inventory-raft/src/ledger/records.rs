@@ -11,6 +11,7 @@ use super::{
     command::LogTime,
     keys::{self, Kind},
     levels::SkuStock,
+    notes::{Note, Notes},
     settings::Settings,
     state::{IdempotencyRecord, Inventory},
     stored_reservation::StoredReservation,
@@ -37,6 +38,8 @@ pub struct Frozen {
     reservations: FrozenPages<ReservationId, StoredReservation>,
     outcomes: FrozenPages<Uuid, IdempotencyRecord>,
     settings: Settings,
+    notes: FrozenPages<Uuid, Note>,
+    floor: LogTime,
 }
 
 impl Inventory {
@@ -47,6 +50,8 @@ impl Inventory {
             reservations: self.reservations.freeze(),
             outcomes: self.outcomes.freeze(),
             settings: self.settings.clone(),
+            notes: self.notes.table.freeze(),
+            floor: self.notes.floor,
         }
     }
 
@@ -94,11 +99,16 @@ impl Frozen {
             &mut give,
         )?;
         each_of(&self.outcomes, Kind::Outcome, |id| id.as_bytes(), &mut give)?;
-        if self.settings == Settings::default() {
-            return Ok(());
+        // Earlier releases can read a ledger that has none of the following.
+        if self.settings != Settings::default() {
+            let key = keys::record(Kind::Settings, &[]);
+            give(&key, &codec::encode(&self.settings))?;
         }
-        let key = keys::record(Kind::Settings, &[]);
-        give(&key, &codec::encode(&self.settings))
+        each_of(&self.notes, Kind::Note, |name| name.as_bytes(), &mut give)?;
+        if self.floor != LogTime::default() {
+            give(&keys::record(Kind::Floor, &[]), &codec::encode(&self.floor))?;
+        }
+        Ok(())
     }
 
     pub fn state_hash(&self) -> String {
@@ -144,6 +154,8 @@ pub struct RecordLoader {
     reservations: Loader<ReservationId, StoredReservation>,
     outcomes: Loader<Uuid, IdempotencyRecord>,
     settings: Settings,
+    notes: Loader<Uuid, Note>,
+    floor: LogTime,
 }
 
 impl RecordLoader {
@@ -154,6 +166,8 @@ impl RecordLoader {
             Some(Kind::Reservation) => self.reservations.push(decoded(key, value)?),
             Some(Kind::Outcome) => self.outcomes.push(decoded(key, value)?),
             Some(Kind::Settings) => self.settings = decoded(key, value)?,
+            Some(Kind::Note) => self.notes.push(decoded(key, value)?),
+            Some(Kind::Floor) => self.floor = decoded(key, value)?,
             None => return Err(RecordError::UnknownKey(key.to_vec())),
         }
         Ok(())
@@ -167,6 +181,7 @@ impl RecordLoader {
             reservations: self.reservations.finish(),
             outcomes: self.outcomes.finish(),
             settings: self.settings,
+            notes: Notes::new(self.notes.finish(), self.floor),
             ..Inventory::default()
         };
         // No checkpoint has these pages.

@@ -8,11 +8,12 @@ use storefront_types::{LocationId, ReservationId, Sku};
 use uuid::Uuid;
 
 use super::{
-    command::{Command, KEEPING_SET, LogTime},
+    command::{CHECKOUT_SET, Command, KEEPING_SET, LogTime},
     history_index::{HistoryIndex, Record},
     kept_memos::KeptMemos,
     levels::SkuStock,
     names::{NameIndex, Names},
+    notes::Notes,
     outcome::Outcome,
     reservation::Reservation,
     settings::Settings,
@@ -74,6 +75,7 @@ pub struct Inventory {
     pub(crate) history_index: HistoryIndex,
     pub(crate) kept_memos: KeptMemos,
     pub(crate) settings: Settings,
+    pub(crate) notes: Notes,
 }
 
 impl Inventory {
@@ -83,6 +85,8 @@ impl Inventory {
         self.evict_memos();
         self.evict_expired();
         self.evict_refusals(MAX_REFUSALS);
+        let forgotten = LogTime(self.clock.0.saturating_sub(IDEMPOTENCY_RETENTION_MS));
+        self.notes.evict_until(forgotten, EVICTIONS_PER_ENTRY);
         commands
             .iter()
             .map(|command| self.apply(time, command))
@@ -105,6 +109,9 @@ impl Inventory {
 
     /// The members know at least this set of commands, because the state has its traces.
     pub(crate) fn used_command_set(&self) -> u32 {
+        if self.notes.is_used() {
+            return CHECKOUT_SET;
+        }
         let has_traces = self.kept_memos.bytes() > 0 || self.settings != Settings::default();
         if has_traces { KEEPING_SET } else { 1 }
     }
@@ -115,6 +122,7 @@ impl Inventory {
             + self.reservations.reusable_bytes()
             + self.reservations.free_slots() * USUAL_PACKED_BYTES
             + self.outcomes.reusable_bytes()
+            + self.notes.table.reusable_bytes()
     }
 
     /// The commands that expire the holds and memos whose time is over at `now`. The leader submits
@@ -208,7 +216,7 @@ impl Inventory {
         fingerprint: [u8; 16],
         stored: StoredOutcome,
     ) -> Outcome {
-        let queue = if stored.is_refusal() {
+        let queue = if stored.may_go_early() {
             &mut self.refusals
         } else {
             &mut self.evictable
@@ -326,7 +334,7 @@ impl Inventory {
             names.share_outcome(&mut known.stored, |sku, newer| {
                 movements.push((sku, Record::Outcome(at), newer));
             });
-            let queue = match known.stored.is_refusal() {
+            let queue = match known.stored.may_go_early() {
                 true => &mut refusals,
                 false => &mut evictable,
             };

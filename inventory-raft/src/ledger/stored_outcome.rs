@@ -97,6 +97,16 @@ impl StoredOutcome {
         }
     }
 
+    /// The id closes a cart. No other command stores this code.
+    pub(crate) fn closed() -> Self {
+        Self::refused(OutcomeCode::AlreadyReleased)
+    }
+
+    /// Returns whether the ledger may forget it before 48 hours have passed.
+    pub(crate) fn may_go_early(&self) -> bool {
+        self.is_refusal() && *self != Self::closed()
+    }
+
     /// A refusal because of one SKU, with the two numbers that do not match.
     pub(crate) fn refused_for(
         code: OutcomeCode,

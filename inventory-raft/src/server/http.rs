@@ -3,6 +3,7 @@
 mod admin_routes;
 mod api;
 mod change_stream;
+mod checkout_routes;
 mod cluster_route;
 mod command_routes;
 mod convert;
@@ -40,7 +41,11 @@ fn routes() -> OpenApiRouter<Arc<Api>> {
         .routes(routes!(ledger_route::movements));
     let changes = OpenApiRouter::new().routes(routes!(change_stream::changes));
     let cluster = OpenApiRouter::new().routes(routes!(cluster_route::cluster));
+    let checkouts = OpenApiRouter::new()
+        .routes(routes!(checkout_routes::checkouts))
+        .routes(routes!(checkout_routes::look_up_checkout));
     tagged("command_routes", command_routes::routes())
+        .merge(tagged("checkout_routes", checkouts))
         .merge(tagged("query_routes", reads))
         .merge(tagged("ledger_route", ledger))
         .merge(tagged("change_stream", changes))

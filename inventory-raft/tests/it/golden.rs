@@ -7,7 +7,7 @@
 
 use std::{collections::HashSet, convert::Infallible, fmt::Write, fs, mem::discriminant};
 
-use inventory_raft::ledger::{Command, Entry, Inventory, Line, LogTime, Setting};
+use inventory_raft::ledger::{Checkout, Command, Entry, Intent, Inventory, Line, LogTime, Setting};
 use storefront_types::{CommandId, Quantity, ReservationId};
 use uuid::Uuid;
 
@@ -35,6 +35,23 @@ fn commands() -> Vec<(&'static str, Command)> {
         sku: "cup".parse().unwrap(),
         location: "eu-1".parse().unwrap(),
         quantity: quantity(units),
+    };
+    let buy = |units| Intent::Buy {
+        lines: vec![line(units)],
+        ttl_ms: Some(60_000),
+        memo: Some("memo".into()),
+        preferred: vec!["eu".parse().unwrap()],
+    };
+    let checkout = |n, intent| {
+        Command::Checkout(Box::new(Checkout {
+            cart: of(id(n)),
+            names: vec![id(n + 100)],
+            has_key: true,
+            asked_at: LogTime(1_750_000_000_000),
+            terms: inventory_api::Terms::new([1; 6], [2; 6]),
+            over: None,
+            intent,
+        }))
     };
     vec![
         ("receive", receive(1, 300)),
@@ -164,6 +181,19 @@ fn commands() -> Vec<(&'static str, Command)> {
                 memo: Some("memo".into()),
                 preferred: vec!["eu".parse().unwrap()],
             },
+        ),
+        ("checkout", checkout(23, buy(1))),
+        ("short checkout", checkout(24, buy(9_000))),
+        ("refused checkout", checkout(25, Intent::Refuse)),
+        (
+            "closing checkout",
+            checkout(
+                26,
+                Intent::Close {
+                    ttl_ms: 60_000,
+                    keeps_hold: false,
+                },
+            ),
         ),
     ]
 }

@@ -85,10 +85,18 @@ impl InventoryClient {
         path: &str,
         body: &B,
     ) -> Called<Option<T>> {
-        match self
-            .call(context, path, Some(&to_json(body)?), false)
-            .await?
-        {
+        self.post_to_any(context, path, body, false).await
+    }
+
+    /// Like [`Self::post_if_known`]. With `any`, asks the nearest node.
+    pub(super) async fn post_to_any<B: Serialize, T: DeserializeOwned>(
+        &self,
+        context: &CallContext,
+        path: &str,
+        body: &B,
+        any: bool,
+    ) -> Called<Option<T>> {
+        match self.call(context, path, Some(&to_json(body)?), any).await? {
             (StatusCode::NOT_FOUND, _) => Ok(None),
             (status, bytes) => expect(status, &bytes).map(Some),
         }

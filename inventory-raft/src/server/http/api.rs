@@ -58,7 +58,10 @@ impl Api {
         commands: Vec<Command>,
         view: &View,
     ) -> Result<Vec<Outcome>, Response> {
-        let sells = |command| takes_stock(command) || matches!(command, &Command::Confirm { .. });
+        let sells = |command| {
+            takes_stock(command)
+                || matches!(command, &Command::Confirm { .. } | &Command::Checkout(_))
+        };
         if self.node.is_leader() && commands.iter().any(sells) && self.is_restored() {
             return Err(error::restored(view));
         }

@@ -72,7 +72,7 @@ pub(super) async fn sell(api: &Api, headers: &HeaderMap, request: CommandRequest
     Ok(api.run_command(StatusCode::CREATED, command).await)
 }
 
-fn invalid(name: &str, reason: String) -> ProblemResponse {
+pub(super) fn invalid(name: &str, reason: String) -> ProblemResponse {
     let detail = format!("{name}: {reason}");
     Problem::new(ProblemType::InvalidRequest)
         .detail(detail)
@@ -80,7 +80,7 @@ fn invalid(name: &str, reason: String) -> ProblemResponse {
         .into()
 }
 
-fn lines(lines: Vec<LineRequest>) -> Parsed<Vec<Line>> {
+pub(super) fn lines(lines: Vec<LineRequest>) -> Parsed<Vec<Line>> {
     if lines.is_empty() || lines.len() > MAX_LINES {
         return Err(invalid(
             "lines",
@@ -108,7 +108,7 @@ fn lines(lines: Vec<LineRequest>) -> Parsed<Vec<Line>> {
     Ok(lines.into_iter().map(line).collect())
 }
 
-fn ttl(ttl_ms: u64) -> Parsed<u64> {
+pub(super) fn ttl(ttl_ms: u64) -> Parsed<u64> {
     match (MIN_TTL_MS..=MAX_TTL_MS).contains(&ttl_ms) {
         true => Ok(ttl_ms),
         false => Err(invalid(
@@ -119,7 +119,7 @@ fn ttl(ttl_ms: u64) -> Parsed<u64> {
 }
 
 /// Checks a request, and converts it to the form that the log stores.
-fn command(request: CommandRequest) -> Parsed<Command> {
+pub(super) fn command(request: CommandRequest) -> Parsed<Command> {
     Ok(match request {
         CommandRequest::Reserve(of) => Command::Reserve {
             id: of.id,

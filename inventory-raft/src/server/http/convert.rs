@@ -13,17 +13,10 @@ use crate::{
 };
 
 pub(super) fn outcome(id: Uuid, of: Outcome) -> inventory_api::Outcome {
-    let lines = of.lines.iter().map(|line| inventory_api::OutcomeLine {
-        sku: line.sku.clone(),
-        version: line.version,
-        allocations: line.allocations.to_vec(),
-        requested: line.shortage.as_ref().map(|shortage| shortage.0),
-        available: line.shortage.as_ref().map(|shortage| shortage.1),
-    });
     inventory_api::Outcome {
         outcome: of.code,
         id,
-        lines: lines.collect(),
+        lines: of.lines.iter().map(Into::into).collect(),
         expires_at: of.expires_at.map(clock::date),
         replayed: of.replayed,
     }

@@ -1,0 +1,146 @@
+//! Routes of checkouts. A cluster with an older member answers `404`, as an older leader does.
+
+use std::sync::Arc;
+
+use axum::{
+    extract::State,
+    response::{IntoResponse, Response},
+};
+use inventory_api::{
+    CheckoutBatch, CheckoutDecision, CheckoutIntent, CheckoutLookup, CheckoutOutcome,
+    CommandRequest, Consistency, MAX_BATCH_COMMANDS, MAX_CHECKOUT_NAMES, MAX_LINES, MAX_PREFERRED,
+};
+use storefront_service::{ProblemResponse, StrictJson};
+use storefront_types::{Problem, ProblemType};
+
+use super::{
+    api::Api,
+    command_routes::{command, invalid, lines, ttl},
+    error,
+};
+use crate::{
+    ledger::{CHECKOUT_SET, Checkout, Command, Intent, LogTime},
+    storage::limits::{MAX_BATCH_BODY_BYTES, MAX_COMMAND_BODY_BYTES},
+};
+
+const MAX_STALENESS_MS: u64 = 2_000;
+
+type Answer = Result<Response, Response>;
+
+/// Only the leader hears from all members.
+fn check_known(api: &Api) -> Result<(), Response> {
+    if api.node.is_leader() && api.node.check_known(CHECKOUT_SET).is_err() {
+        let detail = "a member may run an earlier release, which knows no checkouts. Upgrade all nodes of the inventory";
+        let problem = Problem::new(ProblemType::NotFound).detail(detail);
+        return Err(ProblemResponse(problem).into_response());
+    }
+    Ok(())
+}
+
+fn at_most(name: &str, length: usize, most: usize) -> Result<(), ProblemResponse> {
+    match length <= most {
+        true => Ok(()),
+        false => Err(invalid(name, format!("must have at most {most} items"))),
+    }
+}
+
+/// `is_full`: the ledger may take no more stock, but still answers what it has decided.
+fn add(
+    commands: &mut Vec<Command>,
+    checkout: inventory_api::Checkout,
+    is_full: bool,
+) -> Result<(), ProblemResponse> {
+    at_most("names", checkout.names.len(), MAX_CHECKOUT_NAMES)?;
+    let intent = match checkout.intent {
+        CheckoutIntent::Buy { .. } if is_full => Intent::Refuse,
+        CheckoutIntent::Buy {
+            lines: wanted,
+            ttl_ms,
+            memo,
+            mut preferred,
+            allowances,
+        } => {
+            at_most("allowances", allowances.len(), MAX_LINES)?;
+            for allowance in allowances {
+                commands.push(command(CommandRequest::InAdvance(allowance))?);
+            }
+            preferred.truncate(MAX_PREFERRED);
+            Intent::Buy {
+                lines: lines(wanted)?,
+                ttl_ms: ttl_ms.map(ttl).transpose()?,
+                memo: memo.map(|memo| memo.0),
+                preferred,
+            }
+        }
+        CheckoutIntent::Close { ttl_ms, keeps_hold } => Intent::Close { ttl_ms, keeps_hold },
+        _ => Intent::Refuse,
+    };
+    commands.push(Command::Checkout(Box::new(Checkout {
+        cart: checkout.cart,
+        names: checkout.names,
+        has_key: checkout.has_key,
+        asked_at: LogTime(checkout.asked_at_ms),
+        terms: checkout.terms,
+        over: checkout.over,
+        intent,
+    })));
+    Ok(())
+}
+
+/// Decides for each checkout whether it is new, repeated or late, and holds or sells the lines of a new
+/// one. Safe to repeat.
+#[utoipa::path(post, path = inventory_api::paths::CHECKOUTS, request_body = CheckoutBatch,
+    responses((status = 200, body = Vec<CheckoutOutcome>), (status = 404, body = Problem)))]
+pub(super) async fn checkouts(
+    State(api): State<Arc<Api>>,
+    StrictJson(batch): StrictJson<CheckoutBatch, MAX_BATCH_BODY_BYTES>,
+) -> Answer {
+    check_known(&api)?;
+    let is_full = api.monitor.status().is_full;
+    let is_turned_away = |checkout: &inventory_api::Checkout| {
+        is_full && matches!(checkout.intent, CheckoutIntent::Buy { .. })
+    };
+    let turned_away: Vec<bool> = batch.checkouts.iter().map(is_turned_away).collect();
+    let mut commands = Vec::with_capacity(batch.checkouts.len());
+    for checkout in batch.checkouts {
+        add(&mut commands, checkout, is_full).map_err(IntoResponse::into_response)?;
+    }
+    if !(1..=MAX_BATCH_COMMANDS).contains(&commands.len()) {
+        let reason = format!("must have between 1 and {MAX_BATCH_COMMANDS} items and allowances");
+        return Err(invalid("checkouts", reason).into_response());
+    }
+    let view = api.node.view();
+    let outcomes = api.submit(commands, &view).await?;
+    let outcomes = outcomes.into_iter().filter_map(|outcome| outcome.checkout);
+    let answer = |(outcome, is_turned_away): (Box<CheckoutOutcome>, bool)| match outcome.decision {
+        CheckoutDecision::Nothing if is_turned_away => CheckoutDecision::Stale.into(),
+        _ => *outcome,
+    };
+    let outcomes: Vec<CheckoutOutcome> = outcomes.zip(turned_away).map(answer).collect();
+    Ok(error::found(outcomes, &view))
+}
+
+/// The result of a key, or else the cart's sale, its close or its last hold. Linearizable by default.
+#[utoipa::path(post, path = inventory_api::paths::CHECKOUT_LOOKUP, request_body = CheckoutLookup,
+    responses((status = 200, body = CheckoutOutcome), (status = 404, body = Problem)))]
+pub(super) async fn look_up_checkout(
+    State(api): State<Arc<Api>>,
+    StrictJson(lookup): StrictJson<CheckoutLookup, MAX_COMMAND_BODY_BYTES>,
+) -> Answer {
+    at_most("names", lookup.names.len(), MAX_CHECKOUT_NAMES)
+        .map_err(IntoResponse::into_response)?;
+    match lookup.consistency {
+        Consistency::Linearizable => {
+            api.linearize().await?;
+            check_known(&api)?;
+        }
+        Consistency::Local => _ = api.as_of(Some(MAX_STALENESS_MS))?,
+    }
+    let view = api.node.view();
+    let applied = api.node.shared.read();
+    let found = applied
+        .inventory
+        .look_up_checkout(lookup.cart, &lookup.names);
+    drop(applied);
+    Ok(error::found(found, &view))
+}
