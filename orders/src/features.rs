@@ -219,6 +219,7 @@ impl Features {
     }
 }
 
+#[allow(deprecated, reason = "a literal needs all fields")]
 fn checkouts(
     args: &ServeArgs,
     orders: LiveOrders,

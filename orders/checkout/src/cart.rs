@@ -32,12 +32,12 @@ pub use failovers::{LEASE_MS, POLL_EVERY};
 pub use holds::{HoldShares, Holds};
 pub(crate) use holds::{Holder, TooMuchHeld};
 pub use id::successor;
-pub(crate) use id::{MAX_SUCCESSORS, created_at_ms};
+pub(crate) use id::{created_at_ms, ids, order_id};
 pub(crate) use line::CartLine;
 #[cfg(test)]
 pub(crate) use line::tests;
 pub(crate) use merge::Register;
-pub(crate) use named::{NO_CART, Named, NamedCheckout, Names, Running};
+pub(crate) use named::{Hint, NO_CART, NamedCheckout, Names};
 pub(crate) use record::{CartQuote, Decision, Registered, Shortage, ShownPrice};
 pub use record::{CartRecord, Units, WantedCurrency};
 pub use redis_scripts::{CachedCart, CartCache, CartWrite, RedisScripts};

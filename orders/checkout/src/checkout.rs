@@ -1,46 +1,30 @@
 //! Turns a cart into one order. docs/develop/carts.md explains how.
 
-mod acknowledger;
-mod attempt;
-mod availability;
-mod cart_outcome;
 mod checkouts;
-mod commands;
-mod customers;
-mod estimate;
-mod forward;
-mod forwarder;
-mod hold;
-mod join;
-mod known_customers;
-mod live_forwarder;
+mod ledger;
 mod live_orders;
-mod lost_cart;
-mod own_units;
-mod paid;
-mod price;
-mod purchase;
-mod quotes;
-mod run;
-mod second_purchase;
-mod services;
+mod quoting;
+mod search;
 mod shopping;
-mod unpaid;
+mod steps;
 mod withdrawal;
 
-pub use acknowledger::Acknowledger;
-pub use checkouts::{Bought, Checkouts, Found, NotBought};
-pub use commands::Commands;
-pub use forwarder::{ForwardedPurchase, ForwardedResult, Forwarder, NotForwarded};
-pub use join::PreparedJoin;
-pub use known_customers::KnownCustomers;
-pub(crate) use live_forwarder::FORWARD_PATH;
-pub use live_forwarder::LiveForwarder;
+pub use checkouts::{Bought, Checkouts, NotBought};
+pub use ledger::{
+    acknowledger::Acknowledger,
+    commands::Commands,
+    forwarder::{ForwardedPurchase, ForwardedResult, Forwarder, NotForwarded},
+    live_forwarder::LiveForwarder,
+    purchase::Finished,
+    services::{LiveServices, purchase_lines},
+};
+pub(crate) use ledger::{live_forwarder::FORWARD_PATH, purchase::Service};
 pub use live_orders::LiveOrders;
-pub(crate) use own_units::LEADER_TIMEOUT;
-pub use own_units::OwnUnits;
-pub use price::Refused;
-pub use purchase::Finished;
-pub(crate) use purchase::Service;
-pub use quotes::{Quotes, lines};
-pub use services::{LiveServices, purchase_lines};
+pub(crate) use quoting::own_units::LEADER_TIMEOUT;
+pub use quoting::{
+    known_customers::KnownCustomers,
+    own_units::OwnUnits,
+    quotes::{Quotes, lines},
+};
+pub use search::Found;
+pub use shopping::{join::PreparedJoin, price::Refused};

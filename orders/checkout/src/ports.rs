@@ -1,13 +1,15 @@
 //! What a checkout needs from other stores and services, beside the stores of carts. The simulation
 //! replaces them.
 
+pub(crate) mod before_set_5;
+
 use std::{sync::Arc, time::Duration};
 
 use async_trait::async_trait;
 use catalog_api::PriceQuote;
 use inventory_api::{
-    ClientError, Consistency, InAdvanceRequest, Outcome, PurchaseRequest, ReplaceRequest,
-    Reservation, ReservationState, ReserveRequest, Stock,
+    Checkout, CheckoutLookup, CheckoutOutcome, ClientError, Consistency, InAdvanceRequest, Outcome,
+    PurchaseRequest, ReplaceRequest, Reservation, ReservationState, ReserveRequest, Stock,
 };
 use orders_api::{Contact, Order};
 use orders_db::DatabaseError;
@@ -32,7 +34,24 @@ pub enum Command {
 /// Each call is safe to repeat.
 #[async_trait]
 pub trait Inventory: Send + Sync {
-    /// Only a success says whether it is a replay.
+    /// Lets the inventory decide a checkout. By default, uses only the commands of released versions.
+    async fn checkout(
+        &self,
+        context: &CallContext,
+        checkout: Checkout,
+    ) -> Result<CheckoutOutcome, ClientError> {
+        before_set_5::checkout(self, context, &checkout).await
+    }
+
+    /// See [`inventory_api::InventoryClient::look_up_checkout`]. By default, knows no keys.
+    async fn look_up_checkout(
+        &self,
+        context: &CallContext,
+        lookup: &CheckoutLookup,
+    ) -> Result<CheckoutOutcome, ClientError> {
+        before_set_5::look_up(self, context, lookup).await
+    }
+
     async fn send(&self, context: &CallContext, command: Command) -> Result<Outcome, ClientError>;
 
     async fn release(

@@ -30,6 +30,7 @@ pub(crate) fn outcome(result: &Result<Bought, NotBought>) -> &'static str {
         NotBought::PriceChanged { .. } => "price_changed",
         NotBought::Declined(_) => "declined",
         NotBought::GivenUp
+        | NotBought::TooLate { .. }
         | NotBought::Superseded
         | NotBought::CartMoved
         | NotBought::PaidTooLate => "given_up",
@@ -42,7 +43,7 @@ pub(crate) fn outcome(result: &Result<Bought, NotBought>) -> &'static str {
         | NotBought::NotDelivered
         | NotBought::NotDeliveredBy(_)
         | NotBought::NotPayable => "invalid",
-        NotBought::Unavailable(_) => "unavailable",
+        NotBought::Unavailable(_) | NotBought::Stale => "unavailable",
         NotBought::Busy(_) => "busy",
         NotBought::Unknown => "unknown",
     }
@@ -187,11 +188,22 @@ pub fn not_bought(reason: NotBought) -> ProblemResponse {
         }
         NotBought::KeyReused => problem(
             ProblemType::IdempotencyKeyReused,
-            "this key belongs to another cart; send a new key".into(),
+            "this key came first with another cart or other content; send a new key".into(),
         )
         .into(),
+        NotBought::TooLate { order, is_key_reused } => {
+            let (kind, detail) = match is_key_reused {
+                true => (ProblemType::IdempotencyKeyReused, "this key has made an order with other content, which stands; nothing else was bought"),
+                false => (ProblemType::CheckoutGivenUp, "this cart has become an order with other terms, which stands; nothing else was bought"),
+            };
+            let problem = problem(kind, detail.into());
+            order.into_iter().fold(problem, |problem, id| problem.member("order_id", id)).into()
+        }
+        NotBought::Stale => {
+            unavailable("this attempt came too late to be decided, or the inventory is full; repeat the same request")
+        }
         NotBought::GivenUp | NotBought::Superseded => {
-            let detail = "this cart was not bought, and the shopper has changed it since; show the current cart, and check out with a new key";
+            let detail = "this request buys nothing, because its payment has ended, or the shopper has changed or confirmed the cart since; show the current cart, and check out with a new key";
             problem(ProblemType::CheckoutGivenUp, detail.into()).into()
         }
         NotBought::PaidTooLate => {
@@ -200,7 +212,7 @@ pub fn not_bought(reason: NotBought) -> ProblemResponse {
         }
         NotBought::CartMoved => problem(
             ProblemType::CheckoutGivenUp,
-            "a sign-in or a failover changed the cart; show it, and check out again".into(),
+            "a sign-in, a failover or too many payments have given the cart a new id; show it, and check out again".into(),
         )
         .into(),
         NotBought::PaymentPending => problem(

@@ -80,7 +80,12 @@ impl AcceptedOrder {
     /// The order of a reservation. `None` if no checkout made the reservation, or if the inventory
     /// dropped the memo because PostgreSQL has the order.
     pub fn of(reservation: &Reservation) -> Option<Self> {
-        let json = zstd::bulk::decompress(&reservation.memo.as_ref()?.0, MAX_JSON_BYTES).ok()?;
+        Self::decode(reservation.memo.as_ref()?)
+    }
+
+    /// `None` if the memo is no order.
+    pub fn decode(memo: &Memo) -> Option<Self> {
+        let json = zstd::bulk::decompress(&memo.0, MAX_JSON_BYTES).ok()?;
         serde_json::from_slice(&json).ok()
     }
 

@@ -1,6 +1,6 @@
 //! A cart that two regions serve, one after the other.
 
-use std::process::Command;
+use std::{process::Command, time::UNIX_EPOCH};
 
 use serde_json::{Value, json};
 use test_support::{Proxy, ServiceProcess, Shopper, TestRedis, eventually, until};
@@ -117,6 +117,7 @@ async fn another_region_asks_for_a_confirmation_and_its_refusal_is_final() {
     let regions = Regions::start().await;
     let id = regions.at_home.cart().await["id"].clone();
     let request = json!({"cart_id": id});
+    let asked_at = UNIX_EPOCH.elapsed().unwrap().as_millis().to_string();
     let refusal = regions
         .away
         .checkout(request.clone())
@@ -126,7 +127,8 @@ async fn another_region_asks_for_a_confirmation_and_its_refusal_is_final() {
     assert!(is(&refusal, "price-changed"), "{refusal}");
 
     // The first attempt has waited in the home region.
-    regions.at_home.checkout(request).await.expect(409).json();
+    let first = regions.at_home.checkout(request);
+    first.header("asked-at", &asked_at).await.expect(503);
     assert_eq!(regions.running.stock("LAMP").await.on_hand(), 100);
 
     let (status, order) = buy(&regions.away, &refusal["quote"]).await;
@@ -135,16 +137,13 @@ async fn another_region_asks_for_a_confirmation_and_its_refusal_is_final() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_key_that_the_home_region_may_have_used_buys_nothing_elsewhere() {
+async fn a_key_that_another_region_has_refused_buys_once() {
     let regions = Regions::start().await;
     let with_key = |shopper: &Shopper| shopper.checkout(json!({})).key("k");
-    let second = with_key(&regions.away).header("earlier-attempt", "1");
-    second.await.expect(504).json();
+    with_key(&regions.away).await.expect(409);
     regions.away.get("/v1/cart").await.json();
-    with_key(&regions.away).await.expect(504).json();
-
-    let order = with_key(&regions.at_home).await.expect(201).json();
-    assert_eq!(with_key(&regions.away).await.json()["id"], order["id"]);
+    let order = with_key(&regions.away).await.expect(201).json();
+    assert_eq!(with_key(&regions.at_home).await.json()["id"], order["id"]);
     assert_eq!(regions.running.stock("LAMP").await.on_hand(), 99);
 }
 

@@ -1,12 +1,12 @@
 //! A cart becomes one order, whatever happens to the responses.
 
 use serde_json::{Value, json};
-use test_support::{Shopper, TestRedis, eventually, until};
+use test_support::{Shopper, TestRedis, address, eventually, until};
 
 use super::{
     paying::problem,
     quotes::{buy, quote},
-    running::{Running, new_guest},
+    running::{Running, as_owner, new_guest},
 };
 
 /// Units of each line.
@@ -250,4 +250,54 @@ async fn a_retry_after_days_buys_nothing_again() {
     assert_eq!(again.0, 201, "{again:?}");
     assert_eq!(again.1["id"], order["id"], "{again:?}");
     assert_eq!(sold(&running, "LAMP").await, 1, "{again:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn other_terms_name_the_order_that_stands_only_to_its_owner() {
+    let (running, orders) = Running::with_stock().await;
+    let shopper = new_guest(&orders);
+    shopper.fill(&[("LAMP", 1)]).await;
+    let lamp = json!({"quote_id": quote(&shopper, "DE").await["quote_id"]});
+    shopper.fill(&[("MUG", 1)]).await;
+    let key = "0198f000-0000-7000-8000-000000000001";
+    let order = shopper.checkout(json!({})).key(key).await.json()["id"].clone();
+    let moved = json!({"delivery_address": address("Hamburg")});
+    let stranger = new_guest(&orders);
+    for (request, wanted, named) in [
+        (
+            shopper.checkout(moved).key(key),
+            (422, "idempotency-key-reused"),
+            &order,
+        ),
+        (
+            shopper.checkout(lamp.clone()).new_key(),
+            (409, "checkout-given-up"),
+            &order,
+        ),
+        (
+            stranger.checkout(lamp).key(key),
+            (409, "checkout-given-up"),
+            &Value::Null,
+        ),
+    ] {
+        let answer = request.await.parts();
+        assert_eq!(problem(&answer), wanted);
+        assert_eq!(answer.1["order_id"], *named);
+    }
+    let state = shopper.read(&format!("/v1/orders/checkout/{key}")).await;
+    assert_eq!(state["order_id"], order);
+
+    let by_phone = |sku: &str| {
+        let lines = json!([{"sku": sku, "quantity": 2}]);
+        let order = json!({"delivery_address": address("Berlin"), "lines": lines});
+        as_owner(&orders).post("orders", order).key("call")
+    };
+    let taken = by_phone("LAMP").await.expect(201).json();
+    assert_eq!(by_phone("LAMP").await.json()["id"], taken["id"]);
+    assert_eq!(
+        by_phone("MUG").await.expect(422).json()["order_id"],
+        taken["id"]
+    );
+    assert_eq!(sold(&running, "LAMP").await, 3);
+    assert_eq!(sold(&running, "MUG").await, 1);
 }

@@ -51,10 +51,11 @@ async fn after(points: &[&str], method: &str, asked_again: bool) {
         shopper = shopper.at(orders.http);
         if asked_again {
             let answer = pay(&shopper, &order, method).await.unwrap();
-            let wanted = if method == "pm_card_chargeDeclined" {
-                402
-            } else {
-                201
+            let wanted = match (method, *point) {
+                // As for any repeat after a decline.
+                ("pm_card_chargeDeclined", "after-release") => 409,
+                ("pm_card_chargeDeclined", _) => 402,
+                _ => 201,
             };
             assert_eq!(answer.0, wanted, "{point}: {}", answer.1);
         }

@@ -82,8 +82,8 @@ async fn another_card_for_the_same_cart_replaces_the_first_payment() {
     let bought = pay(&ada, &key(), "pm_card_visa").await.unwrap();
     shop.comes_to(order_of(&bought), "captured").await;
     assert_eq!(
-        order_of(&pay(&ada, &first, "pm_card_timeout").await.unwrap()),
-        order_of(&bought)
+        problem(&pay(&ada, &first, "pm_card_timeout").await.unwrap()),
+        (409, "checkout-given-up")
     );
     assert_eq!(
         books_balance(&shop.running, "LAMP", 1).await,

@@ -42,14 +42,19 @@ const STOCK_TIMEOUT: Duration = Duration::from_millis(300);
 const MAX_CONCURRENCY: usize = 8;
 
 /// `KEYS[1]` names the entries of the order, and the others have the unpaid orders of a client and a
-/// product: `ID:UNITS` with the time when the units are free again.
+/// product: `CART/TAG:UNITS` with the time when the units are free again. The open entries of the same cart
+/// do not count, because the order replaces them.
 ///
-/// Arguments: order, now, end, and for each product the units and the limit. Returns the places of
+/// Arguments: `CART/TAG`, now, end, and for each product the units and the limit. Returns the places of
 /// the refused products, their open units, and when enough of them will be free.
 static HOLD: LazyLock<Script> = LazyLock::new(|| {
     Script::new(&format!(
         "if redis.call('exists', KEYS[1]) == 1 then return {{}} end
          local now, refused = tonumber(ARGV[2]), {{}}
+         local function units_of(entry)
+             if string.sub(entry, 1, 36) == string.sub(ARGV[1], 1, 36) then return 0 end
+             return string.match(entry, ':(%d+)$')
+         end
          for at = 2, #KEYS do
              local units, limit = tonumber(ARGV[2 * at]), tonumber(ARGV[2 * at + 1])
              redis.call('zremrangebyscore', KEYS[at], '-inf', now - {memory})
@@ -57,14 +62,14 @@ static HOLD: LazyLock<Script> = LazyLock::new(|| {
              if unpaid > {TOLERATED_UNPAID_ORDERS} then redis.call('zremrangebyrank', KEYS[at], 0, unpaid - {TOLERATED_UNPAID_ORDERS} - 1) end
              local entries = redis.call('zrangebyscore', KEYS[at], '(' .. now, '+inf', 'withscores', 'limit', 0, {MAX_COUNTED})
              local open = 0
-             for i = 1, #entries, 2 do open = open + string.match(entries[i], '%d+$') end
+             for i = 1, #entries, 2 do open = open + units_of(entries[i]) end
              -- A small order is no attack, and a large one alone can be a good customer.
              local is_trusted = unpaid < {TOLERATED_UNPAID_ORDERS} and (open == 0 or units <= {TYPICAL_UNITS})
              if not is_trusted and open + units > limit then
                  local left, free_at = open, 0
                  for i = 1, #entries, 2 do
                      if left + units <= limit then break end
-                     left = left - string.match(entries[i], '%d+$')
+                     left = left - units_of(entries[i])
                      free_at = tonumber(entries[i + 1])
                  end
                  if left + units > limit then free_at = 0 end
@@ -84,10 +89,11 @@ static HOLD: LazyLock<Script> = LazyLock::new(|| {
     ))
 });
 
-/// Ends the count of an order.
+/// Ends the count of an order, unless it can go on under `KEYS[2]`.
 static FREE: LazyLock<Script> = LazyLock::new(|| {
     Script::new(
-        "local entries = redis.call('hgetall', KEYS[1])
+        "if KEYS[2] and redis.call('exists', KEYS[1]) == 1 and redis.call('renamenx', KEYS[1], KEYS[2]) == 1 then return 0 end
+         local entries = redis.call('hgetall', KEYS[1])
          for i = 1, #entries, 2 do redis.call('zrem', entries[i], entries[i + 1]) end
          return redis.call('del', KEYS[1])",
     )
@@ -116,6 +122,7 @@ pub struct TooMuchHeld {
 #[derive(Clone, Debug)]
 pub struct Holder {
     pub shopper: ShopperId,
+    pub cart: OrderId,
     /// A pseudonym of the network address, if the edge sent one.
     pub network: Option<Arc<str>>,
 }
@@ -170,7 +177,7 @@ impl Holds {
     ) -> Result<(), TooMuchHeld> {
         let mut counts = self.counts(holder, units);
         loop {
-            let Some(refused) = self.try_hold(order, &counts, time).await else {
+            let Some(refused) = self.try_hold(holder.cart, order, &counts, time).await else {
                 return Ok(());
             };
             let unknown: Vec<&Refused> = refused
@@ -214,6 +221,7 @@ impl Holds {
     /// Returns the refused counts. `None` if Redis does not answer.
     async fn try_hold(
         &self,
+        cart: OrderId,
         order: OrderId,
         counts: &[Count<'_>],
         time: Duration,
@@ -221,7 +229,11 @@ impl Holds {
         let now = OffsetDateTime::now_utc();
         let ms = |at: OffsetDateTime| at.unix_timestamp_nanos() / 1_000_000;
         let mut script = HOLD.key(entries_of(order));
-        script.arg(order.to_string()).arg(ms(now).to_string());
+        // Each hold that ends unpaid keeps an entry of its own.
+        let tag = order.uuid().as_fields().0 ^ now.nanosecond();
+        script
+            .arg(format!("{cart}/{tag:x}"))
+            .arg(ms(now).to_string());
         script.arg(ms(now + time).to_string());
         for count in counts {
             // Lua has 53 bits for whole numbers.
@@ -273,6 +285,12 @@ impl Holds {
             .buffer_unordered(MAX_CONCURRENCY)
             .collect()
             .await
+    }
+
+    /// Goes on with a count under the id of its order, unless that has one.
+    pub(crate) async fn rename(&self, counted: OrderId, order: OrderId) {
+        let mut script = FREE.key(entries_of(counted));
+        let _: Result<i64, _> = self.redis.run(script.key(entries_of(order))).await;
     }
 
     /// Ends the count of an order that was paid, cancelled or refused.

@@ -1,15 +1,13 @@
-//! Ids of carts. A cart's id is also the id of its order and of its reservation, so a cart is
-//! bought at most once. Pure.
+//! Ids of carts. A cart's reservation, payment and order have its id, or a successor of it. Pure.
 
 #![cfg_attr(not(test), deny(clippy::disallowed_methods, clippy::disallowed_types))]
 
-use sha2::{Digest, Sha256};
-use storefront_types::OrderId;
+use inventory_api::{MAX_CART_HOLDS, cart_ids};
+use storefront_types::{OrderId, ReservationId};
 use uuid::{Builder, Uuid, Variant, Version};
 
-/// Successors of an id that a checkout tries, or that `orders` looks for in PostgreSQL, before it
-/// gives up.
-pub(crate) const MAX_SUCCESSORS: usize = 8;
+/// Successors under which the inventory can sell or close a cart.
+pub(super) const MAX_SUCCESSORS: usize = MAX_CART_HOLDS;
 
 pub(super) fn version_8(bytes: [u8; 16]) -> OrderId {
     OrderId::new(
@@ -29,10 +27,16 @@ pub(crate) fn created_at_ms(id: Uuid) -> i64 {
 /// computes the same one. It keeps the time in the first 48 bits, which chooses the partition of
 /// the order.
 pub fn successor(id: OrderId) -> OrderId {
-    let mut bytes = *id.as_bytes();
-    let hash = Sha256::digest(bytes);
-    bytes[6..].copy_from_slice(&hash[..10]);
-    version_8(bytes)
+    order_id(inventory_api::successor(id.into()))
+}
+
+pub(crate) fn order_id(id: ReservationId) -> OrderId {
+    OrderId::new(id.uuid())
+}
+
+/// The ids under which a cart may have been bought.
+pub(crate) fn ids(first: OrderId) -> Vec<OrderId> {
+    cart_ids(first.into()).map(order_id).collect()
 }
 
 /// Returns whether `later` is `earlier` or a successor of it, within more decisions than a region

@@ -43,7 +43,7 @@ impl Register {
         Self(checksum.finalize())
     }
 
-    pub(super) fn of_sku(sku: &Sku) -> Self {
+    pub(crate) fn of_sku(sku: &Sku) -> Self {
         Self::new(1, sku.as_str().as_bytes())
     }
 
@@ -99,7 +99,7 @@ impl CartRecord {
         lines.chain(others.map(|register| (register, 1))).collect()
     }
 
-    fn timestamp(&self, register: Register) -> i64 {
+    pub(crate) fn timestamp(&self, register: Register) -> i64 {
         self.timestamps.get(&register).copied().unwrap_or(0)
     }
 
@@ -203,9 +203,6 @@ impl CartRecord {
         merged.seen_at_ms = self.seen_at_ms;
         merged.seen_before_join_ms = self.seen_before_join_ms;
         merged.away.clone_from(&self.away);
-        if self.away.is_none() {
-            merged.forget_uncertain();
-        }
         // Nobody knows which copy the shopper saw last. A row that is not away was not shown.
         let looks_like =
             |copy: &Self| merged.is_priced_like(copy) && merged.shown_price == copy.shown_price;

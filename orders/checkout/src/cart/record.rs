@@ -128,7 +128,7 @@ pub struct Shortage {
     pub available: u64,
 }
 
-/// The last refused cart. A repeated checkout of it gets the same response.
+/// The last refused cart. Only released versions read and write it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Refusal {
     cart: OrderId,
@@ -292,9 +292,13 @@ impl CartRecord {
         })
     }
 
+    pub(crate) fn last_shown(&self) -> Option<ShownPrice> {
+        self.shown_price.or(self.list_price())
+    }
+
     /// Returns whether the shopper has last seen this price or a higher one.
     pub(crate) fn has_shown(&self, priced: &Priced) -> bool {
-        self.shown_price.or(self.list_price()).is_some_and(|shown| {
+        self.last_shown().is_some_and(|shown| {
             priced.quote.currency == shown.total.currency()
                 && priced.quote.total <= shown.total.amount()
                 && priced.quote.to_pay <= shown.to_pay
@@ -507,16 +511,19 @@ impl CartRecord {
         self.seen_before_join_ms = Some(seen_at);
     }
 
-    /// Remembers why the inventory refused a cart.
-    pub(crate) fn note_refusal(&mut self, cart: OrderId, lines: Vec<Shortage>) {
-        self.refusal = Some(Refusal { cart, lines });
-    }
-
-    pub(crate) fn refusal_of(&self, cart: OrderId) -> Option<&[Shortage]> {
-        self.refusal
-            .as_ref()
-            .filter(|refusal| refusal.cart == cart)
-            .map(|refusal| &refusal.lines[..])
+    /// This cart with the unit prices of a quote.
+    pub(crate) fn at_prices_of(&self, priced: &Priced) -> Self {
+        let mut cart = self.clone();
+        for line in &mut cart.lines {
+            let quoted = priced
+                .quote
+                .lines
+                .iter()
+                .find(|quoted| quoted.sku == line.sku);
+            line.unit_price =
+                quoted.map(|quoted| Money::new(quoted.unit_price, priced.quote.currency));
+        }
+        cart
     }
 
     /// Removes what was bought under this cart's id or a successor of it. `orders` has the orders

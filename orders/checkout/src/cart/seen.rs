@@ -66,6 +66,5 @@ impl CartRecord {
             _ if is_lost => self.mark_unseen(),
             _ => {}
         }
-        self.forget_uncertain();
     }
 }

@@ -99,6 +99,8 @@ pub struct Carts {
     /// When the request arrived, if the shopper sent it. Such a request reaches another region only in a
     /// failover.
     pub(crate) shopper_asked_at: Option<i64>,
+    /// The guest who has signed in to the shopper's session lately.
+    pub(crate) recent_guest: Option<ShopperId>,
     /// Only a shopper's request has this.
     compared: Option<Arc<Mutex<Option<Compared>>>>,
 }
@@ -141,6 +143,7 @@ impl Carts {
             saves_stall: Arc::default(),
             is_of_new_guest: false,
             shopper_asked_at: None,
+            recent_guest: None,
             compared: None,
         }
     }
@@ -526,18 +529,6 @@ impl Carts {
         !self.is_away(owner)
             && seen_at > self.redis.lost_data_at()
             && (cart.synced_at_ms >= changed_at || seen_at > changed_at)
-    }
-
-    /// Returns whether a fault since this time may have kept a checkout from this copy.
-    pub(crate) fn may_lack_checkout(
-        &self,
-        owner: &Owner,
-        cart: &CartRecord,
-        since_ms: i64,
-    ) -> bool {
-        cart.away.is_some()
-            || self.redis.lost_data_at() > since_ms
-            || (!self.has_seen(owner, cart) && self.doubts_until() > since_ms)
     }
 
     /// Returns whether another region may have sold this cart while this one lacks PostgreSQL. It cannot

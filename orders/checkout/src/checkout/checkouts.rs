@@ -1,28 +1,30 @@
-//! What a checkout uses, what it results in, and the search for its order.
+//! What a checkout uses, and what it results in.
 
 use std::{sync::Arc, time::Duration};
 
-use inventory_api::ReservationState;
 use orders_api::{CheckoutQuote, Order, OrderStatus, PartGoods};
-use orders_records::{AcceptedOrder, NewOrder};
+use orders_records::NewOrder;
 use storefront_token::{Claims, Kind};
 use storefront_types::{CallContext, OrderId};
-use tokio::time::timeout;
 
 use super::{
-    LiveServices, forwarder::Forwarder, own_units::LEADER_TIMEOUT, purchase::Service,
-    quotes::Quotes,
+    ledger::{
+        forwarder::Forwarder,
+        purchase::{Finished, Service},
+        services::LiveServices,
+    },
+    quoting::quotes::{NoQuote, Quotes},
 };
 use crate::{
     cart::{
-        CartError, CartLine, CartRecord, Carts, Decision, MAX_SUCCESSORS, NamedCheckout, Owner,
-        Running, Shortage, TooMuchHeld, successor,
+        CartError, CartLine, CartRecord, Carts, Decision, NamedCheckout, Owner, Shortage,
+        TooMuchHeld,
     },
     ports::{Orders, Prices},
 };
 
 /// PostgreSQL must confirm older carts, because the inventory forgets a sale after two days.
-pub(super) const CHECK_AFTER_S: i64 = 24 * 60 * 60;
+pub(crate) const CHECK_AFTER_S: i64 = 24 * 60 * 60;
 
 /// Everything that a checkout uses. Cheap to clone.
 #[derive(Clone)]
@@ -43,13 +45,13 @@ pub struct Checkouts {
     pub language: Option<Arc<str>>,
     /// The shop's time zone at the time of the request.
     pub time_zone: Option<texts::zone::Zone>,
-    /// An earlier attempt at this request got no clear answer.
+    #[deprecated = "has no effect: the inventory fences earlier attempts"]
     pub follows_attempt: bool,
     /// When the edge got the request, by this instance's clock. A released edge does not say.
     pub asked_at_ms: Option<i64>,
-    /// The request, once it is known that no other attempt at it runs.
+    #[deprecated = "has no effect: the inventory fences earlier attempts"]
     pub only_attempt: Option<NamedCheckout>,
-    /// The request's purchase has found that no id of its cart up to this one can be bought.
+    #[deprecated = "has no effect: the inventory chooses the id"]
     pub last_ended: Option<OrderId>,
     /// The client does not wait until PostgreSQL has the order.
     pub responds_async: bool,
@@ -64,8 +66,15 @@ pub enum Bought {
     Accepted(Box<Order>),
 }
 
+pub(crate) type Outcome = Result<Bought, NotBought>;
+
 impl Bought {
-    pub(super) fn of(order: Order) -> Self {
+    pub(crate) fn order(&self) -> &Order {
+        let (Self::Placed(order) | Self::Accepted(order)) = self;
+        order
+    }
+
+    pub(crate) fn of(order: Order) -> Self {
         match order.status {
             OrderStatus::Accepted => Self::Accepted(Box::new(order)),
             _ => Self::Placed(Box::new(order)),
@@ -104,13 +113,20 @@ pub enum NotBought {
     EmptyCart,
     /// The request names no cart.
     Unnamed,
-    /// The key belongs to another cart than the request names.
+    /// The key came first with another cart or other terms.
     KeyReused,
-    /// The named cart was not bought, and the shopper has another cart now.
+    /// The cart or the key has become an order with other terms. `order` is only for its owner.
+    TooLate {
+        order: Option<OrderId>,
+        is_key_reused: bool,
+    },
+    /// A later attempt at the request may have been refused. A repeat is a new attempt.
+    Stale,
+    /// The shopper has another cart or a later confirmation now, or the hold has ended.
     GivenUp,
-    /// The shopper has confirmed another order since, which waits for its payment.
+    /// No checkout returns this any more; see [`Self::GivenUp`].
     Superseded,
-    /// A sign-in or a failover has closed the id of the cart.
+    /// A sign-in, a merge or the ninth hold has closed the id of the cart.
     CartMoved,
     PaymentPending,
     Unavailable(Service),
@@ -120,53 +136,17 @@ pub enum NotBought {
     Unknown,
 }
 
-impl NotBought {
-    /// Returns whether the response says that nothing was bought, while another attempt at the same
-    /// request could still buy the cart.
-    pub(super) fn is_final(&self) -> bool {
-        match self {
-            Self::Refused(_)
-            | Self::OverLimit(_)
-            | Self::TooMuchHeld(_)
-            | Self::Declined(_)
-            | Self::PaidTooLate
-            | Self::PriceChanged { .. }
-            | Self::NotDelivered
-            | Self::NotDeliveredBy(_)
-            | Self::NotPayable
-            | Self::NotSold(_)
-            | Self::MixedCurrencies
-            | Self::TooLarge
-            | Self::EmptyCart
-            | Self::GivenUp
-            | Self::CartMoved => true,
-            // All attempts get the same refusal.
-            Self::Unnamed | Self::KeyReused | Self::Superseded => false,
-            Self::ActionNeeded(_)
-            | Self::PaymentPending
-            | Self::Unavailable(_)
-            | Self::Busy(_)
-            | Self::Unknown => false,
+impl From<NoQuote> for NotBought {
+    fn from(reason: NoQuote) -> Self {
+        match reason {
+            NoQuote::Unavailable => Self::Unavailable(Service::Database),
+            NoQuote::EmptyCart => Self::EmptyCart,
+            NoQuote::NotDelivered => Self::NotDelivered,
+            NoQuote::NotDeliveredBy(parts) => Self::NotDeliveredBy(parts),
+            NoQuote::NotPayable => Self::NotPayable,
+            NoQuote::Invalid => Self::TooLarge,
         }
     }
-}
-
-/// The order of a cart, if there is one.
-pub enum Found {
-    Recorded(Box<Order>),
-    Accepted(Box<Order>),
-    /// The inventory holds the units until the shopper has paid.
-    Held,
-    Nothing,
-    /// A service does not answer.
-    Unknown,
-}
-
-/// The ids under which a cart may have been bought.
-pub(super) fn ids(first: OrderId) -> Vec<OrderId> {
-    std::iter::successors(Some(first), |id| Some(successor(*id)))
-        .take(MAX_SUCCESSORS + 1)
-        .collect()
 }
 
 impl From<CartError> for NotBought {
@@ -188,30 +168,23 @@ impl Checkouts {
     pub fn for_shopper(mut self, claims: &Claims) -> Self {
         self.quotes.customer = (claims.kind == Kind::Shopper).then_some(claims.sub);
         self.carts.begin_shopper_request();
+        self.carts.recent_guest = claims.recent_guest(self.carts.clock.date());
         self
     }
 
     /// Continues the cart without the lines of a decided checkout.
-    pub(super) async fn settle(&self, owner: &Owner, decision: Decision) -> Option<CartRecord> {
+    pub(crate) async fn settle(&self, owner: &Owner, decision: Decision) -> Option<CartRecord> {
         self.settle_by(owner, decision, CartRecord::settle).await
     }
 
-    /// Like [`Self::settle`] without a sale. The same write ends the attempt.
-    pub(super) async fn settle_declined(&self, owner: &Owner, first: OrderId, last: OrderId) {
-        let settle = |cart: &mut CartRecord, decision: &Decision| {
-            cart.settle(decision);
-            self.end_only_attempt(cart);
-        };
-        let sold = None;
-        self.settle_by(owner, Decision { first, last, sold }, settle)
-            .await;
-    }
-
-    /// Otherwise, a refusal of the next attempt closes the id.
-    pub(super) fn end_only_attempt(&self, cart: &mut CartRecord) {
-        if let Some(attempt) = &self.only_attempt {
-            cart.end_attempts(attempt.names(), Running::One);
-        }
+    /// For a sale that the shopper may not know of.
+    pub(crate) async fn settle_unseen(
+        &self,
+        owner: &Owner,
+        decision: Decision,
+    ) -> Option<CartRecord> {
+        self.settle_by(owner, decision, CartRecord::settle_unseen)
+            .await
     }
 
     async fn settle_by(
@@ -230,143 +203,43 @@ impl Checkouts {
         settled.ok().map(|(cart, ())| cart)
     }
 
-    /// Looks for an order that a cart or one of its successors became.
-    pub async fn find(&self, owner: &Owner, first: OrderId) -> Found {
-        self.look_up(owner, &ids(first)).await
-    }
-
-    /// The order of an earlier checkout whose response was lost.
-    pub(super) async fn bought_before(&self, owner: &Owner, cart: OrderId) -> Option<Bought> {
-        match self.find_and_settle(owner, cart).await.0 {
-            Found::Recorded(order) => Some(Bought::Placed(order)),
-            Found::Accepted(order) => Some(Bought::Accepted(order)),
-            Found::Held | Found::Nothing | Found::Unknown => None,
-        }
-    }
-
-    pub(super) async fn look_up(&self, owner: &Owner, ids: &[OrderId]) -> Found {
-        // Both may be on another continent. A recorded order ends the wait for the inventory.
-        let unrecorded = async {
-            match self.orders.find(ids, owner.shopper).await {
-                Ok(Some(order)) => Err(Box::new(order)),
-                other => Ok(other.map(drop)),
+    /// Finishes the checkout of a shopper who paid and left, whose order PostgreSQL lacks.
+    pub async fn finish_paid(&self, id: OrderId, reference: Option<&str>) -> Finished {
+        match self.services.finish_paid(id, reference).await {
+            Finished::Bought {
+                id,
+                order,
+                reference,
+            } => {
+                let new = NewOrder {
+                    id,
+                    content: *order,
+                    reference,
+                };
+                // Without PostgreSQL, the recovery of orders records it later.
+                self.record(new).await;
+                Finished::Sold
             }
-        };
-        let reservations = async { Ok(self.services.reservations(ids).await) };
-        let (recorded, reservations) = match tokio::try_join!(unrecorded, reservations) {
-            Ok(both) => both,
-            Err(order) => return Found::Recorded(order),
-        };
-        let Ok(reservations) = reservations else {
-            return Found::Unknown;
-        };
-        for (id, reservation) in ids.iter().zip(reservations) {
-            let Some(reservation) = reservation else {
-                continue;
-            };
-            match (reservation.state, AcceptedOrder::of(&reservation)) {
-                (ReservationState::Reserved, Some(order)) if order.shopper == owner.shopper => {
-                    return Found::Held;
-                }
-                (ReservationState::Confirmed | ReservationState::Reserved, Some(order)) => {
-                    let owns =
-                        self.orders
-                            .owns(owner.shopper, order.shopper, order.contact.as_ref());
-                    match owns.await {
-                        Ok(true) => {}
-                        Ok(false) => continue,
-                        // Without PostgreSQL, nobody can sign in.
-                        Err(_) if order.shopper == owner.shopper => {}
-                        Err(_) => return Found::Unknown,
-                    }
-                    if reservation.state == ReservationState::Reserved {
-                        return Found::Held;
-                    }
-                    if recorded.is_err() {
-                        return Found::Accepted(Box::new(order.show(*id, OrderStatus::Accepted)));
-                    }
-                    // The request that bought it may still be recording it. Its retry must not
-                    // answer `202` where that request answers `201`.
-                    let new = NewOrder {
-                        id: *id,
-                        content: order,
-                        reference: None,
-                    };
-                    return match Box::pin(self.record(new)).await {
-                        Bought::Placed(order) => Found::Recorded(order),
-                        Bought::Accepted(order) => Found::Accepted(order),
-                    };
-                }
-
-                // PostgreSQL got the order after the first look.
-                (ReservationState::Acknowledged, _) => {
-                    return match self.orders.find(&[*id], owner.shopper).await {
-                        Ok(Some(order)) => Found::Recorded(Box::new(order)),
-                        Ok(None) => Found::Nothing,
-                        Err(_) => Found::Unknown,
-                    };
-                }
-                _ => {}
-            }
-        }
-        if recorded.is_ok() {
-            Found::Nothing
-        } else {
-            Found::Unknown
+            finished => finished,
         }
     }
 
-    /// Updates a cart whose last checkout had no known outcome, for example because the process
-    /// died.
-    pub(crate) async fn settle_undecided(&self, owner: &Owner, cart: CartRecord) -> CartRecord {
-        self.find_and_settle(owner, cart.id).await.1.unwrap_or(cart)
-    }
-
-    /// Returns the cart without its sold units, if the inventory knows of a sale. Needs no PostgreSQL.
-    pub(super) async fn settle_by_inventory(
-        &self,
-        owner: &Owner,
-        first: OrderId,
-    ) -> Option<CartRecord> {
-        let found = timeout(LEADER_TIMEOUT, self.services.reservations(&ids(first))).await;
-        let states = [ReservationState::Confirmed, ReservationState::Acknowledged];
-        let mut found = found.ok()?.ok()?.into_iter().flatten();
-        let sale = found.find(|found| states.contains(&found.state))?;
-        let sold = sale.lines.into_iter();
-        let sold = sold.map(|line| (line.sku, line.quantity.try_into().unwrap_or(u32::MAX)));
-        let decision = Decision {
-            first,
-            last: OrderId::new(sale.id.uuid()),
-            sold: Some(sold.collect()),
+    /// Writes an accepted order to PostgreSQL, and takes its payment.
+    pub async fn record(&self, order: NewOrder) -> Bought {
+        let mut shown = order.content.show(order.id, OrderStatus::Accepted);
+        let orders = self.orders.clone();
+        let recorded = async move {
+            let id = order.id;
+            orders.record(order).await.inspect_err(|error| {
+                tracing::debug!(%error, order = %id, "PostgreSQL gets an accepted order later");
+            })
         };
-        // The oldest possible timestamp loses against what the shopper has added elsewhere since.
-        let mut earlier = self.clone();
-        earlier.carts.shopper_asked_at = Some(0);
-        earlier
-            .settle_by(owner, decision, CartRecord::settle_unseen)
-            .await
-    }
-
-    /// Like [`Self::find`]. If there is an order, also returns the cart without its units.
-    pub(super) async fn find_and_settle(
-        &self,
-        owner: &Owner,
-        first: OrderId,
-    ) -> (Found, Option<CartRecord>) {
-        let found = self.find(owner, first).await;
-        let (Found::Recorded(order) | Found::Accepted(order)) = &found else {
-            return (found, None);
-        };
-        let sold = order
-            .lines
-            .iter()
-            .map(|line| (line.sku.clone(), line.quantity));
-        let decision = Decision {
-            first,
-            last: order.id,
-            sold: Some(sold.collect()),
-        };
-        let settled = self.settle_by(owner, decision, CartRecord::settle_unseen);
-        (found, settled.await)
+        if self.responds_async {
+            // The recorder's queue bounds these tasks, and the recovery records what they miss.
+            tokio::spawn(recorded);
+        } else if recorded.await.is_ok() {
+            shown.status = OrderStatus::Placed;
+        }
+        Bought::of(shown)
     }
 }

@@ -7,7 +7,7 @@ use orders_records::{EnteredCard, NewOrder, OrderStore, Settlement, gift_cards};
 use storefront_types::{IdempotencyKey, OrderId, ShopperId};
 use tokio::sync::watch;
 
-use super::Acknowledger;
+use super::ledger::acknowledger::Acknowledger;
 use crate::ports::Orders;
 
 pub struct LiveOrders {

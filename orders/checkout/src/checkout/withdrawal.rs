@@ -3,7 +3,7 @@
 use orders_api::{ConsumerRules, Order, OrderLine, UnitsOf, WithdrawalRight};
 use storefront_types::Quantity;
 
-use super::Checkouts;
+use super::checkouts::Checkouts;
 
 impl Checkouts {
     /// The rules that protect the shopper. Until the shop knows its markets, the law of the EU

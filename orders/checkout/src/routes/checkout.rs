@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, HeaderValue, header};
-use orders_api::{ASKED_AT_HEADER, CheckoutRequest, EARLIER_ATTEMPT_HEADER, Order, RESPOND_ASYNC};
+use orders_api::{ASKED_AT_HEADER, CheckoutRequest, Order, RESPOND_ASYNC};
 use orders_db::RunningCheckout;
 use orders_http::{client, idempotency_key};
 use storefront_service::{Context, ProblemResponse, StrictJson};
@@ -19,7 +19,8 @@ use crate::{
 };
 
 /// Buys a cart, at most once. `cart_id`, `quote_id` or `Idempotency-Key` names the cart, and a
-/// repeated request returns the same order.
+/// repeated request returns the same order. Other terms get `422` under the same key, and otherwise `409`,
+/// with `order_id` if the shopper has an order.
 ///
 /// `201`: PostgreSQL has the order. `202`: the shop has accepted the order and records it later.
 /// `402` with `next_action`: the shopper must confirm the payment; afterwards, repeat the same
@@ -43,7 +44,6 @@ pub(super) async fn checkout(
     checkouts.services.network = client(&headers);
     checkouts.language = language(&headers);
     checkouts.time_zone = Some(app.business.zone());
-    checkouts.follows_attempt = headers.contains_key(EARLIER_ATTEMPT_HEADER);
     let asked_at = headers.get(ASKED_AT_HEADER);
     checkouts.asked_at_ms = asked_at.and_then(|at| at.to_str().ok()?.parse().ok());
     let responds_async = prefers_async(&headers);

@@ -12,7 +12,7 @@ use storefront_service::{Context, StrictJson, invalid, private};
 
 use crate::{app::App, checkout::ForwardedPurchase};
 
-/// The new order and the held one, each of up to 1 MiB.
+/// An order has up to 1 MiB.
 const MAX_BYTES: usize = 2 * 1024 * 1024;
 
 /// After a refusal, the sender does the work itself.

@@ -127,7 +127,7 @@ impl App {
 /// payment when the money arrives.
 #[utoipa::path(post, path = admin::ORDERS, extensions(("x-permission" = json!("sell"))), request_body = PhoneOrder,
     params(("Idempotency-Key" = inline(IdempotencyKey), Header)),
-    responses((status = 200, body = CheckoutQuote), (status = 201, body = Order), (status = 202, body = Order), (status = 400, body = Problem), (status = 409, body = Problem)))]
+    responses((status = 200, body = CheckoutQuote), (status = 201, body = Order), (status = 202, body = Order), (status = 400, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn create(
     State(app): State<Arc<App>>,
     Context(context): Context,
@@ -146,6 +146,7 @@ pub(crate) async fn create(
         .iter()
         .map(|line| (line.sku.clone(), line.quantity.get()))
         .collect();
+    let listed = serde_json::json!([lines, order.currency, order.shipping_method]).to_string();
     let goods = app.cart(&context, &lines, order.currency).await?;
     let mut checkouts = app.checkouts.with_context(context.clone());
     checkouts.services.payments = Payments::new(None);
@@ -160,15 +161,18 @@ pub(crate) async fn create(
         home: HOME.parse().map_err(|_| ProblemType::Internal)?,
     };
     let fill = |cart: &mut CartRecord| {
-        if cart.checkout_of(&key).is_none() && cart.lines != goods.lines {
-            cart.replace(goods.clone());
+        match cart.checkout_of(&key) {
+            _ if cart.lines == goods.lines => {}
+            None => cart.replace(goods.clone()),
+            // The earlier request with this key may not have reached the inventory.
+            Some(id) if id == cart.id => cart.lines.clone_from(&goods.lines),
+            Some(_) => {}
         }
         Ok(())
     };
     let (cart, ()) = checkouts.carts.change(&owner, fill).await?;
     if request.contact.is_some() && !order.only_price {
-        // After an earlier request with this key, the cart can have other goods than `goods`.
-        let sold = orders_checkout::lines(&cart);
+        let sold = orders_checkout::lines(&goods);
         check_may_set_contact(sold.iter().any(|line| line.supply.is_digital()))?;
     }
     if !cart.lines.is_empty() {
@@ -194,7 +198,9 @@ pub(crate) async fn create(
             Err(reason) => return Err(not_bought(reason)),
         }
     }
-    let bought = checkouts.run(&owner, Some(key.clone()), request).await;
+    let bought = checkouts
+        .run_for_goods(&owner, key.clone(), request, &listed)
+        .await;
     if let Ok(Bought::Placed(order)) = &bought {
         app.states
             .add_note(

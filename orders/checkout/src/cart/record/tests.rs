@@ -3,7 +3,7 @@
 use storefront_types::IdempotencyKey;
 
 use super::*;
-use crate::cart::{Named, Names, clock::at, line::tests::quote};
+use crate::cart::{Hint, Names, clock::at, line::tests::quote};
 
 const CUP: i64 = 500;
 
@@ -45,56 +45,29 @@ fn a_cart_knows_what_nobody_can_withdraw_from() {
 #[test]
 fn a_checkout_names_its_cart() {
     let mut cart = cart(&[("cup", 1)]);
-    let other = successor(cart.id);
     let id = cart.id;
-    assert_eq!(cart.name_checkout(names(None, None, None)), Named::Nothing);
+    let other = successor(id);
+    let [refused, bought] = ["k0", "k1"].map(key);
+    let by_key = |key| names(None, None, Some(key));
+    cart.name_checkout(by_key(&refused));
+    cart.forget_checkout(by_key(&refused), id);
     assert!(!cart.is_undecided());
-    assert_eq!(
-        cart.name_checkout(names(None, None, Some(&key("k1")))),
-        Named::Live
-    );
-    assert_eq!(
-        cart.name_checkout(names(Some(id), None, Some(&key("k1")))),
-        Named::Live
-    );
-    assert!(cart.is_undecided() && cart.checkouts.len() == 1);
-    assert_eq!(
-        cart.name_checkout(names(Some(other), None, Some(&key("k1")))),
-        Named::KeyReused
-    );
+    assert_eq!(cart.name_checkout(by_key(&bought)), (id, Hint::Added));
+    assert_eq!(cart.name_checkout(by_key(&bought)), (id, Hint::Unchanged));
+    assert!(cart.is_undecided());
+    let reused = cart.name_checkout(names(Some(other), None, Some(&bought)));
+    assert_eq!(reused, (other, Hint::OtherCart));
     cart.settle(&Decision {
         first: id,
         last: id,
         sold: Some(cart.units()),
     });
     assert_eq!(cart.id, other);
-    assert_eq!(cart.lines.len(), 0);
+    assert_eq!(cart.named_by(by_key(&refused)), NO_CART);
     cart.add(&quote("sofa", CUP, Currency::EUR), 1, at(20_000))
         .unwrap();
-    // A repeated request must not buy the sofa.
-    assert_eq!(
-        cart.name_checkout(names(None, None, Some(&key("k1")))),
-        Named::Earlier(id)
-    );
-    assert_eq!(
-        cart.name_checkout(names(Some(id), None, None)),
-        Named::Earlier(id)
-    );
-    assert_eq!(
-        cart.name_checkout(names(None, Some("q1"), None)),
-        Named::Live
-    );
-    let sofa = cart.id;
-    cart.settle(&Decision {
-        first: sofa,
-        last: sofa,
-        sold: Some(Vec::new()),
-    });
-    assert_eq!(
-        cart.name_checkout(names(None, Some("q1"), None)),
-        Named::Earlier(sofa)
-    );
-    assert!(!cart.is_undecided());
+    assert_eq!(cart.named_by(by_key(&bought)), id);
+    assert_eq!(cart.named_by(by_key(&refused)), cart.id);
 }
 
 #[test]

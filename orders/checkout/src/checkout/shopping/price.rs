@@ -1,28 +1,20 @@
-//! The price of a cart: in the cart, in a quote, and at the checkout. The shopper never pays
-//! another price than the one shown.
+//! The price of a cart: in the cart, in a quote, and with a code.
 
-use std::time::Duration;
-
-use orders_api::{
-    Address, Cart, CheckoutQuote, CheckoutRequest, MAX_CART_CODES, QuoteRequest, QuoteResponse,
-    WayToPay,
-};
+use orders_api::{Cart, CheckoutQuote, MAX_CART_CODES, QuoteRequest, QuoteResponse, WayToPay};
 use orders_pricing::{
-    DeliveryPlace, DiscountReason, Id, Place, Priced, Quote, Subject, Wanted, same_code,
+    DeliveryPlace, DiscountReason, Id, Place, Priced, Subject, Wanted, same_code,
 };
 use orders_records::{EnteredCard, gift_cards};
-use storefront_types::{Country, Sku};
+use storefront_types::Country;
 use texts::clean;
 
-use super::{
-    checkouts::{Bought, Checkouts, Found, NotBought},
-    own_units::OwnUnits,
-    purchase::{Attempts, Service},
-    quotes::{self, Choice, NoQuote, Offers},
-};
 use crate::{
-    cart::{CartQuote, CartRecord, Owner, Register, Shortage, ShownPrice, WantedCurrency},
-    prices::PRICES_VALID_WITHOUT_CATALOG,
+    cart::{CartRecord, Owner, Register, Shortage, ShownPrice},
+    checkout::{
+        checkouts::{Checkouts, NotBought},
+        ledger::purchase::Service,
+        quoting::quotes::{self, Choice, Offers},
+    },
 };
 
 /// Why a code does not lower the price.
@@ -33,26 +25,6 @@ pub enum Refused {
     /// The discount's first condition that fails.
     Because(DiscountReason),
     Other(NotBought),
-}
-
-/// What the shopper accepted.
-pub(super) enum Accepted {
-    Price(Box<Priced>),
-    /// An earlier checkout of the cart has bought it.
-    Bought(Bought),
-}
-
-impl From<NoQuote> for NotBought {
-    fn from(reason: NoQuote) -> Self {
-        match reason {
-            NoQuote::Unavailable => Self::Unavailable(Service::Database),
-            NoQuote::EmptyCart => Self::EmptyCart,
-            NoQuote::NotDelivered => Self::NotDelivered,
-            NoQuote::NotDeliveredBy(parts) => Self::NotDeliveredBy(parts),
-            NoQuote::NotPayable => Self::NotPayable,
-            NoQuote::Invalid => Self::TooLarge,
-        }
-    }
 }
 
 impl Checkouts {
@@ -71,39 +43,12 @@ impl Checkouts {
         })
     }
 
-    async fn delivery(&self, address: &Address) -> Option<DeliveryPlace> {
-        let country = address.country.parse().ok();
-        let region = address.region.as_ref();
-        self.place(country, region, &address.postal_code).await
-    }
-
     /// How the order is paid. Staff need not say it.
-    fn payment(&self, way: Option<WayToPay>) -> Option<Wanted> {
+    pub(crate) fn payment(&self, way: Option<WayToPay>) -> Option<Wanted> {
         (self.needs_payment_method || way.is_some()).then(|| Wanted {
             has_provider: self.services.payments.are_offered(),
             way,
         })
-    }
-
-    /// What the shopper chose, for a new price of the cart.
-    fn chosen(
-        &self,
-        cart: &CartRecord,
-        request: &CheckoutRequest,
-        delivery: Option<DeliveryPlace>,
-    ) -> Choice {
-        let quoted = cart.quote.as_ref().filter(|_| request.quote_id.is_some());
-        let quoted = quoted.map(|quote| &quote.priced.quote);
-        let way = request
-            .way_to_pay
-            .or_else(|| Some(quoted?.pay_later.as_ref()?.way));
-        Choice {
-            delivery,
-            method: quoted.map(|quote| quote.shipping.method.clone()),
-            seller_methods: quoted.map(Quote::seller_methods).unwrap_or_default(),
-            payment: self.payment(way),
-            ..Choice::default()
-        }
     }
 
     /// The cart with its discounts. If the cart cannot be priced, the discounts are missing until
@@ -119,7 +64,7 @@ impl Checkouts {
         shown
     }
 
-    async fn price_of_goods(&self, cart: &CartRecord) -> Option<Priced> {
+    pub(crate) async fn price_of_goods(&self, cart: &CartRecord) -> Option<Priced> {
         cart.total()?;
         let preview = Choice {
             is_preview: true,
@@ -186,7 +131,7 @@ impl Checkouts {
         Ok(quote)
     }
 
-    pub(super) async fn choice_of(&self, request: QuoteRequest) -> Result<Choice, NotBought> {
+    pub(crate) async fn choice_of(&self, request: QuoteRequest) -> Result<Choice, NotBought> {
         let address = request.delivery_address;
         let postal_code = address.postal_code.as_deref().unwrap_or_default();
         let delivery = self
@@ -211,7 +156,7 @@ impl Checkouts {
         })
     }
 
-    async fn new_quote(
+    pub(crate) async fn new_quote(
         &self,
         owner: &Owner,
         cart: &mut CartRecord,
@@ -242,123 +187,9 @@ impl Checkouts {
         Ok(response)
     }
 
-    /// The price that the shopper accepted. Fails with a new quote if the cart costs something else
-    /// now.
-    pub(super) async fn accepted_price(
-        &self,
-        owner: &Owner,
-        cart: &mut CartRecord,
-        request: &CheckoutRequest,
-        earlier: &Attempts,
-    ) -> Result<Accepted, NotBought> {
-        let delivery = self.delivery(&request.delivery_address).await;
-        let is_valid = |quote: &&CartQuote| {
-            let age = Duration::from_secs(
-                u64::try_from(self.carts.clock.now_s() - quote.at).unwrap_or_default(),
-            );
-            Some(&quote.id) == request.quote_id.as_ref()
-                && Some(quote.place()) == delivery
-                && request
-                    .way_to_pay
-                    .is_none_or(|way| way == quote.priced.way_to_pay())
-                && age < self.price_valid
-        };
-        if let Some(quote) = cart.quote.as_ref().filter(is_valid)
-            && !self.quotes.has_blocked_card(&quote.priced).await
-        {
-            return Ok(Accepted::Price(Box::new(quote.priced.clone())));
-        }
-        let has_changed = self.refresh_prices(owner, cart).await?;
-        self.check_lines(cart)?;
-        let choice = self.chosen(cart, request, delivery.clone());
-        let priced = self
-            .quotes
-            .price(&self.services.context, cart, choice.clone())
-            .await?;
-        let is_expected = match &request.quote_id {
-            Some(id) => {
-                quotes::stored(
-                    cart,
-                    delivery.ok_or(NotBought::NotDelivered)?,
-                    priced.clone(),
-                    self.carts.clock.now_s(),
-                )
-                .id == *id
-            }
-            // Without a quote, the shopper saw only the total of the cart.
-            None => {
-                !has_changed
-                    && self.carts.has_seen(owner, cart)
-                    && cart.has_shown(&priced)
-                    && self.price_of_goods(cart).await.map(|now| now.goods())
-                        == Some(priced.total())
-            }
-        };
-        if is_expected {
-            return Ok(Accepted::Price(Box::new(Priced {
-                quote: priced.quote.into_stored(),
-                ..priced
-            })));
-        }
-        // An earlier checkout of this cart may have bought it at the old price, or taken the last
-        // coupon, and its response was lost.
-        let lines = cart.lines.clone();
-        let ((found, _), quote) = tokio::join!(
-            Box::pin(self.find_and_settle(owner, cart.id)),
-            Box::pin(self.new_quote(owner, cart, choice)),
-        );
-        match found {
-            Found::Recorded(order) => return Ok(Accepted::Bought(Bought::Placed(order))),
-            Found::Accepted(order) => return Ok(Accepted::Bought(Bought::Accepted(order))),
-            // The price lacks what the cart holds. The retry knows the hold.
-            Found::Held if earlier.held.is_none() => return Err(NotBought::PaymentPending),
-            Found::Held | Found::Nothing | Found::Unknown => {}
-        }
-        Err(NotBought::PriceChanged {
-            lines,
-            quote: Box::new(quote?.quote),
-            used_up: Vec::new(),
-        })
-    }
-
-    /// Compares old prices with the catalog, and returns whether one changed. Without a catalog,
-    /// the prices in the cart are valid for a day.
-    async fn refresh_prices(
-        &self,
-        owner: &Owner,
-        cart: &mut CartRecord,
-    ) -> Result<bool, NotBought> {
-        let age = Duration::from_secs(
-            u64::try_from(self.carts.clock.now_s() - cart.priced_at).unwrap_or_default(),
-        );
-        if age < self.price_valid {
-            return Ok(false);
-        }
-        let skus: Vec<Sku> = cart.lines.iter().map(|line| line.sku.clone()).collect();
-        let quotes = match self.catalog.prices(&self.services.context, &skus).await {
-            Ok(quotes) => quotes,
-            Err(error) if age < PRICES_VALID_WITHOUT_CATALOG => {
-                tracing::debug!(%error, "a checkout uses the prices in the cart");
-                return Ok(false);
-            }
-            Err(error) => {
-                tracing::warn!(%error, "a checkout has no prices");
-                return Err(NotBought::Unavailable(Service::Catalog));
-            }
-        };
-        let (changed, has_changed) = self
-            .carts
-            .change(owner, |cart| {
-                Ok(cart.reprice(&quotes, WantedCurrency::AsItIs, self.carts.clock.now_s()))
-            })
-            .await?;
-        *cart = changed;
-        Ok(has_changed)
-    }
-
     /// Fails if the shop does not sell a line any more, or if the lines have several currencies.
     /// It does not sell test products together with real ones.
-    fn check_lines(&self, cart: &CartRecord) -> Result<(), NotBought> {
+    pub(crate) fn check_lines(&self, cart: &CartRecord) -> Result<(), NotBought> {
         let is_real = cart.lines.iter().any(|line| !line.sku.is_test());
         let lines = cart.lines.iter();
         let not_sold =
@@ -383,39 +214,6 @@ impl Checkouts {
             Ok(())
         } else {
             Err(NotBought::MixedCurrencies)
-        }
-    }
-
-    /// The inventory refused a coupon or gift card, and had the goods. Returns a quote without it.
-    pub(super) async fn without_coupon(
-        &self,
-        owner: &Owner,
-        request: &CheckoutRequest,
-        refused: Vec<Shortage>,
-    ) -> NotBought {
-        let used_up = refused
-            .iter()
-            .map(|refused| refused.sku.to_string())
-            .collect();
-        let mut cart = match self.carts.load(owner).await {
-            Ok(loaded) => loaded.record,
-            Err(error) => return error.into(),
-        };
-        let delivery = self.delivery(&request.delivery_address).await;
-        let choice = Choice {
-            refused,
-            ..self.chosen(&cart, request, delivery)
-        };
-        // The refused purchase has released what the cart held.
-        let mut checkouts = self.clone();
-        checkouts.quotes.own = OwnUnits::default();
-        match checkouts.new_quote(owner, &mut cart, choice).await {
-            Ok(response) => NotBought::PriceChanged {
-                lines: Vec::new(),
-                quote: Box::new(response.quote),
-                used_up,
-            },
-            Err(reason) => reason,
         }
     }
 

@@ -2,19 +2,23 @@
 
 use std::time::Duration;
 
+use inventory_api::{CheckoutDecision, Consistency};
 use orders_db::DatabaseError;
 use serde::{Deserialize, Serialize};
 use storefront_types::OrderId;
 use tokio::time::timeout;
 
-use super::{
-    checkouts::{Checkouts, Found},
-    own_units::LEADER_TIMEOUT,
-    purchase::{Closed, Holds, Services, close_cart, release_hold},
+use super::hold::open_hold;
+use crate::{
+    cart::{CartError, CartRecord, Decision, Owner, SignInRows, Units, order_id},
+    checkout::{
+        checkouts::Checkouts,
+        quoting::own_units::LEADER_TIMEOUT,
+        search::{Found, sold_units, units_of},
+    },
 };
-use crate::cart::{CartError, CartRecord, Decision, Owner, SignInRows, Units};
 
-/// A few commits. The rows must still be recent when they reach the home region.
+/// A commit. The rows must still be recent when they reach the home region.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(600);
 
 /// The work of a sign-in that needs PostgreSQL or the inventory's leader.
@@ -23,6 +27,9 @@ pub struct PreparedJoin {
     rows: SignInRows,
     /// The account's older cart, which nobody can buy any more, and the units that it has bought.
     closed: Option<(OrderId, Units)>,
+    /// The id that has closed or sold that cart. Released versions do not name it.
+    #[serde(default)]
+    closed_by: Option<OrderId>,
     /// The account has orders, with those that it has claimed from the guest.
     has_ordered: Option<bool>,
     /// The inventory has not sold the guest's row, and holds no order of it that the account could not see.
@@ -57,8 +64,10 @@ impl Checkouts {
         };
         let close = async {
             let id = older?;
-            let sold = timeout(CLOSE_TIMEOUT, self.close_older(account, id, Holds::Keep));
-            Some((id, sold.await.ok()??))
+            // The row may lack a checkout that has just begun.
+            let closed = timeout(CLOSE_TIMEOUT, self.close_older(account, id, true));
+            let (last, sold) = closed.await.ok()??;
+            Some(((id, sold), last))
         };
         let undecided = rows.guest.clone().filter(CartRecord::is_undecided);
         let mut released = None;
@@ -80,9 +89,11 @@ impl Checkouts {
         };
         let backup = self.carts.back_up_guest(account.shopper, &mut rows);
         let (closed, has_ordered, ()) = tokio::join!(close, claimed, backup);
+        let (closed, closed_by) = closed.unzip();
         Ok(PreparedJoin {
             rows,
             closed,
+            closed_by,
             has_ordered: has_ordered?,
             is_unsold,
             released,
@@ -100,9 +111,7 @@ impl Checkouts {
         if let Some(id) = released {
             let services = self.services.clone();
             // The provider's time would outdate the rows.
-            tokio::spawn(
-                async move { tokio::join!(services.holds.free(id), services.void(id, None)) },
-            );
+            tokio::spawn(async move { services.clear_up(id).await });
         }
         let prepared = prepared.filter(|prepared| self.carts.trusts(&prepared.rows));
         let rows = prepared.map(|prepared| &prepared.rows);
@@ -124,13 +133,15 @@ impl Checkouts {
         if new.lines.is_empty() {
             // The guest may have emptied or bought the cart since its last save.
             let closed = prepared.and_then(|prepared| prepared.closed.clone());
+            let closed_by = prepared.and_then(|prepared| prepared.closed_by);
             let continued = self.carts.change(account, |cart| {
+                cart.learn_checkouts(&new);
                 if let Some((id, sold)) = &closed
                     && sold.is_empty()
                 {
                     cart.settle(&Decision {
                         first: *id,
-                        last: *id,
+                        last: closed_by.unwrap_or(*id),
                         sold: None,
                     });
                 }
@@ -196,15 +207,18 @@ impl Checkouts {
         account: &Owner,
         cart: &CartRecord,
     ) -> anyhow::Result<Option<OrderId>> {
-        let attempts = timeout(LEADER_TIMEOUT, self.attempts(cart.id)).await??;
-        if let Some(held) = &attempts.held
+        let known = timeout(
+            LEADER_TIMEOUT,
+            self.progress(cart.id, Consistency::Linearizable),
+        );
+        if let Some((id, held)) = open_hold(&known.await??)
             && !self
                 .orders
                 .owns(account.shopper, held.shopper, held.contact.as_ref())
                 .await?
-            && release_hold(&self.services, attempts.id()).await?
+            && self.services.end_hold(id).await?
         {
-            return Ok(Some(attempts.id()));
+            return Ok(Some(id));
         }
         Ok(None)
     }
@@ -213,7 +227,7 @@ impl Checkouts {
     /// later look at the cart does it.
     pub(crate) async fn join_parked(&self, owner: &Owner, mut cart: CartRecord) -> CartRecord {
         for parked in cart.parked.clone() {
-            if let Some(sold) = self.close_older(owner, parked.id, Holds::Release).await {
+            if let Some((_, sold)) = self.close_older(owner, parked.id, false).await {
                 cart = self
                     .join_older(owner, parked.id, &sold)
                     .await
@@ -223,30 +237,27 @@ impl Checkouts {
         cart
     }
 
-    /// Returns the units that the cart has bought, or `None` if it may still buy some.
-    async fn close_older(&self, owner: &Owner, id: OrderId, holds: Holds) -> Option<Units> {
-        // PostgreSQL also knows sales that the inventory has forgotten.
-        let (closed, mut found) =
-            tokio::join!(close_cart(&self.services, id, holds), self.find(owner, id));
-        // The lookup may have come before a sale, or before the end of a hold.
-        if matches!(
-            (&closed, &found),
-            (Ok(Closed::Sold), Found::Nothing) | (Ok(_), Found::Held)
+    /// Returns the id that has closed or sold the cart, and the units that it has bought. `None` if it
+    /// may still buy some.
+    async fn close_older(
+        &self,
+        owner: &Owner,
+        id: OrderId,
+        keeps_hold: bool,
+    ) -> Option<(OrderId, Units)> {
+        match tokio::join!(
+            self.services.close(id, keeps_hold),
+            self.forgotten_sale(owner, id)
         ) {
-            found = self.find(owner, id).await;
-        }
-        match (closed, found) {
-            (
-                Ok(Closed::Unsold { .. } | Closed::Sold),
-                Found::Recorded(order) | Found::Accepted(order),
-            ) => {
-                let lines = order.lines.into_iter();
-                Some(lines.map(|line| (line.sku, line.quantity)).collect())
+            (Ok(CheckoutDecision::Found(sale)), _) if sale.is_sold() => {
+                Some((order_id(sale.id), sold_units(&sale)))
             }
-            (Ok(Closed::Unsold { .. }), Found::Nothing) => Some(Vec::new()),
-            // A checkout may be running, or a service does not answer.
+            (Ok(CheckoutDecision::Closed(last)), Ok(order)) => Some((
+                order_id(last),
+                order.as_ref().map(units_of).unwrap_or_default(),
+            )),
             (closed, _) => {
-                tracing::info!(?closed, cart = %id, "an older cart joins the live one later");
+                tracing::info!(error = ?closed.err(), cart = %id, "an older cart joins the live one later");
                 None
             }
         }

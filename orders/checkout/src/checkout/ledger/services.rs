@@ -4,8 +4,8 @@ use std::{sync::Arc, time::Duration};
 
 use catalog_api::Supply;
 use inventory_api::{
-    ClientError, Consistency, InAdvanceRequest, LineRequest, Outcome, OutcomeCode, PurchaseRequest,
-    ReplaceRequest, Reservation, ReserveRequest,
+    Checkout, CheckoutDecision, CheckoutIntent, CheckoutLookup, CheckoutOutcome, ClientError,
+    Consistency, InAdvanceRequest, LineRequest, OutcomeCode, Reservation,
 };
 use orders_api::MAX_CART_LINES;
 use orders_payments::{Authorisation, Charge, Found, PaymentState, Payments};
@@ -13,16 +13,13 @@ use orders_pricing::virtual_location;
 use orders_records::AcceptedOrder;
 use storefront_types::{CallContext, OrderId, Quantity, ReservationId, Sku};
 use time::OffsetDateTime;
+use uuid::Uuid;
 
-use super::purchase::Services;
 use crate::{
-    cart::{Holder, Holds, TooMuchHeld},
+    cart::{Holds, order_id},
     hold_contacts::UnsavedContacts,
     ports::{Command, Inventory, Preferred},
 };
-
-/// Nobody sells this SKU. See [`Services::close`].
-const CLOSED: &str = "(closed)";
 
 /// A payment page is open for longer than the inventory holds the units. Stripe wants at least half
 /// an hour, also if the shopper opens the page at the last moment.
@@ -79,53 +76,71 @@ fn lines_of(order: &AcceptedOrder) -> Vec<LineRequest> {
     lines
 }
 
+/// Each call is safe to repeat. Fault points name the call that the process finished last.
 impl LiveServices {
-    async fn send(&self, command: Command) -> Result<Outcome, ClientError> {
-        if self.allowances.is_empty() || matches!(command, Command::Confirm(_)) {
-            return self.inventory.send(&self.context, command).await;
-        }
-        self.inventory
-            .send_after(&self.context, &self.allowances, command)
-            .await
-    }
-
-    async fn free_if_refused(
+    /// With an order, proposes to buy it.
+    pub(super) async fn checkout(
         &self,
-        id: OrderId,
-        outcome: Result<Outcome, ClientError>,
-    ) -> Result<Outcome, ClientError> {
-        let is_refused =
-            |outcome: &Outcome| !outcome.replayed && outcome.outcome != OutcomeCode::Ok;
-        if outcome.as_ref().is_ok_and(is_refused) {
-            self.holds.free(id).await;
-        }
+        mut checkout: Checkout,
+        order: Option<&AcceptedOrder>,
+    ) -> Result<CheckoutOutcome, ClientError> {
+        let Some(order) = order else {
+            return self.inventory.checkout(&self.context, checkout).await;
+        };
+        let ttl_ms = order.payment.as_ref().map(|_| self.hold_ms());
+        checkout.intent = CheckoutIntent::Buy {
+            lines: lines_of(order),
+            ttl_ms,
+            memo: order.encode(),
+            preferred: self.preferred.to_vec(),
+            allowances: self.allowances.clone(),
+        };
+        let outcome = self.inventory.checkout(&self.context, checkout).await;
+        orders_db::fault::after(ttl_ms.map_or("purchase", |_| "reserve"));
         outcome
     }
 
-    /// One entry for each id. They share a request, because each retry of a checkout asks for all ids
-    /// of its cart, and checkouts are retried when the leader is busy.
-    pub(super) async fn reservations(
+    /// Keeps everybody from buying the cart, unless it is sold.
+    pub(crate) async fn close(
         &self,
-        ids: &[OrderId],
-    ) -> Result<Vec<Option<Reservation>>, ClientError> {
-        self.read(ids, Consistency::Linearizable).await
+        cart: OrderId,
+        keeps_hold: bool,
+    ) -> Result<CheckoutDecision, ClientError> {
+        let ttl_ms = self.hold_ms();
+        let close = Checkout::new(cart.into(), CheckoutIntent::Close { ttl_ms, keeps_hold });
+        let outcome = self.checkout(close, None).await?;
+        if let Some(ended) = outcome.ended {
+            self.clear_up(order_id(ended)).await;
+        }
+        Ok(outcome.decision)
     }
 
-    pub(super) async fn read(
+    /// Ends the count and the payment of a hold that has ended.
+    pub(crate) async fn clear_up(&self, id: OrderId) {
+        tokio::join!(self.holds.free(id), self.void(id, None));
+    }
+
+    pub(crate) async fn look_up(
+        &self,
+        cart: OrderId,
+        key_names: &[Uuid],
+        consistency: Consistency,
+    ) -> Result<CheckoutOutcome, ClientError> {
+        let lookup = CheckoutLookup::new(cart.into(), key_names.to_vec(), consistency);
+        self.inventory
+            .look_up_checkout(&self.context, &lookup)
+            .await
+    }
+
+    /// The known ones, from the leader.
+    pub(crate) async fn reservations(
         &self,
         ids: &[OrderId],
-        consistency: Consistency,
-    ) -> Result<Vec<Option<Reservation>>, ClientError> {
+    ) -> Result<Vec<Reservation>, ClientError> {
         let ids: Vec<ReservationId> = ids.iter().map(|id| (*id).into()).collect();
-        let found = self
-            .inventory
-            .reservations(&self.context, &ids, consistency)
-            .await?;
-        let mut found = found.into_iter().peekable();
-        Ok(ids
-            .iter()
-            .map(|id| found.next_if(|next| next.id == *id))
-            .collect())
+        self.inventory
+            .reservations(&self.context, &ids, Consistency::Linearizable)
+            .await
     }
 
     /// The page that finishes the checkout after the shopper paid.
@@ -143,110 +158,41 @@ impl LiveServices {
     fn hold_ms(&self) -> u64 {
         u64::try_from(self.hold.as_millis()).unwrap_or(u64::MAX)
     }
-}
 
-impl Services for LiveServices {
-    // Fault points name the call that the process finished last.
-    async fn purchase(&self, id: OrderId, order: &AcceptedOrder) -> Result<Outcome, ClientError> {
-        let request = PurchaseRequest {
-            id: id.into(),
-            lines: lines_of(order),
-            memo: order.encode(),
-        };
+    pub(super) async fn confirm(&self, id: OrderId) -> Result<OutcomeCode, ClientError> {
         let outcome = self
-            .send(Command::Purchase(request, self.preferred.clone()))
+            .inventory
+            .send(&self.context, Command::Confirm(id.into()))
             .await;
-        orders_db::fault::after("purchase");
-        outcome
-    }
-
-    async fn may_hold(&self, id: OrderId, order: &AcceptedOrder) -> Result<(), TooMuchHeld> {
-        let holder = Holder {
-            shopper: order.shopper,
-            network: self.network.clone(),
-        };
-        self.holds
-            .hold(&self.context, &holder, id, &order.units(), self.hold)
-            .await
-    }
-
-    async fn reserve(&self, id: OrderId, order: &AcceptedOrder) -> Result<Outcome, ClientError> {
-        let ttl_ms = self.hold_ms();
-        let memo = order.encode();
-        let request = ReserveRequest {
-            id: id.into(),
-            lines: lines_of(order),
-            ttl_ms,
-            memo,
-        };
-        let outcome = self
-            .send(Command::Reserve(request, self.preferred.clone()))
-            .await;
-        orders_db::fault::after("reserve");
-        self.free_if_refused(id, outcome).await
-    }
-
-    async fn replace(
-        &self,
-        old: OrderId,
-        id: OrderId,
-        order: &AcceptedOrder,
-    ) -> Result<Outcome, ClientError> {
-        let request = ReplaceRequest {
-            old: old.into(),
-            id: id.into(),
-            lines: lines_of(order),
-            ttl_ms: order.payment.as_ref().map(|_| self.hold_ms()),
-            memo: order.encode(),
-        };
-        let outcome = self
-            .send(Command::Replace(request, self.preferred.clone()))
-            .await;
-        orders_db::fault::after("replace");
-        self.free_if_refused(id, outcome).await
-    }
-
-    async fn confirm(&self, id: OrderId) -> Result<Outcome, ClientError> {
-        let outcome = self.send(Command::Confirm(id.into())).await;
         orders_db::fault::after("confirm");
-        if outcome
-            .as_ref()
-            .is_ok_and(|outcome| outcome.outcome == OutcomeCode::Ok)
-        {
+        let code = outcome?.outcome;
+        if code == OutcomeCode::Ok {
             self.contacts.remove(id);
             let holds = self.holds.clone();
             // The shopper need not wait for it.
             tokio::spawn(async move { holds.free(id).await });
         }
-        outcome
+        Ok(code)
     }
 
-    async fn release(&self, id: OrderId) -> Result<Outcome, ClientError> {
+    /// Returns `false` if the hold has become an order.
+    pub(super) async fn release(&self, id: OrderId) -> Result<bool, ClientError> {
         let outcome = self.inventory.release(&self.context, id.into()).await;
         orders_db::fault::after("release");
-        if outcome.is_ok() {
-            self.holds.free(id).await;
-        }
-        outcome
+        let code = outcome?.outcome;
+        self.holds.free(id).await;
+        Ok(matches!(
+            code,
+            OutcomeCode::Ok | OutcomeCode::AlreadyReleased | OutcomeCode::Expired
+        ))
     }
 
-    async fn close(&self, id: OrderId) -> Result<Outcome, ClientError> {
-        let lines = purchase_lines(Sku::parse(CLOSED).map(|sku| (sku, 1)));
-        let request = ReserveRequest {
-            id: id.into(),
-            lines,
-            ttl_ms: self.hold_ms(),
-            memo: None,
-        };
-        self.send(Command::Reserve(request, self.preferred.clone()))
-            .await
-    }
-
-    async fn reservation(&self, id: OrderId) -> Result<Option<Reservation>, ClientError> {
-        Ok(self.reservations(&[id]).await?.pop().flatten())
-    }
-
-    async fn authorise(&self, id: OrderId, order: &AcceptedOrder, is_first: bool) -> Authorisation {
+    pub(super) async fn authorise(
+        &self,
+        id: OrderId,
+        order: &AcceptedOrder,
+        is_first: bool,
+    ) -> Authorisation {
         let amount = order.priced.to_pay();
         let payment = order
             .payment
@@ -272,7 +218,8 @@ impl Services for LiveServices {
         authorisation
     }
 
-    async fn payment(
+    /// The state of a payment that exists. Creates none.
+    pub(crate) async fn payment(
         &self,
         id: OrderId,
         order: &AcceptedOrder,
@@ -298,7 +245,8 @@ impl Services for LiveServices {
         }
     }
 
-    async fn void(&self, id: OrderId, reference: Option<&str>) {
+    /// Never fails: the recovery voids what this call does not.
+    pub(super) async fn void(&self, id: OrderId, reference: Option<&str>) {
         if let Err(error) = self.payments.void(id, reference).await {
             tracing::info!(%error, order = %id, "a payment is not voided yet; the recovery will do it");
         }

@@ -16,11 +16,14 @@ use orders_pricing::{
     Settings, Subject, Wanted, WayOffer, WaysToPay, coupon_sku, gift_card_sku,
 };
 use orders_records::EnteredCard;
-use sha2::{Digest, Sha256};
 use storefront_types::{CallContext, Currency, Money, OrderId, SellerId, ShopperId, Sku};
 use time::OffsetDateTime;
 
-use super::{known_customers::KnownCustomers, own_units::OwnUnits};
+use super::{
+    known_customers::KnownCustomers,
+    own_units::OwnUnits,
+    quote_id::{MethodTags, id_of},
+};
 use crate::{
     cart::{CartLine, CartQuote, CartRecord, Clock, Shortage},
     ports::{Inventory, Orders, PriceSettings},
@@ -61,6 +64,8 @@ pub struct Choice {
     pub method: Option<Id>,
     /// By default, the cheapest method of each seller.
     pub seller_methods: BTreeMap<SellerId, Id>,
+    /// The methods of a quote's id, in the place of those two.
+    pub(crate) quoted_methods: Option<MethodTags>,
     /// `None`: the price does not depend on the payment.
     pub payment: Option<Wanted>,
     /// Coupons and gift cards that the inventory has just refused.
@@ -97,7 +102,7 @@ impl Quotes {
     }
 
     /// Like [`Self::price`]. Also returns everything that the price was calculated from.
-    pub(super) async fn price_with_input(
+    pub(crate) async fn price_with_input(
         &self,
         context: &CallContext,
         cart: &CartRecord,
@@ -163,6 +168,9 @@ impl Quotes {
                 balance: balance.unwrap_or(0),
             }
         }));
+        if let Some(methods) = &choice.quoted_methods {
+            methods.choose(&mut input);
+        }
         let quote = orders_pricing::quote(&input).map_err(|error| no_quote(error, &input, cart))?;
         let is_applied = |id: &Id| {
             let used = |why: &orders_pricing::Explanation| {
@@ -341,24 +349,8 @@ fn arrange(
     Ok(input)
 }
 
-/// The same cart at the same price has the same quote id, in every region and at any time.
-pub(super) fn id_of(cart: OrderId, priced: &Priced) -> String {
-    // Each sale changes the stock, names change no price, and the checkout adds the others.
-    let priced = Priced {
-        names: Names::default(),
-        backordered: BTreeMap::new(),
-        language: None,
-        time_zone: None,
-        billing: None,
-        via: None,
-        ..priced.clone()
-    };
-    let hash = Sha256::digest(serde_json::to_vec(&(cart, &priced)).unwrap_or_default());
-    hex::encode(&hash[..16])
-}
-
 /// The ids of the quotes that differ from `priced` only in the way to pay.
-pub(super) fn same_price(cart: OrderId, priced: &Priced, mut input: Cart) -> Vec<PaymentQuote> {
+pub(crate) fn same_price(cart: OrderId, priced: &Priced, mut input: Cart) -> Vec<PaymentQuote> {
     let shown = &priced.quote;
     let fee = shown.pay_later.as_ref().map_or(0, |later| later.fee);
     let others = shown.ways_to_pay.iter();
@@ -381,7 +373,7 @@ pub(super) fn same_price(cart: OrderId, priced: &Priced, mut input: Cart) -> Vec
 }
 
 /// The quote as carts and orders keep it.
-pub(super) fn stored(
+pub(crate) fn stored(
     cart: &CartRecord,
     delivery: DeliveryPlace,
     priced: Priced,
@@ -417,7 +409,7 @@ pub(crate) fn discounts_on_goods(priced: &Priced) -> Vec<Deduction> {
 }
 
 /// What the shopper can choose. Orders do not keep it.
-pub(super) struct Offers {
+pub(crate) struct Offers {
     methods: Vec<Offer>,
     /// The methods of each sub-order.
     by_sub_order: Vec<Vec<Offer>>,
@@ -426,7 +418,7 @@ pub(super) struct Offers {
 
 impl Offers {
     /// Takes the offers out of a quote.
-    pub(super) fn of(priced: &mut Priced) -> Self {
+    pub(crate) fn of(priced: &mut Priced) -> Self {
         let parts = priced.quote.parts.iter_mut();
         Self {
             by_sub_order: parts
@@ -439,7 +431,7 @@ impl Offers {
 }
 
 /// The quote as the API shows it.
-pub(super) fn shown(
+pub(crate) fn shown(
     cart: &CartRecord,
     quote: &CartQuote,
     offers: &Offers,

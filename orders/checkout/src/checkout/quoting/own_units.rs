@@ -6,13 +6,13 @@ use std::{
     time::Duration,
 };
 
-use inventory_api::{ClientError, Consistency, Stock};
+use inventory_api::{CheckoutDecision, ClientError, Consistency, Stock};
 use storefront_types::{CallContext, Sku};
 
 use crate::ports::Inventory;
 
 /// Longest wait for the nearest node. Without an answer, the purchase decides.
-pub(super) const LOCAL_TIMEOUT: Duration = Duration::from_millis(300);
+pub(crate) const LOCAL_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// Longest wait of a cart for the inventory's leader. A new connection to another continent takes
 /// half a second.
@@ -28,7 +28,7 @@ pub struct OwnUnits(Option<Arc<Hold>>);
 struct Hold {
     /// `Local` if the nearest node knows the hold.
     consistency: Consistency,
-    units: BTreeMap<Sku, u32>,
+    units: BTreeMap<Sku, u64>,
     /// A request prices its cart up to three times, and the leader can be far.
     stocks: Mutex<BTreeMap<Sku, Stock>>,
 }
@@ -40,13 +40,14 @@ impl Hold {
 }
 
 impl OwnUnits {
-    pub(super) fn new(
-        units: impl IntoIterator<Item = (Sku, u32)>,
-        consistency: Consistency,
-    ) -> Self {
+    pub(crate) fn new(known: &CheckoutDecision, consistency: Consistency) -> Self {
+        let units = match known {
+            CheckoutDecision::Found(hold) if hold.is_held() => hold.units.iter().cloned().collect(),
+            _ => BTreeMap::new(),
+        };
         Self(Some(Arc::new(Hold {
             consistency,
-            units: units.into_iter().collect(),
+            units,
             stocks: Mutex::default(),
         })))
     }
@@ -98,6 +99,6 @@ impl OwnUnits {
 
     fn held(&self, sku: &Sku) -> u64 {
         let held = self.0.as_ref().and_then(|hold| hold.units.get(sku));
-        held.copied().unwrap_or(0).into()
+        held.copied().unwrap_or(0)
     }
 }

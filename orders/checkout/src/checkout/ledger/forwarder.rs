@@ -6,25 +6,24 @@ use async_trait::async_trait;
 use inventory_api::InAdvanceRequest;
 use orders_records::AcceptedOrder;
 use serde::{Deserialize, Serialize};
-use storefront_types::{CallContext, LocationId, OrderId};
+use storefront_types::{CallContext, LocationId};
 
 use super::purchase::{Step, Task};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ForwardedPurchase {
-    pub(super) id: OrderId,
-    pub(super) task: Task,
-    pub(super) order: AcceptedOrder,
-    pub(super) preferred: Vec<LocationId>,
-    pub(super) allowances: Vec<InAdvanceRequest>,
+    pub(crate) task: Task,
+    pub(crate) order: AcceptedOrder,
+    pub(crate) preferred: Vec<LocationId>,
+    pub(crate) allowances: Vec<InAdvanceRequest>,
     /// The provider compares a repeated request with the first, so the home region's settings count.
-    pub(super) shop_url: String,
-    pub(super) hold: Duration,
-    pub(super) responds_async: bool,
+    pub(crate) shop_url: String,
+    pub(crate) hold: Duration,
+    pub(crate) responds_async: bool,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
-pub struct ForwardedResult(pub(super) Step);
+pub struct ForwardedResult(pub(crate) Step);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NotForwarded {

@@ -3,7 +3,7 @@
 use futures_util::StreamExt;
 use orders_api::{Cart, CartChange, CartLine};
 
-use super::Checkouts;
+use crate::checkout::checkouts::Checkouts;
 
 /// Parallel reads. A node answers each from memory.
 const MAX_CONCURRENCY: usize = 8;

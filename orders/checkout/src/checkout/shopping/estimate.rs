@@ -3,14 +3,16 @@
 use orders_api::{Estimate, QuoteRequest, Saving};
 use orders_pricing::{Effect, Priced, QuoteLine, Settings};
 
-use super::{
-    checkouts::{Checkouts, NotBought},
-    quotes::{self, Choice, NoQuote, Offers},
+use crate::{
+    cart::CartRecord,
+    checkout::{
+        checkouts::{Checkouts, NotBought},
+        quoting::quotes::{self, Choice, NoQuote, Offers},
+    },
 };
-use crate::cart::CartRecord;
 
 /// Returns whether a discount lowers the sum of all goods, and not certain products.
-pub(super) fn is_for_order(settings: &Settings, id: &str) -> bool {
+pub(crate) fn is_for_order(settings: &Settings, id: &str) -> bool {
     let discount = settings.discount(id);
     discount.is_some_and(|discount| matches!(discount.effect, Effect::Order { .. }))
 }

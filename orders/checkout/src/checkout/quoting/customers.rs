@@ -14,9 +14,9 @@ use super::{own_units::OwnUnits, quotes::Quotes};
 use crate::cart::Shortage;
 
 /// How often a customer may use a discount.
-pub(super) struct Limit {
-    pub(super) discount: Id,
-    pub(super) sku: Sku,
+pub(crate) struct Limit {
+    pub(crate) discount: Id,
+    pub(crate) sku: Sku,
     uses: u32,
     is_first_order: bool,
 }
@@ -61,7 +61,7 @@ fn used(stock: &Stock, own: &OwnUnits) -> u64 {
 
 impl Quotes {
     /// What discounts need to know about the shopper, and the limits that the purchase has to count.
-    pub(super) async fn customer(
+    pub(crate) async fn customer(
         &self,
         context: &CallContext,
         (cart, is_preview): (OrderId, bool),
@@ -110,7 +110,7 @@ impl Quotes {
 
     /// Commands that tell the inventory how often the customer may use the discounts of a price, unless
     /// it knows. A repeated one changes nothing.
-    pub(super) async fn allowances(
+    pub(crate) async fn allowances(
         &self,
         context: &CallContext,
         redeemed: &[(Sku, u32)],

@@ -40,7 +40,7 @@ impl Default for KnownCustomers {
 
 impl KnownCustomers {
     /// Only a preview may get an earlier answer than that of `ask`, or of a current lookup.
-    pub(super) async fn has_ordered(
+    pub(crate) async fn has_ordered(
         &self,
         (cart, is_preview): (OrderId, bool),
         now_ms: i64,
@@ -57,7 +57,7 @@ impl KnownCustomers {
     }
 
     /// For an answer that another instance has just got.
-    pub(super) fn note(&self, cart: OrderId, has_ordered: bool, now_ms: i64) {
+    pub(crate) fn note(&self, cart: OrderId, has_ordered: bool, now_ms: i64) {
         self.begin(cart, now_ms, ready(Some(has_ordered)).boxed());
     }
 

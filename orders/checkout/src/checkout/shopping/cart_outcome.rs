@@ -9,9 +9,10 @@ use sqlx::types::Json;
 use storefront_types::OrderId;
 use uuid::Uuid;
 
-use super::{
-    checkouts::{Checkouts, ids},
-    estimate::is_for_order,
+use super::estimate::is_for_order;
+use crate::{
+    cart::{ids, order_id},
+    checkout::checkouts::Checkouts,
 };
 
 fn bought(order: OrderId, priced: &Priced, settings: &Settings) -> CartFate {
@@ -62,23 +63,20 @@ impl Checkouts {
         if let Ok(Some(cart_outcome)) = recorded(sql, &ids, &settings).await {
             return Some(cart_outcome);
         }
-        let reservations = self.services.reservations(&ids).await.ok()?;
-        for (id, reservation) in ids.iter().zip(reservations) {
-            let Some(reservation) = reservation else {
-                continue;
-            };
+        for reservation in self.services.reservations(&ids).await.ok()? {
+            let id = order_id(reservation.id);
             match reservation.state {
                 ReservationState::Reserved => return Some(CartFate::Paying),
                 ReservationState::Confirmed => {
                     return Some(bought(
-                        *id,
+                        id,
                         &AcceptedOrder::of(&reservation)?.priced,
                         &settings,
                     ));
                 }
                 // PostgreSQL got the order after the first look.
                 ReservationState::Acknowledged => {
-                    return recorded(sql, &[*id], &settings).await.ok()?;
+                    return recorded(sql, &[id], &settings).await.ok()?;
                 }
                 ReservationState::Released | ReservationState::Expired => {}
             }

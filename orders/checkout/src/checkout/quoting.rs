@@ -1,0 +1,7 @@
+//! The price of a cart.
+
+mod customers;
+pub(crate) mod known_customers;
+pub(crate) mod own_units;
+pub(crate) mod quote_id;
+pub(crate) mod quotes;

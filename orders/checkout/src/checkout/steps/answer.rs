@@ -1,0 +1,269 @@
+//! Turns the inventory's decision into the answer to a request, and continues the cart.
+
+use inventory_api::{
+    CartReservation, CheckoutDecision, CheckoutOutcome, OutcomeLine, ReservationState, Terms,
+};
+use orders_api::Order;
+use orders_pricing::is_redemption;
+use orders_records::{AcceptedOrder, NewOrder};
+use storefront_types::OrderId;
+
+use super::{
+    propose::Refusal,
+    request::{Asked, Difference},
+};
+use crate::{
+    cart::{CartRecord, Decision, Hint, NO_CART, Shortage, Units, ids, order_id},
+    checkout::{
+        checkouts::{Bought, Checkouts, NotBought, Outcome},
+        ledger::purchase::{Purchase, Service, Unpaid},
+        quoting::quotes::Choice,
+        search::{sold_units, units_of},
+    },
+};
+
+/// The inventory names no number for a SKU that never had stock. The cart knows it.
+fn shortage(line: OutcomeLine, cart: &CartRecord) -> Shortage {
+    let in_cart = cart.line_of(&line.sku).map(|line| line.quantity.into());
+    Shortage {
+        requested: line.requested.or(in_cart).unwrap_or_default(),
+        sku: line.sku,
+        available: line.available.unwrap_or_default(),
+    }
+}
+
+fn differs(difference: Difference, order: Option<OrderId>) -> NotBought {
+    match (difference, order) {
+        (Difference::KeyReused, None) => NotBought::KeyReused,
+        (_, order) => NotBought::TooLate {
+            order,
+            is_key_reused: difference == Difference::KeyReused,
+        },
+    }
+}
+
+/// Returns whether the request's cart may be held or sold after this purchase.
+fn may_have_taken(purchase: &Purchase, asked: &Asked) -> bool {
+    let Purchase::Decided(outcome) = purchase else {
+        return !matches!(purchase, Purchase::Declined(_));
+    };
+    matches!(&outcome.decision, CheckoutDecision::Found(found)
+        if (found.is_held() || found.is_sold()) && ids(asked.cart).contains(&order_id(found.id)))
+}
+
+impl Checkouts {
+    pub(super) async fn answer(
+        &self,
+        asked: &Asked,
+        (cart, hint): (CartRecord, Hint),
+        purchase: Purchase,
+        refusal: Option<Refusal>,
+    ) -> Outcome {
+        if hint == Hint::Added && !may_have_taken(&purchase, asked) {
+            let forget = self.carts.change(&asked.owner, |cart| {
+                cart.forget_checkout(asked.naming(), asked.cart);
+                Ok(())
+            });
+            // Otherwise, each look at the cart asks the inventory.
+            let _ = Box::pin(forget).await;
+        }
+        Err(match purchase {
+            Purchase::Sold {
+                id,
+                order,
+                reference,
+                status,
+            } => {
+                let settled = self.settle(&asked.owner, sale(asked, id, order.units()));
+                let recorded = async {
+                    let content = *order;
+                    match status {
+                        Some(status) => Bought::of(content.show(id, status)),
+                        None => {
+                            let new = NewOrder {
+                                id,
+                                content,
+                                reference,
+                            };
+                            self.record(new).await
+                        }
+                    }
+                };
+                return Ok(tokio::join!(settled, recorded).1);
+            }
+            Purchase::Decided(outcome) => {
+                return Box::pin(self.decided(asked, cart, *outcome, refusal)).await;
+            }
+            Purchase::Declined(reason) => NotBought::Declined(reason),
+            Purchase::PaidTooLate => NotBought::PaidTooLate,
+            Purchase::Unpaid(_, Unpaid::ActionNeeded(url)) => NotBought::ActionNeeded(url),
+            Purchase::Unpaid(_, Unpaid::Pending) => NotBought::PaymentPending,
+            Purchase::Unpaid(_, Unpaid::Busy(wait)) => NotBought::Busy(wait),
+            Purchase::Unpaid(_, Unpaid::Away) => NotBought::Unavailable(Service::Payments),
+            Purchase::Unavailable => NotBought::Unavailable(Service::Inventory),
+            Purchase::Unusable(_) | Purchase::Unknown => NotBought::Unknown,
+        })
+    }
+
+    async fn decided(
+        &self,
+        asked: &Asked,
+        cart: CartRecord,
+        outcome: CheckoutOutcome,
+        refusal: Option<Refusal>,
+    ) -> Outcome {
+        let key_terms = outcome.key_terms;
+        Err(match outcome.decision {
+            CheckoutDecision::Found(sale) if sale.is_sold() => {
+                return self.earlier_sale(asked, key_terms, &sale).await;
+            }
+            CheckoutDecision::Forgotten(id) => {
+                let order = self.orders.find(&[order_id(id)], asked.owner.shopper).await;
+                match order.map_err(|_| NotBought::Unknown)? {
+                    Some(order) => return self.recorded_sale(asked, key_terms, order).await,
+                    None => NotBought::GivenUp,
+                }
+            }
+            _ if asked.reuses_key(key_terms) => NotBought::KeyReused,
+            CheckoutDecision::Found(hold) => match asked.difference(key_terms, &hold, None) {
+                Some(Difference::KeyReused) => NotBought::KeyReused,
+                Some(Difference::OtherTerms) | None => NotBought::GivenUp,
+            },
+            CheckoutDecision::Short(lines) => {
+                let lines = lines.into_iter().map(|line| shortage(line, &cart));
+                let (coupons, lines): (Vec<_>, Vec<_>) =
+                    lines.partition(|line| is_redemption(&line.sku));
+                match (lines.is_empty(), asked.means(&cart)) {
+                    (false, _) => NotBought::Refused(lines),
+                    (true, true) => self.new_price(asked, cart, coupons).await,
+                    (true, false) => NotBought::GivenUp,
+                }
+            }
+            CheckoutDecision::Closed(last) => {
+                let decision = Decision {
+                    first: asked.cart,
+                    last: order_id(last),
+                    sold: None,
+                };
+                self.settle(&asked.owner, decision).await;
+                NotBought::CartMoved
+            }
+            CheckoutDecision::Nothing => match refusal {
+                Some(Refusal::Because(reason)) => reason,
+                Some(Refusal::OtherPrice) => self.new_price(asked, cart, Vec::new()).await,
+                Some(Refusal::NoCart) => return self.without_cart(asked, &cart).await,
+                None => NotBought::GivenUp,
+            },
+            CheckoutDecision::GivenUp => NotBought::GivenUp,
+            CheckoutDecision::Stale => NotBought::Stale,
+            _ => NotBought::Unknown,
+        })
+    }
+
+    async fn earlier_sale(
+        &self,
+        asked: &Asked,
+        key_terms: Option<Terms>,
+        found: &CartReservation,
+    ) -> Outcome {
+        let id = order_id(found.id);
+        let owner = &asked.owner;
+        let settled = self.settle_unseen(owner, sale(asked, id, sold_units(found)));
+        let answer = async {
+            let Some(content) = found.memo.as_ref().and_then(AcceptedOrder::decode) else {
+                let order = self.orders.find(&[id], owner.shopper).await;
+                let order = order.map_err(|_| NotBought::Unknown)?;
+                return match (asked.difference(key_terms, found, order.as_ref()), order) {
+                    (None, Some(order)) => Ok(Bought::Placed(Box::new(order))),
+                    (difference, order) => Err(differs(
+                        difference.unwrap_or(Difference::OtherTerms),
+                        order.map(|order| order.id),
+                    )),
+                };
+            };
+            let is_own = self.owns(owner, &content).await.ok_or(NotBought::Unknown)?;
+            let difference = asked.difference(key_terms, found, None);
+            if let Some(difference) = difference.or((!is_own).then_some(Difference::OtherTerms)) {
+                return Err(differs(difference, is_own.then_some(id)));
+            }
+            // The request that bought it may still be recording it. Its retry must not answer `202` where
+            // that request answers `201`.
+            let new = NewOrder {
+                id,
+                content,
+                reference: None,
+            };
+            Ok(self.record(new).await)
+        };
+        tokio::join!(settled, answer).1
+    }
+
+    /// An order that only PostgreSQL knows.
+    async fn recorded_sale(
+        &self,
+        asked: &Asked,
+        key_terms: Option<Terms>,
+        order: Order,
+    ) -> Outcome {
+        self.settle_unseen(&asked.owner, sale(asked, order.id, units_of(&order)))
+            .await;
+        let found =
+            CartReservation::new(order.id.into(), ReservationState::Acknowledged, Vec::new());
+        match asked.difference(key_terms, &found, Some(&order)) {
+            None => Ok(Bought::Placed(Box::new(order))),
+            Some(difference) => Err(differs(difference, Some(order.id))),
+        }
+    }
+
+    /// The inventory forgets sales and keys after two days.
+    async fn without_cart(&self, asked: &Asked, cart: &CartRecord) -> Outcome {
+        let order = match &asked.key {
+            Some(key) if asked.cart == NO_CART => {
+                let found = self.orders.find_by_key(key, asked.owner.shopper).await;
+                found.ok().flatten()
+            }
+            _ => {
+                let found = self.forgotten_sale(&asked.owner, asked.cart).await;
+                found.map_err(|_| NotBought::Unavailable(Service::Database))?
+            }
+        };
+        match order {
+            Some(order) => self.recorded_sale(asked, None, order).await,
+            None if [NO_CART, cart.id].contains(&asked.cart) => Err(NotBought::EmptyCart),
+            None => Err(NotBought::GivenUp),
+        }
+    }
+
+    /// A quote with the shopper's choices, and without the coupons and gift cards that are used up.
+    async fn new_price(
+        &self,
+        asked: &Asked,
+        mut cart: CartRecord,
+        refused: Vec<Shortage>,
+    ) -> NotBought {
+        let used_up = refused.iter().map(|line| line.sku.to_string()).collect();
+        let lines = cart.lines.clone();
+        let choice = Choice {
+            refused,
+            ..self.chosen(asked, &cart).await
+        };
+        match self.new_quote(&asked.owner, &mut cart, choice).await {
+            Ok(response) => NotBought::PriceChanged {
+                lines,
+                quote: Box::new(response.quote),
+                used_up,
+            },
+            Err(reason) => reason,
+        }
+    }
+}
+
+/// A key can return the sale of another cart than the request means.
+fn sale(asked: &Asked, id: OrderId, sold: Units) -> Decision {
+    let is_of_cart = ids(asked.cart).contains(&id);
+    Decision {
+        first: if is_of_cart { asked.cart } else { id },
+        last: id,
+        sold: Some(sold),
+    }
+}

@@ -1,0 +1,229 @@
+//! What this region's copy of the cart would do with a new confirmation. The shopper never pays another
+//! price than the one shown.
+
+use std::time::Duration;
+
+use orders_api::WayToPay;
+use orders_pricing::Priced;
+use orders_records::{AcceptedOrder, PaymentChoice};
+use storefront_types::Sku;
+use texts::zone::Zone;
+
+use super::request::Asked;
+use crate::{
+    cart::{CartLine, CartRecord, Owner, Shortage, WantedCurrency},
+    checkout::{
+        checkouts::{Checkouts, NotBought},
+        ledger::purchase::Service,
+        quoting::{
+            quote_id::{QuoteId, id_of, price_hash},
+            quotes::Choice,
+        },
+    },
+    prices::PRICES_VALID_WITHOUT_CATALOG,
+};
+
+pub(super) enum Refusal {
+    /// The shopper has not seen the current price.
+    OtherPrice,
+    /// This copy lacks the cart.
+    NoCart,
+    Because(NotBought),
+}
+
+impl From<NotBought> for Refusal {
+    fn from(reason: NotBought) -> Self {
+        Self::Because(reason)
+    }
+}
+
+impl Checkouts {
+    pub(super) async fn propose(
+        &self,
+        asked: &Asked,
+        cart: &mut CartRecord,
+    ) -> Result<AcceptedOrder, Refusal> {
+        if !asked.means(cart) {
+            return Err(Refusal::NoCart);
+        }
+        self.check_limits(cart).await?;
+        let choice = self.chosen(asked, cart).await;
+        let priced = match self.locked_price(asked, cart, &choice).await {
+            Some(priced) => priced,
+            None => self.current_price(asked, cart, choice).await?,
+        };
+        Ok(self.order(asked, cart, priced)?)
+    }
+
+    async fn check_limits(&self, cart: &CartRecord) -> Result<(), NotBought> {
+        let settings = self.quotes.settings.get().await;
+        let Some(settings) = settings.filter(|_| self.has_order_limits) else {
+            return Ok(());
+        };
+        let over = |line: &CartLine| {
+            let most = settings.most_units(&line.sku)?;
+            (line.quantity > most).then(|| Shortage {
+                sku: line.sku.clone(),
+                requested: line.quantity.into(),
+                available: most.into(),
+            })
+        };
+        let over: Vec<Shortage> = cart.lines.iter().filter_map(over).collect();
+        if over.is_empty() {
+            Ok(())
+        } else {
+            Err(NotBought::OverLimit(over))
+        }
+    }
+
+    /// What the shopper chose, for a new price of the cart.
+    pub(super) async fn chosen(&self, asked: &Asked, cart: &CartRecord) -> Choice {
+        let address = &asked.request.delivery_address;
+        let country = address.country.parse().ok();
+        let delivery = self.place(country, address.region.as_ref(), &address.postal_code);
+        // The id of a released version has no choices, so those of the last quote count.
+        let last = || QuoteId::read(&id_of(cart.id, &cart.quote.as_ref()?.priced)).choices;
+        let quoted = asked.quote.as_ref();
+        let quoted = quoted.and_then(|quote| quote.choices.clone().or_else(last));
+        let quoted_way = quoted.as_ref().map(|quoted| quoted.way);
+        let quoted_way = quoted_way.filter(|way| *way != WayToPay::Online);
+        Choice {
+            delivery: delivery.await,
+            quoted_methods: quoted.map(|quoted| quoted.methods),
+            payment: self.payment(asked.request.way_to_pay.or(quoted_way)),
+            ..Choice::default()
+        }
+    }
+
+    fn is_fresh(&self, at_s: i64, valid: Duration) -> bool {
+        let age = u64::try_from(self.carts.clock.now_s() - at_s).unwrap_or_default();
+        Duration::from_secs(age) < valid
+    }
+
+    /// The cart's last quote locks its own price, and the prices of the lines for all other quotes.
+    async fn locked_price(
+        &self,
+        asked: &Asked,
+        cart: &CartRecord,
+        choice: &Choice,
+    ) -> Option<Priced> {
+        let wanted = asked.quote.as_ref()?.price;
+        let last = cart.quote.as_ref()?;
+        if !self.is_fresh(last.at, self.price_valid) {
+            return None;
+        }
+        if QuoteId::read(&last.id).price == wanted
+            && Some(last.place()) == choice.delivery
+            && (asked.request.way_to_pay).is_none_or(|way| way == last.priced.way_to_pay())
+        {
+            let is_blocked = self.quotes.has_blocked_card(&last.priced).await;
+            return (!is_blocked).then(|| last.priced.clone());
+        }
+        let locked = cart.at_prices_of(&last.priced);
+        let priced = self
+            .quotes
+            .price(&self.services.context, &locked, choice.clone());
+        let priced = priced.await.ok()?;
+        (price_hash(cart.id, &priced) == wanted).then_some(priced)
+    }
+
+    async fn current_price(
+        &self,
+        asked: &Asked,
+        cart: &mut CartRecord,
+        choice: Choice,
+    ) -> Result<Priced, Refusal> {
+        let has_changed = self.refresh_prices(&asked.owner, cart).await?;
+        if !asked.means(cart) {
+            return Err(Refusal::NoCart);
+        }
+        self.check_lines(cart)?;
+        let priced = self.quotes.price(&self.services.context, cart, choice);
+        let priced = priced.await.map_err(NotBought::from)?;
+        let is_expected = match &asked.quote {
+            Some(quote) => price_hash(cart.id, &priced) == quote.price,
+            // Without a quote, the shopper saw only the total of the cart.
+            None => {
+                !has_changed
+                    && self.carts.has_seen(&asked.owner, cart)
+                    && cart.has_shown(&priced)
+                    && self.price_of_goods(cart).await.map(|now| now.goods())
+                        == Some(priced.total())
+            }
+        };
+        is_expected.then_some(priced).ok_or(Refusal::OtherPrice)
+    }
+
+    /// Compares old prices with the catalog, and returns whether one changed. Without a catalog,
+    /// the prices in the cart are valid for a day.
+    async fn refresh_prices(
+        &self,
+        owner: &Owner,
+        cart: &mut CartRecord,
+    ) -> Result<bool, NotBought> {
+        if self.is_fresh(cart.priced_at, self.price_valid) {
+            return Ok(false);
+        }
+        let skus: Vec<Sku> = cart.lines.iter().map(|line| line.sku.clone()).collect();
+        let quotes = match self.catalog.prices(&self.services.context, &skus).await {
+            Ok(quotes) => quotes,
+            Err(error) if self.is_fresh(cart.priced_at, PRICES_VALID_WITHOUT_CATALOG) => {
+                tracing::debug!(%error, "a checkout uses the prices in the cart");
+                return Ok(false);
+            }
+            Err(error) => {
+                tracing::warn!(%error, "a checkout has no prices");
+                return Err(NotBought::Unavailable(Service::Catalog));
+            }
+        };
+        let now_s = self.carts.clock.now_s();
+        let repriced = self.carts.change(owner, |cart| {
+            Ok(cart.reprice(&quotes, WantedCurrency::AsItIs, now_s))
+        });
+        let has_changed;
+        (*cart, has_changed) = repriced.await?;
+        Ok(has_changed)
+    }
+
+    fn order(
+        &self,
+        asked: &Asked,
+        cart: &CartRecord,
+        priced: Priced,
+    ) -> Result<AcceptedOrder, NotBought> {
+        let request = &asked.request;
+        let payments = &self.services.payments;
+        let needs_payment = priced.to_pay().amount() > 0
+            && priced.quote.pay_later.is_none()
+            && payments.are_taken()
+            && (!priced.is_test() || payments.is_sandbox());
+        let payment = needs_payment.then(|| PaymentChoice {
+            provider: payments.name().to_owned(),
+            method: request.payment_method.clone(),
+            // Digital goods leave right after the payment.
+            waits_for_shipment: payments.wait_for_shipment() && !priced.has_digital_goods(),
+        });
+        let time_zone = self.time_zone.as_ref();
+        let time_zone = time_zone.filter(|_| priced.quote.pay_later.is_some());
+        let lines = priced.quote.lines.iter();
+        let order = AcceptedOrder {
+            shopper: asked.owner.shopper,
+            key: asked.key.clone(),
+            contact: request.contact.clone(),
+            address: request.delivery_address.clone(),
+            titles: lines.map(|line| cart.title_of(&line.sku)).collect(),
+            priced: Priced {
+                quote: priced.quote.into_stored(),
+                language: self.language.as_deref().map(str::to_owned),
+                time_zone: time_zone.map(Zone::to_string),
+                billing: request.billing.clone(),
+                via: cart.via.clone(),
+                ..priced
+            },
+            codes: cart.entered_codes(),
+            placed_at_ms: self.carts.clock.now_ms(),
+            payment,
+        };
+        order.fits().then_some(order).ok_or(NotBought::TooLarge)
+    }
+}

@@ -1,0 +1,87 @@
+//! What has become of the checkout with a key, or of a cart.
+
+use inventory_api::{CheckoutDecision, Consistency};
+use orders_api::{CheckoutState, CheckoutStatus, Order};
+use storefront_types::{IdempotencyKey, OrderId};
+
+use super::request::{asks_for, names_of};
+use crate::{
+    cart::{CartRecord, NO_CART, Owner, order_id},
+    checkout::{checkouts::Checkouts, search::Found},
+};
+
+/// A service that may know the checkout does not answer.
+pub(crate) struct Unanswered;
+
+fn status(
+    state: CheckoutState,
+    order_id: OrderId,
+    order: Option<Box<Order>>,
+) -> Option<CheckoutStatus> {
+    Some(CheckoutStatus {
+        state,
+        order_id,
+        order: order.map(|order| *order),
+    })
+}
+
+impl Checkouts {
+    /// `key` can also be the id of a cart.
+    pub(crate) async fn status(
+        &self,
+        owner: &Owner,
+        live: &CartRecord,
+        key: &IdempotencyKey,
+    ) -> Result<Option<CheckoutStatus>, Unanswered> {
+        let hinted = live.checkout_of(key);
+        let cart = hinted.or_else(|| key.as_str().parse().ok());
+        // All may be on another continent. A recorded order ends the wait for the inventory.
+        let unrecorded = async {
+            match self.orders.find_by_key(key, owner.shopper).await {
+                Ok(Some(order)) => Err(Box::new(order)),
+                other => Ok(other.is_ok()),
+            }
+        };
+        let of_cart = async {
+            let Some(cart) = cart else {
+                return Ok(Found::Nothing);
+            };
+            match self.find(owner, cart).await {
+                Found::Recorded(order) if hinted.is_none() => Err(order),
+                found => Ok(found),
+            }
+        };
+        let names = names_of(self, owner, key);
+        let of_key = async {
+            Ok(self
+                .services
+                .look_up(NO_CART, &names, Consistency::Linearizable)
+                .await)
+        };
+        let (is_unrecorded, of_cart, of_key) = match tokio::try_join!(unrecorded, of_cart, of_key) {
+            Ok(all) => all,
+            Err(order) => return Ok(status(CheckoutState::Placed, order.id, Some(order))),
+        };
+        let of_key = of_key.map_err(|_| Unanswered)?;
+        let cart = cart.unwrap_or(live.id);
+        let (found, id) = match (of_key.key_terms, of_key.decision) {
+            (None, _) => (of_cart, cart),
+            (Some(asked), CheckoutDecision::Found(made))
+                if made.terms.is_none_or(|terms| asks_for(asked, terms)) =>
+            {
+                let id = order_id(made.id);
+                (self.look_up(owner, &[id]).await, id)
+            }
+            (Some(_), _) => return Ok(status(CheckoutState::Rejected, cart, None)),
+        };
+        let has_ended = of_key.key_terms.is_some() || hinted.is_some_and(|cart| cart != live.id);
+        Ok(match found {
+            Found::Recorded(order) => status(CheckoutState::Placed, order.id, Some(order)),
+            Found::Accepted(order) => status(CheckoutState::Accepted, order.id, Some(order)),
+            Found::Held => status(CheckoutState::Pending, id, None),
+            Found::Nothing if has_ended => status(CheckoutState::Rejected, id, None),
+            Found::Nothing if is_unrecorded => None,
+            Found::Nothing | Found::Unknown => return Err(Unanswered),
+        })
+    }
+}
