@@ -170,8 +170,8 @@ async fn a_declined_card_crosses_once() {
 
 #[tokio::test(start_paused = true)]
 async fn a_retry_needs_no_crossing_for_its_codes() {
-    // It reads the hold, and buys. A refusal then looks for an order, and closes the next id.
-    for (card, expected) in [(GOOD_CARD, 2), (DECLINED_CARD, 4)] {
+    // The peer has finished the first attempt. A sale is then recorded once more.
+    for (card, expected) in [(GOOD_CARD, 2), (DECLINED_CARD, 1)] {
         let shopper = FarShopper::arrive(true, ROUND_TRIP_MS / 2).await;
         shopper.add_sofa_with_codes().await;
         let request = json!({"delivery_address": address(), "payment_method": card});
@@ -186,25 +186,10 @@ async fn a_retry_needs_no_crossing_for_its_codes() {
         let (result, crossings) = shopper.count(0, attempt).await;
         match card {
             GOOD_CARD => assert!(result.is_ok(), "{result:?}"),
-            _ => assert!(matches!(result, Err(NotBought::Declined(_))), "{result:?}"),
+            _ => assert_eq!(result, Err(NotBought::GivenUp)),
         }
         assert_eq!(crossings, expected, "{card}");
     }
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_refused_retry_closes_its_cart_in_one_crossing() {
-    let (shopper, request) = FarShopper::at_checkout(true, Some(DECLINED_CARD)).await;
-    let retry = shopper.count(0, async |mut checkouts, owner| {
-        checkouts.follows_attempt = true;
-        checkouts.run(&owner, None, request).await
-    });
-    let (refused, crossings) = retry.await;
-    assert!(
-        matches!(refused, Err(NotBought::Declined(_))),
-        "{refused:?}"
-    );
-    assert_eq!(crossings, 2);
 }
 
 #[tokio::test(start_paused = true)]
@@ -309,7 +294,7 @@ async fn the_home_region_moves_a_cart_to_an_account_without_a_crossing() {
             shop.world.wait_until(40_000).await;
             if is_evicted {
                 let mut redis = shop.redis[Region::Home as usize].lock().unwrap();
-                redis.evict(account.claims.sub);
+                redis.evict(|shopper| shopper == account.claims.sub);
             }
             let guest = Owner::from(&guest.claims);
             let (_, beside_primary) = shop.instance(2);
@@ -380,11 +365,8 @@ async fn a_cart_that_has_used_up_its_ids_is_refused_at_once_and_goes_on() {
     }
     request.delivery_address.line1 = "9 Last Street".to_owned();
     let (refused, crossings) = shopper.buy(&request, true).await;
-    assert_eq!(refused, Err(NotBought::GivenUp));
-    assert_eq!(
-        crossings, 3,
-        "read the hold, release it, and close the next id"
-    );
+    assert_eq!(refused, Err(NotBought::CartMoved));
+    assert_eq!(crossings, 1);
     let (request, _) = shopper.open_checkout(None).await;
     shopper.go_to_payment_page(&request).await;
 }

@@ -25,12 +25,13 @@ impl Forwarder for Peer {
 
     async fn forward(
         &self,
-        _: &CallContext,
+        context: &CallContext,
         purchase: ForwardedPurchase,
     ) -> Result<ForwardedResult, NotForwarded> {
         self.sender.runs().await;
         let world = &self.sender.world;
         let (peer, checkouts) = (self.target)();
+        let checkouts = checkouts.with_context(context.clone());
         if peer.is_dead() {
             return Err(NotForwarded::Unsent);
         }

@@ -4,15 +4,17 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use inventory_api::{
-    ClientError, Consistency, InAdvanceRequest, LineRequest, Memo, Outcome, OutcomeCode,
-    OutcomeLine, Reservation, ReservationLine, ReservationState, Stock, StockAt,
+    Checkout, CheckoutDecision, CheckoutIntent, CheckoutLookup, CheckoutOutcome, ClientError,
+    Consistency, InAdvanceRequest, LineRequest, Memo, Outcome, OutcomeCode, Reservation,
+    ReservationLine, ReservationState, Stock, StockAt,
 };
-use inventory_raft::ledger::{self, Inventory as Ledger, Line, LogTime};
+use inventory_raft::ledger::{self, Intent, Inventory as Ledger, Line, LogTime};
 use orders_checkout::ports::{Command, Inventory};
-use storefront_types::{CallContext, ReservationId, Sku};
+use storefront_types::{CallContext, OrderId, ReservationId, Sku};
 use uuid::Uuid;
 
 use crate::{
+    history::Effect,
     process::{Connection, Lost},
     world::World,
 };
@@ -24,29 +26,53 @@ pub(crate) fn apply(
 ) -> ledger::Outcome {
     let now = LogTime(world.unix_ms());
     let mut commands = ledger.expire_due(now);
-    let name = match command {
-        ledger::Command::Confirm { .. } => "confirm",
-        ledger::Command::Release { .. } => "release",
-        ledger::Command::Replace { .. } => "replace",
-        _ => "command",
-    };
-    let id = command.id();
-    let changed = match &command {
-        ledger::Command::Acknowledge { ids } => ids.clone(),
-        ledger::Command::Replace { old, id, .. } => vec![*old, *id],
-        _ => id.map(ReservationId::new).into_iter().collect(),
-    };
     commands.push(command);
     let outcome = ledger.apply_entry(now, &commands).pop().unwrap();
-    if let Some(id) = id {
-        world.note(format_args!("inventory: {name} {id}: {:?}", outcome.code));
-    }
-    let changed = changed.into_iter().filter_map(|id| reservation(ledger, id));
-    world
-        .reservations
-        .lock()
-        .unwrap()
-        .extend(changed.map(|state| (now.0, state)));
+    ledger.take_touched();
+    world.ledgers.lock().unwrap().push((now.0, ledger.clone()));
+    outcome
+}
+
+/// Also notes which holds the request with this id has made and ended.
+fn apply_for(
+    by: String,
+    ledger: &mut Ledger,
+    world: &World,
+    command: ledger::Command,
+) -> ledger::Outcome {
+    let outcome = apply(ledger, world, command.clone());
+    let decided = outcome.checkout.as_deref();
+    let is_done = outcome.code == OutcomeCode::Ok && !outcome.replayed;
+    let (name, made, ended) = match (&command, decided) {
+        (_, Some(decided)) => match &decided.decision {
+            CheckoutDecision::Made(id) => ("checkout", Some(*id), decided.ended),
+            _ => ("checkout", None, decided.ended),
+        },
+        (ledger::Command::Release { id }, _) => ("release", None, Some(*id)),
+        (ledger::Command::Confirm { .. }, _) => ("confirm", None, None),
+        (ledger::Command::Replace { old, id, .. }, _) => ("replace", Some(*id), Some(*old)),
+        _ => ("reserve", command.id().map(ReservationId::new), None),
+    };
+    let said = match decided.map(|decided| &decided.decision) {
+        Some(CheckoutDecision::Found(found)) => format!("{} is {:?}", found.id, found.state),
+        Some(decision) => format!("{:.60}", format!("{decision:?}")),
+        None => format!("{:?} {:?}", command.id(), outcome.code),
+    };
+    let sending = if by.contains("sending") { &by } else { "" };
+    world.note(format_args!(
+        "inventory: {name} {sending}: {said}, ends {ended:?}"
+    ));
+    let done = |id: Option<ReservationId>| id.filter(|_| is_done || decided.is_some());
+    let order_id = |id: ReservationId| OrderId::new(id.uuid());
+    world.effects.lock().unwrap().push(Effect {
+        by,
+        at_ms: world.unix_ms(),
+        is_checkout: decided.is_some(),
+        made: done(made).map(order_id),
+        ended: done(ended).map(order_id),
+        has_closed: decided
+            .is_some_and(|decided| matches!(decided.decision, CheckoutDecision::Closed(_))),
+    });
     outcome
 }
 
@@ -85,31 +111,98 @@ fn error(lost: Lost) -> ClientError {
 }
 
 impl Connection<Ledger> {
-    async fn command(&self, command: ledger::Command) -> Result<Outcome, ClientError> {
+    async fn submit(
+        &self,
+        context: &CallContext,
+        command: ledger::Command,
+    ) -> Result<ledger::Outcome, ClientError> {
+        let by = context.request_id.to_string();
+        let done = self.call(|ledger, world| apply_for(by, ledger, world, command));
+        done.await.map_err(error)
+    }
+
+    async fn command(
+        &self,
+        context: &CallContext,
+        command: ledger::Command,
+    ) -> Result<Outcome, ClientError> {
         let id = command.id().unwrap_or_default();
-        let done = self.call(|ledger, world| apply(ledger, world, command));
-        let done = done.await.map_err(error)?;
-        let lines = done.lines.iter().map(|line| OutcomeLine {
-            sku: line.sku.clone(),
-            version: line.version,
-            allocations: line.allocations.to_vec(),
-            requested: line.shortage.as_ref().map(|shortage| shortage.0),
-            available: line.shortage.as_ref().map(|shortage| shortage.1),
-        });
+        let done = self.submit(context, command).await?;
         Ok(Outcome {
             outcome: done.code,
             id,
-            lines: lines.collect(),
+            lines: done.lines.iter().map(Into::into).collect(),
             expires_at: None,
-            replayed: done.replayed && done.code == OutcomeCode::Ok,
+            replayed: done.replayed,
         })
+    }
+
+    async fn read<T: Send + 'static>(
+        &self,
+        consistency: Consistency,
+        read: impl FnOnce(&Ledger) -> T + Send + 'static,
+    ) -> Result<T, ClientError> {
+        if consistency == Consistency::Linearizable {
+            return self.call(|ledger, _| read(ledger)).await.map_err(error);
+        }
+        self.process.runs().await;
+        let world = &self.process.world;
+        let known_until = world.unix_ms() - world.random(0..1 + world.lag_ms);
+        let states = world.ledgers.lock().unwrap();
+        let known = states.iter().rfind(|(at, _)| *at <= known_until);
+        Ok(read(known.map_or(&Ledger::default(), |(_, ledger)| ledger)))
     }
 }
 
 #[async_trait]
 impl Inventory for Connection<Ledger> {
-    async fn send(&self, _: &CallContext, command: Command) -> Result<Outcome, ClientError> {
-        self.command(match command {
+    async fn checkout(
+        &self,
+        context: &CallContext,
+        checkout: Checkout,
+    ) -> Result<CheckoutOutcome, ClientError> {
+        let intent = match checkout.intent {
+            CheckoutIntent::Buy {
+                lines: wanted,
+                ttl_ms,
+                memo,
+                preferred,
+                allowances: _,
+            } => Intent::Buy {
+                lines: lines(wanted),
+                ttl_ms,
+                memo: memo.map(|memo| memo.0),
+                preferred,
+            },
+            CheckoutIntent::Close { ttl_ms, keeps_hold } => Intent::Close { ttl_ms, keeps_hold },
+            _ => Intent::Refuse,
+        };
+        let command = ledger::Command::Checkout(Box::new(ledger::Checkout {
+            cart: checkout.cart,
+            names: checkout.names,
+            has_key: checkout.has_key,
+            asked_at: LogTime(checkout.asked_at_ms),
+            terms: checkout.terms,
+            over: checkout.over,
+            intent,
+        }));
+        Ok(*self.submit(context, command).await?.checkout.unwrap())
+    }
+
+    async fn look_up_checkout(
+        &self,
+        _: &CallContext,
+        lookup: &CheckoutLookup,
+    ) -> Result<CheckoutOutcome, ClientError> {
+        let lookup = lookup.clone();
+        self.read(lookup.consistency, move |ledger| {
+            ledger.look_up_checkout(lookup.cart, &lookup.names)
+        })
+        .await
+    }
+
+    async fn send(&self, context: &CallContext, command: Command) -> Result<Outcome, ClientError> {
+        let command = match command {
             Command::Purchase(request, preferred) => ledger::Command::Purchase {
                 id: request.id,
                 lines: lines(request.lines),
@@ -132,21 +225,26 @@ impl Inventory for Connection<Ledger> {
                 preferred: preferred.to_vec(),
             },
             Command::Confirm(id) => ledger::Command::Confirm { id },
-        })
-        .await
+        };
+        self.command(context, command).await
     }
 
-    async fn release(&self, _: &CallContext, id: ReservationId) -> Result<Outcome, ClientError> {
-        self.command(ledger::Command::Release { id }).await
+    async fn release(
+        &self,
+        context: &CallContext,
+        id: ReservationId,
+    ) -> Result<Outcome, ClientError> {
+        self.command(context, ledger::Command::Release { id }).await
     }
 
+    /// The merchant has no discounts for customers.
     async fn send_after(
         &self,
-        _: &CallContext,
+        context: &CallContext,
         _: &[InAdvanceRequest],
-        _: Command,
+        command: Command,
     ) -> Result<Outcome, ClientError> {
-        unreachable!("the merchant has no discounts for customers")
+        self.send(context, command).await
     }
 
     async fn reservations(
@@ -155,25 +253,13 @@ impl Inventory for Connection<Ledger> {
         ids: &[ReservationId],
         consistency: Consistency,
     ) -> Result<Vec<Reservation>, ClientError> {
-        if consistency == Consistency::Local {
-            self.process.runs().await;
-            let world = &self.process.world;
-            let known_until = world.unix_ms() - world.random(0..1 + world.lag_ms);
-            let states = world.reservations.lock().unwrap();
-            let known = |id: &ReservationId| {
-                let state = states
-                    .iter()
-                    .rfind(|(at, state)| *at <= known_until && state.id == *id);
-                state.map(|(_, state)| state.clone())
-            };
-            return Ok(ids.iter().filter_map(known).collect());
-        }
         let ids = ids.to_vec();
-        let found = self.call(move |ledger, _| {
-            let found = ids.iter().filter_map(|id| reservation(ledger, *id));
-            found.collect()
-        });
-        found.await.map_err(error)
+        let known = move |ledger: &Ledger| {
+            ids.iter()
+                .filter_map(|id| reservation(ledger, *id))
+                .collect()
+        };
+        self.read(consistency, known).await
     }
 
     async fn open_reservations(
@@ -216,13 +302,7 @@ impl Inventory for Connection<Ledger> {
                 ..Stock::none(sku.clone())
             })
         };
-        // The world keeps no past stock. So in one with lag, the leader answers.
-        if consistency == Consistency::Local && self.process.world.lag_ms == 0 {
-            self.process.runs().await;
-            return Ok(stock_in(&self.state.lock().unwrap()));
-        }
-        let read = self.call(move |ledger, _| stock_in(ledger));
-        let read = tokio::time::timeout(timeout, read).await;
-        read.unwrap_or(Err(Lost::NoAnswer)).map_err(error)
+        let read = tokio::time::timeout(timeout, self.read(consistency, stock_in)).await;
+        read.unwrap_or(Err(error(Lost::NoAnswer)))
     }
 }

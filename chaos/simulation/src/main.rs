@@ -1,5 +1,5 @@
 //! Runs the real carts, pricing, checkout, write-behind and the edge's failover under seeded faults,
-//! in simulated time. docs/develop/simulation.md says what is real and what is not.
+//! in simulated time. docs/develop/sale-simulation.md says what is real and what is not.
 
 #![allow(
     clippy::unwrap_used,
@@ -13,6 +13,7 @@ mod crossings;
 mod edge;
 mod faults;
 mod forwarder;
+mod history;
 mod inventory;
 mod merchant;
 mod postgres;
@@ -27,7 +28,7 @@ mod shopper;
 mod verdict;
 mod world;
 
-use std::process::ExitCode;
+use std::{collections::BTreeMap, process::ExitCode};
 
 use clap::Parser;
 
@@ -46,18 +47,24 @@ fn main() -> ExitCode {
     let Args { seed, seeds } = Args::parse();
     let mut failed = 0;
     let mut orders = 0;
+    let mut limits = BTreeMap::new();
     for seed in seed..seed + seeds {
         let report = run::run(seed);
         if seeds == 1 {
             println!("{}", report.trace.join("\n"));
         }
-        for violation in &report.violations {
+        for violation in &report.findings.violations {
             println!("seed {seed}: {violation}");
         }
-        failed += u64::from(!report.violations.is_empty());
+        failed += u64::from(!report.findings.violations.is_empty());
         orders += report.orders;
+        for (limit, count) in report.findings.limits {
+            *limits.entry(limit).or_insert(0) += count;
+        }
     }
-    println!("{failed} of {seeds} seeds failed; {orders} orders");
+    println!(
+        "{failed} of {seeds} seeds failed; {orders} orders; within the limits of the guarantees: {limits:?}"
+    );
     ExitCode::from(u8::from(failed > 0))
 }
 
@@ -73,7 +80,7 @@ mod tests {
         let mut trace = String::new();
         for seed in offsets.map(|offset| first.wrapping_add(offset)) {
             let report = run(seed);
-            let violations = report.violations;
+            let violations = report.findings.violations;
             assert!(violations.is_empty(), "seed {seed}: {violations:#?}");
             trace.extend(report.trace);
         }
@@ -84,6 +91,9 @@ mod tests {
             "504",
             "PriceChanged",
             "Declined",
+            "TooLate",
+            "KeyReused",
+            "evicted",
             "at Other",
             "answered: true",
             "answered: false",

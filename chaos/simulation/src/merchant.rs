@@ -85,9 +85,17 @@ pub(crate) fn stocked(world: &World) -> Inventory {
 }
 
 /// Lamps get dearer in the middle of a run.
+fn is_dearer(elapsed_ms: u64) -> bool {
+    elapsed_ms > BUSY_MS / 2
+}
+
+pub(crate) fn are_prices_equal(earlier_ms: u64, later_ms: u64) -> bool {
+    is_dearer(earlier_ms) == is_dearer(later_ms)
+}
+
 pub(crate) fn price(world: &World, sku: &Sku) -> PriceQuote {
     let amount = match sku.as_str() {
-        "lamp" if world.elapsed() > BUSY_MS / 2 => 12_000,
+        "lamp" if is_dearer(world.elapsed()) => 12_000,
         "lamp" => 10_000,
         "sofa" => 90_000,
         _ => 500,

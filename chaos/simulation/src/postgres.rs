@@ -23,7 +23,7 @@ pub(crate) struct Tables {
     carts: BTreeMap<ShopperId, CartRecord>,
     failovers: BTreeMap<Region, u64>,
     /// When the latest failover began.
-    pub(crate) failover_since: u64,
+    pub(crate) failover_since: Option<u64>,
     pub(crate) orders: BTreeMap<OrderId, AcceptedOrder>,
     /// The account of each guest who signed in.
     pub(crate) accounts: BTreeMap<ShopperId, ShopperId>,
@@ -40,7 +40,7 @@ impl Tables {
                 self.failovers.insert(away.home.clone(), now);
             }
             if age >= CALM_MS {
-                self.failover_since = now;
+                self.failover_since = Some(now);
             }
         }
         let is_expected = self.carts.get(&save.shopper).map_or(0, |row| row.version) == save.base;

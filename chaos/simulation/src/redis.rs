@@ -35,10 +35,10 @@ impl Redis {
         self.started_at = now;
     }
 
-    #[cfg(test)]
-    pub(crate) fn evict(&mut self, shopper: ShopperId) {
-        assert!(!self.data.unsaved.contains(&shopper));
-        self.data.carts.remove(&shopper);
+    /// Unsaved carts have no TTL, so they stay.
+    pub(crate) fn evict(&mut self, is_chosen: impl Fn(ShopperId) -> bool) {
+        let Data { carts, unsaved } = &mut self.data;
+        carts.retain(|shopper, _| unsaved.contains(shopper) || !is_chosen(*shopper));
     }
 }
 

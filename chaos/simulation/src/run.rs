@@ -4,9 +4,15 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use guarantees::Violation;
+use orders_payments::PaymentState;
 use tokio::{runtime::Builder, time::sleep};
 
-use crate::{shop::Shop, shopper::Shopper, verdict, world::World};
+use crate::{
+    shop::Shop,
+    shopper::Shopper,
+    verdict::{self, Findings},
+    world::World,
+};
 
 const SHOPPERS: usize = 2;
 
@@ -16,7 +22,7 @@ const DRAIN_TIME: Duration = Duration::from_secs(16);
 const RECOVER_INTERVAL: Duration = Duration::from_secs(3);
 
 pub(crate) struct Report {
-    pub(crate) violations: Vec<Violation>,
+    pub(crate) findings: Findings,
     pub(crate) orders: usize,
     pub(crate) trace: Vec<String>,
 }
@@ -37,6 +43,9 @@ async fn simulate(seed: u64) -> Report {
             recovering.recover().await;
         }
     });
+    if world.percent(30) {
+        tokio::spawn(shop.clone().evict_carts());
+    }
     let mut shoppers: Vec<Shopper> = (0..SHOPPERS)
         .map(|number| Shopper::new(&shop, number))
         .collect();
@@ -45,22 +54,41 @@ async fn simulate(seed: u64) -> Report {
     sleep(DRAIN_TIME).await;
 
     // Holds expire, and after two days the inventory forgets its sales.
-    world.skip(Duration::from_secs(world.choose(&[0, 1, 50]) * 60 * 60));
-    let mut violations = Vec::new();
+    let hours = world.choose(&[0, 1, 50]);
+    world.skip(Duration::from_secs(hours * 60 * 60));
+    if hours > 24 {
+        // The provider forgets its idempotency keys after a day, so an id can get a new payment.
+        let mut accounts = shop.accounts.lock().unwrap();
+        accounts.retain(|_, payment| {
+            matches!(
+                payment.state,
+                PaymentState::Authorised | PaymentState::Captured
+            )
+        });
+        for shopper in &mut shoppers {
+            shopper
+                .history
+                .paid
+                .retain(|(id, _)| accounts.contains_key(id));
+        }
+    }
+    let mut findings = Findings::default();
     for shopper in &mut shoppers {
         if !shopper.buy_the_rest().await {
             let what = "a healthy shop does not sell the cart";
-            violations.push(Violation::new("cart_stuck", &shopper.name, what));
+            findings
+                .violations
+                .push(Violation::new("cart_stuck", &shopper.name, what));
         }
     }
     // The second pass captures what the first one has sold.
     shop.recover().await;
     shop.recover().await;
-    violations.extend(verdict::judge(&shop, &shoppers));
+    verdict::judge(&shop, &shoppers, &mut findings);
     let orders = shop.tables.lock().unwrap().orders.len();
     let trace = std::mem::take(&mut *world.trace());
     Report {
-        violations,
+        findings,
         orders,
         trace,
     }

@@ -1,5 +1,7 @@
 //! Faults that seeds have found, as fixed runs. A seed's run changes with the code.
 
+mod requests;
+
 use std::{sync::Arc, time::Duration};
 
 use futures_util::FutureExt;
@@ -286,7 +288,12 @@ async fn the_older_cart_stays_buyable_if_the_guest_buys_right_before_the_sign_in
     guest.buy(0).await;
     join(&guest, &account, prepared).await;
     assert_eq!(account.add(0, "lamp").await.lines.len(), 1);
-    account.buy(0).await;
+    // The guest's key belongs to the account now.
+    let (checkouts, owner) = account.at(0);
+    checkouts
+        .run(&owner, "l".parse().ok(), by_card())
+        .await
+        .unwrap();
 }
 
 #[tokio::test(start_paused = true)]

@@ -125,6 +125,7 @@ impl Shop {
         self.instances.lock().unwrap()[instance] = Some((process, checkouts));
     }
 
+    #[allow(deprecated, reason = "a literal needs all fields")]
     fn checkouts(self: &Arc<Self>, process: &Process) -> Checkouts {
         let region = process.region();
         let redis = process.connect(Store::Redis(region), &self.redis[region as usize]);
@@ -180,6 +181,18 @@ impl Shop {
             only_attempt: None,
             last_ended: None,
             responds_async: false,
+        }
+    }
+
+    /// Lets the home region's Redis run out of memory now and then. Never ends.
+    pub(crate) async fn evict_carts(self: Arc<Self>) {
+        loop {
+            sleep(Duration::from_millis(self.world.random(0..6_000))).await;
+            self.redis[Region::Home as usize]
+                .lock()
+                .unwrap()
+                .evict(|_| true);
+            self.world.note("Redis has evicted the saved carts");
         }
     }
 

@@ -8,7 +8,6 @@ use futures_util::FutureExt;
 use guarantees::{
     Units,
     cart::{Durability, Edit, Step},
-    confirmed::Confirmation,
 };
 use http::StatusCode;
 use orders_api::Cart;
@@ -16,12 +15,13 @@ use orders_checkout::{CartError, Checkouts, Clock, LEASE_MS, Owner, PreparedJoin
 use storefront_edge_traffic::checkout_retries::Unanswered;
 use storefront_tls::failover::Repeat;
 use storefront_token::Claims;
-use storefront_types::{OrderId, ShopperId, Sku};
+use storefront_types::{ShopperId, Sku};
 use tokio::time::{sleep, timeout};
 
 use crate::{
     edge::{self, BREAKER_MS, Handler, Response},
     faults::{BUSY_MS, Kind, Region, Store},
+    history::{Event, History, Limit, Quoted},
     merchant::{self, COUPON, GIFT_CARD, OLDER, PRODUCTS, SCARCE},
     shop::{Shop, name_of},
 };
@@ -40,14 +40,13 @@ pub(crate) struct Shopper {
     account: Option<Claims>,
     /// The cart as the shop showed it last, unless a checkout followed.
     seen: Option<Cart>,
-    /// A limit of the guarantees applies to checkouts without a quote.
-    needs_quote: bool,
+    /// Why the shop may have shown another cart last.
+    doubt: Option<Limit>,
+    has_codes: bool,
     /// When the shopper will press "Buy now".
     buys_at: Option<u64>,
-    pub(crate) steps: Vec<Step>,
-    pub(crate) confirmations: Vec<Confirmation>,
-    /// Each payment on the provider's page, with the key of the confirmation that led there.
-    pub(crate) paid: Vec<(OrderId, String)>,
+    quotes: Vec<Quoted>,
+    pub(crate) history: History,
 }
 
 fn units(cart: &Cart) -> Units {
@@ -73,6 +72,25 @@ fn new_claims(shop: &Shop) -> Claims {
     }
 }
 
+fn handler<T, F>(
+    claims: &Claims,
+    handle: impl Fn(Checkouts, Owner) -> F + Send + Sync + 'static,
+) -> Handler<T>
+where
+    F: Future<Output = (StatusCode, T)> + Send + 'static,
+{
+    let claims = claims.clone();
+    Arc::new(move |checkouts| handle(checkouts.for_shopper(&claims), Owner::from(&claims)).boxed())
+}
+
+fn changed(sku: &str, edit: Edit, durability: Durability) -> Step {
+    Step::Changed {
+        sku: sku.to_owned(),
+        edit,
+        durability,
+    }
+}
+
 impl Shopper {
     pub(crate) fn new(shop: &Arc<Shop>, number: usize) -> Self {
         Self {
@@ -81,11 +99,11 @@ impl Shopper {
             claims: new_claims(shop),
             account: None,
             seen: None,
-            needs_quote: false,
+            doubt: None,
+            has_codes: false,
             buys_at: None,
-            steps: Vec::new(),
-            confirmations: Vec::new(),
-            paid: Vec::new(),
+            quotes: Vec::new(),
+            history: History::default(),
         }
     }
 
@@ -94,7 +112,7 @@ impl Shopper {
         if world.percent(25) {
             self.change(OLDER, Edit::Add(1)).await;
             self.account = Some(std::mem::replace(&mut self.claims, new_claims(&self.shop)));
-            self.steps.clear();
+            self.history.events.clear();
             self.seen = None;
         }
         let pace = world.choose(&[600, 2_500]);
@@ -109,7 +127,7 @@ impl Shopper {
             }
             world.wait_until(next_step).await;
             let sku = world.choose(&PRODUCTS);
-            match world.random(0..100) {
+            match world.random(0..135) {
                 0..30 => self.change(sku, Edit::Add(world.random(1..3))).await,
                 30..55 => {
                     let seen = self.seen.as_ref().map(units).unwrap_or_default();
@@ -123,6 +141,8 @@ impl Shopper {
                         .await
                 }
                 76..80 => self.sign_in().await,
+                80..86 => _ = self.quote().await,
+                86..110 => self.use_other_tab().await,
                 _ => self.check_out().await,
             }
         }
@@ -161,19 +181,6 @@ impl Shopper {
         false
     }
 
-    fn handler<T, F>(
-        &self,
-        handle: impl Fn(Checkouts, Owner) -> F + Send + Sync + 'static,
-    ) -> Handler<T>
-    where
-        F: Future<Output = (StatusCode, T)> + Send + 'static,
-    {
-        let claims = self.claims.clone();
-        Arc::new(move |checkouts| {
-            handle(checkouts.for_shopper(&claims), Owner::from(&claims)).boxed()
-        })
-    }
-
     /// Sends a request about the cart.
     async fn request<T: Send + 'static>(
         &mut self,
@@ -184,37 +191,34 @@ impl Shopper {
         // The way to the edge. Clocks cannot order the requests of one millisecond.
         sleep(Duration::from_millis(5)).await;
         let response = edge::request(&self.shop, repeat, handler).await;
-        self.allow_for_limits(began).await;
+        self.note_older_copy(began);
         response
     }
 
-    /// Returns whether a region may have served a request without its row.
-    fn was_without_postgres(&self, began: u64) -> bool {
+    /// Returns whether a region may have served a request without its row, or before it knew of a failover.
+    fn may_be_older_copy(&self, began: u64) -> bool {
         let world = &self.shop.world;
         let mut faults = world
             .faults
             .during(began.saturating_sub(SAVED_AFTER_MS), world.elapsed());
-        faults.any(|fault| {
-            matches!(
-                fault.kind,
-                Kind::Down(Store::Postgres(_)) | Kind::Stalled(Store::Postgres(_))
-            )
-        })
+        let failover_since = self.shop.tables.lock().unwrap().failover_since;
+        failover_since.is_some_and(|since| began < since + LEASE_MS.unsigned_abs())
+            || faults.any(|fault| {
+                matches!(
+                    fault.kind,
+                    Kind::Down(Store::Postgres(_)) | Kind::Stalled(Store::Postgres(_))
+                )
+            })
     }
 
-    /// Keeps the shopper within the limits that docs/guarantees.md states.
-    async fn allow_for_limits(&mut self, began: u64) {
-        if self.was_without_postgres(began) {
-            self.needs_quote = true;
-            for sku in PRODUCTS.into_iter().chain([OLDER]) {
-                self.note_change(sku, Edit::Set(0), Durability::MayBeLost);
-            }
+    /// Such a copy can lack any line.
+    fn note_older_copy(&mut self, began: u64) {
+        if self.may_be_older_copy(began) {
+            self.doubt = Some(Limit::OlderCopy);
+            let skus = PRODUCTS.into_iter().chain([OLDER]);
+            let lost = skus.map(|sku| changed(sku, Edit::Set(0), Durability::MayBeLost));
+            self.note(None, Some((Limit::OlderCopy, lost.collect())));
         }
-        let since = self.shop.tables.lock().unwrap().failover_since;
-        self.shop
-            .world
-            .wait_until(since + LEASE_MS.unsigned_abs())
-            .await;
     }
 
     /// Returns whether a fault may hit what the home region has just stored.
@@ -231,18 +235,22 @@ impl Shopper {
     }
 
     fn quantities_seen(&self, sku: &str) -> BTreeSet<u64> {
-        let seen = self.steps.iter().filter_map(|step| match step {
-            Step::Saw(units) => units.get(sku).copied(),
-            Step::Changed { .. } => None,
-        });
+        let seen = self
+            .history
+            .events
+            .iter()
+            .filter_map(|event| match &event.strict {
+                Some(Step::Saw(units)) => units.get(sku).copied(),
+                _ => None,
+            });
         seen.collect()
     }
 
-    fn note_change(&mut self, sku: &str, edit: Edit, durability: Durability) {
-        self.steps.push(Step::Changed {
-            sku: sku.to_owned(),
-            edit,
-            durability,
+    fn note(&mut self, strict: Option<Step>, allowed: Option<(Limit, Vec<Step>)>) {
+        self.history.events.push(Event {
+            at_ms: self.shop.world.unix_ms(),
+            strict,
+            allowed,
         });
     }
 
@@ -262,29 +270,28 @@ impl Shopper {
             }
             Err(error) => format!("{error:?}"),
         };
-        let step = self.steps.len();
-        self.shop.world.note(format_args!(
-            "{} step {step}, {what} at {began}: {said}",
-            self.name
-        ));
+        self.shop
+            .world
+            .note(format_args!("{} {what} at {began}: {said}", self.name));
         match response {
             Ok(Response {
                 body: Some(cart), ..
             }) => {
-                if !self.was_without_postgres(began) {
-                    self.steps.push(Step::Saw(units(&cart)));
-                }
+                let unjudged = self
+                    .may_be_older_copy(began)
+                    .then_some((Limit::OlderCopy, Vec::new()));
+                self.note(Some(Step::Saw(units(&cart))), unjudged);
                 self.seen = Some(cart);
             }
             Ok(response) if response.status.is_client_error() => {}
             // The shop takes a view for seen, whether or not its response arrives.
-            _ => self.needs_quote = true,
+            _ => _ = self.doubt.get_or_insert(Limit::NoQuote),
         }
     }
 
     async fn look(&mut self) {
         let began = self.shop.world.elapsed();
-        let handler = self.handler(|mut checkouts, owner| async move {
+        let handler = handler(&self.claims, |mut checkouts, owner| async move {
             with_status(
                 match checkouts.current(&owner, WantedCurrency::AsItIs).await {
                     Ok(cart) => Ok(checkouts.show(&owner, &cart).await),
@@ -299,7 +306,7 @@ impl Shopper {
     async fn change(&mut self, name: &str, edit: Edit) {
         let began = self.shop.world.elapsed();
         let quote = merchant::price(&self.shop.world, &Sku::parse(name).unwrap());
-        let handler = self.handler(move |mut checkouts, owner| {
+        let handler = handler(&self.claims, move |mut checkouts, owner| {
             let quote = quote.clone();
             async move {
                 let number = |units| u32::try_from(units).unwrap();
@@ -310,34 +317,42 @@ impl Shopper {
                 })
             }
         });
+        self.history.changes += 1;
         let response = self.request(Repeat::IfUnsent, handler).await;
+        if matches!(edit, Edit::Set(_)) {
+            self.history.removals_ms.push(self.shop.world.unix_ms());
+        }
+        let is_older = self.may_be_older_copy(began);
+        let step = |edit, durability| changed(name, edit, durability);
         match &response {
             Ok(Response {
                 body: Some(cart),
                 region,
                 ..
             }) => {
-                if self.was_without_postgres(began) {
+                let lost = step(edit, Durability::MayBeLost);
+                let allowed = if is_older {
                     let shown = units(cart).get(name).copied().unwrap_or(0);
-                    self.note_change(name, Edit::Set(shown), Durability::MayBeLost);
-                    self.note_change(name, edit, Durability::MayBeLost);
-                } else if *region == Region::Home && self.is_at_risk(began) {
-                    self.note_change(name, edit, Durability::MayBeLost);
+                    Some((
+                        Limit::OlderCopy,
+                        vec![step(Edit::Set(shown), Durability::MayBeLost), lost],
+                    ))
                 } else {
-                    self.note_change(name, edit, Durability::Saved);
-                }
+                    (*region == Region::Home && self.is_at_risk(began))
+                        .then_some((Limit::UnsavedChange, vec![lost]))
+                };
+                self.note(Some(step(edit, Durability::Saved)), allowed);
             }
             Ok(response) if response.status.is_client_error() => {}
             Err(Unanswered::Unsent) => {}
             Ok(_) | Err(Unanswered::Unknown) => {
-                self.note_change(name, edit, Durability::Unanswered);
-                // Without PostgreSQL, a region changes the copy that it has, which can be any earlier one.
-                if let Edit::Add(added) = edit
-                    && self.was_without_postgres(began)
-                {
-                    for units in self.quantities_seen(name) {
-                        self.note_change(name, Edit::Set(units + added), Durability::Unanswered);
-                    }
+                self.note(Some(step(edit, Durability::Unanswered)), None);
+                // The copy that a region has changed can be any earlier one.
+                if let (Edit::Add(added), true) = (edit, is_older) {
+                    let earlier = self.quantities_seen(name).into_iter();
+                    let sums =
+                        earlier.map(|units| step(Edit::Set(units + added), Durability::Unanswered));
+                    self.note(None, Some((Limit::OlderCopy, sums.collect())));
                 }
             }
         }
@@ -346,7 +361,7 @@ impl Shopper {
 
     async fn code(&mut self, code: &'static str, enters: bool) {
         let began = self.shop.world.elapsed();
-        let handler = self.handler(move |mut checkouts, owner| async move {
+        let handler = handler(&self.claims, move |mut checkouts, owner| async move {
             let cart = match enters {
                 true => checkouts.add_code(&owner, code).await.ok(),
                 false => checkouts.remove_code(&owner, code).await.ok(),
@@ -360,6 +375,7 @@ impl Shopper {
             }
         });
         let response = self.request(Repeat::IfUnsent, handler).await;
+        self.has_codes = true;
         self.note_view(&format!("code {code} {enters}"), began, response);
     }
 
@@ -385,12 +401,13 @@ impl Shopper {
     /// Tries until it works. A sign-in needs PostgreSQL.
     async fn sign_in(&mut self) {
         let began = self.shop.world.elapsed();
-        if self.was_without_postgres(began) {
+        if self.may_be_older_copy(began) {
             return;
         }
         let Some(account) = self.account.take() else {
             return;
         };
+        let account = account.with_guest(self.claims.sub, self.shop.world.date());
         let guest = Owner::from(&std::mem::replace(&mut self.claims, account));
         let accounts = &self.shop.tables;
         accounts
@@ -399,7 +416,7 @@ impl Shopper {
             .accounts
             .insert(guest.shopper, self.claims.sub);
         let prepared = self.prepare_join(&guest).await;
-        let handler = self.handler(move |checkouts, account| {
+        let handler = handler(&self.claims, move |checkouts, account| {
             let guest = guest.clone();
             let prepared = prepared.clone();
             async move {
@@ -420,12 +437,15 @@ impl Shopper {
         self.shop
             .world
             .note(format_args!("{} signed in at {began}", self.name));
-        self.note_change(OLDER, Edit::Set(1), Durability::Unanswered);
+        self.history.changes += 1;
+        self.note(
+            Some(changed(OLDER, Edit::Set(1), Durability::Unanswered)),
+            None,
+        );
         if self.is_at_risk(began) {
             // The move of the lines is a change like any other.
-            for sku in PRODUCTS {
-                self.note_change(sku, Edit::Set(0), Durability::Unanswered);
-            }
+            let lost = PRODUCTS.map(|sku| changed(sku, Edit::Set(0), Durability::Unanswered));
+            self.note(None, Some((Limit::UnsavedChange, lost.into())));
         }
         self.seen = None;
     }

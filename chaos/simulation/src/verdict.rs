@@ -1,69 +1,56 @@
-//! Collects the facts of a run for the checks of `guarantees`.
+//! Judges a run. Where a limit of the guarantees explains a difference, the checks count it.
 
-use std::collections::BTreeSet;
+mod carts;
+mod requests;
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use guarantees::{
-    Violation, cart,
-    confirmed::{self, Order, Terms},
+    Violation,
     limits::{self, GiftCard},
     money::{self, AtProvider, Ordered},
-    one_order,
 };
 use orders_payments::PaymentState;
-use orders_records::AcceptedOrder;
 use storefront_types::OrderId;
 
+use self::requests::{Check, Orders};
 use crate::{
+    history::Limit,
     merchant::{COUPON, COUPON_USES, GIFT_CARD, GIFT_CARD_VALUE},
     shop::Shop,
     shopper::Shopper,
 };
 
-fn order((id, order): (&OrderId, &AcceptedOrder)) -> Order {
-    let units = order.units().into_iter();
-    let cost = order.priced.cost();
-    Order {
-        id: id.to_string(),
-        key: order.key.as_ref().map(|key| key.as_str().to_owned()),
-        terms: Terms {
-            lines: units
-                .map(|(sku, units)| (sku.to_string(), units.into()))
-                .collect(),
-            address: order.address.line1.clone(),
-            contact: format!("{:?}", order.contact),
-            shipping: Some(cost.shipping_method),
-            total: cost.total.amount(),
-        },
+#[derive(Default)]
+pub(crate) struct Findings {
+    pub(crate) violations: Vec<Violation>,
+    pub(crate) limits: BTreeMap<Limit, u64>,
+}
+
+impl Findings {
+    fn allow(&mut self, limit: Limit) {
+        *self.limits.entry(limit).or_default() += 1;
     }
 }
 
-pub(crate) fn judge(shop: &Shop, shoppers: &[Shopper]) -> Vec<Violation> {
+pub(crate) fn judge(shop: &Shop, shoppers: &[Shopper], findings: &mut Findings) {
     let stored = &shop.tables.lock().unwrap().orders;
-    let orders: Vec<Order> = stored.iter().map(order).collect();
-    let confirmations = shoppers
-        .iter()
-        .flat_map(|shopper| shopper.confirmations.clone());
-    let confirmations: Vec<_> = confirmations.collect();
-    let mut found = confirmed::check(&confirmations, &orders);
-    // An order must also be the one that its shopper meant to pay.
-    let paid = shoppers.iter().flat_map(|shopper| &shopper.paid);
-    let paid = paid.filter_map(|(id, key)| {
-        let key = Some(key.clone());
-        // After two days, the id of a voided payment can become an order that needs none.
-        let stored = stored
-            .get_key_value(id)
-            .filter(|(_, order)| order.payment.is_some());
-        let stored = order(stored?);
-        (stored.key != key).then_some(Order { key, ..stored })
-    });
-    found.extend(confirmed::check(&confirmations, &paid.collect::<Vec<_>>()));
-    found.extend(one_order::check(&confirmations, &orders));
-    found.extend(
-        shoppers
+    for Shopper { name, history, .. } in shoppers {
+        let own = stored
             .iter()
-            .filter_map(|shopper| cart::check(&shopper.name, &shopper.steps)),
-    );
+            .filter(|(_, order)| order.address.name == *name);
+        let orders: Orders<'_> = own.map(|(id, order)| (*id, order)).collect();
+        let check = Check {
+            history,
+            orders: &orders,
+            effects: &shop.world.effects.lock().unwrap(),
+            found: findings,
+        };
+        check.all();
+        carts::check(name, history, &orders, findings);
+    }
 
+    let found = &mut findings.violations;
     let accounts = shop.accounts.lock().unwrap();
     let ids: BTreeSet<&OrderId> = stored.keys().chain(accounts.keys()).collect();
     for id in ids.into_iter().filter(|_| shop.takes_payments) {
@@ -97,5 +84,4 @@ pub(crate) fn judge(shop: &Shop, shoppers: &[Shopper]) -> Vec<Violation> {
         refunded: 0,
     };
     found.extend(limits::check_gift_card(GIFT_CARD, card));
-    found
 }

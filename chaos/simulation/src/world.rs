@@ -6,14 +6,17 @@ use std::{
     time::Duration,
 };
 
-use inventory_api::Reservation;
+use inventory_raft::ledger::Inventory;
 use orders_checkout::Clock;
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use tokio::time::{Instant, sleep};
 use uuid::{Builder, Uuid};
 
-use crate::faults::{Kind, Schedule};
+use crate::{
+    faults::{Kind, Schedule},
+    history::Effect,
+};
 
 /// Every run begins at this time, in milliseconds since the Unix epoch.
 const START_MS: u64 = 1_800_000_000_000;
@@ -39,8 +42,9 @@ pub(crate) struct World {
     /// Time that passed while nothing happened.
     skipped_ms: Mutex<u64>,
     trace: Mutex<Vec<String>>,
-    /// Each state of each reservation, with its time. A lagging node reads from it.
-    pub(crate) reservations: Mutex<Vec<(u64, Reservation)>>,
+    /// Each state of the ledger, with its time. A lagging node reads from it.
+    pub(crate) ledgers: Mutex<Vec<(u64, Inventory)>>,
+    pub(crate) effects: Mutex<Vec<Effect>>,
 }
 
 impl World {
@@ -70,7 +74,8 @@ impl World {
             random: Mutex::new(ChaCha8Rng::seed_from_u64(0)),
             skipped_ms: Mutex::default(),
             trace: Mutex::default(),
-            reservations: Mutex::default(),
+            ledgers: Mutex::default(),
+            effects: Mutex::default(),
         }
     }
 

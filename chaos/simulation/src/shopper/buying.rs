@@ -1,67 +1,65 @@
-//! How a shopper checks out: with a quote, a cart's id or only a key, and with retries.
+//! How a shopper checks out: with a quote, a cart's id or only a key, and with retries. Other tabs keep
+//! every earlier quote and request, and may send it at any time.
 
 use std::time::Duration;
 
-use guarantees::{
-    cart::{Durability, Edit},
-    confirmed::{Answer, Confirmation, Terms},
-};
+use guarantees::confirmed::Terms;
 use http::StatusCode;
 use orders_api::{Address, CheckoutQuote, CheckoutRequest, Contact, QuoteRequest};
 use orders_checkout::{Bought, NotBought, WantedCurrency, respond};
 use orders_payments::PaymentState;
 use serde_json::json;
 use storefront_tls::failover::Repeat;
-use storefront_types::IdempotencyKey;
+use storefront_types::{CallContext, IdempotencyKey, RequestId};
 use tokio::time::{sleep, timeout};
+use uuid::Uuid;
 
-use super::{Shopper, units};
+use super::{Shopper, handler, units};
 use crate::{
-    edge::{self, Response},
+    edge,
+    faults::BUSY_MS,
+    history::{Answer, Limit, Quoted, Request, Sending},
+    merchant,
     provider::{DECLINED_CARD, GOOD_CARD, advance},
 };
 
 /// Attempts of a client that gets no clear answer.
 const RETRIES: usize = 4;
 
-fn terms_of(quote: &CheckoutQuote) -> Terms {
-    let lines = quote.lines.iter();
-    Terms {
-        lines: lines
-            .map(|line| (line.sku.to_string(), line.quantity.into()))
-            .collect(),
-        shipping: Some(quote.cost.shipping_method.clone()),
-        total: quote.cost.total.amount(),
-        ..Terms::default()
+const CARDS: [Option<&str>; 5] = [
+    Some(GOOD_CARD),
+    Some(GOOD_CARD),
+    Some(DECLINED_CARD),
+    None,
+    None,
+];
+
+fn answer_of(status: StatusCode, result: &Result<Bought, NotBought>) -> Answer {
+    match result {
+        Ok(Bought::Placed(order) | Bought::Accepted(order)) => Answer::Order(order.id),
+        Err(_) if status.is_server_error() => Answer::Unknown,
+        Err(NotBought::ActionNeeded(_)) => Answer::Unknown,
+        Err(NotBought::PriceChanged { .. }) => Answer::PriceChanged,
+        Err(NotBought::Refused(_) | NotBought::Declined(_)) => Answer::Final,
+        Err(_) => Answer::Refused,
     }
 }
 
 impl Shopper {
     pub(super) async fn check_out(&mut self) {
         let world = self.shop.world.clone();
-        let card = world.choose(&[
-            Some(GOOD_CARD),
-            Some(GOOD_CARD),
-            Some(DECLINED_CARD),
-            None,
-            None,
-        ]);
-        let cart = self
-            .seen
-            .as_ref()
-            .and_then(|cart| Some((cart.id?, units(cart), cart.total?)));
-        match cart {
-            Some((id, lines, total)) if !self.needs_quote && world.percent(60) => {
-                let terms = Terms {
-                    lines,
-                    total: total.amount(),
-                    ..Terms::default()
-                };
-                let request = CheckoutRequest {
-                    cart_id: world.percent(50).then_some(id),
+        let card = world.choose(&CARDS);
+        match self.seen.as_ref().and_then(|cart| cart.id) {
+            Some(id) if world.percent(50) => {
+                let cart_id = world.percent(50).then_some(id);
+                let key = self
+                    .new_key()
+                    .filter(|_| cart_id.is_none() || world.percent(75));
+                let body = CheckoutRequest {
+                    cart_id,
                     ..self.form(card)
                 };
-                self.confirm(request, terms).await;
+                self.confirm(key, body, None).await;
             }
             _ => self.buy_with_quote(card).await,
         }
@@ -71,12 +69,78 @@ impl Shopper {
         self.buy_with_quote(Some(GOOD_CARD)).await;
     }
 
-    async fn buy_with_quote(&mut self, card: Option<&str>) {
+    /// Mostly goes back to one of the last few.
+    fn earlier<T: Clone>(&self, all: &[T]) -> Option<(usize, T)> {
+        let world = &self.shop.world;
+        let reach = world.choose(&[2, 3, 100]).min(all.len() as u64).max(1);
+        let back = usize::try_from(world.random(0..reach)).unwrap();
+        let at = all.len().checked_sub(1 + back)?;
+        Some((at, all[at].clone()))
+    }
+
+    pub(super) async fn use_other_tab(&mut self) {
         let world = self.shop.world.clone();
+        if world.percent(30) {
+            if let Some((_, quote)) = self.earlier(&self.quotes) {
+                self.confirm_quote(quote, world.choose(&CARDS)).await;
+            }
+            return;
+        }
+        let Some((nth, earlier)) = self.earlier(&self.history.requests) else {
+            return;
+        };
+        // Without a quote, a request means what the shopper has seen last.
+        if earlier.quote.is_none() && self.seen.is_none() {
+            self.look().await;
+        }
+        match world.random(0..10) {
+            0 => {
+                _ = self
+                    .confirm(self.new_key(), earlier.body, earlier.quote)
+                    .await
+            }
+            1 => {
+                let body = CheckoutRequest {
+                    delivery_address: self.form(None).delivery_address,
+                    ..earlier.body
+                };
+                self.confirm(earlier.key, body, earlier.quote).await;
+            }
+            _ => {
+                if world.percent(70) {
+                    self.history.requests[nth].claims = self.claims.clone();
+                }
+                self.send(nth).await;
+            }
+        }
+    }
+
+    fn note_quote(&mut self, quote: &CheckoutQuote, at_ms: u64) -> Quoted {
+        let lines = quote.lines.iter();
+        let lines = lines.map(|line| (line.sku.to_string(), line.quantity.into()));
+        let quoted = Quoted {
+            cart: quote.cart_id,
+            id: quote.quote_id.clone(),
+            terms: Terms {
+                lines: lines.collect(),
+                shipping: Some(quote.cost.shipping_method.clone()),
+                total: quote.cost.total.amount(),
+                ..Terms::default()
+            },
+            at_ms,
+            changes: self.history.changes,
+        };
+        self.quotes.push(quoted.clone());
+        quoted
+    }
+
+    pub(super) async fn quote(&mut self) -> Option<Quoted> {
+        let world = self.shop.world.clone();
+        let began = world.elapsed();
         let method = world.choose(&[None, Some("express")]);
         let wanted = json!({"delivery_address": {"country": "DE"}, "shipping_method": method});
         let wanted: QuoteRequest = serde_json::from_value(wanted).unwrap();
-        let handler = self.handler(move |mut checkouts, owner| {
+        let handler = handler(&self.claims, move |mut checkouts, owner| {
             let wanted = wanted.clone();
             async move {
                 let quote = match checkouts.current(&owner, WantedCurrency::AsItIs).await {
@@ -88,33 +152,57 @@ impl Shopper {
         });
         let response = self.request(Repeat::IfUnsent, handler).await;
         self.seen = None;
-        self.needs_quote |= response.is_err();
-        let mut next = response.ok().and_then(|response| response.body);
+        if response.is_err() {
+            self.doubt.get_or_insert(Limit::NoQuote);
+        }
+        let quote = response.ok()?.body?;
+        world.note(format_args!(
+            "{} quote of {} at {began}: {}",
+            self.name,
+            quote.cart_id,
+            quote.cost.total.amount()
+        ));
+        Some(self.note_quote(&quote, began))
+    }
+
+    async fn buy_with_quote(&mut self, card: Option<&str>) {
+        let world = self.shop.world.clone();
+        let mut next = self.quote().await;
         if self.buys_at.is_none() {
             sleep(Duration::from_millis(world.random(0..500))).await;
         }
         for _ in 0..2 {
             let Some(quote) = next else { return };
-            let request = CheckoutRequest {
-                cart_id: Some(quote.cart_id),
-                quote_id: Some(quote.quote_id.clone()),
-                ..self.form(card)
-            };
-            let new_price = self.confirm(request, terms_of(&quote)).await;
-            let last = self.confirmations.last().and_then(|of| of.answers.last());
-            let has_left = last == Some(&Answer::Unknown);
+            let new_price = self.confirm_quote(quote.clone(), card).await;
+            let last = self.history.sendings.last();
+            let has_left = last.is_some_and(|last| last.answer == Answer::Unknown);
             // The shopper may accept a new price, or correct the address of an open checkout.
             next = new_price.or(has_left.then_some(quote));
             next = next.filter(|_| world.percent(60));
         }
     }
 
-    /// Each confirmation has another street.
+    async fn confirm_quote(&mut self, quote: Quoted, card: Option<&str>) -> Option<Quoted> {
+        let world = &self.shop.world;
+        let body = CheckoutRequest {
+            cart_id: world.percent(70).then_some(quote.cart),
+            quote_id: Some(quote.id.clone()),
+            ..self.form(card)
+        };
+        let key = self.new_key().filter(|_| world.percent(70));
+        self.confirm(key, body, Some(quote)).await
+    }
+
+    fn new_key(&self) -> Option<IdempotencyKey> {
+        let key = format!("{}-{}", self.name, self.history.requests.len());
+        key.parse().ok()
+    }
+
     fn form(&self, card: Option<&str>) -> CheckoutRequest {
         CheckoutRequest {
             delivery_address: Address {
                 name: self.name.clone(),
-                line1: format!("{} Main Street", self.confirmations.len()),
+                line1: format!("{} Main Street", self.history.requests.len()),
                 line2: None,
                 city: "Berlin".to_owned(),
                 region: None,
@@ -131,72 +219,82 @@ impl Shopper {
     }
 
     /// Presses "Buy now". Returns the new quote if the price changed.
-    async fn confirm(&mut self, request: CheckoutRequest, terms: Terms) -> Option<CheckoutQuote> {
+    async fn confirm(
+        &mut self,
+        key: Option<IdempotencyKey>,
+        body: CheckoutRequest,
+        quote: Option<Quoted>,
+    ) -> Option<Quoted> {
         let buys_at = self.buys_at.take().unwrap_or_default();
         self.shop.world.wait_until(buys_at).await;
-        let began = self.shop.world.elapsed();
-        let mut confirmation = Confirmation {
-            shopper: self.name.clone(),
-            key: format!("{}-{}", self.name, self.confirmations.len()),
-            cart: request.cart_id.map(|id| id.to_string()),
-            terms: Terms {
-                address: request.delivery_address.line1.clone(),
-                contact: format!("{:?}", request.contact),
-                ..terms
-            },
-            answers: Vec::new(),
-        };
-        let last = self.send(&mut confirmation, request).await;
-        let durability = match &last {
-            Some(Ok(Bought::Placed(order) | Bought::Accepted(order))) => {
-                // Otherwise, an earlier confirmation has bought the cart.
-                let is_own = order.delivery_address.line1 == confirmation.terms.address;
-                let is_safe = !self.is_at_risk(began);
-                is_own.then_some(if is_safe {
-                    Durability::Saved
-                } else {
-                    Durability::Unanswered
-                })
+        self.history.requests.push(Request {
+            key,
+            body,
+            claims: self.claims.clone(),
+            quote,
+        });
+        self.send(self.history.requests.len() - 1).await
+    }
+
+    /// Sends a request until its outcome is clear, or the shopper gives up.
+    async fn send(&mut self, nth: usize) -> Option<Quoted> {
+        let world = self.shop.world.clone();
+        let seen = self.seen.take().and_then(|cart| {
+            Some(Terms {
+                lines: units(&cart),
+                total: cart.total?.amount(),
+                ..Terms::default()
+            })
+        });
+        let mut new_price = None;
+        for _ in 0..RETRIES {
+            let began = world.elapsed();
+            let (answer, result) = self.send_once(nth, seen.clone()).await;
+            if let Some(NotBought::PriceChanged { quote, .. }) = &result {
+                new_price = Some(self.note_quote(quote, began));
             }
-            _ if confirmation.answers.last() == Some(&Answer::Refused) => None,
-            _ => Some(Durability::Unanswered),
-        };
-        if let Some(durability) = durability {
-            for (sku, units) in &confirmation.terms.lines {
-                self.note_change(sku, Edit::Buy(*units), durability);
+            if answer != Answer::Unknown {
+                return new_price;
+            }
+            sleep(Duration::from_millis(world.random(0..1_000))).await;
+            if let Some(NotBought::ActionNeeded(page)) = result {
+                if world.percent(70) {
+                    let mut accounts = self.shop.accounts.lock().unwrap();
+                    let order = page.parse().unwrap();
+                    self.history.paid.push((order, nth));
+                    let paid = PaymentState::Authorised;
+                    advance(&mut accounts, order, &PaymentState::Pending, paid);
+                }
+                if world.percent(35) {
+                    break;
+                }
             }
         }
         // An unfinished checkout can change the cart at any time.
-        self.needs_quote |= confirmation.answers.last() == Some(&Answer::Unknown);
-        self.seen = None;
-        self.confirmations.push(confirmation);
-        match last {
-            Some(Err(NotBought::PriceChanged { quote, .. })) => Some(*quote),
-            _ => None,
-        }
+        self.doubt.get_or_insert(Limit::NoQuote);
+        new_price
     }
 
-    /// Sends a request until its outcome is clear, or the shopper gives up. Returns the last result.
-    async fn send(
-        &mut self,
-        confirmation: &mut Confirmation,
-        request: CheckoutRequest,
-    ) -> Option<Result<Bought, NotBought>> {
+    async fn send_once(&mut self, nth: usize, seen: Option<Terms>) -> (Answer, Option<NotBought>) {
         let world = self.shop.world.clone();
-        let key: IdempotencyKey = confirmation.key.parse().unwrap();
-        let names = format!(
-            "{key:?} of {:?}, quote {}",
-            request.cart_id,
-            request.quote_id.is_some()
-        );
-        let may_hang_up = request.quote_id.is_some();
+        // The way to the edge. Clocks cannot order the requests of one millisecond.
+        sleep(Duration::from_millis(5)).await;
+        let began = world.elapsed();
+        let from_ms = world.unix_ms();
+        let request = self.history.requests[nth].clone();
+        let name = format!("{}-sending-{}", self.name, self.history.sendings.len());
+        let context = CallContext {
+            request_id: RequestId::from_client(Some(&name), Uuid::nil()),
+            ..CallContext::background(Uuid::max())
+        };
         let responds_async = world.percent(40);
-        let handler = self.handler(move |mut checkouts, owner| {
+        let sent = request.clone();
+        let handler = handler(&request.claims, move |checkouts, owner| {
+            let mut checkouts = checkouts.with_context(context.clone());
             checkouts.responds_async = responds_async;
-            let key = Some(key.clone());
-            let request = request.clone();
+            let Request { key, body, .. } = sent.clone();
             async move {
-                let result = checkouts.run(&owner, key, request).await;
+                let result = checkouts.run(&owner, key, body).await;
                 let status = match respond(result.clone()) {
                     Ok(response) => response.status(),
                     Err(problem) => problem.0.status.try_into().unwrap(),
@@ -204,65 +302,61 @@ impl Shopper {
                 (status, result)
             }
         });
-        for _ in 0..RETRIES {
-            let began = world.elapsed();
-            let patience = if may_hang_up && world.percent(10) {
-                world.random(0..400)
-            } else {
-                60_000
+        let hangs_up = world.elapsed() < world.faults.end().max(BUSY_MS) && world.percent(10);
+        let patience = if hangs_up {
+            world.random(0..400)
+        } else {
+            60_000
+        };
+        // The edge goes on without its client.
+        let sent = tokio::spawn(edge::checkout(self.shop.clone(), handler));
+        let response = timeout(Duration::from_millis(patience), sent).await;
+        let response = response.ok().and_then(|sent| sent.unwrap().ok());
+        self.note_older_copy(began);
+
+        let said = response.as_ref().map_or("504".to_owned(), |response| {
+            let said = match &response.body {
+                Ok(Bought::Placed(order) | Bought::Accepted(order)) => order.id.to_string(),
+                Err(reason) => format!("{:.60}", format!("{reason:?}")),
             };
-            // The edge goes on without its client.
-            let sent = tokio::spawn(edge::checkout(self.shop.clone(), handler.clone()));
-            let response = timeout(Duration::from_millis(patience), sent).await;
-            let response = response.ok().and_then(|sent| sent.unwrap().ok());
-            self.allow_for_limits(began).await;
-            let Some(Response {
-                status,
-                body,
-                region,
-            }) = response
-            else {
-                world.note(format_args!("{names} at {began}: 504"));
-                confirmation.answers.push(Answer::Unknown);
-                continue;
-            };
-            let (answer, said) = match &body {
-                Ok(Bought::Placed(order) | Bought::Accepted(order)) => {
-                    let said = format!("{} to {}", order.id, order.delivery_address.line1);
-                    (Answer::Order(order.id.to_string()), said)
-                }
-                Err(reason @ NotBought::ActionNeeded(_)) => {
-                    (Answer::Unknown, format!("{reason:?}"))
-                }
-                Err(reason) if status.is_server_error() => (Answer::Unknown, format!("{reason:?}")),
-                Err(reason) => (Answer::Refused, format!("{:.30}", format!("{reason:?}"))),
-            };
-            world.note(format_args!(
-                "{names} at {began}: {status} at {region:?}: {said}"
-            ));
-            let is_clear = answer != Answer::Unknown;
-            confirmation.answers.push(answer);
-            if is_clear {
-                return Some(body);
-            }
-            sleep(Duration::from_millis(world.random(0..1_000))).await;
-            if let Err(NotBought::ActionNeeded(page)) = &body {
-                if world.percent(70) {
-                    let mut accounts = self.shop.accounts.lock().unwrap();
-                    let order = page.parse().unwrap();
-                    self.paid.push((order, confirmation.key.clone()));
-                    advance(
-                        &mut accounts,
-                        order,
-                        &PaymentState::Pending,
-                        PaymentState::Authorised,
-                    );
-                }
-                if world.percent(35) {
-                    break;
-                }
-            }
-        }
-        None
+            format!("{} at {:?}: {said}", response.status, response.region)
+        });
+        world.note(format_args!(
+            "{name} at {began}, {:?} to {} of {:?}, quote of {:?}: {said}",
+            request.key.as_ref().map(IdempotencyKey::as_str),
+            request.street(),
+            request.body.cart_id,
+            request.quote.as_ref().map(|quote| quote.cart),
+        ));
+        let answer = response
+            .as_ref()
+            .map(|response| answer_of(response.status, &response.body));
+        let answer = match answer {
+            Some(Answer::Order(id)) => Answer::Order(id),
+            // The guest no longer sees what belongs to the account.
+            Some(refusal) if request.claims.sub == self.claims.sub => refusal,
+            _ => Answer::Unknown,
+        };
+        let is_calm = world.loss == 0 && world.faults.during(0, world.elapsed()).next().is_none();
+        let is_valid = |quote: &Quoted| {
+            is_calm
+                && self.doubt.is_none()
+                && !self.has_codes
+                && quote.changes == self.history.changes
+                && merchant::are_prices_equal(quote.at_ms, world.elapsed())
+        };
+        self.history.sendings.push(Sending {
+            name,
+            request: nth,
+            from_ms,
+            to_ms: world.unix_ms(),
+            answer,
+            seen,
+            doubt: self.doubt,
+            is_quote_valid: request.quote.as_ref().is_some_and(is_valid),
+            is_safe: !self.is_at_risk(began),
+        });
+        self.history.changes += usize::from(answer != Answer::PriceChanged);
+        (answer, response.and_then(|response| response.body.err()))
     }
 }

@@ -1,0 +1,272 @@
+//! Repeated, changed and late requests, without any fault.
+
+use std::{sync::Arc, time::Duration};
+
+use async_trait::async_trait;
+use inventory_api::{ClientError, Consistency, InAdvanceRequest, Outcome, Reservation, Stock};
+use orders_api::{CheckoutQuote, CheckoutRequest};
+use orders_checkout::{
+    Bought, Clock, NotBought, WantedCurrency,
+    ports::{Command, Inventory},
+};
+use orders_payments::PaymentState;
+use serde_json::{from_value, json};
+use storefront_types::{CallContext, OrderId, ReservationId, ShopperId, Sku};
+use tokio::time::sleep;
+
+use super::{Guest, by_card, with_cart};
+use crate::{
+    faults::Region, merchant::SCARCE, provider::DECLINED_CARD, redis::Data, shop::Shop,
+    world::World,
+};
+
+async fn with_cup() -> Guest {
+    let shop = Shop::with_payments(&Arc::new(World::calm()), true);
+    shop.world.wait_until(15_000).await;
+    with_cart(&shop, "cup").await
+}
+
+fn id_of(bought: Result<Bought, NotBought>) -> OrderId {
+    let (Bought::Placed(order) | Bought::Accepted(order)) = bought.unwrap();
+    order.id
+}
+
+fn page_of(answer: Result<Bought, NotBought>) -> OrderId {
+    match answer {
+        Err(NotBought::ActionNeeded(page)) => page.parse().unwrap(),
+        other => panic!("no payment page: {other:?}"),
+    }
+}
+
+fn on_page(quote: &CheckoutQuote) -> CheckoutRequest {
+    CheckoutRequest {
+        quote_id: Some(quote.quote_id.clone()),
+        payment_method: None,
+        ..by_card()
+    }
+}
+
+fn moved(mut request: CheckoutRequest) -> CheckoutRequest {
+    request.delivery_address.line1 = "2 New Street".to_owned();
+    request
+}
+
+impl Guest {
+    async fn send(&self, key: &str, request: CheckoutRequest) -> Result<Bought, NotBought> {
+        sleep(Duration::from_millis(5)).await;
+        let (checkouts, owner) = self.at(0);
+        checkouts.run(&owner, key.parse().ok(), request).await
+    }
+
+    async fn quote(&self, method: Option<&str>) -> CheckoutQuote {
+        let (mut checkouts, owner) = self.at(0);
+        let cart = checkouts.current(&owner, WantedCurrency::AsItIs).await;
+        let wanted = json!({"delivery_address": {"country": "DE"}, "shipping_method": method});
+        let quote = checkouts.quote(&owner, cart.unwrap(), from_value(wanted).unwrap());
+        quote.await.unwrap()
+    }
+
+    fn payment(&self, id: OrderId) -> PaymentState {
+        self.shop.accounts.lock().unwrap()[&id].state.clone()
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_key_returns_its_order_when_no_cart_knows_it() {
+    for is_signed_in in [false, true] {
+        let mut shopper = with_cup().await;
+        let world = shopper.shop.world.clone();
+        let first = id_of(shopper.send("k", by_card()).await);
+        if is_signed_in {
+            let guest = shopper.claims.sub;
+            shopper.claims = shopper.claims.with_guest(guest, world.date());
+            shopper.claims.sub = ShopperId::new(world.new_uuid());
+            let mut tables = shopper.shop.tables.lock().unwrap();
+            tables.accounts.insert(guest, shopper.claims.sub);
+        }
+        for other in 0..17 {
+            shopper.add(0, "cup").await;
+            id_of(shopper.send(&format!("other-{other}"), by_card()).await);
+        }
+        let redis = &shopper.shop.redis[Region::Home as usize];
+        redis
+            .lock()
+            .unwrap()
+            .restart(Data::default(), world.elapsed());
+        world.wait_until(world.elapsed() + 20_000).await;
+        shopper.add(0, "lamp").await;
+        assert_eq!(id_of(shopper.send("k", by_card()).await), first);
+        id_of(shopper.send("new", by_card()).await);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn other_terms_than_those_of_the_order_come_too_late() {
+    let shopper = with_cup().await;
+    let cup = on_page(&shopper.quote(None).await);
+    shopper.add(0, "lamp").await;
+    let order = Some(id_of(shopper.send("k", by_card()).await));
+    for (key, request, is_key_reused) in [
+        ("k", moved(by_card()), true),
+        ("l", cup.clone(), false),
+        ("", cup, false),
+    ] {
+        let too_late = NotBought::TooLate {
+            order,
+            is_key_reused,
+        };
+        assert_eq!(shopper.send(key, request).await, Err(too_late), "{key}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn no_old_or_refused_request_ends_a_payment() {
+    let shopper = with_cup().await;
+    let old = on_page(&shopper.quote(None).await);
+    let first = page_of(shopper.send("old", old.clone()).await);
+    let page = page_of(shopper.send("new", moved(old.clone())).await);
+    assert_eq!(shopper.payment(first), PaymentState::Voided);
+    assert_eq!(
+        shopper.send("old", old.clone()).await,
+        Err(NotBought::GivenUp)
+    );
+    for _ in 0..3 {
+        shopper.add(0, SCARCE).await;
+    }
+    let outdated = shopper.send("outdated", old.clone()).await;
+    assert!(matches!(outdated, Err(NotBought::PriceChanged { .. })));
+    let short = shopper
+        .send("short", on_page(&shopper.quote(None).await))
+        .await;
+    assert!(matches!(short, Err(NotBought::Refused(_))), "{short:?}");
+    assert_eq!(page_of(shopper.send("new", moved(old)).await), page);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_cured_request_buys_with_its_key_and_its_earlier_attempt_does_not() {
+    let shopper = with_cup().await;
+    let asked_at_ms = shopper.shop.world.now_ms();
+    let outdated = CheckoutRequest {
+        quote_id: Some("outdated".to_owned()),
+        ..by_card()
+    };
+    let refused = shopper.send("k", outdated).await;
+    assert!(matches!(refused, Err(NotBought::PriceChanged { .. })));
+    assert_eq!(shopper.attempt(1, asked_at_ms).await, Err(NotBought::Stale));
+    id_of(shopper.send("k", by_card()).await);
+}
+
+#[tokio::test(start_paused = true)]
+async fn each_quote_keeps_its_shipping_method() {
+    let shopper = with_cup().await;
+    let express = shopper.quote(Some("express")).await;
+    shopper.quote(None).await;
+    let page = page_of(shopper.send("k", on_page(&express)).await);
+    assert_eq!(
+        shopper.shop.accounts.lock().unwrap()[&page].amount,
+        express.to_pay
+    );
+    shopper.add(0, "cup").await;
+    let Err(NotBought::PriceChanged { quote, .. }) =
+        shopper.send("l", moved(on_page(&express))).await
+    else {
+        panic!("the cart has changed");
+    };
+    assert_eq!(quote.cost.shipping_method, "express");
+}
+
+/// Knows only the commands of released versions.
+struct BeforeSet5(Arc<dyn Inventory>);
+
+type Called<T> = Result<T, ClientError>;
+
+#[async_trait]
+impl Inventory for BeforeSet5 {
+    async fn send(&self, context: &CallContext, command: Command) -> Called<Outcome> {
+        self.0.send(context, command).await
+    }
+
+    async fn release(&self, context: &CallContext, id: ReservationId) -> Called<Outcome> {
+        self.0.release(context, id).await
+    }
+
+    async fn send_after(
+        &self,
+        context: &CallContext,
+        first: &[InAdvanceRequest],
+        command: Command,
+    ) -> Called<Outcome> {
+        self.0.send_after(context, first, command).await
+    }
+
+    async fn reservations(
+        &self,
+        context: &CallContext,
+        ids: &[ReservationId],
+        how: Consistency,
+    ) -> Called<Vec<Reservation>> {
+        self.0.reservations(context, ids, how).await
+    }
+
+    async fn open_reservations(
+        &self,
+        context: &CallContext,
+        since_ms: u64,
+    ) -> Called<Option<Vec<Reservation>>> {
+        self.0.open_reservations(context, since_ms).await
+    }
+
+    async fn stock(
+        &self,
+        context: &CallContext,
+        sku: &Sku,
+        how: Consistency,
+        timeout: Duration,
+    ) -> Called<Option<Stock>> {
+        self.0.stock(context, sku, how, timeout).await
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_shop_sells_before_and_while_its_inventory_is_upgraded() {
+    let shopper = with_cup().await;
+    let before = async |key: &str, request| {
+        sleep(Duration::from_millis(5)).await;
+        let (mut checkouts, owner) = shopper.at(0);
+        checkouts.services.inventory = Arc::new(BeforeSet5(checkouts.services.inventory));
+        checkouts.run(&owner, key.parse().ok(), request).await
+    };
+    let declined = CheckoutRequest {
+        payment_method: Some(DECLINED_CARD.to_owned()),
+        ..by_card()
+    };
+    assert!(matches!(
+        before("a", declined).await,
+        Err(NotBought::Declined(_))
+    ));
+    for _ in 0..3 {
+        shopper.add(0, SCARCE).await;
+    }
+    assert!(matches!(
+        before("b", by_card()).await,
+        Err(NotBought::Refused(_))
+    ));
+    let (mut checkouts, owner) = shopper.at(0);
+    let scarce = Sku::parse(SCARCE).unwrap();
+    checkouts.update(&owner, &scarce, 1).await.unwrap();
+    let order = id_of(before("c", by_card()).await);
+    assert_eq!(id_of(before("c", by_card()).await), order);
+    assert_eq!(id_of(shopper.send("c", by_card()).await), order);
+
+    shopper.add(0, "cup").await;
+    let request = on_page(&shopper.quote(None).await);
+    let first = page_of(before("d", request.clone()).await);
+    let second = page_of(before("e", moved(request.clone())).await);
+    assert_eq!(shopper.payment(first), PaymentState::Voided);
+    assert_eq!(
+        page_of(shopper.send("e", moved(request.clone())).await),
+        second
+    );
+    page_of(shopper.send("f", request).await);
+    assert_eq!(shopper.payment(second), PaymentState::Voided);
+}
