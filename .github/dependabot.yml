@@ -9,7 +9,7 @@ updates:
     groups:
       crates: {patterns: ["*"], update-types: [minor, patch]}
     ignore:
-      # Nodes exchange its types, so an update needs the upgrade drill.
+      # Old and new nodes must form one cluster, so an update needs the upgrade drill.
       - dependency-name: openraft*
 
   - package-ecosystem: github-actions

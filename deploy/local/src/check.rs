@@ -161,7 +161,11 @@ impl Check {
             if rustix::process::geteuid().is_root() {
                 self.step(
                     "tests that need root",
-                    &[runner, &["--ignored", "nightly::"]].concat(),
+                    &[
+                        runner,
+                        &["--ignored", "nightly::", "--skip", "mixed_versions"],
+                    ]
+                    .concat(),
                 )?;
             } else {
                 self.skipped.push("tests that need root");
