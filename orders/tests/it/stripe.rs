@@ -71,7 +71,9 @@ async fn an_authorisation_that_nobody_needs_is_cancelled_and_a_wrong_key_takes_n
     ada = ada.at(orders.http);
     shop.until_voided(&left).await;
     assert!(books_balance(&shop.running, "LAMP", 20).await.is_empty());
-    let bought = pay(&ada, &left, "pm_card_visa").await.unwrap();
+    let repeated = pay(&ada, &left, "pm_card_visa").await.unwrap();
+    assert_eq!(problem(&repeated), (409, "checkout-given-up"));
+    let bought = pay(&ada, &key(), "pm_card_visa").await.unwrap();
     assert_ne!(
         order_of(&bought),
         left,

@@ -117,6 +117,11 @@ impl<'a> Comparison<'a> {
     }
 
     fn schema(&mut self, place: &str, old: &Value, new: &Value, direction: Direction) {
+        // The released inventory refers to `Consistency` without defining it. To define it is a correction.
+        let reference = old["$ref"].as_str().map(|to| to.trim_start_matches('#'));
+        if reference.is_some_and(|to| self.old.pointer(to).is_none()) {
+            return;
+        }
         if let (Some(before), Some(now)) = (old["$ref"].as_str(), new["$ref"].as_str()) {
             let pair = (before.to_owned(), now.to_owned(), direction);
             if !self.seen.insert(pair) {
