@@ -5,7 +5,7 @@ mod model;
 
 use inventory_api::{
     CLOSED_SKU, CartReservation, CheckoutDecision as Decision, CheckoutOutcome, MAX_CART_HOLDS,
-    Memo, ReservationState, Terms, cart_ids,
+    Memo, OutcomeCode, ReservationState, Terms, cart_ids,
 };
 use storefront_types::{LocationId, Quantity, ReservationId, Sku};
 use uuid::Uuid;
@@ -53,6 +53,7 @@ struct Cart {
     held: Option<ReservationId>,
     /// The id after the last hold, with its position. `None` if all ids are used.
     next: Option<(usize, ReservationId)>,
+    last: Option<ReservationId>,
 }
 
 impl Inventory {
@@ -71,10 +72,16 @@ impl Inventory {
                     cart.held = Some(id).filter(|_| state == ReservationState::Reserved);
                     cart.next = None;
                 }
-                // Earlier releases also leave an id after a shortage.
-                None if self.outcomes.get(&id.uuid()).is_some() => cart.closed = Some(id),
-                None => _ = cart.next.get_or_insert((nth, id)),
+                None => match self.outcomes.get(&id.uuid()) {
+                    None => _ = cart.next.get_or_insert((nth, id)),
+                    // Earlier releases go on with the next id after a shortage.
+                    Some(used) if used.stored.outcome().code == OutcomeCode::InsufficientStock => {
+                        cart.next = None
+                    }
+                    Some(_) => cart.closed = Some(id),
+                },
             }
+            cart.last = Some(id);
         }
         cart
     }
@@ -92,10 +99,12 @@ impl Inventory {
         Decision::Found(found)
     }
 
+    /// Only a final one.
     fn key_result(&self, names: &[Uuid]) -> Option<(Terms, KeyResult)> {
         let notes = names.iter().filter_map(|name| self.notes.get(*name));
         // After the eviction of one name's refusal, the key can have bought under the other.
-        let decided = notes.filter(|note| note.result.is_some());
+        let decided =
+            notes.filter(|note| !matches!(note.result, None | Some((_, KeyResult::Curable(_)))));
         decided.max_by_key(|note| note.lasts)?.result.clone()
     }
 
@@ -104,6 +113,7 @@ impl Inventory {
             KeyResult::Reservation(id) => self.found(*id),
             KeyResult::Short(lines) => short(&lines.unpack()),
             KeyResult::GivenUp => Decision::GivenUp,
+            KeyResult::Curable(_) => Decision::Nothing,
         });
         outcome.key_terms = Some(*terms);
         outcome
@@ -135,13 +145,15 @@ impl Inventory {
         let known = self.key_result(&checkout.names);
         let is_passed =
             |result: &KeyResult| Some(result) == over.map(KeyResult::Reservation).as_ref();
-        if let Some(known) = known.filter(|(_, result)| !is_passed(result)) {
+        if let Some(known) = known.clone().filter(|(_, result)| !is_passed(result)) {
             let outcome = self.repeat(&known);
             self.note(checkout, Some(known), false);
             return outcome;
         }
 
         let decision = self.decide_checkout(checkout, &cart, over);
+        let curable = KeyResult::Curable(self.first_asked_at(checkout));
+        let curable = known.is_none().then_some(curable);
         let result = match &decision {
             Decision::Stale => return decision.into(),
             // Only the caller can tell whether the hold of an earlier release has these terms.
@@ -151,12 +163,14 @@ impl Inventory {
             Decision::Made(id) | Decision::Found(CartReservation { id, .. }) => {
                 Some(KeyResult::Reservation(*id))
             }
+            // The caller offers a price without the coupon or gift card.
+            Decision::Short(lines) if lines.iter().all(|line| line.sku.is_redemption()) => curable,
             Decision::Short(lines) => {
                 let lines = lines.iter().take(MAX_NOTED_LINES).map(OutcomeLine::from);
                 Some(KeyResult::Short(lines.collect()))
             }
             Decision::Closed(_) | Decision::GivenUp => Some(KeyResult::GivenUp),
-            _ => None,
+            _ => curable,
         };
         let is_made = matches!(decision, Decision::Made(_));
         let result = result.map(|result| (checkout.terms, result));
@@ -211,7 +225,11 @@ impl Inventory {
             if asked_at <= self.notes.floor || checkout.names.iter().copied().any(fences) {
                 return Decision::Stale;
             }
-            if cart.holds.iter().map(|id| id.uuid()).any(fences) {
+            let first_asked_at = self.first_asked_at(checkout);
+            let is_newer = |held: ReservationId| self.notes.fences(held.uuid(), first_asked_at);
+            if cart.holds.iter().map(|id| id.uuid()).any(fences)
+                || (over.is_none() && cart.held.is_some_and(is_newer))
+            {
                 return Decision::GivenUp;
             }
         }
@@ -275,11 +293,7 @@ impl Inventory {
             self.end_hold(id);
         }
         let Some((_, id)) = cart.next else {
-            return cart
-                .holds
-                .last()
-                .copied()
-                .map_or(Decision::GivenUp, Decision::Closed);
+            return cart.last.map_or(Decision::GivenUp, Decision::Closed);
         };
         // Earlier releases take an id for closed if their own closing command is a repetition.
         let line = Sku::parse(CLOSED_SKU).ok().zip(Quantity::new(1).ok());
@@ -296,6 +310,16 @@ impl Inventory {
 
     fn asked_at(&self, checkout: &Checkout) -> LogTime {
         checkout.asked_at.min(self.clock.plus_ms(MAX_AHEAD_MS))
+    }
+
+    /// The repeat of a refused request is as old as that request.
+    fn first_asked_at(&self, checkout: &Checkout) -> LogTime {
+        let refused = |name: &Uuid| match self.notes.get(*name)?.result {
+            Some((terms, KeyResult::Curable(at))) if terms == checkout.terms => Some(at),
+            _ => None,
+        };
+        let refused = checkout.names.iter().filter_map(refused);
+        refused.fold(self.asked_at(checkout), LogTime::min)
     }
 
     fn note_confirmation(&mut self, hold: ReservationId, at: LogTime) {

@@ -16,12 +16,14 @@ use super::{command::LogTime, packed_lines::PackedLines, table::Table};
 /// must use the same limit.
 const MAX_NOTES: usize = 2_000_000;
 
-/// The final result of a key. Never change the order of variants.
+/// The result of a key. Never change the order of variants.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum KeyResult {
     Reservation(ReservationId),
     Short(PackedLines),
     GivenUp,
+    /// The key can still buy. Its request was first asked at this time.
+    Curable(LogTime),
 }
 
 /// Never change the order of fields.

@@ -175,6 +175,36 @@ async fn each_quote_keeps_its_shipping_method() {
     assert_eq!(quote.cost.shipping_method, "express");
 }
 
+#[tokio::test(start_paused = true)]
+async fn the_cured_repeat_of_an_older_request_ends_no_payment() {
+    let shopper = with_cup().await;
+    let old = on_page(&shopper.quote(None).await);
+    shopper.add(0, "lamp").await;
+    let refused = shopper.send("old", old.clone()).await;
+    assert!(matches!(refused, Err(NotBought::PriceChanged { .. })));
+    let (mut checkouts, owner) = shopper.at(0);
+    let lamp = Sku::parse("lamp").unwrap();
+    checkouts.update(&owner, &lamp, 0).await.unwrap();
+    let page = page_of(shopper.send("new", moved(old.clone())).await);
+    assert_eq!(shopper.send("old", old).await, Err(NotBought::GivenUp));
+    assert_eq!(shopper.payment(page), PaymentState::Pending);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_key_finds_the_order_that_its_account_has_not_claimed_and_waits_for_a_lost_one() {
+    let mut shopper = with_cup().await;
+    let shop = shopper.shop.clone();
+    let order = id_of(shopper.send("k", by_card()).await);
+    let guest = shopper.claims.sub;
+    shopper.claims = shopper.claims.with_guest(guest, shop.world.date());
+    shopper.claims.sub = ShopperId::new(shop.world.new_uuid());
+    assert_eq!(id_of(shopper.send("k", by_card()).await), order);
+    shop.recover().await;
+    assert_eq!(id_of(shopper.send("k", by_card()).await), order);
+    shop.tables.lock().unwrap().orders.clear();
+    assert_eq!(shopper.send("k", by_card()).await, Err(NotBought::Unknown));
+}
+
 /// Knows only the commands of released versions.
 struct BeforeSet5(Arc<dyn Inventory>);
 

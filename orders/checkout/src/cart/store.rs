@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, atomic::AtomicBool};
 use orders_api::CartRefusal;
 use orders_db::DatabaseError;
 use storefront_token::Claims;
-use storefront_types::{Region, ShopperId};
+use storefront_types::{OrderId, Region, ShopperId};
 
 use super::{
     CartRecord,
@@ -492,6 +492,11 @@ impl Carts {
     /// second later.
     pub(crate) fn is_away(&self, owner: &Owner) -> bool {
         owner.home != self.region || self.lacks_redis()
+    }
+
+    /// Returns whether PostgreSQL has an order, whoever owns it.
+    pub(crate) async fn is_recorded(&self, order: OrderId) -> Result<bool, DatabaseError> {
+        Ok(!self.rows.ordered_units(&[order]).await?.is_empty())
     }
 
     /// Prepares for a failback, in which each cart is compared with its row.

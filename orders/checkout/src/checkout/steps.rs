@@ -26,7 +26,7 @@ use super::{
     ledger::purchase::Service,
     quoting::own_units::OwnUnits,
 };
-use crate::cart::{CartRecord, Hint, NO_CART, Owner};
+use crate::cart::{CartRecord, Hint, NO_CART, Owner, Units};
 
 /// An edge knows this instance's clock more exactly than this.
 const CONCURRENT_MS: i64 = 1_000;
@@ -44,13 +44,13 @@ impl Checkouts {
     }
 
     /// Like [`Self::run`], for a caller that fills the cart from a request of its own. A repeat must
-    /// have the same `goods`, instead of the same quote.
+    /// have the same `goods`, which are the sorted units and all choices, instead of the same quote.
     pub async fn run_for_goods(
         self,
         owner: &Owner,
         key: IdempotencyKey,
         request: CheckoutRequest,
-        goods: &str,
+        goods: (Units, &str),
     ) -> Outcome {
         let asked = Asked::new(&self, owner, Some(key), request, Some(goods));
         self.attempt(asked).await

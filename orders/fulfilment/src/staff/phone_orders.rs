@@ -146,7 +146,7 @@ pub(crate) async fn create(
         .iter()
         .map(|line| (line.sku.clone(), line.quantity.get()))
         .collect();
-    let listed = serde_json::json!([lines, order.currency, order.shipping_method]).to_string();
+    let choices = serde_json::json!([order.currency, order.shipping_method]).to_string();
     let goods = app.cart(&context, &lines, order.currency).await?;
     let mut checkouts = app.checkouts.with_context(context.clone());
     checkouts.services.payments = Payments::new(None);
@@ -199,7 +199,7 @@ pub(crate) async fn create(
         }
     }
     let bought = checkouts
-        .run_for_goods(&owner, key.clone(), request, &listed)
+        .run_for_goods(&owner, key.clone(), request, (goods.units(), &choices))
         .await;
     if let Ok(Bought::Placed(order)) = &bought {
         app.states

@@ -9,7 +9,7 @@ use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use orders_api::{MAX_CART_SELLERS, WayToPay};
 use orders_pricing::{Cart, Id, Names, Offer, Priced, Quote};
 use sha2::{Digest, Sha256};
-use storefront_types::OrderId;
+use storefront_types::{OrderId, SellerId};
 use uuid::Uuid;
 
 /// What the 64 characters of an id leave for the shipping methods of the shop and all sellers.
@@ -63,8 +63,8 @@ fn tag_bytes(quote: &Quote) -> usize {
     (METHODS_BYTES / quote.parts.len().max(1)).clamp(1, MAX_TAG_BYTES)
 }
 
-fn tag(method: &Id) -> [u8; MAX_TAG_BYTES] {
-    hash(method.as_str())
+fn tag(seller: Option<&SellerId>, method: &Id) -> [u8; MAX_TAG_BYTES] {
+    hash(serde_json::to_vec(&(seller, method)).unwrap_or_default())
 }
 
 pub(crate) fn id_of(cart: OrderId, priced: &Priced) -> String {
@@ -73,9 +73,12 @@ pub(crate) fn id_of(cart: OrderId, priced: &Priced) -> String {
     let way = way.filter(|(_, way)| **way == priced.way_to_pay());
     let mut bytes = [&cart.as_bytes()[..], &price_hash(cart, priced)].concat();
     bytes.extend(way.map(|(number, _): (u8, _)| number));
-    let of_parts = quote.parts.iter().map(|sub_order| &sub_order.shipping);
-    for shipping in of_parts.chain(quote.parts.is_empty().then_some(&quote.shipping)) {
-        bytes.extend(&tag(&shipping.method)[..tag_bytes(quote)]);
+    let of_parts = quote.parts.iter();
+    let of_parts = of_parts.map(|sub_order| (sub_order.seller.as_ref(), &sub_order.shipping));
+    for (seller, shipping) in
+        of_parts.chain(quote.parts.is_empty().then_some((None, &quote.shipping)))
+    {
+        bytes.extend(&tag(seller, &shipping.method)[..tag_bytes(quote)]);
     }
     URL_SAFE_NO_PAD.encode(bytes)
 }
@@ -114,9 +117,15 @@ impl MethodTags {
             .parts
             .is_empty()
             .then_some((&None, &quote.shipping_methods));
-        let tags = self.0.chunks(tag_bytes(&quote));
-        for ((seller, offers), wanted) in of_parts.chain(whole).zip(tags) {
-            let is_wanted = |offer: &Offer| tag(&offer.id).starts_with(wanted);
+        let bytes = tag_bytes(&quote);
+        for (nth, (seller, offers)) in of_parts.chain(whole).enumerate() {
+            // The sellers may have changed since. Short tags collide too often for a search.
+            let tags = self.0.chunks(bytes).enumerate();
+            let tags = tags.filter(|(at, _)| bytes == MAX_TAG_BYTES || *at == nth);
+            let is_wanted = |offer: &Offer| {
+                let tag = tag(seller.as_ref(), &offer.id);
+                tags.clone().any(|(_, wanted)| tag.starts_with(wanted))
+            };
             // The first one is the default.
             let Some(at @ 1..) = offers.iter().position(is_wanted) else {
                 continue;

@@ -6,7 +6,7 @@ use inventory_api::{
 use orders_api::Order;
 use orders_pricing::is_redemption;
 use orders_records::{AcceptedOrder, NewOrder};
-use storefront_types::OrderId;
+use storefront_types::{OrderId, ShopperId};
 
 use super::{
     propose::Refusal,
@@ -124,6 +124,16 @@ impl Checkouts {
                     None => NotBought::GivenUp,
                 }
             }
+            // The hold may have been paid after the backup from which the inventory was restored.
+            CheckoutDecision::Found(hold)
+                if hold.state == ReservationState::Expired
+                    && let Ok(Some(order)) = self
+                        .orders
+                        .find(&[order_id(hold.id)], asked.owner.shopper)
+                        .await =>
+            {
+                return self.recorded_sale(asked, key_terms, order).await;
+            }
             _ if asked.reuses_key(key_terms) => NotBought::KeyReused,
             CheckoutDecision::Found(hold) => match asked.difference(key_terms, &hold, None) {
                 Some(Difference::KeyReused) => NotBought::KeyReused,
@@ -170,9 +180,10 @@ impl Checkouts {
         let owner = &asked.owner;
         let settled = self.settle_unseen(owner, sale(asked, id, sold_units(found)));
         let answer = async {
+            // An account claims only the guest's orders with its own contact, but it has all of her keys.
+            let guest = self.carts.recent_guest.filter(|_| key_terms.is_some());
             let Some(content) = found.memo.as_ref().and_then(AcceptedOrder::decode) else {
-                let order = self.orders.find(&[id], owner.shopper).await;
-                let order = order.map_err(|_| NotBought::Unknown)?;
+                let order = self.recorded(asked, found, guest).await?;
                 return match (asked.difference(key_terms, found, order.as_ref()), order) {
                     (None, Some(order)) => Ok(Bought::Placed(Box::new(order))),
                     (difference, order) => Err(differs(
@@ -181,7 +192,8 @@ impl Checkouts {
                     )),
                 };
             };
-            let is_own = self.owns(owner, &content).await.ok_or(NotBought::Unknown)?;
+            let is_own = guest == Some(content.shopper)
+                || self.owns(owner, &content).await.ok_or(NotBought::Unknown)?;
             let difference = asked.difference(key_terms, found, None);
             if let Some(difference) = difference.or((!is_own).then_some(Difference::OtherTerms)) {
                 return Err(differs(difference, is_own.then_some(id)));
@@ -196,6 +208,30 @@ impl Checkouts {
             Ok(self.record(new).await)
         };
         tokio::join!(settled, answer).1
+    }
+
+    /// The order of an acknowledged sale. `None` if it belongs to somebody else.
+    async fn recorded(
+        &self,
+        asked: &Asked,
+        sale: &CartReservation,
+        guest: Option<ShopperId>,
+    ) -> Result<Option<Order>, NotBought> {
+        let id = order_id(sale.id);
+        // A reconciled inventory can have sold an order again under a later id.
+        let earlier = ids(asked.cart).into_iter().filter(|_| sale.terms.is_none());
+        let ids: Vec<OrderId> = std::iter::once(id).chain(earlier).collect();
+        for shopper in std::iter::once(asked.owner.shopper).chain(guest) {
+            let order = self.orders.find(&ids, shopper).await;
+            if let Some(order) = order.map_err(|_| NotBought::Unknown)? {
+                return Ok(Some(order));
+            }
+        }
+        // If PostgreSQL has lost it, the shop records it again.
+        match self.carts.is_recorded(id).await {
+            Ok(true) => Ok(None),
+            Ok(false) | Err(_) => Err(NotBought::Unknown),
+        }
     }
 
     /// An order that only PostgreSQL knows.

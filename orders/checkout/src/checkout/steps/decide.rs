@@ -54,8 +54,7 @@ impl Checkouts {
             cart: asked.cart,
             network: self.services.network.clone(),
         };
-        // The inventory has not chosen the order's id yet.
-        let counted = OrderId::new(asked.names[0]);
+        let counted = asked.counted();
         let units = order.units();
         let context = &self.services.context;
         if let Err(held) = holds
@@ -71,7 +70,7 @@ impl Checkouts {
             Purchase::Sold { id, .. } if pay_later.is_some() => holds.rename(counted, *id).await,
             Purchase::Decided(outcome)
                 if pay_later.is_some()
-                    && let Some(id) = sale_in(outcome) =>
+                    && let Some(id) = own_sale(asked, outcome) =>
             {
                 holds.rename(counted, id).await;
             }
@@ -175,9 +174,13 @@ impl Checkouts {
     }
 }
 
-fn sale_in(outcome: &CheckoutOutcome) -> Option<OrderId> {
+fn own_sale(asked: &Asked, outcome: &CheckoutOutcome) -> Option<OrderId> {
     match &outcome.decision {
-        CheckoutDecision::Found(sale) if sale.is_sold() => Some(order_id(sale.id)),
+        CheckoutDecision::Found(sale)
+            if sale.is_sold() && asked.difference(outcome.key_terms, sale, None).is_none() =>
+        {
+            Some(order_id(sale.id))
+        }
         _ => None,
     }
 }

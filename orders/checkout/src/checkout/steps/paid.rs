@@ -33,7 +33,10 @@ impl Checkouts {
         if is_new_key || asked.difference(known.key_terms, found, None).is_some() {
             return None;
         }
+        let id = order_id(found.id);
         if found.is_sold() {
+            // The attempt that bought may never have learned that.
+            self.services.holds.rename(asked.counted(), id).await;
             return Some(Purchase::Decided(Box::new(known.clone())));
         }
         let held = AcceptedOrder::decode(found.memo.as_ref()?)?;
@@ -43,7 +46,6 @@ impl Checkouts {
         {
             return None;
         }
-        let id = order_id(found.id);
         let payment = timeout(PROVIDER_TIMEOUT, self.services.payment(id, &held, None));
         let Ok(Authorisation::Authorised { reference }) = payment.await else {
             return None;

@@ -62,7 +62,7 @@ impl Asked {
         owner: &Owner,
         key: Option<IdempotencyKey>,
         request: CheckoutRequest,
-        listed: Option<&str>,
+        listed: Option<(Units, &str)>,
     ) -> Self {
         let CheckoutRequest {
             delivery_address,
@@ -81,7 +81,7 @@ impl Asked {
         let way = way_to_pay.filter(|way| Some(*way) != quoted_way);
         let details = hash_of(&(delivery_address, billing, contact, payment_method, way));
         let quoted = quote.as_ref().map(|quote| hash(quote.price));
-        let goods = listed.map(hash).or(quoted);
+        let goods = listed.as_ref().map(hash_of).or(quoted);
         Self {
             names: match &key {
                 Some(key) => names_of(checkouts, owner, key),
@@ -92,7 +92,7 @@ impl Asked {
                 .unwrap_or(checkouts.carts.clock.now_ms()),
             terms: Terms::new(details, goods.unwrap_or(ANY_GOODS)),
             names_goods: goods.is_some(),
-            seen: None,
+            seen: listed.map(|(units, _)| units),
             cart: NO_CART,
             owner: owner.clone(),
             key,
@@ -112,6 +112,11 @@ impl Asked {
 
     pub(super) fn key_names(&self) -> &[Uuid] {
         if self.key.is_some() { &self.names } else { &[] }
+    }
+
+    /// Unpaid units count under this id, until the inventory has chosen that of the order.
+    pub(super) fn counted(&self) -> OrderId {
+        OrderId::new(self.names[0])
     }
 
     /// Returns whether this copy has the cart to buy.

@@ -70,7 +70,23 @@ impl Checkouts {
                 if made.terms.is_none_or(|terms| asks_for(asked, terms)) =>
             {
                 let id = order_id(made.id);
-                (self.look_up(owner, &[id]).await, id)
+                let mut found = self.look_up(owner, &[id]).await;
+                // An account claims only the guest's orders with its own contact.
+                if let (Found::Nothing, Some(shopper)) = (&found, self.carts.recent_guest) {
+                    let guest = Owner {
+                        shopper,
+                        ..owner.clone()
+                    };
+                    found = self.look_up(&guest, &[id]).await;
+                }
+                if made.is_sold() && matches!(found, Found::Nothing) {
+                    let is_recorded = self.carts.is_recorded(id).await;
+                    return is_recorded
+                        .unwrap_or(false)
+                        .then_some(None)
+                        .ok_or(Unanswered);
+                }
+                (found, id)
             }
             (Some(_), _) => return Ok(status(CheckoutState::Rejected, cart, None)),
         };
