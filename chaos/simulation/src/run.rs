@@ -74,6 +74,8 @@ async fn simulate(seed: u64) -> Report {
     }
     let mut findings = Findings::default();
     for shopper in &mut shoppers {
+        // A lagging node still shows the gift card and the coupon that the previous shopper has used up.
+        sleep(Duration::from_millis(world.lag_ms)).await;
         if !shopper.buy_the_rest().await {
             let what = "a healthy shop does not sell the cart";
             findings

@@ -7,7 +7,7 @@ use std::{sync::Arc, time::Duration};
 use futures_util::FutureExt;
 use orders_api::{Cart, CheckoutRequest};
 use orders_checkout::{
-    Bought, CartRows, Checkouts, Clock, NotBought, Owner, PreparedJoin, respond,
+    Bought, CartRows, Checkouts, Clock, NotBought, Owner, PreparedJoin, WantedCurrency, respond,
 };
 use serde_json::json;
 use storefront_token::Claims;
@@ -123,6 +123,24 @@ fn down(store: Store, from: u64, to: u64) -> Fault {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_request_buys_the_cart_that_it_names_after_another_region_has_shown_none() {
+    let guest = Guest::facing(vec![down(Store::Postgres(Region::Home), 0, 60_000)]);
+    let cart = guest.add(0, "sofa").await;
+    let (mut far, owner) = guest.at(2);
+    let shown = far.current(&owner, WantedCurrency::AsItIs).await.unwrap();
+    assert_eq!(far.show(&owner, &shown).await.id, None);
+    let request = CheckoutRequest {
+        cart_id: cart.id,
+        ..by_card()
+    };
+    let (home, owner) = guest.at(0);
+    let bought = home.run(&owner, None, request).await;
+    let (Bought::Placed(order) | Bought::Accepted(order)) = bought.unwrap();
+    assert_eq!(Some(order.id), cart.id);
+    assert_eq!(order.lines[0].sku.as_str(), "sofa");
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_key_finds_its_order_after_a_view_of_an_older_cart_in_another_region() {
     for is_recorded in [false, true] {
         let guest = Guest::facing(vec![down(Store::Postgres(Region::Home), 3_000, 60_000)]);
@@ -235,6 +253,32 @@ async fn a_sign_in_moves_the_cart_without_what_the_guest_has_just_removed() {
         let cart = shopper.add(2, "cup").await;
         let skus: Vec<_> = cart.lines.iter().map(|line| line.sku.as_str()).collect();
         assert_eq!(skus, ["sofa", "cup"][removed.len() - 1..]);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_removed_line_stays_out_if_the_sign_in_loses_its_rows_and_redis_evicts_the_account() {
+    for is_evicted_before in [true, false] {
+        let shop = steady_shop().await;
+        let account = with_cart(&shop, "lamp").await;
+        let guest = with_cart(&shop, "cup").await;
+        let (_, owner) = account.at(0);
+        let evict = || {
+            let mut redis = shop.redis[Region::Home as usize].lock().unwrap();
+            redis.evict(|shopper| shopper == owner.shopper);
+        };
+        if is_evicted_before {
+            evict();
+        }
+        prepare_join(&guest, &account).await;
+        let (mut checkouts, of_guest) = guest.at(0);
+        let cup = Sku::parse("cup").unwrap();
+        checkouts.update(&of_guest, &cup, 0).await.unwrap();
+        let (checkouts, _) = account.at(0);
+        checkouts.take_over(&of_guest, &owner, None).await.unwrap();
+        sleep(Duration::from_secs(3)).await;
+        evict();
+        assert_eq!(account.add(0, "lamp").await.lines.len(), 1);
     }
 }
 

@@ -2,7 +2,11 @@
 
 mod buying;
 
-use std::{collections::BTreeSet, sync::Arc, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    time::Duration,
+};
 
 use futures_util::FutureExt;
 use guarantees::{
@@ -15,7 +19,7 @@ use orders_checkout::{CartError, Checkouts, Clock, LEASE_MS, Owner, PreparedJoin
 use storefront_edge_traffic::checkout_retries::Unanswered;
 use storefront_tls::failover::Repeat;
 use storefront_token::Claims;
-use storefront_types::{ShopperId, Sku};
+use storefront_types::{OrderId, ShopperId, Sku};
 use tokio::time::{sleep, timeout};
 
 use crate::{
@@ -40,6 +44,8 @@ pub(crate) struct Shopper {
     account: Option<Claims>,
     /// The cart as the shop showed it last, unless a checkout followed.
     seen: Option<Cart>,
+    /// The last view of each cart. A tab keeps it when another region shows no cart.
+    views: BTreeMap<OrderId, Cart>,
     /// Why the shop may have shown another cart last.
     doubt: Option<Limit>,
     has_codes: bool,
@@ -99,6 +105,7 @@ impl Shopper {
             claims: new_claims(shop),
             account: None,
             seen: None,
+            views: BTreeMap::new(),
             doubt: None,
             has_codes: false,
             buys_at: None,
@@ -281,6 +288,7 @@ impl Shopper {
                     .may_be_older_copy(began)
                     .then_some((Limit::OlderCopy, Vec::new()));
                 self.note(Some(Step::Saw(units(&cart))), unjudged);
+                self.views.extend(cart.id.map(|id| (id, cart.clone())));
                 self.seen = Some(cart);
             }
             Ok(response) if response.status.is_client_error() => {}

@@ -239,9 +239,12 @@ impl Shopper {
     /// Sends a request until its outcome is clear, or the shopper gives up.
     async fn send(&mut self, nth: usize) -> Option<Quoted> {
         let world = self.shop.world.clone();
-        let seen = self.seen.take().and_then(|cart| {
+        let named = self.history.requests[nth].body.cart_id;
+        let seen = self.seen.take().and_then(|last| {
+            let of_tab = named.filter(|_| last.id.is_none());
+            let cart = of_tab.and_then(|id| self.views.get(&id)).unwrap_or(&last);
             Some(Terms {
-                lines: units(&cart),
+                lines: units(cart),
                 total: cart.total?.amount(),
                 ..Terms::default()
             })

@@ -118,6 +118,36 @@ impl Carts {
         is_recent && self.is_current(rows.read_at_ms)
     }
 
+    /// For a sign-in whose rows have not arrived. Their backup may have lines that the guest has removed
+    /// since, so this brings the account into Redis without it. Returns whether the row has such a backup.
+    pub(crate) async fn adopt_without_backup(&self, account: &Owner, guest: &CartRecord) -> bool {
+        if self.is_away(account) || guest.changed_at_ms() == 0 {
+            return false;
+        }
+        let live = match self.redis.read(account.shopper).await {
+            // Such a copy ignores the backup, and its save replaces it.
+            Ok(Some(_)) if !guest.lines.is_empty() => return false,
+            Ok(live) => live,
+            Err(_) => return false,
+        };
+        let began = self.clock.now_ms();
+        let Ok(mut row) = self.rows.read(account.shopper).await else {
+            return false;
+        };
+        // After a loss, only the backup may have the lines of an earlier attempt.
+        let is_outdated = |backup: &mut Box<CartRecord>| {
+            backup.id == guest.id && self.redis.lost_data_at() < backup.changed_at_ms()
+        };
+        let outdated = row
+            .as_mut()
+            .and_then(|row| row.guest_backup.take_if(is_outdated));
+        let copy = live.as_ref().map(|live| &live.record);
+        let row = row.map(|row| self.row_for(copy, row));
+        self.sync_with(account.shopper, live.as_ref(), row, began)
+            .await;
+        outdated.is_some()
+    }
+
     /// Brings the rows into Redis. If that fails, the carts read their rows as usual.
     pub(crate) async fn adopt(&self, guest: &Owner, account: &Owner, rows: &SignInRows) {
         let read_at_ms = rows.read_at_ms.min(self.clock.now_ms());

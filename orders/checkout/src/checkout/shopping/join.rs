@@ -122,6 +122,10 @@ impl Checkouts {
         // The guest may have another home region than the account, which is no failover.
         of_guest.shopper_asked_at = None;
         let mut new = of_guest.load(guest).await?.record;
+        let has_backup = match rows {
+            Some(rows) => rows.has_backup,
+            None => self.carts.adopt_without_backup(account, &new).await,
+        };
         if new.is_undecided() && !prepared.is_some_and(|prepared| prepared.has_checked(&new)) {
             match self.release_foreign(account, &new).await {
                 Ok(_) => new = self.settle_undecided(guest, new).await,
@@ -148,7 +152,7 @@ impl Checkouts {
                 Ok(())
             });
             let (cart, ()) = continued.await?;
-            if rows.is_some_and(|rows| rows.has_backup) {
+            if has_backup {
                 self.carts.save_now(account, &cart).await?;
             }
             self.join_parked(account, cart).await;
