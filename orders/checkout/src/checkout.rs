@@ -20,7 +20,6 @@ pub use ledger::{
 };
 pub(crate) use ledger::{live_forwarder::FORWARD_PATH, purchase::Service};
 pub use live_orders::LiveOrders;
-pub(crate) use quoting::own_units::LEADER_TIMEOUT;
 pub use quoting::{
     known_customers::KnownCustomers,
     own_units::OwnUnits,

@@ -77,6 +77,13 @@ impl Storefront {
         headers: &HeaderMap,
         body: Bytes,
     ) -> Result<Answer, Problem> {
+        // Nobody could buy these units here, and no other region could read them.
+        if [paths::CART_ADD, paths::FILL_CART].contains(&target.1)
+            && self.upstream.is_isolated(&self.region, &self.orders)
+        {
+            let detail = "This region can sell nothing now. Use another region, or try again in a few seconds.";
+            return Err(Problem::new(ProblemType::Unavailable).detail(detail));
+        }
         let asked = (&target.0.clone(), target.1);
         let added = (target.1 == paths::CART_ADD).then(|| body.clone());
         let answer = pin!(self.ask_any_orders(context, target, headers, body));

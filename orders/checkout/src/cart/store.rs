@@ -1,6 +1,6 @@
 //! Reads and changes carts.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, atomic::AtomicBool};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use orders_api::CartRefusal;
 use orders_db::DatabaseError;
@@ -91,8 +91,6 @@ pub struct Carts {
     pub(super) redis: RedisStore,
     pub(super) rows: Arc<dyn CartRows>,
     failovers: Arc<Mutex<Failovers>>,
-    /// PostgreSQL did not take the last round of carts.
-    pub(super) saves_stall: Arc<AtomicBool>,
     pub clock: Arc<dyn Clock>,
     pub region: Region,
     is_of_new_guest: bool,
@@ -140,7 +138,6 @@ impl Carts {
             failovers: Arc::new(Mutex::new(Failovers::new(clock.now_ms()))),
             clock,
             region,
-            saves_stall: Arc::default(),
             is_of_new_guest: false,
             shopper_asked_at: None,
             recent_guest: None,

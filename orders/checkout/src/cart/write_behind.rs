@@ -1,6 +1,6 @@
 //! Writes live carts from Redis to PostgreSQL, after the response.
 
-use std::{sync::atomic::Ordering, time::Duration};
+use std::time::Duration;
 
 use futures_util::future::join_all;
 use orders_db::DatabaseError;
@@ -38,18 +38,11 @@ impl Carts {
         let _ = tokio::time::timeout(FLUSH_TIMEOUT, rounds).await;
     }
 
-    /// A primary that is cut off from its synchronous standby answers reads, but commits nothing.
-    pub(crate) fn cannot_save(&self) -> bool {
-        orders_db::is_unavailable() || self.saves_stall.load(Ordering::Relaxed)
-    }
-
     /// Several instances may save the same carts.
     pub async fn save_round(&self) -> Result<Progress, CartError> {
         self.redis.probe().await;
         let shoppers = self.redis.unsaved(MAX_BATCH).await?;
         let failed = self.save(&shoppers).await?;
-        let stalls = failed.iter().any(|(_, error)| error.is_temporary());
-        self.saves_stall.store(stalls, Ordering::Relaxed);
         let has_more = shoppers.len() == MAX_BATCH && failed.len() < MAX_BATCH / 2;
         for (shopper, error) in failed {
             skip_failed::<()>(format_args!("cart:{shopper}"), Err(error));

@@ -1,30 +1,22 @@
 //! Carts.
 
-use std::sync::{
-    Arc,
-    atomic::{AtomicI64, Ordering},
-};
+use std::sync::Arc;
 
 use axum::extract::State;
 use http::{HeaderMap, StatusCode};
-use inventory_api::Consistency;
 use orders_api::{Cart, CartRefusal, CartRemoveRequest, CartRequest, CartUpdateRequest, messages};
 use orders_http::{Answer, failed, unavailable};
 use serde::Deserialize;
 use storefront_service::{
     Context, ProblemResponse, StrictJson, StrictQuery, invalid_field, private,
 };
-use storefront_types::{InvalidCurrency, Problem, ProblemType, Sku};
+use storefront_types::{InvalidCurrency, Problem, ProblemType};
 use utoipa::IntoParams;
 
 use crate::{
     app::App,
     cart::{CartError, Owner, WantedCurrency},
-    checkout::{Checkouts, LEADER_TIMEOUT},
 };
-
-/// The second in which the leader last answered. Further new carts of that second do not ask it.
-static LEADER_ANSWERED_AT: AtomicI64 = AtomicI64::new(0);
 
 impl From<CartError> for ProblemResponse {
     fn from(error: CartError) -> Self {
@@ -49,37 +41,6 @@ impl From<CartError> for ProblemResponse {
                 "the shop cannot read or write carts now; try again in a few seconds",
             ),
         }
-    }
-}
-
-impl Checkouts {
-    /// Refuses the first line of a cart if this region can neither save it nor reach the
-    /// inventory's leader. Nobody could buy the cart here, and no other region could read it. After
-    /// the refusal, the client can start a cart in another region.
-    pub(crate) async fn check_new_cart(
-        &self,
-        owner: &Owner,
-        sku: &Sku,
-    ) -> Result<(), ProblemResponse> {
-        let clock = &self.carts.clock;
-        if !self.carts.cannot_save()
-            || LEADER_ANSWERED_AT.load(Ordering::Relaxed) == clock.now_s()
-            || !self.carts.load(owner).await?.record.lines.is_empty()
-        {
-            return Ok(());
-        }
-        let inventory = &self.services.inventory;
-        let context = &self.services.context;
-        let stock = inventory
-            .stock(context, sku, Consistency::Linearizable, LEADER_TIMEOUT)
-            .await;
-        if stock.is_ok() {
-            LEADER_ANSWERED_AT.store(clock.now_s(), Ordering::Relaxed);
-        }
-        stock.map(drop).map_err(|error| {
-            tracing::warn!(%error, "refusing a new cart, because neither PostgreSQL nor the inventory answers");
-            unavailable("this region can sell nothing now; use another region, or try again in a few seconds")
-        })
     }
 }
 
@@ -168,7 +129,6 @@ pub(super) async fn add(
         None => quote,
     };
     let mut checkouts = app.checkouts.with_context(context).for_shopper(&claims);
-    checkouts.check_new_cart(&owner, &sku).await?;
     let shown = checkouts
         .add(&owner, &quote, quantity.get(), currency)
         .await?;

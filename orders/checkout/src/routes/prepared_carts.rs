@@ -131,9 +131,6 @@ pub(super) async fn fill(
     // It takes out what an unfinished checkout has bought.
     let current = async { Ok(checkouts.current(&owner, WantedCurrency::AsItIs).await?) };
     let (quotes, _) = tokio::try_join!(prices(&app, &context, &request.lines), current)?;
-    if let Some(first) = quotes.first() {
-        checkouts.check_new_cart(&owner, &first.sku).await?;
-    }
     let carts = &checkouts.carts;
     let change = carts.change(&owner, |cart| {
         Ok(cart.fill(&request, &quotes, carts.clock.moment()))
